@@ -145,9 +145,10 @@ start_server() {
 
 # Its data is thrown away, so it needs no orderly shutdown.
 stop_server() {
+    local process
     [ -n "$server" ] || return 0
     # After a restart, the file names the new process.
-    kill -KILL "$(cat "$folder/pid" 2>/dev/null || echo "$server")" 2>/dev/null || true
+    for process in $(jobs -p) $(cat "$folder/pid" 2>/dev/null); do kill -KILL "$process" 2>/dev/null || true; done
     rm -f "$folder/pid"
     wait "$server" 2>/dev/null || true
     server=

@@ -130,14 +130,11 @@ start_server() {
 stop_server() {
     local process
     # After a restart, the file names the new process.
-    [ ! -s "$folder/pid" ] || server=$(cat "$folder/pid")
-    rm -f "$folder/pid"
-    for process in $server $name_server; do
+    for process in $(jobs -p) $(cat "$folder/pid" 2>/dev/null); do
         kill -KILL "$process" 2>/dev/null || true
         wait "$process" 2>/dev/null || true
     done
-    server=
-    name_server=
+    rm -f "$folder/pid"
 }
 
 remove_server() {

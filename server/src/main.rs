@@ -15,12 +15,15 @@ use tracing_subscriber::EnvFilter;
 /// The log filter when `RUST_LOG` is not set. Slow statements and partitioned Raft nodes are normal here, so they are
 /// not logged.
 const LOG_DEFAULT: &str = "warn,sqlx::query=error,openraft=off";
-/// The driver logs unknown URL parameters with their values, which may be passwords.
-const LOG_NEVER: &str = "sqlx_postgres::options::parse=off";
+/// sqlx logs unknown URL parameters with their values, which may be passwords. lapin logs its frames, also the login.
+const LOG_NEVER: [&str; 2] = ["sqlx_postgres::options::parse=off", "lapin=off"];
 
 fn main() -> ExitCode {
     let filter = EnvFilter::try_from_default_env().unwrap_or_else(|_| EnvFilter::new(LOG_DEFAULT));
-    let filter = LOG_NEVER.parse().into_iter().fold(filter, EnvFilter::add_directive);
+    let filter = LOG_NEVER
+        .into_iter()
+        .filter_map(|directive| directive.parse().ok())
+        .fold(filter, EnvFilter::add_directive);
     tracing_subscriber::fmt()
         .with_env_filter(filter)
         .with_writer(stderr)

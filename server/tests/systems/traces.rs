@@ -116,3 +116,25 @@ async fn held_events_are_listed_delivered_and_named_in_problems() {
     caller.act(&id, r#"{"kind":"reset"}"#).await;
     assert_eq!(held().await, []);
 }
+
+#[tokio::test]
+async fn a_rebalance_has_two_consumers_handle_one_event() {
+    let server = Server::start().await;
+    let caller = Caller::of(&server);
+    let id = caller.create(QUIET).await;
+    let accepted = caller.call("POST", &format!("{id}/actions"), r#"{"kind":"rebalance"}"#).await;
+    let action = expect(202, accepted).json::<Value>()["action"].clone();
+    caller.idle(&id).await;
+    let result: Value = expect(200, caller.call("GET", &format!("{id}/actions/{action}"), "").await).json();
+    assert_eq!(
+        (&result["trigger"], &result["counters"]["duplicates_dropped"]),
+        (&json!({ "kind": "rebalance" }), &json!(1))
+    );
+
+    let trace: Trace = expect(200, caller.call("GET", &format!("{id}/traces/1"), "").await).json();
+    let consumer = |kind| trace.steps.iter().rfind(|step| step.kind == kind).and_then(|step| step.consumer);
+    assert_eq!(consumer(StepKind::Stalled), consumer(StepKind::DuplicateDropped));
+    assert_ne!(consumer(StepKind::Stalled), consumer(StepKind::Applied));
+    let broker: Value = expect(200, caller.call("GET", &format!("{id}/broker"), "").await).json();
+    assert_eq!(broker["lanes"][3], json!({ "partition": 3, "owner": 3 }));
+}

@@ -64,8 +64,8 @@ struct State {
     extras: Vec<ExtraDelivery>,
     /// Deliveries that their consumers keep unacknowledged, and give back when they are due.
     set_aside: Vec<ExtraDelivery>,
-    /// By `generation` and position, why the broker refused an ack, until the delivery's consumer asks.
-    refusals: HashMap<(u64, MessagePosition), String>,
+    /// By [`identity`], why the broker refused an ack, until the delivery's consumer asks.
+    refusals: HashMap<(MessagePosition, u64, u64), String>,
     publish_error: Option<(Instant, String)>,
     dead_letters: Vec<DeadLetter>,
     /// Orders with a publish that was sent and not confirmed.
@@ -84,6 +84,11 @@ struct ExtraDelivery {
 
 fn order(message: &Message) -> u64 {
     order_of(&message.key).unwrap_or(0)
+}
+
+/// Tells two deliveries of one message apart.
+const fn identity(delivery: &Delivery) -> (MessagePosition, u64, u64) {
+    (delivery.place, delivery.number, delivery.generation)
 }
 
 impl ShopNetwork {
@@ -196,7 +201,7 @@ impl ShopNetwork {
 
     /// After a failed ack: why the broker refused it, if it did. The consumer must then [give up](Self::give_up).
     pub fn take_refusal(&self, delivery: &Delivery) -> Option<String> {
-        locked(&self.state).refusals.remove(&(delivery.generation, delivery.place))
+        locked(&self.state).refusals.remove(&identity(delivery))
     }
 
     /// Ends a handled delivery whose ack was refused.
@@ -468,7 +473,7 @@ impl Broker for ShopNetwork {
         Box::pin(async move {
             for delivery in deliveries {
                 if let Ack::Refused(why) = self.remove(delivery).await? {
-                    locked(&self.state).refusals.insert((delivery.generation, delivery.place), why.clone());
+                    locked(&self.state).refusals.insert(identity(delivery), why.clone());
                     return Err(BackendError::Lost(why));
                 }
                 self.progress.closed(order(&delivery.message), Some(delivery.message.version));

@@ -116,7 +116,7 @@ async fn random_triggers_kills_and_a_restart_leave_no_anomaly(broker: &str) {
     shop.trigger(json!({ "kind": "redrive" })).await;
     let end = shop.audited().await.sample;
     assert_eq!((end.anomalies.total(), end.gauges.dead_letters), (0, 0), "{end:#?}");
-    assert!(end.counters.duplicates_dropped >= SOAK_KILLS.into(), "{end:#?}");
+    assert!(end.counters.duplicates_dropped >= u64::from(SOAK_KILLS), "{end:#?}");
     println!("{broker}: {triggers} triggers in {:?}: {:?}", began.elapsed(), end.counters);
     let name = shop.broker().name.expect("a name");
     assert!(!neighbour.things_of(&name).await.is_empty());

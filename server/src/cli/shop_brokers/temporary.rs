@@ -34,6 +34,8 @@ pub(super) async fn start(name: &str) -> Result<(Server, String), String> {
     let report = format!("echo \"ready $INTERLEAVE_TEST_{}\"; read -r _", name.to_uppercase());
     let mut command = Command::new("bash");
     command.args(["-c", &format!("exec 2>&1\n{script}"), "interleave-broker", "sh", "-c", &report]);
+    // These would ask the scripts for the tests' logins.
+    command.env_remove("KAFKA_TLS").env_remove("RABBITMQ_TLS");
     command.stdin(Stdio::piped()).stdout(Stdio::piped()).stderr(Stdio::null());
     // Ctrl-C must not reach the broker before the systems have removed their topics.
     #[cfg(unix)]

@@ -18,8 +18,8 @@ use crate::backends::store::BackendError;
 pub(super) const ANSWER_MAX: Duration = Duration::from_secs(5);
 /// The same for the first answer, which needs a connection and a login.
 const FIRST_ANSWER_MAX: Duration = Duration::from_secs(15);
-/// Between two looks at a new client's errors, it waits this long for an answer.
-const LOOK_EVERY: Duration = Duration::from_secs(1);
+/// Between two looks at a new client's errors, it waits this long for an answer: time to try each of a host's addresses.
+const LOOK_EVERY: Duration = Duration::from_secs(3);
 /// The most errors that are read from a client at once.
 const ERRORS_MAX: usize = 100;
 const MECHANISMS: [&str; 3] = ["PLAIN", "SCRAM-SHA-256", "SCRAM-SHA-512"];
@@ -30,9 +30,17 @@ pub(super) struct Cluster {
     pub address: Arc<Address>,
 }
 
-/// Keeps a client's latest connection error. A failed request only says that it timed out.
+/// Keeps a client's most telling connection error. A failed request only says that it timed out.
 #[derive(Default)]
-pub(super) struct Causes(Mutex<Option<String>>);
+pub(super) struct Causes(Mutex<Option<(Weight, String)>>);
+
+/// A host's name may have one address that refuses the connection, and another that refuses the login.
+#[derive(PartialEq, PartialOrd)]
+enum Weight {
+    AllDown,
+    Connection,
+    Login,
+}
 
 impl ClientContext for Causes {
     fn log(&self, _: RDKafkaLogLevel, facility: &str, message: &str) {
@@ -40,8 +48,14 @@ impl ClientContext for Causes {
     }
 
     fn error(&self, error: KafkaError, reason: &str) {
-        if error.rdkafka_error_code() != Some(RDKafkaErrorCode::AllBrokersDown) {
-            *locked(&self.0) = Some(reason.to_owned());
+        let weight = match error.rdkafka_error_code() {
+            Some(RDKafkaErrorCode::AllBrokersDown) => Weight::AllDown,
+            Some(RDKafkaErrorCode::Authentication | RDKafkaErrorCode::SSL) => Weight::Login,
+            _ => Weight::Connection,
+        };
+        let mut cause = locked(&self.0);
+        if cause.as_ref().is_none_or(|(known, _)| *known <= weight) {
+            *cause = Some((weight, reason.to_owned()));
         }
     }
 }
@@ -160,7 +174,7 @@ impl Cluster {
     pub fn failure(&self, client: &BaseConsumer<Causes>, error: &KafkaError) -> BackendError {
         read_errors(client);
         match locked(&client.context().0).as_ref() {
-            Some(cause) => self.error(&format!("cannot be used: {cause}")),
+            Some((_, cause)) => self.error(&format!("cannot be used: {cause}")),
             None => self.error(&format!("does not answer: {error}")),
         }
     }

@@ -121,7 +121,8 @@ impl KafkaTopic {
         }
         self.start_threads(members)?;
         let (producer, name) = (self.producer()?, self.group.name.clone());
-        blocking(move || Ok(drop(producer.client().fetch_metadata(Some(&name), ANSWER_MAX)))).await?;
+        // The producer connects now, so that the first order need not wait for that.
+        blocking(move || Ok(producer.client().fetch_metadata(Some(&name), ANSWER_MAX).is_ok())).await?;
         while !self.group.partitions().iter().zip(0..).all(|(it, number)| it.owner == Some(number)) {
             if let Some(refusal) = self.group.refusal() {
                 return Err(BackendError::Lost(refusal));

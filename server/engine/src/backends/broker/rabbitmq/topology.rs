@@ -85,7 +85,9 @@ impl Topology {
             ]);
         }
         let mut table = FieldTable::default();
-        arguments.into_iter().for_each(|(name, value)| table.insert(name.into(), value));
+        for (name, value) in arguments {
+            table.insert(name.into(), value);
+        }
         table
     }
 
