@@ -40,6 +40,7 @@ fn error_texts_find_their_symptom() {
         ("could not serialize access", "could-not-serialize"),
         ("40001", "could-not-serialize"),
         ("duplicate key value", "duplicate-key"),
+        ("sqlite3.OperationalError: database is locked", "database-is-locked"),
         ("database is locked", "database-is-locked"),
         ("Lock wait timeout", "lock-wait-timeout"),
     ] {
@@ -67,6 +68,7 @@ fn one_typo_is_tolerated() {
 #[test]
 fn search_finds_sql_examples() {
     assert_eq!(found("exclusion constraint")[0], "/sql?example=double-booking-exclusion");
+    assert!(found("database is locked")[..3].contains(&"/sql?example=database-is-locked".to_owned()));
     for problem in engine::script::examples::problems() {
         let address = format!("/sql?example={}", problem.examples[0].name);
         assert!(found(problem.title).contains(&address), "{}", problem.title);

@@ -132,6 +132,16 @@ fn on_sqlite() -> Vec<Problem> {
             files!["overdraft", "overdraft-atomic-decrement", "overdraft-guarded-update"],
         ),
         problem(
+            "database-is-locked",
+            "Database is locked",
+            "Two deposits read a balance and then write it. SQLite has one writer at a time.",
+            files![
+                "database-is-locked",
+                "database-is-locked-autocommit",
+                "database-is-locked-begin-immediate"
+            ],
+        ),
+        problem(
             "expired-lease",
             "Expired lease",
             "A lease passes to a new holder while the old one is still at work.",

@@ -123,7 +123,7 @@ pub const ERRORS: &[DatabaseError] = &[
         cause: "SQLite has one writer at a time. A transaction that reads first and then writes can fail at once \
             if another one writes, whatever the busy timeout is.",
         fix: "Start transactions that will write with `begin immediate`, set a busy timeout, and keep them short.",
-        examples: &[("lost-update-begin-immediate", FIX)],
+        examples: &[("database-is-locked", REPRODUCE), ("database-is-locked-begin-immediate", FIX)],
         recipe: "",
     },
     DatabaseError {

@@ -1,0 +1,14 @@
+-- Leave out the transaction
+-- The error is gone, but one deposit overwrites the other.
+-- @database sqlite
+
+-- @setup
+create table account (id int primary key, balance int not null);
+insert into account values (1, 100);
+
+-- @session deposit x2
+select balance from account where id = 1 \gset
+update account set balance = :balance + 10 where id = 1;
+
+-- @invariant both deposits are saved
+select balance = 120 from account;
