@@ -8,8 +8,9 @@ use super::clause::cited;
 use super::observations::{CONSUMER, Observations, Occurrences};
 use super::phrases::{actor_of, capitalised, listed, operation};
 use super::{Counted, Sentence, SentenceKind};
-use crate::journal::event::{Entry, Event};
+use crate::journal::event::{Entry, Event, Lock};
 use crate::spec::catalog::Catalog;
+use crate::spec::names::INBOX;
 use crate::spec::{Spec, knobs};
 
 /// Invariants that a transaction can still break after it has waited for a row.
@@ -191,7 +192,9 @@ pub(super) fn sentences(
         .flatten()
         .map(|text| Sentence::new(SentenceKind::Protection, text, held.to_vec()));
     let found = kinds.iter().filter_map(|of| protection::sentence(*of, seen.occurrences(*of)?, spec, held));
-    let mut protections: Vec<Sentence> = overlap.into_iter().chain(tracked).chain(found).collect();
+    let key_wait = inbox_key_wait(seen, held).filter(|_| !kinds.contains(&Counted::Waits));
+    let mut protections: Vec<Sentence> =
+        overlap.into_iter().chain(tracked).chain(key_wait).chain(found).collect();
     protections.extend(refused_insert(spec, seen, held).into_iter().chain(retried(spec, seen, held)));
     protections.extend(in_time(spec, seen, held));
     protections.retain(|sentence| !sentence.entries.iter().all(|seq| already_cited.contains(seq)));
@@ -259,6 +262,20 @@ fn faults(spec: &Spec, seen: &Observations, already_cited: &[u64], about: &[Stri
     let label = if FAULTS.iter().any(|of| seen.times(*of) > 1) { "Among the faults: " } else { "" };
     let text = capitalised(&format!("{label}{}.", parts.join("; ")));
     (!parts.is_empty()).then(|| Sentence::new(SentenceKind::Trouble, text, about.to_vec()))
+}
+
+/// A duplicate's insert into the inbox waited for the transaction of the first delivery.
+fn inbox_key_wait(seen: &Observations, about: &[String]) -> Option<Sentence> {
+    let wait = seen.occurrences(Counted::Waits)?.first.last()?;
+    let Event::Blocked { lock: Lock::Key { row }, by } = &wait.event else { return None };
+    let text = format!(
+        "{}'s insert waited for the inbox's unique key [{}]: {} had inserted {} and not yet committed.",
+        actor_of(wait),
+        wait.seq,
+        by.first()?,
+        row.key
+    );
+    (row.table == INBOX).then(|| Sentence::new(SentenceKind::Protection, text, about.to_vec()))
 }
 
 /// The database refused a second insert of one id into the inbox.

@@ -214,4 +214,7 @@ async fn second_insert_waits_for_the_unique_key() {
     let key = Lock::Key { row: lab::event::RowRef { table: "inbox".into(), key: "payment-1".into() } };
     assert_eq!(waits.collect::<Vec<_>>(), [(&key, "consumer-1".to_owned())]);
     insta::assert_snapshot!(key);
+    let wait = entries.iter().find(|entry| matches!(entry.event, Event::Blocked { .. })).unwrap();
+    let explained = Transcript::new().await.add("wait", &entries);
+    assert!(explained.why.iter().any(|sentence| sentence.entries == [wait.seq]), "{explained:?}");
 }
