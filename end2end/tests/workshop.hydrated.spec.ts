@@ -235,6 +235,27 @@ test('a guest follows the teacher, wanders off and returns with one press', asyn
   });
 });
 
+test('the desk opens the projector, runs a vote and shows who was right', async ({ browser }) => {
+  await withRoom(browser, async (room) => {
+    const [phone, { desk }] = [await room.join('Ada'), room];
+    await room.projector.close();
+    [room.projector] = await Promise.all([desk.waitForEvent('popup'), desk.getByTestId('room-projector').click()]);
+    await room.isListening();
+    await expect(desk.getByTestId('room-run')).toHaveCount(0);
+    await desk.goto('/talk/3?desk');
+    await phone.locator('.ballot').getByRole('button', { name: ANSWERS[0], exact: true }).click();
+    await expect(room.projector.locator('.turnout')).toContainText('1 vote');
+    await room.isListening();
+    await desk.getByTestId('room-run').click();
+    await expect(room.projector).toHaveURL(/\/runs\//);
+    await expect(phone.getByText('You were right').first()).toBeVisible({ timeout: 60_000 });
+    await expect(desk.getByTestId('room-run')).toHaveCount(0);
+    await room.isListening();
+    await desk.getByTestId('room-next').click();
+    await expect(room.projector.getByRole('heading')).toHaveText('Who was right?');
+  });
+});
+
 test('a guest keeps up with skipped stops, and stays in the class after a restart', async ({ browser }) => {
   await withRoom(browser, async (room) => {
     const phone = await room.join('Ada');

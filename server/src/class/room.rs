@@ -61,7 +61,7 @@ async fn room(
     let (follow, buy) = (format!("{origin}/follow"), format!("{origin}{BUY}"));
     let controls = view! {
         <div class="actions">
-            <LinkButton href=PROJECTOR label="Projector" />
+            <a id="projector" class="button" href=PROJECTOR target="projector" data-testid="room-projector">"Projector"</a>
             <LinkButton href="/room/ask" label="Ask the room" primary=true />
             <LinkButton href=QUESTION label="Current question" />
             <LinkButton href="/talk" label="Talk" />

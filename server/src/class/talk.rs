@@ -24,7 +24,9 @@ use super::follow::leads;
 use super::links::{link_problem, path_of, vote_at};
 use super::progress::{PROJECTOR, lead_to_projector};
 use super::room::{ROOM, require_teacher};
-use super::vote::{VOTE, lab_address, lead_to_vote, picture_of, put_to_the_room, take_new_result};
+use super::vote::{
+    VOTE, lab_address, lead_to_vote, picture_of, put_to_the_room, run_button, take_new_result,
+};
 use crate::class::plain::{Alert, Layout, LinkButton, with_code};
 use crate::exercises::Library;
 use crate::http::cookies;
@@ -288,7 +290,8 @@ async fn follow_desk(State(state): State<AppState>, headers: HeaderMap) -> Respo
     cookies::set(&mut response_headers, STOP_COOKIE, &number.to_string(), TALK);
     keep_presenting(&mut response_headers, is_presented);
     let has_mode = PRESENTABLE_PAGES.iter().any(|prefix| page.starts_with(prefix));
-    let page = if is_presented && has_mode { as_presentation(&page) } else { page };
+    let page =
+        if is_presented && has_mode && !page.contains(PRESENTED) { as_presentation(&page) } else { page };
     (response_headers, Redirect::to(&page)).into_response()
 }
 
@@ -301,19 +304,20 @@ fn keep_presenting(response: &mut HeaderMap, is_presented: bool) {
     cookies::set(response, PRESENTATION_COOKIE, if is_presented { "1" } else { "0" }, TALK);
 }
 
-/// Back, Next and the clock of the teacher's desk, if there is a talk.
-pub(super) fn desk_controls(state: &AppState) -> Option<AnyView> {
-    state.talk.as_ref()?;
-    let controls = view! {
-        <div class="steering">
+/// The controls of the teacher's desk: Back, Next and the clock if there is a talk, and Run during a vote.
+pub(super) fn desk_controls(state: &AppState) -> AnyView {
+    let run = run_button(state);
+    let next = if run.is_some() { "button" } else { "button primary" };
+    let stops = state.talk.as_ref().map(|_| {
+        view! {
             <div class="actions">
                 <a id="back" class="button" href=format!("{TALK}/back?{FROM_DESK}") data-testid="room-back">"Back"</a>
-                <a id="next" class="button primary" href=format!("{TALK}/next?{FROM_DESK}") data-testid="room-next">"Next"</a>
+                <a id="next" class=next href=format!("{TALK}/next?{FROM_DESK}") data-testid="room-next">"Next"</a>
             </div>
-            {clock::clock(state)}
-        </div>
-    };
-    Some(controls.into_any())
+        }
+    });
+    let clock = state.talk.as_ref().map(|_| clock::clock(state));
+    view! { <div class="steering">{stops}{run}{clock}</div> }.into_any()
 }
 
 /// Sets the guests' activity for a stop. Returns the page that the teacher shows meanwhile, unless that is the stop's link.

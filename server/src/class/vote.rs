@@ -9,7 +9,8 @@ use axum::Router;
 use axum::extract::{Form, RawQuery, State};
 use axum::http::HeaderMap;
 use axum::response::{Html, IntoResponse, Redirect, Response};
-use axum::routing::get;
+use axum::routing::{get, post};
+use engine::Priority;
 use lab::wire::{View, ViewState};
 use leptos::prelude::*;
 use serde::Deserialize;
@@ -19,10 +20,10 @@ use self::views::Answering;
 pub(super) use self::views::lab_address;
 use super::activity::Activity;
 use super::ballot::{Question, VoteRejection, choice_of};
-use super::follow::FOLLOWS;
+use super::follow::{FOLLOWS, lead};
 use super::judged::judged_entries;
 use super::links::{query_value, vote_at};
-use super::room::{join_instructions, not_shared, require_teacher};
+use super::room::{ROOM, join_instructions, not_shared, require_teacher};
 use super::roster::guest_id;
 use super::welcome::WELCOME;
 use super::{progress, talk};
@@ -46,6 +47,8 @@ pub(super) const FROM_WELCOME: &str = "from=class";
 const ASK: &str = "/room/ask";
 /// Redirects the teacher to the run that answers the question.
 const SEE: &str = "/room/answer";
+/// Starts that run from the teacher's desk.
+const RUN: &str = "/room/run";
 /// Redirects to the current question.
 pub(super) const QUESTION: &str = "/room/question";
 /// The title of a question.
@@ -71,7 +74,10 @@ struct QuestionForm {
 /// The routes, which return 404 unless the server is shared.
 pub(super) fn routes() -> Router<AppState> {
     let teachers = Router::new().route(SEE, get(see_run)).route(QUESTION, get(see_question));
-    teachers.route(ASK, get(choose).post(ask)).route(VOTE, get(show).post(vote))
+    teachers
+        .route(RUN, post(run_from_desk))
+        .route(ASK, get(choose).post(ask))
+        .route(VOTE, get(show).post(vote))
 }
 
 /// The voting page, for participants and the teacher. A following screen is redirected when the leader moves on.
@@ -200,10 +206,43 @@ async fn see_run(State(state): State<AppState>, headers: HeaderMap) -> Result<Re
     require_teacher(&state, &headers)?;
     let Some(question) = state.ballot.question() else { return Ok(Redirect::to(VOTE)) };
     let Some(Answering { run, .. }) = answer(&state, &question).await? else { return Ok(Redirect::to(VOTE)) };
-    let (page, picture) = (format!("/runs/{}", run.id), question.picture);
+    Ok(Redirect::to(&lead_to_run(&state, &run.id, question.picture)))
+}
+
+/// Takes every screen that follows to a run, and returns the address that presents it.
+fn lead_to_run(state: &AppState, id: &str, picture: View) -> String {
+    let page = format!("/runs/{id}");
     let shown = format!("{page}{PRESENTED}&{PICTURE_KEY}={}", picture.name());
     state.lead.set(page, ViewState { picture, ..ViewState::default() });
-    Ok(Redirect::to(&shown))
+    shown
+}
+
+/// The question on which the room votes now.
+fn open_question(state: &AppState) -> Option<Question> {
+    state.ballot.question().filter(|question| question.is_open() && state.lead.is_at(VOTE))
+}
+
+/// The desk's Run button, while the room votes.
+pub(super) fn run_button(state: &AppState) -> Option<AnyView> {
+    let votes = views::count(&open_question(state)?);
+    let form = view! {
+        <form method="post" action=RUN class="desk-run">
+            <button id="run" class="button primary" data-testid="room-run">"Run"</button>
+            {votes}
+        </form>
+    };
+    Some(form.into_any())
+}
+
+/// Closes the vote, starts its run, and shows that on the projector.
+async fn run_from_desk(State(state): State<AppState>, headers: HeaderMap) -> Result<Redirect, ApiError> {
+    require_teacher(&state, &headers)?;
+    if let Some(question) = open_question(&state) {
+        let run = state.lab.start_as(Priority::First, question.spec).await?;
+        lead(&state, &headers, &run);
+        state.room.move_projector(lead_to_run(&state, &run.id, question.picture));
+    }
+    Ok(Redirect::to(ROOM))
 }
 
 /// The first run with a result, or else the latest run that still exists.
