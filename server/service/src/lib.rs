@@ -30,8 +30,8 @@ use explore::{explore, with_world};
 pub use file::{FILE_BYTES_MAX, TestFile};
 pub use report::{
     Bound, ChangeKind, ChangedCell, ChangedRow, Details, EXIT_INVARIANT, Flow, FlowChange, FlowEvent,
-    FlowNode, Move, NodeKind, Output, Replayed, STATUS_INVARIANT, STATUSES_INVARIANT, StepKind, Stepped,
-    Summary, SummaryLine, Tested,
+    FlowNode, Move, NodeKind, Output, Replayed, STATUS_INVARIANT, STATUSES_INVARIANT, StepKind, StepRole,
+    Stepped, Summary, SummaryLine, Tested,
 };
 use script::{Failure, Progress};
 use tokio_util::sync::CancellationToken;

@@ -4,7 +4,7 @@ mod flow;
 pub(crate) mod secrets;
 mod summary;
 
-pub use flow::{Flow, FlowChange, FlowEvent, FlowNode, NodeKind};
+pub use flow::{Flow, FlowChange, FlowEvent, FlowNode, NodeKind, StepRole};
 use script::{Played, Report};
 use serde::{Deserialize, Serialize};
 pub use summary::{ChangeKind, ChangedCell, ChangedRow, Summary, SummaryLine};
@@ -112,6 +112,9 @@ pub struct Details {
     pub summary: Option<Summary>,
     /// For each step, the first rows that it changed.
     pub changes: Vec<Vec<ChangedRow>>,
+    /// The role of each step, for the timeline.
+    #[serde(skip)]
+    pub step_roles: Vec<StepRole>,
 }
 
 /// What a [`script::Step`] is. Its `sql` holds the text of any kind.

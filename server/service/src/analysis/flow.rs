@@ -2,12 +2,15 @@
 
 mod backlog;
 mod counts;
+mod losses;
+mod roles;
 mod writes;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::rc::Rc;
 
 use broker::Verb;
+pub use roles::role_of;
 use writes::{Write, committed_writes};
 
 use crate::report::{Flow, FlowChange, FlowEvent, FlowNode, NodeKind};

@@ -110,6 +110,8 @@ pub struct Watched {
     pub trigger: Option<Trigger>,
     /// Why it cannot be judged.
     pub doubts: Vec<String>,
+    /// Says which message or work its crash has lost, whatever the invariants say. Code stands between backticks.
+    pub loss: Option<String>,
     /// The name of its fault, if the test file does not list that, so that no search tries it.
     pub unlisted_fault: Option<&'static str>,
     /// It repeats this run; none before the end, and for a burst without the scheduler.

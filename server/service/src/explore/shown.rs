@@ -5,6 +5,7 @@ use script::{Ending, Explanation, Step};
 
 use super::findings::Finding;
 use crate::analysis::explain::{changed_cells, summarize, transcript};
+use crate::analysis::flow::role_of;
 use crate::report::Details;
 use crate::report::secrets::Secrets;
 use crate::run::record::Record;
@@ -89,13 +90,14 @@ impl Shown {
         let actors =
             record.actors.iter().enumerate().filter(|(index, actor)| is_listed((*index, actor.kind)));
         let changes = changed_cells(&record.steps, &|text| secrets.mask(text));
+        let step_roles = record.steps.iter().map(role_of).collect();
         Self {
             sessions: actors.map(|(_, actor)| actor.name.clone()).collect(),
             steps,
             choices: record.moves.iter().filter(|_| !record.is_burst).map(number_of).collect(),
             ending: Ending::default(),
             explanation: Explanation::default(),
-            details: Details { step_kinds, output, changes, summary: None },
+            details: Details { step_kinds, output, changes, step_roles, summary: None },
         }
     }
 }

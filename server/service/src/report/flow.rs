@@ -87,3 +87,42 @@ pub enum FlowChange {
     /// It lost a lease, a message or a partition while it lived.
     Expiry,
 }
+
+/// What a step does to transactions and messages, which its text only describes.
+#[derive(Debug, Clone, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum StepRole {
+    /// A statement of SQL.
+    Statement {
+        /// The same for all steps of one transaction.
+        transaction: usize,
+        /// The transaction committed with this step.
+        commits: bool,
+    },
+    /// It publishes the messages with these numbers.
+    Publish(Vec<usize>),
+    /// A consumer gets them.
+    Receive(Vec<usize>),
+    /// It acknowledges, deletes, requeues or rejects a message of a queue.
+    Settle,
+    /// It commits offsets.
+    CommitOffsets,
+    /// The broker takes its partitions away.
+    LosePartitions,
+    /// The broker takes its messages back.
+    LoseMessages,
+    /// Its process is killed.
+    Crash,
+    /// Its lease ends.
+    Expire,
+    /// The answer to its request or its call is lost.
+    LoseAnswer,
+    /// Leases and delays run out.
+    PassTime,
+    /// A command of Redis.
+    Command,
+    /// A listener is notified.
+    Notification,
+    /// A request, a call or a response.
+    Http,
+}

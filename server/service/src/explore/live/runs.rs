@@ -180,7 +180,11 @@ impl Explorer<'_> {
             played.verdict = Some(Verdict::Undecided);
         }
         let moves = Plan::Moves { schedule: Schedule::of(record), has_fault: record.has_fault };
+        let serial = self.baseline.as_ref().map(|baseline| &baseline.record.steps);
+        let mut loss = serial.and_then(|serial| desk.map.loss(&record.actors, &record.steps, serial));
+        loss.iter_mut().for_each(|loss| record.secrets.mask(loss));
         Watched {
+            loss,
             stepped: Stepped { played, details: shown.details, moves: Vec::new() },
             flow: desk.draw(self.runner.world, record),
             trigger: None,
@@ -241,7 +245,7 @@ fn unjudged(shown: Shown, flow: Flow) -> Watched {
         Interleaving { choices: shown.choices, steps: shown.steps, next: Vec::new(), ending: None };
     let played = Played::new(Database::Postgres, shown.sessions, interleaving);
     let stepped = Stepped { played, details: shown.details, moves: Vec::new() };
-    Watched { stepped, flow, trigger: None, doubts: Vec::new(), unlisted_fault: None, plan: None }
+    Watched { stepped, flow, trigger: None, doubts: Vec::new(), loss: None, unlisted_fault: None, plan: None }
 }
 
 /// Adds the move's actor to the sessions if it has made no step yet.

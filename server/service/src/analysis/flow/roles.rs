@@ -1,0 +1,30 @@
+//! Tells what a step does to transactions and messages.
+
+use broker::Verb;
+
+use crate::report::StepRole;
+use crate::step::{Fault, Step, StepBody, TransactionEnd};
+
+pub fn role_of(step: &Step) -> StepRole {
+    match &step.body {
+        StepBody::Statement(statement) => StepRole::Statement {
+            transaction: statement.transaction,
+            commits: statement.end == Some(TransactionEnd::Committed),
+        },
+        StepBody::Broker(step) => match step.verb {
+            Verb::Publish => StepRole::Publish(step.messages.clone()),
+            Verb::Receive | Verb::ReceiveWithAutoAck => StepRole::Receive(step.messages.clone()),
+            Verb::Commit | Verb::AutoCommit => StepRole::CommitOffsets,
+            Verb::Lose if step.messages.is_empty() => StepRole::LosePartitions,
+            Verb::Lose => StepRole::LoseMessages,
+            _ => StepRole::Settle,
+        },
+        StepBody::Fault(Fault::Crash { .. }) => StepRole::Crash,
+        StepBody::Fault(Fault::Expire(_)) => StepRole::Expire,
+        StepBody::Fault(Fault::TimePasses(_)) => StepRole::PassTime,
+        StepBody::Fault(Fault::LostResponse(_) | Fault::LostCall(_)) => StepRole::LoseAnswer,
+        StepBody::Command(_) => StepRole::Command,
+        StepBody::Notification { .. } => StepRole::Notification,
+        StepBody::Request(_) | StepBody::Call(_) | StepBody::Response(_) => StepRole::Http,
+    }
+}
