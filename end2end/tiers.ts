@@ -23,7 +23,7 @@ const FAST: Record<string, string[]> = {
   'feed.hydrated': ['a dropped websocket'],
   'filter.hydrated': ['the list narrowed'],
   'flow.hydrated': ['sent twice is a fork'],
-  'game.hydrated': ['missed, undone and won'],
+  'game.hydrated': ['missed, undone and won', 'heads its lane'],
   'impatient.hydrated': ['Break it, pressed before'],
   'incidents.hydrated': ['a pasted error'],
   'labs.hydrated': ['an outbox grows'],
@@ -52,7 +52,7 @@ const FAST: Record<string, string[]> = {
     'keeps what was chosen',
     'names the field',
   ],
-  'workshop.hydrated': ['wanders off'],
+  'workshop.hydrated': ['wanders off', 'runs a vote'],
 };
 
 const escaped = (text: string): string => text.replace(/[.*+?^${}()|[\]\\]/g, '\\$&');

@@ -27,6 +27,7 @@ pub mod switch;
 pub mod system_flow;
 pub mod tables;
 pub mod tile;
+pub mod timeline;
 pub mod tray;
 pub mod verdict;
 pub mod wait_graph;

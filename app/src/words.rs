@@ -52,6 +52,7 @@ pub mod strategy;
 pub mod summary;
 pub mod symptoms;
 pub mod tables;
+pub mod timeline;
 pub mod transcript;
 pub mod tray;
 pub mod units;

@@ -74,7 +74,8 @@ test('a lost update is missed, undone and won, and the path counts it', async ({
   await expect(page.locator('main')).not.toContainText(/seed|speed/i);
   await expect(lab.at('game-hint').locator('p')).toBeHidden();
   await expect(lab.at('game-undo')).toBeDisabled();
-  await expect(lab.at('game-program').locator('div', { hasText: 'bench.read' }).locator('b')).toHaveText(['buyer-1', 'buyer-2']);
+  await expect(lab.at('game-program').locator('li', { hasText: 'Read stock' }).locator('b')).toHaveText(['buyer-1', 'buyer-2']);
+  await expect(lab.at('game-program')).toContainText('update stock set');
   await expect(lab.at('step-rows')).toContainText('stock');
   await play(lab, [...steps('buyer-1', 2), 'step-buyer-2']);
   await ends(lab, 'not-yet');
@@ -106,11 +107,27 @@ test('on a phone a crash is undone, survives a reload, and wins', async ({ lab, 
   await expect(lab.at('game-faults')).toHaveText(/^1/);
   await expect(moves(lab)).toHaveCount(2);
   await play(lab, ['step-consumer-1', 'crash-consumer-1']);
-  await expect(moves(lab).last()).toBeInViewport();
+  await expect(lab.at('timeline-step').last()).toBeInViewport();
   expect((await new AxeBuilder({ page }).analyze()).violations).toEqual([]);
   await play(lab, [END]);
   await ends(lab, 'solved');
   expect(await page.evaluate(() => document.documentElement.scrollWidth)).toBe(360);
+});
+
+test('each actor heads its lane, and a solved board ends on the broken rows', async ({ lab, page }) => {
+  await page.setViewportSize({ width: 1440, height: 900 });
+  await open(lab, 'the-relay-dies');
+  await expect(lab.at('game-program')).toContainText('insert into shipments');
+  const solution = SOLUTIONS['the-relay-dies']!;
+  await play(lab, solution.slice(0, -1));
+  const [head, chip] = [await page.getByRole('group', { name: 'relay' }).boundingBox(), await lab.at('timeline-step').last().boundingBox()];
+  expect(chip!.y + chip!.height / 2).toBeCloseTo(head!.y + head!.height / 2, -1);
+  await play(lab, [END]);
+  await expect(lab.at('timeline-value')).toHaveText(['0', '1', '2']);
+  await expect(lab.at('game-steps')).not.toContainText('finds nothing');
+  await expect(lab.at('step-rows').locator('[data-wrong]')).toHaveCount(2);
+  await expect(lab.at('step-rows').locator('[data-wrong]').last()).toBeInViewport();
+  expect((await new AxeBuilder({ page }).analyze()).violations).toEqual([]);
 });
 
 test('a given run is stepped, and only a sound strategy wins it', async ({ lab, page }) => {
@@ -155,5 +172,7 @@ for (const [name, solution] of Object.entries(SOLUTIONS)) {
     await ends(lab, 'not-yet');
     await play(lab, ['game-restart', ...solution]);
     await ends(lab, 'solved');
+    await expect(lab.at('game-program').getByRole('listitem')).not.toHaveCount(0);
+    if (!solution.includes('game-try')) await expect(lab.at('step-rows').locator('[data-wrong]').first()).toBeInViewport();
   });
 }

@@ -55,8 +55,17 @@ test('a trigger charges twice, a bad save shows its output, and the fix holds in
   const before = page.getByTestId('test-card-before');
   const now = page.getByTestId('test-card-now');
   const billing = page.getByTestId('node-billing');
+  await page.setViewportSize({ width: 1440, height: 800 });
   await open(page, 'double-charge.toml');
   await expect(verdict).toHaveAttribute('data-verdict', 'broken', START);
+  await expect(page.getByTestId('timeline-value')).toHaveText(['0', '49', '98']);
+  const charges = page.getByTestId('timeline-step').filter({ hasText: /charged\s\+49/ });
+  await expect(charges).toHaveCount(2);
+  for (const part of [verdict, charges.first(), charges.last()]) await expect(part).toBeInViewport({ ratio: 1 });
+  await charges.first().click();
+  await expect(page.getByTestId('timeline-details').filter({ visible: true })).toContainText('charged 0 → 49');
+  await page.getByText('Show the recipe').click();
+  await expect(page.getByText('inbox/queries.sql')).toBeVisible();
   await expect(page.getByTestId('test-flow').getByRole('heading', { level: 3 })).toHaveText([
     'clients',
     'service',
@@ -87,9 +96,9 @@ test('a trigger charges twice, a bad save shows its output, and the fix holds in
 
   await writeFile(source, await readFile(join(folder, 'src/solution/billing.ts'), 'utf8'));
   await expect(now).toHaveAttribute('data-outcome', 'intact', START);
+  expect(await verdict.getAttribute('data-verdict'), 'no run is green before the search holds').toBe('holds');
   await expect(before).toHaveAttribute('data-outcome', 'broken');
   await expect(billing).toContainText('1 duplicate dropped');
-  await expect(verdict).toHaveAttribute('data-verdict', 'holds', START);
 
   await page.emulateMedia({ colorScheme: 'dark' });
   await page.setViewportSize({ width: 390, height: 844 });

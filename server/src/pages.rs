@@ -17,7 +17,8 @@ use axum::http::Method;
 use axum::http::request::Parts;
 use axum::response::Response;
 use axum::routing::{MethodRouter, get};
-use axum::{RequestExt, Router};
+use axum::{Json, RequestExt, Router};
+use lab::event::Entry;
 use leptos::context::{provide_context, use_context};
 use tower_http::compression::CompressionLayer;
 
@@ -57,9 +58,21 @@ pub fn router(state: &AppState) -> Router {
     let pages = PATHS
         .into_iter()
         .fold(Router::new(), |pages, (path, page)| pages.route(path, page_route(page, state)));
+    let pages = pages.route("/rehearsals/{challenge}", get(rehearsal).with_state(state.clone()));
     let files = site::files(&state.site, Router::new().fallback_service(page_route(Page::Missing, state)));
     // A page contains the catalog, which compresses well. Files that the builder has compressed pass unchanged.
     pages.fallback_service(files).layer(CompressionLayer::new().zstd(false))
+}
+
+/// The run from which a challenge's page learns what its actors will do.
+async fn rehearsal(
+    State(state): State<AppState>,
+    Path(name): Path<String>,
+) -> Result<Json<Vec<Entry>>, ApiError> {
+    let catalog = state.lab.catalog();
+    let challenge =
+        catalog.challenge(&name).ok_or_else(|| ApiError::NoSuchPath(format!("/rehearsals/{name}")))?;
+    Ok(Json(state.samples.rehearsal(&state.lab, challenge).await))
 }
 
 fn page_route(page: Page, state: &AppState) -> MethodRouter {

@@ -2,6 +2,7 @@
 //!
 //! These calls fail with a whole [`Problem`], because the form shows its errors beside the fields.
 
+use lab::event::Entry;
 use lab::explore::Reduced;
 use lab::hand::{ManualMove, Offer};
 use lab::matrix::Matrix;
@@ -11,11 +12,16 @@ use lab::wire::{Followed, Problem, RunSummary};
 use serde::de::DeserializeOwned;
 
 use super::transport::Method::{self, Delete, Get, Post, Put};
-use super::transport::{Response, json, send};
+use super::transport::{self, Failure, Response, json, send};
 use crate::platform::browser;
 use crate::words::client as words;
 
 const FOLLOW: &str = "/api/v1/follow";
+
+/// The journal of a whole run of a challenge, in the scheduler's own order.
+pub(crate) async fn rehearsal(challenge: &str) -> Result<Vec<Entry>, Failure> {
+    transport::call(Get, &format!("/rehearsals/{challenge}"), None).await?.parse()
+}
 
 /// Starts a run.
 ///

@@ -1,15 +1,19 @@
 //! Renders a challenge's own page: the task beside a stepper that has already started.
 
 mod board;
+mod moments;
 mod options;
 mod panes;
+mod plan;
 mod state;
 mod stepper;
+mod subject;
 
 use lab::challenge::{Challenge, Goal};
 use leptos::prelude::*;
 
 use self::options::Options;
+use self::plan::Plan;
 use self::state::Game;
 use self::stepper::Stepper;
 use super::frame::set_title;
@@ -42,12 +46,16 @@ fn Body(index: usize, shelf: CatalogHandle) -> impl IntoView {
     game.follow_runs();
     let name = challenge.name.clone();
     let options = (challenge.goal == Goal::Keep).then(|| view! { <Options game /> });
+    // A timeline needs the page's width, so its plan stands below it.
+    let (board, plan) =
+        if game.has_timeline() { ("timeline", None) } else { ("columns", Some(view! { <Plan game /> })) };
     view! {
         // The classroom's script reads these attributes.
         <div
             class="playground game"
             data-testid="game"
             data-challenge=name
+            data-board=board
             data-phase=move || game.phase()
             data-outcome=move || game.outcome_name()
             data-run=move || game.board.with(|board| board.run.clone())
@@ -57,6 +65,7 @@ fn Body(index: usize, shelf: CatalogHandle) -> impl IntoView {
                 {options}
             </div>
             <Stepper game index />
+            {plan}
         </div>
     }
 }

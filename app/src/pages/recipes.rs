@@ -113,6 +113,33 @@ pub fn show(name: &str) -> AnyView {
     .into_any()
 }
 
+/// A recipe as a part of a page that has no server behind it, folded. None if there is no recipe with this name.
+pub fn folded(name: &str) -> Option<AnyView> {
+    let recipe = words::find(name)?;
+    let items = |texts: &[&str]| texts.iter().map(|text| view! { <li>{with_code(text)}</li> }).each();
+    let titles = [words::SQL, words::TYPESCRIPT, words::PYTHON];
+    let code = titles.into_iter().zip(files(recipe)).map(|(title, files)| {
+        let is_open = title == words::SQL;
+        view! { <details open=is_open><summary>{title}</summary>{files}</details> }
+    });
+    let view = view! {
+        <details class="recipe-folded" data-testid="test-recipe" data-recipe=recipe.name>
+            <summary>{words::SHOW}</summary>
+            <div>
+                <div class="recipe-notes">
+                    <h3>{recipe.title}</h3>
+                    <p>{recipe.summary}</p>
+                    <ol>{items(recipe.steps)}</ol>
+                    <h3>{words::PITFALLS}</h3>
+                    <ul>{items(recipe.pitfalls)}</ul>
+                </div>
+                <div class="recipe-code">{code.each()}</div>
+            </div>
+        </details>
+    };
+    Some(view.into_any())
+}
+
 /// Links to the lab, the playground and the lessons.
 fn ways_to_try(recipe: &Recipe, catalog: &Catalog) -> Vec<AnyView> {
     let link = |testid: &'static str, href: String, text: String| {

@@ -22,7 +22,6 @@ pub use self::canvas::Painter;
 use self::canvas::{LivePicture, watch};
 use self::caption::Caption;
 use self::code::Code;
-pub(crate) use self::code::functions;
 use self::flow::Flows;
 pub use self::legend::{Legend, LegendItems};
 pub use self::screen_reader::Spoken;

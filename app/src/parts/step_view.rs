@@ -14,7 +14,6 @@ use leptos::prelude::*;
 pub use self::headline::{Headline, with_code, wrong_value};
 pub(crate) use self::lanes::LATEST;
 pub use self::lanes::{Layout, colour};
-pub(crate) use self::program::CURSOR;
 pub use self::program::Program;
 pub use self::rows::{Cell, Grid, Rows};
 pub(crate) use self::trace::outcome;

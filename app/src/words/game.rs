@@ -1,12 +1,16 @@
 //! Holds the texts of a challenge's own page.
 
+pub mod labels;
+
 use lab::catalog::Catalog;
 use lab::challenge::{Challenge, ChallengeResult, Goal, Means};
+use lab::names::RESERVATIONS;
 use lab::spec::{FaultKind, Spec};
 use lab::verdict::{Ruling, Verdict};
 
 use super::challenge::{caveat, outcome};
 use super::units::count;
+use super::{capital, hand};
 
 pub const UNKNOWN: &str = "No such challenge";
 pub const PLAY: &str = "Play";
@@ -31,6 +35,11 @@ pub const RESTART: &str = "Restart";
 pub const FINISH: &str = "Run to the end";
 pub const STRATEGY: &str = "Your strategy";
 pub const TRY: &str = "Replay with this choice";
+
+pub const PLAN: &str = "What each actor does";
+pub const ALL_STEPS: &str = "All steps";
+pub const EVENTS_APPLIED: &str = "events applied";
+pub const LATEST_EVENT: &str = "latest event";
 
 pub const IS_PAUSED: &str = "is paused; Step waits until it resumes";
 pub const IS_IDLE: &str = "is idle; Step waits for its next poll";
@@ -102,4 +111,33 @@ pub fn ending(
         }
         _ => sentence,
     }
+}
+
+/// A step of an actor's plan. `label` is its name in a choice.
+pub fn planned(label: &str, table: Option<&str>) -> String {
+    let text = match label {
+        "publish" => "publish the event",
+        "ack" => "acknowledge the message",
+        "remember" => "record the message's id",
+        "mark" => "mark the row as sent",
+        "apply" => "apply the event to the view",
+        "change" => "change the order",
+        "acquire" => "acquire the lease",
+        "release" if table == Some(RESERVATIONS) => "release the stock",
+        "release" => "release the lease",
+        "reserve" => "reserve the stock",
+        "pay" => "take the payment",
+        "refund" => "refund the payment",
+        "log" => "log the progress",
+        "conclude" => "record the order's result",
+        "recover" => "after a restart, read the unfinished orders",
+        "read" | "write" | "look" | "order" | "outbox" | "claim" => return capital(hand::step(label, table)),
+        _ => return capital(hand::step(label, None)),
+    };
+    capital(text.to_owned())
+}
+
+/// Says that a table lacks the row that the invariant requires.
+pub fn no_row(table: &str) -> String {
+    format!("{table}: no row")
 }

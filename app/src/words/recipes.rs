@@ -25,6 +25,8 @@ pub const IN_YOUR_SERVICE: &str = "In your own service";
 /// The kind of a search hit.
 pub const KIND: &str = "Recipe";
 
+/// Opens a recipe inside a report.
+pub(crate) const SHOW: &str = "Show the recipe";
 /// The heading of the steps.
 pub const STEPS: &str = "How it works";
 /// The heading of the pitfalls.

@@ -1,4 +1,4 @@
-//! Runs each lab's classic failure and the tour once, for the home page; these runs are not stored or listed.
+//! Runs each lab's classic failure, the tour and each challenge once, for their pages; these runs are not stored or listed.
 
 use std::collections::HashMap;
 use std::sync::{Arc, Mutex, PoisonError};
@@ -6,13 +6,17 @@ use std::time::Duration;
 
 use engine::Lab;
 use lab::catalog::Catalog;
+use lab::challenge::Challenge;
 use lab::event::Entry;
+use lab::schedule::Schedule;
 use lab::spec::{Pace, Spec};
 use lab::system::TourRecording;
 use tokio::sync::OnceCell;
 
 /// How long the home page waits for the tour's recording. It is then served without it.
 const TOUR_WAIT_MAX: Duration = Duration::from_secs(20);
+/// The time limit of a challenge's rehearsal, with its wait for the others.
+const REHEARSAL_MAX: Duration = Duration::from_secs(20);
 
 /// The real runs that the home page shows.
 #[derive(Debug, Default)]
@@ -20,6 +24,8 @@ pub struct Samples {
     /// By scenario.
     journals: Mutex<HashMap<String, Vec<Entry>>>,
     tour: OnceCell<TourRecording>,
+    /// By challenge. The lock is held during a run, so that a class which opens one challenge causes one run.
+    rehearsals: tokio::sync::Mutex<HashMap<String, Vec<Entry>>>,
 }
 
 impl Samples {
@@ -39,6 +45,23 @@ impl Samples {
     /// Returns the journal of a scenario's sample run, once it has finished.
     pub fn of(&self, scenario: &str) -> Option<Vec<Entry>> {
         self.journals.lock().unwrap_or_else(PoisonError::into_inner).get(scenario).cloned()
+    }
+
+    /// Returns the journal of a whole run of a challenge, or no entries if it cannot be made now.
+    pub(crate) async fn rehearsal(&self, lab: &Lab, challenge: &Challenge) -> Vec<Entry> {
+        let rehearse = async {
+            let mut rehearsals = self.rehearsals.lock().await;
+            if !rehearsals.contains_key(&challenge.name) {
+                let spec =
+                    Spec { schedule: Schedule::Recorded { choices: Vec::new() }, ..challenge.game_spec() };
+                let entries = lab.run_headless(spec, |_| ()).await;
+                let entries =
+                    entries.inspect_err(|error| tracing::warn!(%error, "a challenge has no rehearsal"));
+                rehearsals.insert(challenge.name.clone(), entries.ok()?);
+            }
+            rehearsals.get(&challenge.name).cloned()
+        };
+        tokio::time::timeout(REHEARSAL_MAX, rehearse).await.ok().flatten().unwrap_or_default()
     }
 
     /// Returns the traces of the tour. The first visitor has them recorded, so a server without one does not pay for it.

@@ -10,6 +10,7 @@ use crate::pages::playground::results::{self, Banner};
 use crate::pages::playground::shown::Shown;
 use crate::pages::playground::{manual, trace};
 use crate::parts::step_view::{Program, StepView, Trace};
+use crate::parts::timeline::{Timeline, TimelineView};
 use crate::parts::widgets::Button;
 use crate::platform::browser;
 use crate::platform::reactive::{flag, text};
@@ -36,8 +37,13 @@ pub fn Breaking(page: Exercise, about: StoredValue<About>) -> impl IntoView {
         let program = about.with_value(|about| Program::of("exercise-starter", &about.starter));
         let (program, rows) =
             (Some(program.with_cursors(next_lines)), played.as_ref().and_then(|played| played.rows()));
+        let timeline = played.as_ref().zip(trace.as_ref()).and_then(|(played, trace)| {
+            let timeline = Timeline::of_script(trace, &played.interleaving.steps)?;
+            let timeline = Timeline { is_unfinished: played.verdict.is_none(), ..timeline };
+            Some(view! { <TimelineView timeline /> })
+        });
         let (trace, label) = (trace.unwrap_or_default(), playground_words::STEPS);
-        view! { <StepView trace label testid="sql-lanes" program rows invitation=words::HOW_TO_STEP /> }
+        view! { {timeline}<StepView trace label testid="sql-lanes" program rows invitation=words::HOW_TO_STEP /> }
     };
     let latest = move || {
         let played = page.played.get().filter(|played| played.verdict.is_none())?;

@@ -10,6 +10,7 @@ use crate::client::transport::Failure;
 use crate::pages::playground::notes;
 use crate::pages::playground::shown::Shown;
 use crate::parts::step_view::{Headline, StepView, Trace, wrong_value};
+use crate::parts::timeline::{Timeline, TimelineView};
 use crate::words::{exercises as words, playground as playground_words, step_view};
 
 /// The id of the panel.
@@ -114,7 +115,9 @@ fn counterexample(grade: &Grade) -> AnyView {
     if shown.interleaving.steps.is_empty() {
         return ().into_any();
     }
-    let trace = Trace::of_exercise(&shown.sessions, &shown.interleaving.steps, shown.cause()).folded();
+    let trace = Trace::of_exercise(&shown.sessions, &shown.interleaving.steps, shown.cause());
+    let timeline = Timeline::of_script(&trace, &shown.interleaving.steps);
+    let (timeline, trace) = (timeline.map(|timeline| view! { <TimelineView timeline /> }), trace.folded());
     let State { name, rows, requests, .. } = grade.state.clone();
     let requests = requests.into_iter().filter(|request| !request.inputs.is_empty());
     let requests =
@@ -124,6 +127,7 @@ fn counterexample(grade: &Grade) -> AnyView {
         {(!rows.is_empty()).then(|| given::code(&rows))}
         <ul class="exercise-requests">{requests.collect_view()}</ul>
         <h3>{words::COUNTEREXAMPLE}</h3>
+        {timeline}
         <StepView trace label=words::COUNTEREXAMPLE testid="sql-lanes" rows=shown.rows() />
     }
     .into_any()

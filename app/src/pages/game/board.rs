@@ -6,7 +6,7 @@ use lab::event::{Entry, Event};
 use lab::hand::{ActorState, ActorStatus};
 use lab::schedule::{self, Choice, Schedule};
 use lab::spec::Spec;
-use lab::verdict::{Ruling, Verdict};
+use lab::verdict::{Judgement, Ruling};
 use leptos::prelude::*;
 
 use crate::sql::{Weight, essential};
@@ -20,6 +20,8 @@ pub struct Board {
     pub run: String,
     /// The spec that reaches this moment again.
     pub spec: Option<Spec>,
+    /// The invariant that the run breaks, or else the challenge's.
+    pub invariant: String,
     /// The initial rows, in a sentence.
     pub setup: String,
     pub actors: Vec<Actor>,
@@ -36,8 +38,8 @@ pub struct Actor {
     /// Its next step, or why it has none.
     pub next: String,
     pub can_step: bool,
-    /// The line of its next step in the strategy's source.
-    pub line: Option<u32>,
+    /// Its next step, as a choice names it.
+    pub step: Option<String>,
     /// Its next step, if it stands directly before one. Only there can a fault be injected.
     pub point: Option<Choice>,
 }
@@ -49,8 +51,6 @@ pub struct Move {
     pub column: usize,
     /// The index of the entry in the journal.
     pub entry: usize,
-    /// The line of the strategy's source that made it.
-    pub line: Option<u32>,
     /// The step that the entry belongs to. Other entries are consequences of the step before them.
     pub step: Option<String>,
     pub sentence: String,
@@ -76,6 +76,8 @@ pub struct Ending {
     pub sentence: String,
     /// The final rows, in a sentence.
     pub rows: String,
+    /// The name of the violation, if an invariant broke.
+    pub anomaly: Option<String>,
 }
 
 impl Board {
@@ -96,6 +98,13 @@ impl Board {
         let sentence_of = |is_wanted: fn(&Event) -> bool| {
             entries.iter().find(|entry| is_wanted(&entry.event)).map(|entry| replay.said(entry))
         };
+        let broken = verdict.as_ref().and_then(|verdict| {
+            let mut broken = verdict.judgements.iter().filter(|judgement| judgement.ruling == Ruling::Broken);
+            broken
+                .clone()
+                .find(|judgement| judgement.invariant == challenge.invariant)
+                .or_else(|| broken.next())
+        });
         let ending = verdict.as_ref().map(|verdict| {
             let result = challenge.outcome(&run.spec, verdict, challenge::struck(&entries), catalog);
             let rows = sentence_of(|event| matches!(event, Event::ServiceRead { .. }))
@@ -104,6 +113,7 @@ impl Board {
                 is_solved: result == ChallengeResult::Solved,
                 sentence: words::ending(challenge, &result, &run.spec, verdict, catalog),
                 rows: rows.unwrap_or_default(),
+                anomaly: broken.and_then(|broken| Some(catalog.invariant(&broken.invariant)?.breach.clone())),
             }
         });
         let schedule = if run.spec.schedule.is_by_hand() {
@@ -114,9 +124,10 @@ impl Board {
         Some(Self {
             run: run.id,
             spec: Some(Spec { schedule, ..run.spec }),
+            invariant: broken.map_or(&challenge.invariant, |broken| &broken.invariant).clone(),
             setup: sentence_of(|event| matches!(event, Event::Setup { .. })).unwrap_or_default(),
             actors: header.actors.iter().map(actor).collect(),
-            moves: moves(replay, &entries, &header.actors, verdict.as_ref()),
+            moves: moves(replay, &entries, &header.actors, broken),
             ending,
             entries,
         })
@@ -140,7 +151,7 @@ impl Board {
             Actor {
                 name: actor.name.clone(),
                 next,
-                line: own.and_then(|made| made.line),
+                step: own.and_then(|made| made.step.clone()),
                 can_step: column == upcoming.column,
                 point: None,
             }
@@ -164,7 +175,7 @@ impl Board {
 }
 
 impl Actor {
-    fn of(ActorStatus { actor, stand, line }: &ActorStatus, entries: &[Entry]) -> Self {
+    fn of(ActorStatus { actor, stand, .. }: &ActorStatus, entries: &[Entry]) -> Self {
         let last =
             entries.iter().rfind(|entry| entry.actor.as_deref() == Some(actor)).map(|entry| &entry.event);
         let next = match (stand, last) {
@@ -179,22 +190,25 @@ impl Actor {
             (ActorState::AtStep { .. }, _) => words::next(&hand::stand(stand)),
             _ => hand::stand(stand),
         };
-        let point = match stand {
-            ActorState::AtStep { step, .. } => format!("{actor}/{step}").parse().ok(),
+        let step = match stand {
+            ActorState::AtStep { step, .. } => Some(step.to_string()),
             _ => None,
         };
-        Self { name: actor.clone(), next, line: *line, can_step: stand.may_be_chosen(), point }
+        let point = step.as_ref().and_then(|step| format!("{actor}/{step}").parse().ok());
+        Self { name: actor.clone(), next, step, can_step: stand.may_be_chosen(), point }
     }
 }
 
-/// Returns the actors' entries without bookkeeping. Repeated refusals of a lease are listed once.
-fn moves(replay: Replay, entries: &[Entry], actors: &[String], verdict: Option<&Verdict>) -> Vec<Move> {
-    let judgements = verdict.into_iter().flat_map(|verdict| &verdict.judgements);
-    let broken = judgements.filter(|judgement| judgement.ruling == Ruling::Broken);
-    let cited: Vec<u64> = broken.flat_map(|judgement| &judgement.evidence).map(|cited| cited.seq).collect();
+/// Returns the actors' entries without bookkeeping. Repeated refusals of a lease are listed once, and a finished run has
+/// no idle polls.
+fn moves(replay: Replay, entries: &[Entry], actors: &[String], broken: Option<&Judgement>) -> Vec<Move> {
+    let cited: Vec<u64> =
+        broken.iter().flat_map(|judgement| &judgement.evidence).map(|cited| cited.seq).collect();
+    let has_ended = replay.verdict.with_untracked(Option::is_some);
     let as_move = |(index, entry): (usize, &Entry)| {
         let kind = match entry.event {
             Event::OperationBegan { .. } | Event::Thought { .. } | Event::Departed { .. } => return None,
+            Event::NothingThere if has_ended && !cited.contains(&entry.seq) => return None,
             Event::Blocked { .. } | Event::Queued { .. } => MoveKind::Waits,
             Event::LeaseRefused { .. } => MoveKind::LeaseRefused,
             Event::Crashed | Event::Paused { .. } | Event::ConfirmLost { .. } | Event::NoAnswer(_) => {
@@ -205,7 +219,6 @@ fn moves(replay: Replay, entries: &[Entry], actors: &[String], verdict: Option<&
         Some(Move {
             column: actors.iter().position(|actor| entry.actor.as_deref() == Some(actor))?,
             entry: index,
-            line: entry.line,
             step: entry.step.as_deref().map(str::to_owned),
             sentence: replay.said(entry),
             statements: essential(&entry.sql),

@@ -1,18 +1,34 @@
-//! Turns a challenge's board into what the step view draws: its lines, the strategy's code and the rows.
+//! Turns a challenge's board into what the step view draws: its lines and the rows.
 
 use std::collections::BTreeMap;
 
-use lab::catalog::Catalog;
-use lab::event::{Entry, Fields, RowRef, Value};
+use lab::event::{Entry, Event, Fields, RowRef};
 use lab::tables::{Tables, key_of};
 use script_report::Table;
 
 use super::board::{Board, Move, MoveKind};
-use crate::parts::stage_view::functions;
-use crate::parts::step_view::{Kind, Line, Program, Rows, State, Trace};
+use super::subject::{self, text};
+use crate::parts::step_view::{Grid, Kind, Line, Rows, State, Trace};
+use crate::words::game as words;
 
-/// Columns that only the checks read.
-const BOOKKEEPING: [&str; 2] = ["last_op", "at_us"];
+/// Columns that only the checks and other strategies read.
+const BOOKKEEPING: [&str; 13] = [
+    "last_op",
+    "at_us",
+    "until_us",
+    "stamp_us",
+    "handled_us",
+    "claimed_by",
+    "place",
+    "revision",
+    "request",
+    "previous_op",
+    "previous_event",
+    "previous_state",
+    "previous_version",
+];
+
+type Row = (RowRef, Fields);
 
 pub fn trace(board: &Board) -> Trace {
     let mut steps = 0;
@@ -46,54 +62,47 @@ pub fn trace(board: &Board) -> Trace {
     }
 }
 
-/// The strategy's functions. Their comments would give the answer away.
-pub fn program(board: &Board, catalog: &Catalog) -> Option<Program> {
-    let spec = board.spec.as_ref()?;
-    let source = &catalog.strategy(&spec.scenario, &spec.strategy)?.source;
-    let code = functions(source).into_iter().filter(|(_, line)| !line.trim_start().starts_with("//"));
-    // An indentation of two spaces leaves a narrow pane more room.
-    let lines: Vec<_> = code.map(|(number, line)| (number as usize, line.replace("    ", "  "))).collect();
-    let program = Program { testid: "game-program", lines, cursors: Vec::new() };
-    let mut program =
-        program.with_cursors(board.actors.iter().map(|actor| actor.line.map(|line| line as usize)));
-    // The listing scrolls to its first cursor.
-    let mover = board.moves.last().map(|last| last.column);
-    program.cursors.sort_by_key(|(lane, _)| Some(*lane) != mover);
-    (!program.lines.is_empty()).then_some(program)
-}
-
-/// The committed rows, with the changes of the latest step.
+/// The committed rows, with the changes of the latest step. A finished run has the judged tables first, with the wrong rows
+/// marked.
 pub fn rows(board: &Board) -> Option<Rows> {
     let now = tables(&board.entries);
-    let latest = board.moves.iter().rfind(|made| made.step.is_some());
-    let mut before = tables(latest.map_or(&board.entries, |latest| &board.entries[..latest.entry]));
-    // A table appears with its first row.
-    for table in &now {
-        if before.iter().all(|earlier| earlier.name != table.name) {
-            before.push(Table { rows: Vec::new(), ..table.clone() });
-        }
+    let latest = board.moves.iter().rfind(|made| made.step.is_some()).filter(|_| board.ending.is_none());
+    let before = tables(latest.map_or(&board.entries, |latest| &board.entries[..latest.entry]));
+    let grid = |(name, rows): (&String, &Vec<Row>)| {
+        let (table, earlier) = (table(name, rows), table(name, before.get(name).map_or(&[], Vec::as_slice)));
+        let wrong = rows.iter().enumerate().filter(|(_, (row, _))| subject::is_wrong(board, row));
+        Grid { wrong_rows: wrong.map(|(index, _)| index).collect(), ..Grid::of(&table, Some(&earlier)) }
+    };
+    let mut rows = Rows::after_step(board.steps(), &[], None);
+    rows.grids = now.iter().map(grid).collect();
+    if let Some(ending) = &board.ending {
+        let judged = subject::tables(board);
+        rows.grids.sort_by_key(|grid| !judged.contains(&grid.name.as_str()));
+        let missing = judged.iter().filter(|name| ending.anomaly.is_some() && !now.contains_key(**name));
+        rows.missing = missing.map(|name| words::no_row(name)).collect();
     }
-    (!now.is_empty()).then(|| Rows::after_step(board.steps(), &now, Some(&before)))
+    (!rows.grids.is_empty() || !rows.missing.is_empty()).then_some(rows)
 }
 
-fn tables(entries: &[Entry]) -> Vec<Table> {
-    let state = Tables::after(entries);
-    let mut by_table: BTreeMap<&str, Vec<(&RowRef, &Fields)>> = BTreeMap::new();
-    for (row, fields) in &state.rows {
-        by_table.entry(row.table.as_str()).or_default().push((row, fields));
+/// A table appears with its first row. The provider's charges count as one.
+fn tables(entries: &[Entry]) -> BTreeMap<String, Vec<Row>> {
+    let charges = entries.iter().flat_map(|entry| match &entry.event {
+        Event::ServiceRead { records, .. } => records.as_slice(),
+        _ => &[],
+    });
+    let charges = charges.map(|record| (record.row.clone(), record.fields.clone()));
+    let mut by_table: BTreeMap<String, Vec<Row>> = BTreeMap::new();
+    for (row, fields) in Tables::after(entries).rows.into_iter().chain(charges) {
+        by_table.entry(row.table.to_string()).or_default().push((row, fields));
     }
-    by_table.into_iter().map(|(name, rows)| table(name, &rows)).collect()
+    by_table
 }
 
-fn table(name: &str, rows: &[(&RowRef, &Fields)]) -> Table {
+fn table(name: &str, rows: &[Row]) -> Table {
     let key = key_of(name);
     let fields = rows.iter().take(1).flat_map(|(_, fields)| fields.keys());
     let fields: Vec<_> = fields.filter(|field| !BOOKKEEPING.contains(&field.as_str())).collect();
-    let text = |value: &Value| match value {
-        Value::Text(text) => text.to_string(),
-        other => other.to_string(),
-    };
-    let cells = |(row, values): &(&RowRef, &Fields)| {
+    let cells = |(row, values): &Row| {
         let key = key.map(|_| Some(row.key.to_string()));
         key.into_iter().chain(fields.iter().map(|field| values.get(*field).map(text))).collect()
     };

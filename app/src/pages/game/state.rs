@@ -3,6 +3,7 @@
 //! A run cannot go back or accept a new fault. So Undo, Crash and Pause start a new run that replays the steps so far.
 
 use lab::challenge::{Challenge, Goal};
+use lab::event::Entry;
 use lab::hand::{ManualMove, MoveAction, Mover};
 use lab::schedule::{Choice, Schedule};
 use lab::spec::{FaultKind, InjectedFault, Spec};
@@ -10,7 +11,7 @@ use lab::wire::RunState;
 use leptos::prelude::*;
 use leptos::task::{spawn_local, tick};
 
-use super::board::Board;
+use super::board::{Actor, Board};
 use crate::client::runs;
 use crate::pages::run::start_feed;
 use crate::platform::browser::{self, StoredList};
@@ -39,6 +40,8 @@ pub struct Game {
     replay: Replay,
     /// The run when it last waited for the player, or ended.
     latest: RwSignal<Board>,
+    /// A whole run of the challenge, which shows the steps that the player has not reached yet.
+    rehearsal: RwSignal<Vec<Entry>>,
     /// Where the interleaving is given, the run is played at once, and this many of its steps are shown.
     revealed: RwSignal<Option<usize>>,
     /// For each move of the player, the spec that reaches the moment before it.
@@ -66,6 +69,7 @@ impl Game {
             problem: RwSignal::new(None),
             replay: Replay::default(),
             latest,
+            rehearsal: RwSignal::default(),
             revealed,
             history: RwSignal::default(),
             is_busy: RwSignal::new(true),
@@ -83,6 +87,11 @@ impl Game {
         let spec = history.pop().unwrap_or_else(|| self.challenge.with_value(Challenge::game_spec));
         self.history.set(history);
         self.play(spec);
+        if !self.is_given() {
+            let name = self.challenge.with_value(|challenge| challenge.name.clone());
+            // Without it, the plan grows with the player's steps.
+            spawn_local(async move { self.rehearsal.set(runs::rehearsal(&name).await.unwrap_or_default()) });
+        }
         // An abandoned run would hold its slot until the idle limit.
         window_event_listener_untyped("pagehide", move |_| {
             if let Some(id) = self.open_run() {
@@ -146,6 +155,24 @@ impl Game {
         }
         self.latest.set(board);
         self.is_busy.set(false);
+    }
+
+    /// Reads the actors, and every entry that shows what they do (tracked).
+    pub fn with_known_entries<T>(
+        self,
+        read: impl FnOnce(&[Actor], &mut dyn Iterator<Item = &Entry>) -> T,
+    ) -> T {
+        self.rehearsal.with(|rehearsal| {
+            self.latest.with(|latest| read(&latest.actors, &mut rehearsal.iter().chain(&latest.entries)))
+        })
+    }
+
+    /// Whether the board is a timeline. Two sessions of SQL read better as columns.
+    pub fn has_timeline(self) -> bool {
+        let spec = self.challenge.with_value(|challenge| challenge.spec.clone());
+        self.shelf.with_value(|catalog| {
+            catalog.scenario(&spec.lab, &spec.scenario).is_some_and(|card| card.messages)
+        })
     }
 
     /// The state that tests wait for (tracked).

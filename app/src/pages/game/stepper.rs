@@ -5,19 +5,21 @@ use leptos::prelude::*;
 
 use super::board::{Actor, Ending};
 use super::options::OPTIONS;
-use super::panes;
+use super::plan::Plan;
 use super::state::Game;
+use super::{moments, panes};
 use crate::pages::lessons;
 use crate::parts::challenge::game_address;
-use crate::parts::step_view::{CURSOR, LATEST, StepView, colour};
+use crate::parts::step_view::{LATEST, Rows, StepView, colour};
+use crate::parts::timeline::{self, TimelineView};
 use crate::parts::widgets::Button;
 use crate::platform::browser;
 use crate::platform::reactive::{Each, flag, text};
 use crate::testids;
 use crate::words::{challenge as challenge_words, game as words};
 
-/// The lines of the program that stay visible around a cursor.
-const LINES_AROUND: i32 = 2;
+/// The id of the element that follows the rows.
+const END: &str = "game-end";
 
 /// The stepper of the challenge at this position in the catalog.
 #[component]
@@ -114,25 +116,35 @@ fn fault_button(game: Game, kind: FaultKind, name: &str, actor: Memo<Actor>) -> 
 
 #[component]
 fn Moves(game: Game) -> impl IntoView {
-    Effect::new(move || {
-        if game.board.with(|board| !board.moves.is_empty()) {
-            browser::scroll_soon(LATEST, false);
-        }
-        browser::reveal_soon(CURSOR.to_owned(), LINES_AROUND);
+    let has_timeline = game.has_timeline();
+    Effect::new(move || match game.board.with(|board| (board.moves.is_empty(), board.ending.is_some())) {
+        (true, _) => {}
+        (_, true) => browser::scroll_soon(END, false),
+        (_, false) => browser::scroll_soon(if has_timeline { timeline::LATEST } else { LATEST }, false),
     });
-    let lines = move || {
-        game.board.with(|board| {
-            let invitation = words::how(game.challenge.with_value(|challenge| challenge.means));
-            let program = game.shelf.with_value(|catalog| panes::program(board, catalog));
-            let (trace, rows) = (panes::trace(board), panes::rows(board));
-            let final_rows = board.ending.as_ref().map(|ending| ending.rows.clone());
-            view! {
-                <p class="quiet">{board.setup.clone()}</p>
-                <StepView trace label=words::STEPS testid="game-steps" mark_testid="game-evidence" program rows invitation />
-                <p class="quiet">{final_rows}</p>
-            }
+    let invitation = move || {
+        let how = || words::how(game.challenge.with_value(|challenge| challenge.means));
+        game.board
+            .with(|board| board.moves.is_empty())
+            .then(|| view! { <p class="step-invitation">{how()}</p> })
+    };
+    let steps = move || {
+        let (setup, trace) = game.board.with(|board| (board.setup.clone(), panes::trace(board)));
+        view! {
+            <p class="quiet game-setup">{setup}</p>
+            <StepView trace label=words::STEPS testid="game-steps" mark_testid="game-evidence" />
+        }
+    };
+    let rows = move || game.board.with(panes::rows).map(Rows::view);
+    let rows = view! { <div class="step-view game-rows">{rows}</div><div id=END></div> }.into_any();
+    let final_rows = move || game.board.with(|board| board.ending.as_ref().map(|ending| ending.rows.clone()));
+    let final_rows = view! { <p class="quiet">{final_rows}</p> }.into_any();
+    let lines = if has_timeline {
+        let timeline = move || view! { <TimelineView timeline=game.board.with(moments::timeline) /> };
+        view! { {timeline}{invitation}{rows}<Plan game /><h2>{words::ALL_STEPS}</h2>{steps}{final_rows} }
             .into_any()
-        })
+    } else {
+        view! { {steps}{invitation}{rows}{final_rows} }.into_any()
     };
     let latest = move || game.board.with(|board| board.moves.last().map(|last| last.sentence.clone()));
     view! {

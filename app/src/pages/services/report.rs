@@ -129,7 +129,7 @@ fn grid(row: &ChangedRow) -> Grid {
         name: format!("{}, {}", row.table, row.key),
         columns: row.cells.iter().map(|cell| cell.column.clone()).collect(),
         rows: vec![row.cells.iter().map(|cell| Cell::new(cell.old.clone(), cell.new.clone())).collect()],
-        has_more: false,
+        ..Grid::default()
     }
 }
 

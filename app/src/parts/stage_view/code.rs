@@ -92,7 +92,7 @@ fn listing(source: &str, entries: &[Entry], ahead: &[ActorStatus]) -> AnyView {
 }
 
 /// Returns the numbered lines of the async functions, which take the steps, with an empty line between two functions.
-pub(crate) fn functions(source: &str) -> Vec<(u32, &str)> {
+fn functions(source: &str) -> Vec<(u32, &str)> {
     let (mut lines, mut is_inside) = (Vec::new(), false);
     for (number, line) in (1..).zip(source.lines()) {
         if !line.starts_with([' ', '/']) && line.contains("async fn") {

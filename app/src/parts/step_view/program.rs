@@ -7,7 +7,7 @@ use crate::platform::reactive::Each;
 use crate::words::step_view as words;
 
 /// The id of the line that has the first cursor.
-pub(crate) const CURSOR: &str = "step-cursor";
+const CURSOR: &str = "step-cursor";
 
 /// A listing.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]

@@ -23,6 +23,8 @@ pub struct Rows {
     pub grids: Vec<Grid>,
     /// Sentences below them.
     pub notes: Vec<String>,
+    /// Sentences on rows that should exist.
+    pub missing: Vec<String>,
     /// The tables after a serial order, if none gives these.
     serial: Vec<Grid>,
     /// Each with the values that it compared, if they are known.
@@ -41,6 +43,8 @@ pub struct Grid {
     pub rows: Vec<Vec<Cell>>,
     /// Whether the table has more rows than these.
     pub has_more: bool,
+    /// The indexes of the rows that break an invariant.
+    pub wrong_rows: Vec<usize>,
 }
 
 /// A value, and the one before it.
@@ -101,14 +105,23 @@ impl Grid {
             rows.sort_by_key(|row| row.iter().all(|cell| cell.old == cell.new));
             rows.truncate(ROWS_SHOWN);
         }
-        Self { name: table.name.clone(), columns: table.columns.clone(), rows, has_more }
+        Self {
+            name: table.name.clone(),
+            columns: table.columns.clone(),
+            rows,
+            has_more,
+            wrong_rows: Vec::new(),
+        }
     }
 
     fn view(self) -> AnyView {
         let more = self.has_more.then(|| quiet(step_view::more_rows(self.rows.len())));
         let heads = self.columns.into_iter().map(|column| view! { <th scope="col">{column}</th> }).each();
-        let row = |row: Vec<Cell>| view! { <tr>{row.into_iter().map(Cell::view).each()}</tr> };
-        let (name, rows) = (self.name, self.rows.into_iter().map(row).each());
+        let row = |(index, row): (usize, Vec<Cell>)| {
+            let wrong = self.wrong_rows.contains(&index).then_some("true");
+            view! { <tr data-wrong=wrong>{row.into_iter().map(Cell::view).each()}</tr> }
+        };
+        let (name, rows) = (self.name, self.rows.into_iter().enumerate().map(row).each());
         view! {
             <div>
                 <table><caption>{name}</caption><thead><tr>{heads}</tr></thead><tbody>{rows}</tbody></table>
@@ -152,7 +165,7 @@ impl Rows {
         }
     }
 
-    pub(super) fn view(self) -> AnyView {
+    pub(crate) fn view(self) -> AnyView {
         let invariants = self.invariants.into_iter().map(invariant).each();
         let invariants = (!invariants.is_empty()).then(|| {
             view! { <h3>{words::INVARIANTS}</h3><ul class="sql-invariants">{invariants}</ul> }.into_any()
@@ -160,7 +173,8 @@ impl Rows {
         let (rows, serial) =
             (tables(self.title, self.grids), tables(words::SERIAL_ROWS.to_owned(), self.serial));
         let notes = self.notes.into_iter().map(quiet).each();
-        view! { <div class="step-rows" data-testid=self.testid>{rows}{notes}{serial}{invariants}</div> }
+        let missing = self.missing.into_iter().map(|text| view! { <p data-wrong="true">{text}</p> }).each();
+        view! { <div class="step-rows" data-testid=self.testid>{rows}{missing}{notes}{serial}{invariants}</div> }
             .into_any()
     }
 }

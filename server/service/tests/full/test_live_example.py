@@ -40,6 +40,23 @@ class Example(Case):
     def test_expiry_charges_twice(self) -> None:
         self.assert_fixed_by_solution("double-charge.toml", "expire: billing", "billing.ts", "handled twice")
 
+    def test_lost_message_is_named_although_the_invariants_hold(self) -> None:
+        with page_for(self, (EVENTS / "double-charge.toml").read_text()) as page:
+            page.await_search()
+            self.assertEqual(page.press("crash: relay .*before it publishes"), "undecided")
+            self.assertIn("published to orders: 0, but 1 without the crash", text_of(page.parts["card"]))
+            self.assertEqual(page.press("crash: billing .*before it commits"), "broken")
+            self.assertNotIn("is lost", text_of(page.parts["card"]))
+
+    def test_three_orders_give_each_trigger_work(self) -> None:
+        with page_for(self, (EVENTS / "three-orders.toml").read_text()) as page:
+            self.assertEqual(page.await_search(), "holds")
+            self.assertEqual(page.press("reorder"), "broken")
+            self.assertRegex(text_of(page.parts["picture"]), "order_view, order_id order-1 status")
+            self.assertIn('data-tone="warning"', page.parts["status"])
+            self.assertEqual(page.press("burst"), "intact")
+            self.assertEqual(len(re.findall(r'aria-label="relay: publishes', page.parts["picture"])), 4)
+
     def test_counterexample_whose_fault_no_longer_strikes_is_not_called_intact(self) -> None:
         with page_for(self, (EVENTS / "lost-event.toml").read_text()) as page:
             self.assertEqual(page.await_search(), "broken")

@@ -2,8 +2,10 @@
 
 pub(super) mod lanes;
 pub(super) mod summary;
+pub(super) mod timeline;
 
 use app::parts::step_view::{Headline, Rows, StepView, Trace, with_code, wrong_value};
+use app::parts::timeline::{Timeline, TimelineView};
 use app::words::{playground as words, step_view};
 use engine::script::{Cause, Verdict};
 use leptos::nonce::Nonce;
@@ -24,6 +26,8 @@ const STYLE: &str = concat!(
     include_str!("../../../../style/base.css"),
     include_str!("../../../../style/parts/button.css"),
     include_str!("../../../../style/parts/step-view.css"),
+    include_str!("../../../../style/parts/timeline.css"),
+    include_str!("../../../../style/pages/recipes.css"),
     include_str!("../../../../style/pages/playground.css"),
     include_str!("../../../../style/pages/playground-results.css"),
     include_str!("html/style.css"),
@@ -33,13 +37,14 @@ pub(super) fn document(outcomes: &[Outcome]) -> String {
     let is_one = outcomes.len() == 1;
     let section = |(index, outcome): (usize, &Outcome)| {
         let name = (!is_one).then(|| view! { <h2 class="test-file">{outcome.file.clone()}</h2> });
+        let picture = outcome.result.as_ref().ok().and_then(timeline_of).map(picture);
         let details = outcome.result.as_ref().ok().map(details);
         let repetition =
             outcome.result.as_ref().ok().and_then(|tested| text::repetition(tested, &outcome.style()));
         let repetition = repetition.map(|line| view! { <pre data-testid="test-replay">{line}</pre> });
         view! {
             <section class="panel sql-result" id=format!("file-{index}")>
-                {name}{verdict(&outcome.result)}{details}{repetition}
+                {name}{verdict(&outcome.result, None)}{picture}{details}{repetition}
             </section>
         }
         .into_any()
@@ -111,6 +116,26 @@ pub(super) fn steps(trace: Trace, testid: &'static str, rows: Option<Rows>) -> A
     view! { <StepView trace label=words::STEPS testid rows /> }.into_any()
 }
 
+pub(super) fn picture(timeline: Timeline) -> AnyView {
+    view! { <TimelineView timeline /> }.into_any()
+}
+
+/// The timeline of the counterexample, if it needs one.
+pub(super) fn timeline_of(tested: &Tested) -> Option<Timeline> {
+    timeline::of(&Some(lanes_of(tested)).filter(timeline::is_needed)?, tested.details.summary.as_ref(), true)
+}
+
+fn lanes_of(tested: &Tested) -> lanes::Lanes<'_> {
+    lanes::Lanes {
+        sessions: &tested.report().sessions,
+        steps: &tested.report().counterexample,
+        kinds: &tested.details.step_kinds,
+        roles: &tested.details.step_roles,
+        changes: &tested.details.changes,
+        explanation: tested.checked.explanation.as_ref(),
+    }
+}
+
 /// What the service's processes printed.
 pub(super) fn output(all: &[Output]) -> AnyView {
     let printed = all.iter().filter(|output| !output.text.trim().is_empty()).map(|output| {
@@ -137,7 +162,8 @@ pub(super) fn failure(failure: &Failure) -> AnyView {
     banner("error", words::NO_RESULT, vec![paragraph(&failure.sentence)])
 }
 
-pub(super) fn verdict(result: &Result<Tested, Failure>) -> AnyView {
+/// With a `reservation`, a search that holds is not shown as a success.
+pub(super) fn verdict(result: &Result<Tested, Failure>, reservation: Option<&str>) -> AnyView {
     let tested = match result {
         Ok(tested) => tested,
         Err(error) => return failure(error),
@@ -166,20 +192,15 @@ pub(super) fn verdict(result: &Result<Tested, Failure>) -> AnyView {
         let value = if has_summary { Some(text::violation(tested)) } else { found() };
         return broken_banner(title, value, content);
     }
-    banner(text::word(verdict), title, content)
+    let reservation = reservation.filter(|_| verdict == Verdict::Holds);
+    let (kind, tone, value) =
+        (text::word(verdict), reservation.map(|_| "warning"), reservation.map(str::to_owned));
+    view! { <Headline testid="test-verdict" kind tone title value content /> }.into_any()
 }
 
 /// The counterexample, and the limits of the verdict. Beside a summary, the rest is folded.
 pub(super) fn details(tested: &Tested) -> AnyView {
-    let report = tested.report();
-    let explanation = tested.checked.explanation.as_ref();
-    let lanes = lanes::Lanes {
-        sessions: &report.sessions,
-        steps: &report.counterexample,
-        kinds: &tested.details.step_kinds,
-        changes: &tested.details.changes,
-        explanation,
-    };
+    let (report, lanes) = (tested.report(), lanes_of(tested));
     let ending = report.ending.as_ref().map(|ending| lanes.ending(ending));
     let output = output(&tested.details.output);
     let errors =
@@ -250,15 +271,10 @@ mod tests {
     #[test]
     fn summary_comes_first_and_the_rest_is_folded() {
         let html = document(&[text::tests::outcome(text::tests::lost_update())]);
-        let (open, folded) = html.split_once("<details").unwrap();
-        for text in [
-            "lost update",
-            "read before",
-            "/recipes/row-locks",
-            "test-lanes",
-            "<del>0</del> → <ins>1</ins>",
-            "stock.ts:41",
-        ] {
+        let (open, folded) = html.split_once("<details><summary>All").unwrap();
+        assert!(open.contains("data-recipe=\"row-locks\"") && open.contains("row-locks/queries.sql"));
+        for text in ["lost update", "read before", "test-lanes", "<del>0</del> → <ins>1</ins>", "stock.ts:41"]
+        {
             assert!(open.contains(text), "{text}: {open}");
         }
         assert!(folded.contains("test-all-steps") && folded.contains("test-ending"), "{folded}");
@@ -281,9 +297,19 @@ mod tests {
             rows: rows.clone(),
             ..Step::default()
         };
-        let lanes =
-            lanes::Lanes { sessions: &[text()], steps: &[step], kinds: &[], changes: &[], explanation: None };
+        let lanes = lanes::Lanes {
+            sessions: &[text()],
+            steps: &[step],
+            kinds: &[],
+            roles: &[],
+            changes: &[],
+            explanation: None,
+        };
         assert_is_text(&render(steps(lanes.trace(), "test-lanes", None)));
+        let roles = [service::StepRole::Receive(vec![1])];
+        assert_is_text(&render(picture(
+            timeline::of(&lanes::Lanes { roles: &roles, ..lanes }, None, true).unwrap(),
+        )));
         let ending = Ending {
             invariants: vec![InvariantResult { name: text(), returned: text() }],
             tables: vec![Table { name: text(), columns, rows, truncated: false }],

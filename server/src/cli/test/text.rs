@@ -16,7 +16,7 @@ use crate::cli::check::summary::counted;
 const CHANGED_TABLES: &str = "Final rows of the tables that changed";
 pub(super) const NO_CAUSE: &str = "No single cause was established.";
 /// Where `interleave serve` has the recipes unless it is given another address.
-pub(super) const RECIPES: &str = "http://127.0.0.1:3000/recipes";
+const RECIPES: &str = "http://127.0.0.1:3000/recipes";
 const PREEMPTION: &str = "A preemption is a switch away from a session that could have gone on.";
 /// The names of the invariants that the reader has not written.
 const BUILT_IN: [&str; 4] = [SERIAL_INVARIANT, STATUSES_INVARIANT, STATUS_INVARIANT, EXIT_INVARIANT];

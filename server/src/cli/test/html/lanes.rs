@@ -2,7 +2,7 @@
 
 use app::parts::step_view::{Cell, Grid, Kind, Rows, State, Trace};
 use engine::script::{Ending, Explanation, Step};
-use service::{ChangedRow, StepKind};
+use service::{ChangedRow, StepKind, StepRole};
 
 use crate::cli::test::text::shortened;
 
@@ -10,6 +10,7 @@ pub(in crate::cli::test) struct Lanes<'a> {
     pub sessions: &'a [String],
     pub steps: &'a [Step],
     pub kinds: &'a [StepKind],
+    pub roles: &'a [StepRole],
     /// For each step, the rows that it changed.
     pub changes: &'a [Vec<ChangedRow>],
     pub explanation: Option<&'a Explanation>,

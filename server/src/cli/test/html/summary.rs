@@ -5,19 +5,20 @@ use leptos::prelude::*;
 use service::{ChangedRow, Summary, SummaryLine};
 
 use super::lanes;
-use crate::cli::test::text::{NO_CAUSE, RECIPES};
+use crate::cli::test::text::NO_CAUSE;
 
 pub(super) fn answer(summary: &Summary) -> AnyView {
     let cause = match &summary.cause {
         Some(sentence) => view! { <p class="sql-cause">{with_code(sentence)}</p> }.into_any(),
         None => view! { <p>{NO_CAUSE}</p> }.into_any(),
     };
-    let fix = summary.fix.as_ref().map(|fix| view! { <p>{format!("Fix: {fix}")}</p> });
-    let recipe = summary.recipe.as_ref().map(|name| {
-        let link = view! { <a href=format!("{RECIPES}/{name}")>{name.clone()}</a> };
-        view! { <p>"Recipe: run "<code>"interleave serve"</code>" and open "{link}"."</p> }
-    });
-    view! { {cause}{fix}{recipe} }.into_any()
+    view! { {cause}{fix(summary.fix.as_deref(), summary.recipe.as_deref())} }.into_any()
+}
+
+/// The fix, and its recipe for those who open it.
+pub(in crate::cli::test) fn fix(fix: Option<&str>, recipe: Option<&str>) -> Option<AnyView> {
+    let (fix, recipe) = (format!("Fix: {}", fix?), recipe.and_then(app::pages::recipes::folded));
+    Some(view! { <div class="test-fix"><p>{fix}</p>{recipe}</div> }.into_any())
 }
 
 /// `changed` has the rows that each step of the counterexample changed.

@@ -11,6 +11,7 @@ use crate::cli::exit::Failure;
 
 /// Changed rows that a side lists.
 const ROWS_MAX: usize = 4;
+pub(super) const LOST: &str = "A message is lost, and no invariant notices";
 
 pub(super) struct Card {
     pub title: String,
@@ -24,16 +25,20 @@ pub(super) struct Card {
 pub(super) struct Side {
     pub outcome: Outcome,
     pub verdict: String,
-    /// The cause and the fix, or why the run cannot be judged.
+    /// The cause, or why the run cannot be judged.
     pub sentences: Vec<String>,
+    pub fix: Option<String>,
+    pub recipe: Option<String>,
     pub rows: Vec<String>,
+    /// Its crash lost a message, although no invariant broke.
+    pub has_loss: bool,
 }
 
 impl Side {
     pub fn of(run: &Watched) -> Self {
         let mut side = match run.stepped.played.verdict {
             Some(Verdict::Broken) => Self::broken(run),
-            Some(Verdict::Holds) => Self::intact(run),
+            Some(Verdict::Holds) => run.loss.as_deref().map_or_else(|| Self::intact(run), Self::lost),
             Some(Verdict::Undecided) | None => {
                 let doubts = run
                     .doubts
@@ -42,6 +47,11 @@ impl Side {
                 Self::new(Outcome::Undecided, "This run cannot be judged".into(), doubts.collect())
             }
         };
+        if !side.has_loss
+            && run.stepped.details.summary.as_ref().is_none_or(|summary| summary.cause.is_none())
+        {
+            side.sentences.extend(run.loss.iter().map(|loss| format!("A message is lost: {loss}")));
+        }
         side.sentences.extend(run.unlisted_fault.map(|fault| {
             format!("The search does not try this fault. For that, add `\"{fault}\"` to `faults` in the test file.")
         }));
@@ -52,32 +62,52 @@ impl Side {
         Self::new(Outcome::Undecided, "No result".into(), vec![first_line(&failure.sentence).to_owned()])
     }
 
-    /// An edit may only have moved the bug, so that the repeated run misses it.
-    pub fn note_counterexample(&mut self) {
-        if self.outcome == Outcome::Intact {
-            self.verdict = "This run passes, but the search has found another that breaks".into();
-            self.outcome = Outcome::Undecided;
-            self.sentences.clear();
-        }
+    /// A run that passes is a success only once the search holds: an edit may only have moved the bug. `search` is none
+    /// while it runs, and has no verdict if it failed.
+    pub fn beside(&self, search: Option<Option<Verdict>>) -> Self {
+        let (outcome, rest) = match (self.outcome, search) {
+            (Outcome::Intact, None) => (Outcome::Waiting, "The search is still trying other runs."),
+            (Outcome::Intact, Some(Some(Verdict::Broken))) => {
+                (Outcome::Undecided, "The search has found another that breaks.")
+            }
+            (Outcome::Intact, Some(Some(Verdict::Undecided) | None)) => {
+                (Outcome::Undecided, "The search has no verdict.")
+            }
+            _ => return self.clone(),
+        };
+        Self { outcome, verdict: format!("{}. {rest}", self.verdict), ..self.clone() }
     }
 
     fn new(outcome: Outcome, verdict: String, sentences: Vec<String>) -> Self {
-        Self { outcome, verdict, sentences, rows: Vec::new() }
+        Self { outcome, verdict, sentences, fix: None, recipe: None, rows: Vec::new(), has_loss: false }
+    }
+
+    pub fn waiting(text: &str) -> Self {
+        Self::new(Outcome::Waiting, text.into(), Vec::new())
+    }
+
+    fn lost(loss: &str) -> Self {
+        Self { has_loss: true, ..Self::new(Outcome::Undecided, LOST.into(), vec![loss.to_owned()]) }
     }
 
     fn broken(run: &Watched) -> Self {
         let played = &run.stepped.played;
         let expected = step_view::expected(&played.broken_invariants);
-        let Some(Summary { headline, anomaly, cause, fix, rows, .. }) = &run.stepped.details.summary else {
+        let Some(Summary { headline, anomaly, cause, fix, recipe, rows, .. }) = &run.stepped.details.summary
+        else {
             let value = played.explanation.as_ref().and_then(|it| wrong_value(&played.broken_invariants, it));
             return Self::new(Outcome::Broken, value.unwrap_or_else(|| "Broken".into()), vec![expected]);
         };
         let verdict =
             anomaly.as_ref().map_or_else(|| headline.clone(), |anomaly| format!("{headline} ({anomaly})"));
-        let fix = fix.as_ref().map(|fix| format!("Fix: {fix}"));
-        let sentences = [Some(expected), cause.clone(), fix].into_iter().flatten().collect();
+        let sentences = vec![cause.clone().unwrap_or(expected)];
         let rows = rows.iter().take(ROWS_MAX).map(ToString::to_string).collect();
-        Self { rows, ..Self::new(Outcome::Broken, verdict, sentences) }
+        Self {
+            rows,
+            fix: fix.clone(),
+            recipe: recipe.clone(),
+            ..Self::new(Outcome::Broken, verdict, sentences)
+        }
     }
 
     fn intact(run: &Watched) -> Self {
@@ -87,11 +117,7 @@ impl Side {
             0 => "No violation in this run".to_owned(),
             _ => format!("No violation in this run; {} dropped", counted(dropped as u64, "duplicate")),
         };
-        Self::new(
-            Outcome::Intact,
-            verdict,
-            vec!["Another order may still break; the search tries those.".into()],
-        )
+        Self::new(Outcome::Intact, verdict, Vec::new())
     }
 }
 

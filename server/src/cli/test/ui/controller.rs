@@ -257,7 +257,7 @@ impl Controller {
 
     fn advance(&mut self) {
         self.screen.playback().into_iter().for_each(|playback| playback.advance());
-        self.show(&[Part::Flow, Part::Card, Part::Body]);
+        self.show(&[Part::Header, Part::Status, Part::Card, Part::Picture, Part::Flow, Part::Body]);
         self.next_picture = Instant::now() + PACE;
     }
 

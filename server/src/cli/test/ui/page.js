@@ -17,12 +17,14 @@ function nameOf(summary) {
   return summary.id || summary.textContent;
 }
 
-// What was open stays open, and what was scrolled stays where it was.
+// What was open or closed stays so, and what was scrolled stays where it was.
 function replace(part, html) {
-  const opened = new Set([...part.querySelectorAll('details[open] > summary')].map(nameOf));
+  const opened = new Map([...part.querySelectorAll('summary')].map((summary) => [nameOf(summary), summary.parentElement.open]));
   const scrolled = part.querySelector('#tree')?.scrollLeft;
   part.innerHTML = html;
-  for (const summary of part.querySelectorAll('summary')) summary.parentElement.open = opened.has(nameOf(summary));
+  for (const summary of part.querySelectorAll('summary')) {
+    summary.parentElement.open = opened.get(nameOf(summary)) ?? summary.parentElement.open;
+  }
   if (scrolled) part.querySelector('#tree').scrollLeft = scrolled;
 }
 
@@ -42,7 +44,7 @@ function followLatestStep() {
   const controls = document.querySelector('.test-controls[aria-busy="false"]');
   if (controls && getComputedStyle(controls).position === 'sticky') {
     const hasEnded = !document.querySelector('[data-verdict="manual"]');
-    document.querySelector(hasEnded ? '#status' : '#body [aria-current]')?.scrollIntoView({ block: 'nearest' });
+    document.querySelector(hasEnded ? '#status' : '#body :is(.run-timeline, [aria-current])')?.scrollIntoView({ block: 'nearest' });
   }
 }
 
@@ -54,7 +56,14 @@ function closeMenus(except) {
   }
 }
 
+async function copyFile(button) {
+  const status = button.previousElementSibling;
+  await navigator.clipboard.writeText(button.closest('.recipe-file').querySelector('pre').textContent);
+  status.textContent = status.dataset.copied;
+}
+
 document.addEventListener('click', (event) => {
+  if (event.target.matches('[data-copy]')) void copyFile(event.target);
   const command = event.target.closest('[data-command]')?.dataset.command;
   closeMenus(command ? null : event.target.closest('.dash-menu'));
   if (command && socket.readyState === WebSocket.OPEN) socket.send(command);

@@ -1,6 +1,7 @@
 //! What the page of `--ui` shows, and how the updates of the live system change it.
 
-use engine::script::Progress;
+use app::parts::result_side::Outcome;
+use engine::script::{Progress, Verdict};
 use serde::{Deserialize, Serialize};
 use service::{Flow, RunPlan, Tested, Trigger, TriggerKind, Update, Watched};
 
@@ -178,6 +179,20 @@ impl Screen {
         }
     }
 
+    /// None while the search runs, and no verdict if it failed.
+    pub fn verdict(&self) -> Option<Option<Verdict>> {
+        self.result().map(|result| result.as_ref().ok().map(|tested| tested.report().verdict))
+    }
+
+    /// Why a search that holds is no success: the latest run has shown something that it does not.
+    pub fn reservation(&self) -> Option<&'static str> {
+        let now = self.card.as_ref()?.now.as_ref().filter(|_| !self.is_card_early())?;
+        match now.outcome {
+            Outcome::Broken => Some("only for the runs that were searched. Your last run breaks it"),
+            _ => now.has_loss.then_some("only for your invariants. Your last run loses a message"),
+        }
+    }
+
     pub fn playback(&mut self) -> Option<&mut Playback> {
         match &mut self.focus {
             Focus::Run(playback) => Some(playback),
@@ -285,8 +300,6 @@ impl Screen {
         self.search = Search::Ended(Box::new(result));
         self.counterexample = counterexample;
         let Some(run) = &self.counterexample else { return };
-        let repeated = self.card.as_mut().filter(|card| card.before.is_some());
-        repeated.and_then(|card| card.now.as_mut()).into_iter().for_each(Side::note_counterexample);
         if self.last_run.as_ref().is_none_or(|last| last.is_of_search) {
             self.last_run =
                 LastRun::of(COUNTEREXAMPLE, run).map(|last| LastRun { is_of_search: true, ..last });

@@ -38,6 +38,7 @@ pub(super) enum Part {
     Head,
     Progress,
     Toolbar,
+    Picture,
     Flow,
     Card,
     Status,
@@ -46,11 +47,12 @@ pub(super) enum Part {
 }
 
 impl Part {
-    pub const ALL: [Self; 9] = [
+    pub const ALL: [Self; 10] = [
         Self::Header,
         Self::Head,
         Self::Progress,
         Self::Toolbar,
+        Self::Picture,
         Self::Flow,
         Self::Card,
         Self::Status,
@@ -64,6 +66,7 @@ impl Part {
             Self::Head => "head",
             Self::Progress => "progress",
             Self::Toolbar => "toolbar",
+            Self::Picture => "picture",
             Self::Flow => "flow",
             Self::Card => "card",
             Self::Status => "status",
@@ -78,11 +81,12 @@ impl Part {
             (Self::Head, _) => head(screen),
             (Self::Progress, _) => search::progress(screen),
             (Self::Toolbar, _) => toolbar::view(screen),
+            (Self::Picture, _) => steps::picture(screen),
             (Self::Flow, _) => flow::view(screen),
             (Self::Card | Self::Notes, Focus::Manual(_)) => ().into_any(),
             (Self::Card, _) => card::view(screen),
             (Self::Notes, _) => search::notes(screen),
-            (Self::Status, Focus::Manual(manual)) => manual::status(manual),
+            (Self::Status, Focus::Manual(manual)) => manual::status(screen, manual),
             (Self::Status, _) => search::status(screen),
             (Self::Body, Focus::Manual(manual)) => manual::body(screen, manual),
             (Self::Body, Focus::Run(playback)) => steps::of_run(playback),
@@ -117,19 +121,16 @@ pub(super) fn document(title: &str, frame: &Frame, nonce: &Nonce) -> String {
             <div class="live-top">
                 {part(Part::Head, "dash-head")}
                 <div id=Part::Progress.id() class="sql-row test-progress" data-testid="test-progress" inner_html=html(Part::Progress)></div>
+                {part(Part::Toolbar, "live-toolbar")}
             </div>
-            {part(Part::Toolbar, "live-toolbar")}
+            <section class="live-result" id="result" tabindex="-1" aria-label="Result">
+                <div id=Part::Status.id() role="status" inner_html=html(Part::Status)></div>
+                {part(Part::Notes, "live-notes")}
+            </section>
+            <div id=Part::Card.id() class="live-part" aria-live="polite" inner_html=html(Part::Card)></div>
+            {part(Part::Picture, "live-part")}
             {part(Part::Flow, "live-part")}
-            <div class="live-bottom">
-                <div class="live-results">
-                    <div id=Part::Card.id() class="live-part" aria-live="polite" inner_html=html(Part::Card)></div>
-                    <section class="panel sql-result" id="result" tabindex="-1" aria-label="Result">
-                        <div id=Part::Status.id() role="status" inner_html=html(Part::Status)></div>
-                        {part(Part::Notes, "live-notes")}
-                    </section>
-                </div>
-                <section class="panel" aria-label="Steps">{part(Part::Body, "sql-result")}</section>
-            </div>
+            <section class="panel live-body" aria-label="Steps">{part(Part::Body, "sql-result")}</section>
         </main>
         <footer class="site-footer">
             <p>"Your processes run on a scratch database, and a broker is a stand-in. Each run is made at full speed, and then shown slowly."</p>
@@ -143,12 +144,14 @@ pub(super) fn document(title: &str, frame: &Frame, nonce: &Nonce) -> String {
 fn files(screen: &Screen) -> AnyView {
     let tab = |(index, file): (usize, &Listed)| {
         let current = (index == screen.selected).then_some("true");
+        let tone = current.and(screen.reservation()).map(|_| "warning");
         view! {
             <button
                 type="button"
                 id=format!("test-file-{index}")
                 data-testid=format!("test-file-{index}")
                 data-verdict=file.verdict
+                data-tone=tone
                 data-command=json(&Command::Select(index))
                 aria-current=current
             >
@@ -162,7 +165,7 @@ fn files(screen: &Screen) -> AnyView {
 fn head(screen: &Screen) -> AnyView {
     let (phase, label, tone) = match screen.phase {
         Phase::Starting => ("starting", "Starting", None),
-        Phase::Live => ("live", "Live", Some("good")),
+        Phase::Live => ("live", "Live", None),
         Phase::Stopped => ("stopped", "Not running", Some("bad")),
     };
     view! {

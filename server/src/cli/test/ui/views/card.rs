@@ -4,6 +4,7 @@ use app::parts::result_side::{Outcome, ResultSide};
 use app::parts::step_view::with_code;
 use leptos::prelude::*;
 
+use crate::cli::test::html::summary;
 use crate::cli::test::ui::card::Side;
 use crate::cli::test::ui::screen::{Phase, Screen};
 
@@ -19,20 +20,21 @@ pub(super) fn view(screen: &Screen) -> AnyView {
         }
         .into_any();
     };
-    let waiting = Side {
-        outcome: Outcome::Waiting,
-        verdict: if screen.phase == Phase::Starting { "Starting your system…" } else { "Running…" }.into(),
-        sentences: Vec::new(),
-        rows: Vec::new(),
-    };
-    let now = card.now.as_ref().filter(|_| !screen.is_card_early());
+    let waiting =
+        Side::waiting(if screen.phase == Phase::Starting { "Starting your system…" } else { "Running…" });
+    let now = card
+        .now
+        .as_ref()
+        .filter(|_| !screen.is_card_early())
+        .map_or(waiting, |now| now.beside(screen.verdict()));
+    let is_settled = now.outcome != Outcome::Waiting;
     let before =
         card.before.as_ref().map(|before| side("test-card-before", "Before your edit", before, false));
     let title = if before.is_some() { "Now" } else { "This run" };
     view! {
-        <section class="dash-card panel" aria-labelledby="card-title" data-testid="test-card" data-settled=now.is_some().to_string()>
+        <section class="dash-card panel" aria-labelledby="card-title" data-testid="test-card" data-settled=is_settled.to_string()>
             <div class="dash-panel-head"><h2 id="card-title">{with_code(&card.title)}</h2></div>
-            <div class="dash-sides">{before}{side("test-card-now", title, now.unwrap_or(&waiting), true)}</div>
+            <div class="dash-sides">{before}{side("test-card-now", title, &now, true)}</div>
         </section>
     }
     .into_any()
@@ -41,9 +43,11 @@ pub(super) fn view(screen: &Screen) -> AnyView {
 fn side(testid: &'static str, title: &str, side: &Side, is_latest: bool) -> AnyView {
     let sentences =
         side.sentences.iter().map(|sentence| view! { <p>{with_code(sentence)}</p> }).collect_view();
+    let fix = summary::fix(side.fix.as_deref(), side.recipe.as_deref()).filter(|_| is_latest);
     let rows = side.rows.iter().map(|row| view! { <li>{row.clone()}</li> }).collect_view();
     let rows = (!side.rows.is_empty()).then(|| view! { <ul class="live-rows">{rows}</ul> });
-    let (verdict, evidence) = (with_code(&side.verdict).into_any(), view! { {sentences}{rows} }.into_any());
+    let (verdict, evidence) =
+        (with_code(&side.verdict).into_any(), view! { {sentences}{fix}{rows} }.into_any());
     view! { <ResultSide testid title=title.to_owned() outcome=side.outcome is_latest verdict evidence /> }
         .into_any()
 }

@@ -1,24 +1,29 @@
 //! Renders a manual run: the next move of each actor with its faults, and the steps so far.
 
-use app::parts::step_view::{colour, wrong_value};
+use app::parts::step_view::{Headline, colour, wrong_value};
 use app::words::{playground as words, step_view};
 use engine::script::Verdict;
 use leptos::prelude::*;
-use service::{Move, StepKind, Stepped};
+use service::{Move, StepKind, Stepped, Watched};
 
 use super::search::STARTING;
 use super::{button, steps};
 use crate::cli::test::html::{self, banner, paragraph};
 use crate::cli::test::text;
+use crate::cli::test::ui::card::LOST;
 use crate::cli::test::ui::screen::{Command, Manual, Screen};
 
-pub(super) fn status(manual: &Manual) -> AnyView {
+pub(super) fn status(screen: &Screen, manual: &Manual) -> AnyView {
     let played = match (&manual.failure, &manual.run) {
         (Some(failure), _) => return html::failure(failure),
         (_, Some(run)) => &run.stepped.played,
         _ => return banner("manual", words::CHOOSE, vec![paragraph(STARTING)]),
     };
     let steps = &played.interleaving.steps;
+    let loss = manual.run.as_ref().and_then(|run| run.loss.as_deref());
+    if let (Some(Verdict::Holds), Some(loss)) = (played.verdict, loss) {
+        return banner("undecided", LOST, vec![paragraph(loss)]);
+    }
     let (title, sentence) = match (played.verdict, steps.last()) {
         (Some(Verdict::Broken), _) => (words::MANUAL_BROKEN, step_view::expected(&played.broken_invariants)),
         (Some(Verdict::Holds), _) => (words::MANUAL_HOLDS, "Another order may still break.".to_owned()),
@@ -43,7 +48,11 @@ pub(super) fn status(manual: &Manual) -> AnyView {
         let value = played.explanation.as_ref().and_then(|it| wrong_value(&played.broken_invariants, it));
         return html::broken_banner(title, value, content);
     }
-    banner(played.verdict.map_or("manual", text::word), title, content)
+    // One run that passes proves nothing.
+    let kind = played.verdict.map_or("manual", text::word);
+    let tone = (played.verdict == Some(Verdict::Holds) && screen.verdict() != Some(played.verdict))
+        .then_some("neutral");
+    view! { <Headline testid="test-verdict" kind tone title content /> }.into_any()
 }
 
 pub(super) fn body(screen: &Screen, manual: &Manual) -> AnyView {
@@ -71,7 +80,7 @@ pub(super) fn body(screen: &Screen, manual: &Manual) -> AnyView {
             </div>
             {sessions}
         </div>
-        {stepped.map(run)}
+        {manual.run.as_deref().map(run)}
     }
     .into_any()
 }
@@ -120,10 +129,12 @@ fn session(stepped: &Stepped, index: usize, is_busy: bool) -> AnyView {
     .into_any()
 }
 
-fn run(stepped: &Stepped) -> AnyView {
+fn run(watched: &Watched) -> AnyView {
+    let stepped = &watched.stepped;
     let lanes = steps::lanes(stepped);
     let ending = stepped.played.interleaving.ending.as_ref().map(|ending| lanes.ending(ending));
     let steps =
         html::steps(lanes.trace().marking_latest(), "test-lanes", ending.or_else(|| lanes.latest_rows()));
-    view! { {steps}{html::output(&stepped.details.output)} }.into_any()
+    let picture = steps::timeline(watched, usize::MAX).map(html::picture);
+    view! { {picture}{steps}{html::output(&stepped.details.output)} }.into_any()
 }

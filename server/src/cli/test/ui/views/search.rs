@@ -29,7 +29,7 @@ pub(super) fn status(screen: &Screen) -> AnyView {
         return banner("none", words::SEARCHING, cause);
     };
     let runs = result.as_ref().map(|tested| format!(", after {}", counted(tested.report().runs, "run")));
-    view! { <p class="live-label">{format!("The search{}", runs.unwrap_or_default())}</p>{html::verdict(result)} }.into_any()
+    view! { <p class="live-label">{format!("The search{}", runs.unwrap_or_default())}</p>{html::verdict(result, screen.reservation())} }.into_any()
 }
 
 pub(super) fn notes(screen: &Screen) -> AnyView {

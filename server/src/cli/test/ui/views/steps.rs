@@ -1,29 +1,75 @@
 //! Renders the steps of a run while it is shown and when it has ended, and those of the search.
 
+use app::parts::timeline::Timeline;
 use leptos::prelude::*;
-use service::{Stepped, Watched};
+use service::{NodeKind, Stepped, Watched};
 
 use super::button;
 use crate::cli::check::summary::counted;
 use crate::cli::test::html::lanes::Lanes;
-use crate::cli::test::html::{self, summary};
-use crate::cli::test::ui::screen::{Command, Playback, Screen};
+use crate::cli::test::html::{self, summary, timeline};
+use crate::cli::test::ui::screen::{Command, Focus, Playback, Screen};
 
 /// While a run is being shown, only its latest lines are drawn. A longer run that has ended is folded.
 const LINES_MAX: usize = 120;
 
-pub(super) fn of_search(screen: &Screen) -> AnyView {
-    let Some(Ok(tested)) = screen.result() else {
-        return view! { <p class="dash-invitation quiet">"The steps of a run appear here."</p> }.into_any();
+/// The timeline of the run on the page with its heading, or the heading alone if its steps are columns.
+pub(super) fn picture(screen: &Screen) -> AnyView {
+    let (subject, title, button, timeline) = match &screen.focus {
+        Focus::Search => match screen.result() {
+            Some(Ok(tested)) if !tested.report().counterexample.is_empty() => {
+                let rewind = screen.counterexample.as_ref().map(|_| rewind());
+                ("search", "The counterexample".to_owned(), rewind, html::timeline_of(tested))
+            }
+            _ => return ().into_any(),
+        },
+        Focus::Run(playback @ Playback { run: Some(run), .. }) => {
+            let timeline = timeline(run, playback.shown);
+            match playback.ended() {
+                Some(_) => (
+                    "run",
+                    format!("A run of {}", counted(playback.steps() as u64, "step")),
+                    Some(rewind()),
+                    timeline,
+                ),
+                None => {
+                    let skip = button("test-skip", "Skip to the end", Some(Command::Skip), false);
+                    ("run", format!("Step {}", playback.shown.min(playback.steps())), Some(skip), timeline)
+                }
+            }
+        }
+        Focus::Run(_) | Focus::Manual(_) => return ().into_any(),
     };
-    let head = screen.counterexample.as_ref().map(|_| head("The counterexample".into(), rewind()));
-    view! { {head}{html::details(tested)} }.into_any()
+    view! {
+        <section class="panel" aria-labelledby="picture-title" data-of=subject>
+            <div class="dash-panel-head"><h2 id="picture-title">{title}</h2>{button}</div>
+            {timeline.map(html::picture)}
+        </section>
+    }
+    .into_any()
+}
+
+/// The timeline of the first `shown` steps. One more than all of them shows the verdict too.
+/// A system with a broker has one from its first step.
+pub(super) fn timeline(Watched { stepped, flow, .. }: &Watched, shown: usize) -> Option<Timeline> {
+    let has_broker = flow.nodes.iter().any(|node| matches!(node.kind, NodeKind::Queue | NodeKind::Topic));
+    let all = Some(lanes(stepped)).filter(|lanes| has_broker || timeline::is_needed(lanes))?;
+    let has_ended = stepped.played.verdict.is_some() && shown > all.steps.len();
+    let explanation = all.explanation.filter(|_| has_ended);
+    let lanes = Lanes { steps: &all.steps[..shown.min(all.steps.len())], explanation, ..all };
+    timeline::of(&lanes, stepped.details.summary.as_ref(), has_ended)
+}
+
+pub(super) fn of_search(screen: &Screen) -> AnyView {
+    match screen.result() {
+        Some(Ok(tested)) => html::details(tested),
+        _ => view! { <p class="dash-invitation quiet">"The steps of a run appear here."</p> }.into_any(),
+    }
 }
 
 pub(super) fn of_run(playback: &Playback) -> AnyView {
     if let Some(run) = playback.ended() {
-        return view! { {head(format!("A run of {}", counted(playback.steps() as u64, "step")), rewind())}{ended(run)} }
-            .into_any();
+        return ended(run);
     }
     let Some(run) = &playback.run else {
         return view! { <p class="dash-invitation quiet">"Running…"</p> }.into_any();
@@ -32,9 +78,7 @@ pub(super) fn of_run(playback: &Playback) -> AnyView {
     let all = lanes(&run.stepped);
     let mut trace = Lanes { steps: &all.steps[..shown], explanation: None, ..all }.trace().marking_latest();
     trace.lines.drain(..trace.lines.len().saturating_sub(LINES_MAX));
-    let skip = button("test-skip", "Skip to the end", Some(Command::Skip), false);
     view! {
-        {head(format!("Step {shown}"), skip)}
         <div class="live-steps" id="playing" tabindex="0" role="group" aria-label="The steps so far">
             {html::steps(trace, "test-lanes", None)}
         </div>
@@ -47,13 +91,10 @@ pub(super) fn lanes(Stepped { played, details, .. }: &Stepped) -> Lanes<'_> {
         sessions: &played.sessions,
         steps: &played.interleaving.steps,
         kinds: &details.step_kinds,
+        roles: &details.step_roles,
         changes: &details.changes,
         explanation: played.explanation.as_ref(),
     }
-}
-
-fn head(title: String, button: AnyView) -> AnyView {
-    view! { <div class="dash-panel-head"><h2>{title}</h2>{button}</div> }.into_any()
 }
 
 fn rewind() -> AnyView {
