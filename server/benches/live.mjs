@@ -102,6 +102,7 @@ async function framesOfLongRun() {
 }
 
 async function triggerAndSave(page, folder) {
+  if (options.picture) await page.screenshot({ path: options.picture });
   const firstStep = await page.evaluate(timeToFirstStep);
   await page.waitForSelector(SETTLED);
   const saved = performance.now();
@@ -109,12 +110,9 @@ async function triggerAndSave(page, folder) {
   await page.waitForSelector('[data-phase=starting]');
   await page.waitForSelector('[data-phase=live]');
   const live = performance.now() - saved;
-  await page.waitForSelector(SETTLED);
+  // The card settles only when the search has ended.
+  await page.getByTestId('test-card-now').getByText('No violation').waitFor();
   const card = performance.now() - saved;
-  if (options.picture) {
-    await page.waitForSelector('[data-testid=test-verdict][data-verdict=holds]');
-    await page.screenshot({ path: options.picture });
-  }
   return { firstStep, live, card };
 }
 
