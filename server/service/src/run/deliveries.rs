@@ -131,6 +131,8 @@ impl Run<'_> {
             return Ok(());
         }
         self.await_receiver(actor, &batch, is_overlap).await?;
+        self.pass_short_delay(actor, batch.iter().map(|delivery| delivery.delay).max().unwrap_or_default())
+            .await?;
         let is_learning = is_overlap && !self.variation.floods_consumers;
         let (before, since) = (self.progress_of(actor), Instant::now());
         let mut steps = self.world.change_broker(|broker| broker.deliver(&batch));

@@ -7,7 +7,7 @@ use std::time::Duration;
 use script::Failure;
 
 use super::Run;
-use super::leases::{Aging, Holder};
+use super::leases::{Aging, Holder, Written};
 use crate::step::{ActorId, Fault};
 
 const SHORT_DELAY: Duration = Duration::from_secs(5);
@@ -21,6 +21,20 @@ impl Run<'_> {
             self.leases.finish(actor);
             self.clock.may_have_short_delay = true;
         }
+    }
+
+    /// A message with a short delay is delivered without the clock, so the rows must be as old as it expects.
+    pub(super) async fn pass_short_delay(
+        &mut self,
+        consumer: ActorId,
+        delay: Duration,
+    ) -> Result<(), Failure> {
+        if !delay.is_zero() && self.leases.of(Holder::Finished).any(Written::has_times) {
+            let by = Duration::from_secs(delay.as_secs_f64().ceil() as u64);
+            let aging = Aging { by, holder: Holder::Finished, is_shared: false };
+            self.age(consumer, aging, |changes| Fault::TimePasses(changes, by)).await?;
+        }
+        Ok(())
     }
 
     pub(super) async fn end_short_delays(&mut self) -> Result<(), Failure> {
