@@ -130,7 +130,7 @@ async fn set_makes_constants_and_calculates() {
     let lost =
         "a x2\nselect n from t where id = 1 \\gset\n\\set next :n + 1\nupdate t set n = :next where id = 1;";
     assert_verdict(Sqlite, &with_table(lost), Broken, "").await;
-    let atomic = "a x2\n\\set one 1\nupdate t set n = n + :one where id = 1;\nupdate t set n = n * 2 + :one where id = 1;";
+    let atomic = "a x2\n-- @assume independent-transactions\n\\set one 1\nupdate t set n = n + :one where id = 1;\nupdate t set n = n * 2 + :one where id = 1;";
     assert_verdict(Sqlite, &with_table(atomic), Holds, "").await;
 }
 

@@ -43,7 +43,9 @@ async fn independent_transactions_of_one_session_may_be_apart() {
     let text = with_table(
         "a\nupdate t set n = n + 1;\nupdate t set n = n + 1;\n-- @session b\nupdate t set n = n * 10;",
     );
-    assert_eq!(check(&text, Database::Sqlite).await.verdict, Verdict::Holds);
+    assert_eq!(check(&text, Database::Sqlite).await.verdict, Verdict::Undecided);
+    let assumed = format!("-- @assume independent-transactions\n{text}");
+    assert_eq!(check(&assumed, Database::Sqlite).await.verdict, Verdict::Holds);
 }
 
 #[tokio::test]
@@ -103,7 +105,7 @@ async fn a_value_that_is_copied_and_then_overwritten_stays_together_with_the_wri
         (Database::Sqlite, format!("update t set saved = n * 5;\n{RESET}"), Verdict::Broken),
         (Database::Sqlite, format!("{read}\nupdate t set n = n - :n where id = 1;"), Verdict::Holds),
         (Database::Sqlite, format!("begin immediate;\n{read}\n{RESET}\ncommit;"), Verdict::Holds),
-        (Database::Sqlite, format!("{read}\nupdate t set saved = saved * 2;"), Verdict::Holds),
+        (Database::Sqlite, format!("{read}\nupdate t set saved = saved * 2;"), Verdict::Undecided),
     ] {
         let text = with_table(&format!(
             "hit\nupdate t set n = n + 1, saved = saved + 1 where id = 1;\n-- @session flush\n{flush}
