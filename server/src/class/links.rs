@@ -7,7 +7,7 @@ use lab::catalog::{Catalog, EngineCard};
 use lab::lesson::LessonPart;
 use lab::query::workbench_address;
 use lab::spec::Spec;
-use lab::system::{ORDERS_PER_S, Protection, Protections, ProtectionsPatch};
+use lab::system::{ORDERS_PER_S, Protection, Protections, ProtectionsPatch, SHOP_BROKER_PORT};
 
 use crate::support::text::clip;
 
@@ -138,8 +138,10 @@ fn check_dashboard(link: &str, catalog: &Catalog) -> Result<(), String> {
                 return wrong(format!("a whole number from 0 to {}", ORDERS_PER_S.end()));
             }
         } else if ["store", "broker", "locks"].contains(&key.as_str()) {
-            let Some(card) = catalog.engines_of(key).find(|card| card.name == *value) else {
-                let names: Vec<&str> = catalog.engines_of(key).map(|card| card.name.as_str()).collect();
+            let shop_brokers = catalog.engines_of(SHOP_BROKER_PORT).filter(|_| key == "broker");
+            let cards: Vec<&EngineCard> = catalog.engines_of(key).chain(shop_brokers).collect();
+            let Some(card) = cards.iter().find(|card| card.name == *value) else {
+                let names: Vec<&str> = cards.iter().map(|card| card.name.as_str()).collect();
                 return wrong(format!("one of {}", names.join(", ")));
             };
             if !card.available {

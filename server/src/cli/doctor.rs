@@ -6,7 +6,7 @@ use std::process::Command;
 use engine::broker::nats::Nats;
 use engine::store::postgres::Database;
 use engine::{Config, Lab, script};
-use lab::catalog::Catalog;
+use lab::catalog::{Catalog, EngineCard};
 use lab::event::Event;
 use lab::schedule::Schedule;
 use lab::spec::{Pace, Spec};
@@ -59,7 +59,8 @@ pub(super) async fn doctor(arguments: ServeArguments, workshop: WorkshopArgument
         }
     }
     if let Some(file) = &arguments.playlist {
-        findings.extend(talk(file, &engines, library.as_ref()).await);
+        let brokers = shop_brokers::cards(&arguments.engines.engine);
+        findings.extend(talk(file, &engines, brokers, library.as_ref()).await);
     }
     let mut worst = Exit::Fine;
     for finding in findings {
@@ -172,13 +173,21 @@ async fn exercises(folder: &Path, engines: &Engines) -> Result<Library, Failure>
 }
 
 /// Checks each stop of a talk against the catalog. Without a library, any name may be one of the teacher's exercises.
-async fn talk(file: &Path, engines: &Engines, library: Option<&Library>) -> Vec<Finding> {
+async fn talk(
+    file: &Path,
+    engines: &Engines,
+    brokers: Vec<EngineCard>,
+    library: Option<&Library>,
+) -> Vec<Finding> {
     let talk = match Talk::read(file) {
         Ok(talk) => talk,
         Err(sentence) => return vec![Err(Failure::usage(sentence))],
     };
     let mut problems = match catalog(engines).await {
-        Ok(catalog) => talk.problems(&catalog),
+        Ok(mut catalog) => {
+            catalog.engines.extend(brokers);
+            talk.problems(&catalog)
+        }
         // The engine checks have reported this.
         Err(_) => return Vec::new(),
     };

@@ -8,7 +8,8 @@ use engine::broker::shop_brokers::ShopBrokers;
 use engine::system::{System, Systems};
 use engine::{Config, Lab, Priority};
 use futures::future::join_all;
-use lab::system::{KAFKA, OrderRequest, RABBITMQ, Settings};
+use lab::catalog::EngineCard;
+use lab::system::{KAFKA, OrderRequest, RABBITMQ, SHOP_BROKER_PORT, Settings};
 use tokio::time::{sleep, timeout};
 
 use self::temporary::Server;
@@ -48,6 +49,19 @@ fn read(flags: &[String]) -> Result<Vec<(&'static str, String)>, Failure> {
         named.push((name, url.to_owned()));
     }
     Ok(named)
+}
+
+/// What the catalog of a server with these flags would say of its brokers. [`check`] reports a flag that is wrong.
+pub(super) fn cards(flags: &[String]) -> Vec<EngineCard> {
+    let card = |(name, _): (&str, String)| EngineCard {
+        port: SHOP_BROKER_PORT.into(),
+        name: name.into(),
+        title: name.into(),
+        available: true,
+        remedy: String::new(),
+        note: String::new(),
+    };
+    read(flags).unwrap_or_default().into_iter().map(card).collect()
 }
 
 impl Brokers {
