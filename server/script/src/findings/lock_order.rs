@@ -56,12 +56,20 @@ fn open_transaction<'a>(harness: &Harness<'_>, steps: &'a [Step], session: &str)
     open
 }
 
+#[derive(PartialEq)]
+enum Scan {
+    /// Its ORDER BY clauses.
+    Ordered(Vec<String>),
+    /// The columns in its conditions, by which the planner chooses an index and with it the order.
+    Planned(BTreeSet<String>),
+}
+
 /// What the text of a statement with several locks says about their order.
 struct Locks {
     /// The tables that it names.
     tables: Vec<String>,
-    /// If it locks several rows of a scan: its ORDER BY clauses, which may be none.
-    scan: Option<Vec<String>>,
+    /// What decides the order, if it locks several rows of a scan.
+    scan: Option<Scan>,
     /// The arguments of its calls that take a named lock.
     keys: Vec<String>,
     /// If it has several parts that lock: the table of each, and the same with its condition.
@@ -92,9 +100,11 @@ impl Locks {
         let has_several_rows =
             step.row_count > Some(1) || !order.is_empty() && !statement.has_pair("limit", "1");
         let columns = if order.is_empty() { listed_columns(&tokens) } else { Vec::new() };
+        let scan =
+            if order.is_empty() { Scan::Planned(condition_names(&tokens)) } else { Scan::Ordered(order) };
         let locks = Self {
             tables: tokens.iter().filter(|token| is_table(token)).map(|token| token.text.clone()).collect(),
-            scan: (has_several_rows && columns.is_empty()).then_some(order),
+            scan: (has_several_rows && columns.is_empty()).then_some(scan),
             keys,
             parts: parts(&tokens, is_table),
             columns,
@@ -111,7 +121,7 @@ impl Locks {
             || !self.keys.is_empty() && !other.keys.is_empty()
     }
 
-    /// Two scans without ORDER BY are taken to follow the same plan.
+    /// Two scans without ORDER BY are taken to follow the same plan if their conditions name the same columns.
     fn may_cross(&self, other: &Self) -> bool {
         let have_other_orders =
             self.scan.as_ref().zip(other.scan.as_ref()).is_some_and(|(own, its)| own != its);
@@ -181,6 +191,18 @@ fn order_clauses(tokens: &[Token]) -> Vec<String> {
     let starts =
         (2..tokens.len()).filter(|index| tokens[index - 2].is("order") && tokens[index - 1].is("by"));
     starts.map(|start| text(clause(&tokens[start..], &ENDS))).collect()
+}
+
+/// The names that follow a statement's first WHERE, without the words that only join or compare them.
+fn condition_names(tokens: &[Token]) -> BTreeSet<String> {
+    const OPERATORS: [&str; 9] = ["and", "or", "not", "in", "between", "is", "null", "any", "array"];
+    let start = tokens.iter().position(|token| token.is("where")).map_or(tokens.len(), |index| index + 1);
+    let condition = clause(&tokens[start..], &["for", "limit", "returning", "lock"]);
+    let is_qualifier = |index: usize| condition.get(index + 1).is_some_and(|next| next.is("."));
+    let is_kept = |(index, token): &(usize, &Token)| {
+        token.is_name() && !token.is_any(&OPERATORS) && !is_qualifier(*index)
+    };
+    condition.iter().enumerate().filter(is_kept).map(|(_, token)| token.text.clone()).collect()
 }
 
 /// The columns of a VALUES with several rows, or the items of an array that is unnested.
