@@ -337,13 +337,13 @@ impl Picture {
         self.events.iter().rev().find_map(lane).unwrap_or(0)
     }
 
-    /// The oldest copy of the step's event in a place of this kind. Two consumers can each have one.
+    /// The oldest copy of the step's event in a place of this kind. Of two consumers' copies, the step's own.
     fn find(&mut self, order: u64, step: &TraceStep, is_meant: fn(Place) -> bool) -> Option<&mut EventChip> {
         let is_elsewhere =
             |place: Place| place.consumer().zip(step.consumer).is_some_and(|(at, meant)| at != meant);
-        let mut copies =
+        let copies =
             self.events.iter_mut().filter(|chip| chip.order == order && Some(chip.version) == step.version);
-        copies.find(|chip| is_meant(chip.place) && !is_elsewhere(chip.place))
+        copies.filter(|chip| is_meant(chip.place)).min_by_key(|chip| is_elsewhere(chip.place))
     }
 
     fn add(&mut self, order: u64, step: &TraceStep, place: Place) {
