@@ -172,12 +172,12 @@ impl RabbitTopic {
                 self.publisher.close().await;
             }
             let is_due = declared.elapsed() >= EXPIRY / RENEWALS;
+            if !is_due && self.check_connected().is_ok() {
+                continue;
+            }
             // The reading comes first: a declaration would hide that a queue was lost with its messages.
-            if (is_due || self.check_connected().is_err())
-                && self.measure().await.is_ok()
-                && is_due
-                && self.declare().await.is_ok()
-            {
+            let is_reachable = self.measure().await.is_ok();
+            if is_reachable && is_due && self.declare().await.is_ok() {
                 declared = Instant::now();
             }
         }
