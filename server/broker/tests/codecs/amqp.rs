@@ -175,9 +175,9 @@ fn close_code(answer: &[u8]) -> Option<u16> {
 fn a_long_delay_arrives_when_it_is_due_and_behind_later_messages() {
     let mut client = delayed(Some("300000"), &[("later", None), ("q", None)]);
     assert_eq!(client.broker.next_deadline().expect("it waits").subject, "a message in the queue later");
-    assert!(client.age(299).is_empty());
-    assert_eq!(client.deadline(), Some(1));
-    assert_eq!(client.age(1), ["message 1 expires in later, and arrives in q"]);
+    assert!(client.age(290).is_empty());
+    assert_eq!(client.deadline(), Some(10));
+    assert_eq!(client.age(10), ["message 1 expires in later, and arrives in q"]);
     assert_eq!((client.offered(), client.deadline()), (vec![2], None));
     client.deliver();
     assert_eq!(client.offered(), [1]);
