@@ -39,17 +39,17 @@ use tokio::time::Instant;
 use tracing::{debug, info};
 
 use crate::Options;
-use crate::doubt::{Doubt, Doubts, Reason};
 use crate::file::{Assumption, FaultKind, TestFile};
 use crate::judge::activity::Activity;
 use crate::judge::baseline::Baseline;
 use crate::judge::takeovers::Takeovers;
 use crate::judge::{Judge, Judged};
+use crate::limits::waits;
+use crate::report::doubt::{Doubt, Doubts, Reason};
 use crate::report::{Replayed, Tested};
 use crate::run::record::Record;
 use crate::run::{Halt, Reading, Runner, Variation};
 use crate::step::Step;
-use crate::waits;
 use crate::world::World;
 
 /// How often the search begins again with what a run has taught.

@@ -2,6 +2,7 @@
 
 mod bases;
 mod capture;
+pub mod cast;
 mod fingerprint;
 mod messages;
 mod multipart;

@@ -6,10 +6,7 @@
 //! `docs/internals/services.md` describes the layers.
 
 mod analysis;
-mod cast;
 mod database;
-mod doubt;
-mod driver;
 mod explore;
 mod file;
 mod judge;
@@ -19,7 +16,6 @@ mod report;
 mod run;
 mod step;
 mod transport;
-mod waits;
 mod world;
 
 use std::panic::RefUnwindSafe;
@@ -102,7 +98,7 @@ impl Options {
 
     /// Tells the user whether the connections of a test will be guarded, or only watched.
     pub fn guard_notice(&self) -> String {
-        driver::guard_notice(self.guard)
+        world::driver::guard_notice(self.guard)
     }
 }
 

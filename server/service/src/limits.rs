@@ -1,5 +1,7 @@
 //! The limits of test files, of the proxy and of the search.
 
+pub mod waits;
+
 use std::time::Duration;
 
 /// Sessions of one test, with their copies and the deliveries of messages.

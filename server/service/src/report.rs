@@ -1,5 +1,6 @@
 //! What a test of a service found, in a form that serialises.
 
+pub(crate) mod doubt;
 mod flow;
 pub(crate) mod secrets;
 mod summary;

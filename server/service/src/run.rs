@@ -44,9 +44,9 @@ use tokio::time::Instant;
 use tracing::trace;
 use workers::WorkerState;
 
-use crate::doubt::{Doubt, Reason, Stall};
 use crate::file::Assumption;
 use crate::limits::STEPS_MAX;
+use crate::report::doubt::{Doubt, Reason, Stall};
 use crate::step::queues::is_library_table;
 use crate::step::rows::ColumnId;
 use crate::step::{Actor, ActorId, ActorKind, Step, StepBody, outline_of};

@@ -6,6 +6,7 @@
 pub mod background;
 mod brokers;
 mod captures;
+pub mod driver;
 mod heartbeats;
 mod idleness;
 mod processes;
@@ -34,11 +35,10 @@ use tokio::time::Instant;
 use tracing::debug;
 
 use crate::analysis::access::Analysis;
-use crate::cast::Cast;
-use crate::doubt::{Doubt, Doubts, SqlError};
-use crate::driver::{Driver, Guard, Links, Processes, Store};
 use crate::file::Parts;
+use crate::file::cast::Cast;
 use crate::limits::EVENTS_MAX;
+use crate::report::doubt::{Doubt, Doubts, SqlError};
 use crate::report::secrets::Secrets;
 use crate::step::StepBody;
 use crate::step::commands::Key;
@@ -46,6 +46,7 @@ use crate::step::rows::{Row, TableInfo};
 use crate::transport::http::{Outgoing, Response, SendError};
 use crate::transport::outside::CallLog;
 use crate::transport::{ChannelId, Effect, Event, Origin};
+use crate::world::driver::{Driver, Guard, Links, Processes, Store};
 use crate::{Notify, Options};
 
 pub struct World {

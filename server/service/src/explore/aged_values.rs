@@ -11,7 +11,7 @@ use std::rc::Rc;
 use super::Explorer;
 use super::schedule::Schedule;
 use crate::analysis::access::{names_the_clock, words};
-use crate::doubt::{Doubt, Reason};
+use crate::report::doubt::{Doubt, Reason};
 use crate::run::Halt;
 use crate::run::record::Record;
 use crate::step::rows::{ColumnId, TableInfo};

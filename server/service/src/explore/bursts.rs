@@ -4,10 +4,10 @@ use tokio::time::Instant;
 
 use super::Explorer;
 use super::findings::Finding;
-use crate::doubt::Reason;
 use crate::judge::Judged;
+use crate::limits::waits;
+use crate::report::doubt::Reason;
 use crate::run::{Halt, Reading, Variation};
-use crate::waits;
 
 /// Bursts of each kind: usually, and where a statement hides several steps or a violation must happen again.
 const BURSTS: usize = 3;

@@ -4,9 +4,9 @@ use script::SERIAL_INVARIANT;
 use search::{End, Search};
 
 use super::Explorer;
-use crate::doubt::{Doubt, Doubts, Reason};
 use crate::file::{Assumption, FaultKind};
 use crate::judge::activity::Activity;
+use crate::report::doubt::{Doubt, Doubts, Reason};
 use crate::run::clock::Postponed;
 use crate::run::record::Record;
 use crate::step::{ActorKind, Step, StepBody, hash};

@@ -7,13 +7,13 @@ use tokio::time::Instant;
 
 use super::Explorer;
 use super::schedule::Schedule;
-use crate::doubt::{Doubt, Reason};
 use crate::judge::Judged;
 use crate::judge::verdict::{Ending, Violation};
+use crate::limits::waits;
+use crate::report::doubt::{Doubt, Reason};
 use crate::report::{EXIT_INVARIANT, STATUS_INVARIANT};
 use crate::run::record::Record;
 use crate::run::{Halt, Reading};
-use crate::waits;
 
 /// Replays in which a violation must happen again once.
 const REPLAYS_MAX: usize = 4;

@@ -7,8 +7,8 @@ use std::collections::BTreeMap;
 
 use super::Explorer;
 use super::schedule::Schedule;
-use crate::doubt::Reason;
 use crate::file::Assumption;
+use crate::report::doubt::Reason;
 use crate::run::record::Record;
 use crate::run::{Halt, Reading};
 use crate::step::rows::RowChange;

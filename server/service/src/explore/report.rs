@@ -8,9 +8,9 @@ use super::findings::Finding;
 use super::saved::SavedRun;
 use super::shown::Shown;
 use crate::analysis::explain::has_overlap;
-use crate::doubt::{Doubt, Doubts, Reason, span};
 use crate::file::FaultKind;
 use crate::judge::verdict::{Evidence, verdict};
+use crate::report::doubt::{Doubt, Doubts, Reason, span};
 use crate::report::{Bound, Tested};
 use crate::step::hash;
 

@@ -7,14 +7,14 @@ use serde::{Deserialize, Serialize};
 use super::Explorer;
 use super::findings::Finding;
 use super::schedule::{Entry, Schedule};
-use crate::cast::Cast;
 use crate::file::Parts;
+use crate::file::cast::Cast;
 use crate::limits::STEPS_MAX;
+use crate::limits::waits;
 use crate::report::Replayed;
 use crate::run::record::Record;
 use crate::run::{Halt, Reading, Variation};
 use crate::step::Actor;
-use crate::waits;
 
 /// A release that names steps differently must raise it, and still read the older ones.
 const FORMAT: u32 = 1;

@@ -14,10 +14,10 @@ use tokio::time::Instant;
 use tokio_util::sync::CancellationToken;
 
 use super::Explorer;
-use crate::cast::Cast;
-use crate::doubt::Reason;
-use crate::driver::Links;
-use crate::driver::scripted::System;
+use crate::file::cast::Cast;
+use crate::report::doubt::Reason;
+use crate::world::driver::Links;
+use crate::world::driver::scripted::System;
 use crate::world::{World, start_brokers};
 use crate::{Options, TestFile};
 

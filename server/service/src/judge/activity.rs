@@ -4,8 +4,8 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use super::backlog::Backlog;
 use super::chance::Chance;
-use crate::doubt::{Doubt, Reason, Status};
 use crate::file::{Parts, Request};
+use crate::report::doubt::{Doubt, Reason, Status};
 use crate::run::record::{Answer, Record};
 use crate::step::{ActorKind, StepBody};
 use crate::world::World;

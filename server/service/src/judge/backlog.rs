@@ -3,8 +3,8 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use crate::analysis::access::words;
-use crate::doubt::{Doubt, Reason};
 use crate::file::Invariant;
+use crate::report::doubt::{Doubt, Reason};
 use crate::run::record::Record;
 use crate::step::queues::is_library_table;
 use crate::step::rows::TableInfo;

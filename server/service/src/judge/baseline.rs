@@ -6,14 +6,14 @@ use script::Failure;
 
 use super::activity::Activity;
 use super::horizon;
-use crate::doubt::{Doubt, Reason, Status};
 use crate::file::failure_at;
+use crate::limits::waits;
+use crate::report::doubt::{Doubt, Reason, Status};
 use crate::run::clock::Horizon;
 use crate::run::record::{Abort, Record};
 use crate::run::{Halt, Reading, RequestId, Runner, Variation};
 use crate::step::queues::is_library_table;
 use crate::step::rows::TableDifference;
-use crate::waits;
 use crate::world::World;
 
 /// Digits of a number that may be a counter, and is too small to be a time.

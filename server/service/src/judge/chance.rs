@@ -6,9 +6,9 @@
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 
 use crate::analysis::access::words;
-use crate::doubt::{Doubt, Reason};
 use crate::file::Parts;
 use crate::limits::CACHED_MAX;
+use crate::report::doubt::{Doubt, Reason};
 use crate::run::Variation;
 use crate::run::record::Record;
 use crate::step::queues::is_library_table;

@@ -10,7 +10,7 @@
 
 use std::time::Duration;
 
-use crate::doubt::span;
+use crate::report::doubt::span;
 use crate::run::clock::{DeadlineKind, Horizon, Passage};
 use crate::run::record::Record;
 use crate::run::{Halt, Reading, Runner, Variation};

@@ -12,15 +12,15 @@ use script::{InvariantResult, SerialOrders};
 use search::Offer;
 
 use crate::analysis::compare::{Comparison, Ended};
-use crate::doubt::{Doubt, Reason, Status};
 use crate::file::Parts;
 use crate::limits::CACHED_MAX;
+use crate::limits::waits::CLOCK_TICK;
 use crate::report::STATUSES_INVARIANT;
+use crate::report::doubt::{Doubt, Reason, Status};
 use crate::run::record::{Answer, Record};
 use crate::run::{Action, Choice, Halt, Reading, RequestId, Runner, Variation};
 use crate::step::ActorId;
 use crate::step::queues::is_library_table;
-use crate::waits::CLOCK_TICK;
 
 /// With these a service says that a request lost a race, and may be sent again.
 const CONFLICTS: [u16; 4] = [409, 412, 423, 429];

@@ -4,8 +4,8 @@
 
 use std::collections::BTreeMap;
 
-use crate::doubt::{Doubt, Reason};
 use crate::file::Assumption;
+use crate::report::doubt::{Doubt, Reason};
 use crate::run::record::Record;
 use crate::run::{Claim, Runner};
 

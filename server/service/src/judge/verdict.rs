@@ -9,7 +9,7 @@
 
 use script::Verdict;
 
-use crate::doubt::{Doubt, Doubts};
+use crate::report::doubt::{Doubt, Doubts};
 
 pub struct Evidence<'a> {
     pub violation: Option<&'a Violation>,
@@ -61,7 +61,7 @@ pub fn verdict(evidence: &Evidence<'_>) -> Verdict {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::doubt::Reason;
+    use crate::report::doubt::Reason;
 
     fn verdict_on(is_repeatable: bool, ending: Ending, excuse: Option<Reason>) -> Verdict {
         let mut violation = Violation { is_repeatable, ending, excuses: Doubts::default() };

@@ -7,10 +7,10 @@ use tokio::time::Instant;
 
 use super::record::Abort;
 use super::{Halt, Run};
-use crate::doubt::{Reason, Stall};
+use crate::limits::waits;
+use crate::report::doubt::{Reason, Stall};
 use crate::step::{Actor, ActorId, ActorKind, StepBody};
 use crate::transport::{ChannelId, OperationKind, Stage};
-use crate::waits;
 use crate::world::World;
 use crate::world::router::{Mode, Owner};
 

@@ -7,9 +7,9 @@ use serde_json::json;
 
 use super::leases::Holder;
 use super::{Action, Choice, Halt, Run};
-use crate::doubt::Status;
 use crate::file::{Request, failure_at};
 use crate::limits::{ATTEMPTS_MAX, BODY_BYTES_MAX};
+use crate::report::doubt::Status;
 use crate::step::{ActorId, ActorKind, Reply, StepBody, hash};
 use crate::transport::http::{Outgoing, Response, SendError, json_of, shown_body};
 use crate::world::{Client, Pending, Phase};

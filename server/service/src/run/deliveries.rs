@@ -11,13 +11,15 @@ use serde_json::{Value as Json, json};
 use tokio::time::Instant;
 
 use super::{Action, Choice, Halt, Run};
-use crate::doubt::{Reason, Stall};
 use crate::file::FaultKind;
+use crate::limits::waits::{
+    AUTO_COMMIT, DELETE, DISMISS_PAUSE, FETCH_PAUSE_MAX, LATE_COMMIT, POLL_ALLOWANCE, TIMER,
+};
+use crate::report::doubt::{Reason, Stall};
 use crate::step::{ActorId, BACKGROUND, Reply, StepBody, hash};
 use crate::transport::OperationKind;
 use crate::transport::brokers::{commit_key, shape_of};
 use crate::transport::http::json_of;
-use crate::waits::{AUTO_COMMIT, DELETE, DISMISS_PAUSE, FETCH_PAUSE_MAX, LATE_COMMIT, POLL_ALLOWANCE, TIMER};
 use crate::world::router::Owner;
 use crate::world::{Phase, World};
 

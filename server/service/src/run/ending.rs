@@ -9,9 +9,9 @@ use super::leases::Holder;
 use super::record::{Abort, Record};
 use super::{Halt, Run};
 use crate::analysis::compare::Ended;
-use crate::doubt::Reason;
 use crate::file::Assumption;
 use crate::limits::{CACHED_MAX, CALLS_MAX};
+use crate::report::doubt::Reason;
 use crate::report::{EXIT_INVARIANT, STATUS_INVARIANT};
 use crate::world::Phase;
 

@@ -9,8 +9,8 @@ use super::clients::reply_of;
 use super::deadlines::ages_up_to;
 use super::leases::{Aging, FAR, Holder, Written};
 use super::{Action, Halt, Run};
-use crate::doubt::Reason;
 use crate::file::{Assumption, FaultKind};
+use crate::report::doubt::Reason;
 use crate::step::{ActorId, Fault, StepBody, hash};
 use crate::transport::ChannelId;
 

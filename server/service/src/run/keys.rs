@@ -11,12 +11,12 @@ use tokio::time::Instant;
 use super::Run;
 use super::clock::{Deadline, DeadlineKind};
 use super::leases::{Aging, Holder};
-use crate::doubt::{Reason, Stall};
 use crate::file::{Assumption, FaultKind};
+use crate::limits::waits;
+use crate::report::doubt::{Reason, Stall};
 use crate::step::commands::{Command, Key, LEASE_MAX, Lifetime, commands, leases};
 use crate::step::{ActorId, Fault, Step, StepBody, hash};
 use crate::transport::redis::Server;
-use crate::waits;
 
 /// An actor that sends a command this often without effect waits for its keys.
 const TRIES_OF_A_WAIT: u32 = 3;

@@ -7,10 +7,10 @@ use tokio::time::Instant;
 use tracing::info;
 
 use super::{Halt, Runner};
-use crate::doubt::Reason;
+use crate::limits::waits;
+use crate::report::doubt::Reason;
 use crate::transport::Effect;
 use crate::transport::brokers::commit_key;
-use crate::waits;
 use crate::world::router::Surprise;
 
 /// After this many surprises by one operation, it passes unscheduled.

@@ -6,8 +6,8 @@ use tokio::time::Instant;
 
 use super::record::Record;
 use super::{Halt, Runner};
-use crate::doubt::{Doubt, Reason};
 use crate::limits::CACHED_MAX;
+use crate::report::doubt::{Doubt, Reason};
 use crate::step::queues::is_library_table;
 use crate::step::rows::RowChange;
 use crate::step::{StepBody, hash};

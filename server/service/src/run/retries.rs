@@ -8,12 +8,12 @@ use std::collections::HashMap;
 use tokio::time::Instant;
 
 use super::{Action, Choice, Halt, Run};
-use crate::doubt::{Reason, Stall};
 use crate::file::Assumption;
 use crate::limits::CACHED_MAX;
+use crate::limits::waits;
+use crate::report::doubt::{Reason, Stall};
 use crate::step::{ActorId, hash};
 use crate::transport::{ChannelId, Operation};
-use crate::waits;
 
 /// An actor loops when it has the same result this many times more than it has alone.
 const LOOP_REPEATS: u32 = 3;

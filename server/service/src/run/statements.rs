@@ -8,11 +8,11 @@ use tokio::time::Instant;
 
 use super::{Halt, Run};
 use crate::analysis::access::words;
-use crate::doubt::{Reason, Stall};
 use crate::file::Assumption;
+use crate::limits::waits::{EXECUTE_PREPARED, LOCK_LOOK, LOCK_LOOK_MAX};
+use crate::report::doubt::{Reason, Stall};
 use crate::step::{ActorId, ActorKind, Statement, StepBody, TransactionEnd, hash};
 use crate::transport::{ChannelId, Effect, Finished, Operation, OperationKind, Stage};
-use crate::waits::{EXECUTE_PREPARED, LOCK_LOOK, LOCK_LOOK_MAX};
 use crate::world::World;
 use crate::world::router::Owner;
 

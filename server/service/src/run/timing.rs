@@ -5,8 +5,8 @@ use std::time::Duration;
 
 use tokio::time::Instant;
 
-use crate::doubt::Doubts;
 use crate::limits::CACHED_MAX;
+use crate::report::doubt::Doubts;
 
 /// What comes in a state of an actor after everything that is held there.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]

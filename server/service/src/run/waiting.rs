@@ -13,9 +13,9 @@ use super::record::Abort;
 use super::retries::Repeats;
 use super::timing::Continuation;
 use super::{Halt, Run};
-use crate::doubt::{Reason, Silence, Stall};
+use crate::limits::waits::{self, DISMISS_PAUSE};
+use crate::report::doubt::{Reason, Silence, Stall};
 use crate::step::{ActorId, Reply, StepBody, hash};
-use crate::waits::{self, DISMISS_PAUSE};
 use crate::world::World;
 use crate::world::router::Owner;
 

@@ -10,13 +10,13 @@ use script::external::Role;
 use tokio::time::Instant;
 
 use super::{Action, Choice, Halt, Run};
-use crate::doubt::{Doubt, Reason, Stall};
 use crate::file::FaultKind;
 use crate::limits::JOBS_MAX;
+use crate::limits::waits::{self, DISMISS_PAUSE, DISMISS_PAUSE_MAX};
+use crate::report::doubt::{Doubt, Reason, Stall};
 use crate::step::{ActorId, Step, StepBody, TransactionEnd, hash};
 use crate::transport::postgres::Trial;
 use crate::transport::{ChannelId, Effect, Operation, OperationKind, Stage};
-use crate::waits::{self, DISMISS_PAUSE, DISMISS_PAUSE_MAX};
 use crate::world::background::RoundId;
 use crate::world::router::Owner;
 use crate::world::{Phase, World};

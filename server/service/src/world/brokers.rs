@@ -8,11 +8,11 @@ use script::text::clip;
 use tokio::time::Instant;
 
 use super::{Cast, World};
-use crate::doubt::{Doubt, Reason};
 use crate::file::template::{fill, fill_json};
 use crate::file::{Body, Destination, Message, Parts};
+use crate::limits::waits;
+use crate::report::doubt::{Doubt, Reason};
 use crate::transport::brokers::{Brokers, PLACEHOLDERS, shape_of};
-use crate::waits;
 
 const CASES_OF_A_RULE: usize = 3;
 /// Destinations without a consumer that a report names.

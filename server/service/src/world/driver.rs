@@ -30,8 +30,8 @@ use tokio::sync::mpsc;
 
 use crate::Options;
 use crate::analysis::access::Schema;
-use crate::cast::Cast;
 use crate::database::{Loaded, SetupKey, Tables, Traces};
+use crate::file::cast::Cast;
 use crate::file::{Launch, Parts};
 use crate::limits::EVENTS_MAX;
 use crate::process::{Activity, Log};

@@ -12,10 +12,10 @@ use tokio::time::Instant;
 
 use super::router::{Mode, Owner};
 use super::{Phase, World};
+use crate::limits::waits;
 use crate::step::edits::{Cells, Edit};
 use crate::step::rows::{Row, RowChange, TableInfo};
 use crate::step::{StepBody, times};
-use crate::waits;
 
 /// Rows that are kept of one process.
 const ROWS_MAX: usize = 16;

@@ -7,7 +7,7 @@ use script::Failure;
 use tokio::time::Instant;
 
 use super::{Phase, World};
-use crate::waits::{IDLE, IDLE_LOOK, QUIET};
+use crate::limits::waits::{IDLE, IDLE_LOOK, QUIET};
 
 /// Turns of the event loop in which bytes on a socket become an event: accept, read, parse and report.
 const TURNS: usize = 4;

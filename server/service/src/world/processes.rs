@@ -8,12 +8,12 @@ use tokio::time::Instant;
 
 use super::background::{Round, RoundId};
 use super::{Pending, World};
-use crate::doubt::{Doubt, Reason, SqlError};
 use crate::file::{Launch, failure_at};
+use crate::limits::waits;
 use crate::report::Output;
+use crate::report::doubt::{Doubt, Reason, SqlError};
 use crate::step::{Statement, outline_of};
 use crate::transport::http::Outgoing;
-use crate::waits;
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Phase {

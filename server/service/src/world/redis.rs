@@ -8,8 +8,8 @@ use tokio::time::Instant;
 use super::router::Mode;
 use super::{Phase, World};
 use crate::file::failure_at;
+use crate::limits::waits;
 use crate::transport::redis::Server;
-use crate::waits;
 
 impl World {
     pub fn redis(&self) -> Option<&Server> {

@@ -9,11 +9,11 @@ use tokio::time::Instant;
 
 use super::router::{Line, Mode, Owner, Surprise};
 use super::{Phase, World};
-use crate::driver::Waits;
 use crate::file::failure_at;
+use crate::limits::waits;
 use crate::transport::Stage;
 use crate::transport::redis::Server;
-use crate::waits;
+use crate::world::driver::Waits;
 
 impl World {
     /// Restores the saved state, with every process ready and every step held.

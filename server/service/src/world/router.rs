@@ -22,7 +22,7 @@ use super::background::{Background, RoundId};
 use super::heartbeats::Heartbeats;
 use super::registrations::{Registrations, values_of};
 use super::standbys::{Standbys, has_lost_election};
-use crate::cast::Cast;
+use crate::file::cast::Cast;
 use crate::limits::{CACHED_MAX, CALLS_MAX};
 use crate::step::{ActorId, StepBody};
 use crate::transport::{

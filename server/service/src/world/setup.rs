@@ -13,15 +13,15 @@ use super::router::Mode;
 use super::{Phase, World};
 use crate::analysis::access::Analysis;
 use crate::database::{Loaded, SetupKey, Traces};
-use crate::doubt::Reason;
 use crate::file::template::Variables;
 use crate::file::{Launch, Located, Request, failure_at};
 use crate::limits::SETUP_TIMEOUT;
+use crate::limits::waits;
+use crate::report::doubt::Reason;
 use crate::step::commands::Key;
 use crate::step::queues::{is_library_table, reaper_of};
 use crate::transport::http::{Jar, Outgoing};
 use crate::transport::redis::Server;
-use crate::waits;
 
 /// Characters of a response, or of a line of output, in a message.
 const RESPONSE_CHARACTERS_MAX: usize = 300;

@@ -16,11 +16,11 @@ use super::router::{Mode, Owner};
 use crate::analysis::access::{names_the_clock, words};
 use crate::file::failure_at;
 use crate::limits::STEPS_MAX;
+use crate::limits::waits;
 use crate::step::queues::reaper_of;
 use crate::step::rows::{Row, RowChange};
 use crate::step::{StepBody, hash, times};
 use crate::transport::{ChannelId, Finished, Operation, OperationKind, Probe, Stage};
-use crate::waits;
 
 /// Rounds with the same statements, each of which writes, after which they count as periodic whatever they read.
 const PERIODIC_AFTER: u32 = 200;

@@ -101,6 +101,6 @@ fn fault(fault: &Fault) -> String {
         Fault::LostResponse(_) => "the response is lost".to_owned(),
         Fault::LostCall(call) => format!("the call takes effect, and its answer is lost: {}", http(call)),
         Fault::Expire(_) => "expire: the lease ends while its holder still works".to_owned(),
-        Fault::TimePasses(_, time) => format!("time passes: {}", crate::doubt::span(*time)),
+        Fault::TimePasses(_, time) => format!("time passes: {}", crate::report::doubt::span(*time)),
     }
 }

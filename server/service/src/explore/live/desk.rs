@@ -12,11 +12,11 @@ use crate::analysis::flow::{CLIENTS, FlowMap, Role, WEBHOOKS};
 use crate::explore::triggers::{Recipe, Survey};
 use crate::explore::{Explorer, RESTARTS_MAX};
 use crate::file::FaultKind;
+use crate::limits::waits;
 use crate::report::Flow;
 use crate::run::record::Record;
 use crate::run::{Halt, Reading, Variation};
 use crate::step::{ActorKind, Statement};
-use crate::waits;
 use crate::world::World;
 
 /// Between two requests, the processes' traffic is handled in pieces of this length.

@@ -16,11 +16,11 @@ use crate::explore::triggers::Order;
 use crate::file::FaultKind;
 use crate::judge::Judged;
 use crate::judge::verdict::{Evidence, Violation, verdict};
+use crate::limits::waits;
 use crate::report::{Flow, Move, StepKind, Stepped};
 use crate::run::record::Record;
 use crate::run::{Action, Choice, Halt, Reading, Run};
 use crate::step::{Step, StepBody};
-use crate::waits;
 
 /// The least time between two reports of a run's steps so far. Each costs as much as the run is long.
 const STEPS_GAP: Duration = Duration::from_millis(150);

@@ -6,8 +6,8 @@ use script::Verdict::{Broken, Holds};
 
 use super::Case;
 use super::systems::{ADD, COUNTER, CREDITED_ONCE, JOB, counter, finish};
-use crate::doubt::Reason;
-use crate::driver::scripted::{Process, System};
+use crate::report::doubt::Reason;
+use crate::world::driver::scripted::{Process, System};
 
 #[test]
 fn a_lost_update_is_found_and_its_fix_holds() {

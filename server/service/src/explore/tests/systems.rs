@@ -1,7 +1,7 @@
 //! Small systems, each with a bug and its fix.
 
 use super::Case;
-use crate::driver::scripted::{Process, System};
+use crate::world::driver::scripted::{Process, System};
 
 pub const COUNTER: &str =
     "create table counter (id bigint primary key, n bigint); insert into counter values (1, 0);";

@@ -4,8 +4,8 @@ use script::Verdict::{Broken, Holds};
 
 use super::Case;
 use super::systems::{COUNTER, JOB, add, backoff, finish, undo_window};
-use crate::doubt::Reason;
-use crate::driver::scripted::{Process, System};
+use crate::report::doubt::Reason;
+use crate::world::driver::scripted::{Process, System};
 
 const DAY: u64 = 24 * 60 * 60;
 

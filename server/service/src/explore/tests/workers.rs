@@ -4,8 +4,8 @@ use script::Verdict::{Broken, Holds};
 
 use super::Case;
 use super::systems::{CLAIM, CREDITED_ONCE, JOB, heartbeats, leader, leased, queue};
-use crate::doubt::Reason;
-use crate::driver::scripted::{Process, System};
+use crate::report::doubt::Reason;
+use crate::world::driver::scripted::{Process, System};
 
 #[test]
 fn a_lease_ends_by_expire_and_after_a_crash() {

@@ -3,8 +3,8 @@
 use std::fmt;
 use std::time::Duration;
 
+use crate::limits::waits;
 use crate::limits::{JOBS_MAX, STEPS_MAX};
-use crate::waits;
 
 /// Its text follows the name of the actor's work.
 #[derive(Debug, Clone, PartialEq, Eq)]

@@ -7,7 +7,7 @@ use script::limits::SERIAL_ORDERS_MAX;
 
 use super::{Reason, SqlError, Status};
 use crate::limits::CALLS_MAX;
-use crate::waits;
+use crate::limits::waits;
 
 /// A time of a run in its largest fitting unit, rounded.
 pub fn span(time: Duration) -> String {

@@ -11,7 +11,7 @@ use std::net::SocketAddr;
 
 pub use redirect::Redirector;
 
-use crate::cast::Cast;
+use crate::file::cast::Cast;
 use crate::file::{Assumption, Parts};
 use crate::limits::CACHED_MAX;
 use crate::process::environment::dotenv::{self, Origin, Setting};

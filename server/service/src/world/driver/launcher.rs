@@ -7,13 +7,13 @@ use async_trait::async_trait;
 
 use super::slot::{Shared, Slot};
 use super::{Addresses, Processes, Sending};
-use crate::cast::Cast;
 use crate::file::Launch;
+use crate::file::cast::Cast;
+use crate::limits::waits;
 use crate::process::{Activity, Log, Process};
 use crate::transport::Ports;
 use crate::transport::http::Outgoing;
 use crate::transport::redis::Server;
-use crate::waits;
 
 pub struct Launcher {
     slots: Vec<Slot>,

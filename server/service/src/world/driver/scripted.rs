@@ -16,7 +16,7 @@ use std::time::Duration;
 pub use process::Process;
 
 use super::{Driver, Guard, Links};
-use crate::cast::Cast;
+use crate::file::cast::Cast;
 use crate::step::hash;
 
 type Program = Rc<dyn Fn(Process) -> Pin<Box<dyn Future<Output = u16>>>>;

@@ -15,7 +15,7 @@ use super::aws;
 use super::guard::{Guard, Redirector};
 use super::redis::{self, Redis};
 use super::servers::Servers;
-use crate::cast::Cast;
+use crate::file::cast::Cast;
 use crate::file::template::{Variables, fill};
 use crate::file::{Launch, Parts};
 use crate::process::environment::{Scratch, ServerKind};

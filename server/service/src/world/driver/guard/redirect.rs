@@ -22,12 +22,12 @@ use tokio::time::{sleep, timeout};
 use tokio_util::sync::CancellationToken;
 
 use super::{Guard, is_local};
-use crate::driver::servers::Servers;
 use crate::limits::{CACHED_MAX, CONNECTIONS_MAX};
 use crate::process::environment::ServerKind;
 use crate::process::{Decision, Peer, Policy, redis_process_at};
 use crate::transport::sniff::{Opening, opening_of};
 use crate::transport::{Event, Ports, Reporter};
+use crate::world::driver::servers::Servers;
 
 const DNS_PORT: u16 = 53;
 const WEB_PORTS: [u16; 2] = [80, 443];

@@ -15,12 +15,12 @@ use serde_json::{Value as Json, json};
 use super::Load;
 use crate::analysis::access::Schema;
 use crate::database::{Loaded, SetupKey, Tables, Traces};
-use crate::driver::{Checked, Store, Waits};
 use crate::step::edits::Edit;
 use crate::step::hash;
 use crate::step::rows::{ColumnInfo, Row, RowChange, TableDifference, TableInfo};
 use crate::transport::postgres::{Refusal, Trial};
 use crate::transport::{ChannelId, Probe};
+use crate::world::driver::{Checked, Store, Waits};
 
 const BIGINT: u32 = 20;
 const TEXT: u32 = 25;

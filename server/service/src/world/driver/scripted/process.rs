@@ -15,13 +15,13 @@ use tokio_util::sync::CancellationToken;
 use super::channel::Exchange;
 use super::database::{Memory, Outcome};
 use super::{Load, System};
-use crate::driver::{Addresses, Links, Processes, Sending};
 use crate::file::Launch;
 use crate::process::{Activity, Log};
 use crate::step::rows::Row;
 use crate::transport::http::{Outgoing, Response, SendError};
 use crate::transport::outside::CallLog;
 use crate::transport::{Event, Ports, Reporter, Stage};
+use crate::world::driver::{Addresses, Links, Processes, Sending};
 
 /// One start of a process, as its program sees it.
 #[derive(Clone)]
