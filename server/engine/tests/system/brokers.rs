@@ -76,7 +76,7 @@ async fn restart(own: &OwnBroker, shop: &Shop) {
     own.kill();
     let down = shop.until("an outage", |it| it.down.unreachable.contains_key("broker")).await;
     assert!(down.down.unreachable["broker"].contains("127.0.0.1"), "{down:#?}");
-    own.start_again();
+    own.start_again().await;
     shop.until("the end of the outage", |it| it.state == State::Running).await;
 }
 

@@ -49,10 +49,10 @@ impl Server {
         let (folder, mut brokers) = (TempDir::new().expect("a folder"), ShopBrokers::default());
         brokers.add(name, url).await?;
         let config = Config { data: folder.path().to_owned(), ..Config::default() };
-        Ok(Self {
-            systems: Systems::new(Lab::open_with_brokers(config, brokers).await.expect("a lab")),
-            _folder: folder,
-        })
+        let lab = Lab::open_with_brokers(config, brokers).await.expect("a lab");
+        // No page watches the soak, which outlasts the usual limit.
+        let limits = Limits { unwatched: Duration::from_hours(1), ..Limits::default() };
+        Ok(Self { systems: Systems::with_limits(lab, limits), _folder: folder })
     }
 
     pub async fn on_postgres(limits: Limits, url: String) -> Self {

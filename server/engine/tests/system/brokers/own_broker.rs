@@ -2,9 +2,16 @@
 
 use std::path::PathBuf;
 use std::process::{Command, Stdio};
+use std::time::Duration;
 
 use tempfile::TempDir;
 use tokio::io::{AsyncBufReadExt, BufReader};
+use tokio::net::TcpStream;
+use tokio::time::{sleep, timeout};
+
+/// On a busy machine, RabbitMQ takes minutes to start.
+const START_MAX: Duration = Duration::from_mins(5);
+const LOOK_EVERY: Duration = Duration::from_millis(200);
 
 /// Its script removes it when this is dropped, which closes the script's stdin.
 pub struct OwnBroker {
@@ -62,8 +69,16 @@ impl OwnBroker {
     }
 
     /// Starts it with its data, and does not wait for it.
-    pub fn start_again(&self) {
+    /// Returns when the broker listens.
+    pub async fn start_again(&self) {
         let started = Command::new("sh").args(["-c", "./run &"]).current_dir(&self.folder).status();
         assert!(started.expect("a shell").success());
+        let address = self.url.split(['/', '@']).find(|part| part.starts_with("127.0.0.1:")).expect("a port");
+        let listens = async {
+            while TcpStream::connect(address).await.is_err() {
+                sleep(LOOK_EVERY).await;
+            }
+        };
+        timeout(START_MAX, listens).await.expect("the broker starts again");
     }
 }
