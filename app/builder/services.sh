@@ -8,8 +8,6 @@ readonly SERVICES_NODE=(examples/typescript examples/events "$SERVICES/node")
 # Releases of django-oauth-toolkit, each with the oauthlib of its time.
 readonly TOOLKITS=(1.0.0:2.1.0 1.2.0:2.1.0 1.3.3:3.1.0)
 readonly BROKER_CLIENTS=$SERVICES/full/brokers
-# What Debian's rabbitmq-server needs.
-readonly ERLANG=(erlang-{base,crypto,eldap,inets,mnesia,os-mon,parsetools,public-key,runtime-tools,ssl,syntax-tools,tools,xmerl})
 # A test mostly waits for its service.
 readonly SERVICE_TESTS_PER_CORE=2
 

@@ -14,7 +14,16 @@ from harness import BAD_FILE, HOLDS, Table, python, wait_until
 from kafka import KafkaAdminClient, KafkaProducer
 from python.walker import open_channel
 from real_brokers import throwaway
-from scripted import ADD, COUNTER, ScriptedCase, in_database, query, scripted, through, two
+from scripted import (
+    ADD,
+    COUNTER,
+    ScriptedCase,
+    in_database,
+    query,
+    scripted,
+    through,
+    two,
+)
 
 WAITING = 5
 

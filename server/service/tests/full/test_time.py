@@ -1,7 +1,18 @@
 """One clock, heartbeats and standbys, with the real PostgreSQL. The crate's own tests have many more cases."""
 
 from harness import UNDECIDED, Table
-from queues import ADD_EVENT, ADD_JOB, CLAIM, FINISH, FINISH_ONCE, JOBS, MARK_SENT, NEXT_EVENT, OUTBOX, queued
+from queues import (
+    ADD_EVENT,
+    ADD_JOB,
+    CLAIM,
+    FINISH,
+    FINISH_ONCE,
+    JOBS,
+    MARK_SENT,
+    NEXT_EVENT,
+    OUTBOX,
+    queued,
+)
 from scripted import (
     ADD,
     COUNTED_ONCE,
