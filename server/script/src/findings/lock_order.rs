@@ -62,6 +62,41 @@ enum Scan {
     Ordered(Vec<String>),
     /// The columns in its conditions, by which the planner chooses an index and with it the order.
     Planned(BTreeSet<String>),
+    /// All of its tokens, because any of its values may decide the order.
+    Verbatim(Vec<String>),
+    /// It is ordered by a column that the sessions change, so even its copy may take another order.
+    Changing,
+}
+
+impl Scan {
+    fn of(harness: &Harness<'_>, tokens: &[Token], order: Vec<String>, is_self_join: bool) -> Self {
+        let has = |word: &str| tokens.iter().any(|token| token.is(word));
+        let sorted_by: Vec<&str> = order.iter().flat_map(|clause| clause.split(' ')).collect();
+        let is_alias = |name: &&str| tokens.windows(2).any(|pair| pair[0].is("as") && pair[1].text == *name);
+        let is_computed = if order.is_empty() {
+            is_self_join || has("union") || has("insert") && has("select")
+        } else {
+            sorted_by.iter().any(|name| is_alias(name) || name.parse::<u8>().is_ok())
+        };
+        if sorted_by.iter().any(|name| is_updated(harness, name)) {
+            Self::Changing
+        } else if is_computed {
+            Self::Verbatim(tokens.iter().map(|token| token.text.clone()).collect())
+        } else if order.is_empty() {
+            Self::Planned(condition_names(tokens))
+        } else {
+            Self::Ordered(order)
+        }
+    }
+}
+
+/// Whether a session assigns to a column of this name.
+fn is_updated(harness: &Harness<'_>, column: &str) -> bool {
+    let script = harness.script;
+    let statements = (0..script.sessions.len()).flat_map(|session| script.program(session).statements());
+    let assigns =
+        |three: &[Token]| three[0].is_any(&["set", ","]) && three[1].text == column && three[2].is("=");
+    statements.filter(|one| one.kind == Kind::Write).any(|one| one.tokens.windows(3).any(assigns))
 }
 
 /// What the text of a statement with several locks says about their order.
@@ -100,13 +135,16 @@ impl Locks {
         let has_several_rows =
             step.row_count > Some(1) || !order.is_empty() && !statement.has_pair("limit", "1");
         let columns = if order.is_empty() { listed_columns(&tokens) } else { Vec::new() };
-        let scan =
-            if order.is_empty() { Scan::Planned(condition_names(&tokens)) } else { Scan::Ordered(order) };
+        let parts = parts(&tokens, is_table);
+        let is_self_join = statement.kind != Kind::Write
+            && tokens.iter().filter(|token| token.is("select")).count() == 1
+            && BTreeSet::from_iter(&parts[0]).len() < parts[0].len();
+        let is_scan = (has_several_rows || is_self_join) && columns.is_empty();
         let locks = Self {
             tables: tokens.iter().filter(|token| is_table(token)).map(|token| token.text.clone()).collect(),
-            scan: (has_several_rows && columns.is_empty()).then_some(scan),
+            scan: is_scan.then(|| Scan::of(harness, &tokens, order, is_self_join)),
             keys,
-            parts: parts(&tokens, is_table),
+            parts,
             columns,
         };
         let has_several = locks.scan.is_some()
@@ -123,8 +161,11 @@ impl Locks {
 
     /// Two scans without ORDER BY are taken to follow the same plan if their conditions name the same columns.
     fn may_cross(&self, other: &Self) -> bool {
-        let have_other_orders =
-            self.scan.as_ref().zip(other.scan.as_ref()).is_some_and(|(own, its)| own != its);
+        let have_other_orders = self
+            .scan
+            .as_ref()
+            .zip(other.scan.as_ref())
+            .is_some_and(|(own, its)| own != its || *own == Scan::Changing);
         let lists_differ = match (self.columns.is_empty(), other.columns.is_empty()) {
             // The first column with common values is taken for the key.
             (false, false) => {
