@@ -81,22 +81,25 @@ pub fn read(text: &str, database: Database) -> Result<(Vec<Token>, String), Scri
     Ok((tokens, plain))
 }
 
-/// The same text for handlers that differ only in comments, in the amount of white space, and in the case of their words.
+/// The same text for handlers that differ only in comments, in the amount of white space, and in the case of their SQL.
 pub fn canonical(tokens: &[Token], plain: &str) -> String {
-    let (mut text, mut is_in_command) = (String::new(), false);
+    let (mut text, mut is_in_command, mut is_in_set) = (String::new(), false, false);
     for (index, token) in tokens.iter().enumerate() {
         let next = tokens.get(index + 1);
         let spaced = &plain[token.offset..next.map_or(plain.len(), |next| next.offset)];
         let (written, is_quoted) = (spaced.trim_end(), matches!(token.kind, Kind::Text | Kind::Quoted));
-        text.push_str(&if is_quoted { written.to_owned() } else { written.to_ascii_lowercase() });
+        // After `\set`, a bare word is a text.
+        let keeps_case = is_quoted || is_in_set;
+        text.push_str(&if keeps_case { written.to_owned() } else { written.to_ascii_lowercase() });
         is_in_command |= token.kind == Kind::Command;
+        is_in_set |= token.kind == Kind::Command && token.text == "set";
         match next {
             // A line break ends a command, and joins two strings.
             Some(next)
                 if next.line > token.line && (is_in_command || is_quoted && next.kind == Kind::Text) =>
             {
                 text.push('\n');
-                is_in_command = false;
+                (is_in_command, is_in_set) = (false, false);
             }
             Some(_) if written.len() < spaced.len() => text.push(' '),
             _ => {}
