@@ -311,6 +311,12 @@ impl Progress {
         locked(&self.0).orders.get(&id).is_some_and(|it| !it.is_at_rest() || it.awaits_relay())
     }
 
+    /// Whether the audit has found more shipments of an order than when it was `seen`.
+    pub fn has_more_shipments(&self, id: u64, seen: &Order) -> bool {
+        let state = locked(&self.0);
+        state.orders.get(&id).is_some_and(|it| it.found.surplus_shipments > seen.found.surplus_shipments)
+    }
+
     pub fn last_id(&self) -> u64 {
         locked(&self.0).last_id
     }

@@ -113,7 +113,10 @@ impl Record {
     /// Brings the orders, the anomalies and the counters up to date, unless the result is final.
     pub fn follow(&mut self, progress: &Progress) {
         if !self.result.is_open() {
-            return;
+            if !self.has_shipped_again(progress) {
+                return;
+            }
+            (self.result.settled, self.meter.counters) = (false, self.result.counters);
         }
         progress.update_states(&mut self.orders);
         let Anomalies { lost_updates, oversold, .. } = self.result.anomalies;
@@ -133,6 +136,15 @@ impl Record {
         self.is_unsent |= (anomalies, counters) != (result.anomalies, result.counters);
         (result.anomalies, result.counters) = (anomalies, counters);
         result.evidence = self.evidence.iter().map(|evidence| evidence.id).collect();
+    }
+
+    /// A real broker can lose an acknowledgement, and deliver an event again after the result has settled.
+    fn has_shipped_again(&self, progress: &Progress) -> bool {
+        let is_outdated = |(id, state): (&u64, &OrderState)| match state {
+            OrderState::Settled(order) => progress.has_more_shipments(*id, order),
+            _ => false,
+        };
+        !self.result.protections.is_on(Protection::Dedup) && self.orders.iter().any(is_outdated)
     }
 
     /// At most `limit` of its orders: the wrong ones, then the oldest.

@@ -142,17 +142,28 @@ impl Admin {
     ) -> Result<BTreeSet<String>, BackendError> {
         let (admin, mut new_suspects) = (Self::new(cluster)?, BTreeSet::new());
         for name in names {
-            if !admin.delete_groups(&name).await? {
-                continue;
-            }
             if suspects.contains(&name) {
-                admin.delete_topics(&name).await?;
-            } else {
+                if admin.delete_groups(&name).await? {
+                    admin.delete_topics(&name).await?;
+                }
+            } else if !has_members(cluster, dead_letters_name(&name)).await? {
                 new_suspects.insert(name);
             }
         }
         Ok(new_suspects)
     }
+}
+
+async fn has_members(cluster: &Cluster, group: String) -> Result<bool, BackendError> {
+    let cluster = cluster.clone();
+    blocking(move || {
+        let client: Client<BaseConsumer<Causes>> = cluster.client(&cluster.config("interleave-admin"))?;
+        let list = client
+            .fetch_group_list(Some(&group), OPERATION_MAX)
+            .map_err(|it| cluster.failure(&client, &it))?;
+        Ok(list.groups().iter().any(|group| !["Empty", "Dead"].contains(&group.state())))
+    })
+    .await
 }
 
 /// The names of all systems that have a topic.

@@ -317,15 +317,19 @@ impl Topic for RabbitTopic {
         locked(&self.outage).clone().map_or(Ok(()), |cause| Err(BackendError::Lost(cause)))
     }
 
-    /// RabbitMQ has no offsets, so this waits until each queue has been seen empty.
+    /// RabbitMQ has no offsets, so this waits until each queue has been seen empty. It does so twice, because a
+    /// message that is on its way to a consumer, or back into its queue, is in no count.
     fn wait_until_consumed(&self) -> BoxFuture<'_, Result<(), BackendError>> {
         Box::pin(async move {
             self.measure().await?;
-            sleep(LATE_PUBLISH_MAX).await;
-            let mut least = self.measure().await?;
-            while least.iter().any(|length| *length > 0) {
-                sleep(LOOK_EVERY).await;
-                least = least.into_iter().zip(self.measure().await?).map(|(old, new)| old.min(new)).collect();
+            for pause in [LATE_PUBLISH_MAX, LOOK_EVERY] {
+                sleep(pause).await;
+                let mut least = self.measure().await?;
+                while least.iter().any(|length| *length > 0) {
+                    sleep(LOOK_EVERY).await;
+                    least =
+                        least.into_iter().zip(self.measure().await?).map(|(old, new)| old.min(new)).collect();
+                }
             }
             Ok(())
         })
