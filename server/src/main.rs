@@ -16,7 +16,9 @@ use tracing_subscriber::EnvFilter;
 /// not logged.
 const LOG_DEFAULT: &str = "warn,sqlx::query=error,openraft=off";
 /// sqlx logs unknown URL parameters with their values, which may be passwords. lapin logs its frames, also the login.
-const LOG_NEVER: [&str; 2] = ["sqlx_postgres::options::parse=off", "lapin=off"];
+/// rdkafka calls it an error when a consumer that we crashed on purpose has been replaced.
+const LOG_NEVER: [&str; 3] =
+    ["sqlx_postgres::options::parse=off", "lapin=off", "rdkafka::consumer::base_consumer=off"];
 
 fn main() -> ExitCode {
     let filter = EnvFilter::try_from_default_env().unwrap_or_else(|_| EnvFilter::new(LOG_DEFAULT));
