@@ -14,12 +14,13 @@ use tokio::time::Instant;
 use tokio_util::sync::CancellationToken;
 
 use super::Explorer;
+use crate::Options;
+use crate::file::TestFile;
 use crate::file::cast::Cast;
 use crate::report::doubt::Reason;
 use crate::world::driver::Links;
 use crate::world::driver::scripted::System;
 use crate::world::{World, start_brokers};
-use crate::{Options, TestFile};
 
 /// A test file in parts, and the system that it runs.
 #[derive(Default)]
