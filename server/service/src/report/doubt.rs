@@ -111,6 +111,9 @@ pub enum Reason {
     TimeInMessage {
         destination: String,
     },
+    DueWorkIgnored {
+        subject: String,
+    },
     RowCannotAge {
         table: String,
     },

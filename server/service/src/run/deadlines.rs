@@ -66,6 +66,7 @@ impl Run<'_> {
         }
         self.record.postponed = self.postponed_work(&pollers).await?;
         self.doubt_refused_aging(&pollers).await?;
+        self.excuse_ignored_work(&pollers, remaining).await?;
         Ok(None)
     }
 
@@ -171,6 +172,23 @@ impl Run<'_> {
                     self.record.excuses.add(doubt.clone());
                     self.record.doubts.add(doubt);
                 }
+            }
+        }
+        Ok(())
+    }
+
+    /// A worker that was slow once seems to ignore what its poll found, and then time no longer passes for that job.
+    async fn excuse_ignored_work(&mut self, pollers: &[Poller], remaining: Duration) -> Result<(), Failure> {
+        for poller in pollers {
+            if self.world.router.background.rounds[poller.round].quiet_answers.len() < 2 {
+                continue;
+            }
+            let edits = self.trial_edits(shared(Duration::from_secs(remaining.as_secs())));
+            let later = self.world.trial(self.process_of(poller.actor), poller.round, &edits).await?;
+            let round = &self.world.router.background.rounds[poller.round];
+            if later.counts != poller.now.counts && round.was_ignored(later) {
+                let reason = Reason::DueWorkIgnored { subject: self.subject_of(poller) };
+                self.record.excuses.add(reason.at(self.line_of(poller.actor)));
             }
         }
         Ok(())

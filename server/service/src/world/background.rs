@@ -77,6 +77,11 @@ impl Round {
         is_news
     }
 
+    /// Whether this answer counts as quiet only because the worker once did nothing on it.
+    pub fn was_ignored(&self, trial: Trial) -> bool {
+        self.quiet_answers.iter().skip(1).any(|answer| *answer == self.answer_of(trial))
+    }
+
     pub fn races_with_itself(&self) -> bool {
         (self.overlaps || self.hands_over) && !self.is_periodic
     }

@@ -170,6 +170,11 @@ impl fmt::Display for Reason {
                  and clocks do not, so its consumer may have acted wrongly only here; compare with the time in the row, \
                  or shorten the delay to seconds for the test"
             ),
+            Self::DueWorkIgnored { subject } => write!(
+                out,
+                "{subject} becomes due later, and the worker did nothing when it found that job once; it may only have \
+                 been slow, so run the test again, or raise settle_ms"
+            ),
             Self::RowCannotAge { table } => write!(
                 out,
                 "a worker polls the table {table} by the time, and a trigger, a constraint or a partition keeps its rows \
