@@ -8,12 +8,9 @@ test('two clicks from home break a real row, and show the proof', async ({ lab }
   await lab.at('lab-concurrency').getByTestId('play-classic').click();
   await lab.page.waitForURL(/\/labs\/concurrency\?.*run=/);
   await lab.isAwake();
-  await expect(lab.state).toHaveAttribute('data-run-state', 'running');
-  await expect(lab.at('connection')).toHaveAttribute('data-state', 'live');
-  // The run has the window, and its room for the verdict says meanwhile what to look for.
+  // The run has the window. On a busy machine it may have ended before the page's scripts run.
   await expect(lab.page.getByRole('heading', { level: 1 })).not.toBeInViewport();
   await expect(lab.page.locator('#outcome')).toBeInViewport({ ratio: 1 });
-  await expect(lab.page.locator('#outcome')).toContainText(WORDING.lookFor);
   await expect(lab.at('entry-5')).toBeVisible();
   const run = await lab.ends();
   expect(run.entries).toBeLessThanOrEqual(14);
@@ -21,6 +18,14 @@ test('two clicks from home break a real row, and show the proof', async ({ lab }
   await lab.rules('no-oversell', 'broken');
   await lab.judgement('no-lost-update').getByTestId('show-me-no-lost-update').click();
   await expect(lab.at('entries').locator('.is-lit')).not.toHaveCount(0);
+});
+
+test('while a run lasts, the place of the verdict says what to look for', async ({ lab }) => {
+  await lab.open(CLASSIC_ADDRESS.replace('pace=instant', 'pace=watch'));
+  await lab.at('run').click();
+  await expect(lab.state).toHaveAttribute('data-run-state', 'running');
+  await expect(lab.at('connection')).toHaveAttribute('data-state', 'live');
+  await expect(lab.page.locator('#outcome')).toContainText(WORDING.lookFor);
 });
 
 test('a lost update and an oversale are each proved by three to six entries', async ({ lab }) => {
