@@ -80,6 +80,7 @@ impl Runner<'_> {
         self.world.run_free(self.timing.patience).await?;
         // The first runs may have ended before their work had.
         self.timing.is_warm &= surprise.owner.is_some();
+        self.timing.is_rewritten.clear();
         Ok(true)
     }
 
