@@ -411,6 +411,16 @@ impl Broker {
         self.model.begin_run(messages);
     }
 
+    /// Publishes a message that comes from no connection.
+    ///
+    /// # Errors
+    /// A limit was reached.
+    pub fn publish(&mut self, message: Draft) -> Result<Step, String> {
+        let command = model::Command::Publish(vec![message]);
+        let step = self.model.describe(&command);
+        self.model.apply(command).map(|_| step)
+    }
+
     /// What the processes have published since [`Self::begin_run`].
     pub fn published(&self) -> &[Published] {
         &self.model.published

@@ -5,9 +5,11 @@
 //! tables. Small tables are copied back instead, which also restores the order of their rows.
 
 mod cache;
+mod changes;
 mod differences;
 mod lists;
 mod log;
+mod mirror;
 mod objects;
 mod reset;
 mod tables;
@@ -22,9 +24,13 @@ use script::external::{Analyzer, ExternalDatabase, SetupError};
 use script::{Failure, InvariantResult, InvariantValue, Table};
 use serde_json::Value as Json;
 
+use crate::file::Cdc;
 use crate::step::rows::{Row, TableDifference, TableInfo};
 pub use cache::{Loaded, SetupCache, SetupKey, Traces};
+use changes::Changes;
+pub use changes::Inserted;
 use lists::Lists;
+pub use mirror::Mirror;
 use reset::Reset;
 pub use tables::Tables;
 
@@ -36,6 +42,9 @@ const SCHEMA: &str = "_interleave";
 /// Ends with [`Self::into_external`], whose database must be removed in every case.
 pub struct Database {
     external: ExternalDatabase,
+    /// Its index among the databases of the test, and its name in the file.
+    place: (usize, Option<String>),
+    changes: Changes,
     tables: Tables,
     lists: Lists,
     /// Present once the state is saved.
@@ -50,12 +59,19 @@ impl Database {
     pub async fn create(url: &str) -> Result<Self> {
         Ok(Self {
             external: ExternalDatabase::create(url).await?,
+            place: (0, None),
+            changes: Changes::default(),
             tables: Tables::default(),
             lists: Lists::default(),
             reset: None,
             noted: BTreeMap::new(),
             before_setup: None,
         })
+    }
+
+    /// Makes it the database that the file declares with this index and name.
+    pub fn declared_as(self, index: usize, name: Option<String>) -> Self {
+        Self { place: (index, name), ..self }
     }
 
     pub fn external(&mut self) -> &mut ExternalDatabase {
@@ -74,15 +90,17 @@ impl Database {
     /// Saves the state, and installs the triggers and views. Call it once, while no transaction is open.
     pub async fn save(&mut self) -> Result<Analyzer> {
         // The catalog and the copies come first, so that they know nothing of our objects.
+        self.changes.uninstall(&mut self.external).await?;
         let analyzer = self.external.analyze().await?;
         // A serializable reader of the log could make the service's transactions fail.
         self.external
             .own_query("set default_transaction_isolation = 'read committed'; set statement_timeout = 0; set jit = off")
             .await?;
-        self.tables = Tables::read(&mut self.external).await?;
+        self.tables = Tables::read(&mut self.external, self.place.0, self.place.1.as_deref()).await?;
         let undone = reset::copy_small_tables(&mut self.external, &self.tables).await?;
         log::install(&mut self.external, &self.tables).await?;
         self.lists = Lists::install(&mut self.external).await?;
+        self.changes.reinstall(&mut self.external).await?;
         differences::prepare(&mut self.external, &self.tables, &undone).await?;
         self.reset = Some(Reset::prepare(&mut self.external, &self.tables, undone).await?);
         self.noted.clear();
@@ -110,7 +128,18 @@ impl Database {
     /// was created, altered or dropped, or a large one was truncated.
     pub async fn restore(&mut self) -> Result<bool> {
         let reset = self.reset.as_mut().ok_or_else(not_saved)?;
+        self.changes.clear(&mut self.external).await?;
         reset.restore(&mut self.external, std::mem::take(&mut self.noted)).await
+    }
+
+    /// Collects the rows that a table has and gets, for the `[[cdc]]` with this index. Call it before [`Self::save`].
+    pub async fn watch_inserts(&mut self, index: usize, cdc: &Cdc) -> Result<()> {
+        self.changes.install(&mut self.external, index, cdc).await
+    }
+
+    /// The rows that were committed to those tables since the last call, in the order of their commits.
+    pub async fn take_inserted(&mut self) -> Result<Vec<Inserted>> {
+        self.changes.take(&mut self.external).await
     }
 
     /// How the committed rows differ from the saved ones, for each table where they do.

@@ -3,9 +3,11 @@
 mod bases;
 mod capture;
 pub mod cast;
+mod cdc;
 mod fingerprint;
 mod messages;
 mod multipart;
+mod programs;
 mod request;
 mod sections;
 mod table;
@@ -16,6 +18,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 pub use capture::{Capture, Source};
+pub use cdc::{Cdc, Converter};
 pub use messages::{Destination, Message, Topic};
 pub use multipart::{Content, Part};
 pub use request::{Body, Request, Scheme, Sign};
@@ -69,8 +72,11 @@ pub struct Parts {
     pub horizon: Option<Duration>,
     /// The longest that a request may be silent.
     pub timeout: Duration,
-    /// Present if the file has a request.
-    pub service: Option<Service>,
+    /// At least one if the file has a request.
+    pub services: Vec<Service>,
+    /// Without any, the test has one database without a name.
+    pub databases: Vec<DeclaredDatabase>,
+    pub cdc: Vec<Cdc>,
     pub workers: Vec<Worker>,
     pub setup: Setup,
     pub programs: Vec<Program>,
@@ -106,15 +112,35 @@ impl Parts {
         self.setup.requests.iter().chain(of_sessions).chain(&self.after)
     }
 
-    /// The service, and then the workers.
+    /// The services, and then the workers.
     pub fn launches(&self) -> impl Iterator<Item = &Launch> {
         let of_workers = self.workers.iter().map(|worker| &worker.launch);
-        self.service.iter().map(|service| &service.launch).chain(of_workers)
+        self.services.iter().map(|service| &service.launch).chain(of_workers)
+    }
+
+    /// Those of the databases, and then `[setup]`, each with the database that it fills.
+    pub fn setups(&self) -> impl Iterator<Item = (usize, &Setup)> {
+        self.databases.iter().map(|database| &database.setup).enumerate().chain([(0, &self.setup)])
+    }
+
+    /// Those of the processes and of the setups.
+    pub fn commands(&self) -> impl Iterator<Item = &Located> {
+        let of_setups = self.setups().filter_map(|(_, setup)| setup.command.as_ref());
+        self.launches().map(|launch| &launch.command).chain(of_setups)
+    }
+
+    pub fn database_names(&self) -> Vec<String> {
+        self.databases.iter().map(|database| database.name.clone()).collect()
+    }
+
+    /// Whether a process is given the address of this service.
+    pub fn is_called(&self, service: usize) -> bool {
+        template::addresses_of(&self.services[service].name).iter().any(|placeholder| self.names(placeholder))
     }
 
     /// Whether a command or an `env` uses a placeholder, such as `redis_url`.
     pub fn names(&self, placeholder: &str) -> bool {
-        let commands = self.launches().map(|launch| &launch.command).chain(&self.setup.command);
+        let commands = self.commands();
         let values = self.launches().flat_map(|launch| &launch.env).map(|(_, value)| value);
         let texts = commands.map(|command| &command.text).chain(values);
         texts.flat_map(|text| template::names(text)).any(|name| name == placeholder)
@@ -130,19 +156,16 @@ impl Parts {
         if self.extends_line == Some(text.line) { text.line } else { text.line + lines_before }
     }
 
-    /// How many processes the service has.
-    pub fn service_processes(&self) -> usize {
-        self.service.as_ref().map_or(0, |service| service.processes)
-    }
-
-    /// The process that serves a session.
-    pub fn process_of(&self, session: usize) -> usize {
-        session % self.service_processes().max(1)
+    /// The sessions that send a request to a service.
+    pub fn clients_of(&self, service: usize) -> impl Iterator<Item = usize> {
+        let sends = move |request: &Request| request.service == service;
+        (0..self.sessions.len()).filter(move |session| self.program(*session).requests.iter().any(sends))
     }
 
     /// Whether a process serves several sessions, which may then share its memory.
     pub fn shares_processes(&self) -> bool {
-        self.service_processes() < self.sessions.len()
+        let mut services = self.services.iter().enumerate();
+        services.any(|(index, service)| service.processes < self.clients_of(index).count())
     }
 }
 
@@ -208,9 +231,22 @@ pub struct Launch {
     /// The command runs here.
     pub folder: PathBuf,
     pub start_timeout: Duration,
+    /// The `[[database]]` that the file gives it. Otherwise it gets the first.
+    pub database: Option<usize>,
+    /// The file says that it uses none.
+    pub has_no_database: bool,
 }
 
+/// A `[[database]]`.
+pub struct DeclaredDatabase {
+    pub name: String,
+    /// It has no requests.
+    pub setup: Setup,
+}
+
+/// The `[service]`, or a `[[service]]`.
 pub struct Service {
+    pub name: String,
     pub launch: Launch,
     pub ready: Option<String>,
     /// At least one.
@@ -277,6 +313,8 @@ pub struct Stub {
 pub struct Invariant {
     pub name: String,
     pub sql: Located,
+    /// The database of the tables that it names without one.
+    pub database: usize,
 }
 
 /// A fault of the file or of the service, at a line of the file.

@@ -6,6 +6,16 @@ use std::time::Duration;
 
 /// Sessions of one test, with their copies and the deliveries of messages.
 pub const SESSIONS_MAX: usize = 12;
+/// The `[[database]]`s, the `[[service]]`s and the `[[cdc]]`s of one test.
+pub const DATABASES_MAX: usize = 8;
+pub const SERVICES_MAX: usize = 8;
+pub const CAPTURED_TABLES_MAX: usize = 8;
+/// Processes of all services together.
+pub const SERVICE_PROCESSES_MAX: usize = 24;
+/// Calls between services that may be open at once while they form a cycle.
+pub const CYCLIC_CALLS_MAX: usize = 12;
+/// Versions of all subjects in the schema registry.
+pub const SCHEMAS_MAX: usize = 1_000;
 /// Steps of one run.
 pub const STEPS_MAX: usize = 50_000;
 /// Jobs of one worker in one run.

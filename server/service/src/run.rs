@@ -4,6 +4,7 @@
 //! again, and [`Run::finish`] reads what the run has left.
 
 mod burst;
+mod cdc;
 mod clients;
 pub mod clock;
 mod deadlines;
@@ -50,6 +51,7 @@ use crate::report::doubt::{Doubt, Reason, Stall};
 use crate::step::queues::is_library_table;
 use crate::step::rows::ColumnId;
 use crate::step::{Actor, ActorId, ActorKind, Step, StepBody, outline_of};
+use crate::transport::ChannelId;
 use crate::world::router::Surprise;
 use crate::world::{Phase, World};
 
@@ -109,6 +111,8 @@ struct ActorState {
     repeats: Repeats,
     /// The state in which it was last taken to have sent everything.
     quiet: Option<waiting::Quiet>,
+    /// The process in which its work last went on, if a call or an earlier request has taken it elsewhere.
+    place: Option<usize>,
     /// The messages of a broker that its present job has got.
     open_deliveries: u32,
     /// The source of the first of them.
@@ -139,6 +143,10 @@ pub struct Run<'r> {
     wrong_before_deadline: Option<Doubt>,
     /// Polls are made although their trials find nothing.
     is_checking_trials: bool,
+    /// Change data capture repeats what the next commit makes it send.
+    cdc_will_crash: bool,
+    /// The messages that it has repeated.
+    repeated_changes: usize,
     /// For the router's turns: the consumer's job that sent what came then.
     job_of_turn: BTreeMap<u64, u32>,
     /// In a burst: the lanes of connections that several sessions may use.
@@ -181,6 +189,8 @@ impl<'w> Runner<'w> {
             clock: Clock::new(self.horizon.clone()),
             wrong_before_deadline: None,
             is_checking_trials: false,
+            cdc_will_crash: false,
+            repeated_changes: 0,
             job_of_turn: BTreeMap::new(),
             connection_lanes: BTreeMap::new(),
         };
@@ -200,8 +210,25 @@ impl Run<'_> {
         self.actor(actor).kind == ActorKind::Worker
     }
 
+    /// The process of a worker, or of a client's latest request.
     fn process_of(&self, actor: ActorId) -> usize {
         self.actor(actor).process
+    }
+
+    /// The process in which the actor's work goes on.
+    fn place_of(&self, actor: ActorId) -> usize {
+        self.actors[actor].place.unwrap_or_else(|| self.process_of(actor))
+    }
+
+    /// Says that the actor's work goes on where this channel's operation leads.
+    fn move_with(&mut self, actor: ActorId, channel: ChannelId) {
+        if let Some(line) = self.world.router.line(channel) {
+            self.actors[actor].place = Some(line.receiver());
+        }
+    }
+
+    fn has_open_call(&self, actor: ActorId) -> bool {
+        self.world.callees_of(actor).next().is_some()
     }
 
     /// The line of the file that the actor's present work belongs to.
@@ -216,7 +243,13 @@ impl Run<'_> {
     fn add_step(&mut self, actor: ActorId, body: StepBody) -> usize {
         let state = &self.actors[actor];
         let attempt = if self.is_worker(actor) { state.worker.jobs.max(1) } else { state.client.repeats + 1 };
-        self.record.add(Step { actor, line: self.line_of(actor), attempt, body })
+        self.record.add(Step {
+            actor,
+            line: self.line_of(actor),
+            attempt,
+            process: self.place_of(actor),
+            body,
+        })
     }
 
     /// Says that what the actor's process sends next is the actor's.
@@ -226,7 +259,7 @@ impl Run<'_> {
 
     /// The same for one of a consumer's jobs, which may overlap.
     fn release_job(&mut self, actor: ActorId, job: u32) {
-        let turn = self.world.router.release(actor, self.process_of(actor));
+        let turn = self.world.router.release(actor, self.place_of(actor));
         if self.actors[actor].open_deliveries > 0 {
             self.job_of_turn.insert(turn, job);
         }
@@ -259,6 +292,7 @@ impl Run<'_> {
         }
         self.record.moves.push(choice);
         self.world.end_closed_backends().await?;
+        self.actors[actor].place = None;
         match choice.action {
             Action::Send => self.send(actor).await?,
             Action::Respond => self.respond(actor).await?,
@@ -275,7 +309,8 @@ impl Run<'_> {
                 self.crash(actor).await?;
             }
             Action::PassTime => self.pass_time(actor).await?,
-            Action::Crash => self.crash(actor).await?,
+            Action::Crash => self.crash_before_next_step(actor).await?,
+            Action::CrashCdc(channel) => self.commit_and_crash_cdc(actor, channel).await,
             Action::LoseResponse => self.lose_response(actor),
             Action::LoseCall(channel) => self.lose_call(actor, channel).await?,
             Action::Expire => self.expire(actor).await?,
@@ -325,9 +360,10 @@ impl Run<'_> {
         let of_user = self.leases.rows().filter(|row| !is_library_table(&row.table));
         let written = BTreeSet::from_iter(of_user.map(|row| row.table.oid));
         let analysis = &mut self.world.analysis;
-        let is_racy =
-            |read: &&Rc<str>| analysis.tables_read(read).is_some_and(|tables| !tables.is_disjoint(&written));
-        if let Some(read) = reads.iter().find(is_racy) {
+        let is_racy = |(database, read): &&(usize, Rc<str>)| {
+            analysis.tables_read(*database, read).is_some_and(|tables| !tables.is_disjoint(&written))
+        };
+        if let Some((_, read)) = reads.iter().find(is_racy) {
             let reason = Reason::RecoveryNotInterleaved {
                 process: self.world.cast.title(process),
                 read: outline_of(read),
@@ -340,6 +376,7 @@ impl Run<'_> {
     fn add_unscheduled_steps(&mut self) {
         for (process, body) in std::mem::take(&mut self.world.router.unscheduled) {
             let step = self.add_step(self.world.cast.worker_in(process), body);
+            self.record.steps[step].process = process;
             self.leases.record(&self.record.steps, step, 0);
         }
     }
@@ -351,7 +388,7 @@ impl Run<'_> {
             None => format!("the worker {}", self.actor(actor).name),
         };
         let doubt = Reason::Stall { actor: work, stall }.at(self.line_of(actor));
-        let process = self.process_of(actor);
+        let process = self.place_of(actor);
         self.record.abort.get_or_insert(Abort::Stall { doubt, process });
     }
 

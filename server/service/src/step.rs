@@ -56,6 +56,8 @@ pub struct Step {
     pub line: usize,
     /// How often the request has been sent, or how many jobs the worker has begun.
     pub attempt: u32,
+    /// The process that goes on after it. Calls take an actor's work into other services.
+    pub process: usize,
     pub body: StepBody,
 }
 
@@ -70,6 +72,10 @@ pub enum StepBody {
     Broker(Box<broker::Step>),
     /// The process called `{{outside}}`, and the call took effect.
     Call(Http),
+    /// The process calls another service of the test.
+    ServiceCall(Http),
+    /// It gets the answer to that call.
+    ServiceAnswer(Http, Reply),
     /// The process answered, or failed to.
     Response(Reply),
     /// A listener got a notification of PostgreSQL, or a message of Redis.
@@ -82,6 +88,8 @@ pub enum StepBody {
 
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Http {
+    /// The service that it goes to, if the test has several.
+    pub service: Option<String>,
     pub method: String,
     /// The path and the query.
     pub target: String,
@@ -110,6 +118,10 @@ pub enum Fault {
     LostResponse(Reply),
     /// The call took effect, and its answer never arrived.
     LostCall(Http),
+    /// Another service has done what a call asked for, and its answer never arrived.
+    LostAnswer(Http),
+    /// Change data capture restarts, and has not saved how far it had come.
+    CdcCrash,
     /// The actor's lease ends while the actor lives. The changes made its rows older.
     Expire(Vec<RowChange>),
     /// No injected fault: nothing else could happen, so this much time passed. The changes made rows older.
@@ -128,6 +140,8 @@ pub struct Statement {
     pub role: Role,
     /// The process did not spell it out: the commit of a write outside a transaction, or a rollback by a disconnect.
     pub is_implicit: bool,
+    /// An index into the file's databases.
+    pub database: usize,
     /// The same for all steps of one connection.
     pub connection: usize,
     /// The same for all steps of one transaction, and unique in the run. A read outside a transaction has its own.
@@ -191,7 +205,7 @@ impl StepBody {
     pub fn outline(&self) -> String {
         match self {
             Self::Statement(statement) => outline_of(&statement.source),
-            Self::Request(http) | Self::Call(http) => {
+            Self::Request(http) | Self::Call(http) | Self::ServiceCall(http) => {
                 format!("{} {}", http.method, http.target.split('?').next().unwrap_or_default())
             }
             Self::Command(command) => command.name.clone(),
@@ -206,7 +220,8 @@ impl StepBody {
             Self::Command(command) => command.text.clone(),
             Self::Broker(step) => one_line(&step.title),
             Self::Request(http) => format!("{} {}", http.method, http.target),
-            Self::Call(http) => format!("calls {} {}", http.method, http.target),
+            Self::Call(http) | Self::ServiceCall(http) => format!("calls {} {}", http.method, http.target),
+            Self::ServiceAnswer(call, _) => format!("the answer to {}", call.method),
             Self::Notification { channel, .. } => format!("a notification on {channel}"),
             Self::Response(_) => "a response".into(),
             Self::Fault(_) => "a fault".into(),

@@ -4,11 +4,13 @@
 //! [`Channel`] for each connection or call. Handshakes and settings pass by themselves; a step waits in its channel.
 
 pub mod brokers;
+pub mod calls;
 pub mod http;
 pub mod outside;
 pub mod postgres;
 pub mod queue;
 pub mod redis;
+pub mod registry;
 pub mod sniff;
 
 use std::cell::{Cell, RefCell};
@@ -72,6 +74,11 @@ pub trait Channel {
         None
     }
 
+    /// Present for a call to another service.
+    fn call(&self) -> Option<calls::Ends> {
+        None
+    }
+
     /// Whether its process gets work through it without asking.
     fn listens(&self) -> bool {
         false
@@ -115,7 +122,11 @@ pub enum OperationKind {
     Batch,
     /// It prepares a statement, which the next operation executes.
     Preparation,
+    /// To `{{outside}}`.
     Call,
+    ServiceCall,
+    /// The answer of the service that was called.
+    ServiceAnswer,
     Notification,
     /// A publish, an ack or an offset commit.
     Broker,
@@ -170,8 +181,8 @@ pub struct Backend {
     pub may_hold_locks: bool,
     pub has_uncommitted_writes: bool,
     pub has_lock_timeout: bool,
-    /// A hash of the database that the client means: its name, its server, and the setting that gave the login. They
-    /// all lead to the scratch database.
+    /// A hash of the database that the client means: its name, its server, and the setting that gave the login. Several
+    /// may lead to one scratch database.
     pub asked_database: u64,
 }
 

@@ -5,7 +5,9 @@
 
 pub mod background;
 mod brokers;
+mod calls;
 mod captures;
+mod cdc;
 pub mod driver;
 mod heartbeats;
 mod idleness;
@@ -20,7 +22,7 @@ mod study;
 mod trials;
 
 use std::cell::RefCell;
-use std::collections::{BTreeSet, HashSet};
+use std::collections::{BTreeMap, BTreeSet, HashSet};
 use std::rc::Rc;
 use std::sync::Arc;
 use std::time::SystemTime;
@@ -71,8 +73,8 @@ pub struct World {
     pub needs_restart: bool,
     /// A process has started since this was last cleared.
     pub has_cold_process: bool,
-    /// The `asked_database` of the connection that took the first advisory lock.
-    pub advisory_lock_database: Option<u64>,
+    /// By database: the `asked_database` of the connection that took the first advisory lock.
+    pub advisory_lock_databases: BTreeMap<usize, u64>,
     /// When the processes first became ready.
     pub ready_since: Instant,
     /// The rows of the saved state with a time near the present, and when they were read.
@@ -86,6 +88,8 @@ pub struct World {
     on_notice: Option<Notify>,
     /// Other tests may use the state that the setup leaves.
     shares_setup: bool,
+    /// The line of the setup's command that was started last.
+    setup_line: usize,
     /// The setup has run or was loaded before, so it is now repeated.
     was_filled: bool,
     /// Each request that has no response yet holds a clone.
@@ -157,7 +161,7 @@ impl World {
             restarts_for_each_run: false,
             needs_restart: false,
             has_cold_process: true,
-            advisory_lock_database: None,
+            advisory_lock_databases: BTreeMap::new(),
             ready_since: Instant::now(),
             timed_rows: (Vec::new(), SystemTime::now()),
             requests: Rc::default(),
@@ -167,6 +171,7 @@ impl World {
             hidden_queues: Vec::new(),
             is_fresh: true,
             has_written_once: false,
+            setup_line: 1,
             was_filled: false,
             refusal: None,
             dead_end: None,
@@ -189,6 +194,19 @@ impl World {
 
     pub fn calls(&self) -> &CallLog {
         &self.links.calls
+    }
+
+    /// The database that a process is given.
+    pub fn database_of(&self, process: usize) -> usize {
+        self.cast.launch(&self.file, process).database.unwrap_or(0)
+    }
+
+    /// What the report says about the stand-ins for a system's other parts.
+    pub fn system_notes(&self) -> Vec<String> {
+        let cdc = "Change data capture was a stand-in for Debezium's outbox event router. It published each row as it was committed.";
+        let registry = "The schema registry was a stand-in, which accepts every schema.";
+        let notes = [(!self.file.cdc.is_empty(), cdc), (self.file.names("schema_registry"), registry)];
+        notes.into_iter().filter(|(applies, _)| *applies).map(|(_, note)| note.to_owned()).collect()
     }
 
     /// Ends the search with this doubt alone.
@@ -248,6 +266,8 @@ impl World {
             count += 1;
         }
         self.sort_out_unexpected();
+        self.publish_unscheduled_changes().await?;
+        self.check_for_endless_calls()?;
         self.check_guard()?;
         self.obstacle().map_or(Ok(count > 0), |obstacle| Err(obstacle.to_error().into()))
     }
@@ -295,7 +315,7 @@ impl World {
 
     fn tables_named(&mut self, id: ChannelId) -> Option<BTreeSet<u32>> {
         let StepBody::Statement(statement) = self.router.channel(id)?.borrow().step()? else { return None };
-        self.analysis.tables_read(&statement.source)
+        self.analysis.tables_read(statement.database, &statement.source)
     }
 
     /// Whether a worker whose poll is known touches only the tables of its queue's library. We stand in for its reaper.

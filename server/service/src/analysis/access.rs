@@ -45,8 +45,10 @@ pub struct Analysis {
 }
 
 impl Analysis {
-    pub fn new(schema: Schema, invariants: &[&str]) -> Self {
-        let invariants = invariants.iter().flat_map(|sql| Access::of_source(&schema, sql)).collect();
+    /// Each invariant comes with its database.
+    pub fn new(schema: Schema, invariants: &[(usize, &str)]) -> Self {
+        let accesses = |(database, sql): &(usize, &str)| Access::of_source(&schema.of(*database), sql);
+        let invariants = invariants.iter().flat_map(accesses).collect();
         Self { schema, invariants, statements: Statements::default(), history: History::default() }
     }
 
@@ -64,15 +66,15 @@ impl Analysis {
     }
 
     /// Takes note of a statement that is no step. An EXECUTE whose PREPARE was not seen conflicts with everything.
-    pub fn note_local(&mut self, connection: usize, source: &Rc<str>) {
-        self.statements.parts(&self.schema, connection, source, &[]);
+    pub fn note_local(&mut self, database: usize, connection: usize, source: &Rc<str>) {
+        self.statements.parts(&self.schema.of(database), connection, source, &[]);
     }
 
     /// The oids of the tables that a statement may read, also through views, functions and partitions. None if it may read
     /// anything.
-    pub fn tables_read(&mut self, source: &Rc<str>) -> Option<BTreeSet<u32>> {
+    pub fn tables_read(&mut self, database: usize, source: &Rc<str>) -> Option<BTreeSet<u32>> {
         let mut oids = BTreeSet::new();
-        for access in self.statements.accesses(&self.schema, source).iter() {
+        for access in self.statements.accesses(&self.schema.of(database), source).iter() {
             let refers_to_another = matches!(access.command, Command::Fetch(_) | Command::Execute(..));
             if refers_to_another || self.statements.is_opaque(access) {
                 return None;
@@ -90,7 +92,7 @@ impl Analysis {
         let table = &self.schema.tables[written.table];
         let changed = |column: &usize| written.changed.contains(column);
         let parts = self.statements.parts(
-            &self.schema,
+            &self.schema.of(statement.database),
             statement.connection,
             &statement.source,
             &statement.parameters,
@@ -113,7 +115,7 @@ impl Analysis {
     /// which triggers a commit fires.
     pub fn hides_steps(&mut self, statement: &Statement) -> Option<String> {
         let parts = self.statements.parts(
-            &self.schema,
+            &self.schema.of(statement.database),
             statement.connection,
             &statement.source,
             &statement.parameters,

@@ -40,11 +40,13 @@ pub struct Role {
 pub struct FlowMap {
     /// By actor.
     roles: Vec<Role>,
+    /// By process, if there are several services: the name and the number of processes of its service.
+    services: Vec<(String, usize)>,
     /// The partitions of the declared topics; none without Kafka.
     topics: Option<BTreeMap<String, usize>>,
     nodes: Vec<FlowNode>,
     /// The statements that begin a worker's jobs, each with the tables that it looks at.
-    polls: BTreeMap<Rc<str>, Vec<String>>,
+    polls: BTreeMap<(usize, Rc<str>), Vec<String>>,
 }
 
 /// The events of one run, while they are collected.
@@ -62,9 +64,17 @@ impl Events {
     }
 }
 
+fn poll_of(statement: &Statement) -> (usize, Rc<str>) {
+    (statement.database, Rc::clone(&statement.source))
+}
+
 impl FlowMap {
     pub fn new(roles: Vec<Role>, topics: Option<BTreeMap<String, usize>>) -> Self {
         Self { roles, topics, ..Self::default() }
+    }
+
+    pub fn with_services(self, services: Vec<(String, usize)>) -> Self {
+        Self { services, ..self }
     }
 
     /// Learns which tables the workers poll. `tables_read` names the tables that a statement reads.
@@ -88,7 +98,7 @@ impl FlowMap {
             let tables = if changed.is_empty() { tables_read(statement) } else { Vec::from_iter(changed) };
             if !tables.is_empty() && self.polls.len() < POLLS_MAX {
                 explained_jobs.insert(job);
-                self.polls.entry(Rc::clone(&statement.source)).or_insert(tables);
+                self.polls.entry(poll_of(statement)).or_insert(tables);
             }
         }
     }
@@ -101,6 +111,7 @@ impl FlowMap {
             let is_notification = matches!(step.body, StepBody::Notification { .. });
             let begins_job = !is_notification && begun_jobs.insert((step.actor, step.attempt));
             self.draw_step(index, step, begins_job, &mut events);
+            self.draw_call(steps, index, &mut events);
         }
         for write in &writes {
             self.draw_write(write, &mut events);
@@ -123,14 +134,15 @@ impl FlowMap {
                 role.clients.and_then(|(name, count)| self.add_node(NodeKind::Clients, name, count)),
             ),
             StepBody::Statement(statement) if is_worker => {
-                let tables = self.polls.get(&statement.source).cloned().unwrap_or_default();
+                let tables = self.polls.get(&poll_of(statement)).cloned().unwrap_or_default();
                 tables.iter().filter_map(|table| self.add_node(NodeKind::Log, table, 1)).collect()
             }
             StepBody::Command(_) if is_worker && begins_job => Vec::from_iter(self.add_redis()),
             StepBody::Broker(step) if step.is_delivery() => self.add_places(step),
             _ => Vec::new(),
         };
-        let own = self.add_node(NodeKind::Process, &role.name, role.copies);
+        let (name, copies) = self.program(step.actor, step.process);
+        let own = self.add_node(NodeKind::Process, &name.to_owned(), copies);
         let targets = match &step.body {
             StepBody::Call(_) | StepBody::Fault(Fault::LostCall(_)) => {
                 Vec::from_iter(self.add_node(NodeKind::Outside, "outside", 1))
@@ -160,8 +172,19 @@ impl FlowMap {
         events.add(index, own, change);
     }
 
+    /// The caller is the process of the actor's step before the call.
+    fn draw_call(&mut self, steps: &[Step], index: usize, events: &mut Events) {
+        let call = &steps[index];
+        if matches!(call.body, StepBody::ServiceCall(_)) {
+            let before = steps[..index].iter().rfind(|step| step.actor == call.actor);
+            let (caller, callee) = (before.and_then(|step| self.node_of(step)), self.node_of(call));
+            self.link(caller.filter(|_| caller != callee), callee);
+            events.add(index, callee, FlowChange::Arrival);
+        }
+    }
+
     fn draw_write(&mut self, write: &Write<'_>, events: &mut Events) {
-        let (own, table) = (self.process_of(write.actor), &write.change.table.name);
+        let (own, table) = (self.node_of(write.step), &write.change.table.name);
         if !self.is_polled(table) {
             let tables = own.map(|own| &mut self.nodes[own].tables);
             if let Some(tables) = tables.filter(|tables| !tables.contains(table) && tables.len() < TABLES_MAX)
@@ -193,8 +216,16 @@ impl FlowMap {
         of.is_some_and(|node| self.nodes[node].sources.contains(&source))
     }
 
-    fn process_of(&self, actor: ActorId) -> Option<usize> {
-        self.find(NodeKind::Process, &self.role(actor).name)
+    /// The name and the number of the processes that do an actor's work in this process.
+    fn program(&self, actor: ActorId, process: usize) -> (&str, usize) {
+        match self.services.get(process) {
+            Some((name, copies)) => (name, *copies),
+            None => (&self.role(actor).name, self.role(actor).copies),
+        }
+    }
+
+    fn node_of(&self, step: &Step) -> Option<usize> {
+        self.find(NodeKind::Process, self.program(step.actor, step.process).0)
     }
 
     /// A table is a [`NodeKind::Log`] until its worker is seen to change it, so that kind finds both.

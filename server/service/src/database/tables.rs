@@ -36,10 +36,16 @@ pub struct Tables {
 }
 
 impl Tables {
-    pub(super) async fn read(external: &mut ExternalDatabase) -> Result<Self> {
+    /// `prefix` is the database's name in the file.
+    pub(super) async fn read(
+        external: &mut ExternalDatabase,
+        database: usize,
+        prefix: Option<&str>,
+    ) -> Result<Self> {
         let rows = cells::<8>(external.own_query(COLUMNS).await?)?;
-        let tables =
-            rows.chunk_by(|[one, ..], [other, ..]| one == other).map(|rows| table(rows).map(Rc::new));
+        let tables = rows
+            .chunk_by(|[one, ..], [other, ..]| one == other)
+            .map(|rows| table(rows, database, prefix).map(Rc::new));
         tables.collect::<Result<_>>().map(Self::new)
     }
 
@@ -49,7 +55,7 @@ impl Tables {
         Self { by_name: by_name.into(), by_oid: by_oid.into() }
     }
 
-    /// Sorted by schema and name.
+    /// Sorted by database, schema and name.
     pub fn all(&self) -> &[Rc<TableInfo>] {
         &self.by_name
     }
@@ -65,7 +71,7 @@ impl Tables {
 }
 
 /// Reads the rows of [`COLUMNS`] for one table.
-fn table(rows: &[[String; 8]]) -> Result<TableInfo> {
+fn table(rows: &[[String; 8]], database: usize, prefix: Option<&str>) -> Result<TableInfo> {
     let [oid, name, sql, ..] = &rows[0];
     let mut columns = Vec::new();
     let mut key = Vec::<(usize, usize)>::new();
@@ -84,5 +90,6 @@ fn table(rows: &[[String; 8]]) -> Result<TableInfo> {
     }
     key.sort_unstable();
     let key = key.into_iter().map(|(_, column)| column).collect();
-    Ok(TableInfo { oid: number(oid)?, name: name.clone(), sql: sql.clone(), columns, key })
+    let name = prefix.map_or_else(|| name.clone(), |prefix| format!("{prefix}.{name}"));
+    Ok(TableInfo { oid: number(oid)?, database, name, sql: sql.clone(), columns, key })
 }

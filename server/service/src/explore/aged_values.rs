@@ -47,7 +47,7 @@ fn aged_columns(record: &Record) -> BTreeMap<ColumnId, (Rc<TableInfo>, Vec<Found
                 let (table, times) = (&change.table, change.table.times_in(row, column));
                 if !times.is_empty() {
                     columns
-                        .entry((table.sql.clone(), column))
+                        .entry((table.id(), column))
                         .or_insert_with(|| (Rc::clone(table), Vec::new()))
                         .1
                         .extend(times);
@@ -72,7 +72,10 @@ fn result_of(statement: &Statement) -> (Option<u64>, bool, Vec<&String>) {
 fn texts_of(step: &Step) -> Vec<&str> {
     match &step.body {
         StepBody::Statement(statement) => vec![&statement.sql],
-        StepBody::Request(http) | StepBody::Call(http) | StepBody::Fault(Fault::LostCall(http)) => {
+        StepBody::Request(http)
+        | StepBody::Call(http)
+        | StepBody::ServiceCall(http)
+        | StepBody::Fault(Fault::LostCall(http)) => {
             vec![&http.target, &http.body, http.idempotency_key.as_deref().unwrap_or_default()]
         }
         StepBody::Broker(step) => vec![&step.title],

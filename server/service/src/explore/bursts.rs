@@ -36,7 +36,8 @@ impl Explorer<'_> {
         if cast.sessions < 2 || self.attempt.finding.is_some() {
             return Ok(());
         }
-        let kinds = if cast.service_processes > 1 { &[false, true][..] } else { &[false] };
+        let has_copies = (0..cast.service_processes).any(|process| cast.has_twin(process));
+        let kinds = if has_copies { &[false, true][..] } else { &[false] };
         let count = if self.attempt.has_hidden_steps { MANY_BURSTS } else { BURSTS };
         for shares_one_process in kinds {
             let variation = Variation { shares_one_process: *shares_one_process, ..Variation::default() };
@@ -87,7 +88,9 @@ impl Explorer<'_> {
     /// In one process we cannot tell which session has called, and an invariant may ask.
     fn cannot_attribute_calls(&self, judged: &Judged) -> bool {
         let (world, record) = (&self.runner.world, &judged.record);
-        let is_shared = record.variation.shares_one_process || world.file.shares_processes();
+        let is_shared = record.variation.shares_one_process
+            || world.file.shares_processes()
+            || world.file.services.len() > 1;
         let asks = |sql: &str| {
             let mut words = sql.split(|letter: char| !letter.is_alphanumeric() && letter != '_');
             words.any(|word| word.eq_ignore_ascii_case("session"))

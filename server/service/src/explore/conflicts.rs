@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use crate::run::record::Record;
-use crate::step::{ActorId, ActorKind, Fault, Step, StepBody, TransactionEnd};
+use crate::step::{ActorKind, Fault, Step, StepBody, TransactionEnd};
 use crate::world::World;
 
 /// Pairs of indexes into the run's moves.
@@ -11,10 +11,7 @@ pub fn between_moves(world: &mut World, record: &Record) -> Vec<(usize, usize)> 
     let mut steps = world.analysis.conflicts(&record.steps);
     steps.extend(with_expiry(world, record));
     steps.extend(with_crash(record));
-    let has_one_consumer_inside = world.cast.service_processes == 1 && world.consumes(0);
-    if world.file.shares_processes() || has_one_consumer_inside {
-        steps.extend(within_a_process(record, has_one_consumer_inside.then(|| world.cast.worker_in(0))));
-    }
+    steps.extend(within_a_process(world, record));
     let moves = steps.into_iter().map(|(one, other)| (record.move_of_step[one], record.move_of_step[other]));
     BTreeSet::from_iter(moves.filter(|(one, other)| one != other)).into_iter().collect()
 }
@@ -28,7 +25,7 @@ fn with_expiry(world: &mut World, record: &Record) -> Vec<(usize, usize)> {
         let aged = BTreeSet::from_iter(aged);
         for (index, other) in record.steps.iter().enumerate() {
             let Some(statement) = other.statement() else { continue };
-            let tables = world.analysis.tables_read(&statement.source);
+            let tables = world.analysis.tables_read(statement.database, &statement.source);
             if tables.is_none_or(|tables| !tables.is_disjoint(&aged)) {
                 pairs.push((fault, index));
             }
@@ -42,24 +39,35 @@ fn with_crash(record: &Record) -> Vec<(usize, usize)> {
     let is_crash = |step: &Step| matches!(step.body, StepBody::Fault(Fault::Crash { .. }));
     let Some(crash) = record.steps.iter().position(is_crash) else { return Vec::new() };
     let victim = record.steps[crash].actor;
-    let is_struck = |step: &Step| {
-        step.actor != victim && record.actors[step.actor].process == record.actors[victim].process
-    };
+    let is_struck = |step: &Step| step.actor != victim && step.process == record.steps[crash].process;
     (0..crash).filter(|index| is_struck(&record.steps[*index])).map(|index| (index, crash)).collect()
 }
 
-/// Sessions in one process may share its memory, so none of their steps commute. Nor do those of its `consumer`.
-fn within_a_process(record: &Record, consumer: Option<ActorId>) -> Vec<(usize, usize)> {
+/// Requests in one process may share its memory, so none of their steps commute. Nor do those of a consumer inside a
+/// service's only process.
+fn within_a_process(world: &World, record: &Record) -> Vec<(usize, usize)> {
+    let (file, cast) = (&world.file, &world.cast);
+    let has_consumer = |process: usize| !cast.has_twin(process) && world.consumes(process);
+    let mut shared = BTreeSet::new();
+    for (index, service) in file.services.iter().enumerate() {
+        let is_shared = service.processes < file.clients_of(index).count() || file.is_called(index);
+        shared.extend(cast.processes_of(index).filter(|process| is_shared || has_consumer(*process)));
+    }
     let is_chosen = |index: &usize| {
         let step = &record.steps[*index];
-        let is_session = matches!(record.actors[step.actor].kind, ActorKind::Client | ActorKind::Delivery);
-        (is_session || consumer == Some(step.actor))
+        let is_served = match record.actors[step.actor].kind {
+            ActorKind::Client | ActorKind::Delivery => true,
+            ActorKind::Worker => step.actor != cast.worker_in(step.process) || has_consumer(step.process),
+            ActorKind::After => false,
+        };
+        shared.contains(&step.process)
+            && is_served
             && !matches!(step.body, StepBody::Response(_) | StepBody::Fault(_))
     };
     let steps = Vec::from_iter((0..record.steps.len()).filter(is_chosen));
     let share_a_process = |(one, other): &(usize, usize)| {
-        let (one, other) = (record.steps[*one].actor, record.steps[*other].actor);
-        one != other && record.actors[one].process == record.actors[other].process
+        let (one, other) = (&record.steps[*one], &record.steps[*other]);
+        one.actor != other.actor && one.process == other.process
     };
     let pairs = steps
         .iter()

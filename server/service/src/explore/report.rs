@@ -209,7 +209,14 @@ impl Explorer<'_> {
         let sql_error = world.sql_error.iter().filter(|_| verdict != Verdict::Undecided);
         let mut notes = Vec::from_iter(sql_error.map(|(_, error)| error.to_string()));
         notes.extend(
-            [world.guard.notes(), world.notes.clone(), world.broker_notes(), self.time_notes()].concat(),
+            [
+                world.guard.notes(),
+                world.notes.clone(),
+                world.broker_notes(),
+                world.system_notes(),
+                self.time_notes(),
+            ]
+            .concat(),
         );
         let mut add = |applies: bool, note: &str| notes.extend(applies.then(|| note.to_owned()));
         add(

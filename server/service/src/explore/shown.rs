@@ -14,6 +14,7 @@ use crate::step::ActorKind;
 
 /// The number of a choice is its actor, plus this times its place among the actor's steps or the code of its fault.
 const ACTION_FACTOR: usize = 100;
+const CRASH_CDC: usize = 95;
 const EXPIRE: usize = 96;
 const LOSE_CALL: usize = 97;
 const CRASH: usize = 98;
@@ -32,6 +33,7 @@ pub struct Shown {
 /// A choice as the released JSON and [`crate::Stepper`] number it.
 pub fn number_of(choice: &Choice) -> usize {
     let action = match choice.action {
+        Action::CrashCdc(_) => CRASH_CDC,
         Action::Expire => EXPIRE,
         Action::LoseCall(_) => LOSE_CALL,
         Action::Crash => CRASH,

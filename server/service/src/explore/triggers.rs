@@ -126,6 +126,14 @@ impl Survey<'_> {
             self.add_fault(recipes, kind, point, Action::Crash, title, Order::Serial);
         }
         for point in points.iter().copied() {
+            for choice in self.offers[point.at].iter().filter(|choice| choice.actor() == point.actor) {
+                let title = match (choice.action, &self.next(point).body) {
+                    (Action::CrashCdc(_), _) => wording::repeated_change(self.name(point)),
+                    (Action::LoseCall(_), StepBody::ServiceAnswer(call, _)) => wording::lost_answer(call),
+                    _ => continue,
+                };
+                self.add_fault(recipes, kind, point, choice.action, title, Order::Serial);
+            }
             let is_response = matches!(self.next(point).body, StepBody::Response(_));
             let is_request = |step: &&Step| matches!(step.body, StepBody::Request(_));
             if is_response && let Some(request) = self.own_steps(point).rfind(is_request) {

@@ -10,8 +10,19 @@ use super::table::{Base, Document, TOP_KEYS, Table, Value};
 use super::{FILE_BYTES_MAX, Read};
 use crate::limits::BASES_MAX;
 
-const TABLES: [&str; 9] =
-    ["service", "worker", "setup", "session", "message", "after", "stub", "invariant", "topic"];
+const TABLES: [&str; 11] = [
+    "service",
+    "worker",
+    "setup",
+    "session",
+    "message",
+    "after",
+    "stub",
+    "invariant",
+    "topic",
+    "database",
+    "cdc",
+];
 
 /// The top levels of a test file and of its bases, the nearest first.
 pub struct Top<'a> {

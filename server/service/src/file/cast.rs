@@ -1,56 +1,80 @@
 //! Numbers the processes and the actors of a test.
 //!
-//! The processes are those of the service, the copies of the workers, and last the setup's command. The actors are the
+//! The processes are those of the services, the copies of the workers, and last the setup's command. The actors are the
 //! sessions, a worker for each process, and last `[[after]]`.
 
+use std::ops::Range;
 use std::rc::Rc;
 
-use crate::file::{Launch, Parts, Worker};
+use crate::file::{Launch, Parts, Service, Worker, name_of_copy};
 use crate::step::{AFTER, Actor, ActorId, ActorKind, BACKGROUND};
 
 #[derive(Clone)]
 pub struct Cast {
     pub actors: Rc<[Actor]>,
     pub sessions: usize,
+    /// Of all services together.
     pub service_processes: usize,
-    /// For each process after those of the service: the index of its `[[worker]]`.
-    workers: Rc<[usize]>,
+    /// For each process: the index of its service, or else of its `[[worker]]`.
+    programs: Rc<[usize]>,
+    /// By service, if there are several.
+    service_names: Rc<[String]>,
 }
 
 impl Cast {
     pub fn of(file: &Parts) -> Self {
-        let service_processes = file.service.as_ref().map_or(0, |_| file.service_processes().max(1));
+        let of_services = file.services.iter().enumerate().flat_map(|(index, it)| vec![index; it.processes]);
+        let of_workers = file.workers.iter().enumerate().flat_map(|(index, it)| vec![index; it.copies]);
+        let service_names = file.services.iter().map(|service| service.name.clone());
+        let mut cast = Self {
+            actors: Rc::default(),
+            sessions: file.sessions.len(),
+            service_processes: of_services.clone().count(),
+            programs: of_services.chain(of_workers).collect(),
+            service_names: service_names.filter(|_| file.services.len() > 1).collect(),
+        };
         let mut actors = Vec::new();
         for (index, session) in file.sessions.iter().enumerate() {
-            let is_message = file.program(index).is_message;
-            let kind = if is_message { ActorKind::Delivery } else { ActorKind::Client };
-            actors.push(Actor { name: session.name.clone(), kind, process: file.process_of(index) });
+            let program = file.program(index);
+            let kind = if program.is_message { ActorKind::Delivery } else { ActorKind::Client };
+            let process = cast.process_for(file, index, program.requests[0].service);
+            actors.push(Actor { name: session.name.clone(), kind, process });
         }
-        let background = (0..service_processes).map(|process| match process {
-            0 => BACKGROUND.to_owned(),
-            _ => format!("{BACKGROUND}-{}", process + 1),
-        });
+        let background = file.services.iter().flat_map(|service| background_names(file, service));
         let copies =
             file.workers.iter().flat_map(|worker| (0..worker.copies).map(move |copy| worker.name_of(copy)));
         let workers = background.chain(copies).zip(0..);
         actors.extend(workers.map(|(name, process)| Actor { name, kind: ActorKind::Worker, process }));
         actors.push(Actor { name: AFTER.into(), kind: ActorKind::After, process: 0 });
-        let workers = file.workers.iter().enumerate().flat_map(|(index, worker)| vec![index; worker.copies]);
-        Self {
-            actors: actors.into(),
-            sessions: file.sessions.len(),
-            service_processes,
-            workers: workers.collect(),
-        }
+        cast.actors = actors.into();
+        cast
     }
 
-    /// Those of the service and the workers.
-    pub fn processes(&self) -> std::ops::Range<usize> {
+    /// Those of the services and the workers.
+    pub fn processes(&self) -> Range<usize> {
         0..self.setup_process()
     }
 
     pub fn setup_process(&self) -> usize {
-        self.service_processes + self.workers.len()
+        self.programs.len()
+    }
+
+    pub fn processes_of(&self, service: usize) -> Range<usize> {
+        let services = &self.programs[..self.service_processes];
+        services.partition_point(|own| *own < service)..services.partition_point(|own| *own <= service)
+    }
+
+    /// The process of a service that gets an actor's requests.
+    pub fn process_for(&self, file: &Parts, actor: ActorId, service: usize) -> usize {
+        let processes = self.processes_of(service);
+        let place = file.clients_of(service).position(|session| session == actor).unwrap_or(0);
+        processes.start + place % processes.len()
+    }
+
+    /// The process of a service that gets the calls of another process. Copies call different ones.
+    pub fn callee_for(&self, caller: usize, service: usize) -> usize {
+        let processes = self.processes_of(service);
+        processes.start + (caller - self.first_twin(caller)) % processes.len()
     }
 
     /// The actor that does a process's background work.
@@ -67,19 +91,29 @@ impl Cast {
         (self.service_processes..self.setup_process()).contains(&process)
     }
 
-    /// None for a process of the service.
+    /// None for a process of a service.
     pub fn declared_worker<'a>(&self, file: &'a Parts, process: usize) -> Option<&'a Worker> {
-        let index = self.workers.get(process.checked_sub(self.service_processes)?)?;
-        file.workers.get(*index)
+        self.is_declared(process).then(|| &file.workers[self.programs[process]])
+    }
+
+    /// None for a worker.
+    pub fn service<'a>(&self, file: &'a Parts, process: usize) -> Option<&'a Service> {
+        (process < self.service_processes).then(|| &file.services[self.programs[process]])
+    }
+
+    /// The name of a process's service, if there are several.
+    pub fn service_name(&self, process: usize) -> Option<&str> {
+        let service = self.programs[..self.service_processes].get(process)?;
+        self.service_names.get(*service).map(String::as_str)
     }
 
     /// The first process that runs the same command.
     pub fn first_twin(&self, process: usize) -> usize {
-        let Some(own) = process.checked_sub(self.service_processes).and_then(|copy| self.workers.get(copy))
-        else {
-            return 0;
+        let is_twin = |other: &usize| {
+            self.is_declared(*other) == self.is_declared(process)
+                && self.programs.get(*other) == self.programs.get(process)
         };
-        self.service_processes + self.workers.iter().position(|worker| worker == own).unwrap_or(0)
+        self.processes().find(is_twin).unwrap_or(0)
     }
 
     /// Whether another process runs the same command.
@@ -89,17 +123,19 @@ impl Cast {
 
     /// How a process is started. The setup's command has the environment of the first process.
     pub fn launch<'a>(&self, file: &'a Parts, process: usize) -> &'a Launch {
-        match (self.declared_worker(file, process), &file.service) {
+        match (self.declared_worker(file, process), self.service(file, process)) {
             (Some(worker), _) => &worker.launch,
             (None, Some(service)) => &service.launch,
-            // A file without a service has a worker.
-            (None, None) => &file.workers[0].launch,
+            // A file has a service or a worker.
+            (None, None) => self.launch(file, 0),
         }
     }
 
     /// As a message names a process.
     pub fn title(&self, process: usize) -> String {
-        if process < self.service_processes {
+        if let Some(name) = self.service_name(process) {
+            format!("the service {name}")
+        } else if process < self.service_processes {
             "the service".into()
         } else if process < self.setup_process() {
             format!("the worker {}", self.actors[self.worker_in(process)].name)
@@ -107,4 +143,21 @@ impl Cast {
             "the setup's command".into()
         }
     }
+}
+
+/// The actors for the background work of a service's processes. Among several services, they have its name.
+fn background_names(file: &Parts, service: &Service) -> Vec<String> {
+    let copies = 0..service.processes;
+    if file.services.len() == 1 {
+        let name =
+            |copy| if copy == 0 { BACKGROUND.to_owned() } else { format!("{BACKGROUND}-{}", copy + 1) };
+        return copies.map(name).collect();
+    }
+    let is_taken = |name: &str| {
+        let of_workers = file.workers.iter().flat_map(|it| (0..it.copies).map(|copy| it.name_of(copy)));
+        let mut others = file.sessions.iter().map(|session| session.name.clone()).chain(of_workers);
+        name == AFTER || others.any(|other| other == name)
+    };
+    let names = copies.map(|copy| name_of_copy(&service.name, copy, service.processes));
+    names.map(|name| if is_taken(&name) { format!("{name}-{BACKGROUND}") } else { name }).collect()
 }

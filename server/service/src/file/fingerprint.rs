@@ -17,7 +17,12 @@ pub fn of_runs(top: &Top<'_>, file: &Parts) -> Result<String, ScriptError> {
 
 /// Of everything that decides the state after the setup.
 pub fn of_setup(top: &Top<'_>, file: &Parts) -> Result<String, ScriptError> {
-    hash(top, ["service", "worker", "setup", "stub"].into_iter(), file, file.setup.requests.iter())
+    hash(
+        top,
+        ["service", "worker", "setup", "stub", "database", "cdc"].into_iter(),
+        file,
+        file.setup.requests.iter(),
+    )
 }
 
 fn hash<'a>(
@@ -38,7 +43,7 @@ fn hash<'a>(
         // Git changes the line ends of a checkout.
         add(json.to_string().replace(r"\r\n", r"\n").as_bytes());
     }
-    if let Some((_, sql)) = &file.setup.sql_file {
+    for (_, sql) in file.setups().filter_map(|(_, setup)| setup.sql_file.as_ref()) {
         add(sql.replace("\r\n", "\n").as_bytes());
     }
     for request in requests {

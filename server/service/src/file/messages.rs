@@ -10,7 +10,8 @@ use super::{Parts, error_at, template};
 /// A message with one of these keys goes to a broker.
 pub const DESTINATION_KEYS: [&str; 3] = ["topic", "queue", "exchange"];
 pub const BROKER_KEYS: [&str; 3] = ["routing_key", "key", "partition"];
-const HTTP_KEYS: [&str; 7] = ["path", "method", "form", "multipart", "sign", "status", "deliveries"];
+const HTTP_KEYS: [&str; 8] =
+    ["service", "path", "method", "form", "multipart", "sign", "status", "deliveries"];
 
 pub struct Topic {
     pub line: usize,

@@ -10,11 +10,23 @@ use serde_json::Value as Json;
 
 use super::capture::{Capture, Source};
 use super::multipart::{self, Part};
+use super::programs::Declared;
 use super::table::{Table, Value, suggest};
 use super::template::{self, COOKIE_START, REQUEST_NAMES};
 
-pub const REQUEST_KEYS: [&str; 10] =
-    ["method", "path", "headers", "json", "form", "multipart", "body", "sign", "status", "capture"];
+pub const REQUEST_KEYS: [&str; 11] = [
+    "service",
+    "method",
+    "path",
+    "headers",
+    "json",
+    "form",
+    "multipart",
+    "body",
+    "sign",
+    "status",
+    "capture",
+];
 const BODY_KEYS: [&str; 4] = ["json", "form", "multipart", "body"];
 const SCHEMES: [&str; 2] = ["stripe", "standard-webhooks"];
 /// Secrets come with and without padding.
@@ -31,6 +43,8 @@ pub struct Request {
     pub line: usize,
     /// Its place among the requests of the file, from 1.
     pub number: usize,
+    /// An index into the file's services.
+    pub service: usize,
     pub method: Method,
     pub path: String,
     pub headers: Vec<(HeaderName, String)>,
@@ -65,7 +79,11 @@ pub enum Scheme {
 
 impl Request {
     /// `captured` holds the names of earlier captures, and gets this request's.
-    pub fn parse(table: &Table<'_>, captured: &mut Vec<String>) -> Result<Self, ScriptError> {
+    pub fn parse(
+        table: &Table<'_>,
+        declared: &Declared,
+        captured: &mut Vec<String>,
+    ) -> Result<Self, ScriptError> {
         let mut used = Vec::new();
         for value in ["path", "headers"].iter().chain(&BODY_KEYS).filter_map(|key| table.get(key)) {
             used.extend(template::check(&value, &known_names(captured))?);
@@ -96,6 +114,7 @@ impl Request {
         Ok(Self {
             line: table.line(),
             number: 0,
+            service: declared.service(table)?,
             method,
             path: path(&table.required("path")?)?,
             headers: table.pairs("headers")?.iter().map(header).collect::<Result<_, _>>()?,

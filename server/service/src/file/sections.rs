@@ -8,21 +8,20 @@ use script::text::clip;
 
 use super::bases::{self, Top};
 use super::messages::{self, BROKER_KEYS, DESTINATION_KEYS, Message};
+use super::programs::{self, Declared};
 use super::request::{self, REQUEST_KEYS, Request};
 use super::table::{Document, Table, Value, suggest};
-use super::template::{self, PROCESS_NAMES};
 use super::{
-    Assumption, FaultKind, Invariant, Launch, Located, Parts, Program, Read, Service, Session, Setup, Stub,
-    Worker, error_at, fingerprint, name_of_copy,
+    Assumption, FaultKind, Invariant, Parts, Program, Read, Session, Setup, Stub, cdc, error_at, fingerprint,
+    name_of_copy, template,
 };
 use crate::limits::{HORIZON_SECONDS_MAX, SESSIONS_MAX, STEPS_MAX};
 
 /// The transcript's columns for work outside the sessions.
 const RESERVED: [&str; 2] = ["after", "background"];
-const START_SECONDS: usize = 30;
 const TIMEOUT_MS: usize = 10_000;
 const MILLISECONDS_MAX: usize = 600_000;
-const NAME_CHARACTERS_MAX: usize = 40;
+pub(super) const NAME_CHARACTERS_MAX: usize = 40;
 
 pub fn parse(text: &str, folder: &Path, read: Read<'_>) -> Result<Parts, ScriptError> {
     let own = Document { text: text.to_owned(), folder: folder.to_owned(), base: None };
@@ -33,6 +32,7 @@ pub fn parse(text: &str, folder: &Path, read: Read<'_>) -> Result<Parts, ScriptE
     let top = Top::new(bases::top_level(&own, &own_entries)?, levels.collect::<Result<_, _>>()?);
 
     let mut file = parts(&top, folder, read)?;
+    programs::count_processes(&mut file)?;
     check_cookies(&file)?;
     messages::check(&file)?;
     number_requests(&mut file);
@@ -45,17 +45,18 @@ fn parts(top: &Top<'_>, folder: &Path, read: Read<'_>) -> Result<Parts, ScriptEr
     let (for_brokers, over_http): (Vec<_>, Vec<_>) =
         message_tables(top)?.into_iter().partition(messages::is_for_a_broker);
     let has_requests = ["session", "after"].iter().any(|key| top.get(key).is_some()) || !over_http.is_empty();
-    if top.get("service").is_none() && (has_requests || top.get("worker").is_none()) {
+    let declared = Declared::of(top)?;
+    let services = programs::services(top, &declared)?;
+    if services.is_empty() && (has_requests || top.get("worker").is_none()) {
         return Err(top.error("the file needs a [service] with its command".into()));
     }
     let mut captured = Vec::new();
     let mut names = Names::default();
-    let setup = setup(top, read, &mut captured)?;
-    let (programs, sessions) = sessions(top, &over_http, &captured, &mut names)?;
+    let setup = setup(top, &declared, read, &mut captured)?;
+    let (programs, sessions) = sessions(top, &declared, &over_http, &captured, &mut names)?;
     let messages = broker_messages(&for_brokers, &captured)?;
-    let workers = workers(top, &mut names)?;
-    let service = top.get("service").map(|value| service(&value, sessions.len())).transpose()?;
-    if let (None, Some(request)) = (&service, setup.requests.first()) {
+    let workers = programs::workers(top, &declared, &mut names)?;
+    if let Some(request) = setup.requests.first().filter(|_| services.is_empty()) {
         return Err(error_at(request.line, "a request needs a [service] with its command"));
     }
     if sessions.is_empty() && workers.is_empty() && messages.is_empty() {
@@ -79,7 +80,9 @@ fn parts(top: &Top<'_>, folder: &Path, read: Read<'_>) -> Result<Parts, ScriptEr
         horizon: number("horizon_seconds", 0..=HORIZON_SECONDS_MAX)?
             .map(|count| Duration::from_secs(count as u64)),
         timeout: milliseconds(number("timeout_ms", 100..=MILLISECONDS_MAX)?.unwrap_or(TIMEOUT_MS)),
-        service,
+        services,
+        databases: programs::databases(top, &declared, read)?,
+        cdc: cdc::all(top, &declared)?,
         workers,
         setup,
         programs,
@@ -87,14 +90,19 @@ fn parts(top: &Top<'_>, folder: &Path, read: Read<'_>) -> Result<Parts, ScriptEr
         topics: each(&top.list("topic", "[[topic]]", &["name", "partitions"])?, messages::topic)?,
         messages,
         after: each(&top.list("after", "[[after]]", &REQUEST_KEYS)?, |table| {
-            Request::parse(table, &mut captured)
+            Request::parse(table, &declared, &mut captured)
         })?,
         stubs: each(&top.list("stub", "[[stub]]", &["path", "method", "status", "json"])?, stub)?,
-        invariants: each(&top.list("invariant", "[[invariant]]", &["name", "sql"])?, invariant)?,
+        invariants: each(&top.list("invariant", "[[invariant]]", &["name", "sql", "database"])?, |table| {
+            invariant(table, &declared)
+        })?,
     })
 }
 
-fn each<T, U>(items: &[T], parse: impl FnMut(&T) -> Result<U, ScriptError>) -> Result<Vec<U>, ScriptError> {
+pub(super) fn each<T, U>(
+    items: &[T],
+    parse: impl FnMut(&T) -> Result<U, ScriptError>,
+) -> Result<Vec<U>, ScriptError> {
     items.iter().map(parse).collect()
 }
 
@@ -134,59 +142,29 @@ fn number_requests(file: &mut Parts) {
     }
 }
 
-fn command(value: &Value<'_>) -> Result<Located, ScriptError> {
-    template::check(value, &PROCESS_NAMES)?;
-    value.located()
-}
-
-fn launch(table: &Table<'_>) -> Result<Launch, ScriptError> {
-    let variable = |value: &Value<'_>| {
-        template::check(value, &PROCESS_NAMES)?;
-        let text = value.scalar()?;
-        if value.key.is_empty() || value.key.contains(['=', '\0']) || text.contains('\0') {
-            return Err(value.error(format!("{:?} cannot be an environment variable", clip(value.key))));
-        }
-        Ok((value.key.to_owned(), text))
+fn setup(
+    top: &Top<'_>,
+    declared: &Declared,
+    read: Read<'_>,
+    captured: &mut Vec<String>,
+) -> Result<Setup, ScriptError> {
+    let Some(table) = top.get("setup") else {
+        return Ok(Setup { folder: top.having("setup").folder().to_owned(), ..Setup::default() });
     };
-    let start_seconds = table.number("start_seconds", 1..=3_600)?.unwrap_or(START_SECONDS);
-    Ok(Launch {
-        command: command(&table.required("command")?)?,
-        env: each(&table.pairs("env")?, variable)?,
-        folder: table.folder().to_owned(),
-        start_timeout: Duration::from_secs(start_seconds as u64),
-    })
-}
-
-fn service(value: &Value<'_>, sessions: usize) -> Result<Service, ScriptError> {
-    let table = value.table("[service]", &["command", "env", "ready", "processes", "start_seconds"])?;
-    let ready = |value| template::check(&value, &[]).and(request::path(&value));
-    let processes = table.number("processes", 1..=SESSIONS_MAX)?.unwrap_or(sessions);
-    Ok(Service {
-        launch: launch(&table)?,
-        ready: table.get("ready").map(ready).transpose()?,
-        processes: processes.min(sessions).max(1),
-    })
-}
-
-fn workers(top: &Top<'_>, names: &mut Names) -> Result<Vec<Worker>, ScriptError> {
-    let keys = ["name", "command", "env", "copies", "reaper", "start_seconds"];
-    let mut workers = Vec::new();
-    for table in top.list("worker", "[[worker]]", &keys)? {
-        let copies = table.number("copies", 1..=SESSIONS_MAX)?.unwrap_or(1);
-        workers.push(Worker {
-            name: names.claim(&table, format!("worker{}", workers.len() + 1), copies)?,
-            launch: launch(&table)?,
-            copies,
-            reaper: table.get("reaper").map(|value| value.located()).transpose()?,
-        });
-    }
-    Ok(workers)
-}
-
-fn setup(top: &Top<'_>, read: Read<'_>, captured: &mut Vec<String>) -> Result<Setup, ScriptError> {
-    let folder = top.having("setup").folder().to_owned();
-    let Some(table) = top.get("setup") else { return Ok(Setup { folder, ..Setup::default() }) };
     let table = table.table("[setup]", &["command", "sql_file", "sql", "request", "cache"])?;
+    if let Some(cache) = table.get("cache").filter(|_| top.get("database").is_some()) {
+        return Err(
+            cache.error("[setup] is not cached beside a [[database]]; move cache and the setup there".into())
+        );
+    }
+    let requests = table.list("request", "[[setup.request]]", &REQUEST_KEYS)?;
+    let setup = setup_of(&table, declared, read)?;
+    Ok(Setup { requests: each(&requests, |table| Request::parse(table, declared, captured))?, ..setup })
+}
+
+/// The keys that `[setup]` and `[[database]]` share.
+pub(super) fn setup_of(table: &Table<'_>, declared: &Declared, read: Read<'_>) -> Result<Setup, ScriptError> {
+    let folder = table.folder().to_owned();
     let sql_file = |value: Value<'_>| {
         let name = value.located()?;
         let text = read(&folder.join(&name.text));
@@ -194,12 +172,11 @@ fn setup(top: &Top<'_>, read: Read<'_>, captured: &mut Vec<String>) -> Result<Se
             text.map_err(|cause| value.error(format!("{} cannot be used: {cause}", clip(&name.text))))?;
         Ok::<_, ScriptError>((name, text))
     };
-    let requests = table.list("request", "[[setup.request]]", &REQUEST_KEYS)?;
     Ok(Setup {
-        command: table.get("command").as_ref().map(command).transpose()?,
+        command: table.get("command").map(|value| declared.command(&value)).transpose()?,
         sql_file: table.get("sql_file").map(sql_file).transpose()?,
         sql: table.get("sql").map(|value| value.located()).transpose()?,
-        requests: each(&requests, |table| Request::parse(table, captured))?,
+        requests: Vec::new(),
         cache: each(&table.items("cache")?, Value::located)?,
         folder,
     })
@@ -225,6 +202,7 @@ fn broker_messages(tables: &[Table<'_>], captured: &[String]) -> Result<Vec<Mess
 
 fn sessions(
     top: &Top<'_>,
+    declared: &Declared,
     messages: &[Table<'_>],
     captured: &[String],
     names: &mut Names,
@@ -234,7 +212,7 @@ fn sessions(
     for table in top.list("session", "[[session]]", &["name", "copies", "cookies", "request"])? {
         let mut captured = captured.to_vec();
         let requests = table.list("request", "[[session.request]]", &REQUEST_KEYS)?;
-        let requests = each(&requests, |table| Request::parse(table, &mut captured))?;
+        let requests = each(&requests, |table| Request::parse(table, declared, &mut captured))?;
         if requests.is_empty() {
             return Err(table.error("this session has no request; add a [[session.request]] below it".into()));
         }
@@ -249,7 +227,7 @@ fn sessions(
         programs.push(Program { requests, is_message: false, is_symmetric, keeps_cookies });
     }
     for table in messages {
-        let requests = vec![Request::parse(table, &mut captured.to_vec())?];
+        let requests = vec![Request::parse(table, declared, &mut captured.to_vec())?];
         let deliveries = table.number("deliveries", 1..=SESSIONS_MAX)?.unwrap_or(2);
         let name = names.claim(table, format!("message{}", programs.len() + 1), deliveries)?;
         // The deliveries of a message are alike.
@@ -274,11 +252,16 @@ fn name_of(table: &Table<'_>, default: String) -> Result<String, ScriptError> {
 
 /// The names of all copies of sessions, messages and workers.
 #[derive(Default)]
-struct Names(Vec<String>);
+pub(super) struct Names(Vec<String>);
 
 impl Names {
     /// Takes the names of a table's copies, and returns the table's own.
-    fn claim(&mut self, table: &Table<'_>, default: String, copies: usize) -> Result<String, ScriptError> {
+    pub(super) fn claim(
+        &mut self,
+        table: &Table<'_>,
+        default: String,
+        copies: usize,
+    ) -> Result<String, ScriptError> {
         let name = name_of(table, default)?;
         if self.0.len() + copies > SESSIONS_MAX {
             let cause =
@@ -309,9 +292,9 @@ fn stub(table: &Table<'_>) -> Result<Stub, ScriptError> {
     })
 }
 
-fn invariant(table: &Table<'_>) -> Result<Invariant, ScriptError> {
+fn invariant(table: &Table<'_>, declared: &Declared) -> Result<Invariant, ScriptError> {
     let sql = table.required("sql")?;
     let name = table.string("name")?.filter(|name| !name.trim().is_empty());
     let name = name.map_or_else(|| format!("the invariant on {}", sql.place()), str::to_owned);
-    Ok(Invariant { name, sql: sql.located()? })
+    Ok(Invariant { name, sql: sql.located()?, database: declared.database(table)?.unwrap_or(0) })
 }

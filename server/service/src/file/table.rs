@@ -218,6 +218,10 @@ impl<'a> Value<'a> {
         }
     }
 
+    pub fn is_false(&self) -> bool {
+        self.value.get_ref().as_bool() == Some(false)
+    }
+
     pub fn is_table(&self) -> bool {
         self.value.get_ref().as_table().is_some()
     }

@@ -9,7 +9,7 @@ use serde_json::Value as Json;
 use super::table::{Value, suggest};
 
 /// The names that `command` and `env` may use.
-pub const PROCESS_NAMES: [&str; 14] = [
+pub const PROCESS_NAMES: [&str; 15] = [
     "database_url",
     "port",
     "outside",
@@ -24,6 +24,7 @@ pub const PROCESS_NAMES: [&str; 14] = [
     "amqp_url",
     "kafka_brokers",
     "sqs_url",
+    "schema_registry",
 ];
 /// The names that any request may use, besides captures.
 pub const REQUEST_NAMES: [&str; 2] = ["client_id", "outside"];
@@ -37,13 +38,25 @@ pub fn is_name(text: &str) -> bool {
     !text.is_empty() && text.chars().all(|letter| letter.is_ascii_alphanumeric() || "_-".contains(letter))
 }
 
+/// The placeholders for the URL of a service, and for its port.
+pub fn addresses_of(service: &str) -> [String; 2] {
+    [format!("service:{service}"), format!("service_port:{service}")]
+}
+
+fn is_placeholder(text: &str) -> bool {
+    match text.split_once(':') {
+        Some((kind, name)) => ["service", "service_port"].contains(&kind) && is_name(name),
+        None => is_name(text),
+    }
+}
+
 /// Calls `replace` for each name, and keeps other braces.
 fn expand(text: &str, mut replace: impl FnMut(&str) -> String) -> String {
     let (mut expanded, mut rest) = (String::new(), text);
     while let Some(start) = rest.find("{{") {
         let inner = &rest[start + 2..];
         let end = inner.find(['{', '}']).filter(|end| inner[*end..].starts_with("}}"));
-        let (kept, used) = match end.filter(|end| is_name(inner[..*end].trim())) {
+        let (kept, used) = match end.filter(|end| is_placeholder(inner[..*end].trim())) {
             Some(end) => (format!("{}{}", &rest[..start], replace(inner[..end].trim())), start + end + 4),
             None => (rest[..=start].to_owned(), start + 1),
         };

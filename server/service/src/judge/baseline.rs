@@ -174,7 +174,11 @@ fn refuse_unusable(world: &mut World, first: &mut Record) -> Result<(), Failure>
         return Err(failure_at(doubt.line, world.explain(*process, &format!("{}.", doubt.reason))));
     }
     let has_got_through = first.answers.values().any(|answer| !(300..500).contains(&answer.status.code));
-    if !world.has_connected() && (has_got_through || world.was_refused()) {
+    // A service without a database may hand all its work to a worker. An idle worker is a doubt of its own.
+    let hands_over = !world.file.workers.is_empty() && (world.redis().is_some() || world.has_brokers());
+    let needs_none =
+        world.guard.decides && hands_over || world.file.launches().all(|launch| launch.has_no_database);
+    if !world.has_connected() && (has_got_through && !needs_none || world.was_refused()) {
         let advice = match world.was_refused() {
             true => "",
             false => {

@@ -157,3 +157,6 @@ pub const CLOCK_TICK: Duration = ms(1_050);
 pub const BURSTS: Duration = ms(10_000);
 /// How long the search goes on for a race after a finding in a serial order.
 pub const AFTER_SERIAL_FINDING: Duration = ms(30_000);
+
+/// How long a call waits for a service that does not listen yet.
+pub const CALLEE_START: Duration = Duration::from_secs(60);

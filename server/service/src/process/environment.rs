@@ -7,7 +7,7 @@ mod others;
 mod server;
 mod split;
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 
 use script::text::{clip, one_line};
@@ -62,6 +62,15 @@ pub struct Scratch {
     pub name: String,
     pub user: String,
     pub password: String,
+    /// The names of databases that a setting keeps, so that its connections show which one it means.
+    pub kept_names: Vec<String>,
+}
+
+impl Scratch {
+    /// What a setting calls the database in place of `own`.
+    fn name_for<'a>(&'a self, own: &'a str) -> &'a str {
+        if self.kept_names.iter().any(|kept| kept == own) { own } else { &self.name }
+    }
 }
 
 #[derive(Default)]
@@ -133,6 +142,17 @@ impl OtherDatabases {
         (variables.len() > 1).then(|| variables.join(" and "))
     }
 
+    /// The names of the databases in the settings, if there are several.
+    pub fn different_names(&self) -> Vec<String> {
+        let name = |Found { setting, form }: &Found| match form {
+            Form::Address => address::database(&setting.value),
+            Form::Split(field) => (*field == Field::Name).then(|| setting.value.clone()),
+        };
+        let is_plain = |name: &String| template::is_name(name);
+        let names = BTreeSet::from_iter(self.found.iter().filter_map(name).filter(is_plain));
+        if names.len() > 1 { names.into_iter().collect() } else { Vec::new() }
+    }
+
     /// Has [`Self::server_of`] know one more server.
     pub fn add_server(&mut self, url: &str, label: &str) {
         let servers = address::servers(url).unwrap_or_default();
@@ -150,6 +170,10 @@ impl OtherDatabases {
                 None => setting.origin != Origin::TestFile,
             };
             if is_in_effect {
+                // These two are how a process gets its own database.
+                let is_given = ["DATABASE_URL", "PGDATABASE"].contains(&setting.name.as_str());
+                let plain = Scratch { kept_names: Vec::new(), ..scratch.clone() };
+                let scratch = if is_given && setting.origin != Origin::TestFile { &plain } else { scratch };
                 variables.entry(setting.name.clone()).or_insert_with(|| match form {
                     Form::Address => address::redirect(&setting.value, &self.marked(scratch, setting)),
                     Form::Split(field) => field.redirect(&setting.value, scratch),

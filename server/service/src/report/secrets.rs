@@ -120,11 +120,15 @@ impl Secrets {
     pub fn learn(&mut self, steps: &[step::Step]) {
         for step in steps {
             match &step.body {
-                StepBody::Request(http) | StepBody::Call(http) | StepBody::Fault(Fault::LostCall(http)) => {
+                StepBody::Request(http)
+                | StepBody::Call(http)
+                | StepBody::ServiceCall(http)
+                | StepBody::Fault(Fault::LostCall(http)) => {
                     self.learn_text(&http.target);
                     self.learn_text(&http.body);
                 }
                 StepBody::Response(Reply::Answered { body, .. })
+                | StepBody::ServiceAnswer(_, Reply::Answered { body, .. })
                 | StepBody::Fault(Fault::LostResponse(Reply::Answered { body, .. }))
                 | StepBody::Notification { payload: body, .. } => self.learn_text(body),
                 StepBody::Broker(step) => {
@@ -140,7 +144,11 @@ impl Secrets {
                 StepBody::Fault(Fault::Expire(changes) | Fault::TimePasses(changes, _)) => {
                     self.learn_changes(changes)
                 }
-                StepBody::Response(_) | StepBody::Fault(Fault::Crash { .. } | Fault::LostResponse(_)) => {}
+                StepBody::Response(_)
+                | StepBody::ServiceAnswer(..)
+                | StepBody::Fault(
+                    Fault::Crash { .. } | Fault::LostResponse(_) | Fault::LostAnswer(_) | Fault::CdcCrash,
+                ) => {}
             }
         }
     }

@@ -12,7 +12,7 @@ use crate::report::doubt::{Reason, Stall};
 use crate::step::{Actor, ActorId, ActorKind, StepBody};
 use crate::transport::{ChannelId, OperationKind, Stage};
 use crate::world::World;
-use crate::world::router::{Mode, Owner};
+use crate::world::router::{Line, Mode, Owner};
 
 impl Run<'_> {
     /// Runs the sessions to their end. Call [`Self::finish`] for the workers and `[[after]]`.
@@ -54,6 +54,7 @@ impl Run<'_> {
             }
         }
         self.world.router.set_mode(Mode::Scheduled);
+        self.actors.iter_mut().for_each(|state| state.place = None);
         self.outdate_trials();
         Ok(())
     }
@@ -79,6 +80,7 @@ impl Run<'_> {
         let done = self.world.router.lines().filter(|(_, line)| line.stage() == Stage::Done);
         for id in Vec::from_iter(done.map(|(id, _)| id)) {
             let (lane, operation) = (self.lane_of(id), self.world.router.operation(id));
+            lane.into_iter().for_each(|actor| self.move_with(actor, id));
             let (Some(finished), Some(actor), Some(operation)) =
                 (self.world.router.finish(id), lane, operation)
             else {
@@ -88,14 +90,13 @@ impl Run<'_> {
             if operation.kind != OperationKind::Preparation {
                 let step = self.add_step(actor, finished.step);
                 self.leases.record(&self.record.steps, step, operation.shape);
+                self.publish_changes(actor).await?;
             }
         }
-        let is_open = |stage: Stage| matches!(stage, Stage::Held | Stage::Running | Stage::Done);
-        Ok(self
-            .world
-            .router
-            .lines()
-            .any(|(_, line)| line.owner == Some(Owner::Unexpected) && is_open(line.stage())))
+        let is_open = |line: &Line| {
+            matches!(line.stage(), Stage::Held | Stage::Running | Stage::Done) || line.call().is_some()
+        };
+        Ok(self.world.router.lines().any(|(_, line)| line.owner == Some(Owner::Unexpected) && is_open(line)))
     }
 
     /// The only session of the channel's process, or else a lane for the channel's connection.

@@ -7,10 +7,10 @@ use serde_json::json;
 
 use super::leases::Holder;
 use super::{Action, Choice, Halt, Run};
-use crate::file::{Request, failure_at};
+use crate::file::{Request, Service, failure_at};
 use crate::limits::{ATTEMPTS_MAX, BODY_BYTES_MAX};
 use crate::report::doubt::Status;
-use crate::step::{ActorId, ActorKind, Reply, StepBody, hash};
+use crate::step::{ActorId, ActorKind, Http, Reply, StepBody, hash};
 use crate::transport::http::{Outgoing, Response, SendError, json_of, shown_body};
 use crate::world::{Client, Pending, Phase};
 
@@ -128,10 +128,26 @@ impl Run<'_> {
         turn(actor) == 0 || (0..self.world.cast.sessions).all(lets_it_go)
     }
 
+    /// The process that gets the actor's next request.
+    fn next_process(&self, actor: ActorId) -> usize {
+        let service = self.requests(actor)[self.actors[actor].client.request].service;
+        match self.variation.shares_one_process {
+            true => self.world.cast.processes_of(service).start,
+            false => self.world.cast.process_for(&self.world.file, actor, service),
+        }
+    }
+
+    /// The step of sending the actor's next request.
+    pub fn request_step(&self, actor: ActorId, request: &Outgoing) -> StepBody {
+        let service = self.world.cast.service_name(self.next_process(actor)).map(str::to_owned);
+        StepBody::Request(Http { service, ..request.shown() })
+    }
+
     pub(super) fn send_choice(&self, actor: ActorId) -> Option<Choice> {
-        let is_ready = self.world.router.phase(self.process_of(actor)) == Phase::Ready;
-        let may_send =
-            is_ready && !self.is_in_flight(actor) && self.has_request_left(actor) && self.is_due(actor);
+        let may_send = !self.is_in_flight(actor)
+            && self.has_request_left(actor)
+            && self.is_due(actor)
+            && self.world.router.phase(self.next_process(actor)) == Phase::Ready;
         may_send
             .then(|| Choice::step(actor, Action::Send, hash(("request", self.actors[actor].client.request))))
     }
@@ -141,10 +157,14 @@ impl Run<'_> {
         let (file, cast) = (&self.world.file, &self.world.cast);
         let is_new =
             |actor: ActorId| self.actors[actor].client.sent.is_none() && self.has_request_left(actor);
-        let has_own_process = cast.service_processes >= cast.sessions;
-        let has_worked = |actor: ActorId| self.actors[cast.worker_in(self.process_of(actor))].worker.jobs > 0;
-        let are_placed_alike =
-            cast.service_processes == 1 || has_own_process && !has_worked(one) && !has_worked(other);
+        let is_placed_alike = |(index, service): (usize, &Service)| {
+            let has_worked =
+                |actor| self.actors[cast.worker_in(cast.process_for(file, actor, index))].worker.jobs > 0;
+            let has_own_process =
+                service.processes >= file.clients_of(index).count() && !file.is_called(index);
+            service.processes == 1 || has_own_process && !has_worked(one) && !has_worked(other)
+        };
+        let are_placed_alike = file.services.iter().enumerate().all(is_placed_alike);
         file.program(one).is_symmetric && are_placed_alike && is_new(one) && is_new(other)
     }
 
@@ -160,14 +180,16 @@ impl Run<'_> {
     }
 
     pub(super) async fn send(&mut self, actor: ActorId) -> Result<(), Halt> {
-        self.release(actor);
         self.send_request(actor)?;
+        self.release(actor);
         self.await_actor(actor).await
     }
 
     pub(super) fn send_request(&mut self, actor: ActorId) -> Result<(), Failure> {
         let outgoing = self.next_request(actor)?;
         let index = self.actors[actor].client.request;
+        self.record.actors[actor].process = self.next_process(actor);
+        self.actors[actor].place = None;
         self.leases.begin_request(actor);
         self.begin_work(actor, hash(self.requests(actor)[index].number));
         let state = &mut self.actors[actor].client;
@@ -176,7 +198,7 @@ impl Run<'_> {
         state.refused_at = None;
         self.world.router.has_ended[actor] = false;
         self.record.answers.entry((actor, index)).or_default();
-        self.add_step(actor, StepBody::Request(outgoing.shown()));
+        self.add_step(actor, self.request_step(actor, &outgoing));
         self.actors[actor].client.pending = Some(self.world.send(self.process_of(actor), outgoing));
         Ok(())
     }

@@ -212,8 +212,8 @@ impl Run<'_> {
         for edit in self.world.router.heartbeats.refresh() {
             drop(self.world.database.edit(&[edit]).await?);
         }
-        for reaper in self.reapers(aging.holder) {
-            match self.world.database.edit(&[Edit::Sql(reaper.text)]).await? {
+        for (database, reaper) in self.reapers(aging.holder) {
+            match self.world.database.edit(&[Edit::Sql(database, reaper.text)]).await? {
                 Ok(changed) => changes.extend(changed),
                 Err(error) if error.is_lock_timeout => {}
                 Err(error) => {
@@ -231,7 +231,9 @@ impl Run<'_> {
         if !edits.is_empty() {
             edits.extend(self.world.router.heartbeats.refresh());
         }
-        edits.extend(self.reapers(aging.holder).into_iter().map(|reaper| Edit::Sql(reaper.text)));
+        edits.extend(
+            self.reapers(aging.holder).into_iter().map(|(database, reaper)| Edit::Sql(database, reaper.text)),
+        );
         edits
     }
 
@@ -277,11 +279,14 @@ impl Run<'_> {
         worker.reaper.as_ref().filter(|_| self.is_worker(actor))
     }
 
-    fn reapers(&self, holder: Holder) -> Vec<Located> {
+    /// Each with its database.
+    fn reapers(&self, holder: Holder) -> Vec<(usize, Located)> {
         if holder == Holder::Finished {
             return Vec::new();
         }
-        self.leases.owners(holder).into_iter().filter_map(|owner| self.reaper_of(owner).cloned()).collect()
+        let reaper =
+            |owner| Some((self.world.database_of(self.process_of(owner)), self.reaper_of(owner)?.clone()));
+        self.leases.owners(holder).into_iter().filter_map(reaper).collect()
     }
 
     /// A job that we have freed may stay stuck for ever in production, unless the file gives its reaper.

@@ -55,8 +55,8 @@ impl Run<'_> {
             self.read_invariants().await?;
         }
         self.add_failures();
-        self.record.calls =
-            self.world.calls().borrow().len() + self.world.ask_broker(|broker| broker.published().len());
+        self.record.calls = self.world.calls().borrow().len()
+            + self.world.ask_broker(|broker| broker.published().len()).saturating_sub(self.repeated_changes);
         let reading = if self.record.breaks_an_invariant() { Reading::Tables } else { reading };
         if reading >= Reading::Changes {
             self.world.note_written();

@@ -4,6 +4,7 @@ use std::rc::Rc;
 use std::time::Duration;
 
 use script::Failure;
+use tokio::time::Instant;
 
 use super::clients::reply_of;
 use super::deadlines::ages_up_to;
@@ -13,9 +14,25 @@ use crate::file::{Assumption, FaultKind};
 use crate::report::doubt::Reason;
 use crate::step::{ActorId, Fault, StepBody, hash};
 use crate::transport::ChannelId;
+use crate::transport::calls::Ends;
+use crate::world::World;
 
 impl Run<'_> {
-    /// Kills the actor's process before its next step. [`Self::restart_crashed`] waits for the new one.
+    /// Kills the process that has sent the actor's next step. If that is the answer to a call, it is lost.
+    pub(super) async fn crash_before_next_step(&mut self, actor: ActorId) -> Result<(), Halt> {
+        let next = self.steps_of(actor).first().and_then(|next| match next.action {
+            Action::Release(id) => Some((id, self.world.router.line(id)?)),
+            _ => None,
+        });
+        let answer = next.filter(|(_, line)| line.call().is_some_and(|call| call.is_sent)).map(|(id, _)| id);
+        self.actors[actor].place = next.map(|(_, line)| line.call().map_or(line.process, Ends::sender));
+        self.crash(actor).await?;
+        let Some(answer) = answer else { return Ok(()) };
+        self.restart_crashed().await?;
+        self.end_without_answer(actor, answer).await
+    }
+
+    /// Kills the process in which the actor works. [`Self::restart_crashed`] waits for the new one.
     pub(super) async fn crash(&mut self, actor: ActorId) -> Result<(), Failure> {
         self.add_step(
             actor,
@@ -28,7 +45,14 @@ impl Run<'_> {
 
     /// Ends the work of every actor in the actor's process, and starts a new process.
     pub(super) async fn restart(&mut self, actor: ActorId) -> Result<(), Failure> {
-        let process = self.process_of(actor);
+        let process = self.place_of(actor);
+        let is_caller = |other: &ActorId| self.world.callees_of(*other).any(|callee| callee == process);
+        let callers = Vec::from_iter((0..self.actors.len()).filter(is_caller));
+        for caller in
+            callers.iter().chain([&actor]).filter(|other| self.record.actors[**other].process != process)
+        {
+            self.leases.abandon(*caller, self.actors[*caller].client.pending.is_some());
+        }
         let victims =
             Vec::from_iter((0..self.actors.len()).filter(|other| self.process_of(*other) == process));
         self.pause_heartbeat(self.world.cast.worker_in(process)).await?;
@@ -40,7 +64,7 @@ impl Run<'_> {
                 self.leases.abandon(*victim, is_retried);
             }
         }
-        self.abandon_statements(&victims);
+        self.abandon_statements(process);
         for victim in victims {
             self.drop_response(victim);
             self.actors[victim].quiet = None;
@@ -52,7 +76,10 @@ impl Run<'_> {
             self.doubt_recovery(standby);
             self.add_unscheduled_steps();
         }
-        Ok(())
+        // The calls to it fail. Each of their callers is told in a step of its own.
+        let have_failed =
+            |world: &World| callers.iter().all(|it| world.callees_of(*it).all(|callee| callee != process));
+        self.world.pump_until(Instant::now() + self.world.file.timeout, have_failed).await.map(drop)
     }
 
     pub(super) fn lose_response(&mut self, actor: ActorId) {
@@ -63,16 +90,28 @@ impl Run<'_> {
     }
 
     pub(super) async fn lose_call(&mut self, actor: ActorId, id: ChannelId) -> Result<(), Halt> {
-        let (Some(StepBody::Call(call)), Some(channel)) = (self.step_of(id), self.world.router.channel(id))
-        else {
-            return Ok(());
+        let fault = match self.step_of(id) {
+            Some(StepBody::Call(call)) => Fault::LostCall(call),
+            Some(StepBody::ServiceAnswer(call, _)) => Fault::LostAnswer(call),
+            _ => return Ok(()),
         };
-        self.add_step(actor, StepBody::Fault(Fault::LostCall(call)));
+        self.move_with(actor, id);
+        self.add_step(actor, StepBody::Fault(fault));
+        self.end_without_answer(actor, id).await
+    }
+
+    /// The call takes effect, and its caller's connection closes.
+    async fn end_without_answer(&mut self, actor: ActorId, id: ChannelId) -> Result<(), Halt> {
+        let Some(channel) = self.world.router.channel(id) else { return Ok(()) };
+        let is_outside = channel.borrow().call().is_none();
+        self.move_with(actor, id);
         self.extend_history(actor, hash("lost call"));
-        self.note_effect(actor, true);
+        self.note_effect(actor, is_outside);
         self.release(actor);
         channel.borrow_mut().start();
-        self.label_last_call(actor);
+        if is_outside {
+            self.label_last_call(actor);
+        }
         channel.borrow_mut().lose_answer();
         self.world.router.route(id);
         self.actors[actor].is_last_step_undone = false;

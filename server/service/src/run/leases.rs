@@ -413,7 +413,7 @@ impl Leases {
     ) -> Vec<(usize, String)> {
         let reach = if by > self.horizon { FAR } else { self.reach + self.horizon };
         let older = |column: &usize| {
-            let is_fixed = self.fixed.contains(&(written.table.sql.clone(), *column));
+            let is_fixed = self.fixed.contains(&(written.table.id(), *column));
             let cell = written.row[*column].as_deref().filter(|_| !is_fixed)?;
             Some((*column, times::shift(cell, times::older_by(by), |time| time.is_within(reach))?))
         };

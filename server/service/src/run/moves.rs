@@ -46,6 +46,8 @@ pub enum Action {
     Crash,
     /// Its timer commits offsets, and then it crashes.
     AutoCommitAndCrash,
+    /// The commit goes through, and change data capture crashes after it has published the rows.
+    CrashCdc(ChannelId),
     LoseResponse,
     LoseCall(ChannelId),
     Expire,
@@ -55,7 +57,7 @@ impl Action {
     /// None for an actor's own step.
     pub fn fault_kind(self) -> Option<FaultKind> {
         match self {
-            Self::Crash | Self::AutoCommitAndCrash => Some(FaultKind::Crash),
+            Self::Crash | Self::AutoCommitAndCrash | Self::CrashCdc(_) => Some(FaultKind::Crash),
             Self::LoseResponse => Some(FaultKind::LostResponse),
             Self::LoseCall(_) => Some(FaultKind::LostCall),
             Self::Expire => Some(FaultKind::Expire),
@@ -128,7 +130,10 @@ impl Run<'_> {
 
     /// Whether a request or a job of the actor has begun, and has work left.
     pub(super) fn is_under_way(&self, actor: ActorId) -> bool {
-        self.is_in_flight(actor) || self.is_blocked(actor) || !self.held_work(actor).is_empty()
+        self.is_in_flight(actor)
+            || self.is_blocked(actor)
+            || self.has_open_call(actor)
+            || !self.held_work(actor).is_empty()
     }
 
     /// What can happen next. Nothing can once the run has ended.
@@ -197,7 +202,7 @@ impl Run<'_> {
     }
 
     /// A client that has its response may send the next request while the service still works on the last.
-    fn steps_of(&self, actor: ActorId) -> Vec<Choice> {
+    pub(super) fn steps_of(&self, actor: ActorId) -> Vec<Choice> {
         let mut steps = Vec::from_iter(self.response_choice(actor));
         let is_under_way = self.is_under_way(actor);
         for (channel, operation) in self.held(actor).into_iter().take(PARALLEL_MAX) {
@@ -243,7 +248,10 @@ impl Run<'_> {
             return Vec::new();
         }
         let is_call = |channel| {
-            self.world.router.operation(channel).is_some_and(|held| held.kind == OperationKind::Call)
+            self.world
+                .router
+                .operation(channel)
+                .is_some_and(|held| matches!(held.kind, OperationKind::Call | OperationKind::ServiceAnswer))
         };
         let fault = |kind: &FaultKind| {
             let action = match (kind, next.action) {
@@ -276,6 +284,13 @@ impl Run<'_> {
             crash.action = Action::AutoCommitAndCrash;
             crash.offered.shape = hash("auto-commit and crash");
             faults.push(crash);
+        }
+        if let (Some(_), Action::Release(channel)) = (crash, next.action)
+            && self.commits_changes(channel)
+        {
+            let mut repeat = Choice::fault(actor, Action::CrashCdc(channel), FaultKind::Crash);
+            repeat.offered.shape = hash("crash of change data capture");
+            faults.push(repeat);
         }
         faults
     }

@@ -100,7 +100,9 @@ impl Record {
     pub(super) fn new(world: &World, variation: &Variation) -> Self {
         let mut actors = world.cast.actors.to_vec();
         if variation.shares_one_process {
-            actors[..world.cast.sessions].iter_mut().for_each(|actor| actor.process = 0);
+            for actor in &mut actors[..world.cast.sessions] {
+                actor.process = world.cast.first_twin(actor.process);
+            }
         }
         Self {
             variation: variation.clone(),

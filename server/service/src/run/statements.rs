@@ -67,6 +67,7 @@ impl Run<'_> {
         if operation.kind == OperationKind::Notification {
             self.begin_job(actor, None, operation.key);
         }
+        self.move_with(actor, channel);
         let step = self.add_step(actor, body);
         if let Some(job) = self.world.router.line(channel).and_then(|line| self.job_of_turn.get(&line.turn)) {
             self.record.steps[step].attempt = *job;
@@ -94,10 +95,10 @@ impl Run<'_> {
         }
     }
 
-    /// Notes that the statements of these actors ended with their process.
-    pub(super) fn abandon_statements(&mut self, actors: &[ActorId]) {
-        let last = self.record.steps.len() - 1;
-        for sent in Vec::from_iter(self.sent.extract_if(.., |sent| actors.contains(&sent.actor))) {
+    /// Notes that the statements of a process ended with it.
+    pub(super) fn abandon_statements(&mut self, process: usize) {
+        let (last, steps) = (self.record.steps.len() - 1, &self.record.steps);
+        for sent in Vec::from_iter(self.sent.extract_if(.., |sent| steps[sent.step].process == process)) {
             if let Some(statement) = self.statement_mut(sent.step) {
                 statement.resumed_after = Some(last);
                 statement.is_finished = true;
@@ -117,6 +118,7 @@ impl Run<'_> {
             else {
                 break;
             };
+            self.actors[sent.actor].place = Some(self.record.steps[sent.step].process);
             self.release_job(sent.actor, self.record.steps[sent.step].attempt);
             let finished = self.world.router.finish(sent.channel);
             if sent.operation.kind == OperationKind::Preparation
@@ -128,6 +130,7 @@ impl Run<'_> {
             let overtook = |other: &Sent| other.step < sent.step && is_running(self.world, other.channel);
             self.record.was_unusual |= sent.step != cause && self.sent.iter().any(overtook);
             self.note_result(sent, finished, cause);
+            self.publish_changes(sent.actor).await?;
             self.check_for_sql_error(sent).await?;
             self.await_actor(sent.actor).await?;
         }
@@ -277,19 +280,22 @@ impl Run<'_> {
         }
     }
 
-    /// PostgreSQL keeps the advisory locks of each database apart, and a test has only one database.
+    /// PostgreSQL keeps the advisory locks of each database apart, and several may have become one scratch database.
     fn doubt_merged_advisory_locks(&mut self, sent: Sent) {
         let statement = self.record.steps[sent.step].statement();
-        if !statement.is_some_and(|statement| takes_advisory_lock(&statement.source)) {
+        let Some(database) = statement.filter(|it| takes_advisory_lock(&it.source)).map(|it| it.database)
+        else {
             return;
-        }
-        if let Some(variables) = self.world.guard.databases.merged_variables() {
+        };
+        let variables = self.world.guard.databases.merged_variables();
+        if let Some(variables) = variables.filter(|_| self.world.file.databases.is_empty()) {
             return self.doubt(sent.actor, Reason::MergedDatabases { variables });
         }
         let Some(backend) = self.world.router.line(sent.channel).and_then(|line| line.backend()) else {
             return;
         };
-        if *self.world.advisory_lock_database.get_or_insert(backend.asked_database) != backend.asked_database
+        if *self.world.advisory_lock_databases.entry(database).or_insert(backend.asked_database)
+            != backend.asked_database
         {
             self.doubt(sent.actor, Reason::MergedAdvisoryLocks);
         }
@@ -298,7 +304,7 @@ impl Run<'_> {
     /// Keeps an error in the SQL of the first runs for the report. If a worker cannot go on after it, the test ends at
     /// once, since all that it would find follows from that error.
     async fn check_for_sql_error(&mut self, Sent { actor, step, .. }: Sent) -> Result<(), Failure> {
-        let (process, before) = (self.process_of(actor), self.progress_of(actor));
+        let (process, before) = (self.place_of(actor), self.progress_of(actor));
         let statement = self.record.steps[step]
             .statement()
             .filter(|_| !self.timing.is_warm && !self.record.is_concurrent);

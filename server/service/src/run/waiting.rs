@@ -16,8 +16,9 @@ use super::{Halt, Run};
 use crate::limits::waits::{self, DISMISS_PAUSE};
 use crate::report::doubt::{Reason, Silence, Stall};
 use crate::step::{ActorId, Reply, StepBody, hash};
+use crate::transport::Stage;
 use crate::world::World;
-use crate::world::router::Owner;
+use crate::world::router::{Line, Owner};
 
 /// How often a request may seem to wait for a poll's answer by chance.
 const COINCIDENCES_MAX: u32 = 3;
@@ -86,7 +87,8 @@ impl Run<'_> {
             .timing
             .continuation(state)
             .filter(|known| *known != Continuation::Nothing || !is_at_end || !self.seems_idle(actor));
-        if is_at_end && self.is_in_flight(actor) && !self.has_response(actor) {
+        let owes_response = self.is_in_flight(actor) && !self.has_response(actor);
+        if is_at_end && owes_response || self.is_waiting_for_callee(actor) {
             return self.await_owed(actor, state).await;
         }
         let (since, before) = (Instant::now(), self.progress_of(actor));
@@ -113,6 +115,18 @@ impl Run<'_> {
         Ok(has_more)
     }
 
+    /// Whether the process in which the actor works owes it an answer, and has sent nothing for it. Other processes may
+    /// have.
+    fn is_waiting_for_callee(&self, actor: ActorId) -> bool {
+        let place = self.place_of(actor);
+        let mut lines = self.world.router.lines().filter(|(_, line)| line.owner == Some(Owner::Actor(actor)));
+        let is_pending = |line: &Line| {
+            line.process == place
+                && (line.is_waiting() || line.stage() == Stage::Running || line.call().is_some())
+        };
+        self.world.callees_of(actor).any(|callee| callee == place) && !lines.any(|(_, line)| is_pending(line))
+    }
+
     /// Waits in a state that no run has been in. `path` is present if the work seems to have ended.
     async fn look_for_more(
         &mut self,
@@ -120,7 +134,7 @@ impl Run<'_> {
         before: (u64, bool),
         path: Option<u64>,
     ) -> Result<(), Failure> {
-        self.world.await_idle(self.process_of(actor)).await?;
+        self.world.await_idle(self.place_of(actor)).await?;
         let Some(path) = path.filter(|_| self.progress_of(actor) == before) else { return Ok(()) };
         let least = if self.world.has_kafka() { waits::PRODUCER_BATCH } else { waits::AFTER_NEW_PATH };
         // Another way to the same end sets the same timers.
@@ -132,7 +146,7 @@ impl Run<'_> {
         let since = Instant::now();
         if !self.await_progress(actor, before, wait).await? {
             // The timer may have fired, and its work may still wait for a core or for a connection.
-            self.world.await_idle(self.process_of(actor)).await?;
+            self.world.await_idle(self.place_of(actor)).await?;
         }
         if self.progress_of(actor) != before {
             self.timing.note(path, Continuation::More(since.elapsed()));
@@ -163,7 +177,7 @@ impl Run<'_> {
         wait: Duration,
         is_reached: impl Fn(&World) -> bool,
     ) -> Result<bool, Failure> {
-        let (process, pending) = (self.process_of(actor), self.actors[actor].client.pending.clone());
+        let (process, pending) = (self.place_of(actor), self.actors[actor].client.pending.clone());
         let has_come = |world: &World| {
             let progress =
                 (world.router.arrivals(actor), pending.as_ref().is_some_and(|pending| pending.has_come()));
@@ -190,7 +204,7 @@ impl Run<'_> {
 
     /// Waits for a request that has nothing held, so that something must come.
     async fn await_owed(&mut self, actor: ActorId, state: u64) -> Result<bool, Halt> {
-        let (process, before, since) = (self.process_of(actor), self.progress_of(actor), Instant::now());
+        let (process, before, since) = (self.place_of(actor), self.progress_of(actor), Instant::now());
         if self.timing.continuation(state) == Some(Continuation::AwaitsWorker) {
             self.world.await_idle(process).await?;
             self.actors[actor].client.waits_for_worker = self.progress_of(actor) == before;
@@ -216,6 +230,9 @@ impl Run<'_> {
                 self.world.router.dismiss_all(process);
                 pause *= 2;
             }
+        }
+        if let Some(cycle) = self.world.cycle_of(Some(Owner::Actor(actor))) {
+            return Err(cycle.into());
         }
         self.actors[actor].client.waits_for_worker = self.can_a_worker_move().await?;
         if self.actors[actor].client.waits_for_worker {
@@ -243,7 +260,7 @@ impl Run<'_> {
             (0..self.actors.len()).filter(|other| *other != actor && self.is_under_way(*other)).peekable();
         if paused.peek().is_none() {
             Silence::Alone
-        } else if paused.any(|other| self.process_of(other) == self.process_of(actor)) {
+        } else if paused.any(|other| self.place_of(other) == self.place_of(actor)) {
             Silence::PausedWorkInSameProcess
         } else {
             Silence::PausedWorkElsewhere
@@ -264,7 +281,7 @@ impl Run<'_> {
             return Err(Halt::Learned);
         }
         let Some(mut surprise) = self.world.take_surprise() else { return Ok(()) };
-        let in_process = (0..self.actors.len()).filter(|actor| self.process_of(*actor) == surprise.process);
+        let in_process = (0..self.actors.len()).filter(|actor| self.place_of(*actor) == surprise.process);
         let quiet = |actor: ActorId| Some((actor, self.actors[actor].quiet?));
         let latest = surprise
             .owner
@@ -301,13 +318,9 @@ impl Run<'_> {
     pub(super) fn notice_exit(&mut self) -> bool {
         let Some((process, status)) = self.world.first_exit() else { return false };
         if self.record.abort.is_none() {
-            let last = self
-                .record
-                .steps
-                .iter()
-                .map(|step| step.actor)
-                .rfind(|actor| self.process_of(*actor) == process);
-            let actor = last.unwrap_or(self.world.cast.worker_in(process));
+            let last = self.record.steps.iter().rfind(|step| step.process == process);
+            let actor = last.map_or(self.world.cast.worker_in(process), |step| step.actor);
+            self.actors[actor].place = Some(process);
             self.add_step(actor, StepBody::Response(Reply::Exited(status.to_string())));
             self.record.abort =
                 Some(Abort::Exit(format!("the process of {} ended ({status})", self.actor(actor).name)));

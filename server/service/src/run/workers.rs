@@ -449,13 +449,15 @@ impl Run<'_> {
     fn may_take_a_lock(&mut self, step: usize) -> bool {
         let has_polls = !self.world.router.background.rounds.is_empty();
         let Some(statement) = self.record.steps[step].statement().filter(|_| has_polls) else { return false };
-        statement.source.contains("advisory") || self.world.analysis.tables_read(&statement.source).is_none()
+        statement.source.contains("advisory")
+            || self.world.analysis.tables_read(statement.database, &statement.source).is_none()
     }
 
     fn note_for_periodic_rounds(&mut self, step: usize) {
         let has_one = self.world.router.background.rounds.iter().any(|round| round.is_periodic);
         if let Some(statement) = self.record.steps[step].statement().filter(|_| has_one) {
-            let read = self.world.analysis.tables_read(&statement.source).unwrap_or_default();
+            let read =
+                self.world.analysis.tables_read(statement.database, &statement.source).unwrap_or_default();
             self.mark_periodic_rounds(&self.leases.committed_by(step), &read);
         }
     }

@@ -17,7 +17,8 @@ pub enum Edit {
     Insert(Rc<TableInfo>, Row),
     /// Frees a job in the table of a library.
     Free(Rc<TableInfo>, Row, &'static Reaper),
-    Sql(String),
+    /// With its database.
+    Sql(usize, String),
 }
 
 #[derive(Clone)]
@@ -38,7 +39,14 @@ impl Edit {
             | Self::Overwrite(Cells { table, .. })
             | Self::Insert(table, _)
             | Self::Free(table, ..) => Some(table),
-            Self::Sql(_) => None,
+            Self::Sql(..) => None,
+        }
+    }
+
+    pub fn database(&self) -> usize {
+        match self {
+            Self::Sql(database, _) => *database,
+            _ => self.table().map_or(0, |table| table.database),
         }
     }
 
@@ -59,7 +67,7 @@ impl Edit {
                 let (table, this_row) = (&table.sql, condition(table, row));
                 format!("update {table} set {} where {} and {this_row}", reaper.frees, reaper.is_held)
             }
-            Self::Sql(sql) => sql.clone(),
+            Self::Sql(_, sql) => sql.clone(),
         }
     }
 }

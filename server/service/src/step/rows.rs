@@ -11,7 +11,10 @@ pub type Row = Vec<Option<String>>;
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct TableInfo {
     pub oid: u32,
-    /// As a report and the key `ignore` name it: with its schema only if that is not on the search path.
+    /// An index into the file's databases.
+    pub database: usize,
+    /// As a report and the key `ignore` name it: with its database if that is declared, and with its schema only if that is
+    /// not on the search path.
     pub name: String,
     /// Quoted and qualified.
     pub sql: String,
@@ -50,7 +53,7 @@ pub struct TableDifference {
     pub is_truncated: bool,
 }
 
-/// A column in every scratch database of a test: the SQL name of its table, and its index.
+/// A column in every scratch database of a test: the [`TableInfo::id`] of its table, and its index.
 pub type ColumnId = (String, usize);
 
 /// What a column's type says about the times that it may hold.
@@ -87,6 +90,11 @@ impl ColumnInfo {
 }
 
 impl TableInfo {
+    /// The same after the scratch databases have been replaced, unlike its oid.
+    pub fn id(&self) -> String {
+        format!("{} {}", self.database, self.sql)
+    }
+
     /// The times in a cell, at any distance from the present. A key has one only if it is a timestamp.
     pub fn times_in(&self, row: &Row, column: usize) -> Vec<Found> {
         let (info, is_key) = (&self.columns[column], self.key.contains(&column));

@@ -22,7 +22,7 @@ use tokio::net::TcpStream;
 use crate::file::template::{Variables, fill, fill_cookies};
 use crate::file::{Body, Request, Source, failure_at};
 use crate::limits::{BODY_BYTES_MAX, TEXT_CHARACTERS_MAX};
-use crate::step::Http;
+use crate::step::{Http, hash};
 
 /// What cannot stand in the target of a request.
 const NOT_IN_TARGET: &AsciiSet =
@@ -135,6 +135,15 @@ impl Outgoing {
         request.ok().map(|request| Self { request, summary: None })
     }
 
+    /// A request that a process has sent, to be passed on.
+    pub fn forwarded(mut request: hyper::Request<Bytes>) -> Self {
+        remove_hop_headers(request.headers_mut());
+        request.headers_mut().remove(header::HOST);
+        request.headers_mut().insert(header::CONNECTION, HeaderValue::from_static("close"));
+        *request.version_mut() = hyper::Version::HTTP_11;
+        Self { request, summary: None }
+    }
+
     pub fn uri(&self) -> &hyper::Uri {
         self.request.uri()
     }
@@ -142,6 +151,7 @@ impl Outgoing {
     pub fn shown(&self) -> Http {
         let body = self.summary.as_ref().map_or(&self.request.body()[..], String::as_bytes);
         Http {
+            service: None,
             idempotency_key: None,
             method: self.request.method().to_string(),
             target: self.uri().to_string(),
@@ -150,11 +160,15 @@ impl Outgoing {
     }
 
     /// Each request has a connection of its own.
-    pub async fn send(mut self, address: SocketAddr) -> Result<Response, SendError> {
+    pub async fn send(self, address: SocketAddr) -> Result<Response, SendError> {
+        self.send_on(TcpStream::connect(address).await.map_err(SendError::other)?).await
+    }
+
+    pub async fn send_on(mut self, stream: TcpStream) -> Result<Response, SendError> {
+        let address = stream.peer_addr().map_err(SendError::other)?;
         if let Ok(host) = HeaderValue::try_from(format!("localhost:{}", address.port())) {
             self.request.headers_mut().entry(header::HOST).or_insert(host);
         }
-        let stream = TcpStream::connect(address).await.map_err(SendError::other)?;
         stream.set_nodelay(true).map_err(SendError::other)?;
         let handshake = hyper::client::conn::http1::Builder::new()
             .title_case_headers(true)
@@ -223,6 +237,21 @@ impl Response {
             Source::Sql(_) | Source::Call(_) => None,
         }
     }
+}
+
+/// Removes the headers that are about one connection.
+pub fn remove_hop_headers(headers: &mut HeaderMap) {
+    for name in ["connection", "keep-alive", "transfer-encoding", "upgrade", "http2-settings", "expect", "te"]
+    {
+        headers.remove(name);
+    }
+}
+
+/// A hash of a request's method, and of its path without the parts that may be ids.
+pub fn shape_of(request: &hyper::Request<Bytes>) -> u64 {
+    let may_be_id = |part: &&str| part.contains(|letter: char| letter.is_ascii_digit());
+    let words = Vec::from_iter(request.uri().path().split('/').filter(|part| !may_be_id(part)));
+    hash((request.method().as_str(), words))
 }
 
 /// A body that is not JSON is a JSON string. `jsonb` cannot hold a NUL.

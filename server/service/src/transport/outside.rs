@@ -16,8 +16,8 @@ use tokio::sync::oneshot;
 use super::{Channel, Effect, Event, Finished, Operation, OperationKind, Recording, Reporter, Stage};
 use crate::file::{Parts, Stub};
 use crate::limits::{BODY_BYTES_MAX, CALLS_MAX};
-use crate::step::{BACKGROUND, Http, StepBody, hash};
-use crate::transport::http::{json_of, shown_body};
+use crate::step::{BACKGROUND, Http, StepBody};
+use crate::transport::http::{json_of, shape_of, shown_body};
 
 type Error = Box<dyn std::error::Error + Send + Sync>;
 
@@ -63,14 +63,13 @@ impl Channel for Call {
     }
 
     fn operation(&self) -> Option<Operation> {
-        let may_be_id = |part: &&str| part.contains(|letter: char| letter.is_ascii_digit());
-        let words = Vec::from_iter(self.request.uri().path().split('/').filter(|part| !may_be_id(part)));
-        let shape = hash((self.request.method().as_str(), words));
+        let shape = shape_of(&self.request);
         Some(Operation { number: 1, kind: OperationKind::Call, shape, key: shape, effect: Effect::Durable })
     }
 
     fn step(&self) -> Option<StepBody> {
         Some(StepBody::Call(Http {
+            service: None,
             method: self.request.method().to_string(),
             target: self.request.uri().to_string(),
             body: shown_body(self.request.body()),

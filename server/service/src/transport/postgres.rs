@@ -20,17 +20,21 @@ use std::collections::{BTreeMap, HashSet};
 use std::rc::Rc;
 
 use script::external::Analyzer;
-pub use socket::serve;
+pub use socket::{Route, serve};
 pub use trial::{Refusal, SqlProbe, Trial, TrialConnection};
 use unit::Analyses;
 use wire::{Frame, ServerMessage};
 
 use crate::database::Tables;
+use crate::step::hash;
 use crate::step::rows::RowChange;
 use crate::transport::ChannelId;
 
-/// What all connections of a test share.
+/// What all connections to one database share.
 pub struct Proxy {
+    /// An index into the file's databases.
+    database: usize,
+    /// This, the count of transactions and the secrets are the same for all databases.
     pub password: String,
     analyses: RefCell<Analyses>,
     /// The tables whose row changes the server reports.
@@ -41,23 +45,35 @@ pub struct Proxy {
     pub preparations: RefCell<Vec<(ChannelId, Rc<str>)>>,
     /// Hashes of query strings that stay within the scratch database.
     admitted: RefCell<HashSet<u64>>,
-    transactions: Cell<usize>,
+    transactions: Rc<Cell<usize>>,
     /// The secret with which each backend's statement can be cancelled.
-    secrets: RefCell<BTreeMap<i32, u32>>,
+    secrets: Rc<RefCell<BTreeMap<i32, u32>>>,
 }
 
 impl Proxy {
     pub fn new() -> Self {
         Self {
+            database: 0,
             password: uuid::Uuid::new_v4().simple().to_string(),
             analyses: RefCell::default(),
             tables: RefCell::default(),
             written: RefCell::default(),
             preparations: RefCell::default(),
             admitted: RefCell::default(),
-            transactions: Cell::new(0),
-            secrets: RefCell::default(),
+            transactions: Rc::default(),
+            secrets: Rc::default(),
         }
+    }
+
+    /// The proxy of another database of the same test.
+    pub fn beside(&self, database: usize) -> Self {
+        let (transactions, secrets) = (Rc::clone(&self.transactions), Rc::clone(&self.secrets));
+        Self { database, password: self.password.clone(), transactions, secrets, ..Self::new() }
+    }
+
+    /// Tells equal operations on different databases apart.
+    fn shape_here(&self, shape: u64) -> u64 {
+        if self.database == 0 { shape } else { hash((shape, self.database)) }
     }
 
     /// Takes in the schema that the setup has made.

@@ -177,7 +177,7 @@ impl Background {
     pub fn renumber_tables(&mut self, before: &[Rc<TableInfo>], now: &[Rc<TableInfo>]) {
         let renumber = |oid: &u32| {
             let old = before.iter().find(|table| table.oid == *oid)?;
-            now.iter().find(|table| table.sql == old.sql).map(|table| table.oid)
+            now.iter().find(|table| table.id() == old.id()).map(|table| table.oid)
         };
         for round in &mut self.rounds {
             for tables in round.tables.iter_mut().chain([&mut round.idle_writes]) {

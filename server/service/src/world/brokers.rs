@@ -26,7 +26,7 @@ pub fn start(file: &Parts) -> Rc<Brokers> {
         Destination::Exchange { .. } => Some(Protocol::Amqp),
         Destination::Queue(_) => None,
     });
-    let of_topics = file.topics.first().map(|_| Protocol::Kafka);
+    let of_topics = (!file.topics.is_empty() || !file.cdc.is_empty()).then_some(Protocol::Kafka);
     let brokers =
         Brokers::new(named.map(|(protocol, _)| protocol).chain(of_messages).chain(of_topics).collect());
     for topic in &file.topics {

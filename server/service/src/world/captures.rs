@@ -50,7 +50,8 @@ impl World {
     ) -> Result<Result<Json, String>, Failure> {
         let lack = match &capture.source {
             Source::Sql(sql) => {
-                let rows = self.database.query(&fill_sql(sql, &client.variables)).await?;
+                let database = self.file.services[request.service].launch.database.unwrap_or(0);
+                let rows = self.database.query(database, &fill_sql(sql, &client.variables)).await?;
                 let rows = rows.map_err(|error| {
                     failure_at(
                         capture.line,

@@ -7,14 +7,17 @@ mod aws;
 mod guard;
 mod launcher;
 mod redis;
+mod routes;
 mod scratch;
 #[cfg(test)]
 pub mod scripted;
 mod servers;
 mod slot;
 
+use std::cell::Cell;
 use std::collections::BTreeSet;
 use std::io;
+use std::net::Ipv4Addr;
 use std::pin::Pin;
 use std::process::ExitStatus;
 use std::rc::Rc;
@@ -30,9 +33,9 @@ use tokio::sync::mpsc;
 
 use crate::Options;
 use crate::analysis::access::Schema;
-use crate::database::{Loaded, SetupKey, Tables, Traces};
+use crate::database::{Inserted, Loaded, SetupKey, Tables, Traces};
 use crate::file::cast::Cast;
-use crate::file::{Launch, Parts};
+use crate::file::{Invariant, Launch, Parts};
 use crate::limits::EVENTS_MAX;
 use crate::process::{Activity, Log};
 use crate::step::edits::Edit;
@@ -97,21 +100,31 @@ pub struct Addresses {
     pub all_ports: Vec<u16>,
 }
 
-/// The scratch database. An inner error is the server's answer to SQL of the user's.
+/// The scratch databases, each by its index in the file. An inner error is the server's answer to SQL of the user's.
 #[async_trait(?Send)]
 pub trait Store {
-    /// Replaces it by an empty one. Returns a warning if the old one could not be dropped.
+    /// Replaces them by empty ones. Returns a warning if an old one could not be dropped.
     async fn renew(&mut self) -> Result<Option<String>, Failure>;
 
-    /// Drops it. Returns a warning if that failed.
+    /// Drops them. Returns a warning if that failed.
     async fn close(self: Box<Self>) -> Option<String>;
 
-    async fn load_setup(&mut self, key: &SetupKey) -> Result<Loaded, Failure>;
+    async fn load_setup(&mut self, database: usize, key: &SetupKey) -> Result<Loaded, Failure>;
 
     /// Returns a note if the state cannot be cached.
-    async fn store_setup(&mut self, key: &SetupKey, traces: &Traces) -> Option<String>;
+    async fn store_setup(&mut self, database: usize, key: &SetupKey, traces: &Traces) -> Option<String>;
 
-    async fn set_up(&mut self, sql: &str) -> Result<Option<SetupError>, Failure>;
+    async fn set_up(&mut self, database: usize, sql: &str) -> Result<Option<SetupError>, Failure>;
+
+    /// Begins to collect the rows of the tables of `[[cdc]]`.
+    async fn watch_inserts(&mut self) -> Result<(), Failure> {
+        Ok(())
+    }
+
+    /// The rows that were committed to those tables since the last call.
+    async fn take_inserted(&mut self) -> Result<Vec<Inserted>, Failure> {
+        Ok(Vec::new())
+    }
 
     /// Makes the present state the one with which each run begins. From then on, statements report their row changes.
     async fn save(&mut self) -> Result<Schema, Failure>;
@@ -130,8 +143,8 @@ pub trait Store {
     /// The tables that were written since the last call, whether or not that was committed.
     fn take_written(&mut self) -> BTreeSet<u32>;
 
-    /// The PREPARE statements since the last call, each with its connection.
-    fn take_preparations(&mut self) -> Vec<(ChannelId, Rc<str>)>;
+    /// The PREPARE statements since the last call, each with its database and its connection.
+    fn take_preparations(&mut self) -> Vec<(usize, ChannelId, Rc<str>)>;
 
     /// Says that row changes may have gone unreported.
     fn suspect_all(&mut self);
@@ -161,7 +174,7 @@ pub trait Store {
 
     async fn cancel(&mut self, backend: i32) -> Result<(), Failure>;
 
-    async fn query(&mut self, sql: &str) -> Result<Result<Vec<Row>, SetupError>, Failure>;
+    async fn query(&mut self, database: usize, sql: &str) -> Result<Result<Vec<Row>, SetupError>, Failure>;
 
     /// Gives their rows to `interleave.responses`, `interleave.calls` and `interleave.published`.
     async fn set_lists(
@@ -171,7 +184,12 @@ pub trait Store {
         published: &[Json],
     ) -> Result<(), Failure>;
 
-    async fn invariant(&mut self, name: &str, sql: &str) -> Result<Result<Checked, SetupError>, Failure>;
+    /// `index` is its place in the file.
+    async fn invariant(
+        &mut self,
+        index: usize,
+        invariant: &Invariant,
+    ) -> Result<Result<Checked, SetupError>, Failure>;
 
     /// How the committed rows differ from the saved ones.
     async fn differences(&mut self) -> Result<Vec<TableDifference>, Failure>;
@@ -220,18 +238,23 @@ impl Driver {
         links: &Links,
     ) -> Result<Self, Failure> {
         let redis = Rc::new(redis::Redis::of(file).await?);
-        let mut store = Box::new(scratch::Scratch::create(options).await?);
+        let mut store = Box::new(scratch::Scratch::create(file, options).await?);
         let shared = slot::Shared {
             file: Arc::clone(file),
-            connectors: Rc::clone(&store.connectors),
-            proxy: Rc::clone(&store.proxy),
+            routes: Rc::clone(&store.routes),
+            addresses: links
+                .ports
+                .iter()
+                .map(|_| Rc::new(Cell::new((Ipv4Addr::LOCALHOST, 0).into())))
+                .collect(),
+            registry: Rc::default(),
             calls: Rc::clone(&links.calls),
             redis,
             brokers: Rc::clone(&links.brokers),
             guard: Rc::new(Guard::new(file, cast, &options.postgres, options.guard)),
         };
         let (guard, server) = (Rc::clone(&shared.guard), store.server());
-        let passwords = vec![shared.proxy.password.clone(), shared.redis.password.clone()];
+        let passwords = vec![shared.routes.proxies[0].password.clone(), shared.redis.password.clone()];
         match launcher::Launcher::listen(shared, cast, &links.ports).await {
             Ok(launcher) => Ok(Self { processes: Box::new(launcher), store, guard, server, passwords }),
             Err(error) => {

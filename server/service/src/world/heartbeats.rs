@@ -30,7 +30,7 @@ struct Written {
 
 #[derive(Default)]
 pub struct Heartbeats {
-    /// By the name of their table: the columns that heartbeats write.
+    /// By the id of their table: the columns that heartbeats write.
     columns: BTreeMap<String, BTreeSet<usize>>,
     rows: BTreeMap<usize, Vec<Written>>,
     /// The processes that the fault `expire` has paused.
@@ -70,11 +70,11 @@ impl Written {
 
 impl Heartbeats {
     pub fn learn(&mut self, beat: &RowChange) {
-        self.columns.entry(beat.table.sql.clone()).or_default().extend(beat.changed_columns());
+        self.columns.entry(beat.table.id()).or_default().extend(beat.changed_columns());
     }
 
     pub fn has_table(&self, table: &TableInfo) -> bool {
-        self.columns.contains_key(&table.sql)
+        self.columns.contains_key(&table.id())
     }
 
     /// Takes in a step that a process made as it started, or as a heartbeat.
@@ -100,7 +100,7 @@ impl Heartbeats {
     fn rows_of(&self, process: usize) -> impl Iterator<Item = &Written> {
         let has_times = |written: &&Written| {
             self.columns
-                .get(&written.table.sql)
+                .get(&written.table.id())
                 .is_some_and(|all| all.iter().any(|column| written.row[*column].is_some()))
         };
         self.rows.get(&process).into_iter().flatten().filter(has_times)
@@ -144,7 +144,7 @@ impl Heartbeats {
         let mut edits = Vec::new();
         for (_, rows) in self.rows.iter_mut().filter(|(process, _)| !self.paused.contains(process)) {
             for written in rows {
-                edits.extend(self.columns.get(&written.table.sql).map(|columns| written.refresh(columns)));
+                edits.extend(self.columns.get(&written.table.id()).map(|columns| written.refresh(columns)));
             }
         }
         edits.retain(|edit| !matches!(edit, Edit::Overwrite(cells) if cells.values.is_empty()));

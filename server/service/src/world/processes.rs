@@ -12,7 +12,7 @@ use crate::file::{Launch, failure_at};
 use crate::limits::waits;
 use crate::report::Output;
 use crate::report::doubt::{Doubt, Reason, SqlError};
-use crate::step::{Statement, outline_of};
+use crate::step::{Actor, ActorKind, Statement, outline_of};
 use crate::transport::http::Outgoing;
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -171,7 +171,7 @@ impl World {
         if attempt.request.is_some() || !self.processes.accepts(process).await {
             return false;
         }
-        let path = self.file.service.as_ref().and_then(|service| service.ready.as_deref());
+        let path = self.cast.service(&self.file, process).and_then(|service| service.ready.as_deref());
         let Some(request) = path.and_then(Outgoing::get) else { return true };
         attempt.listening_since.get_or_insert(Instant::now());
         attempt.request = Some(self.send(process, request));
@@ -201,8 +201,11 @@ impl World {
 
     fn not_ready(&self, process: usize, attempt: Attempt) -> Failure {
         let seconds = self.cast.launch(&self.file, process).start_timeout.as_secs();
-        let path =
-            self.file.service.as_ref().and_then(|service| service.ready.as_deref()).unwrap_or_default();
+        let path = self
+            .cast
+            .service(&self.file, process)
+            .and_then(|service| service.ready.as_deref())
+            .unwrap_or_default();
         let title = self.cast.title(process);
         let cause = match attempt.last_answer {
             _ if !self.is_subscribed(process) => {
@@ -218,16 +221,16 @@ impl World {
                 format!("{title} did not ask for work within {seconds} s of its start.")
             }
             Some(Ok(status)) => {
-                format!("the service is not ready: GET {path} answers {status}. Check the key ready.")
+                format!("{title} is not ready: GET {path} answers {status}. Check the key ready.")
             }
             Some(Err(error)) => {
-                format!("the service is not ready: GET {path} fails ({error}). It must speak plain HTTP.")
+                format!("{title} is not ready: GET {path} fails ({error}). It must speak plain HTTP.")
             }
             None if attempt.listening_since.is_some() => {
-                format!("the service did not answer GET {path} within {seconds} s.")
+                format!("{title} did not answer GET {path} within {seconds} s.")
             }
             None => format!(
-                "the service did not listen on its port within {seconds} s. It must use the variable PORT (it was {}), \
+                "{title} did not listen on its port within {seconds} s. It must use the variable PORT (it was {}), \
                  or put {{{{port}}}} into the command. If it only starts slowly, raise start_seconds. A process without \
                  HTTP is a [[worker]].",
                 self.processes.addresses(process).port
@@ -319,8 +322,7 @@ impl World {
     /// Fails if the guard has ended the test.
     pub(super) fn check_guard(&self) -> Result<(), Failure> {
         let Some((process, cause)) = self.guard.stopped() else { return Ok(()) };
-        let setup = self.file.setup.command.as_ref().filter(|_| process == self.cast.setup_process());
-        let line = setup.map_or(self.line_of(process), |command| command.line);
+        let line = if process == self.cast.setup_process() { self.setup_line } else { self.line_of(process) };
         Err(failure_at(line, format!("{} {cause}", self.cast.title(process))))
     }
 
@@ -331,10 +333,13 @@ impl World {
     /// What the processes have printed since the last reset.
     pub fn output(&self) -> Vec<Output> {
         let outputs = self.cast.processes().map(|process| {
-            let is_service = process < self.cast.service_processes;
+            let is_service =
+                process < self.cast.service_processes && self.cast.service_name(process).is_none();
             let actors =
                 if is_service { &self.cast.actors[..self.cast.sessions] } else { &self.cast.actors[..] };
-            let names = actors.iter().filter(|actor| actor.process == process).map(|actor| &*actor.name);
+            let is_shown =
+                |actor: &&Actor| actor.process == process && (is_service || actor.kind == ActorKind::Worker);
+            let names = actors.iter().filter(is_shown).map(|actor| &*actor.name);
             Output { process: Vec::from_iter(names).join(", "), text: self.processes.log(process).text() }
         });
         outputs.filter(|output| !output.text.trim().is_empty()).collect()
@@ -357,6 +362,7 @@ impl World {
         // The server may finish a statement whose row changes we then never hear of.
         if self.router.is_busy(process) || self.router.has_running(process) {
             self.database.suspect_all();
+            self.router.last_committer = Some(process);
         }
         self.slots[process].has_listened |= self.listens(process);
         self.note_subscriptions(process);

@@ -74,8 +74,8 @@ impl World {
     /// Tells the database what the proxy has seen written.
     pub fn note_written(&mut self) {
         self.written.extend(self.database.take_written());
-        for (connection, source) in self.database.take_preparations() {
-            self.analysis.note_local(connection, &source);
+        for (database, connection, source) in self.database.take_preparations() {
+            self.analysis.note_local(database, connection, &source);
         }
     }
 

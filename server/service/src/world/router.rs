@@ -2,7 +2,7 @@
 //!
 //! The first rule that applies decides. `RUST_LOG=service=debug` shows which.
 //!
-//! 1. An open transaction keeps its owner.
+//! 1. An open transaction keeps its owner, and so does a call to another service.
 //! 2. A standby's try for its leader's lock is held. A known poll is parked, and the rest of a dismissed poll gets its idle
 //!    answers.
 //! 3. The maintenance of a job queue passes. So does everything during the setup, and while a process starts.
@@ -24,7 +24,8 @@ use super::registrations::{Registrations, values_of};
 use super::standbys::{Standbys, has_lost_election};
 use crate::file::cast::Cast;
 use crate::limits::{CACHED_MAX, CALLS_MAX};
-use crate::step::{ActorId, StepBody};
+use crate::step::{ActorId, StepBody, TransactionEnd};
+use crate::transport::calls::Ends;
 use crate::transport::{
     Backend, ChannelId, Effect, Finished, Operation, OperationKind, Recording, SharedChannel, Stage,
 };
@@ -95,12 +96,24 @@ impl Line {
         self.backend().is_some_and(|backend| backend.is_in_transaction)
     }
 
+    pub fn call(&self) -> Option<Ends> {
+        self.channel.borrow().call()
+    }
+
+    /// The process that goes on after its present operation.
+    pub fn receiver(&self) -> usize {
+        self.call().map_or(self.process, Ends::receiver)
+    }
+
     fn is_parked(&self) -> bool {
         matches!(self.owner, Some(Owner::Poll(_))) && self.is_waiting()
     }
 
     /// Whose transaction is open. A poll that was only prepared or was dismissed has not made it anyone's.
     fn transaction_owner(&self) -> Option<Owner> {
+        if self.call().is_some_and(|call| call.is_sent) {
+            return self.owner;
+        }
         match self.owner.filter(|_| self.is_in_transaction())? {
             Owner::Poll(_) => None,
             Owner::Standby => Some(Owner::Unscheduled),
@@ -131,8 +144,10 @@ pub struct Router {
     pub followed: Option<u64>,
     /// The writes and calls that have passed, with their process, since this was last cleared.
     pub unscheduled: Vec<(usize, StepBody)>,
-    /// The statements that have returned rows to a process that starts, since this was last cleared.
-    pub start_reads: Vec<Rc<str>>,
+    /// The statements that have returned rows to a process that starts, with their databases, since this was last cleared.
+    pub start_reads: Vec<(usize, Rc<str>)>,
+    /// The process of the latest commit that change data capture has not looked at.
+    pub last_committer: Option<usize>,
     /// The keys and answers of what passed before the state was saved; none afterwards.
     pub setup_answers: Option<HashSet<(u64, u64)>>,
     cast: Cast,
@@ -167,6 +182,7 @@ impl Router {
             followed: None,
             unscheduled: Vec::new(),
             start_reads: Vec::new(),
+            last_committer: None,
             setup_answers: None,
             mode: Mode::Free,
             lines: BTreeMap::new(),
@@ -367,9 +383,28 @@ impl Router {
 
     /// Gives the process the result.
     pub fn finish(&mut self, id: ChannelId) -> Option<Finished> {
-        let finished = self.channel(id)?.borrow_mut().finish();
+        let line = self.lines.get(&id)?;
+        let (process, receiver, owner) = (line.process, line.receiver(), line.owner);
+        let is_call = line.call().is_some();
+        let finished = line.channel.borrow_mut().finish();
+        if let Some((actor, place)) = &mut self.awaited
+            && is_call
+            && owner == Some(Owner::Actor(*actor))
+        {
+            *place = receiver;
+        }
+        finished.iter().for_each(|finished| self.note_commit(process, &finished.step));
         self.route(id);
         finished
+    }
+
+    /// Before the state is saved, a statement does not show what it has changed. A procedure may commit at any time.
+    fn note_commit(&mut self, process: usize, step: &StepBody) {
+        if let StepBody::Statement(statement) = step
+            && (statement.end == Some(TransactionEnd::Committed) || statement.role == Role::Procedure)
+        {
+            self.last_committer = Some(process);
+        }
     }
 
     /// Answers a parked poll as if there were no work, so that it frees its connection and comes again.
@@ -443,6 +478,7 @@ impl Router {
 
     fn note_passed(&mut self, process: usize, operation: Operation, finished: Finished) {
         self.note_election(process, operation, &finished.step);
+        self.note_commit(process, &finished.step);
         if let Some(answers) = self.setup_answers.as_mut().filter(|answers| answers.len() < CACHED_MAX) {
             answers.insert((operation.key, finished.answer));
         }
@@ -454,7 +490,7 @@ impl Router {
                 && !read.rows.is_empty()
                 && self.start_reads.len() < CALLS_MAX
             {
-                self.start_reads.push(Rc::clone(&read.source));
+                self.start_reads.push((read.database, Rc::clone(&read.source)));
             }
         }
         let has_changes =
@@ -514,7 +550,9 @@ impl Router {
                 line.is_maintenance = self.background.is_maintenance(operation.key);
             }
         }
-        if is_late && self.mode == Mode::Scheduled && operation.kind != OperationKind::Notification {
+        let is_expected =
+            matches!(operation.kind, OperationKind::Notification | OperationKind::ServiceAnswer);
+        if is_late && self.mode == Mode::Scheduled && !is_expected {
             self.surprise = self.surprise.take().or(self.surprise_of(id));
         }
     }
@@ -528,6 +566,9 @@ impl Router {
     ) -> (Owner, &'static str) {
         let Line { process, is_shared, .. } = self.lines[&id];
         match (continued, awaited) {
+            (Some(owner), _) if operation.kind == OperationKind::ServiceAnswer => {
+                return (owner, "it answers a call");
+            }
             (Some(Owner::Actor(earlier)), Some(actor)) if self.has_ended[earlier] => {
                 return (Owner::Actor(actor), "its transaction was left open");
             }

@@ -14,7 +14,7 @@ use super::{Phase, World};
 use crate::analysis::access::Analysis;
 use crate::database::{Loaded, SetupKey, Traces};
 use crate::file::template::Variables;
-use crate::file::{Launch, Located, Request, failure_at};
+use crate::file::{Launch, Located, Request, Setup, failure_at};
 use crate::limits::SETUP_TIMEOUT;
 use crate::limits::waits;
 use crate::report::doubt::Reason;
@@ -133,11 +133,12 @@ impl World {
         self.client = Client::default();
         self.with_redis(Server::clear)?;
         self.change_broker(Broker::clear);
-        self.fill_database().await?;
+        self.fill_databases().await?;
         self.setup_queues = self.redis().map(Server::queues).unwrap_or_default();
         let hidden = self.redis().map(|server| server.take_out(&self.hidden_queues)).unwrap_or_default();
         self.start_first_time().await?;
         self.with_redis(|server| server.put_back(hidden))?;
+        self.start_cdc().await?;
         if self.has_brokers() && !file.setup.requests.is_empty() {
             // An exchange drops a message for which no queue is bound yet.
             self.run_free(waits::TIMER).await?;
@@ -156,7 +157,9 @@ impl World {
         self.change_broker(Broker::save);
         let schema = self.database.save().await?;
         self.setup_answers = self.router.setup_answers.take().unwrap_or_default();
-        let invariants = Vec::from_iter(file.invariants.iter().map(|invariant| invariant.sql.text.as_str()));
+        let invariants = Vec::from_iter(
+            file.invariants.iter().map(|invariant| (invariant.database, invariant.sql.text.as_str())),
+        );
         self.analysis = Analysis::new(schema, &invariants);
         self.read_timed_rows().await?;
         self.ready_since = Instant::now();
@@ -183,65 +186,92 @@ impl World {
         Ok(())
     }
 
-    /// Runs the command and the SQL, or loads what they left the last time.
-    async fn fill_database(&mut self) -> Result<(), Failure> {
+    async fn fill_databases(&mut self) -> Result<(), Failure> {
         let file = self.file.clone();
-        let key = self.setup_key()?;
         let is_first = !std::mem::replace(&mut self.was_filled, true);
-        match self.database.load_setup(&key).await? {
+        for (place, (database, setup)) in file.setups().enumerate() {
+            // Beside a `[[database]]`, `[setup]` finds tables, and a cached state needs an empty database.
+            let is_empty = place == database && self.router.phase(0) == Phase::Stopped;
+            let key = is_empty.then(|| self.setup_key(database, setup)).transpose()?;
+            if let Some(key) = &key
+                && self.load_cached(database, setup, key, is_first).await?
+            {
+                continue;
+            }
+            let command_began = setup.command.is_some().then(SystemTime::now);
+            self.run_setup(database, setup).await?;
+            if let Some(key) = key.filter(|_| self.can_cache(setup)) {
+                let ports = self.processes.addresses(self.cast.setup_process()).all_ports;
+                let note = self.database.store_setup(database, &key, &Traces { command_began, ports }).await;
+                self.notes.extend(note);
+            }
+        }
+        Ok(())
+    }
+
+    /// Tells whether the database now has what its setup left the last time.
+    async fn load_cached(
+        &mut self,
+        database: usize,
+        setup: &Setup,
+        key: &SetupKey,
+        is_first: bool,
+    ) -> Result<bool, Failure> {
+        match self.database.load_setup(database, key).await? {
             Loaded::Hit => {
-                let is_kept = is_first && !file.setup.cache.is_empty();
+                let is_kept = is_first && !setup.cache.is_empty();
                 self.notes.extend(
                     is_kept
                         .then(|| format!("The setup came from the cache, which covers {}.", key.describe())),
                 );
-                return Ok(());
+                return Ok(true);
             }
             Loaded::Damaged(cause) => {
-                let line = file.setup.cache.first().map_or(1, |pattern| pattern.line);
+                let line = setup.cache.first().map_or(1, |pattern| pattern.line);
                 self.warnings.push(format!(
                     "The cache of line {line} was not used, and the setup ran again: {cause}."
                 ));
             }
             Loaded::Miss => {}
         }
-        let command_began = file.setup.command.is_some().then(SystemTime::now);
-        if let Some(command) = &file.setup.command {
-            self.run_command(command).await?;
+        Ok(false)
+    }
+
+    async fn run_setup(&mut self, database: usize, setup: &Setup) -> Result<(), Failure> {
+        let file = self.file.clone();
+        if let Some(command) = &setup.command {
+            self.run_command(database, setup, command).await?;
         }
-        if let Some((name, sql)) = &file.setup.sql_file {
-            self.run_sql(sql, |lines_before| {
+        if let Some((name, sql)) = &setup.sql_file {
+            self.run_sql(database, sql, |lines_before| {
                 (name.line, format!("{}, line {}", name.text, lines_before + 1))
             })
             .await?;
         }
-        if let Some(sql) = &file.setup.sql {
-            self.run_sql(&sql.text, |lines_before| {
+        if let Some(sql) = &setup.sql {
+            self.run_sql(database, &sql.text, |lines_before| {
                 (file.line_within(sql, lines_before), "the setup's SQL".into())
             })
             .await?;
         }
-        let has_started = self.router.phase(0) != Phase::Stopped;
-        let has_used_proxy = self.slots[self.cast.setup_process()].has_connected;
-        // The cache holds no keys, messages or queues.
-        let has_other_state = self.redis().is_some_and(Server::has_keys)
-            || self.ask_broker(|broker| broker.has_served(self.cast.setup_process()));
-        // A command that does not touch the database, such as a build, has its effect elsewhere.
-        let is_wanted = self.shares_setup || !file.setup.cache.is_empty();
-        if is_wanted && !has_started && !has_other_state && (has_used_proxy || file.setup.command.is_none()) {
-            let ports = self.processes.addresses(self.cast.setup_process()).all_ports;
-            let note = self.database.store_setup(&key, &Traces { command_began, ports }).await;
-            self.notes.extend(note);
-        }
         Ok(())
     }
 
-    fn setup_key(&self) -> Result<SetupKey, Failure> {
-        let setup = &self.file.setup;
+    fn can_cache(&self, setup: &Setup) -> bool {
+        let has_started = self.router.phase(0) != Phase::Stopped;
+        // The cache holds no keys, messages, queues or schemas.
+        let has_other_state = self.redis().is_some_and(Server::has_keys)
+            || self.ask_broker(|broker| broker.has_served(self.cast.setup_process()))
+            || setup.command.is_some() && self.file.names("schema_registry");
+        (self.shares_setup || !setup.cache.is_empty()) && !has_started && !has_other_state
+    }
+
+    fn setup_key(&self, database: usize, setup: &Setup) -> Result<SetupKey, Failure> {
         let patterns = Vec::from_iter(setup.cache.iter().map(|pattern| pattern.text.clone()));
         let line = setup.cache.first().map_or(1, |pattern| pattern.line);
-        SetupKey::new(&setup.folder, &[&self.file.setup_fingerprint], &patterns)
-            .map_err(|cause| failure_at(line, cause))
+        let mut parts = vec![self.file.setup_fingerprint.as_str()];
+        parts.extend(self.file.databases.get(database).map(|declared| declared.name.as_str()));
+        SetupKey::new(&setup.folder, &parts, &patterns).map_err(|cause| failure_at(line, cause))
     }
 
     /// Copies that all create the schema may get in each other's way, so then one of each kind starts first.
@@ -263,20 +293,40 @@ impl World {
         self.start(cast.processes()).await
     }
 
+    /// Whether every database has some.
     async fn has_tables(&mut self) -> Result<bool, Failure> {
-        let tables = self.database.query("select 1 from pg_catalog.pg_stat_user_tables limit 1").await?;
+        for database in 0..self.file.databases.len().max(1) {
+            if !self.has_tables_in(database).await? {
+                return Ok(false);
+            }
+        }
+        Ok(true)
+    }
+
+    async fn has_tables_in(&mut self, database: usize) -> Result<bool, Failure> {
+        let tables =
+            self.database.query(database, "select 1 from pg_catalog.pg_stat_user_tables limit 1").await?;
         Ok(tables.is_ok_and(|rows| !rows.is_empty()))
     }
 
-    async fn run_command(&mut self, command: &Located) -> Result<(), Failure> {
+    /// The command has the variables of the first process of its database.
+    async fn run_command(
+        &mut self,
+        database: usize,
+        setup: &Setup,
+        command: &Located,
+    ) -> Result<(), Failure> {
         let (file, process) = (self.file.clone(), self.cast.setup_process());
-        let first = self.cast.launch(&file, process);
+        let first = file.launches().find(|launch| launch.database.unwrap_or(0) == database);
         let launch = Launch {
             command: command.clone(),
-            env: first.env.clone(),
-            folder: file.setup.folder.clone(),
+            env: first.map(|first| first.env.clone()).unwrap_or_default(),
+            folder: setup.folder.clone(),
             start_timeout: SETUP_TIMEOUT,
+            database: Some(database),
+            has_no_database: false,
         };
+        self.setup_line = command.line;
         self.spawn_as(process, &launch)?;
         let mut next_notice = waits::SLOW_SETUP;
         while self.exit_of(process).is_none() && self.slots[process].started.elapsed() < SETUP_TIMEOUT {
@@ -314,22 +364,30 @@ impl World {
     /// Fails if there are no tables, and the setup's command has not used the proxy: it may have migrated another database.
     async fn check_for_bypass(&mut self) -> Result<(), Failure> {
         let (file, process) = (self.file.clone(), self.cast.setup_process());
-        let Some(command) = file.setup.command.as_ref().filter(|_| !self.slots[process].has_connected) else {
-            return Ok(());
-        };
-        if self.has_tables().await? {
-            return Ok(());
+        for (database, setup) in file.setups() {
+            let Some(command) = setup.command.as_ref().filter(|_| !self.slots[process].has_connected) else {
+                continue;
+            };
+            if !self.has_tables_in(database).await? {
+                let cause = "the setup's command never connected through the proxy, and the tables are missing. If it \
+                             runs migrations, another database may have changed; check it. The command must take its \
+                             database from DATABASE_URL or the PG variables, and no file may override them.";
+                return Err(failure_at(command.line, self.explain(process, cause)));
+            }
         }
-        let cause = "the setup's command never connected through the proxy, and the tables are missing. If it runs \
-                     migrations, another database may have changed; check it. The command must take its database from \
-                     DATABASE_URL or the PG variables, and no file may override them.";
-        Err(failure_at(command.line, self.explain(process, cause)))
+        Ok(())
     }
 
     /// `place` gives the line of the file and the name of the SQL, for a fault after so many of its lines.
-    async fn run_sql(&mut self, sql: &str, place: impl Fn(usize) -> (usize, String)) -> Result<(), Failure> {
+    async fn run_sql(
+        &mut self,
+        database: usize,
+        sql: &str,
+        place: impl Fn(usize) -> (usize, String),
+    ) -> Result<(), Failure> {
         loop {
-            let Ok(answer) = tokio::time::timeout(SETUP_TIMEOUT, self.database.set_up(sql)).await else {
+            let Ok(answer) = tokio::time::timeout(SETUP_TIMEOUT, self.database.set_up(database, sql)).await
+            else {
                 let (line, name) = place(0);
                 return Err(failure_at(
                     line,
@@ -352,21 +410,21 @@ impl World {
     }
 
     async fn send_setup_request(&mut self, request: &Request) -> Result<(), Failure> {
-        let mut client = self.new_client(0);
+        let (mut client, process) = (self.new_client(0), self.cast.processes_of(request.service).start);
         let outgoing = Outgoing::new(request, &client.variables)?;
         let outgoing =
             if self.file.keeps_cookies() { outgoing.with_cookies(&client.cookies) } else { outgoing };
         let uri = outgoing.uri().clone();
-        let (pending, deadline) = (self.send(0, outgoing), Instant::now() + 3 * self.file.timeout);
+        let (pending, deadline) = (self.send(process, outgoing), Instant::now() + 3 * self.file.timeout);
         while !self.pump_until(Instant::now() + waits::FREE_DISMISS_PAUSE, |_| pending.has_come()).await?
             && Instant::now() < deadline
         {
-            self.router.dismiss_all(0);
+            (0..self.cast.service_processes).for_each(|process| self.router.dismiss_all(process));
         }
         let cause = match pending.get() {
             Some(Ok(response)) if response.status < 400 || request.statuses.contains(&response.status) => {
                 // A mail that holds a link may be sent just after the response.
-                self.await_idle(0).await?;
+                self.await_idle(process).await?;
                 client.cookies.store(&uri, &response);
                 self.secrets.learn_cookies(&response);
                 let mut secrets = self.secrets.clone();
@@ -386,7 +444,10 @@ impl World {
         };
         self.check_connections()?;
         self.check_for_bypass().await?;
-        Err(failure_at(request.line, self.explain(0, &format!("the setup's {} {cause}.", request.title()))))
+        Err(failure_at(
+            request.line,
+            self.explain(process, &format!("the setup's {} {cause}.", request.title())),
+        ))
     }
 
     /// The setup's captures and cookies, and the names that every request has.
@@ -402,8 +463,8 @@ impl World {
 
     pub async fn invariants(&mut self) -> Result<(Vec<InvariantResult>, Vec<InvariantValue>), Failure> {
         let (mut results, mut values) = (Vec::new(), Vec::new());
-        for invariant in &self.file.clone().invariants {
-            let error = match self.database.invariant(&invariant.name, &invariant.sql.text).await? {
+        for (index, invariant) in self.file.clone().invariants.iter().enumerate() {
+            let error = match self.database.invariant(index, invariant).await? {
                 Ok((result, value)) => {
                     results.push(result);
                     values.extend(value);
@@ -413,6 +474,9 @@ impl World {
             };
             let advice = match error.lacks_table && !self.has_connected() {
                 true => ". Nothing has connected through DATABASE_URL yet; create the tables in [setup]",
+                false if error.lacks_table && self.file.databases.len() > 1 => {
+                    ". Write DATABASE.table for a table of another database"
+                }
                 false => "",
             };
             let cause =

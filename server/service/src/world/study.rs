@@ -227,6 +227,7 @@ impl World {
                     .router
                     .lines()
                     .any(|(_, line)| line.owner == Some(Owner::Actor(worker)) && line.is_in_transaction())
+                    || world.callees_of(worker).next().is_some()
             };
             let next = |world: &Self| world.router.held(Owner::Actor(worker)).next().map(|(id, _)| id);
             self.pump_until(Instant::now() + self.file.timeout, |world| {
@@ -259,7 +260,7 @@ impl World {
                 self.router.note_election(process, operation, &finished.step);
                 observed.steps.push((operation, probe, finished));
             }
-            self.await_idle(process).await?;
+            self.await_idle(self.router.awaited.map_or(process, |(_, place)| place)).await?;
         }
         self.router.awaited = None;
         self.router.followed = None;
@@ -335,7 +336,7 @@ impl World {
                 if matches!(statement.role, Role::Commit | Role::Rollback | Role::RollbackTo) {
                     continue;
                 }
-                let named = self.analysis.tables_read(&statement.source);
+                let named = self.analysis.tables_read(statement.database, &statement.source);
                 let changed = statement.changes.iter().map(|change| change.table.oid);
                 round.tables = round
                     .tables

@@ -209,11 +209,12 @@ fn waits_and_errors(run: &Run, pairs: &mut Pairs) {
 impl Run<'_> {
     /// Whether the locks that are known explain why one step would wait for the other.
     fn may_block(&self, holder: usize, waiter: usize) -> bool {
+        let advisory = self.steps[holder].statement().map(|statement| Resource::Advisory(statement.database));
         let resources = self.facts[holder].tables.iter().flat_map(|table| {
             let keys = (0..self.schema.tables[*table].keys.len()).map(|key| Resource::Key(*table, key));
             keys.chain([Resource::Rows(*table), Resource::Table(*table)])
         });
-        resources.chain([Resource::Advisory]).filter_map(|resource| self.locks.get(&resource)).any(|locks| {
+        resources.chain(advisory).filter_map(|resource| self.locks.get(&resource)).any(|locks| {
             let of = |step: usize| locks.iter().filter(move |lock| lock.step == step);
             of(holder).any(|held| {
                 of(waiter).any(|asked| {

@@ -118,7 +118,7 @@ impl<'a> Finder<'a> {
             clients: run
                 .steps
                 .iter()
-                .filter(|step| matches!(step.body, StepBody::Request(_)))
+                .filter(|step| matches!(step.body, StepBody::Request(_) | StepBody::ServiceCall(_)))
                 .map(|step| step.actor)
                 .collect(),
             groups: HashSet::new(),
@@ -310,7 +310,8 @@ impl<'a> Finder<'a> {
         if actors.len() < 2 {
             return;
         }
-        let is_request = |step: usize| matches!(run.steps[step].body, StepBody::Request(_));
+        let is_request =
+            |step: usize| matches!(run.steps[step].body, StepBody::Request(_) | StepBody::ServiceCall(_));
         let requests = run.steps_where(|step| is_request(step) && actors.contains(&run.steps[step].actor));
         self.groups.insert(requests.into_iter().collect());
         let starts =
@@ -326,6 +327,8 @@ impl<'a> Finder<'a> {
                     | StepBody::Command(_)
                     | StepBody::Broker(_)
                     | StepBody::Call(_)
+                    | StepBody::ServiceCall(_)
+                    | StepBody::ServiceAnswer(..)
                     | StepBody::Notification { .. }
             )
         }));

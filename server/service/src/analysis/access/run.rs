@@ -83,7 +83,8 @@ pub enum Resource {
     /// The entries of a table's unique index or exclusion constraint.
     Key(TableId, usize),
     Table(TableId),
-    Advisory,
+    /// Those of a database.
+    Advisory(usize),
     LargeObjects,
 }
 
@@ -181,7 +182,7 @@ impl<'a> Run<'a> {
             // The source of an implicit end may be that of the statement before it.
             if !(statement.is_implicit && matches!(statement.role, Role::Commit | Role::Rollback)) {
                 self.facts[index].parts = statements.parts(
-                    self.schema,
+                    &self.schema.of(statement.database),
                     statement.connection,
                     &statement.source,
                     &statement.parameters,
@@ -361,7 +362,13 @@ impl<'a> Run<'a> {
                 AdvisoryAction::LockForSession => Duration::Session,
                 AdvisoryAction::Unlock => Duration::Released,
             };
-            self.lock(step, Resource::Advisory, advisory.mode, advisory.filter(&part.parameters), duration);
+            self.lock(
+                step,
+                Resource::Advisory(statement.database),
+                advisory.mode,
+                advisory.filter(&part.parameters),
+                duration,
+            );
         }
         if let Some(mode) = access.effects.large_objects {
             let snapshot_steps =

@@ -1,6 +1,7 @@
 //! The tables, keys, triggers and functions of the user's database, read from its catalog.
 
 use std::collections::{BTreeSet, HashMap, HashSet};
+use std::ops::Deref;
 use std::rc::Rc;
 
 use serde::Deserialize;
@@ -10,9 +11,9 @@ use super::filter::{Cell, Filter, Kind, may_hold_a_reading};
 use super::tokens::{self, Token};
 use crate::step::rows::{Row, RowChange, TableInfo};
 
-/// An index into [`Schema::tables`].
+/// An index into [`Catalog::tables`].
 pub type TableId = usize;
-/// An index into [`Schema::bodies`].
+/// An index into [`Catalog::bodies`].
 pub type BodyId = usize;
 
 /// Extensions whose compiled functions touch no table.
@@ -35,8 +36,25 @@ const PURE_EXTENSIONS: [&str; 14] = [
 const RANDOM_UUIDS: [&str; 5] =
     ["gen_random_uuid", "uuid_generate_v1", "uuid_generate_v4", "uuidv4", "uuidv7"];
 
+/// The catalog of all databases, in which names are looked up as in one of them.
 #[derive(Debug, Default)]
 pub struct Schema {
+    catalog: Rc<Catalog>,
+    pub(super) database: usize,
+}
+
+impl Deref for Schema {
+    type Target = Catalog;
+
+    fn deref(&self) -> &Catalog {
+        &self.catalog
+    }
+}
+
+#[derive(Debug, Default)]
+pub struct Catalog {
+    /// By database. An invariant may use one like that of a schema.
+    database_names: Vec<String>,
     pub(super) tables: Vec<Table>,
     pub(super) foreign_keys: Vec<ForeignKey>,
     pub(super) bodies: Vec<Body>,
@@ -44,9 +62,10 @@ pub struct Schema {
     pub(super) implicit: Vec<BodyId>,
     /// A part of the catalog could not be read.
     pub(super) is_incomplete: bool,
-    /// By name, with the name of their schema.
-    relations: HashMap<String, Vec<(String, Relation)>>,
-    routines: HashMap<String, Vec<BodyId>>,
+    /// By name, with their database and the name of their schema.
+    relations: HashMap<String, Vec<(usize, String, Relation)>>,
+    /// By database and name.
+    routines: HashMap<(usize, String), Vec<BodyId>>,
     column_names: HashSet<String>,
     /// By oid: the table, and where it has each column of the [`TableInfo`].
     layouts: HashMap<u32, (TableId, Vec<usize>)>,
@@ -122,6 +141,7 @@ pub struct Trigger {
 /// The code of a function, a view or a policy.
 #[derive(Debug, Default)]
 pub struct Body {
+    database: usize,
     pub name: String,
     pub tokens: Vec<Token>,
     /// Without those of the code that it runs in turn.
@@ -187,31 +207,44 @@ impl Schema {
     /// Reads everything but our own objects.
     pub const QUERY: &str = include_str!("schema.sql");
 
-    /// `rows` are those of [`Self::QUERY`], and `tables` those that row changes refer to.
+    /// Of a single database.
+    #[cfg(test)]
     pub fn from_rows(rows: Vec<Row>, tables: &[Rc<TableInfo>]) -> Self {
+        Self::of_databases(vec![rows], Vec::new(), tables)
+    }
+
+    /// `rows` has those of [`Self::QUERY`] for each database, and `tables` those that row changes refer to.
+    pub fn of_databases(rows: Vec<Vec<Row>>, names: Vec<String>, tables: &[Rc<TableInfo>]) -> Self {
         let mut builder = Builder::default();
-        for row in rows {
-            let text = row.into_iter().flatten().next().unwrap_or_default();
-            match serde_json::from_str(&text) {
-                // What belongs to a relation that is not listed, such as a view's trigger, is left out.
-                Ok(entry) => drop(builder.add(entry)),
-                Err(error) => {
-                    tracing::warn!(%error, "an entry of the catalog cannot be read, so all statements conflict");
-                    builder.schema.is_incomplete = true;
-                }
-            }
+        builder.schema.database_names = names;
+        for (database, rows) in rows.into_iter().enumerate() {
+            builder.database = database;
+            rows.into_iter().for_each(|row| builder.read(row));
         }
         builder.finish(tables)
     }
 
+    /// As another database sees it.
+    pub(super) fn of(&self, database: usize) -> Self {
+        Self { catalog: Rc::clone(&self.catalog), database }
+    }
+
     /// The relations that a name may mean, whatever the search path is.
     pub(super) fn relations(&self, schema: Option<&str>, name: &str) -> impl Iterator<Item = Relation> {
+        let is_named = move |database: usize| {
+            schema
+                .zip(self.database_names.get(database))
+                .is_some_and(|(one, other)| one.eq_ignore_ascii_case(other))
+        };
         let all = self.relations.get(name).into_iter().flatten();
-        all.filter(move |(own, _)| schema.is_none_or(|schema| schema == own)).map(|(_, relation)| *relation)
+        all.filter(move |(database, own, _)| {
+            *database == self.database && schema.is_none_or(|schema| schema == own) || is_named(*database)
+        })
+        .map(|(.., relation)| *relation)
     }
 
     pub(super) fn routines(&self, name: &str) -> &[BodyId] {
-        self.routines.get(name).map_or(&[], Vec::as_slice)
+        self.routines.get(&(self.database, name.to_owned())).map_or(&[], Vec::as_slice)
     }
 
     pub(super) fn has_column(&self, name: &str) -> bool {
@@ -330,6 +363,20 @@ impl Column {
     }
 }
 
+impl Body {
+    fn find_effects(&self, schema: &Schema) -> Effects {
+        let mut effects = self.effects.clone();
+        for statement in tokens::body_statements(&self.tokens) {
+            effects.add(&Effects::of_statement(schema, statement));
+        }
+        // A handler may catch a unique violation, which leaves no row change.
+        if tokens::has(&self.tokens, &["exception", "when"]) {
+            effects.upserts.extend(effects.writes.iter().map(|(table, _)| *table));
+        }
+        effects
+    }
+}
+
 impl Written {
     pub fn is_update(&self) -> bool {
         self.old.is_some() && self.new.is_some()
@@ -364,7 +411,9 @@ impl Written {
 /// Turns oids into indexes while the entries arrive.
 #[derive(Default)]
 struct Builder {
-    schema: Schema,
+    schema: Catalog,
+    /// That of the entries that arrive.
+    database: usize,
     /// From a table to another of its inheritance tree. The chain ends at the one that stands for all.
     links: HashMap<u32, u32>,
     tables: HashMap<u32, TableId>,
@@ -372,6 +421,18 @@ struct Builder {
 }
 
 impl Builder {
+    fn read(&mut self, row: Row) {
+        let text = row.into_iter().flatten().next().unwrap_or_default();
+        match serde_json::from_str(&text) {
+            // What belongs to a relation that is not listed, such as a view's trigger, is left out.
+            Ok(entry) => drop(self.add(entry)),
+            Err(error) => {
+                tracing::warn!(%error, "an entry of the catalog cannot be read, so all statements conflict");
+                self.schema.is_incomplete = true;
+            }
+        }
+    }
+
     fn root(&self, mut oid: u32) -> u32 {
         while let Some(next) = self.links.get(&oid) {
             oid = *next;
@@ -388,13 +449,14 @@ impl Builder {
     }
 
     fn name(&mut self, schema: String, name: String, relation: Relation) {
-        self.schema.relations.entry(name).or_default().push((schema, relation));
+        self.schema.relations.entry(name).or_default().push((self.database, schema, relation));
     }
 
     /// Code without tokens may do anything.
     fn body(&mut self, name: String, tokens: Option<Vec<Token>>) -> BodyId {
         let effects = Effects { is_opaque: tokens.is_none(), ..Effects::default() };
         self.schema.bodies.push(Body {
+            database: self.database,
             name,
             tokens: tokens.unwrap_or_default(),
             effects,
@@ -506,7 +568,7 @@ impl Builder {
         let body = self.body(routine.name.clone(), code);
         self.schema.bodies[body].unknown_language = is_unknown.then_some(routine.language);
         self.routines.insert(routine.oid, body);
-        self.schema.routines.entry(routine.name).or_default().push(body);
+        self.schema.routines.entry((self.database, routine.name)).or_default().push(body);
     }
 
     fn finish(mut self, infos: &[Rc<TableInfo>]) -> Schema {
@@ -517,18 +579,12 @@ impl Builder {
                 self.schema.layouts.insert(info.oid, (id, layout));
             }
         }
-        let mut schema = self.schema;
-        for index in 0..schema.bodies.len() {
-            let code = &schema.bodies[index].tokens;
-            let mut effects = schema.bodies[index].effects.clone();
-            for statement in tokens::body_statements(code) {
-                effects.add(&Effects::of_statement(&schema, statement));
-            }
-            // A handler may catch a unique violation, which leaves no row change.
-            if tokens::has(code, &["exception", "when"]) {
-                effects.upserts.extend(effects.writes.iter().map(|(table, _)| *table));
-            }
-            schema.bodies[index].effects = effects;
+        let mut schema = Schema { catalog: Rc::new(self.schema), database: 0 };
+        let effects =
+            Vec::from_iter(schema.bodies.iter().map(|body| body.find_effects(&schema.of(body.database))));
+        let bodies = Rc::get_mut(&mut schema.catalog).into_iter().flat_map(|catalog| &mut catalog.bodies);
+        for (body, effects) in bodies.zip(effects) {
+            body.effects = effects;
         }
         schema
     }

@@ -1,7 +1,7 @@
 -- One JSON object a row, as `Entry` in schema.rs reads it.
 with spaces as (
     select oid, nspname from pg_catalog.pg_namespace
-    where nspname !~ '^pg_' and nspname not in ('information_schema', 'interleave')
+    where nspname !~ '^(pg_|_interleave)' and nspname not in ('information_schema', 'interleave')
 ), relations as (
     select c.oid, c.relname, c.relkind, n.nspname
     from pg_catalog.pg_class c join spaces n on n.oid = c.relnamespace

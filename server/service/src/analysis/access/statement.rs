@@ -206,7 +206,8 @@ pub struct Part {
 /// The analysed statements, and the names that connections gave to cursors, statements and temporary tables.
 #[derive(Default)]
 pub struct Statements {
-    by_source: HashMap<Rc<str>, Rc<[Rc<Access>]>>,
+    /// By database and text.
+    by_source: HashMap<(usize, Rc<str>), Rc<[Rc<Access>]>>,
     source_bytes: usize,
     by_bodies: HashMap<Vec<BodyId>, Rc<Access>>,
     cursors: HashMap<(usize, String), Part>,
@@ -216,7 +217,8 @@ pub struct Statements {
 
 impl Statements {
     pub fn accesses(&mut self, schema: &Schema, source: &Rc<str>) -> Rc<[Rc<Access>]> {
-        if let Some(known) = self.by_source.get(source) {
+        let key = (schema.database, Rc::clone(source));
+        if let Some(known) = self.by_source.get(&key) {
             return known.clone();
         }
         if self.by_source.len() >= CACHED_MAX || self.source_bytes >= ANALYSED_BYTES_MAX {
@@ -224,7 +226,7 @@ impl Statements {
             self.source_bytes = 0;
         }
         self.source_bytes += source.len();
-        self.by_source.entry(source.clone()).or_insert(Access::of_source(schema, source).into()).clone()
+        self.by_source.entry(key).or_insert(Access::of_source(schema, source).into()).clone()
     }
 
     pub fn is_opaque(&self, access: &Access) -> bool {

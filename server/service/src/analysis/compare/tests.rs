@@ -24,6 +24,7 @@ fn table(head: &str, removed: &[&str], added: &[&str]) -> TableDifference {
         ..ColumnInfo::default()
     };
     let table = TableInfo {
+        database: 0,
         name: name.into(),
         key: (0..columns.len()).filter(|index| columns[*index].ends_with(['*', '!'])).collect(),
         columns: columns.iter().map(column).collect(),

@@ -125,10 +125,11 @@ impl<'h, 'a> Lines<'h, 'a> {
         match &history.steps[step].body {
             _ if self.marked.contains(&step) => Some(Reason::Cause),
             StepBody::Fault(_) => Some(Reason::Failure),
-            StepBody::Response(Reply::Answered { status: ..500, .. }) | StepBody::Request(_) => {
-                Some(Reason::Exchange)
-            }
-            StepBody::Response(_) => Some(Reason::Failure),
+            StepBody::Response(Reply::Answered { status: ..500, .. })
+            | StepBody::Request(_)
+            | StepBody::ServiceCall(_)
+            | StepBody::ServiceAnswer(_, Reply::Answered { status: ..500, .. }) => Some(Reason::Exchange),
+            StepBody::Response(_) | StepBody::ServiceAnswer(..) => Some(Reason::Failure),
             StepBody::Statement(statement) if statement.error.is_some() => Some(Reason::Failure),
             body if body.is_outgoing() => Some(Reason::WrongData(Reverse(history.relevance.of_calls()))),
             StepBody::Broker(_) => Some(Reason::Exchange),

@@ -29,6 +29,7 @@ fn table(name: &str, columns: &[&str]) -> Rc<TableInfo> {
         is_sequence: *name == "id",
     };
     Rc::new(TableInfo {
+        database: 0,
         oid: name.bytes().map(u32::from).sum(),
         name: name.to_owned(),
         sql: name.to_owned(),
@@ -101,7 +102,13 @@ impl Run {
     }
 
     fn push(&mut self, actor: usize, body: StepBody) -> usize {
-        self.steps.push(Step { actor, line: self.lines[actor], attempt: self.attempts[actor], body });
+        self.steps.push(Step {
+            actor,
+            line: self.lines[actor],
+            attempt: self.attempts[actor],
+            process: 0,
+            body,
+        });
         self.steps.len() - 1
     }
 
@@ -127,6 +134,7 @@ impl Run {
 
     fn read(&mut self, actor: usize, sql: &str, columns: &str, rows: &[&str]) -> usize {
         let statement = Statement {
+            database: 0,
             source: sql.into(),
             parameters: Vec::new(),
             sql: sql.into(),

@@ -45,7 +45,7 @@ pub fn kind(body: &StepBody) -> StepKind {
     match body {
         StepBody::Request(_) => StepKind::Request,
         StepBody::Statement(_) | StepBody::Command(_) | StepBody::Notification { .. } => StepKind::Statement,
-        StepBody::Call(_) => StepKind::Call,
+        StepBody::Call(_) | StepBody::ServiceCall(_) | StepBody::ServiceAnswer(..) => StepKind::Call,
         StepBody::Broker(step) => match step.verb {
             Verb::Publish => StepKind::Call,
             Verb::Lose => StepKind::Fault,
@@ -65,7 +65,9 @@ pub fn text(body: &StepBody) -> String {
             Some(body) => format!("{}: {}", one_line(&step.title), shown_body(body)),
             None => one_line(&step.title),
         },
-        StepBody::Call(call) => format!("calls {}", http(call)),
+        StepBody::Call(call) | StepBody::ServiceCall(call) => format!("calls {}", http(call)),
+        StepBody::ServiceAnswer(call, Reply::Missing(_)) => format!("{} does not answer", callee(call)),
+        StepBody::ServiceAnswer(call, answer) => format!("{} answers {}", callee(call), reply(answer)),
         StepBody::Response(response) => reply(response),
         StepBody::Notification { channel, payload } if payload.is_empty() => {
             format!("is notified on {channel}")
@@ -77,8 +79,13 @@ pub fn text(body: &StepBody) -> String {
     }
 }
 
-fn http(Http { method, target, body, .. }: &Http) -> String {
-    format!("{method} {target} {body}").trim_end().to_owned()
+fn http(Http { service, method, target, body, .. }: &Http) -> String {
+    let service = service.as_ref().map(|name| format!("{name}: ")).unwrap_or_default();
+    format!("{service}{method} {target} {body}").trim_end().to_owned()
+}
+
+fn callee(call: &Http) -> &str {
+    call.service.as_deref().unwrap_or("the service")
 }
 
 fn reply(reply: &Reply) -> String {
@@ -100,6 +107,10 @@ fn fault(fault: &Fault) -> String {
         }
         Fault::LostResponse(_) => "the response is lost".to_owned(),
         Fault::LostCall(call) => format!("the call takes effect, and its answer is lost: {}", http(call)),
+        Fault::LostAnswer(call) => {
+            format!("the answer of {} is lost, after it has done its work", callee(call))
+        }
+        Fault::CdcCrash => "crash: change data capture restarts, and repeats what it sent last".to_owned(),
         Fault::Expire(_) => "expire: the lease ends while its holder still works".to_owned(),
         Fault::TimePasses(_, time) => format!("time passes: {}", crate::report::doubt::span(*time)),
     }

@@ -13,7 +13,7 @@ use crate::step::rows::{Row, TableInfo};
 
 pub(super) fn of_tables(map: &FlowMap, writes: &[Write<'_>], events: &mut Events) {
     let mut is_waiting: BTreeMap<(usize, Row), bool> = BTreeMap::new();
-    for Write { commit, actor, change } in writes {
+    for Write { commit, step, change, .. } in writes {
         let Some(node) = map.find(NodeKind::Log, &change.table.name) else { continue };
         let id = |row: &Row| (node, identity(&change.table, row));
         match (&change.old, &change.new) {
@@ -22,7 +22,7 @@ pub(super) fn of_tables(map: &FlowMap, writes: &[Write<'_>], events: &mut Events
                 events.add(*commit, Some(node), FlowChange::Queued(0));
             }
             (Some(old), new) => {
-                let is_by_its_worker = map.is_source(node, map.process_of(*actor));
+                let is_by_its_worker = map.is_source(node, map.node_of(step));
                 let known = is_waiting.remove(&id(old));
                 if known.is_none() && !is_by_its_worker {
                     continue;
@@ -68,7 +68,7 @@ pub(super) fn of_brokers(map: &mut FlowMap, steps: &[Step], events: &mut Events)
                 let consumers = (0..map.nodes.len()).filter(|consumer| map.is_source(node, Some(*consumer)));
                 owed.insert((message, node), consumers.collect());
             }
-            let consumer = map.process_of(step.actor).filter(|_| sent.is_delivery());
+            let consumer = map.node_of(step).filter(|_| sent.is_delivery());
             let (Some(consumer), Some(consumers)) = (consumer, owed.get_mut(&(message, node))) else {
                 continue;
             };

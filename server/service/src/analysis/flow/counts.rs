@@ -26,7 +26,7 @@ pub(super) fn count(map: &FlowMap, steps: &[Step], writes: &[Write<'_>], events:
 fn conflicts_and_retries(map: &FlowMap, steps: &[Step], events: &mut Events) {
     let mut failed = BTreeSet::new();
     for (index, step) in steps.iter().enumerate() {
-        let node = map.process_of(step.actor);
+        let node = map.node_of(step);
         if matches!(step.body, StepBody::Request(_)) {
             failed.retain(|(actor, _, _)| *actor != step.actor);
             if step.attempt > 1 {
@@ -54,7 +54,7 @@ fn duplicates(map: &FlowMap, steps: &[Step], writes: &[Write<'_>], events: &mut 
     let (mut numbers, mut contents) = (HashSet::new(), HashSet::new());
     let mut open: BTreeMap<ActorId, Handling> = BTreeMap::new();
     for (index, step) in steps.iter().enumerate() {
-        let node = map.process_of(step.actor);
+        let node = map.node_of(step);
         let is_duplicate = match &step.body {
             StepBody::Broker(sent) if sent.is_delivery() => {
                 let is_redelivery = !numbers.insert((node, &sent.places, &sent.messages));

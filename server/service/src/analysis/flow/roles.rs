@@ -20,11 +20,18 @@ pub fn role_of(step: &Step) -> StepRole {
             _ => StepRole::Settle,
         },
         StepBody::Fault(Fault::Crash { .. }) => StepRole::Crash,
+        StepBody::Fault(Fault::CdcCrash) => StepRole::LoseAnswer,
         StepBody::Fault(Fault::Expire(_)) => StepRole::Expire,
         StepBody::Fault(Fault::TimePasses(..)) => StepRole::PassTime,
-        StepBody::Fault(Fault::LostResponse(_) | Fault::LostCall(_)) => StepRole::LoseAnswer,
+        StepBody::Fault(Fault::LostResponse(_) | Fault::LostCall(_) | Fault::LostAnswer(_)) => {
+            StepRole::LoseAnswer
+        }
         StepBody::Command(_) => StepRole::Command,
         StepBody::Notification { .. } => StepRole::Notification,
-        StepBody::Request(_) | StepBody::Call(_) | StepBody::Response(_) => StepRole::Http,
+        StepBody::Request(_)
+        | StepBody::Call(_)
+        | StepBody::ServiceCall(_)
+        | StepBody::ServiceAnswer(..)
+        | StepBody::Response(_) => StepRole::Http,
     }
 }

@@ -10,6 +10,8 @@ pub(super) struct Write<'a> {
     /// The index of the step that committed it.
     pub commit: usize,
     pub actor: ActorId,
+    /// The statement that ended the transaction.
+    pub step: &'a Step,
     pub change: &'a RowChange,
 }
 
@@ -24,7 +26,7 @@ pub(super) fn committed_writes(steps: &[Step]) -> Vec<Write<'_>> {
         let committed = open.remove(&statement.transaction).filter(|_| end == TransactionEnd::Committed);
         let (commit, actor) = (statement.resumed_after.unwrap_or(index), step.actor);
         let changes = committed.into_iter().flatten();
-        writes.extend(changes.map(|change| Write { commit, actor, change }));
+        writes.extend(changes.map(|change| Write { commit, actor, step, change }));
     }
     writes
 }

@@ -49,7 +49,7 @@ impl Desk {
         let roles = Vec::from_iter((0..world.cast.actors.len()).map(|actor| role_of(world, actor)));
         let topics = world.file.topics.iter().map(|topic| (topic.name.clone(), topic.partitions));
         let topics = world.has_kafka().then(|| BTreeMap::from_iter(topics));
-        let map = FlowMap::new(roles.clone(), topics);
+        let map = FlowMap::new(roles.clone(), topics).with_services(services(world));
         Self {
             purpose,
             requests,
@@ -72,7 +72,7 @@ impl Desk {
     pub(super) fn draw(&mut self, world: &mut World, record: &Record) -> Flow {
         let tables = world.database.tables();
         self.map.learn_polls(&record.steps, |statement: &Statement| {
-            let read = world.analysis.tables_read(&statement.source).unwrap_or_default();
+            let read = world.analysis.tables_read(statement.database, &statement.source).unwrap_or_default();
             read.into_iter().filter_map(|oid| Some(tables.get(oid)?.name.clone())).collect()
         });
         self.map.draw(&record.steps)
@@ -84,10 +84,22 @@ impl Desk {
     }
 }
 
+/// By process, if there are several services.
+fn services(world: &World) -> Vec<(String, usize)> {
+    let all = world.cast.processes().map_while(|process| world.cast.service(&world.file, process));
+    let named = all.filter(|_| world.file.services.len() > 1);
+    named.map(|service| (service.name.clone(), service.processes)).collect()
+}
+
 fn role_of(world: &World, actor: usize) -> Role {
     let (cast, own) = (&world.cast, &world.cast.actors[actor]);
     let count = |kind: ActorKind| cast.actors.iter().filter(|other| other.kind == kind).count();
-    let service = |name: &str, clients| Role { name: name.into(), copies: cast.service_processes, clients };
+    let copies = cast.service(&world.file, own.process).map_or(0, |service| service.processes);
+    let service = |name: &str, clients| Role {
+        name: cast.service_name(own.process).unwrap_or(name).into(),
+        copies,
+        clients,
+    };
     match (own.kind, cast.declared_worker(&world.file, own.process)) {
         (ActorKind::Worker, Some(worker)) => {
             Role { name: worker.name.clone(), copies: worker.copies, clients: None }

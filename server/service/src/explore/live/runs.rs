@@ -227,7 +227,7 @@ fn move_of(run: &Run<'_>, choice: &Choice, sessions: &mut Vec<String>) -> Move {
 fn describe(run: &Run<'_>, choice: &Choice) -> (StepKind, String) {
     let actor = choice.actor();
     let body = match choice.action {
-        Action::Send => run.next_request(actor).ok().map(|request| StepBody::Request(request.shown())),
+        Action::Send => run.next_request(actor).ok().map(|request| run.request_step(actor, &request)),
         Action::Respond => run.reply(actor).map(StepBody::Response),
         Action::Release(channel) | Action::Repeat(channel) => run.step_of(channel),
         Action::Poll(round) => return (StepKind::Statement, run.poll_text(round)),
@@ -237,13 +237,14 @@ fn describe(run: &Run<'_>, choice: &Choice) -> (StepKind, String) {
         }
         Action::AutoCommit => return (StepKind::Statement, "auto-commit".into()),
         Action::AutoCommitAndCrash => return (StepKind::Fault, "auto-commit, then crash".into()),
+        Action::CrashCdc(_) => return (StepKind::Fault, "commit, then crash the change data capture".into()),
         Action::PassTime => return (StepKind::Fault, "let time pass".into()),
         Action::Crash => return (StepKind::Fault, "crash".into()),
         Action::LoseResponse => return (StepKind::Fault, "lose the response".into()),
         Action::LoseCall(_) => return (StepKind::Fault, "lose the answer".into()),
         Action::Expire => return (StepKind::Fault, "expire the lease".into()),
     };
-    let step = body.map(|body| Step { actor, line: 1, attempt: 1, body });
+    let step = body.map(|body| Step { actor, line: 1, attempt: 1, process: 0, body });
     let (steps, kinds) = transcript(&run.record.actors, step.as_slice());
     let mut text = steps.into_iter().next().map(|step| step.sql).unwrap_or_default();
     secrets_of(&run.record).mask(&mut text);

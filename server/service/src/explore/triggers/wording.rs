@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use broker::Verb;
 use script::text::clip_to;
 
-use crate::step::{Step, StepBody};
+use crate::step::{Http, Step, StepBody};
 
 const STATEMENT_CHARACTERS_MAX: usize = 48;
 const TABLES_CHARACTERS_MAX: usize = 60;
@@ -25,6 +25,17 @@ pub fn repeated_job(name: &str) -> String {
 
 pub fn repeated_request(request: &Step) -> String {
     format!("`{}` is sent again, because its response is lost", request.body.outline())
+}
+
+pub fn repeated_change(name: &str) -> String {
+    format!("change data capture crashes, and publishes a commit of {name} twice")
+}
+
+pub fn lost_answer(call: &Http) -> String {
+    format!(
+        "the answer to `{}` is lost, so the caller may retry",
+        StepBody::ServiceCall(call.clone()).outline()
+    )
 }
 
 pub fn overtaken(name: &str) -> String {
@@ -77,7 +88,8 @@ fn action(step: &Step) -> String {
             Some(change) => format!("writes to `{}`", change.table.name),
             None => format!("sends `{}`", clip_to(&step.body.outline(), STATEMENT_CHARACTERS_MAX)),
         },
-        StepBody::Call(_) => format!("calls `{}`", step.body.outline()),
+        StepBody::ServiceAnswer(..) => "gets the answer to its call".into(),
+        StepBody::Call(_) | StepBody::ServiceCall(_) => format!("calls `{}`", step.body.outline()),
         StepBody::Response(_) => "responds".into(),
         body => format!("sends `{}`", body.outline()),
     }

@@ -44,6 +44,7 @@ struct Url<'a> {
     span: Range<usize>,
     is_jdbc: bool,
     hosts: &'a str,
+    database: &'a str,
     parameters: Vec<(&'a str, &'a str)>,
 }
 
@@ -82,6 +83,12 @@ pub fn redirect(value: &str, scratch: &Scratch) -> String {
         redirected.replace_range(url.span.clone(), &url.redirect(scratch));
     }
     redirected
+}
+
+/// The name of the database in the first address.
+pub fn database(value: &str) -> Option<String> {
+    let name = urls(value).first().map(|url| url.database);
+    name.or_else(|| Keywords::parse(value).map(|keywords| keywords.database())).map(str::to_owned)
 }
 
 fn plain(key: &str) -> String {
@@ -154,12 +161,13 @@ impl<'a> Url<'a> {
         let (place, query) = rest.split_once('?').unwrap_or((rest, ""));
         let hosts = if text.starts_with("//") { place.split('/').next().unwrap_or_default() } else { "" };
         let parameters = query.split('&').filter_map(|pair| pair.split_once('=')).collect();
-        Self { span: start..start + text.len(), is_jdbc, hosts, parameters }
+        let database = place.rsplit('/').next().filter(|last| *last != hosts).unwrap_or_default();
+        Self { span: start..start + text.len(), is_jdbc, hosts, database, parameters }
     }
 
     fn redirect(&self, scratch: &Scratch) -> String {
-        let [name, user, password] =
-            [&scratch.name, &scratch.user, &scratch.password].map(|text| utf8_percent_encode(text, RESERVED));
+        let [name, user, password] = [scratch.name_for(self.database), &scratch.user, &scratch.password]
+            .map(|text| utf8_percent_encode(text, RESERVED));
         let kept = self.parameters.iter().filter(|(key, _)| is_kept(key));
         let mut parameters = Vec::from_iter(kept.map(|(key, value)| format!("{key}={value}")));
         let mut login = String::new();
@@ -197,6 +205,11 @@ impl<'a> Keywords<'a> {
         is_libpq.then_some(Self { dialect: Dialect::Libpq, pairs })
     }
 
+    fn database(&self) -> &'a str {
+        let pair = self.pairs.iter().find(|(key, _)| ["dbname", "database"].contains(&plain(key).as_str()));
+        pair.map_or("", |(_, value)| value.trim_matches('\''))
+    }
+
     fn redirect(&self, scratch: &Scratch) -> String {
         let libpq_keys = ["host", "port", "dbname", "user", "password"];
         let (prefix, separator, keys) = match self.dialect {
@@ -206,7 +219,7 @@ impl<'a> Keywords<'a> {
         };
         let port = scratch.port.to_string();
         let values =
-            [&scratch.host, &port, &scratch.name, &scratch.user, &scratch.password].map(String::as_str);
+            [&scratch.host, &port, scratch.name_for(self.database()), &scratch.user, &scratch.password];
         let kept =
             self.pairs.iter().copied().filter(|pair| is_kept(pair.0) || *pair == ("sslmode", "disable"));
         let pairs = keys.into_iter().zip(values).chain(kept).map(|(key, value)| format!("{key}={value}"));

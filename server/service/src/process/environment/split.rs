@@ -52,7 +52,7 @@ impl Field {
             Self::Host if split_port(value).1.is_some() => format!("{}:{}", scratch.host, scratch.port),
             Self::Host => scratch.host.clone(),
             Self::Port => scratch.port.to_string(),
-            Self::Name => scratch.name.clone(),
+            Self::Name => scratch.name_for(value).to_owned(),
             Self::User => scratch.user.clone(),
             Self::Password => scratch.password.clone(),
             Self::SslMode => "disable".into(),

@@ -27,7 +27,14 @@ fn in_file(text: &str) -> OtherDatabases {
 }
 
 fn scratch() -> Scratch {
-    Scratch { host: "127.0.0.1".into(), port: 7, name: "s".into(), user: "u".into(), password: "p".into() }
+    Scratch {
+        host: "127.0.0.1".into(),
+        port: 7,
+        name: "s".into(),
+        user: "u".into(),
+        password: "p".into(),
+        kept_names: Vec::new(),
+    }
 }
 
 /// Without the mark in the password of the first address.

@@ -151,7 +151,7 @@ fn learned_secrets_are_numbered_so_that_equal_ones_stay_equal() {
         StepBody::Response(Reply::Answered { status: 200, body: r#"{"accessToken": "t-333"}"#.into() }),
     ];
     let mut secrets = Secrets::default();
-    secrets.learn(&bodies.map(|body| step::Step { actor: 0, line: 1, attempt: 1, body }));
+    secrets.learn(&bodies.map(|body| step::Step { actor: 0, line: 1, attempt: 1, process: 0, body }));
     let mut other = Secrets::default();
     other.learn_rows(
         &["password_hash".into(), "key".into()],

@@ -23,25 +23,41 @@ use crate::transport::{ChannelId, Event, Reporter, server_at};
 const LOGIN_TIMEOUT: Duration = Duration::from_secs(40);
 const LOGGED_IN: [u8; 4] = [0; 4];
 
+/// Where a connection leads.
+pub struct Route {
+    pub connector: Connector,
+    pub proxy: Rc<Proxy>,
+    /// The file says that the client means this database.
+    pub is_declared: bool,
+}
+
 /// Serves one connection until it closes. One that had `asked` for another address is known to come from a process of
-/// the test, and needs no password.
+/// the test, and needs no password. `first` is the proxy of any database, and `route` gets the name that the client asks
+/// for.
 pub async fn serve(
     mut client: TcpStream,
     reporter: Reporter,
-    connector: Connector,
-    proxy: Rc<Proxy>,
+    first: Rc<Proxy>,
+    route: impl FnOnce(&str) -> Route,
     asked: Option<SocketAddr>,
 ) {
     reporter.send(Event::Connecting).await;
-    let password = asked.is_none().then_some(proxy.password.as_str());
-    match open(&mut client, &reporter, &connector, &proxy, password).await {
-        Ok((server, parameters, setting)) => {
+    let password = asked.is_none().then_some(first.password.as_str());
+    let opened = async {
+        let (parameters, setting) = accept(&mut client, &reporter, &first, password).await?;
+        let name = parameters.iter().find(|(name, _)| name == "database").map_or("", |(_, value)| value);
+        let route = route(name);
+        let asked_database = if route.is_declared { 0 } else { hash((name, setting, asked.map(server_at))) };
+        match route.connector.open(&parameters).await {
+            Ok(server) => Ok((server, parameters, route, asked_database)),
+            Err(failure) => Err(refuse(&mut client, "08004", &failure.to_string()).await),
+        }
+    };
+    match opened.await {
+        Ok((server, parameters, Route { connector, proxy, .. }, asked_database)) => {
             let pid = server.pid;
-            let name = parameters.iter().find(|(name, _)| name == "database");
-            let asked_database = hash((name, setting, asked.map(server_at)));
-            let context = Context { reporter, connector, proxy: Rc::clone(&proxy), asked_database };
-            relay(client, server, parameters, context).await;
-            proxy.secrets.borrow_mut().remove(&pid);
+            relay(client, server, parameters, Context { reporter, connector, proxy, asked_database }).await;
+            first.secrets.borrow_mut().remove(&pid);
         }
         Err(refusal) => {
             let place = asked.map(|address| format!(" It had asked for {address}.")).unwrap_or_default();
@@ -50,15 +66,14 @@ pub async fn serve(
     }
 }
 
-async fn open(
+async fn accept(
     client: &mut TcpStream,
     reporter: &Reporter,
-    connector: &Connector,
     proxy: &Proxy,
     password: Option<&str>,
-) -> Result<(Upstream, Parameters, String), Refusal> {
+) -> Result<(Parameters, String), Refusal> {
     let startup = tokio::time::timeout(LOGIN_TIMEOUT, log_in(client, password)).await;
-    let (parameters, setting) = match startup.unwrap_or(Err(None))? {
+    let login = match startup.unwrap_or(Err(None))? {
         Startup::Login(parameters, setting) => (parameters, setting),
         Startup::Cancel { pid, secret } => {
             if proxy.secrets.borrow().get(&pid) == Some(&secret) {
@@ -71,10 +86,7 @@ async fn open(
         let cause = format!("The service opens more than the limit of {CONNECTIONS_MAX} connections.");
         return Err(refuse(client, "53300", &cause).await);
     }
-    match connector.open(&parameters).await {
-        Ok(server) => Ok((server, parameters, setting)),
-        Err(failure) => Err(refuse(client, "08004", &failure.to_string()).await),
-    }
+    Ok(login)
 }
 
 fn greet(to_client: &SendQueue, server: &Upstream, secret: u32) {

@@ -24,6 +24,7 @@ const NULL_LENGTH: i32 = -1;
 
 /// A statement as a process sent it.
 pub struct SqlProbe {
+    pub database: usize,
     pub source: Rc<str>,
     pub(super) parameter_types: Vec<u32>,
     pub(super) bind: Option<Frame>,
@@ -37,7 +38,15 @@ impl SqlProbe {
     #[cfg(test)]
     pub fn of_text(source: Rc<str>) -> Self {
         let (parameter_types, settings) = Default::default();
-        Self { source, parameter_types, bind: None, settings, login: Rc::default(), sent: Instant::now() }
+        Self {
+            database: 0,
+            source,
+            parameter_types,
+            bind: None,
+            settings,
+            login: Rc::default(),
+            sent: Instant::now(),
+        }
     }
 
     /// Whether the process has put its clock into it.

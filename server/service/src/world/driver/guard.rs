@@ -74,7 +74,7 @@ struct Seen {
 
 impl Guard {
     pub fn new(file: &Parts, cast: &Cast, postgres: &str, is_wanted: bool) -> Self {
-        let mut folders = vec![file.setup.folder.as_path()];
+        let mut folders = Vec::from_iter(file.setups().map(|(_, setup)| setup.folder.as_path()));
         let mut env = Vec::new();
         for launch in file.launches() {
             folders.push(&launch.folder);
@@ -85,8 +85,7 @@ impl Guard {
         databases.add_server(postgres, "--engine");
         let mut settings = dotenv::settings(&folders, &env, dotenv::inherited());
         // A URL in a command is the file's own choice too.
-        let commands = file.launches().map(|launch| &launch.command).chain(&file.setup.command);
-        settings.extend(commands.map(|command| Setting {
+        settings.extend(file.commands().map(|command| Setting {
             name: "command".into(),
             value: command.text.clone(),
             written: command.text.clone(),

@@ -73,11 +73,11 @@ impl Processes for Launcher {
 
     fn serves_its_port(&self, process: usize) -> bool {
         let slot = &self.slots[process];
-        slot.process.as_ref().is_some_and(|running| running.listens_on(slot.address.port()))
+        slot.process.as_ref().is_some_and(|running| running.listens_on(slot.address().port()))
     }
 
     fn send(&self, process: usize, request: Outgoing) -> Sending {
-        Box::pin(request.send(self.slots[process].address))
+        Box::pin(request.send(self.slots[process].address()))
     }
 
     fn log(&self, process: usize) -> &Log {
@@ -86,7 +86,7 @@ impl Processes for Launcher {
 
     fn addresses(&self, process: usize) -> Addresses {
         let slot = &self.slots[process];
-        Addresses { port: slot.address.port(), outside: slot.outside(), all_ports: slot.port_numbers() }
+        Addresses { port: slot.address().port(), outside: slot.outside(), all_ports: slot.port_numbers() }
     }
 
     fn watch_connections(&self) {

@@ -1,8 +1,8 @@
-//! The real database, with the connections on which polls are tried.
+//! The real databases, with the connections on which polls are tried.
 
-use std::cell::RefCell;
 use std::collections::{BTreeMap, BTreeSet};
 use std::rc::Rc;
+use std::sync::Arc;
 use std::time::Duration;
 
 use async_trait::async_trait;
@@ -11,55 +11,94 @@ use script::external::SetupError;
 use script::{Failure, Table};
 use serde_json::Value as Json;
 
-use super::slot::Connectors;
+use super::routes::Routes;
 use super::{Checked, Store, Waits};
 use crate::Options;
 use crate::analysis::access::Schema;
-use crate::database::{Database, Loaded, SetupCache, SetupKey, Tables, Traces};
+use crate::database::{Database, Inserted, Loaded, Mirror, SetupCache, SetupKey, Tables, Traces};
+use crate::file::{Invariant, Parts};
 use crate::step::edits::Edit;
+use crate::step::hash;
 use crate::step::rows::{ColumnInfo, ColumnKind, Row, RowChange, TableDifference, TableInfo};
-use crate::transport::postgres::{Proxy, Refusal, Trial, TrialConnection};
+use crate::transport::postgres::{Refusal, Trial, TrialConnection};
+use crate::transport::redis::Role;
 use crate::transport::{ChannelId, Probe};
 
 pub struct Scratch {
-    pub connectors: Rc<RefCell<Connectors>>,
-    pub proxy: Rc<Proxy>,
+    pub routes: Rc<Routes>,
+    file: Arc<Parts>,
     postgres: String,
-    database: Database,
+    /// In the order of the file. There is at least one.
+    databases: Vec<Database>,
+    mirror: Mirror,
+    /// Those of all databases. A server gives each table an oid of its own.
+    tables: Tables,
     cache: SetupCache,
-    /// By the process whose polls it tries. The one without a process commits edits.
-    connections: BTreeMap<Option<usize>, TrialConnection>,
+    /// By database, and by the process whose polls it tries. The one without a process commits edits.
+    connections: BTreeMap<(usize, Option<usize>), TrialConnection>,
 }
 
 impl Scratch {
-    pub async fn create(options: &Options) -> Result<Self, Failure> {
-        let mut database = Database::create(&options.postgres).await?;
-        Ok(Self {
-            connectors: Rc::new(RefCell::new(Connectors::of(database.external()))),
-            proxy: Rc::new(Proxy::new()),
+    pub async fn create(file: &Arc<Parts>, options: &Options) -> Result<Self, Failure> {
+        let mut scratch = Self {
+            routes: Rc::new(Routes::new(file.database_names())),
+            file: Arc::clone(file),
             postgres: options.postgres.clone(),
-            database,
+            databases: Vec::new(),
+            mirror: Mirror::default(),
+            tables: Tables::default(),
             cache: options.setups.clone().unwrap_or_default().0,
             connections: BTreeMap::new(),
-        })
+        };
+        while scratch.databases.len() < scratch.routes.proxies.len() {
+            match scratch.create_database(scratch.databases.len()).await {
+                Ok(database) => scratch.databases.push(database),
+                Err(failure) => {
+                    let warning = Box::new(scratch).close().await;
+                    return Err(
+                        warning.map_or(failure.clone(), |it| Failure::Engine(format!("{failure} {it}")))
+                    );
+                }
+            }
+        }
+        Ok(scratch)
+    }
+
+    async fn create_database(&self, index: usize) -> Result<Database, Failure> {
+        let name = self.file.databases.get(index).map(|declared| declared.name.clone());
+        let mut database = Database::create(&self.postgres).await?.declared_as(index, name);
+        self.routes.lead_to(index, database.external());
+        self.routes.proxies[index].forget_tables();
+        Ok(database)
     }
 
     pub fn server(&mut self) -> String {
-        self.database.external().version().to_owned()
+        self.databases[0].external().version().to_owned()
     }
 
     async fn connection(
         &mut self,
+        database: usize,
         process: Option<usize>,
         login: &[(String, String)],
     ) -> Result<&mut TrialConnection, Failure> {
-        let connector = self.connectors.borrow().service.clone();
-        let connection = match self.connections.remove(&process) {
+        let (connector, proxy) =
+            (self.routes.connector(database, Role::Service), &self.routes.proxies[database]);
+        let connection = match self.connections.remove(&(database, process)) {
             Some(connection) => connection,
-            None => TrialConnection::open(&connector, login, Rc::clone(&self.proxy)).await?,
+            None => TrialConnection::open(&connector, login, Rc::clone(proxy)).await?,
         };
-        Ok(self.connections.entry(process).or_insert(connection))
+        Ok(self.connections.entry((database, process)).or_insert(connection))
     }
+}
+
+/// Drops the databases, and returns a warning about those that remain.
+async fn remove(databases: Vec<Database>) -> Option<String> {
+    let mut warnings = Vec::new();
+    for database in databases {
+        warnings.extend(database.into_external().remove_or_warn().await);
+    }
+    (!warnings.is_empty()).then(|| warnings.join(" "))
 }
 
 /// A row that is locked, or whose constraints refuse an older time, stays as it is, and the trial goes on.
@@ -69,7 +108,7 @@ fn without_errors(edit: &Edit) -> String {
             let block = format!("begin {}; exception when others then null; end", edit.sql());
             format!("do {}", escape_literal(&block))
         }
-        Edit::Insert(..) | Edit::Sql(_) => edit.sql(),
+        Edit::Insert(..) | Edit::Sql(..) => edit.sql(),
     }
 }
 
@@ -77,86 +116,162 @@ fn without_errors(edit: &Edit) -> String {
 impl Store for Scratch {
     async fn renew(&mut self) -> Result<Option<String>, Failure> {
         self.connections.clear();
-        let mut fresh = Database::create(&self.postgres).await?;
-        self.connectors.replace(Connectors::of(fresh.external()));
-        self.proxy.forget_tables();
-        Ok(std::mem::replace(&mut self.database, fresh).into_external().remove_or_warn().await)
+        self.tables = Tables::default();
+        let mut warning = None;
+        for index in 0..self.databases.len() {
+            let fresh = self.create_database(index).await?;
+            let old = std::mem::replace(&mut self.databases[index], fresh);
+            warning = remove(vec![old]).await.or(warning);
+        }
+        Ok(warning)
     }
 
     async fn close(mut self: Box<Self>) -> Option<String> {
         self.connections.clear();
-        self.database.into_external().remove_or_warn().await
+        self.databases.extend(self.mirror.database.take());
+        remove(self.databases).await
     }
 
-    async fn load_setup(&mut self, key: &SetupKey) -> Result<Loaded, Failure> {
-        self.cache.load(key, &mut self.database).await
+    async fn load_setup(&mut self, database: usize, key: &SetupKey) -> Result<Loaded, Failure> {
+        self.routes.used_by_setup.take();
+        self.cache.load(key, &mut self.databases[database]).await
     }
 
-    async fn store_setup(&mut self, key: &SetupKey, traces: &Traces) -> Option<String> {
-        self.cache.store(key, &mut self.database, traces).await
+    async fn store_setup(&mut self, database: usize, key: &SetupKey, traces: &Traces) -> Option<String> {
+        let used = self.routes.used_by_setup.take();
+        // A command that does not touch its database, such as a build, has its effect elsewhere.
+        if traces.command_began.is_some() && used != [database] {
+            return None;
+        }
+        self.cache.store(key, &mut self.databases[database], traces).await
     }
 
-    async fn set_up(&mut self, sql: &str) -> Result<Option<SetupError>, Failure> {
-        self.database.set_up(sql).await
+    async fn set_up(&mut self, database: usize, sql: &str) -> Result<Option<SetupError>, Failure> {
+        self.databases[database].set_up(sql).await
+    }
+
+    async fn watch_inserts(&mut self) -> Result<(), Failure> {
+        for (index, cdc) in self.file.cdc.iter().enumerate() {
+            self.databases[cdc.database].watch_inserts(index, cdc).await?;
+        }
+        Ok(())
+    }
+
+    async fn take_inserted(&mut self) -> Result<Vec<Inserted>, Failure> {
+        let mut inserted = Vec::new();
+        for database in &mut self.databases {
+            inserted.extend(database.take_inserted().await?);
+        }
+        Ok(inserted)
     }
 
     async fn save(&mut self) -> Result<Schema, Failure> {
-        let analyzer = self.database.save().await?;
-        self.proxy.set_schema(analyzer, self.database.tables());
-        let rows = self.database.query(Schema::QUERY).await?;
-        let rows =
-            rows.map_err(|error| Failure::Engine(format!("The schema cannot be read: {}.", error.message)))?;
-        Ok(Schema::from_rows(rows, self.database.tables().all()))
+        let (mut catalogs, mut tables) = (Vec::new(), Vec::new());
+        for (database, proxy) in self.databases.iter_mut().zip(&self.routes.proxies) {
+            let analyzer = database.save().await?;
+            proxy.set_schema(analyzer, database.tables());
+            tables.extend_from_slice(database.tables().all());
+            let rows = database.query(Schema::QUERY).await?;
+            catalogs.push(rows.map_err(|error| {
+                Failure::Engine(format!("The schema cannot be read: {}.", error.message))
+            })?);
+        }
+        if BTreeSet::from_iter(tables.iter().map(|table| table.oid)).len() < tables.len() {
+            return Err(Failure::Engine(
+                "Two scratch databases have a table with the same oid; try again.".into(),
+            ));
+        }
+        self.tables = Tables::new(tables);
+        self.mirror.prepare(&self.postgres, &self.file, &mut self.databases).await?;
+        Ok(Schema::of_databases(catalogs, self.file.database_names(), self.tables.all()))
     }
 
     async fn row_security_doubt(&mut self) -> Result<Option<String>, Failure> {
-        self.database.external().row_security_doubt().await
+        for database in &mut self.databases {
+            if let Some(cause) = database.external().row_security_doubt().await? {
+                return Ok(Some(cause));
+            }
+        }
+        Ok(None)
     }
 
     async fn restore(&mut self) -> Result<bool, Failure> {
-        self.database.restore().await
+        for database in &mut self.databases {
+            if !database.restore().await? {
+                return Ok(false);
+            }
+        }
+        Ok(true)
     }
 
     async fn advance_sequences(&mut self) -> Result<(), Failure> {
-        self.database.advance_sequences().await
+        for database in &mut self.databases {
+            database.advance_sequences().await?;
+        }
+        Ok(())
     }
 
     fn tables(&self) -> Tables {
-        self.database.tables()
+        self.tables.clone()
     }
 
     fn take_written(&mut self) -> BTreeSet<u32> {
-        let written = self.proxy.written.take();
-        for (table, rows) in &written {
-            (0..*rows).for_each(|_| self.database.note_written(*table));
+        let mut tables = BTreeSet::new();
+        for (database, proxy) in self.databases.iter_mut().zip(&self.routes.proxies) {
+            for (table, rows) in proxy.written.take() {
+                (0..rows).for_each(|_| database.note_written(table));
+                tables.insert(table);
+            }
         }
-        written.into_keys().collect()
+        tables
     }
 
-    fn take_preparations(&mut self) -> Vec<(ChannelId, Rc<str>)> {
-        self.proxy.preparations.take()
+    fn take_preparations(&mut self) -> Vec<(usize, ChannelId, Rc<str>)> {
+        let mut all = Vec::new();
+        for (database, proxy) in self.routes.proxies.iter().enumerate() {
+            all.extend(proxy.preparations.take().into_iter().map(|(channel, sql)| (database, channel, sql)));
+        }
+        all
     }
 
     fn suspect_all(&mut self) {
-        self.database.suspect_all();
+        self.databases.iter_mut().for_each(Database::suspect_all);
     }
 
     async fn try_out(&mut self, process: usize, edits: &[Edit], probes: &[Probe]) -> Result<Trial, Failure> {
-        let probes = Vec::from_iter(probes.iter().map(|Probe::Sql(probe)| Rc::clone(probe)));
-        let Some(first) = probes.first() else { return Ok(Trial::default()) };
-        let prelude = Vec::from_iter(edits.iter().map(without_errors));
-        self.connection(Some(process), &first.login).await?.try_out(&prelude, &probes).await
+        let mut found: Option<Trial> = None;
+        for database in 0..self.databases.len() {
+            let own = probes.iter().map(|Probe::Sql(probe)| Rc::clone(probe));
+            let own = Vec::from_iter(own.filter(|probe| probe.database == database));
+            let Some(first) = own.first() else { continue };
+            let prelude =
+                Vec::from_iter(edits.iter().filter(|edit| edit.database() == database).map(without_errors));
+            let trial =
+                self.connection(database, Some(process), &first.login).await?.try_out(&prelude, &own).await?;
+            found = Some(found.map_or(trial, |earlier| Trial {
+                counts: hash((earlier.counts, trial.counts)),
+                rows: hash((earlier.rows, trial.rows)),
+            }));
+        }
+        Ok(found.unwrap_or_default())
     }
 
     async fn edit(&mut self, edits: &[Edit]) -> Result<Result<Vec<RowChange>, Refusal>, Failure> {
-        let statements = Vec::from_iter(edits.iter().map(Edit::sql));
-        let is_optional = edits.iter().all(Edit::is_optional);
-        let changes_max = if is_optional { edits.len() } else { usize::MAX };
-        self.connection(None, &[]).await?.commit(&statements, changes_max).await
+        let mut changes = Vec::new();
+        for database in BTreeSet::from_iter(edits.iter().map(Edit::database)) {
+            let own = Vec::from_iter(edits.iter().filter(|edit| edit.database() == database));
+            let statements = Vec::from_iter(own.iter().map(|edit| edit.sql()));
+            let changes_max = if own.iter().all(|edit| edit.is_optional()) { own.len() } else { usize::MAX };
+            match self.connection(database, None, &[]).await?.commit(&statements, changes_max).await? {
+                Ok(changed) => changes.extend(changed),
+                Err(refusal) => return Ok(Err(refusal)),
+            }
+        }
+        Ok(Ok(changes))
     }
 
     async fn accepts(&mut self, edit: &Edit) -> Result<bool, Failure> {
-        let result = self.connection(None, &[]).await?.commit(&[edit.sql()], 0).await?;
+        let result = self.connection(edit.database(), None, &[]).await?.commit(&[edit.sql()], 0).await?;
         Ok(result.err().is_none_or(|refusal| refusal.is_lock_timeout))
     }
 
@@ -179,23 +294,34 @@ impl Store for Scratch {
         let cells = Vec::from_iter(table.columns.iter().map(printed)).join(", ");
         let sql =
             format!("select {cells} from {} where {} limit {}", table.sql, is_near.join(" or "), limit + 1);
-        Ok(self.database.query(&sql).await?.ok().filter(|rows| rows.len() <= limit).unwrap_or_default())
+        let rows = self.databases[table.database].query(&sql).await?;
+        Ok(rows.ok().filter(|rows| rows.len() <= limit).unwrap_or_default())
     }
 
+    /// The server knows the waits of all its databases. Each database is asked, since that also checks its size.
     async fn waits(&mut self, backends: Vec<(ChannelId, i32)>) -> Result<Waits, Failure> {
-        self.database.external().waits(backends).await
+        for database in &mut self.databases[1..] {
+            database.external().waits([]).await?;
+        }
+        self.databases[0].external().waits(backends).await
     }
 
     async fn end_backends(&mut self, backends: &[i32]) -> Result<(), Failure> {
-        self.database.external().end_backends(backends).await
+        for database in &mut self.databases {
+            database.external().end_backends(backends).await?;
+        }
+        Ok(())
     }
 
     async fn cancel(&mut self, backend: i32) -> Result<(), Failure> {
-        self.database.external().cancel(backend).await
+        for database in &mut self.databases {
+            database.external().cancel(backend).await?;
+        }
+        Ok(())
     }
 
-    async fn query(&mut self, sql: &str) -> Result<Result<Vec<Row>, SetupError>, Failure> {
-        self.database.query(sql).await
+    async fn query(&mut self, database: usize, sql: &str) -> Result<Result<Vec<Row>, SetupError>, Failure> {
+        self.databases[database].query(sql).await
     }
 
     async fn set_lists(
@@ -204,18 +330,39 @@ impl Store for Scratch {
         calls: &[Json],
         published: &[Json],
     ) -> Result<(), Failure> {
-        self.database.set_lists(responses, calls, published).await
+        let invariants = self.file.invariants.iter().enumerate();
+        let used =
+            invariants.filter(|(index, _)| !self.mirror.has(*index)).map(|(_, invariant)| invariant.database);
+        for database in BTreeSet::from_iter(used) {
+            self.databases[database].set_lists(responses, calls, published).await?;
+        }
+        match &mut self.mirror.database {
+            Some(mirror) => mirror.set_lists(responses, calls, published).await,
+            None => Ok(()),
+        }
     }
 
-    async fn invariant(&mut self, name: &str, sql: &str) -> Result<Result<Checked, SetupError>, Failure> {
-        self.database.invariant(name, sql).await
+    async fn invariant(
+        &mut self,
+        index: usize,
+        invariant: &Invariant,
+    ) -> Result<Result<Checked, SetupError>, Failure> {
+        let database = match self.mirror.has(index) {
+            true => self.mirror.fill(index, invariant.sql.line, &mut self.databases).await?,
+            false => &mut self.databases[invariant.database],
+        };
+        database.invariant(&invariant.name, &invariant.sql.text).await
     }
 
     async fn differences(&mut self) -> Result<Vec<TableDifference>, Failure> {
-        self.database.differences().await
+        let mut differences = Vec::new();
+        for database in &mut self.databases {
+            differences.extend(database.differences().await?);
+        }
+        Ok(differences)
     }
 
     async fn rows_of(&mut self, table: &TableInfo) -> Result<Table, Failure> {
-        self.database.rows_of(table).await
+        self.databases[table.database].rows_of(table).await
     }
 }

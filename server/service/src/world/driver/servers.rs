@@ -27,11 +27,15 @@ impl Servers {
         reporter: Reporter,
         asked: Option<SocketAddr>,
     ) {
-        let Shared { connectors, proxy, brokers, .. } = &self.shared;
+        let Shared { routes, guard, brokers, .. } = &self.shared;
         let protocol = match kind {
             ServerKind::Postgres => {
-                let connector = connectors.borrow().for_role(self.role);
-                return postgres::serve(stream, reporter, connector, Rc::clone(proxy), asked).await;
+                let route = |name: &str| {
+                    let (route, obstacle) = routes.route(self.process, self.role, name);
+                    obstacle.into_iter().for_each(|cause| guard.stop(self.process, cause));
+                    route
+                };
+                return postgres::serve(stream, reporter, Rc::clone(&routes.proxies[0]), route, asked).await;
             }
             ServerKind::Redis => return self.serve_redis(stream, reporter, asked).await,
             ServerKind::Amqp => Protocol::Amqp,

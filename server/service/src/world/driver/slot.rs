@@ -1,6 +1,6 @@
 //! The place of one process: its ports, its environment and its output.
 
-use std::cell::RefCell;
+use std::cell::{Cell, RefCell};
 use std::collections::BTreeMap;
 use std::io;
 use std::net::{Ipv4Addr, Ipv6Addr, SocketAddr};
@@ -8,22 +8,23 @@ use std::ops::Range;
 use std::rc::Rc;
 use std::sync::Arc;
 
-use script::external::{Connector, ExternalDatabase};
 use tokio::net::TcpStream;
 
 use super::aws;
 use super::guard::{Guard, Redirector};
 use super::redis::{self, Redis};
+use super::routes::Routes;
 use super::servers::Servers;
 use crate::file::cast::Cast;
-use crate::file::template::{Variables, fill};
+use crate::file::template::{Variables, addresses_of, fill};
 use crate::file::{Launch, Parts};
 use crate::process::environment::{Scratch, ServerKind};
 use crate::process::{Log, Members, Policy, Process};
 use crate::transport::brokers::Brokers;
+use crate::transport::calls::{self, Callee};
 use crate::transport::outside::{self, CallLog};
-use crate::transport::postgres::Proxy;
 use crate::transport::redis::Role;
+use crate::transport::registry::{self, Registry};
 use crate::transport::{Event, Ports};
 
 /// Below the ports that the kernel gives to outgoing connections, one of which could take ours before the service does.
@@ -33,34 +34,14 @@ const PORT_ATTEMPTS_MAX: usize = 100;
 const USER: &str = "interleave";
 const HOST: &str = "127.0.0.1";
 
-/// The setup's command logs in with more privileges than the service.
-pub struct Connectors {
-    pub service: Connector,
-    setup: Connector,
-    /// The name of the scratch database.
-    database: String,
-}
-
-impl Connectors {
-    pub fn of(database: &ExternalDatabase) -> Self {
-        Self {
-            service: database.connector(),
-            setup: database.setup_connector(),
-            database: database.name().to_owned(),
-        }
-    }
-
-    pub fn for_role(&self, role: Role) -> Connector {
-        if role == Role::Setup { self.setup.clone() } else { self.service.clone() }
-    }
-}
-
 /// What the listeners of all slots share.
 #[derive(Clone)]
 pub struct Shared {
     pub file: Arc<Parts>,
-    pub connectors: Rc<RefCell<Connectors>>,
-    pub proxy: Rc<Proxy>,
+    pub routes: Rc<Routes>,
+    /// By process: where it listens.
+    pub addresses: Vec<Rc<Cell<SocketAddr>>>,
+    pub registry: Rc<RefCell<Registry>>,
     pub calls: CallLog,
     pub redis: Rc<Redis>,
     pub brokers: Rc<Brokers>,
@@ -84,10 +65,12 @@ pub struct Slot {
     outside_port: u16,
     /// It has that of PostgreSQL in every test.
     server_ports: BTreeMap<ServerKind, u16>,
+    /// Those for calls to services and to the schema registry, each with its placeholder and what precedes it there.
+    http_ports: Vec<(String, u16, &'static str)>,
     /// None if connections are only watched.
     redirector: Option<Rc<Redirector>>,
     /// Where the process listens.
-    pub address: SocketAddr,
+    address: Rc<Cell<SocketAddr>>,
     pub process: Option<Process>,
     pub log: Log,
 }
@@ -112,6 +95,7 @@ impl Slot {
             server_ports.insert(kind, ports.listen(serve).await?);
         }
         let slot = Self {
+            http_ports: listen_for_calls(&ports, cast, shared).await?,
             server_ports,
             redirector: if shared.guard.decides {
                 Some(Redirector::listen(servers, &ports).await?)
@@ -120,12 +104,16 @@ impl Slot {
             },
             outside_port: outside.await?,
             ports,
-            address: (Ipv4Addr::LOCALHOST, 0).into(),
+            address: Rc::clone(&shared.addresses[process]),
             process: None,
             log: Log::default(),
         };
         shared.guard.note_start(process, slot.port_numbers(), Members::default());
         Ok(slot)
+    }
+
+    pub fn address(&self) -> SocketAddr {
+        self.address.get()
     }
 
     pub fn outside(&self) -> String {
@@ -136,10 +124,11 @@ impl Slot {
     pub fn port_numbers(&self) -> Vec<u16> {
         let redirected = self.redirector.iter().map(|redirector| redirector.port());
         let ports = self.server_ports.values().copied().chain(redirected);
-        ports.chain([self.outside_port, self.address.port()]).collect()
+        let ports = ports.chain(self.http_ports.iter().map(|(_, port, _)| *port));
+        ports.chain([self.outside_port, self.address().port()]).collect()
     }
 
-    /// The placeholders of Redis and the brokers, with their values.
+    /// The placeholders of Redis, the brokers and the other services, with their values.
     fn placeholders(&self, redis_password: &str) -> Variables {
         let mut variables = Variables::new();
         for (kind, port) in &self.server_ports {
@@ -156,21 +145,23 @@ impl Slot {
             };
             variables.insert(kind.placeholder().into(), address.into());
         }
+        for (placeholder, port, start) in &self.http_ports {
+            variables.insert(placeholder.clone(), format!("{start}{port}").into());
+        }
         variables
     }
 
     pub fn start(&mut self, launch: &Launch, shared: &Shared) -> io::Result<()> {
-        let connectors = shared.connectors.borrow();
-        let database = connectors.database.as_str();
-        self.address = (Ipv4Addr::LOCALHOST, free_port()?).into();
-        let (password, port) = (&shared.proxy.password, self.server_ports[&ServerKind::Postgres]);
+        let database = &*shared.routes.note_start(self.ports.origin().process, launch);
+        self.address.set((Ipv4Addr::LOCALHOST, free_port()?).into());
+        let (password, port) = (&shared.routes.proxies[0].password, self.server_ports[&ServerKind::Postgres]);
         let given = [
             (
                 "database_url",
                 "DATABASE_URL",
                 format!("postgresql://{USER}:{password}@{HOST}:{port}/{database}"),
             ),
-            ("port", "PORT", self.address.port().to_string()),
+            ("port", "PORT", self.address().port().to_string()),
             ("database_host", "PGHOST", HOST.into()),
             ("database_port", "PGPORT", port.to_string()),
             ("database_name", "PGDATABASE", database.into()),
@@ -186,6 +177,7 @@ impl Slot {
             name: database.into(),
             user: USER.into(),
             password: password.into(),
+            kept_names: [shared.file.database_names(), shared.guard.databases.different_names()].concat(),
         };
         // A later entry wins.
         let mut env = Vec::from_iter(given.into_iter().map(|(_, name, value)| (name.to_owned(), value)));
@@ -213,14 +205,41 @@ impl Slot {
 
     /// Whether the process accepts connections. One that listens on `localhost` may do so only with IPv6.
     pub async fn accepts(&mut self) -> bool {
-        for address in loopback(self.address.port()) {
+        for address in loopback(self.address().port()) {
             if TcpStream::connect(address).await.is_ok() {
-                self.address = address;
+                self.address.set(address);
                 return true;
             }
         }
         false
     }
+}
+
+/// Opens the ports of [`Slot::http_ports`] that the file names.
+async fn listen_for_calls(
+    ports: &Ports,
+    cast: &Cast,
+    shared: &Shared,
+) -> io::Result<Vec<(String, u16, &'static str)>> {
+    const URL_START: &str = "http://127.0.0.1:";
+    let (file, mut opened) = (&shared.file, Vec::new());
+    for (index, service) in file.services.iter().enumerate().filter(|(index, _)| file.is_called(*index)) {
+        let process = cast.callee_for(ports.origin().process, index);
+        let callee =
+            Callee { service: service.name.clone(), process, address: Rc::clone(&shared.addresses[process]) };
+        let port =
+            ports.listen(move |stream, reporter| calls::serve(stream, reporter, callee.clone())).await?;
+        let [url, number] = addresses_of(&service.name);
+        opened.extend([(url, port, URL_START), (number, port, "")]);
+    }
+    if file.names("schema_registry") {
+        let registry = Rc::clone(&shared.registry);
+        let port = ports
+            .listen(move |stream, reporter| registry::serve(stream, reporter, Rc::clone(&registry)))
+            .await?;
+        opened.push(("schema_registry".into(), port, URL_START));
+    }
+    Ok(opened)
 }
 
 fn loopback(port: u16) -> [SocketAddr; 2] {

@@ -38,6 +38,7 @@ async fn read_catalog() -> (Vec<Row>, Vec<TableInfo>) {
         .await
         .unwrap();
     let tables = tables.into_iter().map(|(oid, name, columns, key)| TableInfo {
+        database: 0,
         oid: oid as u32,
         sql: name.clone(),
         name,
@@ -49,7 +50,10 @@ async fn read_catalog() -> (Vec<Row>, Vec<TableInfo>) {
 
 pub fn analysis(invariants: &[&str]) -> Analysis {
     let tables: Vec<_> = CATALOG.1.iter().cloned().map(Rc::new).collect();
-    Analysis::new(Schema::from_rows(CATALOG.0.clone(), &tables), invariants)
+    Analysis::new(
+        Schema::from_rows(CATALOG.0.clone(), &tables),
+        &Vec::from_iter(invariants.iter().map(|sql| (0, *sql))),
+    )
 }
 
 pub fn table(name: &str) -> Rc<TableInfo> {
@@ -76,7 +80,7 @@ pub struct Script {
 
 impl Script {
     pub fn push(&mut self, actor: usize, body: StepBody) -> &mut Self {
-        self.steps.push(Step { actor, line: 1, attempt: 1, body });
+        self.steps.push(Step { actor, line: 1, attempt: 1, process: 0, body });
         self
     }
 
@@ -89,6 +93,7 @@ impl Script {
         let transaction = self.ended[actor] * self.ended.len() + actor;
         self.ended[actor] += usize::from(end.is_some());
         let statement = Statement {
+            database: 0,
             source: sql.into(),
             parameters: Vec::new(),
             sql: sql.to_owned(),

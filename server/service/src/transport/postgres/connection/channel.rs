@@ -15,10 +15,10 @@ use crate::transport::{
 
 impl Connection {
     pub(super) fn describe(&self, unit: &Unit) -> Operation {
-        let shape = match unit.facts() {
+        let shape = self.proxy.shape_here(match unit.facts() {
             Some(facts) => facts.shape,
             None => hash(implicit_text(unit)),
-        };
+        });
         Operation {
             number: self.operation.map_or(1, |(last, _)| last.number + 1),
             kind: match unit.statements().iter().filter(|facts| facts.role == Role::Data).count() {
@@ -63,6 +63,7 @@ impl Connection {
             sql: implicit.map_or_else(|| self.transaction.unshown_begin.clone() + unit.text(), str::to_owned),
             role,
             is_implicit: implicit.is_some(),
+            database: self.proxy.database,
             connection: self.link.id,
             transaction: self.transaction.number.unwrap_or_default(),
             has_snapshot: self.has_snapshot(),
@@ -82,6 +83,7 @@ impl Connection {
         let unit = self.unit().filter(|unit| unit.executes)?;
         unit.facts().filter(|facts| facts.role == Role::Data || facts.role == Role::Procedure)?;
         Some(SqlProbe {
+            database: self.proxy.database,
             source: unit.source(),
             parameter_types: unit.parameter_types(),
             bind: unit.bind.clone(),

@@ -54,6 +54,7 @@ impl Channel for Exchange {
     fn step(&self) -> Option<StepBody> {
         if self.is_call() {
             return Some(StepBody::Call(Http {
+                service: None,
                 method: "POST".into(),
                 target: self.text.to_string(),
                 body: String::new(),
@@ -62,6 +63,7 @@ impl Channel for Exchange {
         }
         let (Outcome { rows, changes, error, .. }, is_finished) = (&self.outcome, self.stage == Stage::Done);
         Some(StepBody::Statement(Box::new(Statement {
+            database: 0,
             source: Rc::clone(&self.text),
             parameters: Vec::new(),
             sql: self.text.to_string(),

@@ -15,6 +15,7 @@ use serde_json::{Value as Json, json};
 use super::Load;
 use crate::analysis::access::Schema;
 use crate::database::{Loaded, SetupKey, Tables, Traces};
+use crate::file::Invariant;
 use crate::step::edits::Edit;
 use crate::step::hash;
 use crate::step::rows::{ColumnInfo, Row, RowChange, TableDifference, TableInfo};
@@ -142,6 +143,7 @@ impl Memory {
             };
             let columns = self.query(&format!("select name, type from pragma_table_info('{name}')")).unwrap();
             Rc::new(TableInfo {
+                database: 0,
                 oid,
                 sql: name.clone(),
                 name,
@@ -183,15 +185,15 @@ impl Store for Database {
         None
     }
 
-    async fn load_setup(&mut self, _: &SetupKey) -> Result<Loaded, Failure> {
+    async fn load_setup(&mut self, _: usize, _: &SetupKey) -> Result<Loaded, Failure> {
         Ok(Loaded::Miss)
     }
 
-    async fn store_setup(&mut self, _: &SetupKey, _: &Traces) -> Option<String> {
+    async fn store_setup(&mut self, _: usize, _: &SetupKey, _: &Traces) -> Option<String> {
         None
     }
 
-    async fn set_up(&mut self, sql: &str) -> Result<Option<SetupError>, Failure> {
+    async fn set_up(&mut self, _: usize, sql: &str) -> Result<Option<SetupError>, Failure> {
         self.memory.batch(sql);
         Ok(None)
     }
@@ -230,7 +232,7 @@ impl Store for Database {
         self.memory.written.take()
     }
 
-    fn take_preparations(&mut self) -> Vec<(ChannelId, Rc<str>)> {
+    fn take_preparations(&mut self) -> Vec<(usize, ChannelId, Rc<str>)> {
         Vec::new()
     }
 
@@ -276,7 +278,7 @@ impl Store for Database {
         Ok(())
     }
 
-    async fn query(&mut self, sql: &str) -> Result<Result<Vec<Row>, SetupError>, Failure> {
+    async fn query(&mut self, _: usize, sql: &str) -> Result<Result<Vec<Row>, SetupError>, Failure> {
         let sql = sql.replace("pg_catalog.pg_stat_user_tables", "sqlite_schema");
         Ok(Ok(self.memory.query(&sql).unwrap()))
     }
@@ -295,7 +297,12 @@ impl Store for Database {
         Ok(())
     }
 
-    async fn invariant(&mut self, name: &str, sql: &str) -> Result<Result<Checked, SetupError>, Failure> {
+    async fn invariant(
+        &mut self,
+        _: usize,
+        invariant: &Invariant,
+    ) -> Result<Result<Checked, SetupError>, Failure> {
+        let (name, sql) = (&invariant.name, &invariant.sql.text);
         self.load.wait().await;
         let holds = self.memory.query(sql).unwrap() == [[Some("1".to_owned())]];
         Ok(Ok((InvariantResult { name: name.into(), returned: holds.to_string() }, None)))

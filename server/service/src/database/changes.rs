@@ -1,0 +1,169 @@
+//! Collects the rows that are inserted into the tables of `[[cdc]]`, as a reader of the write-ahead log would see them.
+//!
+//! A deferred trigger copies each row as its transaction commits. So a row that was rolled back is missing, a row that was
+//! deleted again is there, and the time of the copy gives the order of the commits.
+
+use std::collections::BTreeMap;
+
+use postgres_protocol::escape::escape_literal;
+use script::Failure;
+use script::external::ExternalDatabase;
+use script::text::clip;
+
+use super::{Result, number, unexpected};
+use crate::file::{Cdc, failure_at};
+
+const SCHEMA: &str = "_interleave_cdc";
+
+/// A row of the table of one `[[cdc]]`.
+pub struct Inserted {
+    /// An index into the file's.
+    pub cdc: usize,
+    /// By column.
+    pub cells: BTreeMap<String, Option<String>>,
+    /// The payload is `bytea`, and its cell is in the hex format.
+    pub is_binary: bool,
+}
+
+struct Watched {
+    /// Quoted and qualified.
+    table: String,
+    has_binary_payload: bool,
+}
+
+#[derive(Default)]
+pub(super) struct Changes {
+    /// By the index of their `[[cdc]]`.
+    watched: BTreeMap<usize, Watched>,
+    /// The places of the copies that were taken. The broker limits their number.
+    taken: Vec<String>,
+}
+
+impl Changes {
+    /// The rows that the table has come first, as in a connector's snapshot.
+    pub(super) async fn install(
+        &mut self,
+        external: &mut ExternalDatabase,
+        index: usize,
+        cdc: &Cdc,
+    ) -> Result<()> {
+        let watched = inspect(external, cdc).await?;
+        let objects = if self.watched.is_empty() { objects() } else { String::new() };
+        let (table, trigger) = (&watched.table, trigger(index, &watched.table));
+        let snapshot = format!(
+            "insert into {SCHEMA}.copies select {index}, clock_timestamp(), to_json(t.*) from {table} t"
+        );
+        if let Some(error) = external.set_up(&format!("{objects} {trigger} {snapshot}")).await? {
+            let cause = format!("the changes of {} cannot be captured: {}", clip(&cdc.table), error.message);
+            return Err(failure_at(cdc.line, cause));
+        }
+        self.watched.insert(index, watched);
+        Ok(())
+    }
+
+    /// Our objects must be no part of the saved state.
+    pub(super) async fn uninstall(&mut self, external: &mut ExternalDatabase) -> Result<()> {
+        self.taken.clear();
+        if self.watched.is_empty() {
+            return Ok(());
+        }
+        external.set_up(&format!("drop schema {SCHEMA} cascade")).await?.map_or(Ok(()), |_| Err(unexpected()))
+    }
+
+    pub(super) async fn reinstall(&self, external: &mut ExternalDatabase) -> Result<()> {
+        if self.watched.is_empty() {
+            return Ok(());
+        }
+        let triggers = self.watched.iter().map(|(index, watched)| trigger(*index, &watched.table));
+        external.own_query(&(objects() + &String::from_iter(triggers))).await.map(drop)
+    }
+
+    pub(super) async fn clear(&mut self, external: &mut ExternalDatabase) -> Result<()> {
+        self.taken.clear();
+        if self.watched.is_empty() {
+            return Ok(());
+        }
+        external.own_query(&format!("delete from {SCHEMA}.copies")).await.map(drop)
+    }
+
+    pub(super) async fn take(&mut self, external: &mut ExternalDatabase) -> Result<Vec<Inserted>> {
+        if self.watched.is_empty() {
+            return Ok(Vec::new());
+        }
+        let taken = Vec::from_iter(self.taken.iter().map(|place| format!("\"{place}\""))).join(",");
+        let sql = format!(
+            "select ctid, cdc, (select json_object_agg(key, value) from json_each_text(cells)) from {SCHEMA}.copies
+             where ctid <> all('{{{taken}}}'::tid[]) order by max(copied) over (partition by xmin::text), copied, ctid"
+        );
+        let rows = external.query(&sql).await?.map_err(|error| {
+            Failure::Engine(format!("The rows for [[cdc]] cannot be read: {}.", error.message))
+        })?;
+        let mut inserted = Vec::new();
+        for row in rows {
+            let [Some(place), Some(cdc), Some(cells)] = &row[..] else { return Err(unexpected()) };
+            self.taken.push(place.clone());
+            let cdc = number(cdc)?;
+            inserted.push(Inserted {
+                cdc,
+                cells: serde_json::from_str(cells).map_err(|_| unexpected())?,
+                is_binary: self.watched.get(&cdc).is_some_and(|watched| watched.has_binary_payload),
+            });
+        }
+        Ok(inserted)
+    }
+}
+
+/// Fails unless the table is there, with the columns that are needed.
+async fn inspect(external: &mut ExternalDatabase, cdc: &Cdc) -> Result<Watched> {
+    let sql = format!(
+        "select format('%I.%I', nspname, relname), attname, atttypid = 'bytea'::regtype or null
+         from pg_class c join pg_namespace n on n.oid = relnamespace join pg_attribute on attrelid = c.oid
+         where c.oid = to_regclass({}) and relkind in ('r', 'p') and attnum > 0 and not attisdropped order by attnum",
+        escape_literal(&cdc.table)
+    );
+    let rows = external.query(&sql).await?.unwrap_or_default();
+    let name = clip(&cdc.table);
+    let Some(table) = rows.first().and_then(|row| row[0].clone()) else {
+        let cause = format!(
+            "[[cdc]] finds no table {name}; check the keys table and database, and write schema.table outside the schema public"
+        );
+        return Err(failure_at(cdc.line, cause));
+    };
+    let columns = Vec::from_iter(rows.iter().filter_map(|row| row[1].as_deref()));
+    if let Some(missing) = cdc.columns().iter().find(|column| !columns.contains(&column.as_str())) {
+        let cause = format!(
+            "the table {name} has no column {}; name its own with id_column, type_column, key_column and payload_column. \
+             It has {}",
+            clip(missing),
+            columns.join(", ")
+        );
+        return Err(failure_at(cdc.line, cause));
+    }
+    let is_binary =
+        |row: &Vec<Option<String>>| row[1].as_ref() == Some(&cdc.payload_column) && row[2].is_some();
+    Ok(Watched { table, has_binary_payload: rows.iter().any(is_binary) })
+}
+
+/// As in the log of row changes, there is no index and no sequence.
+fn objects() -> String {
+    format!(
+        "create schema {SCHEMA};
+         create unlogged table {SCHEMA}.copies (cdc int, copied timestamptz, cells json);
+         grant usage on schema {SCHEMA} to public;
+         grant all on {SCHEMA}.copies to public;
+         create function {SCHEMA}.copy_row() returns trigger language plpgsql set bytea_output = hex as $$
+         begin
+             insert into {SCHEMA}.copies values (tg_argv[0]::int, pg_catalog.clock_timestamp(), pg_catalog.to_json(new));
+             return null;
+         end $$;"
+    )
+}
+
+fn trigger(index: usize, table: &str) -> String {
+    format!(
+        r#"create constraint trigger "!interleave_cdc_{index}" after insert on {table}
+           deferrable initially deferred for each row
+           when (pg_catalog.current_setting('interleave.is_paused', true) is distinct from 'on')
+           execute function {SCHEMA}.copy_row({index});"#
+    )
+}

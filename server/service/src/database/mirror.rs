@@ -1,0 +1,223 @@
+//! Lets an invariant read several databases: `orders.purchase` is the table `purchase` of the database `orders`.
+//!
+//! Such an invariant runs in a scratch database of its own, which has a schema for each database, and copies of the tables
+//! and views that the invariants name. The user's databases may have schemas of the same names.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use postgres_protocol::escape::{escape_identifier, escape_literal};
+use script::text::clip;
+use sqlparser::dialect::PostgreSqlDialect;
+use sqlparser::tokenizer::{Token, Tokenizer};
+
+use super::{Database, Result, log, unexpected};
+use crate::file::{Invariant, Parts, failure_at};
+use crate::step::hash;
+
+/// A table or a view, and its copy.
+struct Relation {
+    database: usize,
+    /// Both are quoted and qualified.
+    source: String,
+    copy: String,
+    /// A hash of the rows that the copy has.
+    rows: Option<u64>,
+}
+
+/// What the catalog says about a relation.
+struct Found {
+    source: String,
+    /// Each with its type, which may be one of `enums`.
+    columns: Vec<(String, String)>,
+    /// By name: the labels of each, in SQL.
+    enums: BTreeMap<String, String>,
+}
+
+#[derive(Default)]
+pub struct Mirror {
+    /// Present if an invariant needs it.
+    pub database: Option<Database>,
+    relations: Vec<Relation>,
+    /// By the index of such an invariant: the schema of its own database, and the indexes of its relations.
+    invariants: BTreeMap<usize, (String, BTreeSet<usize>)>,
+}
+
+impl Mirror {
+    /// Call it when the databases have their tables. Later calls change nothing.
+    pub async fn prepare(&mut self, url: &str, file: &Parts, databases: &mut [Database]) -> Result<()> {
+        if self.database.is_some() || file.databases.is_empty() {
+            return Ok(());
+        }
+        let mut statements = Vec::new();
+        for (index, invariant) in file.invariants.iter().enumerate() {
+            self.add(index, invariant, file, databases, &mut statements).await?;
+        }
+        if self.invariants.is_empty() {
+            return Ok(());
+        }
+        let mirror = self.database.insert(Database::create(url).await?);
+        if let Some(error) = mirror.set_up(&statements.join(";\n")).await? {
+            let cause = format!("the tables of an invariant cannot be copied: {}", error.message);
+            return Err(failure_at(file.invariants[0].sql.line, cause));
+        }
+        mirror.save().await.map(drop)
+    }
+
+    /// Adds the statements that create what an invariant needs, if it names a database.
+    async fn add(
+        &mut self,
+        index: usize,
+        invariant: &Invariant,
+        file: &Parts,
+        databases: &mut [Database],
+        statements: &mut Vec<String>,
+    ) -> Result<()> {
+        let (own, names) = (invariant.database, names_in(&invariant.sql.text));
+        let (mut wanted, mut is_qualified) = (Vec::new(), false);
+        for (qualifier, name) in &names {
+            let is_it =
+                |declared: &String| qualifier.as_ref().is_some_and(|it| it.eq_ignore_ascii_case(declared));
+            let named = file.database_names().iter().position(is_it);
+            let database = named.unwrap_or(own);
+            let schema = qualifier.as_ref().unwrap_or(&file.databases[own].name);
+            let own_schema = qualifier.as_deref().filter(|_| named.is_none());
+            let mut found = find(&mut databases[database], own_schema, name).await?;
+            if found.len() > 1 && named.is_some() {
+                let cause = format!(
+                    "several schemas of {schema} have a table {}; create a view of the right one in the setup",
+                    clip(name)
+                );
+                return Err(failure_at(invariant.sql.line, cause));
+            }
+            is_qualified |= named.is_some() && found.len() == 1;
+            wanted.extend(
+                found.pop().filter(|_| found.is_empty()).map(|found| (database, schema, name, found)),
+            );
+        }
+        if !is_qualified {
+            return Ok(());
+        }
+        let mut relations = BTreeSet::new();
+        for (database, schema, name, found) in wanted {
+            let schema = escape_identifier(schema);
+            let copy = format!("{schema}.{}", escape_identifier(name));
+            if !self.relations.iter().any(|known| known.copy == copy) {
+                for statement in found.definition(&schema, &copy) {
+                    statements.extend((!statements.contains(&statement)).then_some(statement));
+                }
+                self.relations.push(Relation {
+                    database,
+                    source: found.source,
+                    copy: copy.clone(),
+                    rows: None,
+                });
+            }
+            relations.extend(self.relations.iter().position(|known| known.copy == copy));
+        }
+        self.invariants.insert(index, (escape_identifier(&file.databases[own].name), relations));
+        Ok(())
+    }
+
+    pub fn has(&self, invariant: usize) -> bool {
+        self.invariants.contains_key(&invariant)
+    }
+
+    /// Copies what an invariant reads, and returns the database in which it runs.
+    pub async fn fill(
+        &mut self,
+        invariant: usize,
+        line: usize,
+        databases: &mut [Database],
+    ) -> Result<&mut Database> {
+        let (mirror, (schema, relations)) =
+            self.database.as_mut().zip(self.invariants.get(&invariant)).ok_or_else(unexpected)?;
+        let mut sql = format!("set search_path = {schema}, public; {};", log::PAUSE);
+        for index in relations {
+            let Relation { database, source, copy, rows } = &mut self.relations[*index];
+            let read = format!("select coalesce(array_agg(row(t.*)::text), '{{}}')::text from {source} t");
+            let answer = databases[*database].query(&read).await?.map_err(|error| {
+                let cause = format!(
+                    "{copy} cannot be copied for an invariant across databases: {}. Name a view with fewer rows",
+                    error.message
+                );
+                failure_at(line, cause)
+            })?;
+            let text = answer.into_iter().flatten().flatten().next().ok_or_else(unexpected)?;
+            if rows.replace(hash(&text)) != Some(hash(&text)) {
+                sql += &format!(
+                    "truncate {copy}; insert into {copy} select (saved).* from (
+                         select cells::{copy} as saved from unnest({}::text[]) cells offset 0) copied;",
+                    escape_literal(&text)
+                );
+            }
+        }
+        mirror.external.own_query(&sql).await?;
+        Ok(mirror)
+    }
+}
+
+impl Found {
+    fn definition(&self, schema: &str, copy: &str) -> Vec<String> {
+        let mut statements = vec![format!("create schema if not exists {schema}")];
+        let enums = self.enums.iter();
+        statements
+            .extend(enums.map(|(name, labels)| format!("create type {schema}.{name} as enum ({labels})")));
+        let column = |(name, kind): &(String, String)| match self.enums.contains_key(kind) {
+            true => format!("{name} {schema}.{kind}"),
+            false => format!("{name} {kind}"),
+        };
+        let columns = Vec::from_iter(self.columns.iter().map(column)).join(", ");
+        statements.push(format!("create table {copy} ({columns})"));
+        statements
+    }
+}
+
+/// The relations that a name may mean: that of the search path, or else those of all schemas. A domain becomes its base
+/// type, and a type of an extension becomes text.
+async fn find(database: &mut Database, schema: Option<&str>, name: &str) -> Result<Vec<Found>> {
+    let (schema, name) = (schema.map_or("nspname".into(), escape_literal), escape_literal(name));
+    let sql = format!(
+        "with named as (
+            select c.oid, format('%I.%I', nspname, relname) as source, pg_table_is_visible(c.oid) as is_visible
+            from pg_class c join pg_namespace n on n.oid = relnamespace
+            where relname = {name} and nspname = {schema} and relkind in ('r', 'p', 'v', 'm')
+                and nspname !~ '^(pg_|_interleave|interleave$|information_schema$)'
+        )
+        select source, quote_ident(attname),
+            case when t.typtype = 'e' then quote_ident(t.typname)
+                when t.oid < 16384 then format_type(t.oid, case when t.oid = atttypid then atttypmod end)
+                when t.typcategory = 'A' then 'text[]' else 'text' end,
+            (select string_agg(quote_literal(enumlabel), ', ' order by enumsortorder) from pg_enum where enumtypid = t.oid)
+        from named join pg_attribute on attrelid = named.oid and attnum > 0 and not attisdropped
+            join pg_type own on own.oid = atttypid join pg_type t on t.oid = coalesce(nullif(own.typbasetype, 0), own.oid)
+        where is_visible or not exists (select from named where is_visible) order by source, attnum"
+    );
+    let rows = database.query(&sql).await?.map_err(|_| unexpected())?;
+    let mut all = Vec::new();
+    for rows in rows.chunk_by(|one, other| one[0] == other[0]) {
+        let source = rows[0][0].clone().ok_or_else(unexpected)?;
+        let mut found = Found { source, columns: Vec::new(), enums: BTreeMap::new() };
+        for row in rows {
+            let [_, Some(column), Some(kind), labels] = &row[..] else { return Err(unexpected()) };
+            found.columns.push((column.clone(), kind.clone()));
+            found.enums.extend(labels.clone().map(|labels| (kind.clone(), labels)));
+        }
+        all.push(found);
+    }
+    Ok(all)
+}
+
+/// The names in a query, each with the name before its dot.
+fn names_in(sql: &str) -> BTreeSet<(Option<String>, String)> {
+    let mut tokens = Tokenizer::new(&PostgreSqlDialect {}, sql).tokenize().unwrap_or_default();
+    tokens.retain(|token| !matches!(token, Token::Whitespace(_)));
+    let name = |index: usize| match &tokens[index] {
+        Token::Word(word) if word.quote_style.is_some() => Some(word.value.clone()),
+        Token::Word(word) => Some(word.value.to_lowercase()),
+        _ => None,
+    };
+    let qualifier =
+        |index: usize| index.checked_sub(2).filter(|_| tokens[index - 1] == Token::Period).and_then(name);
+    let names = (0..tokens.len()).filter(|index| tokens.get(index + 1) != Some(&Token::Period));
+    names.filter_map(|index| Some((qualifier(index), name(index)?))).collect()
+}

@@ -1,0 +1,114 @@
+//! Reads the `[[cdc]]`s, whose defaults are those of Debezium's outbox event router.
+
+use script::ScriptError;
+use script::text::clip;
+
+use super::bases::Top;
+use super::programs::Declared;
+use super::sections::each;
+use super::table::{Table, Value, suggest};
+use super::template;
+use crate::limits::CAPTURED_TABLES_MAX;
+use crate::step::rows::TableInfo;
+
+const KEYS: [&str; 10] = [
+    "database",
+    "table",
+    "topic",
+    "id_column",
+    "type_column",
+    "key_column",
+    "payload_column",
+    "headers",
+    "converter",
+    "expand_json",
+];
+const CONVERTERS: [&str; 3] = ["string", "json", "json-with-schema"];
+/// In a topic, it stands for the column of `type_column`.
+const TYPE_COLUMN: &str = "aggregatetype";
+
+/// A table whose inserted rows are published to Kafka.
+#[derive(Debug, Clone)]
+pub struct Cdc {
+    pub line: usize,
+    pub database: usize,
+    /// As SQL would name it.
+    pub table: String,
+    /// Its placeholders are columns.
+    pub topic: String,
+    pub key_column: String,
+    pub payload_column: String,
+    /// Each with its column. The first is `id`.
+    pub headers: Vec<(String, String)>,
+    pub converter: Converter,
+    /// A converter for JSON writes the payload as a value, and not as a string.
+    pub expands_json: bool,
+}
+
+/// How Kafka Connect would write the payload.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Converter {
+    /// As it is.
+    String,
+    Json,
+    /// In an object with `schema` and `payload`.
+    JsonWithSchema,
+}
+
+impl Cdc {
+    /// Whether a table, or a partition of it, may be the one that it means.
+    pub fn may_name(&self, table: &TableInfo) -> bool {
+        let has_column = |name: &String| table.columns.iter().any(|column| column.name == *name);
+        table.database == self.database && self.columns().iter().all(has_column)
+    }
+
+    /// Those that the table must have.
+    pub fn columns(&self) -> Vec<String> {
+        let of_headers = self.headers.iter().map(|(_, column)| column);
+        let named = of_headers.chain([&self.key_column, &self.payload_column]).cloned();
+        named.chain(template::names(&self.topic)).collect()
+    }
+}
+
+pub fn all(top: &Top<'_>, declared: &Declared) -> Result<Vec<Cdc>, ScriptError> {
+    let tables = top.list("cdc", "[[cdc]]", &KEYS)?;
+    if let Some(table) = tables.get(CAPTURED_TABLES_MAX) {
+        return Err(table.error(format!("there are more than the limit of {CAPTURED_TABLES_MAX} [[cdc]]s")));
+    }
+    each(&tables, |table| one(table, declared))
+}
+
+fn one(table: &Table<'_>, declared: &Declared) -> Result<Cdc, ScriptError> {
+    let text = |key, default: &str| match table.get(key) {
+        Some(value) => value.located().map(|found| found.text),
+        None => Ok(default.to_owned()),
+    };
+    let header = |value: &Value<'_>| Ok((value.key.to_owned(), value.located()?.text));
+    let placeholder = |column: &str| format!("{{{{{column}}}}}");
+    let topic = text("topic", &format!("outbox.event.{}", placeholder(TYPE_COLUMN)))?;
+    Ok(Cdc {
+        line: table.line(),
+        database: declared.database(table)?.unwrap_or(0),
+        table: table.required("table")?.located()?.text,
+        topic: topic.replace(&placeholder(TYPE_COLUMN), &placeholder(&text("type_column", TYPE_COLUMN)?)),
+        key_column: text("key_column", "aggregateid")?,
+        payload_column: text("payload_column", "payload")?,
+        headers: [vec![("id".into(), text("id_column", "id")?)], each(&table.pairs("headers")?, header)?]
+            .concat(),
+        converter: table.get("converter").map_or(Ok(Converter::String), |value| converter(&value))?,
+        expands_json: table.flag("expand_json")?,
+    })
+}
+
+fn converter(value: &Value<'_>) -> Result<Converter, ScriptError> {
+    match value.string()? {
+        "string" => Ok(Converter::String),
+        "json" => Ok(Converter::Json),
+        "json-with-schema" => Ok(Converter::JsonWithSchema),
+        name => Err(value.error(format!(
+            "there is no converter {:?}; {}",
+            clip(name),
+            suggest(name, &CONVERTERS)
+        ))),
+    }
+}

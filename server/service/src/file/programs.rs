@@ -1,0 +1,200 @@
+//! Reads the services, the workers and the databases, and resolves their names.
+
+use std::time::Duration;
+
+use script::ScriptError;
+use script::text::clip;
+
+use super::bases::Top;
+use super::sections::{NAME_CHARACTERS_MAX, Names, each, setup_of};
+use super::table::{Table, Value, suggest};
+use super::template::{self, PROCESS_NAMES};
+use super::{DeclaredDatabase, Launch, Located, Parts, Read, Service, Worker, error_at, request};
+use crate::limits::{DATABASES_MAX, SERVICE_PROCESSES_MAX, SERVICES_MAX, SESSIONS_MAX};
+
+const START_SECONDS: usize = 30;
+const SERVICE_KEYS: [&str; 7] = ["name", "command", "env", "ready", "processes", "start_seconds", "database"];
+const DATABASE_KEYS: [&str; 5] = ["name", "command", "sql_file", "sql", "cache"];
+/// That of a `[service]` without one.
+const SERVICE_NAME: &str = "service";
+
+/// The names to which other tables of the file may refer.
+pub struct Declared {
+    services: Vec<String>,
+    databases: Vec<String>,
+}
+
+impl Declared {
+    pub fn of(top: &Top<'_>) -> Result<Self, ScriptError> {
+        let services = match &service_tables(top)?[..] {
+            [only] if only.get("name").is_none() => vec![SERVICE_NAME.to_owned()],
+            tables => names(tables, "service", SERVICES_MAX)?,
+        };
+        let tables = database_tables(top)?;
+        let databases = names(&tables, "database", DATABASES_MAX)?;
+        // An invariant names a database as if it were a schema.
+        let is_reserved = |name: &str| name == "interleave" || name.starts_with("pg_");
+        if let Some(index) = databases.iter().position(|name| is_reserved(&name.to_lowercase())) {
+            return Err(
+                tables[index].error(format!("the name {} is taken; choose another", databases[index]))
+            );
+        }
+        Ok(Self { services, databases })
+    }
+
+    /// The service that a table's key `service` names, or else the first.
+    pub fn service(&self, table: &Table<'_>) -> Result<usize, ScriptError> {
+        table.get("service").map_or(Ok(0), |value| find(&value, &self.services, "service"))
+    }
+
+    /// The database that a table's key `database` names.
+    pub fn database(&self, table: &Table<'_>) -> Result<Option<usize>, ScriptError> {
+        let value = table.get("database").filter(|value| !value.is_false());
+        value.map(|value| find(&value, &self.databases, "database")).transpose()
+    }
+
+    /// Fails if a command or a variable has a placeholder that is not known.
+    fn check_placeholders(&self, value: &Value<'_>) -> Result<(), ScriptError> {
+        let addresses = Vec::from_iter(self.services.iter().flat_map(|name| template::addresses_of(name)));
+        for name in template::names(&value.json()?.to_string()) {
+            if let Some((_, service)) = name.split_once(':').filter(|_| !addresses.contains(&name)) {
+                return Err(unknown(value, service, &self.services, "service"));
+            }
+        }
+        let known = PROCESS_NAMES.into_iter().chain(addresses.iter().map(String::as_str));
+        template::check(value, &Vec::from_iter(known)).map(drop)
+    }
+
+    pub fn command(&self, value: &Value<'_>) -> Result<Located, ScriptError> {
+        self.check_placeholders(value)?;
+        value.located()
+    }
+
+    /// Without the key `database`, a program gets the database of its own name.
+    fn launch(&self, table: &Table<'_>, name: &str) -> Result<Launch, ScriptError> {
+        let variable = |value: &Value<'_>| {
+            self.check_placeholders(value)?;
+            let text = value.scalar()?;
+            if value.key.is_empty() || value.key.contains(['=', '\0']) || text.contains('\0') {
+                return Err(value.error(format!("{:?} cannot be an environment variable", clip(value.key))));
+            }
+            Ok((value.key.to_owned(), text))
+        };
+        let start_seconds = table.number("start_seconds", 1..=3_600)?.unwrap_or(START_SECONDS);
+        Ok(Launch {
+            command: self.command(&table.required("command")?)?,
+            env: each(&table.pairs("env")?, variable)?,
+            folder: table.folder().to_owned(),
+            start_timeout: Duration::from_secs(start_seconds as u64),
+            database: self.database(table)?.or(self.databases.iter().position(|known| known == name)),
+            has_no_database: table.get("database").is_some_and(|value| value.is_false()),
+        })
+    }
+}
+
+fn service_tables<'a>(top: &Top<'a>) -> Result<Vec<Table<'a>>, ScriptError> {
+    match top.get("service") {
+        Some(value) if value.items().is_err() => Ok(vec![value.table("[service]", &SERVICE_KEYS)?]),
+        _ => top.list("service", "[[service]]", &SERVICE_KEYS),
+    }
+}
+
+fn database_tables<'a>(top: &Top<'a>) -> Result<Vec<Table<'a>>, ScriptError> {
+    top.list("database", "[[database]]", &DATABASE_KEYS)
+}
+
+/// `kind` is what a message calls one of the tables.
+fn names(tables: &[Table<'_>], kind: &str, limit: usize) -> Result<Vec<String>, ScriptError> {
+    if let Some(table) = tables.get(limit) {
+        let cause = format!("there are more than the limit of {limit} {kind}s; test a part of the system");
+        return Err(table.error(cause));
+    }
+    let mut names: Vec<String> = Vec::new();
+    for table in tables {
+        let value = table.required("name")?;
+        let name = value.string()?;
+        if !template::is_name(name) || name.len() > NAME_CHARACTERS_MAX {
+            return Err(value.expected(&format!("1 to {NAME_CHARACTERS_MAX} letters, digits, _ and -")));
+        } else if names.iter().any(|earlier| earlier.eq_ignore_ascii_case(name)) {
+            return Err(value.error(format!("the name {name} is taken; choose another")));
+        }
+        names.push(name.to_owned());
+    }
+    Ok(names)
+}
+
+fn find(value: &Value<'_>, known: &[String], kind: &str) -> Result<usize, ScriptError> {
+    let name = value.string()?;
+    known.iter().position(|known| known == name).ok_or_else(|| unknown(value, name, known, kind))
+}
+
+fn unknown(value: &Value<'_>, name: &str, known: &[String], kind: &str) -> ScriptError {
+    let advice = match known {
+        [] => format!("add a [[{kind}]] with that name"),
+        _ => suggest(name, &Vec::from_iter(known.iter().map(String::as_str))),
+    };
+    value.error(format!("there is no {kind} {:?}; {advice}", clip(name)))
+}
+
+pub fn databases(
+    top: &Top<'_>,
+    declared: &Declared,
+    read: Read<'_>,
+) -> Result<Vec<DeclaredDatabase>, ScriptError> {
+    let mut databases = Vec::new();
+    for (table, name) in database_tables(top)?.iter().zip(&declared.databases) {
+        databases.push(DeclaredDatabase { name: name.clone(), setup: setup_of(table, declared, read)? });
+    }
+    Ok(databases)
+}
+
+/// Call [`count_processes`] once the sessions are known.
+pub fn services(top: &Top<'_>, declared: &Declared) -> Result<Vec<Service>, ScriptError> {
+    let mut services = Vec::new();
+    for (table, name) in service_tables(top)?.iter().zip(&declared.services) {
+        let ready = |value| template::check(&value, &[]).and(request::path(&value));
+        services.push(Service {
+            name: name.clone(),
+            launch: declared.launch(table, name)?,
+            ready: table.get("ready").map(ready).transpose()?,
+            processes: table.number("processes", 1..=SESSIONS_MAX)?.unwrap_or(0),
+        });
+    }
+    Ok(services)
+}
+
+/// By default each session has a process of its own. Only a service that others call has use for more.
+pub fn count_processes(file: &mut Parts) -> Result<(), ScriptError> {
+    let mut total = 0;
+    for index in 0..file.services.len() {
+        let (clients, is_called) = (file.clients_of(index).count().max(1), file.is_called(index));
+        let service = &mut file.services[index];
+        if service.processes == 0 || service.processes > clients && !is_called {
+            service.processes = clients;
+        }
+        total += service.processes;
+        if total > SERVICE_PROCESSES_MAX {
+            let cause = format!(
+                "the services have more than the limit of {SERVICE_PROCESSES_MAX} processes; lower the key processes"
+            );
+            return Err(error_at(service.launch.command.line, cause));
+        }
+    }
+    Ok(())
+}
+
+pub fn workers(top: &Top<'_>, declared: &Declared, names: &mut Names) -> Result<Vec<Worker>, ScriptError> {
+    let keys = ["name", "command", "env", "copies", "reaper", "start_seconds", "database"];
+    let mut workers = Vec::new();
+    for table in top.list("worker", "[[worker]]", &keys)? {
+        let copies = table.number("copies", 1..=SESSIONS_MAX)?.unwrap_or(1);
+        let name = names.claim(&table, format!("worker{}", workers.len() + 1), copies)?;
+        workers.push(Worker {
+            launch: declared.launch(&table, &name)?,
+            name,
+            copies,
+            reaper: table.get("reaper").map(|value| value.located()).transpose()?,
+        });
+    }
+    Ok(workers)
+}

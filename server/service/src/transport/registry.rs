@@ -1,0 +1,217 @@
+//! `{{schema_registry}}`: a schema registry in memory, with the calls that Confluent's serializers make.
+//!
+//! Its calls are no steps, and no reset reaches it, since clients keep the ids that it gave them. It does not check whether
+//! a schema is valid or compatible.
+
+use std::cell::RefCell;
+use std::collections::BTreeMap;
+use std::rc::Rc;
+
+use bytes::Bytes;
+use http_body_util::{BodyExt, Full, Limited};
+use hyper::body::Incoming;
+use hyper::header;
+use hyper_util::rt::TokioIo;
+use percent_encoding::percent_decode_str;
+use serde::Deserialize;
+use serde_json::{Value as Json, json};
+use tokio::net::TcpStream;
+
+use super::{Event, Reporter};
+use crate::limits::{BODY_BYTES_MAX, SCHEMAS_MAX};
+
+type Error = Box<dyn std::error::Error + Send + Sync>;
+
+/// A registry's `error_code`, whose first three digits are the status, and its message.
+type Refusal = (u32, &'static str);
+const UNKNOWN_CALL: Refusal = (404, "The stand-in for the schema registry does not have this call.");
+const UNKNOWN_SUBJECT: Refusal = (40401, "No such subject.");
+const UNKNOWN_VERSION: Refusal = (40402, "No such version.");
+const UNKNOWN_SCHEMA: Refusal = (40403, "No such schema.");
+const INVALID_SCHEMA: Refusal = (42201, "The body has no schema.");
+const FULL: Refusal = (50001, "The stand-in for the schema registry is full.");
+
+const DEFAULT_TYPE: &str = "AVRO";
+
+#[derive(Clone, Deserialize)]
+struct Schema {
+    schema: String,
+    #[serde(rename = "schemaType")]
+    kind: Option<String>,
+    references: Option<Vec<Json>>,
+}
+
+impl Schema {
+    fn kind(&self) -> &str {
+        self.kind.as_deref().unwrap_or(DEFAULT_TYPE)
+    }
+
+    fn references(&self) -> &[Json] {
+        self.references.as_deref().unwrap_or_default()
+    }
+
+    /// The layout of JSON does not count.
+    fn is_same(&self, other: &Self) -> bool {
+        let meaning = |text: &str| serde_json::from_str(text).unwrap_or_else(|_| Json::from(text));
+        self.kind() == other.kind()
+            && self.references() == other.references()
+            && meaning(&self.schema) == meaning(&other.schema)
+    }
+
+    fn to_json(&self) -> Json {
+        let mut json = json!({ "schema": self.schema });
+        if self.kind() != DEFAULT_TYPE {
+            json["schemaType"] = self.kind().into();
+        }
+        if !self.references().is_empty() {
+            json["references"] = self.references().into();
+        }
+        json
+    }
+}
+
+/// Ids and versions count from 1.
+#[derive(Default)]
+pub struct Registry {
+    schemas: Vec<Schema>,
+    /// The ids of each subject's versions.
+    subjects: BTreeMap<String, Vec<usize>>,
+}
+
+impl Registry {
+    fn answer(&mut self, method: &str, path: &[&str], body: &[u8]) -> Result<Json, Refusal> {
+        let sent = || serde_json::from_slice::<Schema>(body).map_err(|_| INVALID_SCHEMA);
+        match (method, path) {
+            ("GET", []) => Ok(json!({})),
+            ("GET", ["subjects"]) => Ok(self.subjects.keys().cloned().collect()),
+            ("POST", ["subjects", subject, "versions"]) => self.register(subject, sent()?),
+            ("POST", ["subjects", subject]) => self.look_up(subject, &sent()?),
+            ("GET", ["subjects", subject, "versions"]) => Ok((1..=self.versions(subject)?.len()).collect()),
+            ("GET", ["subjects", subject, "versions", version]) => self.version(subject, version),
+            ("GET", ["schemas", "types"]) => Ok(json!(["JSON", "PROTOBUF", DEFAULT_TYPE])),
+            ("GET", ["schemas", "ids", id]) => Ok(self.schemas[self.id(id)? - 1].to_json()),
+            ("GET", ["schemas", "ids", id, "subjects"]) => {
+                Ok(self.uses(self.id(id)?).map(|(subject, _)| subject).collect())
+            }
+            ("GET", ["schemas", "ids", id, "versions"]) => {
+                let uses = self.uses(self.id(id)?);
+                Ok(uses.map(|(subject, version)| json!({ "subject": subject, "version": version })).collect())
+            }
+            ("POST", ["compatibility", ..]) => Ok(json!({ "is_compatible": true })),
+            ("GET", ["config", ..]) => Ok(json!({ "compatibilityLevel": "NONE" })),
+            ("PUT", ["config", ..]) => serde_json::from_slice(body).map_err(|_| UNKNOWN_CALL),
+            _ => Err(UNKNOWN_CALL),
+        }
+    }
+
+    /// A schema has the same id under every subject.
+    fn register(&mut self, subject: &str, schema: Schema) -> Result<Json, Refusal> {
+        if self.look_up(subject, &schema).is_err() {
+            if self.subjects.values().map(Vec::len).sum::<usize>() >= SCHEMAS_MAX {
+                return Err(FULL);
+            }
+            let index = self.schemas.iter().position(|known| known.is_same(&schema)).unwrap_or_else(|| {
+                self.schemas.push(schema.clone());
+                self.schemas.len() - 1
+            });
+            self.subjects.entry(subject.to_owned()).or_default().push(index + 1);
+        }
+        Ok(json!({ "id": self.look_up(subject, &schema)?["id"] }))
+    }
+
+    fn look_up(&self, subject: &str, schema: &Schema) -> Result<Json, Refusal> {
+        let index = self.versions(subject)?.iter().position(|id| self.schemas[id - 1].is_same(schema));
+        self.version(subject, &(index.ok_or(UNKNOWN_SCHEMA)? + 1).to_string())
+    }
+
+    fn versions(&self, subject: &str) -> Result<&[usize], Refusal> {
+        self.subjects.get(subject).map(Vec::as_slice).ok_or(UNKNOWN_SUBJECT)
+    }
+
+    fn version(&self, subject: &str, version: &str) -> Result<Json, Refusal> {
+        let ids = self.versions(subject)?;
+        let version =
+            if ["latest", "-1"].contains(&version) { Some(ids.len()) } else { version.parse().ok() };
+        let version = version.filter(|version| (1..=ids.len()).contains(version)).ok_or(UNKNOWN_VERSION)?;
+        let mut json = self.schemas[ids[version - 1] - 1].to_json();
+        json["subject"] = subject.into();
+        json["version"] = version.into();
+        json["id"] = ids[version - 1].into();
+        Ok(json)
+    }
+
+    fn id(&self, text: &str) -> Result<usize, Refusal> {
+        text.parse().ok().filter(|id| (1..=self.schemas.len()).contains(id)).ok_or(UNKNOWN_SCHEMA)
+    }
+
+    /// The subjects that have a schema, each with its version.
+    fn uses(&self, id: usize) -> impl Iterator<Item = (&str, usize)> {
+        let subjects = self.subjects.iter();
+        subjects.filter_map(move |(subject, ids)| {
+            Some((subject.as_str(), ids.iter().position(|own| *own == id)? + 1))
+        })
+    }
+}
+
+/// Serves one connection.
+pub async fn serve(stream: TcpStream, reporter: Reporter, registry: Rc<RefCell<Registry>>) {
+    reporter.send(Event::Woken).await;
+    let service = hyper::service::service_fn(|request: hyper::Request<Incoming>| async {
+        let (head, body) = request.into_parts();
+        let body = Limited::new(body, BODY_BYTES_MAX).collect().await?.to_bytes();
+        // A process that waits for the answer sleeps, and must not count as idle.
+        reporter.send(Event::Woken).await;
+        let parts = head.uri.path().split('/').filter(|part| !part.is_empty());
+        let parts = Vec::from_iter(parts.map(|part| percent_decode_str(part).decode_utf8_lossy()));
+        let path = Vec::from_iter(parts.iter().map(AsRef::as_ref));
+        let (status, json) = match registry.borrow_mut().answer(head.method.as_str(), &path, &body) {
+            Ok(json) => ("200".to_owned(), json),
+            Err((code, message)) => {
+                (code.to_string()[..3].to_owned(), json!({ "error_code": code, "message": message }))
+            }
+        };
+        let response = hyper::Response::builder()
+            .status(status.as_str())
+            .header(header::CONTENT_TYPE, "application/vnd.schemaregistry.v1+json");
+        Ok::<_, Error>(response.body(Full::<Bytes>::from(json.to_string()))?)
+    });
+    // A connection that fails is the caller's matter.
+    drop(hyper::server::conn::http1::Builder::new().serve_connection(TokioIo::new(stream), service).await);
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn call(registry: &mut Registry, request: &str, schema: &str) -> Result<Json, u32> {
+        let (method, path) = request.split_once(" /").unwrap();
+        let body = json!({ "schema": schema }).to_string();
+        registry.answer(method, &Vec::from_iter(path.split('/')), body.as_bytes()).map_err(|(code, _)| code)
+    }
+
+    #[test]
+    fn a_schema_has_one_id_and_a_version_under_each_subject() {
+        let registry = &mut Registry::default();
+        assert_eq!(call(registry, "POST /subjects/a/versions", r#""long""#), Ok(json!({ "id": 1 })));
+        assert_eq!(call(registry, "POST /subjects/a/versions", r#"{"type":"int"}"#), Ok(json!({ "id": 2 })));
+        assert_eq!(
+            call(registry, "POST /subjects/b/versions", r#"{ "type": "int" }"#),
+            Ok(json!({ "id": 2 }))
+        );
+        assert_eq!(call(registry, "GET /subjects/a/versions/latest", "").unwrap()["id"], 2);
+        assert_eq!(
+            call(registry, "GET /schemas/ids/2/versions", ""),
+            Ok(json!([{ "subject": "a", "version": 2 }, { "subject": "b", "version": 1 }]))
+        );
+    }
+
+    #[test]
+    fn what_is_missing_has_its_own_code() {
+        let registry = &mut Registry::default();
+        call(registry, "POST /subjects/a/versions", r#""long""#).unwrap();
+        assert_eq!(call(registry, "POST /subjects/b", r#""long""#), Err(40401));
+        assert_eq!(call(registry, "GET /subjects/a/versions/0", ""), Err(40402));
+        assert_eq!(call(registry, "POST /subjects/a", r#""int""#), Err(40403));
+        assert_eq!(call(registry, "GET /schemas/ids/0", ""), Err(40403));
+    }
+}
