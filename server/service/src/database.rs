@@ -7,6 +7,7 @@
 mod cache;
 mod changes;
 mod differences;
+mod id_blocks;
 mod lists;
 mod log;
 mod mirror;
@@ -29,6 +30,7 @@ use crate::step::rows::{Row, TableDifference, TableInfo};
 pub use cache::{Loaded, SetupCache, SetupKey, Traces};
 use changes::Changes;
 pub use changes::Inserted;
+use id_blocks::IdBlocks;
 use lists::Lists;
 pub use mirror::Mirror;
 use reset::Reset;
@@ -47,6 +49,7 @@ pub struct Database {
     changes: Changes,
     tables: Tables,
     lists: Lists,
+    pub id_blocks: IdBlocks,
     /// Present once the state is saved.
     reset: Option<Reset>,
     /// For each table, the changes that the proxy saw since the last restore. The log lacks those that were rolled back.
@@ -63,6 +66,7 @@ impl Database {
             changes: Changes::default(),
             tables: Tables::default(),
             lists: Lists::default(),
+            id_blocks: IdBlocks::default(),
             reset: None,
             noted: BTreeMap::new(),
             before_setup: None,
@@ -97,6 +101,8 @@ impl Database {
             .own_query("set default_transaction_isolation = 'read committed'; set statement_timeout = 0; set jit = off")
             .await?;
         self.tables = Tables::read(&mut self.external, self.place.0, self.place.1.as_deref()).await?;
+        self.id_blocks = IdBlocks::read(&mut self.external).await?;
+        self.tables = Tables::new(self.id_blocks.mark_columns(&mut self.external, self.tables.all()).await?);
         let undone = reset::copy_small_tables(&mut self.external, &self.tables).await?;
         log::install(&mut self.external, &self.tables).await?;
         self.lists = Lists::install(&mut self.external).await?;
@@ -129,7 +135,12 @@ impl Database {
     pub async fn restore(&mut self) -> Result<bool> {
         let reset = self.reset.as_mut().ok_or_else(not_saved)?;
         self.changes.clear(&mut self.external).await?;
-        reset.restore(&mut self.external, std::mem::take(&mut self.noted)).await
+        let keeping = self.id_blocks.keeping_sql(&mut self.external).await?;
+        let is_restored = reset.restore(&mut self.external, std::mem::take(&mut self.noted)).await?;
+        if let Some(sql) = keeping {
+            self.external.own_query(&sql).await?;
+        }
+        Ok(is_restored)
     }
 
     /// Collects the rows that a table has and gets, for the `[[cdc]]` with this index. Call it before [`Self::save`].

@@ -110,6 +110,8 @@ struct Attempt {
     is_surveyed: bool,
     /// Everything was done that the verdict needs.
     is_over: bool,
+    /// It was ended in the middle of a run, long after the time limit.
+    was_cut_off: bool,
 }
 
 /// Calls `work` on a thread of its own with the world set up, and with the time at which that began. It must end soon after
@@ -148,8 +150,13 @@ pub async fn explore(
     progress: &mut dyn FnMut(Progress),
 ) -> Result<Tested, Failure> {
     let mut explorer = Explorer::new(world, options, started);
-    match options.cancel.run_until_cancelled(explorer.run(progress)).await {
-        Some(result) => explorer.excuse_by_obstacle(result)?,
+    let time_left = waits::longest_search(options.max_time).saturating_sub(explorer.time_used());
+    match options.cancel.run_until_cancelled(tokio::time::timeout(time_left, explorer.run(progress))).await {
+        Some(Ok(result)) => explorer.excuse_by_obstacle(result)?,
+        Some(Err(_)) => {
+            explorer.attempt.was_cut_off = true;
+            explorer.attempt.search.iter_mut().for_each(|search| search.stop(search::Reason::Time));
+        }
         None if explorer.runs == 0 => return Err(Failure::Cancelled),
         None => explorer.attempt.search.iter_mut().for_each(|search| search.stop(search::Reason::Cancelled)),
     }
@@ -181,6 +188,11 @@ impl<'w> Explorer<'w> {
         self.attempt = Attempt::default();
         self.attempt.doubts.add(obstacle);
         Ok(())
+    }
+
+    /// The time that counts for the limit: all since the first setup ended.
+    fn time_used(&self) -> Duration {
+        self.runner.world.first_ready.map(|ready| ready.elapsed()).unwrap_or_default()
     }
 
     fn is_stop_asked(&self) -> bool {
@@ -319,6 +331,7 @@ impl<'w> Explorer<'w> {
         let is_found =
             self.attempt.finding.is_some() || has_gone_on || serial.is_some() && !self.may_find_more();
         let is_stop_asked = self.is_stop_asked();
+        let is_late = self.runs > 0 && self.time_used() >= self.options.max_time;
         let search = self.attempt.search.as_mut()?;
         if is_found {
             search.found();
@@ -326,9 +339,7 @@ impl<'w> Explorer<'w> {
             search.stop(search::Reason::Cancelled);
         } else if search.pending() > 0 && self.runs >= self.options.max_runs {
             search.stop(search::Reason::Runs);
-        } else if search.pending() > 0
-            && self.first_run.is_some_and(|first| first.elapsed() >= self.options.max_time)
-        {
+        } else if search.pending() > 0 && is_late {
             search.stop(search::Reason::Time);
         }
         search.next_run()
@@ -346,6 +357,9 @@ impl<'w> Explorer<'w> {
         })
         .await?;
         let record = run.finish(reading).await?;
+        if let Some(baseline) = &mut self.baseline {
+            baseline.check_ids(&mut self.runner, &record)?;
+        }
         self.runs += 1;
         if self.runs.is_power_of_two() {
             self.runner.world.check_connections()?;

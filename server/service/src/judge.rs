@@ -4,6 +4,7 @@ pub mod activity;
 mod backlog;
 pub mod baseline;
 mod chance;
+mod held_ids;
 mod horizon;
 mod serial;
 pub mod takeovers;

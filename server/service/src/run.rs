@@ -52,6 +52,7 @@ use crate::step::queues::is_library_table;
 use crate::step::rows::ColumnId;
 use crate::step::{Actor, ActorId, ActorKind, Step, StepBody, outline_of};
 use crate::transport::ChannelId;
+use crate::world::Renewal;
 use crate::world::router::Surprise;
 use crate::world::{Phase, World};
 
@@ -164,8 +165,19 @@ impl<'w> Runner<'w> {
         }
     }
 
+    /// The search must then begin again.
+    pub async fn give_up_renewal(&mut self) -> Halt {
+        self.timing.is_warm = false;
+        self.world.give_up_renewal().await.map_or_else(Halt::from, |()| Halt::Learned)
+    }
+
     pub async fn begin(&mut self, variation: &Variation) -> Result<Run<'_>, Halt> {
-        self.world.reset().await?;
+        if self.world.renewal != Renewal::Failed {
+            self.world.reset().await?;
+        }
+        if self.world.renewal == Renewal::Failed {
+            return Err(self.give_up_renewal().await);
+        }
         if variation.advances_sequences {
             self.world.database.advance_sequences().await?;
         }

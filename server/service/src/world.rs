@@ -14,6 +14,7 @@ mod idleness;
 mod processes;
 mod redis;
 mod registrations;
+mod renewal;
 mod reset;
 pub mod router;
 mod setup;
@@ -30,6 +31,7 @@ use std::time::SystemTime;
 pub use brokers::start as start_brokers;
 pub use processes::Phase;
 use processes::ProcessState;
+pub use renewal::Renewal;
 use router::{Owner, Router, Surprise};
 use script::{Failure, ScriptError};
 pub use setup::Client;
@@ -69,6 +71,9 @@ pub struct World {
     pub sql_error: Option<(usize, SqlError)>,
     /// The processes remember earlier runs, so each run gets new ones.
     pub restarts_for_each_run: bool,
+    /// What has shown that.
+    pub restart_cause: String,
+    pub renewal: Renewal,
     /// The processes are in no known state.
     pub needs_restart: bool,
     /// A process has started since this was last cleared.
@@ -77,6 +82,8 @@ pub struct World {
     pub advisory_lock_databases: BTreeMap<usize, u64>,
     /// When the processes first became ready.
     pub ready_since: Instant,
+    /// When the first setup ended. The setup may be repeated later.
+    pub first_ready: Option<Instant>,
     /// The rows of the saved state with a time near the present, and when they were read.
     pub timed_rows: (Vec<(Rc<TableInfo>, Row)>, SystemTime),
     processes: Box<dyn Processes>,
@@ -159,10 +166,13 @@ impl World {
             doubts: Doubts::default(),
             sql_error: None,
             restarts_for_each_run: false,
+            restart_cause: String::new(),
+            renewal: Renewal::default(),
             needs_restart: false,
             has_cold_process: true,
             advisory_lock_databases: BTreeMap::new(),
             ready_since: Instant::now(),
+            first_ready: None,
             timed_rows: (Vec::new(), SystemTime::now()),
             requests: Rc::default(),
             written: BTreeSet::new(),

@@ -71,6 +71,26 @@ def once(sql: str) -> Table:
     return {"do": "once", "sql": sql}
 
 
+def take_id(sequence: str, size: int) -> Table:
+    """Sets the value `id` from a block in memory, as Hibernate does. `size` is the sequence's increment."""
+    return {"do": "take_id", "sequence": sequence, "size": size}
+
+
+def count() -> Table:
+    """Sets the value `count` from a counter in memory."""
+    return {"do": "count"}
+
+
+def first_time(value: str, status: int = 409) -> Table:
+    """Ends the work with this status if the process has seen this value before."""
+    return {"do": "first_time", "value": value, "status": status}
+
+
+def batch(*statements: str, value: int) -> Table:
+    """Prepares all statements at once, as pgx does, and runs each with one binary `int` as $1."""
+    return {"do": "batch", "statements": statements, "value": value}
+
+
 def later(seconds: float, *steps: Step) -> Table:
     return {"do": "later", "steps": steps, "seconds": seconds}
 

@@ -5,13 +5,16 @@
 //!
 //! The modules, from the bottom: `tokens`, `filter` (which rows a condition may match), `effects` (what tokens show),
 //! `schema`, `query` (what a parsed statement shows), `statement` (both together), `run` (the reads and locks of each
-//! step), `conflicts` and `order` (the pairs), and `routines` (code inside which we cannot switch).
+//! step), `conflicts` and `order` (the pairs), `exclusion` (those that a lock keeps apart), `lookups` (how ids are used), and
+//! `routines` (code inside which we cannot switch).
 
 mod brokers;
 mod commands;
 mod conflicts;
 mod effects;
+mod exclusion;
 mod filter;
+mod lookups;
 mod order;
 mod query;
 mod routines;
@@ -26,6 +29,8 @@ use std::collections::BTreeSet;
 use std::rc::Rc;
 
 use conflicts::Pairs;
+use exclusion::Exclusions;
+pub use lookups::NamedColumn;
 use routines::History;
 use run::Run;
 pub use schema::Schema;
@@ -55,6 +60,23 @@ impl Analysis {
     /// The pairs of steps whose order may matter, sorted, each with its lower index first. The two steps belong to
     /// different actors, or to different connections of one actor.
     pub fn conflicts(&mut self, steps: &[Step]) -> Vec<(usize, usize)> {
+        self.pairs(steps, |_, pairs| pairs)
+    }
+
+    /// The conflicts without those whose order a lock has decided.
+    pub fn races(&mut self, steps: &[Step]) -> Vec<(usize, usize)> {
+        self.pairs(steps, |run, mut pairs| {
+            let exclusions = Exclusions::new(run);
+            pairs.retain(|(earlier, later)| !exclusions.separate(*earlier, *later));
+            pairs
+        })
+    }
+
+    fn pairs(
+        &mut self,
+        steps: &[Step],
+        select: impl FnOnce(&Run, Vec<(usize, usize)>) -> Vec<(usize, usize)>,
+    ) -> Vec<(usize, usize)> {
         let run = Run::new(&self.schema, &mut self.statements, steps);
         let mut pairs = Pairs::new(&run);
         let contentions = conflicts::find(&run, &mut pairs);
@@ -62,7 +84,7 @@ impl Analysis {
         brokers::find(&run, &mut pairs);
         order::find(&run, &self.invariants, &mut pairs);
         self.history = History::new(&run, &contentions);
-        pairs.into_sorted()
+        select(&run, pairs.into_sorted())
     }
 
     /// Takes note of a statement that is no step. An EXECUTE whose PREPARE was not seen conflicts with everything.

@@ -85,6 +85,7 @@ fn table(rows: &[[String; 8]], database: usize, prefix: Option<&str>) -> Result<
             name: name.clone(),
             type_oid: number(type_oid)?,
             is_sequence: is_sequence == "true",
+            highest_saved_id: None,
             is_generated: is_generated == "true",
         });
     }

@@ -8,7 +8,7 @@ use crate::world::World;
 
 /// Pairs of indexes into the run's moves.
 pub fn between_moves(world: &mut World, record: &Record) -> Vec<(usize, usize)> {
-    let mut steps = world.analysis.conflicts(&record.steps);
+    let mut steps = world.analysis.races(&record.steps);
     steps.extend(with_expiry(world, record));
     steps.extend(with_crash(record));
     steps.extend(within_a_process(world, record));

@@ -26,6 +26,7 @@ impl Explorer<'_> {
     fn stop(&self) -> Option<Stop> {
         match self.attempt.search.as_ref().map(Search::end) {
             Some(End::Stopped(reason)) => Some(self.stop_for(&reason)),
+            _ if self.attempt.was_cut_off => Some(self.stop_for(&search::Reason::Time)),
             _ if !self.attempt.is_over && self.attempt.doubts.is_empty() => {
                 Some(Stop::Limit("it was interrupted".into()))
             }
@@ -247,7 +248,17 @@ impl Explorer<'_> {
         }
         add(
             world.restarts_for_each_run,
-            "The processes remember earlier runs in their memory, so they were restarted for each run. Replicas do not share that memory.",
+            &format!("The processes were restarted for each run, because {}.", world.restart_cause),
+        );
+        add(
+            world.renews_tokens(),
+            "The processes remember logins, so the setup's requests were sent again before each run.",
+        );
+        add(
+            self.baseline.as_ref().is_some_and(|baseline| baseline.held_ids.has_any())
+                && !world.restarts_for_each_run
+                && finding.is_none(),
+            "The processes take ids in blocks, and kept them between runs. No other order of their blocks was tried.",
         );
         let has_polls = world.router.background.rounds.iter().any(|round| round.has_worked);
         add(

@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 use script::Failure;
 
 use super::activity::Activity;
+use super::held_ids::HeldIds;
 use super::horizon;
 use crate::file::failure_at;
 use crate::limits::waits;
@@ -12,15 +13,16 @@ use crate::report::doubt::{Doubt, Reason, Status};
 use crate::run::clock::Horizon;
 use crate::run::record::{Abort, Record};
 use crate::run::{Halt, Reading, RequestId, Runner, Variation};
+use crate::step::hash;
 use crate::step::queues::is_library_table;
-use crate::step::rows::TableDifference;
-use crate::world::World;
+use crate::step::rows::{TableDifference, TableInfo};
+use crate::world::{Renewal, World};
 
 /// Digits of a number that may be a counter, and is too small to be a time.
 const COUNTER_DIGITS_MAX: usize = 9;
 
 /// What a serial run gives, as far as it should be the same each time. Reads that a cache saves are no part of it.
-#[derive(PartialEq, Eq)]
+#[derive(PartialEq, Eq, Hash)]
 struct Signature {
     statuses: BTreeMap<RequestId, Status>,
     /// For each table that changed: how many rows were removed and added.
@@ -35,6 +37,7 @@ pub struct Baseline {
     pub record: Record,
     /// The first requests of a process send statements that later ones do not.
     needs_warming: bool,
+    pub held_ids: HeldIds,
     pub doubt: Option<Doubt>,
     pub horizon_note: horizon::Note,
 }
@@ -56,30 +59,47 @@ impl Baseline {
         refuse_unusable(runner.world, &mut cold)?;
         activity.add(runner.world, &cold);
         let warm = run(runner).await?;
-        let (first, counters) = (signature(runner.world, &cold), small_numbers(runner.world, &cold));
-        let difference = first.difference(&signature(runner.world, &warm));
-        let mut doubt = None;
-        if !runner.world.restarts_for_each_run
-            && (difference.is_some() || small_numbers(runner.world, &warm) != counters)
+        if let Renewal::On { expected } = runner.world.renewal
+            && [&cold, &warm].iter().any(|record| hash(signature(runner.world, record)) != expected)
         {
+            return Err(runner.give_up_renewal().await);
+        }
+        let held_ids = HeldIds::learn(runner.world, &cold, &warm);
+        let (first, counters) =
+            (signature(runner.world, &cold), small_numbers(runner.world, &cold, &held_ids));
+        let difference = first.difference(&signature(runner.world, &warm));
+        let has_counter = small_numbers(runner.world, &warm, &held_ids) != counters;
+        let mut doubt = None;
+        if !runner.world.restarts_for_each_run && (difference.is_some() || has_counter) {
             runner.world.needs_restart = true;
             let restarted = run(runner).await?;
             let is_repeated = signature(runner.world, &restarted) == first;
-            // Numbers that differ after a restart too are random.
-            if is_repeated && (difference.is_some() || small_numbers(runner.world, &restarted) == counters) {
-                restart_for_each_run(runner);
-            } else {
-                doubt = difference.map(|difference| hidden_state(runner.world, &difference));
+            match difference {
+                Some(_) if is_repeated && runner.world.may_renew_tokens() => {
+                    runner.world.begin_renewal(hash(signature_of_steps(runner.world, &cold))).await?;
+                    return Err(Halt::Learned);
+                }
+                Some(difference) if is_repeated => restart_for_each_run(runner, without_restart(&difference)),
+                Some(difference) => doubt = Some(hidden_state(runner.world, &difference)),
+                // Numbers that differ after a restart too are random.
+                None if is_repeated && small_numbers(runner.world, &restarted, &held_ids) == counters => {
+                    let column = counting_column(runner.world, &cold, &warm, &held_ids);
+                    restart_for_each_run(runner, without_restart(&format!("{column} got other numbers")));
+                }
+                None => {}
             }
         } else {
             doubt = difference.map(|difference| hidden_state(runner.world, &difference));
+        }
+        if let Some(cause) = &held_ids.need_to_repeat {
+            restart_for_each_run(runner, cause.clone());
         }
         runner.timing.is_warm = true;
         runner.world.has_cold_process = false;
         let needs_warming = cold.shapes != warm.shapes && !runner.world.restarts_for_each_run;
         let record = if runner.world.restarts_for_each_run { cold } else { warm };
         activity.add(runner.world, &record);
-        Ok(Self { signature: first, record, needs_warming, doubt, horizon_note })
+        Ok(Self { signature: first, record, needs_warming, held_ids, doubt, horizon_note })
     }
 
     /// Whether the requests break an invariant even one after another.
@@ -94,6 +114,14 @@ impl Baseline {
             runner.world.has_cold_process = false;
         }
         Ok(())
+    }
+
+    /// Halts if a run of the search shows that the processes must not keep their blocks of ids.
+    pub fn check_ids(&mut self, runner: &mut Runner<'_>, record: &Record) -> Result<(), Halt> {
+        let Some(cause) = self.held_ids.check(runner.world, record) else { return Ok(()) };
+        restart_for_each_run(runner, cause);
+        self.needs_warming = false;
+        Err(Halt::Learned)
     }
 
     /// Whether a serial run still ends like the first.
@@ -120,7 +148,7 @@ impl Baseline {
             runner.world.needs_restart = true;
             let restarted = self::run(runner).await?;
             if signature(runner.world, &restarted) == self.signature && record.abort.is_none() {
-                restart_for_each_run(runner);
+                restart_for_each_run(runner, without_restart(&difference));
                 self.needs_warming = false;
                 return Err(Halt::Learned);
             }
@@ -154,9 +182,16 @@ impl Signature {
 }
 
 /// A restart ends the timers of the last run, so each new path must wait for its own.
-fn restart_for_each_run(runner: &mut Runner<'_>) {
+fn restart_for_each_run(runner: &mut Runner<'_>, cause: String) {
+    runner.world.restart_cause = cause;
     runner.world.restarts_for_each_run = true;
     runner.timing.wait_for_timers(runner.world.file.settle.unwrap_or(waits::TIMER));
+}
+
+fn without_restart(difference: &str) -> String {
+    format!(
+        "they remember earlier runs: when the same requests came again, {difference}. Replicas do not share that memory"
+    )
 }
 
 async fn run(runner: &mut Runner<'_>) -> Result<Record, Halt> {
@@ -191,33 +226,66 @@ fn refuse_unusable(world: &mut World, first: &mut Record) -> Result<(), Failure>
     first.failed_capture.take().map_or(Ok(()), Err)
 }
 
+fn matters(world: &World, table: &TableInfo) -> bool {
+    let is_ignored = world.file.ignore.iter().any(|entry| entry.text == table.name);
+    !is_ignored && !is_library_table(table) && !world.router.heartbeats.has_table(table)
+}
+
 /// The changes to tables that matter.
 fn differences<'a>(world: &'a World, record: &'a Record) -> impl Iterator<Item = &'a TableDifference> {
-    let is_ignored = |name: &str| world.file.ignore.iter().any(|entry| entry.text == name);
     let all = record.ended.iter().flat_map(|ended| &ended.differences);
-    all.filter(move |TableDifference { table, .. }| {
-        !is_ignored(&table.name) && !is_library_table(table) && !world.router.heartbeats.has_table(table)
-    })
+    all.filter(|difference| matters(world, &difference.table))
 }
 
 fn signature(world: &World, record: &Record) -> Signature {
+    let of_steps = signature_of_steps(world, record);
+    // The rows of the setup's requests are then new too, so an update of one would not show in the final rows.
+    if world.renews_tokens() {
+        return of_steps;
+    }
     let size = |difference: &TableDifference| {
         (difference.table.name.clone(), (difference.removed.len(), difference.added.len()))
     };
+    Signature { sizes: differences(world, record).map(size).collect(), ..of_steps }
+}
+
+/// Its sizes count each change that a step made.
+fn signature_of_steps(world: &World, record: &Record) -> Signature {
+    let mut sizes: BTreeMap<String, (usize, usize)> = BTreeMap::new();
+    let changes = record.steps.iter().filter_map(|step| step.statement()).flat_map(|own| &own.changes);
+    for change in changes.filter(|change| matters(world, &change.table)) {
+        let (removed, added) = sizes.entry(change.table.name.clone()).or_default();
+        *removed += usize::from(change.old.is_some());
+        *added += usize::from(change.new.is_some());
+    }
     Signature {
         statuses: record.answers.iter().map(|(request, answer)| (*request, answer.status)).collect(),
-        sizes: differences(world, record).map(size).collect(),
+        sizes,
         calls: record.calls,
         is_broken: record.breaks_an_invariant(),
     }
 }
 
-/// The small whole numbers in the changed rows. A counter in memory shows in them.
-fn small_numbers(world: &World, record: &Record) -> Vec<i32> {
-    let cells = differences(world, record).flat_map(|difference| difference.added.iter().flatten().flatten());
-    let mut numbers = Vec::from_iter(
-        cells.filter(|cell| cell.len() <= COUNTER_DIGITS_MAX).filter_map(|cell| cell.parse().ok()),
-    );
-    numbers.sort_unstable();
+/// The small whole numbers in the changed rows, by column. A counter in memory shows in them.
+fn small_numbers(world: &World, record: &Record, held_ids: &HeldIds) -> BTreeMap<String, Vec<i32>> {
+    let mut numbers = BTreeMap::new();
+    for TableDifference { table, added, .. } in differences(world, record) {
+        for (index, column) in
+            table.columns.iter().enumerate().filter(|(index, _)| !held_ids.has(table, *index))
+        {
+            let cells = added.iter().filter_map(|row| row.get(index)?.as_ref());
+            let small = cells.filter(|cell| cell.len() <= COUNTER_DIGITS_MAX);
+            let mut small = Vec::from_iter(small.filter_map(|cell| cell.parse().ok()));
+            small.sort_unstable();
+            numbers.extend((!small.is_empty()).then(|| (format!("{}.{}", table.name, column.name), small)));
+        }
+    }
     numbers
+}
+
+/// The first column whose small numbers differ.
+fn counting_column(world: &World, one: &Record, other: &Record, held_ids: &HeldIds) -> String {
+    let (one, other) = (small_numbers(world, one, held_ids), small_numbers(world, other, held_ids));
+    let mut columns = one.keys().chain(other.keys());
+    columns.find(|column| one.get(*column) != other.get(*column)).cloned().unwrap_or_default()
 }

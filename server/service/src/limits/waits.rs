@@ -158,5 +158,10 @@ pub const BURSTS: Duration = ms(10_000);
 /// How long the search goes on for a race after a finding in a serial order.
 pub const AFTER_SERIAL_FINDING: Duration = ms(30_000);
 
+/// When a search is ended in the middle of a run. Until then, it may finish its run and confirm a finding.
+pub fn longest_search(max_time: Duration) -> Duration {
+    max_time.saturating_add((max_time / 2).max(ms(10_000)))
+}
+
 /// How long a call waits for a service that does not listen yet.
 pub const CALLEE_START: Duration = Duration::from_secs(60);

@@ -28,8 +28,10 @@ pub struct ColumnInfo {
     pub name: String,
     /// For a domain, that of its base type.
     pub type_oid: u32,
-    /// It is an identity column, or its default calls `nextval`.
+    /// It is an identity column, its default calls `nextval`, or its values may come from blocks of ids.
     pub is_sequence: bool,
+    /// Present in the last case.
+    pub highest_saved_id: Option<i64>,
     /// It is computed from other columns.
     pub is_generated: bool,
 }

@@ -6,6 +6,7 @@
 mod admission;
 mod clock;
 mod connection;
+mod draws;
 mod login;
 mod notifications;
 mod replies;
@@ -80,6 +81,11 @@ impl Proxy {
     pub fn set_schema(&self, analyzer: Analyzer, tables: Tables) {
         self.analyses.replace(Analyses::new(analyzer));
         self.tables.replace(tables);
+    }
+
+    /// Lets a bare `select nextval(…)` of these sequences pass. A process sends it only when its block of ids is used up.
+    pub fn pass_draws_from(&self, sequences: Vec<String>) {
+        self.analyses.borrow_mut().pass_draws_from(sequences);
     }
 
     /// Call it when the scratch database is replaced.

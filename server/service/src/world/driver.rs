@@ -135,6 +135,10 @@ pub trait Store {
     /// Tells whether the saved state could be put back.
     async fn restore(&mut self) -> Result<bool, Failure>;
 
+    /// Says whether processes that hold blocks of ids live on, as they do after a save. A restore then leaves the sequences
+    /// of such blocks alone, and taking a block is no step.
+    fn keep_id_blocks(&mut self, _are_kept: bool) {}
+
     async fn advance_sequences(&mut self) -> Result<(), Failure>;
 
     /// Empty until the state is saved.

@@ -22,7 +22,9 @@ impl World {
         if self.needs_restart || self.first_exit().is_some() || self.restarts_for_each_run && !self.is_fresh {
             self.kill_processes().await?;
             // A process may read the tables when it starts, and may write them.
+            self.database.keep_id_blocks(false);
             self.restore().await?;
+            self.database.keep_id_blocks(!self.restarts_for_each_run);
             self.router.set_mode(Mode::Free);
             self.start(self.cast.processes()).await?;
             self.is_fresh = false;
@@ -33,6 +35,7 @@ impl World {
         if !std::mem::take(&mut self.is_fresh) {
             self.restore().await?;
         }
+        self.renew_tokens().await?;
         self.publish_messages();
         self.clear_output();
         self.calls().borrow_mut().clear();

@@ -115,7 +115,7 @@ impl World {
         if was_taken { self.set_up_again().await } else { Ok(()) }
     }
 
-    async fn set_up_again(&mut self) -> Result<(), Failure> {
+    pub(super) async fn set_up_again(&mut self) -> Result<(), Failure> {
         self.kill_processes().await?;
         let before = self.database.tables();
         self.warnings.extend(self.database.renew().await?);
@@ -143,10 +143,11 @@ impl World {
             // An exchange drops a message for which no queue is bound yet.
             self.run_free(waits::TIMER).await?;
         }
-        for request in &file.setup.requests {
+        let requests = if self.renews_tokens() { &[] } else { &file.setup.requests[..] };
+        for request in requests {
             self.send_setup_request(request).await?;
         }
-        if !file.setup.requests.is_empty() {
+        if !requests.is_empty() {
             self.run_free(file.settle.unwrap_or(waits::TIMER)).await?;
         }
         self.check_for_bypass().await?;
@@ -163,13 +164,14 @@ impl World {
         self.analysis = Analysis::new(schema, &invariants);
         self.read_timed_rows().await?;
         self.ready_since = Instant::now();
+        self.first_ready.get_or_insert(self.ready_since);
         self.is_fresh = true;
         self.needs_restart = false;
         // An invariant that is no valid query shows before the first run.
         self.invariants().await.map(drop)
     }
 
-    async fn read_timed_rows(&mut self) -> Result<(), Failure> {
+    pub(super) async fn read_timed_rows(&mut self) -> Result<(), Failure> {
         let mut rows = Vec::new();
         for table in self
             .database
@@ -409,7 +411,7 @@ impl World {
         }
     }
 
-    async fn send_setup_request(&mut self, request: &Request) -> Result<(), Failure> {
+    pub(super) async fn send_setup_request(&mut self, request: &Request) -> Result<(), Failure> {
         let (mut client, process) = (self.new_client(0), self.cast.processes_of(request.service).start);
         let outgoing = Outgoing::new(request, &client.variables)?;
         let outgoing =

@@ -55,6 +55,13 @@ WRITES = [
     "delete from tag where id = {key}",
 ]
 LOCKS = ["select pg_advisory_xact_lock({key})", "lock table entry in share mode"]
+EXCLUSIVE_LOCKS = [
+    "update account set n = n + 1 where id = {key}",
+    "update account set n = n + 1 where id = {key} and n = 1",
+    "select from account where id = {key} for update",
+    "select from account where id = {key} for update skip locked",
+    "select pg_advisory_xact_lock({key})",
+]
 BEGINNINGS = [
     None,
     None,
@@ -82,6 +89,23 @@ def generate_session(chance: random.Random, client: int) -> Table:
     return one(*steps, name=f"client{client}", values={"n": client}, on_error=409)
 
 
+def generate_locking_session(chance: random.Random, client: int) -> Table:
+    """A transaction that takes a lock, often the one that the other session takes, and may lose or miss it."""
+
+    def work() -> str:
+        statement = chance.choice(chance.choice([READS, WRITES])).format(key=chance.choice([1, 1, 2]), client=client)
+        is_read = statement.startswith("select")
+        return f"select (%(n)s::int * 7 + coalesce(({statement}), 5))::int as n" if is_read else statement
+
+    lock = chance.choice(EXCLUSIVE_LOCKS).format(key=chance.choice([1, 1, 1, 2]))
+    steps: list[Step] = [lock, work(), work()]
+    if chance.random() < 0.2:
+        steps = ["savepoint early", lock, "rollback to early", work(), work()]
+    steps.insert(0 if chance.random() < 0.5 else len(steps), work())
+    steps = ["begin", *steps, "commit", f"insert into seen values ({client}, %(n)s)"]
+    return one(*steps, name=f"client{client}", values={"n": client}, on_error=409)
+
+
 class Generated(ScriptedCase):
     def is_scheduled(self, file: Table, *flags: str) -> bool:
         """Whether a scheduled run breaks the invariant. Bursts, which could make up for a lost run, come only later."""
@@ -105,9 +129,26 @@ class Generated(ScriptedCase):
         self.fail(f"no state was reached again: {states}")
 
 
-def check_of(seed: int) -> Callable[[Generated], None]:
+class UnderLocks(ScriptedCase):
+    def states(self, sessions: list[Table], *flags: str) -> set[str]:
+        """The final states of the scheduled runs."""
+        survey = scripted(*sessions, sql=SCHEMA, invariant="select true", after=[request(write_down(STATE, "states"))])
+        report = self.assert_holds(survey, *flags)
+        lines = (self.folder / "states").read_text().splitlines()
+        (self.folder / "states").unlink()
+        # The bursts and a last serial run come after the search.
+        return set(lines[: -report["stress_runs"] - 1])
+
+    def check(self, seed: int) -> None:
+        chance = random.Random(seed)
+        sessions = [generate_locking_session(chance, client) for client in [1, 2]]
+        self.assertEqual(self.states(sessions), self.states(sessions, "--no-reduce"), self.path.read_text())
+
+
+def check_of(seed: int) -> Callable[[Generated | UnderLocks], None]:
     return lambda case: case.check(seed)
 
 
 for each in range(FIRST_SEED, LAST_SEED + 1):
     setattr(Generated, f"test_seed_{each}_has_the_same_verdict_without_reduction", check_of(each))
+    setattr(UnderLocks, f"test_seed_{each}_has_the_same_final_states_without_reduction", check_of(each))

@@ -5,6 +5,7 @@ values, which later statements use as `%(column)s`, and which are the body of a 
 """
 
 import contextlib
+import itertools
 import json
 import os
 import queue
@@ -20,7 +21,7 @@ from typing import Any
 from urllib.parse import urlsplit
 
 import psycopg
-from psycopg.pq import TransactionStatus
+from psycopg.pq import ExecStatus, TransactionStatus
 from psycopg.rows import DictRow, dict_row
 
 Connection = psycopg.Connection[DictRow]
@@ -32,6 +33,8 @@ RETRY_PAUSE_SECONDS = 0.01
 idle: queue.LifoQueue[Connection] = queue.LifoQueue()
 sockets: list[socket.socket] = []
 cached: set[str] = set()
+id_blocks: dict[str, list[int]] = {}
+counter = itertools.count(1)
 
 
 @dataclass
@@ -130,6 +133,36 @@ class Work:
         if sql not in cached:
             cached.add(sql)
             self.execute(sql)
+
+    def take_id(self, sequence: str, size: int) -> None:
+        block = id_blocks.setdefault(sequence, [])
+        if not block:
+            self.execute(f"select nextval('{sequence}')")
+            block.extend(range(self.values["nextval"], self.values["nextval"] + size))
+        self.values["id"] = block.pop(0)
+
+    def count(self) -> None:
+        self.values["count"] = next(counter)
+
+    def first_time(self, value: str, status: int) -> None:
+        if self.values[value] in cached:
+            raise Stopped(status)
+        cached.add(self.values[value])
+
+    def batch(self, statements: list[str], value: int) -> None:
+        wire = self.conn.pgconn
+        names = [uuid.uuid4().hex.encode() for _ in statements]
+        wire.enter_pipeline_mode()
+        for name, sql in zip(names, statements, strict=True):
+            wire.send_prepare(name, sql.encode())
+            wire.send_describe_prepared(name)
+        wire.pipeline_sync()
+        wire.nonblocking = 0
+        while (result := wire.get_result()) is None or result.status != ExecStatus.PIPELINE_SYNC:
+            pass
+        wire.exit_pipeline_mode()
+        for name in names:
+            wire.exec_prepared(name, [value.to_bytes(4, signed=True)], [1], result_format=1)
 
     def later(self, steps: list[Step], seconds: float) -> None:
         threading.Timer(seconds, run, [steps, self.values]).start()

@@ -41,6 +41,13 @@ if ! create; then
 fi
 rm "$folder/password"
 
+# Many migrations and dumps name this role. Nothing can log in with it.
+if ! echo 'create role postgres superuser' |
+    "$programs/postgres" --single -F -D "$folder/data" postgres >"$folder/log" 2>&1; then
+    tail -n 10 "$folder/log"
+    exit 1
+fi
+
 # Change data capture needs the logical log, and the labs open up to 200 connections.
 cat >>"$folder/data/postgresql.conf" <<SETTINGS
 listen_addresses = '127.0.0.1'

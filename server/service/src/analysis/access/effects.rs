@@ -76,6 +76,8 @@ pub struct Advisory {
     pub mode: Mode,
     /// The arguments that are known, each with a number for its position and form. Only like ones are compared.
     key: Vec<(usize, Kind, Constant)>,
+    /// It waits for an exclusive lock of the transaction, and `key` has all its arguments.
+    is_certain: bool,
 }
 
 impl Advisory {
@@ -96,7 +98,17 @@ impl Advisory {
             }
         };
         let mode = if base.is_some() { Mode::Share } else { Mode::Update };
-        Some(Self { action, mode, key: arguments.iter().enumerate().filter_map(part).collect() })
+        let key = Vec::from_iter(arguments.iter().enumerate().filter_map(part));
+        let is_certain = function == "pg_advisory_xact_lock" && key.len() == arguments.len();
+        Some(Self { action, mode, key, is_certain })
+    }
+
+    /// The key, if the call certainly locks it until the transaction ends.
+    pub fn exclusive_key(&self, parameters: &[Option<String>]) -> Option<Filter> {
+        let is_known = |(_, kind, constant): &(usize, Kind, Constant)| {
+            constant.values(*kind, parameters).is_some_and(|values| values.len() == 1)
+        };
+        (self.is_certain && self.key.iter().all(is_known)).then(|| self.filter(parameters))
     }
 
     pub fn filter(&self, parameters: &[Option<String>]) -> Filter {
@@ -107,7 +119,7 @@ impl Advisory {
 
     /// In a function's body, `$1` is not the statement's parameter.
     fn without_parameters(&self) -> Self {
-        let mut advisory = self.clone();
+        let mut advisory = Self { is_certain: false, ..self.clone() };
         advisory.key.retain(|(_, kind, constant)| constant.text(*kind, &[]).is_some());
         advisory
     }

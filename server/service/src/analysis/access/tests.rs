@@ -1,5 +1,6 @@
 //! Tests the analysis on a schema that PostgreSQL describes.
 
+mod exclusion;
 mod fixture;
 mod locks;
 mod order;

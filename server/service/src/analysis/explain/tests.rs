@@ -20,6 +20,7 @@ const BOB: usize = 1;
 fn table(name: &str, columns: &[&str]) -> Rc<TableInfo> {
     let column = |name: &&str| ColumnInfo {
         is_generated: false,
+        highest_saved_id: None,
         name: (*name).to_owned(),
         type_oid: match *name {
             "status" => 25,

@@ -49,6 +49,8 @@ pub struct Replies {
     pub is_copying: bool,
     /// Replies that end a message of the extended protocol, or else ReadyForQuery frames, that are still to come.
     missing: usize,
+    /// The Describe frames of the unit that have been answered.
+    descriptions: usize,
     columns: Vec<Column>,
     outcome: Outcome,
 }
@@ -56,6 +58,7 @@ pub struct Replies {
 impl Replies {
     pub fn expect(&mut self, unit: &Unit) {
         self.missing = unit.frames.len() + usize::from(unit.begins);
+        self.descriptions = 0;
         self.columns =
             unit.prepared.as_ref().map(|prepared| prepared.borrow().columns.clone()).unwrap_or_default();
     }
@@ -122,11 +125,14 @@ impl Replies {
 
     fn read(&mut self, frame: &Frame, unit: &Unit) {
         let mut fields = frame.fields();
+        let described = unit.described.get(self.descriptions).and_then(Option::as_ref);
         match frame.reply() {
+            ServerMessage::NoData => self.descriptions += 1,
             ServerMessage::RowDescription => {
+                self.descriptions += 1;
                 self.columns = wire::columns(frame);
                 self.outcome.rows.clear();
-                if let Some(prepared) = &unit.prepared {
+                if let Some(prepared) = described {
                     prepared.borrow_mut().columns.clone_from(&self.columns);
                     prepared.borrow_mut().description = Some(frame.clone());
                 }
@@ -134,7 +140,7 @@ impl Replies {
                     self.outcome.recording.0.push(frame.clone().into());
                 }
             }
-            ServerMessage::ParameterDescription if let Some(prepared) = &unit.prepared => {
+            ServerMessage::ParameterDescription if let Some(prepared) = described => {
                 prepared.borrow_mut().parameter_types = fields.list(Fields::u32).unwrap_or_default();
             }
             ServerMessage::DataRow if unit.is_step => {

@@ -8,6 +8,7 @@ use std::rc::Rc;
 use script::external::{Analyzer, Role, StatementFacts, fill_parameters};
 use script::text::clip_to;
 
+use super::draws;
 use super::wire::{Bind, ClientMessage, Column, Fields, Frame, is_binary, values};
 use crate::limits::{CACHED_MAX, PARAMETERS_KEPT, PREPARED_MAX, TEXT_CHARACTERS_MAX};
 use crate::step::hash;
@@ -23,11 +24,20 @@ const CACHED_BYTES_MAX: usize = 8 * 1024;
 pub struct Analyses {
     analyzer: Analyzer,
     known: HashMap<Rc<str>, Rc<[StatementFacts]>>,
+    /// The sequences from which a draw is no step.
+    unscheduled: Vec<String>,
 }
 
 impl Analyses {
     pub fn new(analyzer: Analyzer) -> Self {
-        Self { analyzer, known: HashMap::new() }
+        Self { analyzer, ..Self::default() }
+    }
+
+    pub fn pass_draws_from(&mut self, sequences: Vec<String>) {
+        if self.unscheduled != sequences {
+            self.unscheduled = sequences;
+            self.known.clear();
+        }
     }
 
     pub fn takes_snapshots(&self) -> bool {
@@ -41,7 +51,14 @@ impl Analyses {
         if self.known.len() >= CACHED_MAX {
             self.known.clear();
         }
-        let facts: Rc<[StatementFacts]> = self.analyzer.analyze(sql).into();
+        let mut facts = self.analyzer.analyze(sql);
+        if let [only] = &mut facts[..]
+            && !self.unscheduled.is_empty()
+            && draws::sequence_of(&only.sql).is_some_and(|name| self.unscheduled.contains(&name))
+        {
+            (only.role, only.locks, only.writes) = (Role::Ping, false, false);
+        }
+        let facts: Rc<[StatementFacts]> = facts.into();
         self.known.extend((sql.len() <= CACHED_BYTES_MAX).then(|| (Rc::clone(sql), Rc::clone(&facts))));
         facts
     }
@@ -89,6 +106,8 @@ pub struct Unit {
     part: Range<usize>,
     text: OnceCell<String>,
     pub prepared: Option<Rc<RefCell<Prepared>>>,
+    /// What each of its Describe frames asks about. A driver may prepare a whole batch at once.
+    pub described: Vec<Option<Rc<RefCell<Prepared>>>>,
     pub bind: Option<Frame>,
     /// It does more than prepare.
     pub executes: bool,
@@ -116,6 +135,7 @@ impl Unit {
             part: 0..0,
             text: OnceCell::new(),
             prepared: None,
+            described: Vec::new(),
             bind: None,
             executes: kind != Kind::Extended,
             continues_portal: false,
@@ -275,6 +295,8 @@ impl Statements {
         for frame in frames {
             // The server answers a frame that cannot be read with an error.
             let _ = self.read(&frame, &mut unit);
+            unit.described
+                .extend((frame.request() == ClientMessage::Describe).then(|| unit.prepared.clone()));
             unit.frames.push(frame);
         }
         let only_asks =

@@ -182,6 +182,7 @@ impl Store for Scratch {
             ));
         }
         self.tables = Tables::new(tables);
+        self.keep_id_blocks(true);
         self.mirror.prepare(&self.postgres, &self.file, &mut self.databases).await?;
         Ok(Schema::of_databases(catalogs, self.file.database_names(), self.tables.all()))
     }
@@ -202,6 +203,13 @@ impl Store for Scratch {
             }
         }
         Ok(true)
+    }
+
+    fn keep_id_blocks(&mut self, are_kept: bool) {
+        for (database, proxy) in self.databases.iter_mut().zip(&self.routes.proxies) {
+            database.id_blocks.are_kept = are_kept;
+            proxy.pass_draws_from(database.id_blocks.kept());
+        }
     }
 
     async fn advance_sequences(&mut self) -> Result<(), Failure> {

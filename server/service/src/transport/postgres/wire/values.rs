@@ -3,7 +3,7 @@
 use std::fmt::Write;
 
 use fallible_iterator::FallibleIterator;
-use postgres_protocol::types;
+use postgres_protocol::types::{self, Range, RangeBound};
 use script::text::clip_to;
 use time::{Duration, OffsetDateTime};
 
@@ -15,9 +15,13 @@ const BYTEA: u32 = 17;
 /// `int8`, `int2`, `int4`, `oid`, `float4`, `float8` and `numeric`.
 const NUMBERS: [u32; 7] = [20, 21, 23, 26, 700, 701, 1700];
 /// The arrays of the types that [`scalar`] knows, and of texts.
-const ARRAYS: [u32; 18] = [
-    199, 1000, 1001, 1003, 1005, 1007, 1009, 1015, 1016, 1021, 1022, 1028, 1115, 1182, 1185, 1231, 2951, 3807,
+const ARRAYS: [u32; 21] = [
+    199, 1000, 1001, 1003, 1005, 1007, 1009, 1014, 1015, 1016, 1021, 1022, 1028, 1041, 1115, 1182, 1185,
+    1187, 1231, 2951, 3807,
 ];
+/// The built-in ranges, each with the type of its bounds.
+const RANGES: [(u32, u32); 6] =
+    [(3904, 23), (3906, 1700), (3908, 1114), (3910, 1184), (3912, 1082), (3926, 20)];
 /// Seconds from 1970 to 2000, where PostgreSQL's times begin.
 const EPOCH: i64 = 946_684_800;
 
@@ -71,6 +75,7 @@ fn scalar(bytes: &[u8], type_oid: u32) -> Option<String> {
         26 => types::oid_from_sql(bytes).ok()?.to_string(),
         700 => types::float4_from_sql(bytes).ok()?.to_string(),
         701 => types::float8_from_sql(bytes).ok()?.to_string(),
+        650 | 869 => address(bytes)?,
         1082 => timestamp(i64::from(types::date_from_sql(bytes).ok()?).saturating_mul(86_400_000_000))
             .split(' ')
             .next()?
@@ -83,8 +88,30 @@ fn scalar(bytes: &[u8], type_oid: u32) -> Option<String> {
         2950 => uuid::Uuid::from_bytes(types::uuid_from_sql(bytes).ok()?).to_string(),
         // A version comes before the text of `jsonb`.
         3802 => String::from_utf8_lossy(bytes.get(1..)?).into_owned(),
-        _ => return None,
+        _ => range(bytes, RANGES.iter().find(|(range, _)| *range == type_oid)?.1)?,
     })
+}
+
+fn address(bytes: &[u8]) -> Option<String> {
+    let inet = types::inet_from_sql(bytes).ok()?;
+    let is_host = inet.netmask() == if inet.addr().is_ipv4() { 32 } else { 128 };
+    Some(if is_host { inet.addr().to_string() } else { format!("{}/{}", inet.addr(), inet.netmask()) })
+}
+
+fn range(bytes: &[u8], bound_type: u32) -> Option<String> {
+    let Range::Nonempty(lower, upper) = types::range_from_sql(bytes).ok()? else {
+        return Some("empty".into());
+    };
+    let show = |bound: RangeBound<Option<&[u8]>>, [inclusive, exclusive]: [char; 2]| {
+        let (text, bracket) = match bound {
+            RangeBound::Inclusive(value) => (scalar(value?, bound_type)?, inclusive),
+            RangeBound::Exclusive(value) => (scalar(value?, bound_type)?, exclusive),
+            RangeBound::Unbounded => (String::new(), exclusive),
+        };
+        Some((if text.contains(' ') { format!("\"{text}\"") } else { text }, bracket))
+    };
+    let ((lower, opening), (upper, closing)) = (show(lower, ['[', '('])?, show(upper, [']', ')'])?);
+    Some(format!("{opening}{lower},{upper}{closing}"))
 }
 
 fn array(bytes: &[u8]) -> Option<String> {
@@ -161,6 +188,8 @@ mod tests {
                 b"\0\0\0\x01\0\0\0\x01\0\0\0\x17\0\0\0\x02\0\0\0\x01\0\0\0\x04\0\0\0\x07\xff\xff\xff\xff",
                 "{7,NULL}",
             ),
+            (869, b"\x02\x20\0\x04\x0a\0\0\x01", "10.0.0.1"),
+            (3904, b"\x12\0\0\0\x04\xff\xff\xff\xf6", "[-10,)"),
             (90_000, b"paid", "paid"),
             (90_000, b"\0\x01", "\\x0001"),
         ] {
@@ -179,7 +208,7 @@ mod tests {
         #[test]
         fn any_bytes_are_shown_within_the_limit(
             bytes in proptest::collection::vec(prop_oneof![Just(0_u8), Just(1), any::<u8>()], 0..40),
-            type_oid in proptest::sample::select([&NUMBERS[..], &ARRAYS, &[16, 17, 1082, 1083, 1114, 1184, 1186, 2950, 3802]].concat()),
+            type_oid in proptest::sample::select([&NUMBERS[..], &ARRAYS, &[16, 17, 869, 3904, 3910, 1082, 1083, 1114, 1184, 1186, 2950, 3802]].concat()),
         ) {
             prop_assert!(text(&bytes, type_oid, true).chars().count() <= TEXT_CHARACTERS_MAX + 1);
         }

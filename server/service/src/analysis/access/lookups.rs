@@ -1,0 +1,62 @@
+//! Tells by which columns the statements of a run and the invariants sort rows, and which values they look for.
+
+use std::collections::BTreeSet;
+
+use super::Analysis;
+use super::schema::Schema;
+use super::statement::Access;
+use crate::step::Step;
+
+/// The oid of a table, and the name of one of its columns.
+pub type NamedColumn = (u32, String);
+
+#[derive(Default)]
+pub struct Lookups {
+    /// The columns by which rows may be sorted, or that may be in an inequality or a calculation.
+    pub ranked: BTreeSet<NamedColumn>,
+    /// The columns that are tested for equality with a constant. An integer stands for itself.
+    pub values: BTreeSet<(NamedColumn, u64)>,
+}
+
+impl Analysis {
+    pub fn lookups(&mut self, steps: &[Step]) -> Lookups {
+        let mut lookups = Lookups::default();
+        self.invariants.iter().for_each(|invariant| lookups.add(&self.schema, invariant, &[]));
+        for statement in steps.iter().filter_map(Step::statement) {
+            let (source, parameters) = (&statement.source, &statement.parameters);
+            for part in self.statements.parts(
+                &self.schema.of(statement.database),
+                statement.connection,
+                source,
+                parameters,
+            ) {
+                lookups.add(&self.schema, &part.access, &part.parameters);
+            }
+        }
+        lookups
+    }
+}
+
+impl Lookups {
+    fn add(&mut self, schema: &Schema, access: &Access, parameters: &[Option<String>]) {
+        for scan in &access.scans {
+            let table = &schema.tables[scan.table];
+            let named =
+                |column: usize| table.oids.iter().map(move |oid| (*oid, table.columns[column].name.clone()));
+            // Code that was not parsed may do anything with the rows.
+            let is_unknown = access.effects.reads.contains(&scan.table);
+            for (index, column) in table.columns.iter().enumerate() {
+                let ordering = &access.ordering;
+                if is_unknown
+                    || ordering.sorted.contains(&column.name)
+                    || ordering.compared.contains(&column.name)
+                {
+                    self.ranked.extend(named(index));
+                }
+            }
+            scan.condition.bind(table, parameters).each_value(&mut |column, value| {
+                self.values.extend(named(column).map(|column| (column, value)));
+            });
+        }
+    }
+}

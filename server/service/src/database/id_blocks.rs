@@ -1,0 +1,76 @@
+//! Sequences that hand out ids in blocks, as JPA's do. A process keeps the rest of its block in memory, so such a sequence
+//! must not go back while that process lives.
+
+use std::rc::Rc;
+
+use postgres_protocol::escape::escape_identifier;
+use script::external::ExternalDatabase;
+
+use super::{Result, cells, number, oid_array};
+use crate::step::rows::TableInfo;
+
+/// The sequence of an identity column is drawn from by its inserts alone.
+const SEQUENCES: &str = "
+select seqrelid, relname from pg_catalog.pg_sequence join pg_catalog.pg_class on oid = seqrelid
+where seqincrement > 1 and relpersistence <> 't' and not exists (
+    select from pg_catalog.pg_depend where classid = 'pg_class'::regclass and objid = seqrelid and deptype = 'i'
+)";
+/// `int8`, `int2` and `int4`.
+const INTEGERS: [u32; 3] = [20, 21, 23];
+
+#[derive(Default)]
+pub struct IdBlocks {
+    /// The oid and the name of each sequence.
+    sequences: Vec<(u32, String)>,
+    /// A restore leaves them where they are.
+    pub are_kept: bool,
+}
+
+impl IdBlocks {
+    pub(super) async fn read(external: &mut ExternalDatabase) -> Result<Self> {
+        let sequences = cells(external.own_query(SEQUENCES).await?)?.into_iter();
+        let sequences = sequences.map(|[oid, name]| Ok((number(&oid)?, name))).collect::<Result<_>>()?;
+        Ok(Self { sequences, are_kept: true })
+    }
+
+    /// The names of the sequences that are kept.
+    pub fn kept(&self) -> Vec<String> {
+        self.sequences.iter().filter(|_| self.are_kept).map(|(_, name)| name.clone()).collect()
+    }
+
+    /// No default shows which columns get these ids, so every primary key of one integer may.
+    pub(super) async fn mark_columns(
+        &self,
+        external: &mut ExternalDatabase,
+        tables: &[Rc<TableInfo>],
+    ) -> Result<Vec<Rc<TableInfo>>> {
+        let mut tables = tables.to_vec();
+        for table in tables.iter_mut().filter(|_| !self.sequences.is_empty()) {
+            let &[key] = &table.key[..] else { continue };
+            let column = &table.columns[key];
+            if !INTEGERS.contains(&column.type_oid) || column.is_generated {
+                continue;
+            }
+            let name = escape_identifier(&column.name);
+            let highest = format!("select coalesce(max({name}), 0) from only {}", table.sql);
+            let highest = number(&external.own_query_of_all_rows(&highest).await?.concat().concat())?;
+            let column = &mut Rc::make_mut(table).columns[key];
+            column.is_sequence = true;
+            column.highest_saved_id = Some(highest);
+        }
+        Ok(tables)
+    }
+
+    /// SQL that puts the kept sequences back to where they are now.
+    pub(super) async fn keeping_sql(&self, external: &mut ExternalDatabase) -> Result<Option<String>> {
+        if !self.are_kept || self.sequences.is_empty() {
+            return Ok(None);
+        }
+        let positions = format!(
+            "select format('select setval(%s, %s);', oid, pg_sequence_last_value(oid)) from unnest({}) oid
+             where pg_sequence_last_value(oid) is not null",
+            oid_array(self.sequences.iter().map(|(oid, _)| *oid))
+        );
+        Ok(Some(external.own_query(&positions).await?.concat().concat()).filter(|sql| !sql.is_empty()))
+    }
+}

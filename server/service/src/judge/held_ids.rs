@@ -1,0 +1,160 @@
+//! Decides whether processes that hold blocks of ids can live on from run to run.
+//!
+//! Their ids then differ in each run, and the search does not choose which process has the lower ones. That is harmless
+//! unless something names an id, sorts by it, or has used it already.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use crate::analysis::access::NamedColumn;
+use crate::run::record::Record;
+use crate::step::rows::{RowChange, TableInfo};
+use crate::world::World;
+
+/// An integer that a process wrote into a column.
+struct Written {
+    value: i64,
+    process: usize,
+    /// It is a new id, or may refer to one.
+    may_be_id: bool,
+}
+
+#[derive(Default)]
+pub struct HeldIds {
+    /// The columns in which two serial runs differ only by new ids: keys, and references to them.
+    columns: BTreeSet<NamedColumn>,
+    /// The keys that got the same values in both, which therefore come from the requests.
+    given_keys: BTreeSet<NamedColumn>,
+    /// Why the ids must be the same in each run.
+    pub need_to_repeat: Option<String>,
+}
+
+impl HeldIds {
+    pub fn learn(world: &mut World, first: &Record, second: &Record) -> Self {
+        let mut held = Self::default();
+        if !has_id_blocks(world) {
+            return held;
+        }
+        let (before, after) = (integers(world, first), integers(world, second));
+        let lookups = world.analysis.lookups(&second.steps);
+        for (column, old) in &before {
+            let Some(new) = after.get(column) else { continue };
+            let (lost, gained) = (surplus(old, new), surplus(new, old));
+            if lost.is_empty() && gained.is_empty() {
+                held.given_keys.insert(column.clone());
+            } else if lost.iter().chain(&gained).all(|written| written.may_be_id) {
+                held.columns.insert(column.clone());
+                let is_gone = |id: &i64| new.iter().all(|written| written.value != *id);
+                let is_named = |id: &i64| lookups.values.contains(&(column.clone(), id.cast_unsigned()));
+                if let Some(id) = lost.iter().map(|written| written.value).filter(is_gone).find(is_named) {
+                    let name = name_of(world, column);
+                    held.need_to_repeat = Some(format!(
+                        "the test names the new id {id} of {name}, and they take ids in blocks; capture the id instead"
+                    ));
+                }
+            }
+        }
+        held.need_to_repeat = held.need_to_repeat.take().or_else(|| held.check(world, second));
+        held
+    }
+
+    pub fn has_any(&self) -> bool {
+        !self.columns.is_empty()
+    }
+
+    pub fn has(&self, table: &TableInfo, column: usize) -> bool {
+        self.columns.contains(&(table.oid, table.columns[column].name.clone()))
+    }
+
+    /// Why this run shows that the ids must be the same in each.
+    pub fn check(&self, world: &mut World, record: &Record) -> Option<String> {
+        if !has_id_blocks(world) {
+            return None;
+        }
+        let ranked = world.analysis.lookups(&record.steps).ranked;
+        let mut saved = BTreeMap::new();
+        for (_, change) in changes(record) {
+            let Some((column, id, highest)) = new_id(change) else { continue };
+            let is_below = saved.entry((change.table.oid, column.to_owned())).or_insert(false);
+            *is_below |= id < highest;
+        }
+        integers(world, record).iter().find_map(|(column, written)| {
+            let is_key = saved.contains_key(column) && !self.given_keys.contains(column);
+            let writers = written.iter().filter(|written| written.may_be_id).map(|written| written.process);
+            let has_several_writers = BTreeSet::from_iter(writers).len() > 1;
+            let name = name_of(world, column);
+            if is_key && saved[column] {
+                Some(format!(
+                    "they take ids in blocks, which would reach those that the setup left in {name}"
+                ))
+            } else if (is_key || self.columns.contains(column))
+                && has_several_writers
+                && ranked.contains(column)
+            {
+                Some(format!("they take ids in blocks, and a query depends on the order of those in {name}"))
+            } else {
+                None
+            }
+        })
+    }
+}
+
+fn has_id_blocks(world: &World) -> bool {
+    let tables = world.database.tables();
+    let mut columns = tables.all().iter().flat_map(|table| &table.columns);
+    !world.restarts_for_each_run && columns.any(|column| column.highest_saved_id.is_some())
+}
+
+fn name_of(world: &World, (oid, column): &NamedColumn) -> String {
+    let tables = world.database.tables();
+    format!("{}.{column}", tables.get(*oid).map_or("", |table| &table.name))
+}
+
+/// Each with its process.
+fn changes(record: &Record) -> impl Iterator<Item = (usize, &RowChange)> {
+    record.steps.iter().flat_map(|step| {
+        let changes = step.statement().into_iter().flat_map(|statement| &statement.changes);
+        changes.map(|change| (record.actors[step.actor].process, change))
+    })
+}
+
+/// The key of an inserted row if it may come from a block: its column, its value, and the highest saved one.
+fn new_id(change: &RowChange) -> Option<(&str, i64, i64)> {
+    let key = *change.table.key.first()?;
+    let (column, row) = (&change.table.columns[key], change.new.as_ref().filter(|_| change.old.is_none())?);
+    Some((&column.name, row.get(key)?.as_ref()?.parse().ok()?, column.highest_saved_id?))
+}
+
+fn integers(world: &World, record: &Record) -> BTreeMap<NamedColumn, Vec<Written>> {
+    let mut owners: BTreeMap<i64, BTreeSet<usize>> = BTreeMap::new();
+    for (process, change) in changes(record) {
+        if let Some((_, id, _)) = new_id(change) {
+            owners.entry(id).or_default().insert(process);
+        }
+    }
+    let mut integers: BTreeMap<NamedColumn, Vec<Written>> = BTreeMap::new();
+    for (process, change) in changes(record) {
+        for (cell, column) in change.new.iter().flatten().zip(&change.table.columns) {
+            let Some(value) = cell.as_ref().and_then(|cell| cell.parse().ok()) else { continue };
+            // A counter in the memory of each replica may keep step with the ids of the first.
+            let may_know = |owner: &usize| {
+                *owner == process || world.cast.first_twin(*owner) != world.cast.first_twin(process)
+            };
+            let may_be_id = owners.get(&value).is_some_and(|owners| owners.iter().any(may_know));
+            let written = Written { value, process, may_be_id };
+            integers.entry((change.table.oid, column.name.clone())).or_default().push(written);
+        }
+    }
+    integers
+}
+
+/// Those of `all` that are left when each value of `others` has taken one away.
+fn surplus<'a>(all: &'a [Written], others: &[Written]) -> Vec<&'a Written> {
+    let mut counts: BTreeMap<i64, isize> = BTreeMap::new();
+    others.iter().for_each(|written| *counts.entry(written.value).or_default() += 1);
+    let mut is_left = |written: &&Written| {
+        let count = counts.entry(written.value).or_default();
+        *count -= 1;
+        *count < 0
+    };
+    all.iter().filter(&mut is_left).collect()
+}

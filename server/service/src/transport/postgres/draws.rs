@@ -1,0 +1,47 @@
+//! Recognises a statement that does nothing but draw from a sequence.
+
+use sqlparser::dialect::PostgreSqlDialect;
+use sqlparser::tokenizer::{Token, Tokenizer};
+
+/// The sequence of `select nextval('name')`, without its schema.
+pub fn sequence_of(sql: &str) -> Option<String> {
+    let all = tokens(sql)?;
+    let [select, nextval, Token::LParen, Token::SingleQuotedString(name), cast @ .., Token::RParen] =
+        &all[..]
+    else {
+        return None;
+    };
+    let is = |token: &Token, word: &str| name_of(token).is_some_and(|name| name == word);
+    let is_plain = cast.is_empty() || matches!(cast, [Token::DoubleColon, class] if is(class, "regclass"));
+    (is(select, "select") && is(nextval, "nextval") && is_plain).then(|| name_of(tokens(name)?.last()?))?
+}
+
+fn tokens(sql: &str) -> Option<Vec<Token>> {
+    let mut tokens = Tokenizer::new(&PostgreSqlDialect {}, sql).tokenize().ok()?;
+    tokens.retain(|token| !matches!(token, Token::Whitespace(_) | Token::EOF));
+    Some(tokens)
+}
+
+fn name_of(token: &Token) -> Option<String> {
+    let Token::Word(word) = token else { return None };
+    Some(if word.quote_style.is_some() { word.value.clone() } else { word.value.to_ascii_lowercase() })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::sequence_of;
+
+    #[test]
+    fn only_a_bare_draw_is_recognised() {
+        for (sql, sequence) in [
+            ("select nextval('orders_seq')", Some("orders_seq")),
+            ("/* id */ SELECT NEXTVAL ('shop.Orders_SEQ'::regclass)", Some("orders_seq")),
+            ("select nextval('\"Orders\"')", Some("Orders")),
+            ("select nextval('orders_seq') from stock for update", None),
+            ("select nextval('orders_seq'), charge()", None),
+            ("select setval('orders_seq')", None),
+        ] {
+            assert_eq!(sequence_of(sql).as_deref(), sequence, "{sql}");
+        }
+    }
+}
