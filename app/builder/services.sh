@@ -32,7 +32,7 @@ need_for_services() {
     need_requirements "$SERVICES_PYTHON" "$SERVICES/requirements.txt"
     # The example's own pins must be the ones that are tested.
     "$SERVICES_PYTHON/bin/pip" install --quiet --disable-pip-version-check --no-index \
-        --requirement examples/python/requirements.txt
+        --requirement examples/python/requirements.txt --requirement examples/saga/requirements.txt
 }
 
 need_frameworks() {
@@ -73,6 +73,7 @@ check_service_types() {
     for folder in "${SERVICES_NODE[@]}"; do npm --prefix "$folder" run --silent check; done
     "$SERVICES_PYTHON/bin/mypy" --strict --no-error-summary --cache-dir "$SERVICES_PYTHON/mypy-cache" \
         examples/python/*.py "$SERVICES"/*.py
+    "$SERVICES_PYTHON/bin/mypy" --strict --no-error-summary --cache-dir "$SERVICES_PYTHON/mypy-cache" examples/saga/*.py
 }
 
 # run_service_tests_in FOLDER

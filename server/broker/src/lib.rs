@@ -431,6 +431,11 @@ impl Broker {
         self.model.refusal.as_ref().map(|(process, cause)| (*process, cause.as_str()))
     }
 
+    /// Whether a run has called `SendMessageBatch` of SQS, whose entries never fail here.
+    pub fn has_sent_a_batch(&self) -> bool {
+        self.model.has_sent_a_batch
+    }
+
     /// What the real broker may do and no run does.
     pub fn doubts(&self) -> impl Iterator<Item = &str> {
         self.model.doubts.iter().map(String::as_str)

@@ -103,6 +103,7 @@ pub struct Model {
     pub refusal: Option<(Process, String)>,
     pub doubts: BTreeSet<String>,
     pub is_running: bool,
+    pub has_sent_a_batch: bool,
     /// Messages so far, and when the state was saved.
     count: usize,
     saved_count: usize,

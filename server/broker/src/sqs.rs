@@ -202,6 +202,7 @@ impl Codec for Sqs {
         if let Err(error) = checks::batch(&request) {
             return Ok(serve(&http::error(&error), wire));
         }
+        wire.model.has_sent_a_batch |= operation == "SendMessageBatch" && wire.model.is_running;
         let answer = match operation.as_str() {
             "SendMessage" | "SendMessageBatch" => return send(request, wire),
             "DeleteMessage" | "DeleteMessageBatch" => return Ok(settle(&request, Fate::Ack, wire)),

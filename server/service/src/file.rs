@@ -206,11 +206,17 @@ pub enum Assumption {
     AtomicRoutines,
     OtherConnections,
     NoRedelivery,
+    NoFailedEntries,
 }
 
 impl Assumption {
-    pub const ALL: [Self; 4] =
-        [Self::NoTimeouts, Self::AtomicRoutines, Self::OtherConnections, Self::NoRedelivery];
+    pub const ALL: [Self; 5] = [
+        Self::NoTimeouts,
+        Self::AtomicRoutines,
+        Self::OtherConnections,
+        Self::NoRedelivery,
+        Self::NoFailedEntries,
+    ];
 
     /// As the key `assume` spells it.
     pub fn name(self) -> &'static str {
@@ -219,6 +225,7 @@ impl Assumption {
             Self::AtomicRoutines => "atomic-routines",
             Self::OtherConnections => "other-connections",
             Self::NoRedelivery => "no-redelivery",
+            Self::NoFailedEntries => "no-failed-entries",
         }
     }
 }

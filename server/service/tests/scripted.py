@@ -115,6 +115,11 @@ def call(tries: int = 1, key: str = "") -> Table:
     return {"do": "call", "tries": tries, "key": key}
 
 
+def ask(variable: str, *steps: Step, tries: int = 1) -> Table:
+    """Has the service at the URL in this variable run the steps. Without any, that service asks on in the same way."""
+    return {"do": "ask", "variable": variable, "steps": steps, "tries": tries}
+
+
 def sleep(seconds: float) -> Table:
     return {"do": "sleep", "seconds": seconds}
 

@@ -1,6 +1,7 @@
 //! Notices an outbox or a job table that runs fill, and that nothing takes up. Its poller may be too slow to have been seen.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::rc::Rc;
 
 use crate::analysis::access::words;
 use crate::file::Invariant;
@@ -17,18 +18,18 @@ const QUEUE_COLUMNS: [&str; 6] = ["sent", "published", "processed", "dispatched"
 
 #[derive(Default)]
 pub struct Backlog {
-    /// By oid: the names of the queues that got rows.
-    filled: BTreeMap<u32, String>,
+    /// By oid: the queues that got rows.
+    filled: BTreeMap<u32, Rc<TableInfo>>,
     /// The tables in which a row was updated or deleted.
     taken_up: BTreeSet<u32>,
-    /// The names of all tables that changed, and of their schemas.
+    /// The names of all tables that changed, without their databases and schemas.
     changed: BTreeSet<String>,
     has_calls: bool,
 }
 
 fn is_queue(table: &TableInfo) -> bool {
     let mut words = table.columns.iter().flat_map(|column| column.name.split('_'));
-    QUEUE_NAMES.iter().any(|name| table.name.to_lowercase().contains(name))
+    QUEUE_NAMES.iter().any(|name| table.sql.to_lowercase().contains(name))
         || words.any(|word| QUEUE_COLUMNS.contains(&word.strip_suffix("At").unwrap_or(word)))
 }
 
@@ -37,11 +38,11 @@ impl Backlog {
         self.has_calls |= record.calls > 0;
         for change in record.steps.iter().filter_map(|step| step.statement()).flat_map(|own| &own.changes) {
             let table = &change.table;
-            self.changed.extend(table.name.split('.').map(str::to_owned));
+            self.changed.extend(table.name.rsplit('.').next().map(str::to_owned));
             if change.old.is_some() {
                 self.taken_up.insert(table.oid);
             } else if is_queue(table) && !is_library_table(table) {
-                self.filled.insert(table.oid, table.name.clone());
+                self.filled.insert(table.oid, Rc::clone(table));
             }
         }
     }
@@ -50,9 +51,10 @@ impl Backlog {
     pub fn table(&self, world: &World) -> Option<&str> {
         let is_polled = |oid: u32| world.router.background.is_polled(oid);
         let mut filled = self.filled.iter().filter(|_| world.file.settle.is_none());
+        let is_captured = |table: &TableInfo| world.file.cdc.iter().any(|cdc| cdc.may_name(table));
         filled
-            .find(|(oid, _)| !self.taken_up.contains(oid) && !is_polled(**oid))
-            .map(|(_, name)| name.as_str())
+            .find(|(oid, table)| !self.taken_up.contains(oid) && !is_polled(**oid) && !is_captured(table))
+            .map(|(_, table)| table.name.as_str())
     }
 
     /// The doubt about an invariant that seems to be about the work of a poller which never ran.

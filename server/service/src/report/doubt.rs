@@ -97,6 +97,7 @@ pub enum Reason {
         group: String,
     },
     CommitIgnored,
+    BatchEntriesNeverFail,
 
     // Time
     WorkBeyondHorizon {

@@ -11,6 +11,7 @@ use serde_json::{Value as Json, json};
 use tokio::time::Instant;
 
 use super::{Action, Choice, Halt, Run};
+use crate::file::Assumption;
 use crate::file::FaultKind;
 use crate::limits::waits::{
     AUTO_COMMIT, DELETE, DISMISS_PAUSE, FETCH_PAUSE_MAX, LATE_COMMIT, POLL_ALLOWANCE, TIMER,
@@ -419,6 +420,11 @@ impl Run<'_> {
             self.record.excuses.extend(doubts.clone());
         }
         self.record.doubts.extend(doubts);
+        let file = &self.world.file;
+        let may_fail = file.has_faults() && !file.assume.contains(&Assumption::NoFailedEntries);
+        if may_fail && self.world.ask_broker(Broker::has_sent_a_batch) {
+            self.record.doubts.add(Reason::BatchEntriesNeverFail.at(line));
+        }
     }
 }
 

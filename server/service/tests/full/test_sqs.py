@@ -32,7 +32,8 @@ class Sqs:
             self.assert_found(self.credits("crash", BATCH="yes"), 2, "handled-twice")
 
         def test_batch_calls_hold_with_an_inbox(self) -> None:
-            self.assert_holds(self.credits("expire", copies=2, BATCH="yes", HANDLER="add once"))
+            file = self.credits("expire", copies=2, BATCH="yes", HANDLER="add once")
+            self.assert_holds(file | {"assume": ["no-failed-entries"]})
 
 
 class Boto3(Sqs.Consumer):
@@ -40,6 +41,9 @@ class Boto3(Sqs.Consumer):
 
     def test_delete_before_the_work_loses_it(self) -> None:
         self.assert_found(self.credits("crash", ACK="first"), 0, "acknowledged-before-work")
+
+    def test_failed_entries_of_a_batch_are_a_doubt(self) -> None:
+        self.assert_undecided(self.credits("crash", BATCH="yes", HANDLER="add once"), "no-failed-entries")
 
     def test_each_entry_of_a_batch_is_published(self) -> None:
         published = rule("select count(*) = 2 from interleave.published where destination = 'credited'")

@@ -192,6 +192,19 @@ class Work:
                 return
         raise Stopped(502)
 
+    def ask(self, variable: str, steps: list[Step], tries: int) -> None:
+        endless = [{"do": "ask", "variable": variable, "steps": [], "tries": 1}]
+        body = json.dumps({"steps": steps or endless, "values": self.values}, default=str).encode()
+        for _ in range(tries):
+            other = HTTPConnection(urlsplit(os.environ[variable]).netloc)
+            with contextlib.closing(other), contextlib.suppress(ConnectionError):
+                other.request("POST", "/steps", body, {"content-type": "application/json"})
+                status = other.getresponse().status
+                if status == 200:
+                    return
+                raise Stopped(status)
+        raise Stopped(502)
+
     def sleep(self, seconds: float) -> None:
         time.sleep(seconds)
 

@@ -65,12 +65,8 @@ pub fn of(steps: &[Step]) -> Vec<Effect<'_>> {
             StepBody::Statement(statement) if !statement.changes.is_empty() => {
                 let Some(&commit) = commits.get(&statement.transaction) else { continue };
                 let body = EffectBody::Write { sql: &statement.sql, changes: &statement.changes };
-                effects.push(Effect {
-                    step: index,
-                    commit,
-                    shape: Sql::new(&statement.source).shape(),
-                    body,
-                });
+                let shape = format!("{} {}", statement.database, Sql::new(&statement.source).shape());
+                effects.push(Effect { step: index, commit, shape, body });
             }
             _ => {}
         }

@@ -20,7 +20,7 @@ pub fn cause(history: &History) -> Option<Candidate> {
         StepBody::Fault(fault) => Some((index, fault)),
         _ => None,
     })?;
-    let repeated = repeated_work(history, step, fault);
+    let repeated = repeated_elsewhere(history, step, fault).or_else(|| repeated_work(history, step, fault));
     let other = match fault {
         Fault::Crash { was_answered } => missing_work(history, step, *was_answered),
         Fault::Expire(_) => late_write(history, step),
@@ -39,6 +39,59 @@ fn struck_effects<'h, 'a>(history: &'h History<'a>, fault: usize) -> Vec<&'h Eff
         .filter(|effect| task.binary_search(&effect.step).is_ok())
         .take(EFFECTS_MAX)
         .collect()
+}
+
+/// The same for a fault between two services: a call was sent again, or change data capture published a row again.
+fn repeated_elsewhere(history: &History, step: usize, fault: &Fault) -> Option<(u32, Cause)> {
+    let (counts, serial_counts) =
+        (effects::counts(&history.effects), effects::counts(&history.serial_effects));
+    let is_call =
+        |later: &&usize| **later > step && matches!(history.steps[**later].body, StepBody::ServiceCall(_));
+    let retry = history.task(step).iter().find(is_call).copied();
+    let is_repeat = |first: &Effect, again: &Effect| match fault {
+        Fault::CdcCrash => first.step > step && history.task(first.step) != history.task(again.step),
+        _ => {
+            let is_own = |effect: &Effect| history.task(effect.step) == history.task(step);
+            is_own(first)
+                && is_own(again)
+                && first.commit <= step
+                && retry.is_some_and(|retry| again.step > retry)
+        }
+    };
+    let is_extra = |effect: &&Effect| {
+        counts.get(&*effect.shape) > serial_counts.get(&*effect.shape) && effect.makes_a_difference()
+    };
+    let extra = Vec::from_iter(history.effects.iter().filter(is_extra).take(EFFECTS_MAX));
+    let (first, again) = (extra.iter().enumerate())
+        .flat_map(|(index, first)| extra[index + 1..].iter().map(move |again| (*first, *again)))
+        .filter(|(first, again)| first.shape == again.shape && is_repeat(first, again))
+        .max_by_key(|(first, again)| {
+            (again.weight(&history.relevance), first.is_identical(again), Reverse(again.step))
+        })?;
+    let work = again.noun(&history.relevance);
+    let (sentence, kind) = match (fault, history.crashed_service(step)) {
+        (Fault::CdcCrash, _) => {
+            let name = history.name(again.step);
+            (
+                format!("Change data capture published a row again, and {name}'s {work} ran twice."),
+                CauseKind::HandledTwice,
+            )
+        }
+        (Fault::LostAnswer(call), _) => {
+            let name = call.service.as_deref()?;
+            (
+                format!("The answer of {name} was lost. The call was sent again, and its {work} ran twice."),
+                CauseKind::RepeatedWork,
+            )
+        }
+        (_, Some(name)) => (
+            format!("{name} crashed before it answered. The call was sent again, and its {work} ran twice."),
+            CauseKind::RepeatedWork,
+        ),
+        _ => return None,
+    };
+    let cause = Cause::new(sentence, vec![first.step, first.commit, step, again.step, again.commit]);
+    Some((again.weight(&history.relevance), cause.with_kind(kind)))
 }
 
 fn repeated_work(history: &History, step: usize, fault: &Fault) -> Option<(u32, Cause)> {
@@ -69,8 +122,13 @@ fn repeated_work(history: &History, step: usize, fault: &Fault) -> Option<(u32, 
         .max_by_key(|(first, again)| {
             (again.weight(&history.relevance), first.is_identical(again), Reverse(again.step))
         })?;
-    let (name, other, work) = (history.name(step), history.name(again.step), again.noun(&history.relevance));
-    let repeater = if history.kind(step) == ActorKind::Worker && name != other { other } else { "the retry" };
+    let (other, work) = (history.name(again.step), again.noun(&history.relevance));
+    let name = history.crashed_service(step).unwrap_or_else(|| history.name(step));
+    let repeater = if history.kind(step) == ActorKind::Worker && history.name(step) != other {
+        other
+    } else {
+        "the retry"
+    };
     let sentence = match fault {
         _ if has_lost_its_message && name == other => {
             format!("{name}'s message was delivered again, and its {work} ran twice.")
@@ -165,7 +223,10 @@ fn missing_work(history: &History, crash: usize, was_answered: bool) -> Option<(
         CauseKind::CrashBetweenCommits
     };
     let first = done.noun(&history.relevance);
-    let sentence = format!("{name} crashed after its {first} took effect, and the {lost} never followed.");
+    let sentence = match history.crashed_service(crash) {
+        Some(name) => format!("{name} crashed after the {first} took effect, and the {lost} never followed."),
+        None => format!("{name} crashed after its {first} took effect, and the {lost} never followed."),
+    };
     Some((weight, Cause::new(sentence, vec![done.step, done.commit, crash]).with_kind(kind)))
 }
 

@@ -85,6 +85,11 @@ impl<'a> History<'a> {
         self.evidence.actors.get(self.actor(step)).map_or("", |actor| &actor.name)
     }
 
+    /// Present if the step is the crash of one of several services.
+    pub fn crashed_service(&self, step: usize) -> Option<&str> {
+        super::transcript::crashed_service(self.evidence.actors, &self.steps[step])
+    }
+
     pub fn kind(&self, step: usize) -> ActorKind {
         self.evidence.actors.get(self.actor(step)).map_or(ActorKind::Client, |actor| actor.kind)
     }

@@ -245,6 +245,9 @@ impl<'h, 'a> Lines<'h, 'a> {
                 StepBody::Request(_) if self.history.steps[step].attempt > 1 => {
                     format!("retry: {}", transcript::text(body))
                 }
+                StepBody::Fault(Fault::Crash { .. }) if self.history.crashed_service(step).is_some() => {
+                    transcript::text_of_step(self.history.evidence.actors, &self.history.steps[step])
+                }
                 StepBody::Fault(Fault::Crash { .. }) if !has_client => {
                     "crash: the process is killed and restarted".into()
                 }

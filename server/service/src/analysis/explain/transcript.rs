@@ -4,7 +4,7 @@ use broker::Verb;
 use script::text::{clip_to, one_line};
 
 use crate::report::StepKind;
-use crate::step::{Actor, ActorId, Fault, Http, Reply, Step, StepBody};
+use crate::step::{Actor, ActorId, ActorKind, BACKGROUND, Fault, Http, Reply, Step, StepBody};
 use crate::transport::http::shown_body;
 
 /// Characters of a notification's payload. PostgreSQL allows fewer than 8,000 bytes.
@@ -16,7 +16,7 @@ pub fn transcript(actors: &[Actor], steps: &[Step]) -> (Vec<script::Step>, Vec<S
     let convert = |step: &Step| {
         let mut shown = script::Step {
             session: name(&step.actor),
-            sql: text(&step.body),
+            sql: text_of_step(actors, step),
             line: step.line,
             attempt: step.attempt,
             finished: true,
@@ -53,6 +53,22 @@ pub fn kind(body: &StepBody) -> StepKind {
         },
         StepBody::Response(_) => StepKind::Response,
         StepBody::Fault(_) => StepKind::Fault,
+    }
+}
+
+/// The service whose process a crash has killed, unless that is the only one, or the step's own lane.
+pub fn crashed_service<'a>(actors: &'a [Actor], step: &Step) -> Option<&'a str> {
+    let own =
+        actors.iter().position(|actor| actor.kind == ActorKind::Worker && actor.process == step.process)?;
+    let is_crash = matches!(step.body, StepBody::Fault(Fault::Crash { .. }));
+    let is_named = !actors[own].name.starts_with(BACKGROUND);
+    (is_crash && is_named && own != step.actor).then_some(&actors[own].name)
+}
+
+pub fn text_of_step(actors: &[Actor], step: &Step) -> String {
+    match crashed_service(actors, step) {
+        Some(name) => format!("crash: {name} is killed and restarted"),
+        None => text(&step.body),
     }
 }
 

@@ -145,6 +145,11 @@ impl fmt::Display for Reason {
                  after a fault; commit each record, or shorten auto.commit.interval.ms",
                 waits::AUTO_COMMIT
             ),
+            Self::BatchEntriesNeverFail => write!(
+                out,
+                "SQS may refuse single entries of SendMessageBatch, and no run tries that; if your code sends the entries \
+                 in Failed again, add assume = [\"no-failed-entries\"]"
+            ),
             Self::CommitIgnored => write!(
                 out,
                 "a record came again although its offset had been committed, because a commit that is late or left out \
