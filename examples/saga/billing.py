@@ -5,9 +5,7 @@ from parts import Order, add_event, consume, transaction
 
 def charge(order: Order) -> None:
     with transaction() as database:
-        if not database.execute(
-            "insert into inbox values (%(id)s) on conflict do nothing", order
-        ).rowcount:
+        if not database.execute("insert into inbox values (%(id)s) on conflict do nothing", order).rowcount:
             return
         charged = database.execute(
             "update account set balance = balance - %(amount)s where customer = %(customer)s and balance >= %(amount)s",

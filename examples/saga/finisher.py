@@ -10,9 +10,7 @@ def finish(order: Order) -> None:
         call(os.environ["STOCK_URL"] + "/releases", order)
     with transaction() as database:
         status = "confirmed" if order["is_paid"] else "cancelled"
-        database.execute(
-            "update purchase set status = %s where id = %s", [status, order["id"]]
-        )
+        database.execute("update purchase set status = %s where id = %s", [status, order["id"]])
 
 
 consume("orders", "outbox.event.payment", finish)

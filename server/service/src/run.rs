@@ -50,7 +50,7 @@ use crate::limits::STEPS_MAX;
 use crate::report::doubt::{Doubt, Reason, Stall};
 use crate::step::queues::is_library_table;
 use crate::step::rows::ColumnId;
-use crate::step::{Actor, ActorId, ActorKind, Step, StepBody, outline_of};
+use crate::step::{Actor, ActorId, ActorKind, Step, StepBody, outline_of, times};
 use crate::transport::ChannelId;
 use crate::world::Renewal;
 use crate::world::router::Surprise;
@@ -207,7 +207,7 @@ impl<'w> Runner<'w> {
             connection_lanes: BTreeMap::new(),
         };
         let (rows, read) = &run.world.timed_rows;
-        run.leases.seed(rows, read.elapsed().unwrap_or_default());
+        run.leases.seed(rows, times::since(*read));
         run.prepare_clients();
         Ok(run)
     }

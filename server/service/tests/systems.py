@@ -19,24 +19,18 @@ def event(number: int, key: str = "order-1") -> str:
 
 
 def clients(*steps: Step, copies: int = 1, to: str = "orders") -> Table:
-    return session(
-        request(*steps) | {"service": to}, name=f"client of {to}", copies=copies
-    )
+    return session(request(*steps) | {"service": to}, name=f"client of {to}", copies=copies)
 
 
 def system(*sessions: Table, invariant: str | None, **keys: object) -> Table:
     """orders can call billing through BILLING. A single client gets a reader to race with."""
-    if [each["copies"] for each in sessions] == [1] and not {"faults", "worker"} & set(
-        keys
-    ):
+    if [each["copies"] for each in sessions] == [1] and not {"faults", "worker"} & set(keys):
         sessions += (one("select 1", name="reader"),)
     return {
         "database": [database("orders", COUNTER + OUTBOX), database("billing")],
         "service": [named("orders", BILLING="{{service:billing}}"), named("billing")],
         "session": sessions,
-        **(
-            {"invariant": [{"name": "the rule", "sql": invariant}]} if invariant else {}
-        ),
+        **({"invariant": [{"name": "the rule", "sql": invariant}]} if invariant else {}),
         **keys,
     }
 

@@ -18,6 +18,7 @@ use crate::Options;
 use crate::file::TestFile;
 use crate::file::cast::Cast;
 use crate::report::doubt::Reason;
+use crate::step::times;
 use crate::world::driver::Links;
 use crate::world::driver::scripted::System;
 use crate::world::{World, start_brokers};
@@ -99,6 +100,7 @@ impl Case {
                 report.counterexample.iter().map(|step| format!("{}: {}", step.session, step.sql)).collect();
             Outcome { verdict, reasons, notes: report.notes.join("\n"), runs: report.runs, counterexample }
         };
+        times::STOPPED_CLOCK.set(Some(times::now()));
         let runtime = tokio::runtime::Builder::new_current_thread().enable_time().start_paused(true).build();
         tokio::task::LocalSet::new().block_on(&runtime.unwrap(), test)
     }

@@ -1,7 +1,5 @@
 //! Ends a run, and reads what it has left.
 
-use std::time::SystemTime;
-
 use script::{Failure, InvariantResult, InvariantValue};
 
 use super::clock::Deadline;
@@ -13,6 +11,7 @@ use crate::file::Assumption;
 use crate::limits::{CACHED_MAX, CALLS_MAX};
 use crate::report::doubt::Reason;
 use crate::report::{EXIT_INVARIANT, STATUS_INVARIANT};
+use crate::step::times;
 use crate::world::Phase;
 
 /// What is read at the end of a run. If an invariant is false, everything is.
@@ -64,8 +63,7 @@ impl Run<'_> {
             for difference in differences.iter().filter(|_| reading == Reading::Tables) {
                 self.record.tables.push(self.world.database.rows_of(&difference.table).await?);
             }
-            self.record.ended =
-                Some(Ended { differences, started: self.record.began, ended: SystemTime::now() });
+            self.record.ended = Some(Ended { differences, started: self.record.began, ended: times::now() });
         }
         self.learn_what_is_usual();
         self.note_unfinished_work();

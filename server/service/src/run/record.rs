@@ -13,7 +13,7 @@ use crate::analysis::compare::Ended;
 use crate::report::Output;
 use crate::report::doubt::{Doubt, Doubts, Status};
 use crate::report::secrets::Secrets;
-use crate::step::{Actor, ActorId, Step, StepBody};
+use crate::step::{Actor, ActorId, Step, StepBody, times};
 use crate::world::World;
 
 /// Why a run did not come to its end.
@@ -135,7 +135,7 @@ impl Record {
             is_burst: false,
             was_contended: false,
             was_unusual: false,
-            began: SystemTime::now(),
+            began: times::now(),
             responses: Vec::new(),
             server_error: None,
             batches: Vec::new(),

@@ -4,7 +4,7 @@
 
 use std::ops::Range;
 use std::sync::LazyLock;
-use std::time::Duration;
+use std::time::{Duration, SystemTime};
 
 use regex::{Captures, Regex};
 use time::{Date, Month, OffsetDateTime, PrimitiveDateTime, Time, UtcOffset};
@@ -19,6 +19,25 @@ static TIMES: LazyLock<Option<Regex>> = LazyLock::new(|| {
     let count = r"(?<before>[-.]?)\b(?<count>[0-9]{16}|[0-9]{13}|[0-9]{10})\b";
     Regex::new(&format!("(?<whole>{date}{time}){rest}|{count}")).ok()
 });
+
+#[cfg(test)]
+thread_local! {
+    /// A test in virtual time sets it, so that the speed of the machine changes no stored time.
+    pub static STOPPED_CLOCK: std::cell::Cell<Option<SystemTime>> = const { std::cell::Cell::new(None) };
+}
+
+/// The time of day, with which stored times are compared.
+pub fn now() -> SystemTime {
+    #[cfg(test)]
+    if let Some(time) = STOPPED_CLOCK.get() {
+        return time;
+    }
+    SystemTime::now()
+}
+
+pub fn since(earlier: SystemTime) -> Duration {
+    now().duration_since(earlier).unwrap_or_default()
+}
 
 /// A time within a text.
 pub struct Found {
@@ -62,7 +81,7 @@ impl Found {
     }
 
     pub fn seconds_ahead(&self) -> f64 {
-        (self.time - OffsetDateTime::now_utc()).as_seconds_f64()
+        (self.time - OffsetDateTime::from(now())).as_seconds_f64()
     }
 
     pub fn is_within(&self, reach: Duration) -> bool {

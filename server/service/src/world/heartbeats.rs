@@ -50,7 +50,7 @@ pub fn is_beat(change: &RowChange) -> bool {
 impl Written {
     /// Moves its times to the present.
     fn refresh(&mut self, columns: &BTreeSet<usize>) -> Edit {
-        let seconds = self.at.elapsed().unwrap_or_default().as_secs();
+        let seconds = times::since(self.at).as_secs();
         self.at += Duration::from_secs(seconds);
         let mut values = Vec::new();
         for column in columns {
@@ -87,7 +87,7 @@ impl Heartbeats {
                 known.table.oid != table.oid || table.identity(&known.row) != table.identity(row)
             });
             if rows.len() < ROWS_MAX {
-                rows.push(Written { table: Rc::clone(table), row: row.clone(), at: SystemTime::now() });
+                rows.push(Written { table: Rc::clone(table), row: row.clone(), at: times::now() });
             }
         }
     }

@@ -20,6 +20,7 @@ use crate::limits::waits;
 use crate::report::doubt::Reason;
 use crate::step::commands::Key;
 use crate::step::queues::{is_library_table, reaper_of};
+use crate::step::times;
 use crate::transport::http::{Jar, Outgoing};
 use crate::transport::redis::Server;
 
@@ -184,7 +185,7 @@ impl World {
                 self.database.timed_rows(table, self.file.reach(), TIMED_ROWS_MAX - rows.len()).await?;
             rows.extend(found.into_iter().map(|row| (Rc::clone(table), row)));
         }
-        self.timed_rows = (rows, SystemTime::now());
+        self.timed_rows = (rows, times::now());
         Ok(())
     }
 

@@ -25,47 +25,25 @@ from scripted import (
 from systems import OUTBOX, clients, counts, database, event, named, system
 
 INBOX = "create table inbox (id int primary key);"
-ADD_ONCE = transaction(
-    branch("insert into inbox values (1) on conflict do nothing returning id", [ADD])
-)
-WITH_INBOX = [
-    database("orders", COUNTER + OUTBOX),
-    database("billing", COUNTER + INBOX),
-]
+ADD_ONCE = transaction(branch("insert into inbox values (1) on conflict do nothing returning id", [ADD]))
+WITH_INBOX = [database("orders", COUNTER + OUTBOX), database("billing", COUNTER + INBOX)]
 
 
 class Calls(ScriptedCase):
     def test_retry_after_a_lost_answer_repeats_the_work(self) -> None:
-        file = system(
-            clients(ask("BILLING", ADD, tries=2)),
-            invariant=counts(0, 1),
-            faults=["lost-call"],
-        )
+        file = system(clients(ask("BILLING", ADD, tries=2)), invariant=counts(0, 1), faults=["lost-call"])
         report = self.assert_cause("repeated-work", file)
         self.assertIn("billing", report["explanation"]["cause"]["sentence"])
 
     def test_retry_after_a_crash_of_the_callee_repeats_the_work(self) -> None:
-        steps = [
-            need("select from counter where n = 0", 200),
-            ADD,
-            ask("BILLING", ADD, tries=2),
-        ]
-        file = system(
-            clients(*steps),
-            invariant="select n <= 1 from billing.counter",
-            faults=["crash"],
-        )
+        steps = [need("select from counter where n = 0", 200), ADD, ask("BILLING", ADD, tries=2)]
+        file = system(clients(*steps), invariant="select n <= 1 from billing.counter", faults=["crash"])
         report = self.assert_cause("repeated-work", file)
         self.assertIn("crash: billing", json.dumps(report["counterexample"]))
 
     def test_idempotent_callee_survives_both(self) -> None:
         sessions = clients(ask("BILLING", *ADD_ONCE, tries=2), copies=2)
-        file = system(
-            sessions,
-            invariant=counts(0, 1),
-            faults=["crash", "lost-call"],
-            database=WITH_INBOX,
-        )
+        file = system(sessions, invariant=counts(0, 1), faults=["crash", "lost-call"], database=WITH_INBOX)
         self.assert_holds(file, "--preemptions", "1")
 
     def test_worker_calls_a_service(self) -> None:
@@ -80,55 +58,30 @@ class Calls(ScriptedCase):
         self.assert_holds(system(clients(*steps, copies=2), invariant=counts(2, 2)))
 
     def test_one_session_sends_to_two_services(self) -> None:
-        both = session(
-            request(ADD), request(READ, WRITE) | {"service": "billing"}, name="client"
-        )
+        both = session(request(ADD), request(READ, WRITE) | {"service": "billing"}, name="client")
         self.assert_cause("lost-update", system(both, invariant=counts(2, 2)))
 
     def test_serial_orders_are_the_judge_without_an_invariant(self) -> None:
-        self.assert_holds(
-            system(clients(ask("BILLING", ADD), copies=2), invariant=None)
-        )
-        self.assert_broken(
-            system(clients(ask("BILLING", READ, WRITE), copies=2), invariant=None),
-            invariant=None,
-        )
+        self.assert_holds(system(clients(ask("BILLING", ADD), copies=2), invariant=None))
+        self.assert_broken(system(clients(ask("BILLING", READ, WRITE), copies=2), invariant=None), invariant=None)
 
     def test_endless_cycle_is_named(self) -> None:
-        services = [
-            named("orders", NEXT="{{service:billing}}"),
-            named("billing", NEXT="{{service:orders}}"),
-        ]
+        services = [named("orders", NEXT="{{service:billing}}"), named("billing", NEXT="{{service:orders}}")]
         file = system(clients(ask("NEXT")), invariant=counts(0, 0), service=services)
         self.assert_refused(file, "cycle", "orders calls billing calls orders")
 
     def test_callback_is_no_error(self) -> None:
-        services = [
-            named("orders", NEXT="{{service:billing}}"),
-            named("billing", NEXT="{{service:orders}}"),
-        ]
-        self.assert_holds(
-            system(
-                clients(ask("NEXT", ask("NEXT", ADD))),
-                invariant=counts(1, 0),
-                service=services,
-            )
-        )
+        services = [named("orders", NEXT="{{service:billing}}"), named("billing", NEXT="{{service:orders}}")]
+        self.assert_holds(system(clients(ask("NEXT", ask("NEXT", ADD))), invariant=counts(1, 0), service=services))
 
 
 class Databases(ScriptedCase):
     def test_connection_gets_the_database_that_it_names(self) -> None:
-        self.assert_holds(
-            system(clients(in_database("billing", ADD)), invariant=counts(0, 1))
-        )
+        self.assert_holds(system(clients(in_database("billing", ADD)), invariant=counts(0, 1)))
 
     def test_setting_gets_the_database_that_it_names(self) -> None:
-        services = [
-            named("orders", DATABASE_URL="postgres://app:secret@db.invalid/billing")
-        ]
-        self.assert_holds(
-            system(clients(ADD), invariant=counts(0, 1), service=services)
-        )
+        services = [named("orders", DATABASE_URL="postgres://app:secret@db.invalid/billing")]
+        self.assert_holds(system(clients(ADD), invariant=counts(0, 1), service=services))
 
     def test_advisory_locks_of_two_databases_protect_nothing(self) -> None:
         lock = "select pg_advisory_xact_lock(1)"
@@ -139,17 +92,15 @@ class Databases(ScriptedCase):
     def test_equal_workers_poll_their_own_tables(self) -> None:
         job = transaction(need("delete from outbox returning id"), ADD)
         databases = [database(name, COUNTER + OUTBOX) for name in ("orders", "billing")]
-        workers = [
-            worker(job, f"{name} relay") | {"database": name}
-            for name in ("orders", "billing")
-        ]
+        workers = [worker(job, f"{name} relay") | {"database": name} for name in ("orders", "billing")]
         file = system(
-            clients(event(1), to="billing"),
-            invariant=counts(0, 1),
+            clients(event(1)),
+            clients(event(1), event(2), to="billing"),
+            invariant=counts(1, 2),
             database=databases,
             worker=workers,
         )
-        self.assert_holds(file)
+        self.assert_holds(file, "--preemptions", "0")
 
     def test_invariant_reads_views_other_schemas_and_own_types(self) -> None:
         sql = f"""{COUNTER} create type size as enum ('small', 'large'); create domain cents as bigint; create schema orders;
@@ -160,9 +111,7 @@ class Databases(ScriptedCase):
             and (select n from billing.doubled) = 2 and (select n from counter) = 0
             and (select count(*) from interleave.responses) = 2 from billing.item"""
         databases = [database("orders"), database("billing", sql)]
-        self.assert_holds(
-            system(clients(ADD, to="billing"), invariant=invariant, database=databases)
-        )
+        self.assert_holds(system(clients(ADD, to="billing"), invariant=invariant, database=databases))
 
     def test_invariant_runs_in_the_database_that_it_names(self) -> None:
         file = system(clients(ADD, to="billing"), invariant="select n = 1 from counter")
@@ -173,50 +122,31 @@ class Databases(ScriptedCase):
         (self.folder / "schema.sql").write_text(COUNTER)
         script = 'import psycopg; psycopg.connect(autocommit=True).execute(open("schema.sql").read())'
         migrate = {
-            "command": f"echo migrated >>log; sleep 0.4; python3 -c '{script}'",
+            "command": f"echo migrated >>migrations.log; sleep 0.4; python3 -c '{script}'",
             "cache": ["schema.sql"],
         }
         databases = [{"name": name} | migrate for name in ("orders", "billing")]
         for _ in range(2):
-            self.assert_holds(
-                system(clients(ADD), invariant=counts(1, 0), database=databases)
-            )
-        self.assertEqual((self.folder / "log").read_text().count("migrated"), 2)
+            self.assert_holds(system(clients(ADD), invariant=counts(1, 0), database=databases))
+        self.assertEqual((self.folder / "migrations.log").read_text().count("migrated"), 2)
 
     def test_two_names_without_a_declaration_are_an_error(self) -> None:
-        self.assert_refused(
-            scripted(one(in_database("a", ADD), in_database("b", ADD))),
-            r"\[\[database\]\]",
-        )
-        first, second = (
-            {"DATABASE_URL": f"postgres://db.invalid/{name}"} for name in "ab"
-        )
+        self.assert_refused(scripted(one(in_database("a", ADD), in_database("b", ADD))), r"\[\[database\]\]")
+        first, second = ({"DATABASE_URL": f"postgres://db.invalid/{name}"} for name in "ab")
         workers = [
-            {
-                "command": WORKER,
-                "env": environment(JOB=[need("select where false")]) | env,
-            }
-            for env in (first, second)
+            {"command": WORKER, "env": environment(JOB=[need("select where false")]) | env} for env in (first, second)
         ]
         self.assert_refused(scripted(worker=workers), r"\[\[database\]\]")
 
     def test_name_that_is_not_declared_is_an_error(self) -> None:
-        file = system(
-            clients(in_database("audit", ADD), to="api"),
-            invariant=None,
-            service=[named("api")],
-        )
+        file = system(clients(in_database("audit", ADD), to="api"), invariant=None, service=[named("api")])
         self.assert_refused(file, '"audit"', "orders, billing")
 
 
 class ChangeDataCapture(ScriptedCase):
     def credited(self, handler: str) -> Table:
         env = KAFKA | {"HANDLER": handler}
-        billing = {
-            "name": "billing",
-            "command": python("python/with_kafka_python.py"),
-            "env": env,
-        }
+        billing = {"name": "billing", "command": python("python/with_kafka_python.py"), "env": env}
         credit = """insert into outbox (aggregatetype, aggregateid, payload) values ('credits', 'k', '{"id": "m1", "amount": 1}')"""
         return {
             "faults": ["crash"],
@@ -229,26 +159,15 @@ class ChangeDataCapture(ScriptedCase):
 
     def published(self, condition: str, *steps: str, **keys: object) -> Table:
         invariant = f"select bool_and({condition}) from interleave.published"
-        return system(
-            clients(*steps), invariant=invariant, cdc=[{"table": "outbox", **keys}]
-        )
+        return system(clients(*steps), invariant=invariant, cdc=[{"table": "outbox", **keys}])
 
     def test_crash_repeats_the_last_message(self) -> None:
         self.assert_cause("handled-twice", self.credited("add"))
         self.assert_holds(self.credited("add once"))
 
     def test_repeat_has_the_same_id(self) -> None:
-        invariant = (
-            "select count(*) = count(distinct headers->>'id') from interleave.published"
-        )
-        self.assert_broken(
-            system(
-                clients(event(1)),
-                invariant=invariant,
-                cdc=[{"table": "outbox"}],
-                faults=["crash"],
-            )
-        )
+        invariant = "select count(*) = count(distinct headers->>'id') from interleave.published"
+        self.assert_broken(system(clients(event(1)), invariant=invariant, cdc=[{"table": "outbox"}], faults=["crash"]))
 
     def test_messages_are_in_the_order_of_the_commits(self) -> None:
         steps = transaction(
@@ -258,24 +177,12 @@ class ChangeDataCapture(ScriptedCase):
         )
         invariant = """select array_agg(aggregateid order by number) = '{1,2}'
                        from interleave.published join orders.outbox on id::text = headers->>'id'"""
-        self.assert_holds(
-            system(
-                clients(*steps, copies=2),
-                invariant=invariant,
-                cdc=[{"table": "outbox"}],
-            )
-        )
+        self.assert_holds(system(clients(*steps, copies=2), invariant=invariant, cdc=[{"table": "outbox"}]))
 
     def test_converters_and_headers(self) -> None:
-        self.assert_holds(
-            self.published("""body = '"{\\"n\\": 1}"'""", event(1), converter="json")
-        )
+        self.assert_holds(self.published("""body = '"{\\"n\\": 1}"'""", event(1), converter="json"))
         condition = "body->'payload'->>'n' = '1' and body->'schema'->>'type' = 'struct' and headers->>'kind' = 'order'"
-        keys = {
-            "converter": "json-with-schema",
-            "expand_json": True,
-            "headers": {"kind": "aggregatetype"},
-        }
+        keys = {"converter": "json-with-schema", "expand_json": True, "headers": {"kind": "aggregatetype"}}
         self.assert_holds(self.published(condition, event(1), **keys))
 
     def test_rows_of_the_setup_reach_the_consumer(self) -> None:
@@ -285,32 +192,18 @@ class ChangeDataCapture(ScriptedCase):
         self.assert_holds(file)
 
     def test_missing_table_and_column_are_named(self) -> None:
-        self.assert_refused(
-            self.published("true", event(1), table="events"), "no table events"
-        )
-        self.assert_refused(
-            self.published("true", event(1), key_column="key"),
-            "no column key",
-            "aggregateid",
-        )
+        self.assert_refused(self.published("true", event(1), table="events"), "no table events")
+        self.assert_refused(self.published("true", event(1), key_column="key"), "no column key", "aggregateid")
 
 
 class SchemaRegistry(ScriptedCase):
     def test_confluents_serializer_and_deserializer_share_a_schema(self) -> None:
         def program(role: str) -> Table:
             env = KAFKA | {"REGISTRY": "{{schema_registry}}", "ROLE": role}
-            return {
-                "name": role,
-                "command": python("full/brokers/with_avro.py"),
-                "env": env,
-            }
+            return {"name": role, "command": python("full/brokers/with_avro.py"), "env": env}
 
         message = {"topic": "credits", "json": {"id": "m1", "amount": 1}}
-        file = {
-            "worker": [program("encoder"), program("billing")],
-            "setup": {"sql": WALLET},
-            "message": [message],
-        }
+        file = {"worker": [program("encoder"), program("billing")], "setup": {"sql": WALLET}, "message": [message]}
         self.assert_holds(file | balance_is(1))
         self.assert_broken(file | balance_is(1) | {"faults": ["crash"]})
 

@@ -19,6 +19,7 @@ use crate::file::Invariant;
 use crate::step::edits::Edit;
 use crate::step::hash;
 use crate::step::rows::{ColumnInfo, Row, RowChange, TableDifference, TableInfo};
+use crate::step::times;
 use crate::transport::postgres::{Refusal, Trial};
 use crate::transport::{ChannelId, Probe};
 use crate::world::driver::{Checked, Store, Waits};
@@ -53,7 +54,7 @@ fn connect() -> Connection {
 }
 
 fn with_clock(sql: &str) -> String {
-    sql.replace("now()", &SystemTime::UNIX_EPOCH.elapsed().unwrap().as_secs().to_string())
+    sql.replace("now()", &times::since(SystemTime::UNIX_EPOCH).as_secs().to_string())
 }
 
 fn text(value: ValueRef<'_>) -> Option<String> {
