@@ -59,7 +59,7 @@ fn every_section_is_read() {
         let sessions =
             Vec::from_iter(file.sessions.iter().map(|session| (&*session.name, session.client_id)));
         assert_eq!(sessions, [("buyer-1", 0), ("buyer-2", 1), ("paid-1", 2), ("paid-2", 2)]);
-        assert_eq!(file.service_processes(), 4);
+        assert_eq!(file.services[0].processes, 4);
         assert_eq!(file.faults, [FaultKind::Crash, FaultKind::LostResponse]);
         assert_eq!(Vec::from_iter(file.programs.iter().map(|program| program.is_symmetric)), [false, true]);
         assert_eq!(file.setup.sql.as_ref().unwrap().line, 11);
@@ -121,7 +121,7 @@ fn with_request(keys: &str) -> Result<Arc<Parts>, ScriptError> {
 #[test]
 fn a_file_may_have_only_workers() {
     let file = parse(WORKERS).unwrap().0;
-    assert!(file.service.is_none() && file.sessions.is_empty());
+    assert!(file.services.is_empty() && file.sessions.is_empty());
     assert_eq!(file.faults, [FaultKind::LostCall, FaultKind::Expire]);
     assert_eq!(file.assume, [Assumption::NoTimeouts, Assumption::NoRedelivery]);
     assert_eq!(file.preemptions, Some(0));

@@ -31,7 +31,7 @@ pub struct HeldIds {
 impl HeldIds {
     pub fn learn(world: &mut World, first: &Record, second: &Record) -> Self {
         let mut held = Self::default();
-        if !has_id_blocks(world) {
+        if !keeps_blocks(world) {
             return held;
         }
         let (before, after) = (integers(world, first), integers(world, second));
@@ -67,7 +67,7 @@ impl HeldIds {
 
     /// Why this run shows that the ids must be the same in each.
     pub fn check(&self, world: &mut World, record: &Record) -> Option<String> {
-        if !has_id_blocks(world) {
+        if !keeps_blocks(world) {
             return None;
         }
         let ranked = world.analysis.lookups(&record.steps).ranked;
@@ -98,10 +98,8 @@ impl HeldIds {
     }
 }
 
-fn has_id_blocks(world: &World) -> bool {
-    let tables = world.database.tables();
-    let mut columns = tables.all().iter().flat_map(|table| &table.columns);
-    !world.restarts_for_each_run && columns.any(|column| column.highest_saved_id.is_some())
+fn keeps_blocks(world: &World) -> bool {
+    !world.restarts_for_each_run && world.has_id_blocks()
 }
 
 fn name_of(world: &World, (oid, column): &NamedColumn) -> String {

@@ -30,7 +30,8 @@ impl World {
         matches!(self.renewal, Renewal::On { .. })
     }
 
-    /// Without an invariant, the rows of the setup's requests would be compared too.
+    /// Without an invariant, the rows of the setup's requests would be compared too. With blocks of ids, they would get
+    /// other ids each time.
     pub fn may_renew_tokens(&self) -> bool {
         let has_tokens = !self.client.variables.is_empty() || self.file.keeps_cookies();
         self.renewal == Renewal::Untried
@@ -38,6 +39,13 @@ impl World {
             && has_tokens
             && !self.file.invariants.is_empty()
             && !self.has_background_work()
+            && !self.has_id_blocks()
+    }
+
+    /// Whether a database has a sequence that hands out blocks of ids.
+    pub fn has_id_blocks(&self) -> bool {
+        let tables = self.database.tables();
+        tables.all().iter().flat_map(|table| &table.columns).any(|column| column.highest_saved_id.is_some())
     }
 
     /// Polls and deliveries are held between runs, so the work that the requests queue would be left to the run.
