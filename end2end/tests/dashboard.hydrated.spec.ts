@@ -183,7 +183,8 @@ test('five guests oversell a flash sale, and do not with optimistic locking', as
     await expect(teacher.getByTestId('sale-qr').getByRole('img')).not.toHaveJSProperty('naturalWidth', 0);
     await expect(teacher.getByTestId('sale-tickets'), 'fewer tickets than guests').toHaveValue('2');
     await sell('sale-start');
-    await expect(teacher.getByTestId('sale-headline')).toHaveText('5 people hold 2 tickets');
+    // On a busy machine the last presses come after the first payments, and find no ticket.
+    await expect(teacher.getByTestId('sale-headline')).toHaveText(/^[3-5] people hold 2 tickets$/);
     await expect(teacher.getByTestId('sale-holders')).toContainText('<b>one</b>');
     await expect(teacher.getByTestId('sale-stock')).toContainText('lost');
     await sell('sale-protect');

@@ -32,7 +32,7 @@ pub use order::has_overlap;
 use patterns::Pattern;
 use script::{Cause, Ending, InvariantValue};
 pub use summary::summarize;
-pub use transcript::transcript;
+pub use transcript::{crashed_service, transcript};
 
 use crate::step::rows::TableDifference;
 use crate::step::{Actor, Step};

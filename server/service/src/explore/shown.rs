@@ -4,10 +4,10 @@ use script::limits::ROWS_MAX;
 use script::{Ending, Explanation, Step};
 
 use super::findings::Finding;
-use crate::analysis::explain::{changed_cells, has_overlap, summarize, transcript};
+use crate::analysis::explain::{changed_cells, crashed_service, has_overlap, summarize, transcript};
 use crate::analysis::flow::role_of;
-use crate::report::Details;
 use crate::report::secrets::Secrets;
+use crate::report::{Details, StepRole};
 use crate::run::record::Record;
 use crate::run::{Action, Choice};
 use crate::step::ActorKind;
@@ -94,7 +94,11 @@ impl Shown {
         let actors =
             record.actors.iter().enumerate().filter(|(index, actor)| is_listed((*index, actor.kind)));
         let changes = changed_cells(&record.steps, &|text| secrets.mask(text));
-        let step_roles = record.steps.iter().map(role_of).collect();
+        let role = |step| match crashed_service(&record.actors, step) {
+            Some(name) => StepRole::CrashService(name.to_owned()),
+            None => role_of(step),
+        };
+        let step_roles = record.steps.iter().map(role).collect();
         Self {
             sessions: actors.map(|(_, actor)| actor.name.clone()).collect(),
             steps,

@@ -113,6 +113,10 @@ pub enum StepRole {
     LoseMessages,
     /// Its process is killed.
     Crash,
+    /// A process of this service is killed while it works for the actor.
+    CrashService(String),
+    /// Change data capture restarts.
+    CrashCdc,
     /// Its lease ends.
     Expire,
     /// The answer to its request or its call is lost.
@@ -123,6 +127,10 @@ pub enum StepRole {
     Command,
     /// A listener is notified.
     Notification,
-    /// A request, a call or a response.
+    /// It calls this service.
+    CallService(String),
+    /// That service answers with this status, or fails to.
+    ServiceAnswer(String, Option<u16>),
+    /// A request, a call to the outside or a response.
     Http,
 }

@@ -3,7 +3,7 @@
 use broker::Verb;
 
 use crate::report::StepRole;
-use crate::step::{Fault, Step, StepBody, TransactionEnd};
+use crate::step::{Fault, Reply, Step, StepBody, TransactionEnd};
 
 pub fn role_of(step: &Step) -> StepRole {
     match &step.body {
@@ -20,7 +20,7 @@ pub fn role_of(step: &Step) -> StepRole {
             _ => StepRole::Settle,
         },
         StepBody::Fault(Fault::Crash { .. }) => StepRole::Crash,
-        StepBody::Fault(Fault::CdcCrash) => StepRole::LoseAnswer,
+        StepBody::Fault(Fault::CdcCrash) => StepRole::CrashCdc,
         StepBody::Fault(Fault::Expire(_)) => StepRole::Expire,
         StepBody::Fault(Fault::TimePasses(..)) => StepRole::PassTime,
         StepBody::Fault(Fault::LostResponse(_) | Fault::LostCall(_) | Fault::LostAnswer(_)) => {
@@ -28,10 +28,11 @@ pub fn role_of(step: &Step) -> StepRole {
         }
         StepBody::Command(_) => StepRole::Command,
         StepBody::Notification { .. } => StepRole::Notification,
-        StepBody::Request(_)
-        | StepBody::Call(_)
-        | StepBody::ServiceCall(_)
-        | StepBody::ServiceAnswer(..)
-        | StepBody::Response(_) => StepRole::Http,
+        StepBody::ServiceCall(call) => StepRole::CallService(call.service.clone().unwrap_or_default()),
+        StepBody::ServiceAnswer(call, reply) => {
+            let status = if let Reply::Answered { status, .. } = reply { Some(*status) } else { None };
+            StepRole::ServiceAnswer(call.service.clone().unwrap_or_default(), status)
+        }
+        StepBody::Request(_) | StepBody::Call(_) | StepBody::Response(_) => StepRole::Http,
     }
 }

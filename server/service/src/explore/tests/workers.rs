@@ -38,6 +38,20 @@ fn a_claimed_job_must_be_taken_over() {
 }
 
 #[test]
+fn a_claim_counts_also_if_a_timer_ends_the_job() {
+    let system = System::default().poller("worker", async |process: Process| {
+        if process.sql(CLAIM).await.is_some() {
+            process.sql("update wallet set credits = credits + 1").await;
+            process.later(250, async |process| _ = process.sql("update job set state = 'done'").await);
+        }
+    });
+    let sql = format!(
+        "{JOB} create table wallet (id bigint primary key, credits bigint); insert into wallet values (1, 0)"
+    );
+    Case::new(&sql, "select credits = 1 from wallet", system).workers(2).fault("expire").undecided();
+}
+
+#[test]
 fn a_crash_that_leaves_a_claimed_job_is_undecided_whichever_way_the_invariant_goes() {
     let at_most_once = Case {
         tables: queue(CLAIM.into(), false).tables.replace("credits = 1", "credits <= 1"),

@@ -25,7 +25,7 @@ pub(in crate::cli::test) fn is_needed(lanes: &Lanes<'_>) -> bool {
     lanes.sessions.len() >= ACTORS_MIN
         || lanes.roles.iter().any(|role| match role {
             StepRole::Publish(_) | StepRole::Receive(_) => true,
-            StepRole::Crash | StepRole::Expire => lanes.sessions.len() > 1,
+            StepRole::Crash | StepRole::CrashService(_) | StepRole::Expire => lanes.sessions.len() > 1,
             _ => false,
         })
 }
@@ -158,10 +158,15 @@ impl Run<'_> {
             StepRole::LoseMessages if self.is_sqs() => fault(words::VISIBLE_AGAIN),
             StepRole::LoseMessages => fault(words::REQUEUED),
             StepRole::Crash => fault(words::CRASHES),
+            StepRole::CrashService(name) => fault(&format!("{name} {}", words::CRASHES)),
+            StepRole::CrashCdc => fault(&format!("CDC {}", words::CRASHES)),
             StepRole::Expire => fault(words::LEASE_EXPIRES),
             StepRole::LoseAnswer => fault(words::ANSWER_LOST),
             StepRole::PassTime => fault(words::TIME_PASSES),
             StepRole::Notification => Action::Other(words::IS_NOTIFIED.into()),
+            StepRole::CallService(name) => Action::Message(format!("calls {name}")),
+            StepRole::ServiceAnswer(name, Some(status @ ..500)) => Action::Other(format!("{name}: {status}")),
+            StepRole::ServiceAnswer(name, _) => Action::Failure(format!("{name} fails")),
             StepRole::Http => self.http(index),
             _ => Action::Other(first_word(step).into()),
         }
