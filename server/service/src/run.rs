@@ -322,6 +322,10 @@ impl Run<'_> {
             }
             Action::PassTime => self.pass_time(actor).await?,
             Action::Crash => self.crash_before_next_step(actor).await?,
+            Action::CrashCaller(process) => {
+                self.actors[actor].place = Some(process);
+                self.crash(actor).await?;
+            }
             Action::CrashCdc(channel) => self.commit_and_crash_cdc(actor, channel).await,
             Action::LoseResponse => self.lose_response(actor),
             Action::LoseCall(channel) => self.lose_call(actor, channel).await?,

@@ -79,6 +79,11 @@ pub trait Channel {
         None
     }
 
+    /// Whether the process has hung up on its call.
+    fn is_abandoned(&self) -> bool {
+        false
+    }
+
     /// Whether its process gets work through it without asking.
     fn listens(&self) -> bool {
         false

@@ -14,6 +14,7 @@ use crate::step::ActorKind;
 
 /// The number of a choice is its actor, plus this times its place among the actor's steps or the code of its fault.
 const ACTION_FACTOR: usize = 100;
+const CRASH_CALLER: usize = 94;
 const CRASH_CDC: usize = 95;
 const EXPIRE: usize = 96;
 const LOSE_CALL: usize = 97;
@@ -33,6 +34,7 @@ pub struct Shown {
 /// A choice as the released JSON and [`crate::Stepper`] number it.
 pub fn number_of(choice: &Choice) -> usize {
     let action = match choice.action {
+        Action::CrashCaller(_) => CRASH_CALLER,
         Action::CrashCdc(_) => CRASH_CDC,
         Action::Expire => EXPIRE,
         Action::LoseCall(_) => LOSE_CALL,
@@ -68,7 +70,9 @@ impl Shown {
         shown.details.summary =
             is_broken.then(|| summarize(&finding.evidence(serial), finding.cause.as_ref(), &mask));
         if let Some(summary) =
-            shown.details.summary.as_mut().filter(|_| record.is_serial() && !has_overlap(&record.steps))
+            shown.details.summary.as_mut().filter(|_| {
+                record.is_serial() && !record.has_swapped_own_steps() && !has_overlap(&record.steps)
+            })
         {
             summary.cause.get_or_insert_with(|| NO_RACE.to_owned());
         }

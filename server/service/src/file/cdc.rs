@@ -1,5 +1,6 @@
 //! Reads the `[[cdc]]`s, whose defaults are those of Debezium's outbox event router.
 
+use postgres_protocol::escape::escape_identifier;
 use script::ScriptError;
 use script::text::clip;
 
@@ -60,6 +61,13 @@ impl Cdc {
     pub fn may_name(&self, table: &TableInfo) -> bool {
         let has_column = |name: &String| table.columns.iter().any(|column| column.name == *name);
         table.database == self.database && self.columns().iter().all(has_column)
+    }
+
+    /// A query that sees as much of the order of ids and times as a consumer can.
+    pub fn as_query(&self) -> String {
+        let columns =
+            Vec::from_iter(self.columns().iter().map(|column| escape_identifier(column))).join(", ");
+        format!("select {columns} from {} order by {columns}", self.table)
     }
 
     /// Those that the table must have.

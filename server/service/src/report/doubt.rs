@@ -145,6 +145,9 @@ pub enum Reason {
         poll: String,
     },
     MadeUpReply,
+    CallTimedOut {
+        caller: String,
+    },
     RecoveryNotInterleaved {
         process: String,
         read: String,

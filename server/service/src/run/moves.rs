@@ -46,6 +46,8 @@ pub enum Action {
     Crash,
     /// Its timer commits offsets, and then it crashes.
     AutoCommitAndCrash,
+    /// This process crashes while another service works on its call.
+    CrashCaller(usize),
     /// The commit goes through, and change data capture crashes after it has published the rows.
     CrashCdc(ChannelId),
     LoseResponse,
@@ -57,7 +59,9 @@ impl Action {
     /// None for an actor's own step.
     pub fn fault_kind(self) -> Option<FaultKind> {
         match self {
-            Self::Crash | Self::AutoCommitAndCrash | Self::CrashCdc(_) => Some(FaultKind::Crash),
+            Self::Crash | Self::AutoCommitAndCrash | Self::CrashCdc(_) | Self::CrashCaller(_) => {
+                Some(FaultKind::Crash)
+            }
             Self::LoseResponse => Some(FaultKind::LostResponse),
             Self::LoseCall(_) => Some(FaultKind::LostCall),
             Self::Expire => Some(FaultKind::Expire),
@@ -142,6 +146,7 @@ impl Run<'_> {
         let mut choices = Vec::new();
         while self.record.abort.is_none() {
             self.check_for_surprise()?;
+            self.excuse_abandoned_calls();
             self.try_polls().await?;
             self.check_for_surprise()?;
             choices = self.choices();
@@ -284,6 +289,13 @@ impl Run<'_> {
             crash.action = Action::AutoCommitAndCrash;
             crash.offered.shape = hash("auto-commit and crash");
             faults.push(crash);
+        }
+        for caller in self.world.callers_of(actor).filter(|_| crash.is_some()) {
+            let mut orphan = Choice::fault(actor, Action::CrashCaller(caller), FaultKind::Crash);
+            orphan.offered.shape = hash(("crash of a caller", self.world.cast.first_twin(caller)));
+            if faults.iter().all(|known| known.offered.shape != orphan.offered.shape) {
+                faults.push(orphan);
+            }
         }
         if let (Some(_), Action::Release(channel)) = (crash, next.action)
             && self.commits_changes(channel)

@@ -8,7 +8,7 @@ use serde_json::Value as Json;
 
 use super::clock::{Passage, Postponed};
 use super::leases::Claim;
-use super::{Choice, RequestId, Variation};
+use super::{Action, Choice, RequestId, Variation};
 use crate::analysis::compare::Ended;
 use crate::report::Output;
 use crate::report::doubt::{Doubt, Doubts, Status};
@@ -175,6 +175,11 @@ impl Record {
 
     pub fn breaks_an_invariant(&self) -> bool {
         self.invariants.iter().any(|invariant| !invariant.holds())
+    }
+
+    /// Whether an actor had sent several operations at once, and a later one went first.
+    pub fn has_swapped_own_steps(&self) -> bool {
+        self.moves.iter().any(|choice| matches!(choice.action, Action::Release(_)) && choice.rank > 0)
     }
 
     /// Whether it needs neither overlapping work nor a fault.

@@ -255,6 +255,17 @@ impl Run<'_> {
         }
     }
 
+    /// A caller that hangs up may only have waited for us, while other actors moved.
+    pub(super) fn excuse_abandoned_calls(&mut self) {
+        for (_, line) in self.world.router.lines().filter(|(_, line)| line.channel.borrow().is_abandoned()) {
+            // A call to the outside that was never held back is one whose answer its caller does not want.
+            if line.call().is_some() || self.record.is_concurrent {
+                let reason = Reason::CallTimedOut { caller: self.world.cast.title(line.process) };
+                self.record.excuses.add(reason.at(self.world.line_of(line.process)));
+            }
+        }
+    }
+
     fn silence_of(&self, actor: ActorId) -> Silence {
         let mut paused =
             (0..self.actors.len()).filter(|other| *other != actor && self.is_under_way(*other)).peekable();

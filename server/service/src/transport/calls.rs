@@ -140,6 +140,10 @@ impl Channel for Call {
         self.close();
     }
 
+    fn is_abandoned(&self) -> bool {
+        self.answer.as_ref().is_some_and(oneshot::Sender::is_closed)
+    }
+
     fn call(&self) -> Option<Ends> {
         let (caller, callee) = (self.caller, self.callee);
         Some(Ends { caller, callee, is_sent: self.send.is_none(), is_answered: self.response.is_some() })

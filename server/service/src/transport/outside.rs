@@ -93,6 +93,10 @@ impl Channel for Call {
         self.answer();
     }
 
+    fn is_abandoned(&self) -> bool {
+        self.answer.as_ref().is_some_and(oneshot::Sender::is_closed)
+    }
+
     /// The connection closes, which the caller cannot tell from a timeout.
     fn lose_answer(&mut self) {
         self.answer = None;

@@ -23,6 +23,11 @@ impl World {
         self.open_calls(Some(Owner::Actor(actor))).map(|call| call.callee)
     }
 
+    /// The processes that wait for those answers.
+    pub fn callers_of(&self, actor: ActorId) -> impl Iterator<Item = usize> {
+        self.open_calls(Some(Owner::Actor(actor))).map(|call| call.caller)
+    }
+
     /// A callback is a cycle too, and ends.
     pub(super) fn check_for_endless_calls(&self) -> Result<(), Failure> {
         if self.file.services.is_empty() {

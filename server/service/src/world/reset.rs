@@ -9,7 +9,7 @@ use tokio::time::Instant;
 
 use super::router::{Line, Mode, Owner, Surprise};
 use super::{Phase, World};
-use crate::file::failure_at;
+use crate::file::{failure_at, template};
 use crate::limits::waits;
 use crate::transport::Stage;
 use crate::transport::redis::Server;
@@ -28,6 +28,8 @@ impl World {
             self.router.set_mode(Mode::Free);
             self.start(self.cast.processes()).await?;
             self.is_fresh = false;
+        } else if !self.is_fresh {
+            self.restart_memory_stores().await?;
         }
         self.renew_pops().await?;
         self.await_first_heartbeats().await?;
@@ -44,6 +46,29 @@ impl World {
         self.router.heartbeats.resume_all();
         self.refresh_heartbeats().await?;
         self.needs_restart = false;
+        Ok(())
+    }
+
+    /// One of several services that stores nothing and calls no other has all its state in its memory, which only a
+    /// restart resets. That would also lose what the setup's requests left there.
+    async fn restart_memory_stores(&mut self) -> Result<(), Failure> {
+        let is_store = |process: &usize| {
+            let launch = self.cast.launch(&self.file, *process);
+            let texts = launch.env.iter().map(|(_, value)| value).chain([&launch.command.text]);
+            let reaches_others = |name: String| name.starts_with("service") || name.starts_with("redis");
+            self.cast.service_name(*process).is_some()
+                && self.file.setup.requests.is_empty()
+                && !self.slots[*process].has_connected
+                && !self.ask_broker(|broker| broker.has_served(*process))
+                && !texts.flat_map(|text| template::names(text)).any(reaches_others)
+        };
+        let stores = Vec::from_iter(self.cast.processes().filter(is_store));
+        let was_cold = self.has_cold_process;
+        for process in &stores {
+            self.kill(*process).await?;
+        }
+        self.start(stores.into_iter()).await?;
+        self.has_cold_process = was_cold;
         Ok(())
     }
 

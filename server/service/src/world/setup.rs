@@ -159,8 +159,11 @@ impl World {
         self.change_broker(Broker::save);
         let schema = self.database.save().await?;
         self.setup_answers = self.router.setup_answers.take().unwrap_or_default();
+        let captures = Vec::from_iter(file.cdc.iter().map(|cdc| (cdc.database, cdc.as_query())));
+        let invariants =
+            file.invariants.iter().map(|invariant| (invariant.database, invariant.sql.text.as_str()));
         let invariants = Vec::from_iter(
-            file.invariants.iter().map(|invariant| (invariant.database, invariant.sql.text.as_str())),
+            invariants.chain(captures.iter().map(|(database, sql)| (*database, sql.as_str()))),
         );
         self.analysis = Analysis::new(schema, &invariants);
         self.read_timed_rows().await?;

@@ -46,6 +46,10 @@ class Calls(ScriptedCase):
         file = system(sessions, invariant=counts(0, 1), faults=["crash", "lost-call"], database=WITH_INBOX)
         self.assert_holds(file, "--preemptions", "1")
 
+    def test_retry_overlaps_the_call_of_a_crashed_caller(self) -> None:
+        charge = branch("select from counter where n = 0", [ADD])
+        self.assert_broken(system(clients(ask("BILLING", charge)), invariant=counts(0, 1), faults=["crash"]))
+
     def test_worker_calls_a_service(self) -> None:
         job = transaction(need("delete from outbox returning id"), ask("BILLING", ADD))
         relay = worker(job, BILLING="{{service:billing}}") | {"database": "orders"}
@@ -178,6 +182,12 @@ class ChangeDataCapture(ScriptedCase):
         invariant = """select array_agg(aggregateid order by number) = '{1,2}'
                        from interleave.published join orders.outbox on id::text = headers->>'id'"""
         self.assert_holds(system(clients(*steps, copies=2), invariant=invariant, cdc=[{"table": "outbox"}]))
+
+    def test_later_id_may_be_published_first(self) -> None:
+        invariant = "select array_agg(headers->>'id' order by number) = '{1,2}' from interleave.published"
+        others = clients(*transaction(event(2))) | {"name": "other"}
+        file = system(clients(*transaction(event(1))), others, invariant=invariant, cdc=[{"table": "outbox"}])
+        self.assert_broken(file)
 
     def test_converters_and_headers(self) -> None:
         self.assert_holds(self.published("""body = '"{\\"n\\": 1}"'""", event(1), converter="json"))

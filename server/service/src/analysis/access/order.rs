@@ -11,7 +11,7 @@ use super::query::Scan;
 use super::run::{Run, Write};
 use super::schema::TableId;
 use super::statement::{Access, Part};
-use crate::step::{ActorId, StepBody};
+use crate::step::{ActorId, Step, StepBody};
 
 /// The writes of one row, in their order.
 type History<'a> = Vec<&'a Write>;
@@ -87,6 +87,7 @@ pub fn find(run: &Run, invariants: &[Rc<Access>], pairs: &mut Pairs) {
         finder.look_up(read.table, &read.filter, Some(run.steps[read.step].actor));
     }
     finder.add_named_sequences(invariants);
+    finder.add_ids_that_leave();
     if is_opaque || invariants.iter().any(|access| tells_order_of_calls(access)) {
         let is_call = |step: usize| run.steps[step].body.is_outgoing();
         finder.groups.insert(run.steps_where(is_call).into_iter().collect());
@@ -280,6 +281,26 @@ impl<'a> Finder<'a> {
                 }
             }
         });
+    }
+
+    /// An id that the database has returned may leave in a message or a call, whose receiver may compare it with others.
+    fn add_ids_that_leave(&mut self) {
+        let steps = &self.run.steps;
+        let leaves = |step: &Step| {
+            matches!(step.body, StepBody::ServiceCall(_))
+                || step.broker().is_some() && step.body.is_outgoing()
+        };
+        let mut by_sequence: HashMap<u32, BTreeSet<usize>> = HashMap::new();
+        for (value, draws) in &self.draws {
+            for (sequence, step) in draws {
+                let actor = steps[*step].actor;
+                let is_sent = steps[*step..].iter().any(|later| later.actor == actor && leaves(later));
+                if is_sent && self.told.contains(&(actor, *value)) {
+                    by_sequence.entry(*sequence).or_default().insert(*step);
+                }
+            }
+        }
+        self.groups.extend(by_sequence.into_values().filter(|group| group.len() > 1));
     }
 
     fn observe_everything(&mut self) {

@@ -237,6 +237,7 @@ fn describe(run: &Run<'_>, choice: &Choice) -> (StepKind, String) {
         }
         Action::AutoCommit => return (StepKind::Statement, "auto-commit".into()),
         Action::AutoCommitAndCrash => return (StepKind::Fault, "auto-commit, then crash".into()),
+        Action::CrashCaller(_) => return (StepKind::Fault, "crash the caller".into()),
         Action::CrashCdc(_) => return (StepKind::Fault, "commit, then crash the change data capture".into()),
         Action::PassTime => return (StepKind::Fault, "let time pass".into()),
         Action::Crash => return (StepKind::Fault, "crash".into()),

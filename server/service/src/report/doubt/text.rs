@@ -238,6 +238,10 @@ impl fmt::Display for Reason {
                 "`{poll}` found work although its trial had found none, so this worker was not scheduled at the right \
                  moments. Its poll may depend on the state of its connection, or on its own clock"
             ),
+            Self::CallTimedOut { caller } => write!(
+                out,
+                "{caller} hung up on a call while the test held it back; raise the timeout of its HTTP client for the test"
+            ),
             Self::MadeUpReply => write!(
                 out,
                 "this request sends the same statement as a poller in its process, so the two cannot be told apart; run \
