@@ -244,6 +244,14 @@ pub struct Launch {
     pub has_no_database: bool,
 }
 
+impl Launch {
+    /// Those in its command and its variables.
+    pub fn placeholders(&self) -> impl Iterator<Item = String> {
+        let texts = self.env.iter().map(|(_, value)| value).chain([&self.command.text]);
+        texts.flat_map(|text| template::names(text))
+    }
+}
+
 /// A `[[database]]`.
 pub struct DeclaredDatabase {
     pub name: String,

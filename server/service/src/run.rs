@@ -114,6 +114,8 @@ struct ActorState {
     quiet: Option<waiting::Quiet>,
     /// The process in which its work last went on, if a call or an earlier request has taken it elsewhere.
     place: Option<usize>,
+    /// The processes that its present request or job has called.
+    callees: BTreeSet<usize>,
     /// The messages of a broker that its present job has got.
     open_deliveries: u32,
     /// The source of the first of them.
@@ -146,6 +148,8 @@ pub struct Run<'r> {
     is_checking_trials: bool,
     /// Change data capture repeats what the next commit makes it send.
     cdc_will_crash: bool,
+    /// By step: the line of the `[[cdc]]` that has published it.
+    cdc_lines: BTreeMap<usize, usize>,
     /// The messages that it has repeated.
     repeated_changes: usize,
     /// For the router's turns: the consumer's job that sent what came then.
@@ -202,6 +206,7 @@ impl<'w> Runner<'w> {
             wrong_before_deadline: None,
             is_checking_trials: false,
             cdc_will_crash: false,
+            cdc_lines: BTreeMap::new(),
             repeated_changes: 0,
             job_of_turn: BTreeMap::new(),
             connection_lanes: BTreeMap::new(),
@@ -236,6 +241,7 @@ impl Run<'_> {
     fn move_with(&mut self, actor: ActorId, channel: ChannelId) {
         if let Some(line) = self.world.router.line(channel) {
             self.actors[actor].place = Some(line.receiver());
+            self.actors[actor].callees.extend(line.call().map(|call| call.callee));
         }
     }
 
@@ -272,6 +278,7 @@ impl Run<'_> {
     /// The same for one of a consumer's jobs, which may overlap.
     fn release_job(&mut self, actor: ActorId, job: u32) {
         let turn = self.world.router.release(actor, self.place_of(actor));
+        self.world.router.visited.clone_from(&self.actors[actor].callees);
         if self.actors[actor].open_deliveries > 0 {
             self.job_of_turn.insert(turn, job);
         }

@@ -1,6 +1,7 @@
 //! Sequences that hand out ids in blocks, as JPA's do. A process keeps the rest of its block in memory, so such a sequence
 //! must not go back while that process lives.
 
+use std::collections::BTreeSet;
 use std::rc::Rc;
 
 use postgres_protocol::escape::escape_identifier;
@@ -24,13 +25,15 @@ pub struct IdBlocks {
     sequences: Vec<(u32, String)>,
     /// A restore leaves them where they are.
     pub are_kept: bool,
+    /// Those from which a process has drawn. The others only fill a default, so no process holds their values.
+    pub drawn: BTreeSet<String>,
 }
 
 impl IdBlocks {
     pub(super) async fn read(external: &mut ExternalDatabase) -> Result<Self> {
         let sequences = cells(external.own_query(SEQUENCES).await?)?.into_iter();
         let sequences = sequences.map(|[oid, name]| Ok((number(&oid)?, name))).collect::<Result<_>>()?;
-        Ok(Self { sequences, are_kept: true })
+        Ok(Self { sequences, are_kept: true, drawn: BTreeSet::new() })
     }
 
     /// The names of the sequences that are kept.
@@ -69,7 +72,9 @@ impl IdBlocks {
         let positions = format!(
             "select format('select setval(%s, %s);', oid, pg_sequence_last_value(oid)) from unnest({}) oid
              where pg_sequence_last_value(oid) is not null",
-            oid_array(self.sequences.iter().map(|(oid, _)| *oid))
+            oid_array(
+                self.sequences.iter().filter(|(_, name)| self.drawn.contains(name)).map(|(oid, _)| *oid)
+            )
         );
         Ok(Some(external.own_query(&positions).await?.concat().concat()).filter(|sql| !sql.is_empty()))
     }

@@ -29,6 +29,8 @@ struct Found {
     source: String,
     /// Each with its type, which may be one of `enums`.
     columns: Vec<(String, String)>,
+    /// The columns whose type or collation is the user's own. Their copies are text, which compares differently.
+    inexact: Vec<String>,
     /// By name: the labels of each, in SQL.
     enums: BTreeMap<String, String>,
 }
@@ -99,6 +101,14 @@ impl Mirror {
         }
         let mut relations = BTreeSet::new();
         for (database, schema, name, found) in wanted {
+            if let Some((_, column)) = names.iter().find(|(_, name)| found.inexact.contains(name)) {
+                let cause = format!(
+                    "an invariant across databases cannot compare {}, which has a type or a collation of its own; name a \
+                     view that casts it, or give the invariant the key database and name no database in its SQL",
+                    clip(column)
+                );
+                return Err(failure_at(invariant.sql.line, cause));
+            }
             let schema = escape_identifier(schema);
             let copy = format!("{schema}.{}", escape_identifier(name));
             if !self.relations.iter().any(|known| known.copy == copy) {
@@ -173,11 +183,15 @@ impl Found {
 }
 
 /// The relations that a name may mean: that of the search path, or else those of all schemas. A domain becomes its base
-/// type, and a type of an extension becomes text.
+/// type.
 async fn find(database: &mut Database, schema: Option<&str>, name: &str) -> Result<Vec<Found>> {
     let (schema, name) = (schema.map_or("nspname".into(), escape_literal), escape_literal(name));
     let sql = format!(
-        "with named as (
+        "with recursive base (type, base) as (
+            select oid, typbasetype from pg_type where typtype = 'd'
+            union all select base.type, typbasetype from base join pg_type on oid = base.base and typtype = 'd'
+        ), domain as (select type, base from base join pg_type on oid = base and typtype <> 'd'
+        ), named as (
             select c.oid, format('%I.%I', nspname, relname) as source, pg_table_is_visible(c.oid) as is_visible
             from pg_class c join pg_namespace n on n.oid = relnamespace
             where relname = {name} and nspname = {schema} and relkind in ('r', 'p', 'v', 'm')
@@ -186,20 +200,23 @@ async fn find(database: &mut Database, schema: Option<&str>, name: &str) -> Resu
         select source, quote_ident(attname),
             case when t.typtype = 'e' then quote_ident(t.typname)
                 when t.oid < 16384 then format_type(t.oid, case when t.oid = atttypid then atttypmod end)
+                    || case when attcollation between 1 and 16383 then ' collate ' || attcollation::regcollation else '' end
                 when t.typcategory = 'A' then 'text[]' else 'text' end,
-            (select string_agg(quote_literal(enumlabel), ', ' order by enumsortorder) from pg_enum where enumtypid = t.oid)
+            (select string_agg(quote_literal(enumlabel), ', ' order by enumsortorder) from pg_enum where enumtypid = t.oid),
+            case when t.typtype <> 'e' and t.oid >= 16384 or attcollation >= 16384 then attname end
         from named join pg_attribute on attrelid = named.oid and attnum > 0 and not attisdropped
-            join pg_type own on own.oid = atttypid join pg_type t on t.oid = coalesce(nullif(own.typbasetype, 0), own.oid)
+            left join domain on domain.type = atttypid join pg_type t on t.oid = coalesce(domain.base, atttypid)
         where is_visible or not exists (select from named where is_visible) order by source, attnum"
     );
     let rows = database.query(&sql).await?.map_err(|_| unexpected())?;
     let mut all = Vec::new();
     for rows in rows.chunk_by(|one, other| one[0] == other[0]) {
         let source = rows[0][0].clone().ok_or_else(unexpected)?;
-        let mut found = Found { source, columns: Vec::new(), enums: BTreeMap::new() };
+        let mut found = Found { source, columns: Vec::new(), inexact: Vec::new(), enums: BTreeMap::new() };
         for row in rows {
-            let [_, Some(column), Some(kind), labels] = &row[..] else { return Err(unexpected()) };
+            let [_, Some(column), Some(kind), labels, inexact] = &row[..] else { return Err(unexpected()) };
             found.columns.push((column.clone(), kind.clone()));
+            found.inexact.extend(inexact.clone());
             found.enums.extend(labels.clone().map(|labels| (kind.clone(), labels)));
         }
         all.push(found);

@@ -88,9 +88,11 @@ impl Explorer<'_> {
             self.keep(Finding::new(judged, seen, self.runs));
             return Ok(());
         }
-        // Only new consumers of Kafka get offsets from 0. What the setup's requests left in memory would not survive that.
+        // Only new processes get offsets from 0 and the first ids, and a service that only some orders call may remember
+        // earlier runs. What the setup's requests left in memory would not survive a restart.
         let world = &mut *self.runner.world;
-        world.needs_restart |= world.has_kafka() && world.file.setup.requests.is_empty();
+        world.needs_restart |= (world.has_kafka() || world.has_id_blocks() || world.file.services.len() > 1)
+            && world.file.setup.requests.is_empty();
         let (schedule, mut excused) = (Schedule::of(&judged.record), None);
         for _ in 0..REPLAYS_MAX {
             self.warm_up().await?;

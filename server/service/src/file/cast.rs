@@ -6,7 +6,7 @@
 use std::ops::Range;
 use std::rc::Rc;
 
-use crate::file::{Launch, Parts, Service, Worker, name_of_copy};
+use crate::file::{Launch, Parts, Service, Worker, name_of_copy, template};
 use crate::step::{AFTER, Actor, ActorId, ActorKind, BACKGROUND};
 
 #[derive(Clone)]
@@ -71,10 +71,20 @@ impl Cast {
         processes.start + place % processes.len()
     }
 
-    /// The process of a service that gets the calls of another process. Copies call different ones.
-    pub fn callee_for(&self, caller: usize, service: usize) -> usize {
+    /// The processes that are given the address of a service.
+    pub fn callers_of(&self, file: &Parts, service: usize) -> Vec<usize> {
+        let addresses = template::addresses_of(&file.services[service].name);
+        let calls = |process: &usize| {
+            self.launch(file, *process).placeholders().any(|name| addresses.contains(&name))
+        };
+        self.processes().filter(calls).collect()
+    }
+
+    /// The process of a service that gets the calls of another process. The callers are spread over them.
+    pub fn callee_for(&self, file: &Parts, caller: usize, service: usize) -> usize {
+        let place = self.callers_of(file, service).iter().position(|process| *process == caller).unwrap_or(0);
         let processes = self.processes_of(service);
-        processes.start + (caller - self.first_twin(caller)) % processes.len()
+        processes.start + place % processes.len()
     }
 
     /// The actor that does a process's background work.

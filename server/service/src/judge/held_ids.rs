@@ -5,6 +5,8 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use script::text::clip;
+
 use crate::analysis::access::NamedColumn;
 use crate::run::record::Record;
 use crate::step::rows::{RowChange, TableInfo};
@@ -53,7 +55,8 @@ impl HeldIds {
                 }
             }
         }
-        held.need_to_repeat = held.need_to_repeat.take().or_else(|| held.check(world, second));
+        let named = held.need_to_repeat.take().or_else(|| named_text(world, first, second));
+        held.need_to_repeat = named.or_else(|| held.check(world, second));
         held
     }
 
@@ -98,6 +101,24 @@ impl HeldIds {
     }
 }
 
+/// A text such as `ORD-1` may be made from an id. Only the first run then writes it, and every run may name it.
+fn named_text(world: &World, first: &Record, second: &Record) -> Option<String> {
+    let texts = |record| {
+        let rows = changes(record).flat_map(|(_, change)| change.new.iter().flatten().flatten());
+        BTreeSet::from_iter(rows.filter(|cell| cell.contains(|letter: char| letter.is_ascii_digit())))
+    };
+    let statements = second.steps.iter().filter_map(|step| Some(&step.statement()?.sql));
+    let all =
+        Vec::from_iter(statements.chain(world.file.invariants.iter().map(|invariant| &invariant.sql.text)));
+    let is_named = |text: &&&String| all.iter().any(|sql| sql.contains(&format!("'{text}'")));
+    let (before, after) = (texts(first), texts(second));
+    let text = before.difference(&after).find(is_named)?;
+    Some(format!(
+        "the test names {}, which seems to contain a new id, and they take ids in blocks",
+        clip(text)
+    ))
+}
+
 fn keeps_blocks(world: &World) -> bool {
     !world.restarts_for_each_run && world.has_id_blocks()
 }
@@ -111,7 +132,7 @@ fn name_of(world: &World, (oid, column): &NamedColumn) -> String {
 fn changes(record: &Record) -> impl Iterator<Item = (usize, &RowChange)> {
     record.steps.iter().flat_map(|step| {
         let changes = step.statement().into_iter().flat_map(|statement| &statement.changes);
-        changes.map(|change| (record.actors[step.actor].process, change))
+        changes.map(|change| (step.process, change))
     })
 }
 

@@ -97,6 +97,9 @@ pub enum Reason {
         group: String,
     },
     CommitIgnored,
+    CdcLagNotTried {
+        topic: String,
+    },
     BatchEntriesNeverFail,
 
     // Time
@@ -145,6 +148,10 @@ pub enum Reason {
         poll: String,
     },
     MadeUpReply,
+    ProcessNeverCalled {
+        service: String,
+        callers: usize,
+    },
     CallTimedOut {
         caller: String,
     },

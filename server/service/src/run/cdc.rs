@@ -1,8 +1,10 @@
 //! Change data capture in a run. Its messages are steps of the actor that has committed, in the same move.
 
+use broker::Draft;
 use script::Failure;
 
 use super::Run;
+use crate::report::doubt::Reason;
 use crate::step::{ActorId, Fault, Step, StepBody};
 use crate::transport::{ChannelId, Effect};
 
@@ -10,17 +12,34 @@ impl Run<'_> {
     /// Call it right after a statement has finished.
     pub(super) async fn publish_changes(&mut self, actor: ActorId) -> Result<(), Failure> {
         let messages = self.world.take_changes().await?;
-        for message in messages.iter().cloned() {
-            self.add_step(actor, self.world.publish_change(message)?.into());
-        }
+        self.add_publishes(actor, &messages)?;
         if !messages.is_empty() && std::mem::take(&mut self.cdc_will_crash) {
             self.add_step(actor, StepBody::Fault(Fault::CdcCrash));
             self.repeated_changes = messages.len();
-            for message in messages {
-                self.add_step(actor, self.world.publish_change(message)?.into());
-            }
+            self.add_publishes(actor, &messages)?;
         }
         Ok(())
+    }
+
+    fn add_publishes(&mut self, actor: ActorId, messages: &[(usize, Draft)]) -> Result<(), Failure> {
+        for message in messages {
+            let step = self.add_step(actor, self.world.publish_change(message.clone())?.into());
+            self.cdc_lines.insert(step, message.0);
+        }
+        Ok(())
+    }
+
+    /// A late delivery stands for a connector's lag only if nothing else publishes to its partitions.
+    pub(super) fn doubt_shared_partitions(&mut self) {
+        let steps = self.record.steps.iter().enumerate().filter(|(_, step)| step.body.is_outgoing());
+        let publishes = Vec::from_iter(
+            steps.filter_map(|(index, step)| Some((self.cdc_lines.get(&index), step.broker()?))),
+        );
+        for (line, own) in publishes.iter().filter_map(|(line, step)| Some(((*line)?, step))) {
+            if publishes.iter().any(|(other, step)| *other != Some(line) && step.places == own.places) {
+                self.record.doubts.add(Reason::CdcLagNotTried { topic: own.subject.clone() }.at(*line));
+            }
+        }
     }
 
     /// Whether a held operation commits rows that are then published.

@@ -70,6 +70,7 @@ impl Run<'_> {
         self.doubt_long_lease();
         self.note_redis_doubts();
         self.note_broker_doubts();
+        self.doubt_shared_partitions();
         self.excuse_time_in_message();
         self.record.claims = self.leases.claims;
         Ok(self.record)

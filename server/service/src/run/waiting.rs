@@ -35,6 +35,7 @@ impl Run<'_> {
     pub(super) fn begin_work(&mut self, actor: ActorId, kind: u64) {
         let state = &mut self.actors[actor];
         state.history = kind;
+        state.callees.clear();
         state.path = [kind].into();
         state.repeats = Repeats::default();
         state.is_last_step_undone = false;
@@ -292,7 +293,10 @@ impl Run<'_> {
             return Err(Halt::Learned);
         }
         let Some(mut surprise) = self.world.take_surprise() else { return Ok(()) };
-        let in_process = (0..self.actors.len()).filter(|actor| self.place_of(*actor) == surprise.process);
+        let in_process = (0..self.actors.len()).filter(|actor| {
+            self.place_of(*actor) == surprise.process
+                || self.actors[*actor].callees.contains(&surprise.process)
+        });
         let quiet = |actor: ActorId| Some((actor, self.actors[actor].quiet?));
         let latest = surprise
             .owner

@@ -17,7 +17,7 @@ mod unit;
 pub mod wire;
 
 use std::cell::{Cell, RefCell};
-use std::collections::{BTreeMap, HashSet};
+use std::collections::{BTreeMap, BTreeSet, HashSet};
 use std::rc::Rc;
 
 use script::external::Analyzer;
@@ -86,6 +86,11 @@ impl Proxy {
     /// Lets a bare `select nextval(…)` of these sequences pass. A process sends it only when its block of ids is used up.
     pub fn pass_draws_from(&self, sequences: Vec<String>) {
         self.analyses.borrow_mut().pass_draws_from(sequences);
+    }
+
+    /// Those of these sequences from which a process has drawn.
+    pub fn drawn_sequences(&self) -> BTreeSet<String> {
+        self.analyses.borrow().drawn.clone()
     }
 
     /// Call it when the scratch database is replaced.

@@ -6,8 +6,9 @@ use script::Failure;
 
 use super::World;
 use super::router::Owner;
-use crate::file::failure_at;
+use crate::file::{Service, failure_at};
 use crate::limits::CYCLIC_CALLS_MAX;
+use crate::report::doubt::{Doubt, Reason};
 use crate::step::ActorId;
 use crate::transport::calls::Ends;
 
@@ -26,6 +27,17 @@ impl World {
     /// The processes that wait for those answers.
     pub fn callers_of(&self, actor: ActorId) -> impl Iterator<Item = usize> {
         self.open_calls(Some(Owner::Actor(actor))).map(|call| call.caller)
+    }
+
+    /// The doubts about services that have more processes than sessions and callers.
+    pub(super) fn idle_processes(&self) -> Vec<Doubt> {
+        let doubt = |(index, service): (usize, &Service)| {
+            let callers =
+                self.cast.callers_of(&self.file, index).len().max(self.file.clients_of(index).count()).max(1);
+            let reason = Reason::ProcessNeverCalled { service: service.name.clone(), callers };
+            (service.processes > callers).then(|| reason.at(service.launch.command.line))
+        };
+        self.file.services.iter().enumerate().filter_map(doubt).collect()
     }
 
     /// A callback is a cycle too, and ends.

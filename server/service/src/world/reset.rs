@@ -9,7 +9,7 @@ use tokio::time::Instant;
 
 use super::router::{Line, Mode, Owner, Surprise};
 use super::{Phase, World};
-use crate::file::{failure_at, template};
+use crate::file::failure_at;
 use crate::limits::waits;
 use crate::transport::Stage;
 use crate::transport::redis::Server;
@@ -54,13 +54,12 @@ impl World {
     async fn restart_memory_stores(&mut self) -> Result<(), Failure> {
         let is_store = |process: &usize| {
             let launch = self.cast.launch(&self.file, *process);
-            let texts = launch.env.iter().map(|(_, value)| value).chain([&launch.command.text]);
             let reaches_others = |name: String| name.starts_with("service") || name.starts_with("redis");
             self.cast.service_name(*process).is_some()
                 && self.file.setup.requests.is_empty()
                 && !self.slots[*process].has_connected
                 && !self.ask_broker(|broker| broker.has_served(*process))
-                && !texts.flat_map(|text| template::names(text)).any(reaches_others)
+                && !launch.placeholders().any(reaches_others)
         };
         let stores = Vec::from_iter(self.cast.processes().filter(is_store));
         let was_cold = self.has_cold_process;

@@ -10,7 +10,7 @@
 //! 5. Only one actor is released at a time, so what its process sends then is that actor's.
 //! 6. Anything else is unexpected: a timer has fired.
 
-use std::collections::{BTreeMap, HashSet, VecDeque};
+use std::collections::{BTreeMap, BTreeSet, HashSet, VecDeque};
 use std::rc::Rc;
 
 use script::external::Role;
@@ -140,6 +140,8 @@ pub struct Router {
     pub surprise: Option<Surprise>,
     /// The actor that was released last, with its process, while we wait for what it sends.
     pub awaited: Option<(ActorId, usize)>,
+    /// The other processes in which that actor's present work has been. They may go on after their answers.
+    pub visited: BTreeSet<usize>,
     /// While a round is studied: the key with which it began.
     pub followed: Option<u64>,
     /// The writes and calls that have passed, with their process, since this was last cleared.
@@ -179,6 +181,7 @@ impl Router {
             frees_polls: false,
             surprise: None,
             awaited: None,
+            visited: BTreeSet::new(),
             followed: None,
             unscheduled: Vec::new(),
             start_reads: Vec::new(),
@@ -274,6 +277,7 @@ impl Router {
     /// Says that what the process sends next is this actor's. Returns the turn that those operations have.
     pub fn release(&mut self, actor: ActorId, process: usize) -> u64 {
         self.awaited = Some((actor, process));
+        self.visited.clear();
         self.turn += 1;
         self.turn
     }
@@ -504,7 +508,10 @@ impl Router {
     fn admit(&mut self, id: ChannelId, operation: Operation) {
         let Some(line) = self.lines.get(&id) else { return };
         let process = line.process;
-        let awaited = self.awaited.filter(|(_, place)| *place == process).map(|(actor, _)| actor);
+        let awaited = self
+            .awaited
+            .filter(|(_, place)| *place == process || self.visited.contains(&process))
+            .map(|(actor, _)| actor);
         let continued = line.transaction_owner();
         let ends_a_poll = continued.is_none()
             && matches!(line.owner, Some(Owner::Poll(_)))
@@ -612,7 +619,12 @@ impl Router {
         if self.mode == Mode::Scheduled && self.background.lets_pass(operation.key) {
             return (Owner::Unscheduled, "known to be ignored");
         }
+        let passes = |line: &Line| {
+            line.owner == Some(Owner::Unscheduled)
+                && line.call().is_some_and(|call| call.is_open() && call.callee == process)
+        };
         match awaited {
+            _ if self.lines.values().any(passes) => (Owner::Unscheduled, "it serves a call that passes"),
             Some(_) if self.followed == Some(operation.key) => (Owner::Unexpected, "the round begins again"),
             Some(actor) => (Owner::Actor(actor), "its actor was released"),
             None => (Owner::Unexpected, "no actor was released"),

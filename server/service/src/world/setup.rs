@@ -76,6 +76,7 @@ impl World {
         let bypass = self.database.row_security_doubt().await?;
         let line = self.line_of(0);
         self.doubts.extend(bypass.map(|cause| Reason::Unsupported(cause).at(line)));
+        self.doubts.extend(self.idle_processes());
         if !self.file.workers.is_empty() || self.has_brokers() {
             self.study(None, waits::TIMER).await?;
             // A worker that was still starting when the state was saved may have written what it needs.

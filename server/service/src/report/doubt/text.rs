@@ -150,6 +150,11 @@ impl fmt::Display for Reason {
                 "SQS may refuse single entries of SendMessageBatch, and no run tries that; if your code sends the entries \
                  in Failed again, add assume = [\"no-failed-entries\"]"
             ),
+            Self::CdcLagNotTried { topic } => write!(
+                out,
+                "this change data capture is not the only publisher to a partition of {topic}, and no run lets it lag behind \
+                 the others; give it a topic of its own, or more partitions if the keys differ"
+            ),
             Self::CommitIgnored => write!(
                 out,
                 "a record came again although its offset had been committed, because a commit that is late or left out \
@@ -237,6 +242,11 @@ impl fmt::Display for Reason {
                 out,
                 "`{poll}` found work although its trial had found none, so this worker was not scheduled at the right \
                  moments. Its poll may depend on the state of its connection, or on its own clock"
+            ),
+            Self::ProcessNeverCalled { service, callers } => write!(
+                out,
+                "each caller reaches one process of {service}, so some get no call; write processes = {callers}, or add \
+                 sessions or copies that call it"
             ),
             Self::CallTimedOut { caller } => write!(
                 out,

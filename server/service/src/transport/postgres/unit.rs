@@ -26,6 +26,8 @@ pub struct Analyses {
     known: HashMap<Rc<str>, Rc<[StatementFacts]>>,
     /// The sequences from which a draw is no step.
     unscheduled: Vec<String>,
+    /// Those of them from which a process has drawn.
+    pub(super) drawn: std::collections::BTreeSet<String>,
 }
 
 impl Analyses {
@@ -54,8 +56,9 @@ impl Analyses {
         let mut facts = self.analyzer.analyze(sql);
         if let [only] = &mut facts[..]
             && !self.unscheduled.is_empty()
-            && draws::sequence_of(&only.sql).is_some_and(|name| self.unscheduled.contains(&name))
+            && let Some(name) = draws::sequence_of(&only.sql).filter(|name| self.unscheduled.contains(name))
         {
+            self.drawn.insert(name);
             (only.role, only.locks, only.writes) = (Role::Ping, false, false);
         }
         let facts: Rc<[StatementFacts]> = facts.into();

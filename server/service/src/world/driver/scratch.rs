@@ -197,7 +197,8 @@ impl Store for Scratch {
     }
 
     async fn restore(&mut self) -> Result<bool, Failure> {
-        for database in &mut self.databases {
+        for (database, proxy) in self.databases.iter_mut().zip(&self.routes.proxies) {
+            database.id_blocks.drawn.extend(proxy.drawn_sequences());
             if !database.restore().await? {
                 return Ok(false);
             }

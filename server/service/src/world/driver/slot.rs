@@ -224,7 +224,7 @@ async fn listen_for_calls(
     const URL_START: &str = "http://127.0.0.1:";
     let (file, mut opened) = (&shared.file, Vec::new());
     for (index, service) in file.services.iter().enumerate().filter(|(index, _)| file.is_called(*index)) {
-        let process = cast.callee_for(ports.origin().process, index);
+        let process = cast.callee_for(file, ports.origin().process, index);
         let callee =
             Callee { service: service.name.clone(), process, address: Rc::clone(&shared.addresses[process]) };
         let port =
