@@ -95,6 +95,8 @@ pub struct World {
     on_notice: Option<Notify>,
     /// Other tests may use the state that the setup leaves.
     shares_setup: bool,
+    /// The setup's requests are under way.
+    is_in_setup_request: bool,
     /// The line of the setup's command that was started last.
     setup_line: usize,
     /// The setup has run or was loaded before, so it is now repeated.
@@ -181,6 +183,7 @@ impl World {
             hidden_queues: Vec::new(),
             is_fresh: true,
             has_written_once: false,
+            is_in_setup_request: false,
             setup_line: 1,
             was_filled: false,
             refusal: None,
@@ -284,7 +287,8 @@ impl World {
 
     async fn handle(&mut self, origin: Origin, event: Event) -> Result<(), Failure> {
         let slot = &mut self.slots[origin.process];
-        if self.links.ports[origin.process].origin() != origin {
+        // A call outlives its caller.
+        if self.links.ports[origin.process].origin() != origin && !matches!(event, Event::Changed(_)) {
             return Ok(());
         }
         match event {
@@ -295,6 +299,9 @@ impl World {
             }
             Event::Opened(id, channel) => {
                 slot.has_connected |= channel.borrow().backend().is_some();
+                if let Some(call) = channel.borrow().call() {
+                    self.slots[call.callee].has_served_setup |= self.is_in_setup_request;
+                }
                 self.router.open(origin.process, id, channel);
             }
             Event::Changed(id) => self.router.route(id),

@@ -152,6 +152,9 @@ pub enum Reason {
         service: String,
         callers: usize,
     },
+    MemoryNotReset {
+        process: String,
+    },
     CallTimedOut {
         caller: String,
     },

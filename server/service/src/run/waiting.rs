@@ -84,9 +84,11 @@ impl Run<'_> {
         let state =
             hash((self.actors[actor].history, &held, self.is_blocked(actor), self.is_in_flight(actor)));
         // The state leaves out the rows of a poll, on which it depends whether a job follows.
+        // Nor does it tell which of several calls has gone on.
         let known = self
             .timing
             .continuation(state)
+            .filter(|known| *known != Continuation::Nothing || !self.works_in_several_calls(actor))
             .filter(|known| *known != Continuation::Nothing || !is_at_end || !self.seems_idle(actor));
         let owes_response = self.is_in_flight(actor) && !self.has_response(actor);
         if is_at_end && owes_response || self.is_waiting_for_callee(actor) {
@@ -123,9 +125,19 @@ impl Run<'_> {
         let mut lines = self.world.router.lines().filter(|(_, line)| line.owner == Some(Owner::Actor(actor)));
         let is_pending = |line: &Line| {
             line.process == place
-                && (line.is_waiting() || line.stage() == Stage::Running || line.call().is_some())
+                && (line.is_waiting()
+                    || line.stage() == Stage::Running
+                    || line.call().is_some() && !line.is_orphan)
         };
         self.world.callees_of(actor).any(|callee| callee == place) && !lines.any(|(_, line)| is_pending(line))
+    }
+
+    fn works_in_several_calls(&self, actor: ActorId) -> bool {
+        let own = self.world.router.lines().filter(|(_, line)| line.owner == Some(Owner::Actor(actor)));
+        own.filter(|(_, line)| line.call().is_some())
+            .map(|(_, line)| 1 + usize::from(line.is_orphan))
+            .sum::<usize>()
+            > 1
     }
 
     /// Waits in a state that no run has been in. `path` is present if the work seems to have ended.
@@ -258,7 +270,12 @@ impl Run<'_> {
 
     /// A caller that hangs up may only have waited for us, while other actors moved.
     pub(super) fn excuse_abandoned_calls(&mut self) {
-        for (_, line) in self.world.router.lines().filter(|(_, line)| line.channel.borrow().is_abandoned()) {
+        for (_, line) in self
+            .world
+            .router
+            .lines()
+            .filter(|(_, line)| !line.is_orphan && line.channel.borrow().is_abandoned())
+        {
             // A call to the outside that was never held back is one whose answer its caller does not want.
             if line.call().is_some() || self.record.is_concurrent {
                 let reason = Reason::CallTimedOut { caller: self.world.cast.title(line.process) };

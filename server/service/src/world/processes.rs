@@ -30,6 +30,8 @@ pub struct ProcessState {
     pub connecting: usize,
     /// It has reached the scratch database.
     pub has_connected: bool,
+    /// A request of the setup has reached it.
+    pub has_served_setup: bool,
     /// It has listened for work.
     pub has_listened: bool,
     /// Since its latest start, it has had its time for a first heartbeat.
@@ -50,6 +52,7 @@ impl ProcessState {
             started: Instant::now(),
             connecting: 0,
             has_connected: false,
+            has_served_setup: false,
             has_listened: false,
             was_awaited_for_heartbeat: false,
             subscriptions: 0,

@@ -11,6 +11,7 @@ use super::router::{Line, Mode, Owner, Surprise};
 use super::{Phase, World};
 use crate::file::failure_at;
 use crate::limits::waits;
+use crate::report::doubt::Reason;
 use crate::transport::Stage;
 use crate::transport::redis::Server;
 use crate::world::driver::Waits;
@@ -56,12 +57,16 @@ impl World {
             let launch = self.cast.launch(&self.file, *process);
             let reaches_others = |name: String| name.starts_with("service") || name.starts_with("redis");
             self.cast.service_name(*process).is_some()
-                && self.file.setup.requests.is_empty()
                 && !self.slots[*process].has_connected
                 && !self.ask_broker(|broker| broker.has_served(*process))
                 && !launch.placeholders().any(reaches_others)
         };
-        let stores = Vec::from_iter(self.cast.processes().filter(is_store));
+        let (filled, stores): (Vec<_>, Vec<_>) =
+            self.cast.processes().filter(is_store).partition(|process| self.slots[*process].has_served_setup);
+        for process in filled {
+            self.doubts
+                .add(Reason::MemoryNotReset { process: self.cast.title(process) }.at(self.line_of(process)));
+        }
         let was_cold = self.has_cold_process;
         for process in &stores {
             self.kill(*process).await?;

@@ -79,6 +79,8 @@ pub struct Line {
     is_shared: bool,
     /// Its transaction is the maintenance of a job queue, which no report shows.
     is_maintenance: bool,
+    /// It is a call whose caller was killed. It then counts as a channel of the callee, which works on.
+    pub is_orphan: bool,
     /// Its transaction has done nothing but prepare a statement.
     has_only_prepared: bool,
 }
@@ -102,7 +104,7 @@ impl Line {
 
     /// The process that goes on after its present operation.
     pub fn receiver(&self) -> usize {
-        self.call().map_or(self.process, Ends::receiver)
+        self.call().filter(|_| !self.is_orphan).map_or(self.process, Ends::receiver)
     }
 
     fn is_parked(&self) -> bool {
@@ -323,6 +325,7 @@ impl Router {
             routed: 0,
             is_shared,
             is_maintenance: false,
+            is_orphan: false,
             has_only_prepared: false,
         };
         self.lines.insert(id, line);
@@ -336,6 +339,14 @@ impl Router {
         self.registrations.forget(process);
         self.heartbeats.forget(process);
         self.standbys.forget(process);
+        for line in self.lines.values_mut().filter(|line| line.process == process) {
+            if let Some(call) =
+                line.call().filter(|call| call.is_open() && self.phases[call.callee] == Phase::Ready)
+            {
+                line.process = call.callee;
+                line.is_orphan = true;
+            }
+        }
         for id in Vec::from_iter(self.lines().filter(|(_, line)| line.process == process).map(|(id, _)| id)) {
             self.remove(id);
         }

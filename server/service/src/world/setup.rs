@@ -141,6 +141,7 @@ impl World {
         self.start_first_time().await?;
         self.with_redis(|server| server.put_back(hidden))?;
         self.start_cdc().await?;
+        self.is_in_setup_request = !file.setup.requests.is_empty();
         if self.has_brokers() && !file.setup.requests.is_empty() {
             // An exchange drops a message for which no queue is bound yet.
             self.run_free(waits::TIMER).await?;
@@ -152,6 +153,7 @@ impl World {
         if !requests.is_empty() {
             self.run_free(file.settle.unwrap_or(waits::TIMER)).await?;
         }
+        self.is_in_setup_request = false;
         self.check_for_bypass().await?;
         self.check_exits("before the first run")?;
         self.check_connections()?;
@@ -418,6 +420,7 @@ impl World {
 
     pub(super) async fn send_setup_request(&mut self, request: &Request) -> Result<(), Failure> {
         let (mut client, process) = (self.new_client(0), self.cast.processes_of(request.service).start);
+        self.slots[process].has_served_setup = true;
         let outgoing = Outgoing::new(request, &client.variables)?;
         let outgoing =
             if self.file.keeps_cookies() { outgoing.with_cookies(&client.cookies) } else { outgoing };

@@ -248,6 +248,11 @@ impl fmt::Display for Reason {
                 "each caller reaches one process of {service}, so some get no call; write processes = {callers}, or add \
                  sessions or copies that call it"
             ),
+            Self::MemoryNotReset { process } => write!(
+                out,
+                "{process} keeps its state in memory, which is not reset between runs, because a restart would lose what the \
+                 setup's requests left there; move those requests into a [[session]]"
+            ),
             Self::CallTimedOut { caller } => write!(
                 out,
                 "{caller} hung up on a call while the test held it back; raise the timeout of its HTTP client for the test"

@@ -1,7 +1,7 @@
 //! Makes units of work from the service's frames, and remembers its prepared statements.
 
 use std::cell::{OnceCell, RefCell};
-use std::collections::HashMap;
+use std::collections::{BTreeSet, HashMap};
 use std::ops::Range;
 use std::rc::Rc;
 
@@ -27,7 +27,7 @@ pub struct Analyses {
     /// The sequences from which a draw is no step.
     unscheduled: Vec<String>,
     /// Those of them from which a process has drawn.
-    pub(super) drawn: std::collections::BTreeSet<String>,
+    pub(super) drawn: BTreeSet<String>,
 }
 
 impl Analyses {
