@@ -4,10 +4,12 @@
 readonly SERVICES=server/service/tests
 readonly SERVICES_PYTHON=$TOOLS/services-python
 readonly TOOLKITS_PYTHON=$TOOLS/toolkits-python
+readonly LIBRARIES_PYTHON=$TOOLS/libraries-python
 readonly SERVICES_NODE=(examples/typescript examples/events "$SERVICES/node")
 # Releases of django-oauth-toolkit, each with the oauthlib of its time.
 readonly TOOLKITS=(1.0.0:2.1.0 1.2.0:2.1.0 1.3.3:3.1.0)
 readonly BROKER_CLIENTS=$SERVICES/full/brokers
+readonly SAMPLED_LIBRARIES=$SERVICES/full/libraries
 # A test mostly waits for its service.
 readonly SERVICE_TESTS_PER_CORE=2
 
@@ -62,6 +64,14 @@ need_broker_clients() {
     mvn --batch-mode --quiet --file "$BROKER_CLIENTS/spring/pom.xml" compile
 }
 
+# `need_broker_clients` must have found Go and Java.
+need_sampled_libraries() {
+    need_node_modules "$SAMPLED_LIBRARIES"
+    need_requirements "$LIBRARIES_PYTHON" "$SAMPLED_LIBRARIES/requirements.txt"
+    go build -C "$SAMPLED_LIBRARIES/go" -buildvcs=false -o ../dist/with-go .
+    mvn --batch-mode --quiet --file "$SAMPLED_LIBRARIES/spring/pom.xml" compile
+}
+
 need_real_brokers() {
     need_rabbitmq
     need_java
@@ -80,7 +90,7 @@ check_service_types() {
 run_service_tests_in() (
     keep_in_memory
     # shellcheck disable=SC2154 # ./dev sets `program`.
-    export INTERLEAVE_BIN=$program INTERLEAVE_TEST_TOOLKITS=$TOOLKITS_PYTHON
+    export INTERLEAVE_BIN=$program INTERLEAVE_TEST_TOOLKITS=$TOOLKITS_PYTHON INTERLEAVE_TEST_LIBRARIES=$LIBRARIES_PYTHON
     export PYTHONPATH=$PWD/$SERVICES PYTHONDONTWRITEBYTECODE=1
     recording_failures server/engine/throwaway-postgres.sh "$SERVICES_PYTHON/bin/unittest-parallel" \
         --start-directory "$1" --level test --jobs $(($(nproc) * SERVICE_TESTS_PER_CORE))
@@ -94,6 +104,7 @@ run_service_tests() {
 run_framework_tests() {
     need_frameworks
     need_broker_clients
+    need_sampled_libraries
     need_real_brokers
     npm --prefix "$SERVICES/full" run --silent build
     run_service_tests_in "$SERVICES/full"

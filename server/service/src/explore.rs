@@ -14,6 +14,7 @@ mod findings;
 pub mod live;
 mod long_leases;
 mod report;
+mod sampling;
 pub mod saved;
 mod schedule;
 mod shown;
@@ -77,6 +78,8 @@ pub struct Explorer<'w> {
     attempt: Attempt,
     /// Present in a live system.
     desk: Option<Desk>,
+    /// Present once the search has been given up for sampling.
+    sampled: Option<sampling::Sampled>,
 }
 
 /// What is known since the search last began.
@@ -151,8 +154,8 @@ pub async fn explore(
 ) -> Result<Tested, Failure> {
     let mut explorer = Explorer::new(world, options, started);
     let time_left = waits::longest_search(options.max_time).saturating_sub(explorer.time_used());
-    match options.cancel.run_until_cancelled(tokio::time::timeout(time_left, explorer.run(progress))).await {
-        Some(Ok(result)) => explorer.excuse_by_obstacle(result)?,
+    match options.cancel.run_until_cancelled(tokio::time::timeout(time_left, explorer.search_or_sample(progress))).await {
+        Some(Ok(result)) => result?,
         Some(Err(_)) => {
             explorer.attempt.was_cut_off = true;
             explorer.attempt.search.iter_mut().for_each(|search| search.stop(search::Reason::Time));
@@ -160,6 +163,7 @@ pub async fn explore(
         None if explorer.runs == 0 => return Err(Failure::Cancelled),
         None => explorer.attempt.search.iter_mut().for_each(|search| search.stop(search::Reason::Cancelled)),
     }
+    explorer.choose_method();
     Ok(explorer.report())
 }
 
@@ -179,6 +183,7 @@ impl<'w> Explorer<'w> {
             bursts: 0,
             attempt: Attempt::default(),
             desk: None,
+            sampled: None,
         }
     }
 
@@ -397,6 +402,9 @@ impl<'w> Explorer<'w> {
     }
 
     async fn judge(&mut self, record: Record) -> Result<Judged, Halt> {
+        if record.stall().is_none() {
+            self.runner.world.fallback.note_progress();
+        }
         self.attempt.judge.get_or_insert(Judge { serial: None }).judge(&mut self.runner, record).await
     }
 

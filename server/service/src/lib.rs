@@ -30,8 +30,8 @@ use explore::{explore, with_world};
 pub use file::{FILE_BYTES_MAX, TestFile};
 pub use report::{
     Bound, ChangeKind, ChangedCell, ChangedRow, Details, EXIT_INVARIANT, Flow, FlowChange, FlowEvent,
-    FlowNode, Move, NodeKind, Output, Replayed, STATUS_INVARIANT, STATUSES_INVARIANT, StepKind, StepRole,
-    Stepped, Summary, SummaryLine, Tested,
+    FlowNode, Method, Move, NodeKind, Output, Replayed, STATUS_INVARIANT, STATUSES_INVARIANT, StepKind,
+    StepRole, Stepped, Summary, SummaryLine, Tested,
 };
 use script::{Failure, Progress};
 use tokio_util::sync::CancellationToken;
@@ -63,6 +63,8 @@ pub struct Options {
     pub on_notice: Option<Notify>,
     /// Stops the work.
     pub cancel: CancellationToken,
+    /// Runs are sampled if the search cannot schedule a worker.
+    may_sample: bool,
 }
 
 type Notify = Arc<dyn Fn(&str) + Send + Sync + RefUnwindSafe>;
@@ -93,6 +95,7 @@ impl Options {
             guard: true,
             on_notice: None,
             cancel,
+            may_sample: false,
         }
     }
 
@@ -120,6 +123,7 @@ pub async fn test(
     let work = async move |world: &mut World, options: &Options, started| {
         explore(world, options, started, &mut progress).await
     };
-    let (tested, warnings) = with_world(file, options, work).await?;
+    let options = Options { may_sample: options.replay.is_none(), ..options.clone() };
+    let (tested, warnings) = with_world(file, &options, work).await?;
     Ok(Tested { warnings, ..tested })
 }

@@ -25,6 +25,9 @@ pub struct Tested {
     /// steps.
     #[serde(flatten)]
     pub checked: script::Checked,
+    /// How the runs were chosen.
+    #[serde(default)]
+    pub method: Method,
     /// What the search covers if it is complete.
     pub bound: Bound,
     /// What belongs to the counterexample besides its steps.
@@ -47,6 +50,18 @@ pub struct Tested {
     /// The text that `--save` writes, if there is a counterexample.
     #[serde(skip)]
     pub saved_run: Option<String>,
+}
+
+/// How the runs of a test were chosen.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "lowercase")]
+#[non_exhaustive]
+pub enum Method {
+    /// Every order within the bound, one step at a time.
+    #[default]
+    Search,
+    /// Some runs in real time, each with one held step or one fault. The verdict is never `holds`.
+    Sampling,
 }
 
 /// How far a replay could follow its saved run.

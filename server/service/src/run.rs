@@ -19,6 +19,7 @@ pub mod record;
 mod recovery;
 mod rest;
 mod retries;
+pub mod sampling;
 mod short_delays;
 mod statements;
 mod timing;
@@ -185,6 +186,10 @@ impl<'w> Runner<'w> {
         if variation.advances_sequences {
             self.world.database.advance_sequences().await?;
         }
+        Ok(self.new_run(variation))
+    }
+
+    fn new_run(&mut self, variation: &Variation) -> Run<'_> {
         let mut run = Run {
             actors: self.world.cast.actors.iter().map(|_| ActorState::default()).collect(),
             record: Record::new(self.world, variation),
@@ -214,7 +219,7 @@ impl<'w> Runner<'w> {
         let (rows, read) = &run.world.timed_rows;
         run.leases.seed(rows, times::since(*read));
         run.prepare_clients();
-        Ok(run)
+        run
     }
 }
 

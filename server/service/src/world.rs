@@ -9,6 +9,7 @@ mod calls;
 mod captures;
 mod cdc;
 pub mod driver;
+pub mod fallback;
 mod heartbeats;
 mod idleness;
 mod processes;
@@ -29,6 +30,7 @@ use std::sync::Arc;
 use std::time::SystemTime;
 
 pub use brokers::start as start_brokers;
+use fallback::Fallback;
 pub use processes::Phase;
 use processes::ProcessState;
 pub use renewal::Renewal;
@@ -63,6 +65,7 @@ pub struct World {
     pub router: Router,
     pub analysis: Analysis,
     pub secrets: Secrets,
+    pub fallback: Fallback,
     /// What the report should say about the setup.
     pub notes: Vec<String>,
     /// Why no run can prove anything.
@@ -162,6 +165,7 @@ impl World {
             analysis: Analysis::new(Default::default(), &[]),
             on_notice: options.on_notice.clone(),
             shares_setup: options.setups.is_some(),
+            fallback: Fallback::new(options.may_sample),
             client: Client::default(),
             notes: Vec::new(),
             warnings: Vec::new(),
@@ -250,10 +254,7 @@ impl World {
 
     /// Handles what the processes send, and tells whether something came before the deadline.
     pub async fn pump(&mut self, deadline: Instant) -> Result<bool, Failure> {
-        let Ok(Some((origin, event))) = tokio::time::timeout_at(deadline, self.links.events.recv()).await
-        else {
-            return Ok(false);
-        };
+        let Some((origin, event)) = self.next_event(deadline).await? else { return Ok(false) };
         self.handle(origin, event).await?;
         self.drain().await?;
         Ok(Instant::now() < deadline)

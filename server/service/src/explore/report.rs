@@ -11,7 +11,7 @@ use crate::analysis::explain::has_overlap;
 use crate::file::FaultKind;
 use crate::judge::verdict::{Evidence, verdict};
 use crate::report::doubt::{Doubt, Doubts, Reason, span};
-use crate::report::{Bound, Tested};
+use crate::report::{Bound, Method, Tested};
 use crate::step::hash;
 
 /// Why a search is incomplete.
@@ -71,7 +71,8 @@ impl Explorer<'_> {
         doubts.iter_mut().for_each(|doubt| world.secrets.mask(&mut doubt.message));
         let confirmed = self.attempt.finding.as_ref().or(self.attempt.serial_finding.as_ref());
         let first_doubt = doubts.first().map(|doubt| format!("of line {}: {}", doubt.line, doubt.message));
-        let has_more = self.attempt.search.as_ref().is_some_and(|search| search.pending() > 0);
+        let has_more =
+            self.sampled.is_some() || self.attempt.search.as_ref().is_some_and(|search| search.pending() > 0);
         let cut_short = (verdict == Verdict::Broken && has_more)
             .then(|| "the search stops at the first counterexample".to_owned());
         let mut checked = Checked::from(self.outline(verdict, limit.clone().or(first_doubt).or(cut_short)));
@@ -86,7 +87,9 @@ impl Explorer<'_> {
 
         let finding = confirmed.or(self.attempt.unconfirmed.as_ref());
         let details = finding.map(|finding| {
-            let shown = Shown::of(finding, self.baseline.as_ref().map(|baseline| &baseline.record));
+            let sampled = self.sampled.as_ref().and_then(|sampled| sampled.serial.as_ref());
+            let shown =
+                Shown::of(finding, sampled.or(self.baseline.as_ref().map(|baseline| &baseline.record)));
             checked.report.broken_invariants = shown.ending.broken();
             checked.report.sessions = shown.sessions;
             checked.report.counterexample = shown.steps;
@@ -98,6 +101,7 @@ impl Explorer<'_> {
         let replayable = finding.map(|finding| &finding.judged.record).filter(|record| !record.is_burst);
         Tested {
             checked,
+            method: if self.sampled.is_some() { Method::Sampling } else { Method::Search },
             bound: self.bound(),
             details: details.unwrap_or_default(),
             setup_ms: self
@@ -139,7 +143,7 @@ impl Explorer<'_> {
             sessions: self.runner.world.file.sessions.iter().map(|session| session.name.clone()).collect(),
             errors: self.attempt.errors.clone(),
             ignored_columns: serial.map(|serial| serial.comparison.renamed_columns()).unwrap_or_default(),
-            notes: self.notes(verdict),
+            notes: self.sampling_notes(verdict).unwrap_or_else(|| self.notes(verdict)),
             final_states: Vec::new(),
             journal: None,
         }

@@ -206,7 +206,12 @@ fn hidden_state(world: &World, difference: &str) -> Doubt {
 fn refuse_unusable(world: &mut World, first: &mut Record) -> Result<(), Failure> {
     world.secrets.extend(&first.secrets);
     if let Some(Abort::Stall { doubt, process }) = &first.abort {
-        return Err(failure_at(doubt.line, world.explain(*process, &format!("{}.", doubt.reason))));
+        let error = failure_at(doubt.line, world.explain(*process, &format!("{}.", doubt.reason)));
+        return Err(if doubt.reason.calls_for_sampling() {
+            world.cannot_schedule(*process, error)
+        } else {
+            error
+        });
     }
     let has_got_through = first.answers.values().any(|answer| !(300..500).contains(&answer.status.code));
     // A service without a database may hand all its work to a worker. An idle worker is a doubt of its own.

@@ -5,7 +5,7 @@
 //! | `broken` | a violation that happened again, that was still there at rest, and that nothing excuses |
 //! | `holds` | every run that was asked for, no violation, and no doubt |
 //!
-//! Anything else is `undecided`.
+//! Anything else is `undecided`. Sampling never has every run, so it never says `holds`.
 
 use script::Verdict;
 

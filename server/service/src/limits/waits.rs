@@ -165,3 +165,35 @@ pub fn longest_search(max_time: Duration) -> Duration {
 
 /// How long a call waits for a service that does not listen yet.
 pub const CALLEE_START: Duration = Duration::from_secs(60);
+
+/// The waits of sampling. Unless one says otherwise, it counts only time in which the processes sleep.
+pub mod sampling {
+    use super::{Duration, ms};
+
+    /// Between two looks at whether they do, in real time.
+    pub const LOOK: Duration = ms(50);
+    /// How long the search may go without a completed run after a sign of trouble, and without one.
+    pub const ATTEMPT: Duration = ms(8_000);
+    pub const LONG_ATTEMPT: Duration = ms(45_000);
+    /// A study that takes longer, in real time, is a sign of trouble. It learns a poll of 5 s sooner.
+    pub const STUDY: Duration = ms(12_000);
+    /// So is a poll that comes this much too late after a start.
+    pub const LATE_POLL: Duration = ms(3_000);
+    /// If the search may yet come to a verdict, sampling begins no run after this much real time.
+    pub const INTERLUDE: Duration = ms(90_000);
+
+    /// A job that has been silent for this long after an effect has probably ended.
+    pub const GAP: Duration = ms(300);
+    /// How long a step is held for a conflicting one. It outlasts a poll of 2 s.
+    pub const HOLD: Duration = ms(3_200);
+    /// The silence after which a run that has done its work ends.
+    pub const QUIET: Duration = ms(1_000);
+    /// The same for the first run, whose work is not known, and after a fault.
+    pub const LONG_QUIET: Duration = ms(3_200);
+    /// The silence after which work that is missing or unfinished is given up. It outlasts two timers of 5 s.
+    pub const PATIENCE: Duration = ms(12_000);
+    /// How long the processes run free before a violation counts.
+    pub const REST: Duration = ms(5_500);
+    /// A claim that is rewritten sooner, in real time, was raced for and has not expired.
+    pub const SHORTEST_LEASE: Duration = ms(500);
+}

@@ -179,6 +179,30 @@ pub enum Reason {
     /// The text of a stand-in, the proxy or the database, with its remedy.
     Unsupported(String),
 
+    // Sampling
+    NotScheduled {
+        process: String,
+        statement: Option<String>,
+    },
+    SearchTooSlow,
+    FirstSampleWrong,
+    NeverAtRest,
+    /// Without a place, effects of the first run are missing.
+    SampleUnfinished {
+        place: Option<String>,
+    },
+    SampleFailed {
+        failure: String,
+    },
+    SampleNotRepeated {
+        invariants: Vec<String>,
+    },
+    LeaseRanOut {
+        place: String,
+    },
+    GaveUpOnHeldStep,
+    RepairedByRestart,
+
     // The test's servers differ from the user's
     MergedAdvisoryLocks,
     MergedDatabases {
@@ -247,6 +271,26 @@ impl Status {
 impl Reason {
     pub fn at(self, line: usize) -> Doubt {
         Doubt { line, reason: self, output: String::new() }
+    }
+
+    /// Whether it says that background work was not scheduled, or was not followed to its end.
+    pub fn calls_for_sampling(&self) -> bool {
+        matches!(
+            self,
+            Self::NotScheduled { .. }
+                | Self::SearchTooSlow
+                | Self::SlowTimer { .. }
+                | Self::TimerInRedis { .. }
+                | Self::TimersKeptComing { .. }
+                | Self::RunsDisturbed
+                | Self::PollFoundMore { .. }
+                | Self::ReplaysDiverged { .. }
+                | Self::WorkerWithoutWork { .. }
+                | Self::SetupWorkTaken { .. }
+                | Self::JobNotTakenOver { .. }
+                | Self::DueWorkIgnored { .. }
+                | Self::Stall { stall: Stall::NoPoll { .. } | Stall::SilentJob(_) | Stall::TooManyJobs, .. }
+        )
     }
 
     /// Whether it may also be why a request or a process failed, which nothing later can repair.

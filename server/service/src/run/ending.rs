@@ -39,6 +39,7 @@ impl Run<'_> {
         }
         if self.record.abort.is_none() {
             self.come_to_rest().await?;
+            self.world.fallback.note_run();
         }
         if self.record.server_error.is_some() {
             // Its last lines may still be on their way.
@@ -46,6 +47,11 @@ impl Run<'_> {
                 self.world.await_idle(process).await?;
             }
         }
+        self.read_ending(reading).await
+    }
+
+    /// Reads what a run has left that has come to its end.
+    pub(super) async fn read_ending(mut self, reading: Reading) -> Result<Record, Halt> {
         self.read_output();
         if self.record.abort.is_some() {
             self.world.kill_processes().await?;
@@ -132,7 +138,9 @@ impl Run<'_> {
         Ok(())
     }
 
-    async fn invariants(&mut self) -> Result<(Vec<InvariantResult>, Vec<InvariantValue>), Failure> {
+    pub(super) async fn invariants(
+        &mut self,
+    ) -> Result<(Vec<InvariantResult>, Vec<InvariantValue>), Failure> {
         if self.world.file.invariants.is_empty() {
             return Ok(Default::default());
         }

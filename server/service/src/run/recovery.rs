@@ -37,6 +37,7 @@ impl Runner<'_> {
 
     /// Ends the run that was halted. Tells whether the moves that runs offer may have changed.
     pub async fn recover(&mut self, mut surprise: Option<Surprise>) -> Result<bool, Failure> {
+        surprise.iter().for_each(|surprise| self.world.note_surprise(surprise));
         let since_new_path = self.timing.last_new_path.elapsed();
         let since_last_timer = since_new_path.min(self.timing.last_broken_run.elapsed());
         let (age, since_ready) = (self.world.age(), self.world.ready_since.elapsed());

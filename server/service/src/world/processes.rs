@@ -65,7 +65,7 @@ impl ProcessState {
 
 /// How far the start of a process of the service is.
 #[derive(Default)]
-struct Attempt {
+pub(super) struct Attempt {
     listening_since: Option<Instant>,
     request: Option<Pending>,
     last_answer: Option<Result<u16, String>>,
@@ -112,7 +112,7 @@ impl World {
     /// Waits until a process is ready, and returns true. It returns false if its start waits for a lock.
     pub async fn await_ready(&mut self, process: usize) -> Result<bool, Failure> {
         let mut attempt = Attempt::default();
-        let mut looked = Instant::now();
+        let (mut looked, mut connected) = (Instant::now(), None);
         while !self.is_ready(process, &mut attempt).await {
             if let Some(status) = self.exit_of(process) {
                 self.check_connections()?;
@@ -124,12 +124,18 @@ impl World {
             if attempt.is_hopeless()
                 || self.slots[process].started.elapsed() > self.cast.launch(&self.file, process).start_timeout
             {
-                return Err(self.not_ready(process, attempt));
+                let error = self.not_ready(process, attempt);
+                return Err(if connected.is_some() { self.cannot_schedule(process, error) } else { error });
             }
             self.pump_until(Instant::now() + waits::READY_LOOK, |_| false).await?;
             if looked.elapsed() > waits::START_LOOK {
                 self.check_connections()?;
                 self.notice_standbys().await?;
+                if self.cast.is_declared(process)
+                    && self.router.lines().any(|(_, line)| line.process == process)
+                {
+                    self.note_late_poll(process, connected.get_or_insert(looked).elapsed());
+                }
                 if self.router.is_busy(process) && self.waits_for_a_lock(process).await? {
                     return Ok(false);
                 }
@@ -150,7 +156,7 @@ impl World {
         Ok(true)
     }
 
-    async fn is_ready(&mut self, process: usize, attempt: &mut Attempt) -> bool {
+    pub(super) async fn is_ready(&mut self, process: usize, attempt: &mut Attempt) -> bool {
         if self.router.standbys.contains(process) {
             return true;
         } else if !self.is_subscribed(process) || self.owes_first_heartbeat(process) {
@@ -202,7 +208,7 @@ impl World {
         Ok(waits.iter().any(|(id, _)| self.router.line(*id).is_some_and(|line| line.process == process)))
     }
 
-    fn not_ready(&self, process: usize, attempt: Attempt) -> Failure {
+    pub(super) fn not_ready(&self, process: usize, attempt: Attempt) -> Failure {
         let seconds = self.cast.launch(&self.file, process).start_timeout.as_secs();
         let path = self
             .cast

@@ -138,7 +138,11 @@ impl World {
         self.fill_databases().await?;
         self.setup_queues = self.redis().map(Server::queues).unwrap_or_default();
         let hidden = self.redis().map(|server| server.take_out(&self.hidden_queues)).unwrap_or_default();
-        self.start_first_time().await?;
+        if !self.fallback.saves_before_start {
+            self.start_first_time().await?;
+        } else if !file.setup.requests.is_empty() {
+            self.start(0..self.cast.service_processes).await?;
+        }
         self.with_redis(|server| server.put_back(hidden))?;
         self.start_cdc().await?;
         self.is_in_setup_request = !file.setup.requests.is_empty();

@@ -14,7 +14,6 @@ use super::heartbeats::is_beat;
 use super::registrations::values_of;
 use super::router::{Mode, Owner};
 use crate::analysis::access::{names_the_clock, words};
-use crate::file::failure_at;
 use crate::limits::STEPS_MAX;
 use crate::limits::waits;
 use crate::step::queues::reaper_of;
@@ -115,6 +114,7 @@ impl World {
         let mut seen: HashMap<(usize, u64), Observed> = HashMap::new();
         let mut open: HashMap<u64, Instant> = suspect.into_iter().map(|key| (key, began + window)).collect();
         let mut writes = BTreeSet::new();
+        self.fallback.study_began = Some(began);
         self.router.set_mode(Mode::Watching);
         self.is_fresh = false;
         loop {
@@ -136,7 +136,7 @@ impl World {
                     self.cast.title(process),
                     began.elapsed()
                 );
-                return Err(self.failure_of(process, &cause));
+                return Err(self.cannot_schedule(process, self.failure_of(process, &cause)));
             }
             let repeated = earlier.filter(|earlier| round.repeats(earlier));
             round.first_began = repeated.as_ref().map_or(round.began, |earlier| earlier.first_began);
@@ -153,6 +153,7 @@ impl World {
                 }
             }
         }
+        self.fallback.study_began = None;
         self.has_written_once = writes.iter().any(|key| !self.router.background.is_in_a_round(*key));
         self.await_other_senders(known).await?;
         self.quiesce().await?;
@@ -164,18 +165,15 @@ impl World {
     }
 
     /// Whether a declared worker has not shown yet how it gets work.
-    fn lacks_a_poll(&self, began: Instant) -> Result<bool, Failure> {
+    fn lacks_a_poll(&mut self, began: Instant) -> Result<bool, Failure> {
         for process in self.cast.service_processes..self.cast.setup_process() {
-            let mut rounds = self.rounds_of_copies(process);
+            let has_poll = self.rounds_of_copies(process).any(|(_, round)| !round.is_periodic);
             // The libraries that we know all poll, also those that listen.
             let has_library = self.database.tables().all().iter().any(|table| reaper_of(table).is_some());
             let window = if has_library { waits::LIBRARY_STUDY } else { waits::LISTENER_STUDY };
             let has_waited = self.ready_since.elapsed() > window;
             let is_fed = self.listens(process) || self.consumes(process);
-            if rounds.any(|(_, round)| !round.is_periodic)
-                || is_fed && has_waited
-                || self.router.standbys.contains(process)
-            {
+            if has_poll || is_fed && has_waited || self.router.standbys.contains(process) {
                 continue;
             }
             let launch = self.cast.launch(&self.file, process);
@@ -188,7 +186,7 @@ impl World {
                     self.cast.title(process),
                     launch.start_timeout.as_secs()
                 );
-                return Err(self.failure_of(process, &cause));
+                return Err(self.cannot_schedule(process, self.failure_of(process, &cause)));
             }
             let cause = format!(
                 "{} never asks for work: within {} s it repeated no statement, listened for no notification and consumed \
@@ -196,7 +194,7 @@ impl World {
                 self.cast.title(process),
                 launch.start_timeout.as_secs()
             );
-            return Err(failure_at(launch.command.line, self.explain(process, &cause)));
+            return Err(self.cannot_schedule(process, self.failure_of(process, &cause)));
         }
         Ok(false)
     }
@@ -254,7 +252,7 @@ impl World {
                     "{} waits inside a statement while it is idle, as in a long poll. Make it poll without waiting.",
                     self.cast.title(process)
                 );
-                return Err(self.failure_of(process, &cause));
+                return Err(self.cannot_schedule(process, self.failure_of(process, &cause)));
             }
             if let Some((operation, finished)) = operation.zip(self.router.finish(id)) {
                 self.router.note_election(process, operation, &finished.step);

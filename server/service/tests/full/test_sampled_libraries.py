@@ -26,7 +26,13 @@ def go(library: str) -> str:
 
 
 def python(name: str) -> str:
-    return shlex.join([f"{os.environ['INTERLEAVE_TEST_LIBRARIES']}/bin/python", "-B", str(LIBRARIES / name)])
+    return shlex.join(
+        [
+            f"{os.environ['INTERLEAVE_TEST_LIBRARIES']}/bin/python",
+            "-B",
+            str(LIBRARIES / name),
+        ]
+    )
 
 
 def spring(library: str) -> str:
@@ -45,13 +51,27 @@ class Library:
 
         def setup(self, jobs: int) -> Table:
             deposits = f"insert into deposit select from generate_series(1, {jobs});"
-            return {"command": f"{self.command} set-up {jobs}", "sql": SCHEMA + deposits}
+            return {
+                "command": f"{self.command} set-up {jobs}",
+                "sql": SCHEMA + deposits,
+            }
 
         def workers(self, jobs: int, bug: str = "", **keys: object) -> Table:
             env = {"BUG": bug, **(self.env or {})}
-            worker = {"name": "billing", "command": f"{self.command} work", "copies": 2, "env": env, "start_seconds": 90}
+            worker = {
+                "name": "billing",
+                "command": f"{self.command} work",
+                "copies": 2,
+                "env": env,
+                "start_seconds": 90,
+            }
             invariant = {"name": "the rule", "sql": APPLIED_ONCE}
-            return {"worker": [worker], "setup": self.setup(jobs), "invariant": [invariant], **keys}
+            return {
+                "worker": [worker],
+                "setup": self.setup(jobs),
+                "invariant": [invariant],
+                **keys,
+            }
 
         def test_two_jobs_lose_an_update(self) -> None:
             report = self.assert_broken(self.workers(jobs=2, bug="races"))
@@ -59,9 +79,14 @@ class Library:
             self.assertEqual(report["explanation"]["cause"]["kind"], "lost-update")
 
         def test_crash_repeats_a_job(self) -> None:
-            report = self.assert_broken(self.workers(jobs=1, bug="repeats", faults=["crash"]))
+            report = self.assert_broken(
+                self.workers(jobs=1, bug="repeats", faults=["crash"])
+            )
             self.assertEqual(rows(report, "account"), [["20"]])
-            self.assertRegex(report["explanation"]["cause"]["sentence"], "crashed after its update of `account`")
+            self.assertRegex(
+                report["explanation"]["cause"]["sentence"],
+                "crashed after its update of `account`",
+            )
 
         def test_idempotent_handler_is_not_broken(self) -> None:
             file = self.workers(jobs=2, faults=["crash", "expire"])

@@ -8,7 +8,7 @@ pub(super) mod tests;
 
 use engine::script::text::{clip_to, one_line};
 use engine::script::{Progress, SERIAL_INVARIANT, Verdict};
-use service::{EXIT_INVARIANT, Replayed, STATUS_INVARIANT, STATUSES_INVARIANT, Summary, Tested};
+use service::{EXIT_INVARIANT, Method, Replayed, STATUS_INVARIANT, STATUSES_INVARIANT, Summary, Tested};
 
 use super::outcome::Outcome;
 use crate::cli::check::summary::counted;
@@ -72,6 +72,12 @@ pub(super) fn headline(tested: &Tested) -> String {
         (Verdict::Holds, _) => {
             let cover = if tested.report().runs == 1 { "covers" } else { "cover" };
             format!("no violation in {runs}, which {cover} every order with {}{assumed}.", tested.bound)
+        }
+        (Verdict::Undecided, _) if tested.method == Method::Sampling => {
+            format!(
+                "no violation in {}{assumed}, but sampling cannot prove that the service holds.",
+                counted(report.runs, "sampled run")
+            )
         }
         (Verdict::Undecided, Some(unfinished)) => {
             let reason = unfinished.reason.trim_end_matches('.');

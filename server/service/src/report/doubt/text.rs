@@ -218,6 +218,59 @@ impl fmt::Display for Reason {
                 "`{command}` is sent to Redis on a timer, which is not scheduled; wait for work with a blocking pop, or \
                  switch the timer off"
             ),
+            Self::NotScheduled { process, statement } => write!(
+                out,
+                "{process} has timers that the search cannot schedule{}. For a complete search, leave it one poll, and \
+                 switch its other timers off",
+                statement.as_ref().map(|statement| format!(", such as `{statement}`")).unwrap_or_default()
+            ),
+            Self::SearchTooSlow => write!(
+                out,
+                "the search waited for timers for {} without completing a run; shorten their intervals for the test",
+                span(waits::sampling::LONG_ATTEMPT)
+            ),
+            Self::FirstSampleWrong => write!(
+                out,
+                "an invariant was false even with one copy and one job at a time, so sampling had no right run to compare \
+                 with. Check the invariant; if the work only takes longer, raise settle_ms"
+            ),
+            Self::NeverAtRest => write!(
+                out,
+                "a sampled run never came to rest: a request did not end, or the processes kept changing what the \
+                 invariants read. Give them a fixed amount of work"
+            ),
+            Self::SampleUnfinished { place: Some(place) } => write!(
+                out,
+                "a sampled run left unfinished work in {place}, and nothing took it up. If a slow sweeper does, raise \
+                 settle_ms above its interval, or give its SQL as reaper in the [[worker]]"
+            ),
+            Self::SampleUnfinished { place: None } => write!(
+                out,
+                "in a sampled run, expected writes or calls did not come, and sampling cannot tell lost work from late \
+                 work. If a timer is that slow, raise settle_ms above its interval"
+            ),
+            Self::SampleFailed { failure } => {
+                write!(out, "in a sampled run {failure}, so that run could not be judged")
+            }
+            Self::SampleNotRepeated { invariants } => write!(
+                out,
+                "a sampled run broke {:?}, but its repeats did not, or later work repaired them",
+                invariants.join("; ")
+            ),
+            Self::LeaseRanOut { place } => write!(
+                out,
+                "a claim in {place} ended in real time while its worker was alive, which may be our doing. To test that \
+                 case, add the fault expire; to rule it out, make the lease longer"
+            ),
+            Self::GaveUpOnHeldStep => write!(
+                out,
+                "a process gave up on a step while a sampled run held it; raise its timeouts for the test"
+            ),
+            Self::RepairedByRestart => write!(
+                out,
+                "a sampled run was wrong at rest, and right after a restart, so a slow timer may repair it; raise \
+                 settle_ms above that timer's interval"
+            ),
             Self::TimersKeptComing { restarts } => write!(
                 out,
                 "the search began again {restarts} times, because statements kept coming at other times. Switch timers \

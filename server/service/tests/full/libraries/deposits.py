@@ -11,7 +11,9 @@ READ = "select amount from deposit where id = %s"
 
 def apply_deposit(deposit: int) -> None:
     with psycopg.connect() as conn:
-        for (amount,) in conn.execute(READ if BUG == "repeats" else CLAIM, (deposit,)).fetchall():
+        for (amount,) in conn.execute(
+            READ if BUG == "repeats" else CLAIM, (deposit,)
+        ).fetchall():
             if BUG == "races":
                 [(balance,)] = conn.execute("select balance from account").fetchall()
                 conn.execute("update account set balance = %s", (balance + amount,))

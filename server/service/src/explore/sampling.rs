@@ -1,0 +1,294 @@
+//! Samples runs where the search cannot schedule a worker.
+//!
+//! - The search comes first. It is given up when it has waited too long for a run, or has ended with such a doubt.
+//! - A first run, with one job at a time, must be right. Each further run holds one of its steps, or has one fault.
+//! - A violation counts if the same plan breaks it again, that run comes to rest, and nothing excuses it.
+//! - Sampling never says `holds`. So if it finds nothing, a search that was only cut short begins again.
+
+use script::{Failure, Progress, Verdict};
+use tokio::time::Instant;
+use tracing::info;
+
+use super::conflicts::missed_writes;
+use super::findings::Finding;
+use super::{Attempt, Explorer};
+use crate::analysis::explain::causes;
+use crate::judge::Judged;
+use crate::judge::verdict::{Ending, Violation};
+use crate::limits::waits::sampling;
+use crate::report::doubt::{Doubt, Doubts, Reason, span};
+use crate::run::record::{Abort, Record};
+use crate::run::sampling::{Guide, Plan, Sample};
+use crate::run::{Halt, Timing};
+use crate::world::fallback::Patience;
+
+/// Runs in which a violation must happen again once.
+const REPEATS_MAX: usize = 2;
+
+/// What sampling has done.
+#[derive(Default)]
+pub(super) struct Sampled {
+    /// Why the search has no verdict.
+    reasons: Doubts,
+    /// The first run, if it was right.
+    pub serial: Option<Record>,
+    /// Its attempt and its runs, while the search has begun again.
+    put_aside: Option<(Attempt, u64)>,
+}
+
+fn calls_for_sampling(doubt: &Doubt) -> bool {
+    doubt.reason.calls_for_sampling()
+}
+
+/// No sampled run is surprised, or learns.
+fn failure_of(halt: Halt) -> Failure {
+    match halt {
+        Halt::Failed(failure) => failure,
+        Halt::Surprised(_) | Halt::Learned => Failure::Engine("A sampled run was halted.".into()),
+    }
+}
+
+impl Explorer<'_> {
+    pub(super) async fn search_or_sample(
+        &mut self,
+        progress: &mut dyn FnMut(Progress),
+    ) -> Result<(), Failure> {
+        let result = self.run(progress).await;
+        self.excuse_by_obstacle(result)?;
+        let ((verdict, reasons), world) = (self.decide(), &mut *self.runner.world);
+        let (was_cut_short, error) = (world.fallback.was_cut_short, world.fallback.error.take());
+        let end = *self.first_run.get_or_insert_with(Instant::now) + self.options.max_time;
+        let has_own_error = reasons.iter().any(|doubt| matches!(doubt.reason, Reason::JobAlwaysFails { .. }));
+        let is_wanted =
+            verdict == Verdict::Undecided && reasons.iter().any(calls_for_sampling) && !has_own_error;
+        if !is_wanted || !self.options.may_sample || !world.can_be_sampled() || Instant::now() >= end {
+            return error.map_or(Ok(()), Err);
+        }
+        if let Some(notify) = &self.options.on_notice {
+            notify("The search cannot schedule the background work, so runs are sampled in real time.");
+        }
+        world.fallback.patience = Patience::Unlimited;
+        (self.attempt, self.runs, self.bursts, self.baseline) = (Attempt::default(), 0, 0, None);
+        self.runner.timing = Timing::default();
+        self.attempt.doubts.extend(reasons.to_vec());
+        self.sampled = Some(Sampled { reasons, ..Sampled::default() });
+        let until = if was_cut_short { end.min(Instant::now() + sampling::INTERLUDE) } else { end };
+        let result = self.sample(until, progress).await.map_err(failure_of);
+        self.attempt.is_over = true;
+        match (result, error) {
+            (Ok(false) | Err(Failure::Script(_)), Some(error)) => Err(error),
+            // The search may not meet what has failed here, such as a second start.
+            (Ok(_) | Err(Failure::Script(_)), _)
+                if was_cut_short && self.attempt.finding.is_none() && Instant::now() < end =>
+            {
+                self.search_again(end, progress).await
+            }
+            (Err(Failure::Script(error)), _) => {
+                self.attempt.doubts.add(Reason::Unsupported(error.message).at(error.line));
+                Ok(())
+            }
+            (result, _) => result.map(drop),
+        }
+    }
+
+    async fn search_again(
+        &mut self,
+        end: Instant,
+        progress: &mut dyn FnMut(Progress),
+    ) -> Result<(), Failure> {
+        info!("sampling has found nothing, and the search begins again");
+        let put_aside = (std::mem::take(&mut self.attempt), self.runs);
+        self.sampled.get_or_insert_default().put_aside = Some(put_aside);
+        (self.has_begun, self.runner.timing) = (false, Timing::default());
+        let result = match self.runner.world.set_up_for_search(end).await {
+            Ok(()) => self.run(progress).await,
+            failed => failed,
+        };
+        match self.excuse_by_obstacle(result) {
+            Err(Failure::Script(error)) => {
+                self.attempt.doubts.add(Reason::Unsupported(error.message).at(error.line))
+            }
+            result => result?,
+        }
+        Ok(())
+    }
+
+    /// Chooses what the report shows if the search has begun again: the search if it got somewhere, and else the samples.
+    pub(super) fn choose_method(&mut self) {
+        let Some((attempt, runs)) = self.sampled.as_mut().and_then(|sampled| sampled.put_aside.take()) else {
+            return;
+        };
+        let (verdict, doubts) = self.decide();
+        if verdict != Verdict::Undecided
+            || self.runs > runs && self.attempt.is_over && !doubts.iter().any(calls_for_sampling)
+        {
+            self.sampled = None;
+        } else {
+            (self.attempt, self.runs, self.bursts, self.baseline) = (attempt, runs, 0, None);
+            (self.runner.timing, self.runner.world.doubts) = Default::default();
+        }
+    }
+
+    /// Begins no run after `end`. Tells whether the workers did anything.
+    async fn sample(&mut self, end: Instant, progress: &mut dyn FnMut(Progress)) -> Result<bool, Halt> {
+        let first = self.first_sample().await?;
+        let (guide, line) = (first.guide, self.runner.world.line_of(0));
+        if first.record.breaks_an_invariant()
+            || !first.record.excuses.is_empty()
+            || first.record.abort.is_some()
+        {
+            self.note_unjudged(&first.record);
+            if guide.has_effects() && first.record.abort.is_none() && first.record.excuses.is_empty() {
+                self.attempt.doubts.add(Reason::FirstSampleWrong.at(line));
+                let judged = self.judge(first.record).await?;
+                self.keep_sampled(judged, Violation::default());
+            }
+            return Ok(guide.has_effects());
+        }
+        self.sampled.get_or_insert_default().serial = Some(first.record);
+        let plans = guide.plans(self.runner.world);
+        for (index, plan) in plans.iter().enumerate() {
+            progress(Progress { runs: self.runs, pending: (plans.len() - index) as u64, stress_runs: 0 });
+            if self.attempt.finding.is_some() || Instant::now() >= end || self.runs >= self.options.max_runs {
+                break;
+            }
+            self.try_plan(*plan, &guide).await?;
+        }
+        Ok(true)
+    }
+
+    /// The processes may create tables as they start, which must then be part of the saved state.
+    async fn first_sample(&mut self) -> Result<Sample, Halt> {
+        let attempt = async {
+            self.runner.world.set_up_for_sampling(false).await?;
+            let first = self.make(Plan::Serial, &Guide::default(), false).await?;
+            self.runner.world.restore().await?;
+            Ok(first)
+        };
+        match attempt.await {
+            Err(Halt::Failed(Failure::Script(error))) => {
+                info!(error.message, "the processes start before the state is saved");
+                self.runner.world.set_up_for_sampling(true).await?;
+                self.make(Plan::Serial, &Guide::default(), false).await
+            }
+            result => result,
+        }
+    }
+
+    async fn make(&mut self, plan: Plan, guide: &Guide, rests: bool) -> Result<Sample, Halt> {
+        let began = Instant::now();
+        let sample = self.runner.sample(plan, guide, rests).await?;
+        self.runs += 1;
+        self.busy += began.elapsed();
+        let excuses = Vec::from_iter(sample.record.excuses.iter().map(|doubt| &doubt.reason));
+        info!(?plan, is_broken = sample.record.breaks_an_invariant(), ?excuses, took = ?began.elapsed(), "run sampled");
+        Ok(sample)
+    }
+
+    /// The file's invariants that a run breaks. A 5xx or an exit may come from our holding a step, so it is only a doubt.
+    fn broken_by(&mut self, record: &Record) -> Vec<String> {
+        let broken = record.invariants.iter().filter(|result| !result.holds());
+        let is_own =
+            |name: &str| self.runner.world.file.invariants.iter().any(|invariant| invariant.name == name);
+        if record.abort.is_some() || broken.clone().any(|result| !is_own(&result.name)) {
+            self.note_unjudged(record);
+            return Vec::new();
+        }
+        broken.map(|result| result.name.clone()).collect()
+    }
+
+    fn note_unjudged(&mut self, record: &Record) {
+        let world = &*self.runner.world;
+        let is_own = |name: &str| world.file.invariants.iter().any(|invariant| invariant.name == name);
+        let failure = record.invariants.iter().find(|result| !result.holds() && !is_own(&result.name));
+        let failure = match &record.abort {
+            Some(Abort::Exit(exit)) => Some(exit.clone()),
+            _ => failure.and_then(|result| Some(result.returned.split(" in step ").next()?.to_owned())),
+        };
+        self.attempt
+            .doubts
+            .extend(failure.map(|failure| Reason::SampleFailed { failure }.at(world.line_of(0))));
+        self.attempt.doubts.extend(record.stall().into_iter().chain(record.excuses.iter()).cloned());
+    }
+
+    async fn try_plan(&mut self, plan: Plan, guide: &Guide) -> Result<(), Halt> {
+        let seen = self.make(plan, guide, false).await?.record;
+        let (broken, excuses) = (self.broken_by(&seen), self.excuses(&seen));
+        if broken.is_empty() {
+            let is_unfinished =
+                |doubt: &&Doubt| matches!(doubt.reason, Reason::SampleUnfinished { place: Some(_) });
+            self.attempt.doubts.extend(seen.excuses.iter().filter(is_unfinished).cloned());
+            return Ok(());
+        }
+        // A busy machine may have let a lease run out once.
+        let may_repeat = excuses.iter().all(|doubt| matches!(doubt.reason, Reason::LeaseRanOut { .. }));
+        let mut is_repeated = excuses.is_empty();
+        for repeats_left in (0..REPEATS_MAX).rev().filter(|_| may_repeat) {
+            let Sample { record, has_extra_effect, .. } = self.make(plan, guide, true).await?;
+            if !self.broken_by(&record).iter().any(|name| broken.contains(name)) {
+                continue;
+            }
+            let mut violation = Violation {
+                is_repeatable: is_repeated,
+                ending: Ending::AtRest,
+                excuses: self.excuses(&record),
+            };
+            if !violation.is_proven() && repeats_left > 0 {
+                is_repeated |= violation.excuses.is_empty();
+                continue;
+            }
+            if violation.is_proven()
+                && !has_extra_effect
+                && self.runner.world.is_repaired_by_restart(&broken).await?
+            {
+                violation.excuses.add(Reason::RepairedByRestart.at(self.runner.world.line_of(0)));
+            }
+            let judged = self.judge(record).await?;
+            self.keep_sampled(judged, violation);
+            return Ok(());
+        }
+        if excuses.is_empty() {
+            self.attempt
+                .doubts
+                .add(Reason::SampleNotRepeated { invariants: broken }.at(self.runner.world.line_of(0)));
+        }
+        let judged = self.judge(seen).await?;
+        self.keep_sampled(judged, Violation { excuses, ..Violation::default() });
+        Ok(())
+    }
+
+    /// The first run, which has no held step and no fault, is the test of the cause.
+    fn keep_sampled(&mut self, mut judged: Judged, violation: Violation) {
+        // Like a burst, it has no choices that could be saved.
+        judged.record.is_burst = true;
+        let (mut finding, world) = (Finding::new(judged, violation, self.runs), &mut *self.runner.world);
+        let Some(sampled) = &self.sampled else { return };
+        if !finding.violation.is_proven() {
+            self.attempt.doubts.extend(finding.violation.doubts().cloned());
+            self.attempt.unconfirmed.get_or_insert(finding);
+            return;
+        }
+        finding.conflicts = world.analysis.conflicts(&finding.judged.record.steps);
+        finding.missed = missed_writes(world, &finding.judged.record, &finding.conflicts);
+        finding.cause =
+            causes(&finding.evidence(sampled.serial.as_ref())).into_iter().next().map(|found| found.cause);
+        self.attempt.finding = Some(finding);
+        self.attempt.doubts = Doubts::default();
+    }
+
+    /// What a report of samples says in place of the search's notes.
+    pub(super) fn sampling_notes(&self, verdict: Verdict) -> Option<Vec<String>> {
+        let (sampled, world) = (self.sampled.as_ref()?, &*self.runner.world);
+        let mut notes = [world.guard.notes(), world.notes.clone(), world.broker_notes()].concat();
+        notes.push(match sampled.reasons.iter().find(|doubt| calls_for_sampling(doubt)) {
+            Some(Doubt { line, .. }) if verdict == Verdict::Broken => format!(
+                "Sampling found this, since the search cannot schedule the background work of line {line}. It happened \
+                 twice, and was still wrong after {} at rest; settle_ms raises that.",
+                span(sampling::REST.max(world.file.settle.unwrap_or_default()))
+            ),
+            _ => "Each sampled run had new processes in real time, and at most one held step or one fault.".into(),
+        });
+        notes.iter_mut().for_each(|note| world.secrets.mask(note));
+        Some(notes)
+    }
+}

@@ -1,0 +1,459 @@
+//! A sampled run: new processes run in real time, and one step is held or one fault strikes.
+//!
+//! It needs no knowledge of polls. What it knows comes from the first run, the [`Guide`]: the *effects*, which are the
+//! calls and the writes to what the invariants read, and the states that unfinished work has. A false invariant counts
+//! only if the run has done all that work, so a slow worker is never taken for a wrong one.
+
+mod aging;
+mod ending;
+mod holds;
+mod jobs;
+mod plan;
+mod subject;
+mod trail;
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::time::Duration;
+
+use holds::{Hold, Spacing};
+pub use plan::Plan;
+use plan::Seen;
+use script::Failure;
+use subject::Subject;
+use tokio::time::Instant;
+use tracing::debug;
+use trail::{Counts, Trail, Usual, Write, Writer, is_renewal};
+
+use super::record::Record;
+use super::{Halt, Reading, Run, Runner, Variation};
+use crate::limits::waits::sampling;
+use crate::limits::{CALLS_MAX, EVENTS_MAX, STEPS_MAX};
+use crate::report::doubt::Stall;
+use crate::step::rows::RowChange;
+use crate::step::{ActorId, ActorKind, Fault, Step, StepBody, TransactionEnd};
+use crate::transport::{ChannelId, Effect, Operation, OperationKind, Stage};
+use crate::world::World;
+use crate::world::fallback::{IdleClock, Readiness};
+use crate::world::router::Owner;
+
+/// How often a transcript shows a read of a process that finds nothing.
+const IDLE_READS_SHOWN: usize = 2;
+
+/// What the first run has shown.
+#[derive(Default)]
+pub struct Guide {
+    subject: Subject,
+    usual: Usual,
+    seen: Vec<Seen>,
+    /// Its effects: all, and those before `[[after]]`.
+    effects: Counts,
+    effects_before_after: Counts,
+}
+
+/// A run that has ended.
+pub struct Sample {
+    pub record: Record,
+    /// What it has shown, if it is a first run.
+    pub guide: Guide,
+    /// It made some effect more often than the first run.
+    pub has_extra_effect: bool,
+}
+
+#[derive(Default)]
+enum Start {
+    #[default]
+    Stopped,
+    Starting(Box<Readiness>),
+    Up,
+}
+
+#[derive(Default)]
+struct Process {
+    start: Start,
+    starts: u32,
+    /// How often it has sent each shape since it started.
+    shapes: Counts,
+    /// The tables of the subject that it has read.
+    read: BTreeSet<u32>,
+}
+
+/// A transaction that has not ended.
+#[derive(Default)]
+struct Open {
+    /// Each with its shape and its step.
+    writes: Vec<(u64, usize)>,
+    is_shown: bool,
+    touches_subject: bool,
+}
+
+struct Sampler<'r, 'g> {
+    run: Run<'r>,
+    plan: Plan,
+    guide: &'g Guide,
+    /// A violation is given time to be repaired.
+    rests: bool,
+    subject: Subject,
+    trail: Trail,
+    processes: Vec<Process>,
+    open: BTreeMap<ChannelId, Open>,
+    hold: Hold,
+    spacing: Spacing,
+    seen: Vec<Seen>,
+    /// The effects, and those of them that changed more than a time.
+    effects: Counts,
+    changing_effects: Counts,
+    effects_before_after: Option<Counts>,
+    effective_transactions: BTreeSet<usize>,
+    /// By step: the shapes of those that touch the subject.
+    subject_steps: BTreeMap<usize, u64>,
+    /// The step of the fault, and a step of the job that it struck.
+    fault: Option<(usize, Option<usize>)>,
+    clock: IdleClock,
+    /// On that clock: when something new last happened, and when the invariants were last read.
+    last_news: Duration,
+    last_reading: Duration,
+}
+
+impl Guide {
+    pub fn has_effects(&self) -> bool {
+        !self.effects.is_empty()
+    }
+
+    pub fn plans(&self, world: &World) -> Vec<Plan> {
+        plan::plans(&self.seen, &self.effects, &world.file.faults, world.cast.sessions)
+    }
+}
+
+impl Runner<'_> {
+    /// Makes a run, and ends its processes. If it `rests`, they first run free after a violation.
+    pub async fn sample(&mut self, plan: Plan, guide: &Guide, rests: bool) -> Result<Sample, Halt> {
+        self.world.reset_for_sample().await?;
+        let subject = if plan == Plan::Serial { Subject::of(self.world) } else { guide.subject.clone() };
+        let run = self.new_run(&Variation::default());
+        let mut sampler = Sampler {
+            processes: run.world.cast.processes().map(|_| Process::default()).collect(),
+            run,
+            plan,
+            guide,
+            rests,
+            subject,
+            trail: Trail::default(),
+            open: BTreeMap::new(),
+            hold: Hold::default(),
+            spacing: Spacing::default(),
+            seen: Vec::new(),
+            effects: Counts::new(),
+            changing_effects: Counts::new(),
+            effects_before_after: None,
+            effective_transactions: BTreeSet::new(),
+            subject_steps: BTreeMap::new(),
+            fault: None,
+            clock: IdleClock::default(),
+            last_news: Duration::ZERO,
+            last_reading: Duration::ZERO,
+        };
+        sampler.start_processes(plan.is_race())?;
+        sampler.follow().await?;
+        sampler.finish().await
+    }
+}
+
+impl Sampler<'_, '_> {
+    async fn follow(&mut self) -> Result<(), Halt> {
+        while self.run.record.abort.is_none() && !self.run.notice_exit() {
+            self.run.world.pump(Instant::now() + sampling::LOOK).await?;
+            self.clock.advance(self.run.world);
+            self.run.world.offer_pops()?;
+            self.watch_starts().await?;
+            self.serve_clients().await?;
+            self.watch_hold().await?;
+            for _ in 0..EVENTS_MAX {
+                self.start_steps();
+                if !self.finish_steps().await? {
+                    break;
+                }
+            }
+            if self.run.record.steps.len() >= STEPS_MAX {
+                self.run.stall(self.run.record.steps[STEPS_MAX - 1].actor, Stall::TooManySteps);
+            } else if self.has_ended().await? {
+                break;
+            }
+        }
+        Ok(())
+    }
+
+    async fn finish(mut self) -> Result<Sample, Halt> {
+        self.run.world.check_connections()?;
+        self.run.world.kill_processes().await?;
+        let reasons = [self.older_time_used(), self.lapsed_lease()];
+        reasons.into_iter().flatten().for_each(|reason| self.excuse(reason));
+        let has_extra_effect = self.has_extra_effect();
+        let record = &mut self.run.record;
+        jobs::number(&record.actors, &mut record.steps, &self.subject_steps);
+        if let Some((fault, Some(struck))) = self.fault {
+            let (actor, line, attempt) =
+                (record.steps[struck].actor, record.steps[struck].line, record.steps[struck].attempt);
+            (record.steps[fault].actor, record.steps[fault].line, record.steps[fault].attempt) =
+                (actor, line, attempt);
+        }
+        record.is_concurrent = self.plan.is_race();
+        let guide = Guide {
+            subject: self.subject,
+            usual: self.trail.into_usual(),
+            seen: self.seen,
+            effects_before_after: self.effects_before_after.unwrap_or_default(),
+            effects: self.changing_effects,
+        };
+        let mut record = self.run.read_ending(Reading::Changes).await?;
+        // The tables of a library differ from run to run, and explain nothing.
+        let writes = record.steps.iter().filter_map(Step::statement);
+        let writes = writes.filter(|write| self.effective_transactions.contains(&write.transaction));
+        let tables =
+            BTreeSet::from_iter(writes.flat_map(|write| &write.changes).map(|change| change.table.oid));
+        if let Some(ended) = &mut record.ended {
+            ended.differences.retain(|it| guide.subject.has(&it.table) || tables.contains(&it.table.oid));
+        }
+        Ok(Sample { record, guide, has_extra_effect })
+    }
+
+    fn note_news(&mut self) {
+        self.last_news = self.clock.now();
+    }
+
+    fn writer(&self, process: usize) -> Writer {
+        Writer { process, start: self.processes[process].starts }
+    }
+
+    /// Starts the stopped processes of the service, and the first or all copies of each worker.
+    fn start_processes(&mut self, all_copies: bool) -> Result<(), Failure> {
+        let cast = self.run.world.cast.clone();
+        for (index, process) in self.processes.iter_mut().enumerate() {
+            let is_wanted = all_copies || !cast.is_declared(index) || cast.first_twin(index) == index;
+            if is_wanted && matches!(process.start, Start::Stopped) {
+                self.run.world.spawn_watched(index)?;
+                *process = Process {
+                    start: Start::Starting(Box::default()),
+                    starts: process.starts + 1,
+                    ..Process::default()
+                };
+            }
+        }
+        Ok(())
+    }
+
+    async fn watch_starts(&mut self) -> Result<(), Failure> {
+        for (index, process) in self.processes.iter_mut().enumerate() {
+            let Start::Starting(readiness) = &mut process.start else { continue };
+            self.last_news = self.clock.now();
+            if self.run.world.is_up(index, readiness).await? {
+                process.start = Start::Up;
+            }
+        }
+        Ok(())
+    }
+
+    /// The sessions run side by side in a race, and otherwise one after another.
+    async fn serve_clients(&mut self) -> Result<(), Halt> {
+        let (sessions, after) = (self.run.world.cast.sessions, self.run.world.cast.after());
+        for actor in (0..sessions).chain(self.effects_before_after.as_ref().map(|_| after)) {
+            if self.run.has_response(actor) {
+                self.note_news();
+                if self.plan == Plan::LoseResponse(actor) && !self.run.record.has_fault {
+                    self.run.lose_response(actor);
+                } else {
+                    self.run.respond(actor).await?;
+                }
+            }
+            let services = &self.processes[..self.run.world.cast.service_processes];
+            let is_up = services.iter().all(|process| matches!(process.start, Start::Up));
+            let is_its_turn = self.plan.is_race()
+                || (0..sessions).all(|other| !self.run.is_in_flight(other))
+                    && (0..actor.min(sessions)).all(|other| self.run.send_choice(other).is_none());
+            if is_up && is_its_turn && self.run.send_choice(actor).is_some() {
+                self.note_news();
+                self.run.send_request(actor)?;
+            }
+        }
+        Ok(())
+    }
+
+    /// The only client that waits for the process, or else the process's worker.
+    fn lane_of(&self, process: usize) -> ActorId {
+        let waits = |actor: &ActorId| self.run.process_of(*actor) == process && self.run.is_in_flight(*actor);
+        match Vec::from_iter((0..self.run.actors.len()).filter(waits))[..] {
+            [only] => only,
+            _ => self.run.world.cast.worker_in(process),
+        }
+    }
+
+    /// Starts every step that has come, unless the plan holds it.
+    fn start_steps(&mut self) {
+        let held =
+            self.run.world.router.held(Owner::Unexpected).filter(|(_, line)| line.stage() == Stage::Held);
+        let mut held = Vec::from_iter(held.map(|(id, line)| (line.arrived, id, line.process)));
+        held.sort_unstable();
+        for (_, id, process) in held {
+            let Some(operation) = self.run.world.router.operation(id) else { continue };
+            if !self.must_wait(id, process, operation) {
+                self.run.world.router.start(id);
+                if operation.kind == OperationKind::Call {
+                    self.run.label_last_call(self.lane_of(process));
+                }
+            }
+        }
+    }
+
+    /// Passes on the results that have come, and tells whether there were any.
+    async fn finish_steps(&mut self) -> Result<bool, Failure> {
+        let router = &self.run.world.router;
+        self.open.retain(|id, _| router.line(*id).is_some());
+        let done = router.lines().filter(|(_, line)| line.stage() == Stage::Done);
+        let done = Vec::from_iter(done.map(|(id, line)| (id, line.process)));
+        for (id, process) in &done {
+            let Some(operation) = self.run.world.router.operation(*id) else { continue };
+            let loses_answer = self.loses_answer(operation);
+            let body = match self.run.step_of(*id).zip(self.run.world.router.channel(*id)) {
+                Some((StepBody::Call(call), channel)) if loses_answer => {
+                    channel.borrow_mut().lose_answer();
+                    self.run.world.router.route(*id);
+                    self.trail.struck.push(self.writer(*process));
+                    self.start_processes(true)?;
+                    Some(StepBody::Fault(Fault::LostCall(call)))
+                }
+                _ => self.run.world.router.finish(*id).map(|finished| finished.step),
+            };
+            let is_shown = |body: &StepBody| {
+                operation.kind != OperationKind::Preparation && !matches!(body, StepBody::Notification { .. })
+            };
+            if let Some(body) = body.filter(is_shown) {
+                let committed = self.add(*id, *process, operation, body);
+                self.run.publish_changes(self.lane_of(*process)).await?;
+                self.after_commit(*id, *process, &committed).await?;
+            }
+        }
+        Ok(!done.is_empty())
+    }
+
+    /// Records a step. Returns the shapes and the steps of the writes that have taken effect with it.
+    fn add(
+        &mut self,
+        id: ChannelId,
+        process: usize,
+        operation: Operation,
+        body: StepBody,
+    ) -> Vec<(u64, usize)> {
+        let touches_subject = self.subject.is_touched(self.run.world, operation.shape, &body);
+        let count = *self.processes[process]
+            .shapes
+            .entry(operation.shape)
+            .and_modify(|count| *count += 1)
+            .or_insert(1);
+        if count == 1 {
+            self.note_news();
+        }
+        let mut open = self.open.remove(&id).unwrap_or_default();
+        let (writes, has_result, end) = match &body {
+            StepBody::Statement(statement) => {
+                let has_result = !statement.rows.is_empty() || statement.error.is_some();
+                (!statement.changes.is_empty(), has_result, statement.end)
+            }
+            StepBody::Command(command) => {
+                (!command.changes.is_empty(), false, Some(TransactionEnd::Committed))
+            }
+            other => (
+                other.is_outgoing() || matches!(other, StepBody::Broker(_)),
+                true,
+                Some(TransactionEnd::Committed),
+            ),
+        };
+        // A claim that finds nothing would look like a write whose row count was ignored.
+        let is_early_read = count <= IDLE_READS_SHOWN && operation.effect == Effect::Reads;
+        open.is_shown |= writes || has_result || touches_subject || is_early_read;
+        open.touches_subject |= touches_subject;
+        if open.touches_subject {
+            self.spacing.note_step(self.clock.now());
+        }
+        if open.is_shown {
+            debug!(process, channel = id, step = body.outline(), writes, "sampled step");
+            let step = self.run.add_step(self.lane_of(process), body);
+            self.run.record.steps[step].process = process;
+            self.subject_steps.extend(touches_subject.then_some((step, operation.shape)));
+            open.writes.extend(writes.then_some((operation.shape, step)));
+            if let Some((_, struck @ None)) = self.fault.as_mut().filter(|_| self.hold.was_on(id)) {
+                *struck = Some(step);
+            }
+        }
+        if touches_subject && !writes {
+            self.processes[process].read.extend(self.subject.tables_of(operation.shape));
+        }
+        match end {
+            Some(TransactionEnd::Committed) => {
+                self.commit(process, &open.writes);
+                return open.writes;
+            }
+            Some(TransactionEnd::RolledBack) => {}
+            None => drop(self.open.insert(id, open)),
+        }
+        Vec::new()
+    }
+
+    fn changes_of(&self, step: usize) -> &[RowChange] {
+        self.run.record.steps[step].statement().map_or(&[], |statement| &statement.changes)
+    }
+
+    fn is_effect(&self, step: usize) -> bool {
+        self.run.record.steps[step].body.is_outgoing()
+            || self.changes_of(step).iter().any(|change| self.subject.has(&change.table))
+    }
+
+    fn commit(&mut self, process: usize, writes: &[(u64, usize)]) {
+        let first_effect = writes.iter().map(|(_, step)| *step).find(|step| self.is_effect(*step));
+        for &(shape, index) in writes {
+            let (step, write) =
+                (&self.run.record.steps[index], Write { shape, writer: self.writer(process) });
+            let changes = step.statement().map_or(&[][..], |statement| &statement.changes);
+            changes.iter().for_each(|change| {
+                self.trail.add_row(&self.guide.usual, change, write, first_effect.is_some())
+            });
+            if let Some((command, server)) = step.command().zip(self.run.world.redis()) {
+                let has_times = |key: &_| server.has_times(key, self.run.world.file.reach());
+                self.trail.add_keys(&self.guide.usual, &command.changes, write, has_times);
+            }
+            let is_effect = self.is_effect(index);
+            if is_effect {
+                *self.effects.entry(shape).or_default() += 1;
+                self.effective_transactions.extend(step.statement().map(|statement| statement.transaction));
+            }
+            if !changes.is_empty() && changes.iter().all(is_renewal) {
+                continue;
+            }
+            if self.seen.len() < CALLS_MAX {
+                self.seen.push(Seen {
+                    shape,
+                    is_effect,
+                    is_call: matches!(step.body, StepBody::Call(_)),
+                    follows_read: changes
+                        .iter()
+                        .any(|change| self.processes[process].read.contains(&change.table.oid)),
+                    is_first: first_effect == Some(index),
+                    is_of_request: self.run.actor(step.actor).kind != ActorKind::Worker,
+                });
+            }
+            if is_effect {
+                *self.changing_effects.entry(shape).or_default() += 1;
+                self.note_effect(process);
+            }
+        }
+    }
+
+    fn note_effect(&mut self, process: usize) {
+        self.note_news();
+        self.spacing.note_effect();
+        // What we took for a delay was a lease, if its writer goes on without taking the job again.
+        let mut marks = self.trail.marks.iter();
+        let skipped =
+            marks.find(|(_, mark)| mark.was_hastened && mark.row.is_some() && mark.writer.process == process);
+        self.trail.lapsed_lease =
+            self.trail.lapsed_lease.take().or(skipped.map(|(place, mark)| mark.name(place)));
+    }
+}

@@ -1,0 +1,155 @@
+//! Lets time pass in a sampled run, for the rows and keys of one process or of one delayed job.
+//!
+//! The other processes keep their clocks and their heartbeats, so nothing of theirs gets older.
+
+use std::collections::BTreeSet;
+use std::rc::Rc;
+use std::time::Duration;
+
+use script::Failure;
+
+use super::Sampler;
+use super::trail::{Mark, Place};
+use crate::file::failure_at;
+use crate::report::doubt::Reason;
+use crate::run::leases::{Aging, Holder};
+use crate::step::commands::LEASE_MAX;
+use crate::step::edits::{Cells, Edit};
+use crate::step::queues::reaper_of;
+use crate::step::rows::RowChange;
+use crate::step::{Fault, StepBody, times};
+
+/// A finished row whose time is further ahead is a schedule, such as that of an hourly job, and no lease.
+const HEARTBEAT_MAX: Duration = Duration::from_secs(60);
+/// Time goes this much beyond the end of a delay.
+const SLACK: Duration = Duration::from_secs(2);
+
+fn older(mark: &Mark, by: Duration) -> Option<Edit> {
+    let (table, row, columns) = mark.row.as_ref()?;
+    let cell = |column: &usize| {
+        let is_near = |time: &times::Found| time.is_within(times::NEAR);
+        Some((*column, times::shift(row[*column].as_deref()?, times::older_by(by), is_near)?))
+    };
+    let values = Vec::from_iter(columns.iter().filter_map(cell));
+    (!values.is_empty()).then(|| {
+        Edit::Replace(Cells { table: Rc::clone(table), row: row.clone(), values, is_optional: false })
+    })
+}
+
+impl Sampler<'_, '_> {
+    /// Ends the leases of a process that has crashed or is paused. Returns the rows that this changed.
+    pub(super) async fn end_leases(&mut self, process: usize) -> Result<Vec<RowChange>, Failure> {
+        let (file, writer) = (self.run.world.file.clone(), self.writer(process));
+        self.trail.struck.push(writer);
+        let mut edits = Vec::new();
+        for (place, mark) in
+            self.trail.marks.iter().filter(|(_, mark)| mark.writer == writer && !mark.is_receipt)
+        {
+            let is_schedule = !mark.is_unfinished(&self.guide.usual) && mark.deadline() > Some(HEARTBEAT_MAX);
+            match (place, &mark.row, self.run.world.redis()) {
+                (Place::Key(key), _, Some(server))
+                    if server.time_to_live(key).is_some_and(|life| life <= LEASE_MAX) =>
+                {
+                    server.expire(std::slice::from_ref(key));
+                }
+                (Place::Key(key), _, Some(server)) => {
+                    drop(server.age_times(key, file.horizon(), file.reach()))
+                }
+                (_, Some((table, row, _)), _) if let Some(reaper) = reaper_of(table) => {
+                    edits.push(Edit::Free(Rc::clone(table), row.clone(), reaper));
+                }
+                _ => edits.extend(older(mark, file.horizon()).filter(|_| !is_schedule)),
+            }
+        }
+        let mut changes = self.age_rows(edits, file.horizon()).await?;
+        if let Some(reaper) = self.run.reaper_of(self.run.world.cast.worker_in(process)).cloned() {
+            let edit = Edit::Sql(self.run.world.database_of(process), reaper.text);
+            match self.run.world.database.edit(&[edit]).await? {
+                Ok(changed) => changes.extend(changed),
+                Err(error) if error.is_lock_timeout => {}
+                Err(error) => {
+                    return Err(failure_at(reaper.line, format!("the reaper failed: {}", error.message)));
+                }
+            }
+        }
+        Ok(changes)
+    }
+
+    /// Ends the wait of a job that was put off, such as the backoff before its retry. Tells whether there was one.
+    pub(super) async fn hasten_delayed_job(&mut self) -> Result<bool, Failure> {
+        let file = self.run.world.file.clone();
+        let is_in_reach = |mark: &Mark| mark.deadline().is_none_or(|ahead| ahead < file.horizon());
+        let mut marks = self.trail.marks.iter_mut();
+        let Some((place, mark)) =
+            marks.find(|(_, mark)| mark.is_delayed && !mark.was_hastened && is_in_reach(mark))
+        else {
+            return Ok(false);
+        };
+        mark.was_hastened = true;
+        let by = match (place, self.run.world.redis()) {
+            (Place::Key(key), Some(server)) => {
+                server.age_times(key, file.horizon(), file.reach());
+                file.horizon()
+            }
+            _ if let Some(ahead) = mark.deadline() => ahead + SLACK,
+            _ => return Ok(false),
+        };
+        let (edit, actor) = (older(mark, by), self.run.world.cast.worker_in(mark.writer.process));
+        let changes = self.age_rows(Vec::from_iter(edit), by).await?;
+        self.run.add_step(actor, StepBody::Fault(Fault::TimePasses(changes, by)));
+        Ok(true)
+    }
+
+    /// A row that is locked stays as it is, as it would for a sweeper.
+    async fn age_rows(&mut self, edits: Vec<Edit>, by: Duration) -> Result<Vec<RowChange>, Failure> {
+        let mut changes = Vec::new();
+        for edit in edits {
+            changes.extend(self.run.world.database.edit(&[edit]).await?.unwrap_or_default());
+        }
+        self.run.leases.note_aged(Aging { by, holder: Holder::AnyStruck, is_shared: false }, &changes);
+        self.trail.note_aged(&changes);
+        Ok(changes)
+    }
+
+    /// An older time that a process has put into an effect, such as into an idempotency key, is a value of our making.
+    pub(super) fn older_time_used(&self) -> Option<Reason> {
+        let mut aged = Vec::new();
+        for step in &self.run.record.steps {
+            let texts = match &step.body {
+                StepBody::Fault(Fault::Expire(changes) | Fault::TimePasses(changes, _)) => {
+                    aged.extend(changes.iter().flat_map(seconds_in));
+                    continue;
+                }
+                StepBody::Call(call) => {
+                    vec![&*call.target, &call.body, call.idempotency_key.as_deref().unwrap_or_default()]
+                }
+                StepBody::Broker(publish) => vec![&*publish.title],
+                StepBody::Statement(write) if self.effective_transactions.contains(&write.transaction) => {
+                    vec![&*write.sql]
+                }
+                _ => continue,
+            };
+            let used = BTreeSet::from_iter(
+                texts.into_iter().flat_map(times::find).map(|found| found.time.unix_timestamp()),
+            );
+            if let Some((_, column)) = aged.iter().find(|(second, _)| used.contains(second)) {
+                return Some(Reason::OlderTimeUsed { column: column.clone() });
+            }
+        }
+        None
+    }
+}
+
+/// The new times of a change in whole seconds, each with its column.
+fn seconds_in(change: &RowChange) -> Vec<(i64, String)> {
+    let (table, mut all) = (&change.table, Vec::new());
+    for (row, column) in
+        change.new.iter().flat_map(|row| change.changed_columns().map(move |column| (row, column)))
+    {
+        let name = format!("{}.{}", table.name, table.columns[column].name);
+        all.extend(
+            table.times_in(row, column).iter().map(|found| (found.time.unix_timestamp(), name.clone())),
+        );
+    }
+    all
+}

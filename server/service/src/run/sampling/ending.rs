@@ -1,0 +1,103 @@
+//! Decides when a sampled run is over, and why what it has left may prove nothing.
+
+use script::Failure;
+
+use super::trail::Counts;
+use super::{Plan, Sampler};
+use crate::limits::waits::sampling::{GAP, LONG_QUIET, QUIET, REST};
+use crate::report::doubt::Reason;
+use crate::transport::Stage;
+
+/// A run lasts at most this many times its patience. The first one, in which no fault must be overcome, gets less.
+const PATIENCES_MAX: u32 = 5;
+const FIRST_PATIENCES_MAX: u32 = 3;
+
+impl Sampler<'_, '_> {
+    pub(super) fn excuse(&mut self, reason: Reason) {
+        let world = &self.run.world;
+        self.run.record.excuses.add(reason.at(world.line_of(world.cast.setup_process() - 1)));
+    }
+
+    pub(super) fn lapsed_lease(&self) -> Option<Reason> {
+        let place = self.trail.lapsed_lease.clone().filter(|_| !matches!(self.plan, Plan::Expire(_)))?;
+        Some(Reason::LeaseRanOut { place })
+    }
+
+    pub(super) fn has_extra_effect(&self) -> bool {
+        self.changing_effects
+            .iter()
+            .any(|(shape, count)| self.guide.effects.get(shape).is_some_and(|usual| count > usual))
+    }
+
+    /// Whether the run has had the effects of the first one. A race may take the place of one by another.
+    fn has_done(&self, usual: &Counts) -> bool {
+        let has_each = usual.iter().all(|(shape, count)| self.effects.get(shape) >= Some(count));
+        let has_as_many = self.effects.values().sum::<usize>() >= usual.values().sum();
+        match self.plan {
+            Plan::Serial => !self.changing_effects.is_empty(),
+            plan => has_each || plan.is_race() && has_as_many && self.has_extra_effect(),
+        }
+    }
+
+    /// Whether a request, a held step or a transaction on the subject is under way.
+    fn is_under_way(&self) -> bool {
+        let sessions = 0..self.run.world.cast.sessions;
+        let mut clients =
+            sessions.chain(self.effects_before_after.as_ref().map(|_| self.run.world.cast.after()));
+        let is_on_subject = |shape: u64| self.subject.tables_of(shape).next().is_some();
+        let mut running = self.run.world.router.lines().filter(|(_, line)| line.stage() == Stage::Running);
+        self.is_holding()
+            || self.run.world.router.lines().any(|(_, line)| line.call().is_some())
+            || clients.any(|actor| self.run.is_in_flight(actor) || self.run.send_choice(actor).is_some())
+            || self.open.values().any(|open| open.writes.iter().any(|(_, step)| self.is_effect(*step)))
+            || running.any(|(id, _)| {
+                self.run.world.router.operation(id).is_some_and(|step| is_on_subject(step.shape))
+            })
+    }
+
+    pub(super) async fn has_ended(&mut self) -> Result<bool, Failure> {
+        let (now, patience) = (self.clock.now(), self.patience());
+        let quiet = now - self.last_news;
+        if now > patience * if self.plan == Plan::Serial { FIRST_PATIENCES_MAX } else { PATIENCES_MAX } {
+            self.excuse(Reason::NeverAtRest);
+            return Ok(true);
+        } else if quiet < QUIET || now < self.last_reading + GAP || self.is_under_way() {
+            return Ok(false);
+        } else if self.hasten_delayed_job().await? {
+            self.note_news();
+            return Ok(false);
+        }
+        let (settle, is_patient) = (self.run.world.file.settle.unwrap_or_default(), quiet < patience);
+        let unfinished = self.trail.unfinished(&self.guide.usual, self.has_extra_effect());
+        let awaits_after = !self.run.world.file.after.is_empty() && self.effects_before_after.is_none();
+        let is_done =
+            self.has_done(if awaits_after { &self.guide.effects_before_after } else { &self.guide.effects });
+        let is_unknown = self.plan == Plan::Serial || self.run.record.has_fault && !self.has_extra_effect();
+        if is_patient && (unfinished.is_some() || is_unknown && quiet < LONG_QUIET.max(settle)) {
+            return Ok(false);
+        }
+        let missing = unfinished.map(|place| Reason::SampleUnfinished { place: Some(place) });
+        let missing = missing.or((!is_done).then_some(Reason::SampleUnfinished { place: None }));
+        if awaits_after {
+            if is_done || !is_patient {
+                missing
+                    .filter(|_| self.plan != Plan::Serial)
+                    .into_iter()
+                    .for_each(|reason| self.excuse(reason));
+                self.effects_before_after = Some(self.changing_effects.clone());
+                self.note_news();
+            }
+            return Ok(false);
+        }
+        self.last_reading = now;
+        let is_right = self.run.invariants().await?.0.iter().all(|result| result.holds());
+        let has_ended = match self.plan {
+            _ if !is_patient => true,
+            Plan::Serial => is_done && is_right,
+            _ if is_right => is_done || quiet > LONG_QUIET,
+            _ => is_done && (!self.rests || quiet > REST.max(settle)),
+        };
+        missing.filter(|_| has_ended).into_iter().for_each(|reason| self.excuse(reason));
+        Ok(has_ended)
+    }
+}

@@ -1,0 +1,242 @@
+//! Holds the steps of a sampled run, and strikes it with its fault.
+
+use std::collections::BTreeSet;
+use std::time::Duration;
+
+use script::Failure;
+use tokio::time::Instant;
+use tracing::debug;
+
+use super::plan::{Plan, Point};
+use super::{Sampler, Start};
+use crate::limits::waits::sampling::{GAP, HOLD, PATIENCE, QUIET};
+use crate::report::doubt::Reason;
+use crate::step::{Fault, StepBody};
+use crate::transport::{ChannelId, Effect, Operation, OperationKind, Stage};
+
+/// Steps that the first run holds. A loop in one job repeats its steps too, and must not take for ever.
+const SPACED_STEPS_MAX: usize = 16;
+/// Those of them that may wait without an effect following, as an idle poll does.
+const IDLE_WAITS_MAX: usize = 1;
+
+/// The one step that a run holds.
+#[derive(Default)]
+pub struct Hold {
+    /// The steps of the plan's shape that have passed.
+    passed: usize,
+    held: Option<Held>,
+    is_over: bool,
+}
+
+struct Held {
+    channel: ChannelId,
+    process: usize,
+    operation: Operation,
+    began: Instant,
+    /// Another connection has had an effect since.
+    has_rival: bool,
+}
+
+impl Hold {
+    pub fn was_on(&self, channel: ChannelId) -> bool {
+        self.held.as_ref().is_some_and(|held| held.channel == channel)
+    }
+
+    fn present(&self) -> Option<&Held> {
+        self.held.as_ref().filter(|_| !self.is_over)
+    }
+
+    /// Counts a step, and tells whether it is that of the point.
+    fn reaches(&mut self, point: Point, shape: u64) -> bool {
+        self.passed += usize::from(shape == point.shape);
+        shape == point.shape && self.passed == point.skipped + 1
+    }
+}
+
+/// Keeps the jobs of the first run apart: a step on the subject that repeats one of the present job begins another job.
+#[derive(Default)]
+pub struct Spacing {
+    shapes: BTreeSet<u64>,
+    last_step: Duration,
+    has_effect: bool,
+    waiting: BTreeSet<ChannelId>,
+    spaced_steps: usize,
+    idle_waits: usize,
+}
+
+impl Spacing {
+    pub fn note_step(&mut self, now: Duration) {
+        self.last_step = now;
+    }
+
+    pub fn note_effect(&mut self) {
+        self.has_effect = true;
+    }
+
+    fn must_wait(&mut self, channel: ChannelId, shape: u64, now: Duration, is_job_open: bool) -> bool {
+        if self.shapes.insert(shape) || self.spaced_steps >= SPACED_STEPS_MAX {
+            self.waiting.remove(&channel);
+            return false;
+        }
+        let needed = match (is_job_open, self.has_effect) {
+            (false, true) => GAP,
+            (false, false) if self.idle_waits >= IDLE_WAITS_MAX => Duration::ZERO,
+            _ => HOLD,
+        };
+        if now < self.last_step + needed {
+            self.waiting.insert(channel);
+            return true;
+        }
+        let has_waited = self.waiting.remove(&channel);
+        self.spaced_steps += usize::from(has_waited);
+        self.idle_waits += usize::from(has_waited && !self.has_effect);
+        (self.shapes, self.last_step, self.has_effect) = ([shape].into(), now, false);
+        false
+    }
+}
+
+impl Sampler<'_, '_> {
+    pub(super) fn is_holding(&self) -> bool {
+        let is_waiting = |id: &ChannelId| self.run.world.router.stage(*id) == Stage::Held;
+        self.hold.present().is_some()
+            || self.spacing.has_effect && self.spacing.waiting.iter().any(is_waiting)
+    }
+
+    pub(super) fn must_wait(&mut self, id: ChannelId, process: usize, operation: Operation) -> bool {
+        if let Some(held) = self.hold.present() {
+            let (is_held, began) = (held.channel == id, held.began);
+            let is_repeat = !is_held && held.process == process && held.operation.shape == operation.shape;
+            // A paused process may finish its other transactions, whose locks would stop the other copies.
+            let is_paused = matches!(self.plan, Plan::Expire(_))
+                && held.process == process
+                && self.run.world.cast.is_declared(process)
+                && self.run.world.cast.has_twin(process)
+                && !self.run.world.router.line(id).is_some_and(|line| line.is_in_transaction());
+            if is_repeat
+                && operation.kind == OperationKind::Call
+                && began.elapsed() > QUIET
+                && self.plan.is_race()
+            {
+                self.excuse(Reason::GaveUpOnHeldStep);
+            }
+            return is_held || is_paused;
+        }
+        if self.hold.is_over
+            || matches!(operation.kind, OperationKind::Preparation | OperationKind::Notification)
+        {
+            return false;
+        }
+        let is_reached = match self.plan {
+            Plan::Serial => return self.must_keep_distance(id, operation),
+            Plan::Hold(point) | Plan::Expire(point) => self.hold.reaches(point, operation.shape),
+            Plan::HoldCommit(point) if operation.effect == Effect::Durable => {
+                let mut writes = self.open.get(&id).into_iter().flat_map(|open| &open.writes);
+                writes.any(|(shape, _)| self.hold.reaches(point, *shape))
+            }
+            _ => false,
+        };
+        if is_reached {
+            debug!(process, channel = id, "step held");
+            self.hold.held =
+                Some(Held { channel: id, process, operation, began: Instant::now(), has_rival: false });
+            self.note_news();
+        }
+        is_reached
+    }
+
+    fn must_keep_distance(&mut self, id: ChannelId, operation: Operation) -> bool {
+        let is_within_job = self.open.get(&id).is_some_and(|open| open.touches_subject);
+        let Some(step) = self.run.step_of(id).filter(|_| !is_within_job) else { return false };
+        let is_job_open = self.open.values().any(|open| open.touches_subject);
+        self.subject.is_touched(self.run.world, operation.shape, &step)
+            && self.spacing.must_wait(id, operation.shape, self.clock.now(), is_job_open)
+    }
+
+    /// Ends the held step's leases if that is the plan, and lets it go once no conflicting step can be expected.
+    pub(super) async fn watch_hold(&mut self) -> Result<(), Failure> {
+        let Some(&Held { channel, process, has_rival, .. }) = self.hold.present() else { return Ok(()) };
+        let (router, quiet) = (&self.run.world.router, self.clock.now() - self.last_news);
+        let others = || router.lines().filter(|(id, _)| *id != channel);
+        let is_expiry = matches!(self.plan, Plan::Expire(_));
+        if router.line(channel).is_none() {
+            self.excuse(Reason::GaveUpOnHeldStep);
+            self.hold.is_over = true;
+        } else if is_expiry && self.fault.is_none() {
+            let is_busy = others().any(|(_, line)| {
+                line.process == process && (line.is_in_transaction() || line.stage() == Stage::Running)
+            });
+            if !is_busy || quiet > GAP {
+                let changes = self.end_leases(process).await?;
+                let step = self.run.add_step(self.lane_of(process), StepBody::Fault(Fault::Expire(changes)));
+                self.fault = Some((step, None));
+                self.start_processes(true)?;
+                self.note_news();
+            }
+        } else if quiet > GAP {
+            let is_blocked = others().any(|(_, line)| {
+                let is_of_rival = !is_expiry || line.process != process;
+                is_of_rival && line.stage() == Stage::Running && line.arrived.elapsed() > QUIET
+            });
+            if is_expiry && quiet > QUIET && self.hasten_delayed_job().await? {
+                self.note_news();
+            } else if has_rival || is_blocked || quiet > if is_expiry { self.patience() } else { HOLD } {
+                self.release();
+            }
+        }
+        Ok(())
+    }
+
+    fn release(&mut self) {
+        debug!("held step released");
+        self.hold.is_over = true;
+        self.note_news();
+    }
+
+    /// How long work that is missing is awaited.
+    pub(super) fn patience(&self) -> Duration {
+        PATIENCE.max(self.run.world.file.settle.unwrap_or_default())
+    }
+
+    pub(super) fn loses_answer(&mut self, operation: Operation) -> bool {
+        matches!(self.plan, Plan::LoseCall(point) if self.hold.reaches(point, operation.shape))
+    }
+
+    /// Takes in the writes that a channel has committed, each with its shape and its step.
+    pub(super) async fn after_commit(
+        &mut self,
+        id: ChannelId,
+        process: usize,
+        writes: &[(u64, usize)],
+    ) -> Result<(), Failure> {
+        let has_effect = writes.iter().any(|(_, step)| self.is_effect(*step));
+        if let Some(held) = self.hold.held.as_mut().filter(|held| held.channel != id && !self.hold.is_over) {
+            held.has_rival |= has_effect;
+            // The rival of an expired lease ends its job first, so that the late step is plain to see.
+            if self.plan.is_race() && writes.iter().any(|(shape, _)| *shape == held.operation.shape) {
+                self.release();
+            }
+        }
+        let Plan::Crash(point) = self.plan else { return Ok(()) };
+        match writes.iter().find(|(shape, _)| self.hold.reaches(point, *shape)) {
+            Some((_, struck)) => self.crash(process, *struck).await,
+            None => Ok(()),
+        }
+    }
+
+    async fn crash(&mut self, process: usize, struck: usize) -> Result<(), Failure> {
+        let actor = self.run.record.steps[struck].actor;
+        let fault = self.run.add_step(actor, StepBody::Fault(Fault::Crash { was_answered: false }));
+        self.run.record.steps[fault].process = process;
+        self.fault = Some((fault, Some(struck)));
+        self.run.world.kill(process).await?;
+        for client in 0..self.run.actors.len() {
+            if self.run.process_of(client) == process {
+                self.run.drop_response(client);
+            }
+        }
+        let changes = self.end_leases(process).await?;
+        self.run.add_step(actor, StepBody::Fault(Fault::TimePasses(changes, self.run.world.file.horizon())));
+        self.processes[process].start = Start::Stopped;
+        self.start_processes(true)
+    }
+}

@@ -1,0 +1,56 @@
+//! Tells the jobs of a worker apart in the steps of a sampled run, for the explanation. No verdict depends on it.
+//!
+//! Nothing says which job has sent a step. A transaction stays in its job. Otherwise a step continues a job that has not
+//! had one of its shape, if possible that which last used its connection.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use crate::step::{Actor, ActorId, ActorKind, Fault, Step, StepBody};
+
+struct Job {
+    actor: ActorId,
+    number: u32,
+    connection: Option<usize>,
+    shapes: BTreeSet<u64>,
+}
+
+/// Sets the `attempt` of the workers' steps. `shapes` has those of the steps that touch what the invariants read.
+pub fn number(actors: &[Actor], steps: &mut [Step], shapes: &BTreeMap<usize, u64>) {
+    let (mut jobs, mut latest) = (Vec::<Job>::new(), BTreeMap::<ActorId, u32>::new());
+    let mut of_transaction = BTreeMap::<usize, u32>::new();
+    let is_of_worker = |step: &Step| actors[step.actor].kind == ActorKind::Worker;
+    for (index, step) in steps.iter_mut().enumerate().filter(|(_, step)| is_of_worker(step)) {
+        let (actor, statement) = (step.actor, step.statement());
+        let (connection, transaction) = statement.map(|step| (step.connection, step.transaction)).unzip();
+        let latest = latest.entry(actor).or_insert(0);
+        if matches!(step.body, StepBody::Fault(Fault::Crash { .. })) {
+            jobs.retain(|job| job.actor != actor);
+        }
+        let Some(shape) = shapes.get(&index) else {
+            step.attempt = (*latest).max(1);
+            continue;
+        };
+        let known = transaction.and_then(|transaction| of_transaction.get(&transaction));
+        let fits = |job: &Job| {
+            job.actor == actor && known.map_or(!job.shapes.contains(shape), |number| job.number == *number)
+        };
+        let place = jobs.iter().rposition(|job| fits(job) && job.connection == connection);
+        let place = place.or_else(|| jobs.iter().position(fits)).unwrap_or_else(|| {
+            *latest += 1;
+            jobs.push(Job { actor, number: *latest, connection, shapes: BTreeSet::new() });
+            jobs.len() - 1
+        });
+        let job = &mut jobs[place];
+        job.connection = connection;
+        job.shapes.insert(*shape);
+        of_transaction.extend(transaction.map(|transaction| (transaction, job.number)));
+        step.attempt = job.number;
+    }
+    for step in steps.iter_mut().filter(|step| is_of_worker(step)) {
+        if let Some(number) =
+            step.statement().and_then(|statement| of_transaction.get(&statement.transaction))
+        {
+            step.attempt = *number;
+        }
+    }
+}

@@ -1,0 +1,124 @@
+//! What a sampled run does differently from the first one, and which such runs are worth making.
+
+use std::collections::BTreeSet;
+
+use super::trail::Counts;
+use crate::file::FaultKind;
+use crate::step::ActorId;
+
+/// Runs that are planned for one test.
+const PLANS_MAX: usize = 24;
+/// Writes on each side of an effect that may belong to its job, such as its claim or the entry of an inbox.
+const NEIGHBOURS: usize = 2;
+
+/// A step by its shape, and by how many of that shape come before it.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub struct Point {
+    pub shape: u64,
+    pub skipped: usize,
+}
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Plan {
+    /// One copy of each worker, and one request or job at a time.
+    Serial,
+    /// The step waits until another connection has made a conflicting one.
+    Hold(Point),
+    /// The commit of its transaction waits.
+    HoldCommit(Point),
+    /// Its process is killed once it has taken effect.
+    Crash(Point),
+    /// Its process pauses before it, and its leases end.
+    Expire(Point),
+    LoseCall(Point),
+    LoseResponse(ActorId),
+}
+
+/// A write or a call that took effect in the first run.
+#[derive(Debug, Clone, Copy)]
+pub struct Seen {
+    pub shape: u64,
+    /// It is a call, or changed what an invariant reads.
+    pub is_effect: bool,
+    pub is_call: bool,
+    /// Its process had read the table that it wrote.
+    pub follows_read: bool,
+    /// No earlier write of its transaction is an effect.
+    pub is_first: bool,
+    pub is_of_request: bool,
+}
+
+impl Plan {
+    /// Whether all copies start together. Otherwise the others start after the fault, since most libraries look for
+    /// abandoned jobs as they start, and only rarely afterwards.
+    pub fn is_race(self) -> bool {
+        matches!(self, Self::Hold(_) | Self::HoldCommit(_))
+    }
+}
+
+/// The likeliest first.
+pub fn plans(seen: &[Seen], counts: &Counts, faults: &[FaultKind], sessions: usize) -> Vec<Plan> {
+    let first = |seen: &Seen| Point { shape: seen.shape, skipped: 0 };
+    let effects = || seen.iter().filter(|seen| seen.is_effect);
+    let mut by_risk = Vec::from_iter(effects());
+    by_risk.sort_by_key(|seen| !seen.follows_read);
+    let with = |fault: FaultKind, plans: Vec<Plan>| if faults.contains(&fault) { plans } else { Vec::new() };
+    let commits = Vec::from_iter(effects().filter(|seen| seen.is_first).map(first));
+    let mut kinds = vec![
+        with(FaultKind::Crash, commits.iter().copied().map(Plan::Crash).collect()),
+        with(FaultKind::Expire, commits.iter().copied().map(Plan::Expire).collect()),
+        with(
+            FaultKind::LostCall,
+            effects().filter(|seen| seen.is_call).map(first).map(Plan::LoseCall).collect(),
+        ),
+    ];
+    // A step that is made only once has no rival, unless another copy makes it too.
+    let has_rivals = counts.values().any(|count| *count > 1);
+    kinds.insert(
+        if has_rivals { 0 } else { kinds.len() },
+        by_risk.into_iter().map(first).map(Plan::Hold).collect(),
+    );
+    let mut plans = in_turns(kinds);
+
+    let is_near = |index: &usize| {
+        seen[index.saturating_sub(NEIGHBOURS)..].iter().take(2 * NEIGHBOURS + 1).any(|seen| seen.is_effect)
+    };
+    let near = BTreeSet::from_iter((0..seen.len()).filter(is_near));
+    let others = seen.iter().enumerate().filter(|(index, seen)| !seen.is_effect && near.contains(index));
+    let last =
+        |point: &Point| Point { skipped: counts.get(&point.shape).map_or(0, |count| count - 1), ..*point };
+    let of_requests = seen.iter().filter(|seen| seen.is_of_request).map(first);
+    plans.extend(in_turns(vec![
+        others.map(|(_, seen)| Plan::Hold(first(seen))).collect(),
+        with(FaultKind::Crash, of_requests.chain(commits.iter().map(last)).map(Plan::Crash).collect()),
+        with(FaultKind::LostResponse, (0..sessions).map(Plan::LoseResponse).collect()),
+        effects().filter(|seen| seen.is_first && !seen.is_call).map(first).map(Plan::HoldCommit).collect(),
+        commits
+            .iter()
+            .map(last)
+            .filter(|point| point.skipped > 1)
+            .map(|point| Plan::Hold(Point { skipped: 1, ..point }))
+            .collect(),
+    ]));
+    let mut plans = without_repeats(plans);
+    plans.truncate(PLANS_MAX);
+    plans
+}
+
+fn without_repeats(plans: Vec<Plan>) -> Vec<Plan> {
+    let mut distinct = Vec::new();
+    for plan in plans {
+        if !distinct.contains(&plan) {
+            distinct.push(plan);
+        }
+    }
+    distinct
+}
+
+/// The first of each kind, then the second of each, and so on.
+fn in_turns(kinds: Vec<Vec<Plan>>) -> Vec<Plan> {
+    let ranked = kinds.into_iter().flat_map(|kind| without_repeats(kind).into_iter().enumerate());
+    let mut ranked = Vec::from_iter(ranked);
+    ranked.sort_by_key(|(rank, _)| *rank);
+    ranked.into_iter().map(|(_, plan)| plan).collect()
+}

@@ -1,0 +1,64 @@
+//! The subject of a test: the tables that its invariants read, and the calls and publishes.
+
+use std::collections::{BTreeSet, HashMap};
+use std::rc::Rc;
+
+use crate::analysis::access::words;
+use crate::limits::CACHED_MAX;
+use crate::step::StepBody;
+use crate::step::rows::TableInfo;
+use crate::world::World;
+
+#[derive(Clone, Default)]
+pub struct Subject {
+    tables: BTreeSet<u32>,
+    /// By shape: those of them that a statement names, or has written through a function or a trigger.
+    used: HashMap<u64, BTreeSet<u32>>,
+}
+
+fn tables_in(world: &mut World, database: usize, sql: &Rc<str>) -> BTreeSet<u32> {
+    let names = BTreeSet::from_iter(words(sql).map(|word| word.to_lowercase()));
+    let is_named = |name: &str| {
+        names.contains(&name.rsplit('.').next().unwrap_or(name).trim_matches('"').to_lowercase())
+    };
+    let mut tables = world.analysis.tables_read(database, sql).unwrap_or_default();
+    tables.extend(
+        world.database.tables().all().iter().filter(|table| is_named(&table.name)).map(|table| table.oid),
+    );
+    tables
+}
+
+impl Subject {
+    pub fn of(world: &mut World) -> Self {
+        let file = world.file.clone();
+        let tables = file
+            .invariants
+            .iter()
+            .flat_map(|invariant| tables_in(world, invariant.database, &invariant.sql.text.as_str().into()));
+        Self { tables: tables.collect(), used: HashMap::new() }
+    }
+
+    pub fn has(&self, table: &TableInfo) -> bool {
+        self.tables.contains(&table.oid)
+    }
+
+    pub fn tables_of(&self, shape: u64) -> impl Iterator<Item = u32> {
+        self.used.get(&shape).into_iter().flatten().copied()
+    }
+
+    pub fn is_touched(&mut self, world: &mut World, shape: u64, step: &StepBody) -> bool {
+        let StepBody::Statement(statement) = step else { return step.is_outgoing() };
+        if self.used.len() >= CACHED_MAX {
+            self.used.clear();
+        }
+        let used = self
+            .used
+            .entry(shape)
+            .or_insert_with(|| &tables_in(world, statement.database, &statement.source) & &self.tables);
+        // All commits have one shape, and only some fire deferred triggers.
+        let written =
+            statement.changes.iter().filter(|_| statement.end.is_none()).map(|change| change.table.oid);
+        used.extend(written.filter(|table| self.tables.contains(table)));
+        !used.is_empty()
+    }
+}

@@ -1,0 +1,249 @@
+//! Follows what a sampled run commits: its effects, and the state in which it has left each row and key. No I/O.
+//!
+//! A *state* is a table, or a key without its ids, with the statement that wrote it last. One that the first run only
+//! passes through, such as that of a claimed job, is unfinished work. That needs no knowledge of any library.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::rc::Rc;
+use std::time::Duration;
+
+use tokio::time::Instant;
+
+use crate::limits::waits::sampling::SHORTEST_LEASE;
+use crate::step::commands::{Key, KeyChange, Lifetime};
+use crate::step::rows::{Row, RowChange, TableInfo};
+use crate::step::{hash, times};
+use crate::transport::is_steady;
+
+/// Rows and keys that are followed in one run.
+const MARKS_MAX: usize = 5_000;
+
+type State = u64;
+/// How often each shape of a step has taken effect.
+pub type Counts = BTreeMap<u64, usize>;
+
+#[derive(Clone, PartialEq, Eq, PartialOrd, Ord)]
+pub enum Place {
+    /// By table and identity.
+    Row(u32, Row),
+    Key(Key),
+}
+
+/// One start of a process.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub struct Writer {
+    pub process: usize,
+    pub start: u32,
+}
+
+/// The last write of a row or a key.
+pub struct Mark {
+    state: State,
+    pub writer: Writer,
+    at: Instant,
+    /// For a row: its table, its cells, and the columns in which this writer has put a time near the present.
+    pub row: Option<(Rc<TableInfo>, Row, BTreeSet<usize>)>,
+    pub has_times: bool,
+    is_insert: bool,
+    /// It was inserted in one transaction with an effect, like the entry of an inbox.
+    pub is_receipt: bool,
+    /// Unfinished work has gone into a state that the first run did not have, such as that of a retry.
+    is_detour: bool,
+    /// A detour that waits for a time.
+    pub is_delayed: bool,
+    /// We have ended that wait.
+    pub was_hastened: bool,
+}
+
+/// What the first run has shown.
+#[derive(Default)]
+pub struct Usual {
+    states: BTreeSet<State>,
+    passing: BTreeSet<State>,
+    transitions: BTreeSet<(State, State)>,
+    key_names: BTreeSet<u64>,
+}
+
+/// A write that has been committed.
+#[derive(Clone, Copy)]
+pub struct Write {
+    pub shape: u64,
+    pub writer: Writer,
+}
+
+#[derive(Default)]
+pub struct Trail {
+    pub marks: BTreeMap<Place, Mark>,
+    seen: Usual,
+    /// Writers that a fault has struck, whose claims are meant to end.
+    pub struck: Vec<Writer>,
+    /// A table or key in which the claim of a living process has ended without a fault.
+    pub lapsed_lease: Option<String>,
+}
+
+/// Whether it only moves times forward, and sets no deadline where none was running: a heartbeat.
+pub fn is_renewal(change: &RowChange) -> bool {
+    let (Some(old), Some(new)) = (&change.old, &change.new) else { return false };
+    change.changed_columns().all(|column| {
+        let ahead = |row: &Row| {
+            let first = change.table.times_in(row, column).into_iter().next();
+            first.filter(|time| time.is_within(times::NEAR)).map(|time| time.seconds_ahead())
+        };
+        let is_running = |ahead: f64| ahead > SHORTEST_LEASE.as_secs_f64();
+        ahead(old).zip(ahead(new)).is_some_and(|(old, new)| new >= old && (old > 0.0 || !is_running(new)))
+    })
+}
+
+fn name_without_ids(key: &Key) -> u64 {
+    hash(Vec::from_iter(key.to_string().split(':').filter(|part| is_steady(part))))
+}
+
+impl Mark {
+    fn new(state: State, writer: Writer) -> Self {
+        Self {
+            state,
+            writer,
+            at: Instant::now(),
+            row: None,
+            has_times: false,
+            is_insert: false,
+            is_receipt: false,
+            is_detour: false,
+            is_delayed: false,
+            was_hastened: false,
+        }
+    }
+
+    /// How far ahead the latest time of its row is.
+    pub fn deadline(&self) -> Option<Duration> {
+        let (table, row, columns) = self.row.as_ref()?;
+        let times = columns.iter().flat_map(|column| table.times_in(row, *column));
+        times.filter_map(|time| Duration::try_from_secs_f64(time.seconds_ahead()).ok()).max()
+    }
+
+    pub fn is_unfinished(&self, usual: &Usual) -> bool {
+        self.is_detour || usual.passing.contains(&self.state)
+    }
+
+    pub fn name(&self, place: &Place) -> String {
+        match (place, &self.row) {
+            (Place::Key(key), _) => format!("the key {key}"),
+            (_, row) => format!("the table {}", row.as_ref().map_or("", |(table, ..)| &table.name)),
+        }
+    }
+}
+
+impl Trail {
+    /// `has_effect` says that its transaction has one.
+    pub fn add_row(&mut self, usual: &Usual, change: &RowChange, write: Write, has_effect: bool) {
+        let RowChange { table, old, new } = change;
+        let place = |row: &Row| Place::Row(table.oid, table.identity(row));
+        let before = old.as_ref().and_then(|old| self.marks.remove_entry(&place(old)));
+        let own = before.as_ref().map(|(_, mark)| mark).filter(|mark| mark.writer == write.writer);
+        let mut columns =
+            own.and_then(|mark| mark.row.clone()).map(|(.., columns)| columns).unwrap_or_default();
+        let mut mark = Mark::new(hash((table.oid, write.shape)), write.writer);
+        match before {
+            Some((_, before)) if before.writer == write.writer && is_renewal(change) => mark = before,
+            Some((place, before)) => {
+                self.note_rewrite(usual, &place, &before, mark.state);
+                mark.is_detour = before.is_unfinished(usual) && !usual.states.contains(&mark.state);
+            }
+            None => {
+                mark.is_insert = old.is_none();
+                mark.is_receipt = mark.is_insert && has_effect;
+            }
+        }
+        self.seen.states.insert(mark.state);
+        let Some(row) = new.as_ref().filter(|_| self.marks.len() < MARKS_MAX) else { return };
+        columns.extend(change.changed_columns());
+        columns.retain(|column| {
+            !table.key.contains(column)
+                && table.times_in(row, *column).iter().any(|time| time.is_within(times::NEAR))
+        });
+        mark.has_times = !columns.is_empty();
+        mark.row = Some((Rc::clone(table), row.clone(), columns));
+        // A job that only this run has queued may be a retry, or a repair.
+        let is_waiting = mark.deadline().is_some_and(|ahead| ahead > SHORTEST_LEASE);
+        mark.is_detour |=
+            mark.is_receipt && is_waiting && !usual.states.is_empty() && !usual.states.contains(&mark.state);
+        mark.is_delayed = mark.is_detour && is_waiting;
+        self.marks.insert(place(row), mark);
+    }
+
+    /// The changes are those of one command. One that only rewrites a key with times of its own writer is a heartbeat.
+    pub fn add_keys(
+        &mut self,
+        usual: &Usual,
+        changes: &[KeyChange],
+        write: Write,
+        has_times: impl Fn(&Key) -> bool,
+    ) {
+        let is_unfinished = |key: &Key| {
+            self.marks.get(&Place::Key(key.clone())).is_some_and(|mark| mark.is_unfinished(usual))
+        };
+        let moves_a_job = changes.iter().any(|change| is_unfinished(&change.key));
+        for KeyChange { key, lifetime } in changes {
+            let (place, name) = (Place::Key(key.clone()), name_without_ids(key));
+            let is_renewed =
+                |mark: &Mark| mark.writer == write.writer && mark.has_times && changes.len() == 1;
+            if *lifetime != Lifetime::Ended && self.marks.get(&place).is_some_and(is_renewed) {
+                continue;
+            }
+            let mut mark = Mark::new(hash((name, write.shape)), write.writer);
+            if let Some(before) = self.marks.remove(&place) {
+                self.note_rewrite(usual, &place, &before, mark.state);
+                mark.is_detour = before.is_unfinished(usual) && !usual.states.contains(&mark.state);
+            }
+            self.seen.states.insert(mark.state);
+            self.seen.key_names.insert(name);
+            if *lifetime != Lifetime::Ended && self.marks.len() < MARKS_MAX {
+                mark.has_times = has_times(key);
+                mark.is_delayed = moves_a_job && mark.has_times && !usual.key_names.contains(&name);
+                mark.is_detour |= mark.is_delayed;
+                self.marks.insert(place, mark);
+            }
+        }
+    }
+
+    fn note_rewrite(&mut self, usual: &Usual, place: &Place, before: &Mark, state: State) {
+        self.seen.passing.insert(before.state);
+        self.seen.transitions.insert((before.state, state));
+        let is_claim = usual.passing.contains(&before.state) && before.has_times;
+        let has_lapsed = is_claim
+            && !self.struck.contains(&before.writer)
+            && before.at.elapsed() > SHORTEST_LEASE
+            && !usual.transitions.contains(&(before.state, state))
+            // A key may hold the claims of many jobs, which come and go in any order.
+            && (before.row.is_some() || !usual.states.contains(&state));
+        // What we took for a delay was a lease, if it is taken again in the same way.
+        if has_lapsed || before.was_hastened && before.state == state {
+            self.lapsed_lease.get_or_insert_with(|| before.name(place));
+        }
+    }
+
+    /// Where work is unfinished. With `only_claims`, rows that were merely inserted, such as those of a log, do not count.
+    pub fn unfinished(&self, usual: &Usual, only_claims: bool) -> Option<String> {
+        let counts =
+            |mark: &Mark| mark.is_unfinished(usual) && !(only_claims && mark.is_insert && !mark.is_detour);
+        self.marks.iter().find(|(_, mark)| counts(mark)).map(|(place, mark)| mark.name(place))
+    }
+
+    /// Takes in the changes by which we have made rows older.
+    pub fn note_aged(&mut self, changes: &[RowChange]) {
+        for (table, new) in changes.iter().filter_map(|change| Some((&change.table, change.new.as_ref()?))) {
+            if let Some(Mark { row: Some((_, row, _)), .. }) =
+                self.marks.get_mut(&Place::Row(table.oid, table.identity(new)))
+            {
+                row.clone_from(new);
+            }
+        }
+    }
+
+    pub fn into_usual(mut self) -> Usual {
+        for mark in self.marks.values() {
+            self.seen.passing.remove(&mark.state);
+        }
+        self.seen
+    }
+}
