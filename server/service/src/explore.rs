@@ -154,7 +154,11 @@ pub async fn explore(
 ) -> Result<Tested, Failure> {
     let mut explorer = Explorer::new(world, options, started);
     let time_left = waits::longest_search(options.max_time).saturating_sub(explorer.time_used());
-    match options.cancel.run_until_cancelled(tokio::time::timeout(time_left, explorer.search_or_sample(progress))).await {
+    match options
+        .cancel
+        .run_until_cancelled(tokio::time::timeout(time_left, explorer.search_or_sample(progress)))
+        .await
+    {
         Some(Ok(result)) => result?,
         Some(Err(_)) => {
             explorer.attempt.was_cut_off = true;

@@ -57,7 +57,7 @@ impl Explorer<'_> {
         self.excuse_by_obstacle(result)?;
         let ((verdict, reasons), world) = (self.decide(), &mut *self.runner.world);
         let (was_cut_short, error) = (world.fallback.was_cut_short, world.fallback.error.take());
-        let end = *self.first_run.get_or_insert_with(Instant::now) + self.options.max_time;
+        let end = world.first_ready.unwrap_or(self.started) + self.options.max_time;
         let has_own_error = reasons.iter().any(|doubt| matches!(doubt.reason, Reason::JobAlwaysFails { .. }));
         let is_wanted =
             verdict == Verdict::Undecided && reasons.iter().any(calls_for_sampling) && !has_own_error;
@@ -68,6 +68,7 @@ impl Explorer<'_> {
             notify("The search cannot schedule the background work, so runs are sampled in real time.");
         }
         world.fallback.patience = Patience::Unlimited;
+        self.first_run.get_or_insert_with(Instant::now);
         (self.attempt, self.runs, self.bursts, self.baseline) = (Attempt::default(), 0, 0, None);
         self.runner.timing = Timing::default();
         self.attempt.doubts.extend(reasons.to_vec());
@@ -237,6 +238,7 @@ impl Explorer<'_> {
                 is_repeated |= violation.excuses.is_empty();
                 continue;
             }
+            violation.excuses.extend(self.missed_timer(guide, &record));
             if violation.is_proven()
                 && !has_extra_effect
                 && self.runner.world.is_repaired_by_restart(&broken).await?
@@ -255,6 +257,20 @@ impl Explorer<'_> {
         let judged = self.judge(seen).await?;
         self.keep_sampled(judged, Violation { excuses, ..Violation::default() });
         Ok(())
+    }
+
+    /// A timer on the subject that the search has met, and that has not fired in this run. It may be a repair.
+    fn missed_timer(&self, guide: &Guide, record: &Record) -> Option<Doubt> {
+        self.sampled.as_ref()?.reasons.iter().find_map(|doubt| {
+            let (Reason::SlowTimer { statement } | Reason::NotScheduled { statement: Some(statement), .. }) =
+                &doubt.reason
+            else {
+                return None;
+            };
+            let has_fired = record.steps.iter().any(|step| step.body.outline().trim() == statement.trim());
+            (!has_fired && guide.is_about(self.runner.world, statement))
+                .then(|| Reason::SlowTimer { statement: statement.clone() }.at(doubt.line))
+        })
     }
 
     /// The first run, which has no held step and no fault, is the test of the cause.

@@ -119,6 +119,18 @@ impl Guide {
         !self.effects.is_empty()
     }
 
+    /// Whether the outline of a statement names a table that the invariants read.
+    pub fn is_about(&self, world: &World, outline: &str) -> bool {
+        let words = outline.split(|letter: char| !letter.is_alphanumeric() && letter != '_');
+        let named = subject::tables_named(world, words.map(str::to_owned));
+        world
+            .database
+            .tables()
+            .all()
+            .iter()
+            .any(|table| named.contains(&table.oid) && self.subject.has(table))
+    }
+
     pub fn plans(&self, world: &World) -> Vec<Plan> {
         plan::plans(&self.seen, &self.effects, &world.file.faults, world.cast.sessions)
     }

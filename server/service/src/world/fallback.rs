@@ -73,6 +73,8 @@ pub struct Fallback {
     pub error: Option<Failure>,
     /// The state is saved before the workers start, so that they find the jobs that the setup has queued.
     pub(super) saves_before_start: bool,
+    /// Something has come that no request or job was expected to send.
+    has_met_timer: bool,
     /// Present while the idle processes are studied.
     pub(super) study_began: Option<Instant>,
     /// Since the search last completed a run: its idle time, and the first sign of trouble.
@@ -118,7 +120,9 @@ impl World {
     }
 
     fn has_timers(&self) -> bool {
-        !self.file.workers.is_empty() || !self.router.background.rounds.is_empty()
+        self.fallback.has_met_timer
+            || !self.file.workers.is_empty()
+            || !self.router.background.rounds.is_empty()
     }
 
     fn is_asleep(&mut self) -> bool {
@@ -196,6 +200,7 @@ impl World {
     pub fn note_surprise(&mut self, surprise: &Surprise) {
         let is_worker = self.cast.is_declared(surprise.process)
             || self.rounds_of_copies(surprise.process).next().is_some();
+        self.fallback.has_met_timer |= surprise.owner.is_none();
         if surprise.owner.is_none() && is_worker {
             self.note_trouble(surprise.process, Some(surprise.text.trim().to_owned()));
         }
@@ -241,6 +246,7 @@ impl World {
         self.hidden_queues.clear();
         self.doubts = Default::default();
         self.restarts_for_each_run = false;
+        self.renewal = Default::default();
         self.clear_output();
         Ok(())
     }
@@ -264,6 +270,7 @@ impl World {
     pub async fn reset_for_sample(&mut self) -> Result<(), Failure> {
         self.kill_processes().await?;
         self.router = Router::new(self.cast.clone());
+        self.database.keep_id_blocks(false);
         self.restore().await?;
         self.publish_messages();
         self.clear_output();

@@ -16,16 +16,23 @@ pub struct Subject {
     used: HashMap<u64, BTreeSet<u32>>,
 }
 
-fn tables_in(world: &mut World, database: usize, sql: &Rc<str>) -> BTreeSet<u32> {
-    let names = BTreeSet::from_iter(words(sql).map(|word| word.to_lowercase()));
+pub fn tables_named(world: &World, words: impl Iterator<Item = String>) -> BTreeSet<u32> {
+    let words = BTreeSet::from_iter(words.map(|word| word.to_lowercase()));
     let is_named = |name: &str| {
-        names.contains(&name.rsplit('.').next().unwrap_or(name).trim_matches('"').to_lowercase())
+        words.contains(&name.rsplit('.').next().unwrap_or(name).trim_matches('"').to_lowercase())
     };
-    let mut tables = world.analysis.tables_read(database, sql).unwrap_or_default();
-    tables.extend(
-        world.database.tables().all().iter().filter(|table| is_named(&table.name)).map(|table| table.oid),
-    );
-    tables
+    world
+        .database
+        .tables()
+        .all()
+        .iter()
+        .filter(|table| is_named(&table.name))
+        .map(|table| table.oid)
+        .collect()
+}
+
+fn tables_in(world: &mut World, database: usize, sql: &Rc<str>) -> BTreeSet<u32> {
+    &world.analysis.tables_read(database, sql).unwrap_or_default() | &tables_named(world, words(sql))
 }
 
 impl Subject {
