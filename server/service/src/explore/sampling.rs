@@ -25,6 +25,9 @@ use crate::world::fallback::Patience;
 /// Runs in which a violation must happen again once.
 const REPEATS_MAX: usize = 2;
 
+/// Plans that are tried before the search begins again, however slow the machine is.
+const LIKELIEST_PLANS: usize = 4;
+
 /// What sampling has done.
 #[derive(Default)]
 pub(super) struct Sampled {
@@ -74,7 +77,7 @@ impl Explorer<'_> {
         self.attempt.doubts.extend(reasons.to_vec());
         self.sampled = Some(Sampled { reasons, ..Sampled::default() });
         let until = if was_cut_short { end.min(Instant::now() + sampling::INTERLUDE) } else { end };
-        let result = self.sample(until, progress).await.map_err(failure_of);
+        let result = self.sample(until, end, progress).await.map_err(failure_of);
         self.attempt.is_over = true;
         match (result, error) {
             (Ok(false) | Err(Failure::Script(_)), Some(error)) => Err(error),
@@ -130,8 +133,13 @@ impl Explorer<'_> {
         }
     }
 
-    /// Begins no run after `end`. Tells whether the workers did anything.
-    async fn sample(&mut self, end: Instant, progress: &mut dyn FnMut(Progress)) -> Result<bool, Halt> {
+    /// Begins no plan after `end`, and only the likeliest after `until`. Tells whether the workers did anything.
+    async fn sample(
+        &mut self,
+        until: Instant,
+        end: Instant,
+        progress: &mut dyn FnMut(Progress),
+    ) -> Result<bool, Halt> {
         let first = self.first_sample().await?;
         let (guide, line) = (first.guide, self.runner.world.line_of(0));
         if first.record.breaks_an_invariant()
@@ -150,7 +158,8 @@ impl Explorer<'_> {
         let plans = guide.plans(self.runner.world);
         for (index, plan) in plans.iter().enumerate() {
             progress(Progress { runs: self.runs, pending: (plans.len() - index) as u64, stress_runs: 0 });
-            if self.attempt.finding.is_some() || Instant::now() >= end || self.runs >= self.options.max_runs {
+            let is_late = Instant::now() >= if index < LIKELIEST_PLANS { end } else { until };
+            if self.attempt.finding.is_some() || is_late || self.runs >= self.options.max_runs {
                 break;
             }
             self.try_plan(*plan, &guide).await?;

@@ -179,7 +179,7 @@ pub mod sampling {
     pub const STUDY: Duration = ms(12_000);
     /// So is a poll that comes this much too late after a start.
     pub const LATE_POLL: Duration = ms(3_000);
-    /// If the search may yet come to a verdict, sampling begins no run after this much real time.
+    /// If the search may yet come to a verdict, sampling tries only its likeliest plans after this much real time.
     pub const INTERLUDE: Duration = ms(90_000);
 
     /// A job that has been silent for this long after an effect has probably ended.

@@ -7,10 +7,11 @@ deposits, and `work` handles jobs. BUG plants one of these:
 - repeats: the handler does not note in the same transaction that it has applied a deposit.
 """
 
+import json
 import os
 import shlex
 
-from harness import BROKEN, TESTS, Case, Table, rows
+from harness import TESTS, Case, Table, rows
 
 LIBRARIES = TESTS / "full/libraries"
 SCHEMA = """
@@ -90,9 +91,9 @@ class Library:
 
         def test_idempotent_handler_is_not_broken(self) -> None:
             file = self.workers(jobs=2, faults=["crash", "expire"])
-            ended = self.finish(self.start(file, "--max-time", "90"))
-            self.assertNotEqual(ended.code, BROKEN, ended.stdout)
-            self.assertRegex(ended.stdout, r"no violation in \d+ (sampled )?runs")
+            report = json.loads(self.finish(self.start(file, "--json", "--max-time", "120")).stdout)
+            self.assertIn((report["verdict"], report["method"]), [("undecided", "sampling"), ("holds", "search")])
+            self.assertGreater(report["runs"], 1)
 
 
 class River(Library.Tests):
