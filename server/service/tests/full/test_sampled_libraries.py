@@ -91,8 +91,13 @@ class Library:
 
         def test_idempotent_handler_is_not_broken(self) -> None:
             file = self.workers(jobs=2, faults=["crash", "expire"])
-            report = json.loads(self.finish(self.start(file, "--json", "--max-time", "120")).stdout)
-            self.assertIn((report["verdict"], report["method"]), [("undecided", "sampling"), ("holds", "search")])
+            report = json.loads(
+                self.finish(self.start(file, "--json", "--max-time", "120")).stdout
+            )
+            self.assertIn(
+                (report["verdict"], report["method"]),
+                [("undecided", "sampling"), ("holds", "search")],
+            )
             self.assertGreater(report["runs"], 1)
 
 
