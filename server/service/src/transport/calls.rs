@@ -16,7 +16,7 @@ use tokio::net::TcpStream;
 use tokio::sync::oneshot;
 use tokio::time::Instant;
 
-use super::http::{Outgoing, Response, SendError, remove_hop_headers, shape_of, shown_body};
+use super::http::{Caller, Outgoing, Response, SendError, Watch, remove_hop_headers, shape_of, shown_body};
 use super::{Channel, Effect, Event, Finished, Operation, OperationKind, Recording, Reporter, Stage};
 use crate::limits::{BODY_BYTES_MAX, waits};
 use crate::step::{Http, Reply, StepBody, hash};
@@ -66,6 +66,7 @@ struct Call {
     shown: Http,
     shape: u64,
     stage: Stage,
+    connection: Caller,
     /// Present until the request is sent.
     send: Option<oneshot::Sender<()>>,
     response: Option<Result<Response, SendError>>,
@@ -141,7 +142,7 @@ impl Channel for Call {
     }
 
     fn is_abandoned(&self) -> bool {
-        self.answer.as_ref().is_some_and(oneshot::Sender::is_closed)
+        self.answer.is_some() && self.connection.has_hung_up()
     }
 
     fn call(&self) -> Option<Ends> {
@@ -157,6 +158,7 @@ impl Channel for Call {
 /// Serves one connection. It carries one call, since a client treats the failure of a reused connection differently.
 pub async fn serve(stream: TcpStream, reporter: Reporter, callee: Callee) {
     reporter.send(Event::Woken).await;
+    let watch = Watch::of(&stream);
     let service = hyper::service::service_fn(|request: hyper::Request<Incoming>| async {
         let (head, body) = request.into_parts();
         let body = Limited::new(body, BODY_BYTES_MAX).collect().await?.to_bytes();
@@ -165,6 +167,7 @@ pub async fn serve(stream: TcpStream, reporter: Reporter, callee: Callee) {
         tokio::task::spawn_local(forward(
             hyper::Request::from_parts(head, body),
             answer,
+            watch.caller(),
             reporter.clone(),
             callee.clone(),
         ));
@@ -182,6 +185,7 @@ pub async fn serve(stream: TcpStream, reporter: Reporter, callee: Callee) {
 async fn forward(
     request: hyper::Request<Bytes>,
     answer: oneshot::Sender<Response>,
+    connection: Caller,
     reporter: Reporter,
     callee: Callee,
 ) {
@@ -194,6 +198,7 @@ async fn forward(
         shown: Http { service: Some(callee.service.clone()), ..outgoing.shown() },
         shape,
         stage: Stage::Held,
+        connection,
         send: Some(send),
         response: None,
         answer: Some(answer),

@@ -1,6 +1,7 @@
 //! Builds the requests of a test file, sends them to a process, and reads captures from the responses.
 
 mod body;
+mod caller;
 mod cookies;
 mod signature;
 
@@ -8,6 +9,7 @@ use std::fmt;
 use std::net::SocketAddr;
 
 use bytes::Bytes;
+pub use caller::{Caller, Watch};
 pub use cookies::Jar;
 use http_body_util::{BodyExt, Full, LengthLimitError, Limited};
 use hyper::HeaderMap;

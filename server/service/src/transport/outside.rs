@@ -17,7 +17,7 @@ use super::{Channel, Effect, Event, Finished, Operation, OperationKind, Recordin
 use crate::file::{Parts, Stub};
 use crate::limits::{BODY_BYTES_MAX, CALLS_MAX};
 use crate::step::{BACKGROUND, Http, StepBody};
-use crate::transport::http::{json_of, shape_of, shown_body};
+use crate::transport::http::{Caller, Watch, json_of, shape_of, shown_body};
 
 type Error = Box<dyn std::error::Error + Send + Sync>;
 
@@ -27,6 +27,7 @@ pub type CallLog = Rc<RefCell<Vec<Json>>>;
 struct Call {
     request: hyper::Request<Bytes>,
     stage: Stage,
+    connection: Caller,
     answer: Option<oneshot::Sender<()>>,
     log: CallLog,
 }
@@ -94,7 +95,7 @@ impl Channel for Call {
     }
 
     fn is_abandoned(&self) -> bool {
-        self.answer.as_ref().is_some_and(oneshot::Sender::is_closed)
+        self.answer.is_some() && self.connection.has_hung_up()
     }
 
     /// The connection closes, which the caller cannot tell from a timeout.
@@ -107,13 +108,20 @@ impl Channel for Call {
 /// Serves one connection. Each of its calls is a channel.
 pub async fn serve(stream: TcpStream, reporter: Reporter, file: Arc<Parts>, log: CallLog) {
     reporter.send(Event::Woken).await;
+    let watch = Watch::of(&stream);
     let service = hyper::service::service_fn(|request: hyper::Request<Incoming>| async {
         let (head, body) = request.into_parts();
         let body = Limited::new(body, BODY_BYTES_MAX).collect().await?.to_bytes();
         let request = hyper::Request::from_parts(head, body);
         let response = response(&file.stubs, &request);
         let (answer, answered) = oneshot::channel();
-        let call = Call { request, stage: Stage::Held, answer: Some(answer), log: Rc::clone(&log) };
+        let call = Call {
+            request,
+            stage: Stage::Held,
+            connection: watch.caller(),
+            answer: Some(answer),
+            log: Rc::clone(&log),
+        };
         reporter.send(Event::Opened(reporter.new_channel(), Rc::new(RefCell::new(call)))).await;
         answered.await?;
         response

@@ -1,0 +1,31 @@
+//! Tells whether a client has hung up. hyper stops looking once it has read a request with `Connection: close`.
+
+use std::io::ErrorKind;
+use std::net::TcpStream;
+use std::rc::{Rc, Weak};
+
+/// A second handle of a connection. Drop it with the first, since it keeps the connection open.
+pub struct Watch(Option<Rc<TcpStream>>);
+
+#[derive(Clone)]
+pub struct Caller(Option<Weak<TcpStream>>);
+
+impl Watch {
+    pub fn of(stream: &tokio::net::TcpStream) -> Self {
+        Self(socket2::SockRef::from(stream).try_clone().ok().map(|socket| Rc::new(socket.into())))
+    }
+
+    pub fn caller(&self) -> Caller {
+        Caller(self.0.as_ref().map(Rc::downgrade))
+    }
+}
+
+impl Caller {
+    pub fn has_hung_up(&self) -> bool {
+        let is_closed = |stream: Rc<TcpStream>| match stream.peek(&mut [0]) {
+            Ok(length) => length == 0,
+            Err(error) => error.kind() != ErrorKind::WouldBlock,
+        };
+        self.0.as_ref().is_some_and(|stream| stream.upgrade().is_none_or(is_closed))
+    }
+}
