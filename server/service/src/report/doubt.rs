@@ -295,7 +295,7 @@ impl Reason {
 
     /// Whether it may also be why a request or a process failed, which nothing later can repair.
     pub fn may_cause_failures(&self) -> bool {
-        matches!(self, Self::MadeUpReply | Self::MergedRedisServers { .. })
+        matches!(self, Self::MadeUpReply | Self::CallTimedOut { .. } | Self::MergedRedisServers { .. })
     }
 }
 
