@@ -295,8 +295,11 @@ impl Explorer<'_> {
         }
         finding.conflicts = world.analysis.conflicts(&finding.judged.record.steps);
         finding.missed = missed_writes(world, &finding.judged.record, &finding.conflicts);
-        finding.cause =
-            causes(&finding.evidence(sampled.serial.as_ref())).into_iter().next().map(|found| found.cause);
+        // No rerun tells a library's keys from a cache, so a cause in the database comes first.
+        let is_command = |step: &usize| finding.judged.record.steps[*step].command().is_some();
+        let found = causes(&finding.evidence(sampled.serial.as_ref())).into_iter().map(|found| found.cause);
+        let cause = found.min_by_key(|cause| cause.steps.iter().any(is_command));
+        finding.cause = cause;
         self.attempt.finding = Some(finding);
         self.attempt.doubts = Doubts::default();
     }

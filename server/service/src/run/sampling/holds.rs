@@ -4,7 +4,6 @@ use std::collections::BTreeSet;
 use std::time::Duration;
 
 use script::Failure;
-use tokio::time::Instant;
 use tracing::debug;
 
 use super::plan::{Plan, Point};
@@ -32,7 +31,6 @@ struct Held {
     channel: ChannelId,
     process: usize,
     operation: Operation,
-    began: Instant,
     /// Another connection has had an effect since.
     has_rival: bool,
 }
@@ -104,22 +102,13 @@ impl Sampler<'_, '_> {
 
     pub(super) fn must_wait(&mut self, id: ChannelId, process: usize, operation: Operation) -> bool {
         if let Some(held) = self.hold.present() {
-            let (is_held, began) = (held.channel == id, held.began);
-            let is_repeat = !is_held && held.process == process && held.operation.shape == operation.shape;
             // A paused process may finish its other transactions, whose locks would stop the other copies.
             let is_paused = matches!(self.plan, Plan::Expire(_))
                 && held.process == process
                 && self.run.world.cast.is_declared(process)
                 && self.run.world.cast.has_twin(process)
                 && !self.run.world.router.line(id).is_some_and(|line| line.is_in_transaction());
-            if is_repeat
-                && operation.kind == OperationKind::Call
-                && began.elapsed() > QUIET
-                && self.plan.is_race()
-            {
-                self.excuse(Reason::GaveUpOnHeldStep);
-            }
-            return is_held || is_paused;
+            return held.channel == id || is_paused;
         }
         if self.hold.is_over
             || matches!(operation.kind, OperationKind::Preparation | OperationKind::Notification)
@@ -137,8 +126,7 @@ impl Sampler<'_, '_> {
         };
         if is_reached {
             debug!(process, channel = id, "step held");
-            self.hold.held =
-                Some(Held { channel: id, process, operation, began: Instant::now(), has_rival: false });
+            self.hold.held = Some(Held { channel: id, process, operation, has_rival: false });
             self.note_news();
         }
         is_reached
@@ -158,7 +146,7 @@ impl Sampler<'_, '_> {
         let (router, quiet) = (&self.run.world.router, self.clock.now() - self.last_news);
         let others = || router.lines().filter(|(id, _)| *id != channel);
         let is_expiry = matches!(self.plan, Plan::Expire(_));
-        if router.line(channel).is_none() {
+        if router.line(channel).is_none_or(|line| line.channel.borrow().is_abandoned()) {
             self.excuse(Reason::GaveUpOnHeldStep);
             self.hold.is_over = true;
         } else if is_expiry && self.fault.is_none() {
