@@ -39,6 +39,10 @@ pub struct Writer {
 /// The last write of a row or a key.
 pub struct Mark {
     state: State,
+    /// The states that its row has had in this run, with the present one.
+    visited: BTreeSet<State>,
+    /// It has set a time in the future.
+    has_deadline: bool,
     pub writer: Writer,
     at: Instant,
     /// For a row: its table, its cells, and the columns in which this writer has put a time near the present.
@@ -102,6 +106,8 @@ impl Mark {
     fn new(state: State, writer: Writer) -> Self {
         Self {
             state,
+            visited: BTreeSet::from([state]),
+            has_deadline: false,
             writer,
             at: Instant::now(),
             row: None,
@@ -148,6 +154,7 @@ impl Trail {
             Some((place, before)) => {
                 self.note_rewrite(usual, &place, &before, mark.state);
                 mark.is_detour = before.is_unfinished(usual) && !usual.states.contains(&mark.state);
+                mark.visited.extend(before.visited);
             }
             None => {
                 mark.is_insert = old.is_none();
@@ -167,6 +174,7 @@ impl Trail {
         let is_waiting = mark.deadline().is_some_and(|ahead| ahead > SHORTEST_LEASE);
         mark.is_detour |=
             mark.is_receipt && is_waiting && !usual.states.is_empty() && !usual.states.contains(&mark.state);
+        mark.has_deadline = is_waiting;
         mark.is_delayed = mark.is_detour && is_waiting;
         self.marks.insert(place(row), mark);
     }
@@ -210,12 +218,14 @@ impl Trail {
         self.seen.passing.insert(before.state);
         self.seen.transitions.insert((before.state, state));
         let is_claim = usual.passing.contains(&before.state) && before.has_times;
+        // A key may hold the claims of many jobs, which come and go in any order.
+        let is_taken_again = before.row.is_some()
+            && (before.visited.contains(&state) || before.is_insert || before.has_deadline);
         let has_lapsed = is_claim
             && !self.struck.contains(&before.writer)
             && before.at.elapsed() > SHORTEST_LEASE
             && !usual.transitions.contains(&(before.state, state))
-            // A key may hold the claims of many jobs, which come and go in any order.
-            && (before.row.is_some() || !usual.states.contains(&state));
+            && (is_taken_again || !usual.states.contains(&state));
         // What we took for a delay was a lease, if it is taken again in the same way.
         if has_lapsed || before.was_hastened && before.state == state {
             self.lapsed_lease.get_or_insert_with(|| before.name(place));
