@@ -211,6 +211,27 @@ fn init_guesses_the_commands_and_never_overwrites() {
 }
 
 #[test]
+fn init_reads_a_compose_file_and_every_test_names_what_is_not_supported() {
+    let folder = Folder::with(&[("package.json", "{}"), ("compose.yml", "services:\n  api:\n  build: .")]);
+    let refused = folder.run("test --init");
+    assert!(
+        refused.code == Some(2) && refused.stderr.contains("compose.yml, line 2: "),
+        "{}",
+        refused.stderr
+    );
+    assert_eq!(folder.run("test --init plain.toml --no-compose").code, Some(0));
+
+    let compose = "services:\n  api: { build: ., ports: [80] }\n  old: { image: mysql }";
+    fs::write(folder.path("compose.yml"), compose).unwrap();
+    let notice = "MySQL is not supported (compose.yml, line 3)";
+    assert!(folder.run("test --init").stdout.contains(notice));
+    assert!(folder.read("interleave.toml").contains("[[service]]\nname = \"api\""));
+    // The file is parsed; only the database is missing.
+    let tested = folder.run("test");
+    assert!(tested.code == Some(4) && tested.stderr.contains(notice), "{}", tested.stderr);
+}
+
+#[test]
 fn temporary_server_runs_a_check_and_is_removed() {
     let folder = Folder::with(&[("c.sql", NEEDS_POSTGRES)]);
     let Outcome { code, stdout, stderr } =

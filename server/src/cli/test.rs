@@ -10,6 +10,7 @@ mod reports;
 mod text;
 mod ui;
 
+use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
@@ -34,7 +35,7 @@ const NO_POSTGRES: &str = "The test needs PostgreSQL; add --engine postgres=temp
 pub(super) async fn test(mut arguments: TestArguments) -> Result<Exit, Failure> {
     if arguments.init {
         return match arguments.files.as_slice() {
-            [path] => init::init(path),
+            [path] => init::init(path, &arguments),
             _ => Err(Failure::usage("--init writes one file.")),
         };
     }
@@ -42,6 +43,9 @@ pub(super) async fn test(mut arguments: TestArguments) -> Result<Exit, Failure> 
     if arguments.files.len() > 1 && arguments.files.iter().all(|path| path.is_file()) {
         arguments.files = outcome::without_bases(&arguments.files);
     }
+    let folders = BTreeMap::from_iter(arguments.files.iter().map(|path| (outcome::folder_of(path), path)));
+    let notices = BTreeSet::from_iter(folders.values().flat_map(|path| init::unsupported(path)));
+    notices.iter().for_each(|notice| warn(notice));
     if arguments.ui {
         return ui::serve(arguments).await;
     }

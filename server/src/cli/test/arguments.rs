@@ -61,6 +61,12 @@ pub(in crate::cli) struct TestArguments {
     /// Write a commented test file to start from, and run nothing.
     #[arg(long, conflicts_with_all = ["json", "junit", "html", "ui"])]
     pub init: bool,
+    /// The compose file that --init reads. Repeat it for files that override others [default: the project's].
+    #[arg(long, value_name = "FILE", requires = "init")]
+    pub compose: Vec<PathBuf>,
+    /// Have --init read no compose file, and write the test of one service.
+    #[arg(long, requires = "init", conflicts_with = "compose")]
+    pub no_compose: bool,
     /// Show your system live in the browser, with triggers, manual steps and the search, which each edit repeats.
     #[arg(long, conflicts_with_all = ["json", "junit", "html"])]
     pub ui: bool,

@@ -1,22 +1,44 @@
 //! `interleave test --init`: writes a commented test file to start from.
+//!
+//! A project with a compose file gets a test of its whole system, and any other a template for one service. Only files
+//! are read: no container and no build is started.
 
+mod addresses;
 mod brokers;
+mod commands;
+mod compose;
+mod container;
+mod debezium;
+mod dockerfile;
+mod env;
+mod files;
+mod process;
+mod programs;
+mod render;
+mod spring;
+mod system;
+mod tables;
+mod unsupported;
 mod variables;
 mod worker;
+mod yaml;
 
 use std::collections::BTreeMap;
 use std::fs::{self, File};
 use std::io::{ErrorKind, Write};
-use std::path::Path;
+use std::path::{Path, PathBuf};
 
 use engine::script::text::one_line;
 use serde_json::Value;
 
+use self::compose::{Compose, Problem};
+use self::system::System;
 use self::worker::Worker;
+use super::arguments::TestArguments;
 use super::outcome::folder_of;
 use super::project::Project;
 use crate::cli::exit::{Exit, Failure};
-use crate::cli::{is_stdin, sanitize, say, shown};
+use crate::cli::{is_stdin, sanitize, say, shown, warn};
 
 const TEMPLATE: &str = include_str!("init/template.toml");
 const COPIES: &str = "\n# copies = 2";
@@ -26,45 +48,111 @@ const MIGRATION_WARNING: &str = "\
 # first: one that has the address in a file of its own would then change the database that you develop with.";
 
 /// Never overwrites a file. `-` is stdout.
-pub(super) fn init(path: &Path) -> Result<Exit, Failure> {
-    if is_stdin(path) {
-        say(&text("interleave.toml", Project::of(path).as_ref()));
-        return Ok(Exit::Fine);
-    }
-    let name = shown(path);
+pub(super) fn init(path: &Path, arguments: &TestArguments) -> Result<Exit, Failure> {
+    let name = if is_stdin(path) { "interleave.toml".to_owned() } else { shown(path) };
     let unwritten =
         |error| Failure { exit: Exit::Unwritten, sentence: format!("{name} cannot be written: {error}.") };
     fs::create_dir_all(folder_of(path)).map_err(unwritten)?;
+    let folder = folder_of(path).canonicalize().map_err(unwritten)?;
+    let project = Project::of(path);
+    let compose = match &arguments.compose[..] {
+        _ if arguments.no_compose => None,
+        [] => Compose::find(&folder, project.as_ref().map(|project| &*project.folder)),
+        named => Some(Compose::of_files(
+            &folder,
+            named.iter().map(|file| absolute(file)).collect::<Result<_, _>>()?,
+        )),
+    };
+    let system = compose.as_ref().map(|compose| system::plan(compose, &folder)).transpose();
+    let system = system.map_err(|Problem(place, message)| {
+        let place = place.shown(&std::env::current_dir().unwrap_or_default());
+        Failure::usage(format!(
+            "{place}: {message}. --compose FILE reads another file, and --no-compose none."
+        ))
+    })?;
+    let (text, summary, notes) = match system.flatten() {
+        Some(system) => (render::text(&system, &name, &folder), system_summary(&system), system.notes),
+        None => (text(&name, project.as_ref()), template_summary(project.as_ref()), unsupported(path)),
+    };
+    if is_stdin(path) {
+        say(&text);
+        notes.iter().for_each(|note| warn(note));
+        return Ok(Exit::Fine);
+    }
     let mut file = File::create_new(path).map_err(|error| match error.kind() {
         ErrorKind::AlreadyExists => Failure::usage(format!(
             "{name} exists already; choose another name, as in `interleave test --init second.toml`."
         )),
         _ => unwritten(error),
     })?;
-    let project = Project::of(path);
-    if let Err(error) = file.write_all(text(&name, project.as_ref()).as_bytes()) {
+    if let Err(error) = file.write_all(text.as_bytes()) {
         // A part of the file would block the next attempt.
         let _ = fs::remove_file(path);
         return Err(unwritten(error));
     }
-    let guess = match &project {
+    let notes = String::from_iter(notes.iter().map(|note| format!("\n{note}")));
+    say(&format!(
+        "Wrote {name}{summary}{notes}\nChange the setup, the request and the invariant to yours, and run:\n\n  \
+         interleave test {name} --engine postgres=temporary\n"
+    ));
+    Ok(Exit::Fine)
+}
+
+fn absolute(file: &Path) -> Result<PathBuf, Failure> {
+    file.canonicalize().map_err(|error| Failure::usage(format!("{} cannot be read: {error}.", shown(file))))
+}
+
+/// A sentence for each thing that the project of a test file uses and a test does not support.
+pub(super) fn unsupported(path: &Path) -> Vec<String> {
+    let Ok(folder) = folder_of(path).canonicalize() else { return Vec::new() };
+    let project = Project::of(path).map(|project| project.folder);
+    let compose = Compose::find(&folder, project.as_deref());
+    let containers = compose.as_ref().and_then(|compose| compose.containers().ok()).unwrap_or_default();
+    let here = std::env::current_dir().unwrap_or(folder);
+    let root = compose.map(|compose| compose.root).or(project);
+    root.map(|root| unsupported::notices(&root, &containers, &here)).unwrap_or_default()
+}
+
+fn system_summary(system: &System) -> String {
+    let processes = |serves_http| {
+        let chosen = system
+            .processes
+            .iter()
+            .filter(|process| process.is_enabled && process.serves_http == serves_http);
+        Vec::from_iter(chosen.map(|process| process.name.clone()))
+    };
+    let lists = [
+        ("services", processes(true)),
+        ("workers", processes(false)),
+        ("databases", system.databases.iter().map(|store| store.name.clone()).collect()),
+        (
+            "outboxes",
+            system.captures.iter().map(|capture| format!("{}.{}", capture.database, capture.table)).collect(),
+        ),
+    ];
+    let lists = lists.iter().filter(|(_, names)| !names.is_empty());
+    let lists = lists.map(|(title, names)| format!("\n  {title:<10} {}", names.join(", ")));
+    let notes = system
+        .processes
+        .iter()
+        .flat_map(|one| one.notes.iter().map(|note| format!("\n{}: {note}", one.name)));
+    format!(" from {}.{}", system.sources.join(" and "), String::from_iter(lists.chain(notes)))
+}
+
+fn template_summary(project: Option<&Project>) -> String {
+    let guess = match project {
         Some(project) => {
             format!("The command `{}` is a guess from {}.", project.start_command(), project.marker)
         }
         None => "It needs the command that starts your service.".to_owned(),
     };
-    let migration = project.as_ref().and_then(Project::migrate_command).map(|command| {
+    let migration = project.and_then(Project::migrate_command).map(|command| {
         format!("\nThe migration `{command}` is commented out: check which database it changes, and then enable it.")
     });
-    let worker = project.as_ref().and_then(|project| Worker::of(&project.folder));
+    let worker = project.and_then(|project| Worker::of(&project.folder));
     let worker =
         worker.map(|worker| format!("\nA [[worker]] for {} is prepared, in comments.", worker.evidence));
-    let notes = String::from_iter(migration.into_iter().chain(worker));
-    say(&format!(
-        "Wrote {name}. {guess}{notes}\nChange the setup, the request and the invariant to yours, and run:\n\n  \
-         interleave test {name} --engine postgres=temporary\n"
-    ));
-    Ok(Exit::Fine)
+    format!(". {guess}{}", String::from_iter(migration.into_iter().chain(worker)))
 }
 
 fn text(name: &str, project: Option<&Project>) -> String {

@@ -122,7 +122,7 @@ pub(super) fn of(folder: &Path) -> BTreeMap<String, &'static str> {
     variables
 }
 
-fn is_of_project(entry: &DirEntry) -> bool {
+pub(super) fn is_of_project(entry: &DirEntry) -> bool {
     let name = entry.file_name().to_string_lossy();
     entry.depth() == 0
         || !entry.file_type().is_dir()

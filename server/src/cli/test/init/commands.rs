@@ -1,0 +1,189 @@
+//! Writes the commands that build, migrate and start a program without its container.
+
+use std::path::{Path, PathBuf};
+
+use super::container::Container;
+use super::files::{self, in_folder, pattern, quoted, relative};
+use super::programs::{Program, Toolchain, project_in};
+
+/// Where programs in Go are built to, from the test file's folder.
+pub(super) const BINARIES: &str = ".interleave";
+/// A JVM starts faster without its second compiler.
+const JAVA: &str = "java -XX:TieredStopAtLevel=1 -jar";
+
+/// Each runs in the test file's folder.
+#[derive(Default)]
+pub(super) struct Commands {
+    pub build: Option<String>,
+    pub migrate: Option<String>,
+    /// None if the program only migrates, or we do not know it.
+    pub start: Option<String>,
+}
+
+/// `root` is the project's folder, and `from` the test file's.
+pub(super) fn of(program: &Program<'_>, serves_http: bool, root: &Path, from: &Path) -> Commands {
+    match program.module.toolchain {
+        Toolchain::Maven | Toolchain::Gradle => java(program, root, from),
+        Toolchain::Go => go(program, from),
+        Toolchain::Other => script(program, serves_http, from),
+    }
+}
+
+fn java(program: &Program<'_>, root: &Path, from: &Path) -> Commands {
+    let folder = &program.module.folder;
+    let is_maven = program.module.toolchain == Toolchain::Maven;
+    let (markers, tool, wrapper) = match is_maven {
+        true => (&["pom.xml"][..], "mvn", "mvnw"),
+        false => (&["settings.gradle", "settings.gradle.kts"][..], "gradle", "gradlew"),
+    };
+    let is_build = |folder: &&Path| {
+        folder.starts_with(root) && markers.iter().any(|marker| folder.join(marker).is_file())
+    };
+    let mut builds = folder.ancestors().filter(is_build);
+    let top = if is_maven { builds.last() } else { builds.next() }.unwrap_or(folder);
+    // A wrapper often loses its permission to run, in an archive or on Windows.
+    let tool = if top.join(wrapper).is_file() { format!("sh {wrapper}") } else { tool.to_owned() };
+    let output = quoted(&relative(from, &folder.join(if is_maven { "target" } else { "build" })));
+    let jar = match is_maven {
+        _ if program.manifests.contains("io.quarkus") => format!("{output}/quarkus-app/quarkus-run.jar"),
+        true => format!("{output}/*.jar"),
+        false => format!("\"$(ls {output}/libs/*.jar | grep -v plain.jar)\""),
+    };
+    // Since Java 23, Lombok runs only if it is asked for.
+    let lombok = if program.manifests.contains("lombok") { " -Dmaven.compiler.proc=full" } else { "" };
+    let build = if is_maven {
+        format!("{tool} -q package -DskipTests{lombok}")
+    } else {
+        format!("{tool} -q --no-daemon assemble")
+    };
+    Commands {
+        build: Some(in_folder(from, top, &build)),
+        migrate: None,
+        start: Some(format!("{JAVA} {jar}")),
+    }
+}
+
+fn go(program: &Program<'_>, from: &Path) -> Commands {
+    let module = program.module.go_root();
+    let binary =
+        quoted(&relative(module, &from.join(BINARIES).join(super::system::plain_name(&program.name, "-"))));
+    let package = relative(module, &program.module.folder);
+    let package = if package == "." { package } else { quoted(&format!("./{package}")) };
+    let steps = program.container.map(|container| steps(container, module)).unwrap_or_default();
+    let last = steps.last().filter(|step| !pattern!(r"^(go|air|dlv|reflex|CompileDaemon)\b").is_match(step));
+    let arguments = last.and_then(|step| step.find(' ').map(|at| &step[at..])).unwrap_or_default();
+    Commands {
+        build: Some(in_folder(from, module, &format!("go build -o {binary} {package}"))),
+        migrate: None,
+        start: Some(in_folder(from, module, &format!("{binary}{}", with_port(arguments, program.port())))),
+    }
+}
+
+fn script(program: &Program<'_>, serves_http: bool, from: &Path) -> Commands {
+    let folder = &program.module.folder;
+    let project = project_in(folder);
+    let steps = program.container.map(|container| steps(container, folder)).unwrap_or_default();
+    let is_migration = |step: &&String| {
+        pattern!(r"\bmigrate\b|migration:run|alembic upgrade|db push|db upgrade|db:prepare").is_match(step)
+    };
+    let migrations = Vec::from_iter(steps.iter().filter(is_migration).map(String::as_str));
+    let migrate = match migrations.is_empty() {
+        true => project.as_ref().and_then(|project| project.migrate_command()),
+        false => Some(migrations.join(" && ")),
+    };
+    let start = match (steps.last(), &project) {
+        (Some(last), _) if is_migration(&last) => None,
+        (_, None) => None,
+        (Some(last), Some(project)) if project.marker != "Cargo.toml" => {
+            Some(for_test(last, program.port(), serves_http))
+        }
+        (_, Some(project)) => Some(project.start_command()),
+    };
+    let package = files::read(&folder.join("package.json"));
+    let runs_output = pattern!(r#"\bdist/|\bbuild/"#);
+    let needs_build = pattern!(r#""build"\s*:"#).is_match(&package)
+        && start.as_ref().is_some_and(|start| {
+            runs_output.is_match(start) || start.starts_with("npm") && runs_output.is_match(&package)
+        });
+    let here = |command: String| in_folder(from, folder, &command);
+    Commands {
+        build: needs_build.then(|| here("npm run build".into())),
+        migrate: migrate.map(here),
+        start: start.map(here),
+    }
+}
+
+/// The command of a container, without a reloader and on the test's port.
+fn for_test(command: &str, port: Option<u16>, serves_http: bool) -> String {
+    let command = pattern!(r" --(reload|watch)\b").replace_all(command, "");
+    let command = pattern!(r"^(npx )?nodemon\b").replace(&command, "node");
+    if !serves_http {
+        return command.into_owned();
+    }
+    let mut command = with_port(&command, port);
+    let options = [
+        ("runserver", " 127.0.0.1:{{port}}"),
+        ("gunicorn", " --bind 127.0.0.1:{{port}}"),
+        ("uvicorn", " --port {{port}}"),
+    ];
+    if let Some((_, option)) = options.iter().find(|(server, _)| command.contains(server))
+        && !command.contains("{{port}}")
+    {
+        command += option;
+    }
+    if command.contains("runserver") && !command.contains("--noreload") {
+        command += " --noreload";
+    }
+    command
+}
+
+fn with_port(command: &str, port: Option<u16>) -> String {
+    let replaced = pattern!(r"\b\d+\b").replace_all(command, |number: &regex::Captures<'_>| {
+        if number[0].parse().ok() == port && port.is_some() {
+            "{{port}}".to_owned()
+        } else {
+            number[0].to_owned()
+        }
+    });
+    replaced.replace("0.0.0.0", "127.0.0.1")
+}
+
+/// The simple commands that a container runs in turn, for a shell in `folder`. Those that wait for servers are left out.
+fn steps(container: &Container, folder: &Path) -> Vec<String> {
+    let words = container.words();
+    let script = match &words[..] {
+        [shell, option, script, ..] if shell.ends_with("sh") && option.ends_with('c') => script.clone(),
+        _ => Vec::from_iter(words.iter().map(|word| quoted(word))).join(" "),
+    };
+    let steps =
+        split(&script).into_iter().flat_map(|step| inlined(container, &step).unwrap_or_else(|| vec![step]));
+    let local = |parts: &regex::Captures<'_>| match container.local(&parts[2]).filter(|path| path.exists()) {
+        Some(path) => format!("{}./{}", &parts[1], relative(folder, &path)),
+        None => parts[0].to_owned(),
+    };
+    let steps = steps.map(|step| pattern!(r"(^|[ =])(/[\w./-]+)").replace_all(&step, local).into_owned());
+    steps.map(|step| pattern!(r"^python ").replace(&step, "python3 ").into_owned()).collect()
+}
+
+fn split(script: &str) -> Vec<String> {
+    let wrapper = pattern!(r"^(exec |\S*(dumb-init|tini) (-- )?|\S*wait-for\S* .*? -- )+");
+    let is_noise =
+        pattern!(r"^(#|(echo|sleep|set|until|while|do|done|if|then|else|fi|nc|pg_isready)\b|\S*wait-for|$)");
+    let script = script.replace("\\\n", " ");
+    let lines = script.lines().filter(|line| !line.trim_start().starts_with('#'));
+    let steps = lines.flat_map(|line| line.split("&&")).flat_map(|part| part.split(';'));
+    steps
+        .map(|step| wrapper.replace(step.trim(), "").into_owned())
+        .filter(|step| !is_noise.is_match(step))
+        .collect()
+}
+
+/// The steps of a shell script of the project that this step runs.
+fn inlined(container: &Container, step: &str) -> Option<Vec<String>> {
+    let parts = pattern!(r"^(?:\S*\bsh |\S*bash )?(\S+\.sh)(?: (.*))?$").captures(step)?;
+    let by_name =
+        || container.places().into_iter().map(|(local, _)| local).find(|local| local.ends_with(&parts[1]));
+    let file: PathBuf = container.local(&parts[1]).filter(|file| file.is_file()).or_else(by_name)?;
+    let arguments = parts.get(2).map_or("", |arguments| arguments.as_str());
+    Some(split(&files::read(&file).replace("\"$@\"", arguments).replace("$@", arguments)))
+}

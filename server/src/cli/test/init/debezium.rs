@@ -1,0 +1,114 @@
+//! Finds the project's Debezium connectors, in JSON, scripts, YAML or properties, and translates each into a `[[cdc]]`.
+
+use std::path::Path;
+
+use super::compose::Place;
+use super::container::{Container, Kind};
+use super::env::Env;
+use super::files::{self, pattern};
+use super::spring;
+
+const CLASS: &str = "io.debezium.connector.postgresql.PostgresConnector";
+const EXTENSIONS: [&str; 7] = ["json", "sh", "yml", "yaml", "properties", "http", ""];
+const DEPTH_MAX: usize = 6;
+const CONNECTORS_MAX: usize = 32;
+/// An option of the outbox event router, and the key of `[[cdc]]` for it.
+const COLUMNS: [(&str, &str); 4] = [
+    ("table.field.event.id", "id_column"),
+    ("route.by.field", "type_column"),
+    ("table.field.event.key", "key_column"),
+    ("table.field.event.payload", "payload_column"),
+];
+
+pub(super) struct Connector {
+    pub place: Place,
+    /// Each under the name of a variable, since Debezium Server takes them in that form too.
+    options: Env,
+}
+
+pub(super) fn connectors(root: &Path, containers: &[Container]) -> Vec<Connector> {
+    let mut all = Vec::new();
+    for container in containers.iter().filter(|container| container.kind() == Kind::Debezium) {
+        let options = container.variables().into_iter().map(|(name, value)| (option_name(&name), value));
+        all.push(Connector { place: container.place.clone(), options: options.collect() });
+    }
+    for file in files::below(root, DEPTH_MAX).filter(|file| EXTENSIONS.contains(&files::extension(file))) {
+        let text = files::read(&file);
+        if text.contains(CLASS) {
+            all.extend(in_text(&file, &text));
+        }
+    }
+    all.retain(|connector| connector.option("connector.class") == Some(CLASS));
+    all.truncate(CONNECTORS_MAX);
+    all
+}
+
+fn option_name(key: &str) -> String {
+    pattern!("^DEBEZIUM_(SOURCE_)?").replace(&spring::variable_of(key), "").into_owned()
+}
+
+/// An option that comes again starts the next connector.
+fn in_text(file: &Path, text: &str) -> Vec<Connector> {
+    let option =
+        pattern!(r#""(\w+\.[\w.]+)"\s*:\s*(?:"([^"]*)"|(\w+))|(?m)^[ \t]*(\w+\.[\w.]+)[ \t]*[=:][ \t]*(.*)"#);
+    // A script or a compose file escapes these.
+    let text = text.replace("\\\"", "\"").replace("\\$", "$").replace("$$", "$");
+    let mut all = Vec::<Connector>::new();
+    for parts in option.captures_iter(&text) {
+        let mut groups = parts.iter().skip(1).flatten();
+        let Some((key, value)) = groups.next().zip(groups.next()) else { continue };
+        let name = option_name(key.as_str());
+        if all.last().is_none_or(|last| last.options.contains_key(&name)) {
+            if all.len() == CONNECTORS_MAX {
+                break;
+            }
+            let line = text[..key.start()].matches('\n').count() + 1;
+            all.push(Connector { place: Place { file: file.to_owned(), line }, options: Env::new() });
+        }
+        if let Some(last) = all.last_mut() {
+            last.options.insert(name, value.as_str().trim().trim_matches(['"', '\'']).to_owned());
+        }
+    }
+    all
+}
+
+impl Connector {
+    pub fn option(&self, key: &str) -> Option<&str> {
+        self.options.get(&spring::variable_of(key)).map(String::as_str)
+    }
+
+    pub fn tables(&self) -> Vec<String> {
+        let list = self.option("table.include.list").or(self.option("table.whitelist")).unwrap_or("outbox");
+        list.replace('\\', "")
+            .split(',')
+            .map(|table| table.trim().trim_start_matches("public.").to_owned())
+            .collect()
+    }
+
+    /// The keys of `[[cdc]]` besides `database` and `table`, with their values in TOML. None without the outbox router.
+    pub fn keys(&self) -> Option<Vec<(&'static str, String)>> {
+        let (name, _) = self.options.iter().find(|(_, value)| value.ends_with("outbox.EventRouter"))?;
+        let option = |key: &str| self.option(&format!("{}{key}", name.trim_end_matches("TYPE")));
+        let text = |value: &str| super::render::string(value);
+        let topic = option("route.topic.replacement")
+            .map(|topic| topic.replace("${routedByValue}", "{{aggregatetype}}"));
+        let mut keys = Vec::from_iter(topic.map(|topic| ("topic", text(&topic))));
+        keys.extend(COLUMNS.iter().filter_map(|(name, key)| Some((*key, text(option(name)?)))));
+        if option("table.expand.json.payload") == Some("true") {
+            keys.push(("expand_json", "true".into()));
+        }
+        let placements = option("table.fields.additional.placement").unwrap_or_default().split(',');
+        let headers =
+            placements.filter_map(|placement| match Vec::from_iter(placement.trim().split(':'))[..] {
+                [column, "header", ref alias @ ..] => Some(format!(
+                    "{} = {}",
+                    super::render::key(alias.first().unwrap_or(&column)),
+                    text(column)
+                )),
+                _ => None,
+            });
+        let headers = Vec::from_iter(headers);
+        keys.extend((!headers.is_empty()).then(|| ("headers", format!("{{ {} }}", headers.join(", ")))));
+        Some(keys)
+    }
+}

@@ -1,0 +1,328 @@
+//! Finds the programs of a system: those that the compose file builds, or else those that the build files describe.
+
+use std::path::{Path, PathBuf};
+
+use super::container::{Container, Kind};
+use super::env::{self, Env};
+use super::files::{self, pattern};
+use super::{spring, unsupported};
+use crate::cli::test::project::Project;
+
+const DEPTH_MAX: usize = 6;
+const MODULES_MAX: usize = 64;
+const JAVA_BUILDS: [(&str, Toolchain); 3] = [
+    ("pom.xml", Toolchain::Maven),
+    ("build.gradle", Toolchain::Gradle),
+    ("build.gradle.kts", Toolchain::Gradle),
+];
+const OTHER_MANIFESTS: [&str; 5] =
+    ["go.mod", "package.json", "requirements.txt", "pyproject.toml", "Gemfile"];
+
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Toolchain {
+    Maven,
+    Gradle,
+    Go,
+    /// It runs from its sources, or we do not know how it is built.
+    Other,
+}
+
+/// The code of one program.
+#[derive(Clone)]
+pub(super) struct Module {
+    pub toolchain: Toolchain,
+    /// That of its build file, or of its `package main`.
+    pub folder: PathBuf,
+}
+
+pub(super) struct Program<'a> {
+    pub name: String,
+    pub container: Option<&'a Container>,
+    pub module: Module,
+    /// The folder of the code that is only its own.
+    pub home: PathBuf,
+    pub code: String,
+    /// Its build files, with those above them.
+    pub manifests: String,
+    /// The variables that it is given.
+    pub env: Env,
+    /// What its configuration and its code assume, under the names of the variables that would change it.
+    pub defaults: Env,
+}
+
+pub(super) fn find<'a>(root: &Path, containers: &'a [Container]) -> Vec<Program<'a>> {
+    let modules = modules(root);
+    let candidates = containers.iter().filter(|container| container.kind() == Kind::Other);
+    let mut found = Vec::from_iter(
+        candidates.filter_map(|container| Some((Some(container), module_of(container, &modules)?))),
+    );
+    if found.is_empty() {
+        found.extend(modules.iter().map(|module| (None, module.clone())));
+    }
+    found.truncate(MODULES_MAX);
+    found.into_iter().map(|(container, module)| Program::new(root, container, module, &modules)).collect()
+}
+
+impl<'a> Program<'a> {
+    fn new(root: &Path, container: Option<&'a Container>, module: Module, modules: &[Module]) -> Self {
+        let home = module.home(modules);
+        let code = files::sources(&home);
+        let is_java = matches!(module.toolchain, Toolchain::Maven | Toolchain::Gradle);
+        let above = module.folder.ancestors().take_while(|folder| folder.starts_with(root));
+        let names = JAVA_BUILDS.map(|(name, _)| name).into_iter().chain(OTHER_MANIFESTS);
+        let manifests =
+            above.flat_map(|folder| names.clone().map(|name| unsupported::dependencies(&folder.join(name))));
+        let env = match container {
+            Some(container) => container.variables(),
+            None if is_java => Env::new(),
+            None => env::read(&home.join(".env"), &Env::new()),
+        };
+        Self {
+            name: container.map_or_else(|| module.name().to_owned(), |container| container.name.clone()),
+            defaults: if is_java { spring::settings(&module.folder, &env) } else { defaults_in(&code) },
+            manifests: manifests.collect(),
+            container,
+            module,
+            home,
+            code,
+            env,
+        }
+    }
+
+    pub fn is_java(&self) -> bool {
+        matches!(self.module.toolchain, Toolchain::Maven | Toolchain::Gradle)
+    }
+
+    pub fn is_spring(&self) -> bool {
+        self.is_java() && self.manifests.contains("springframework")
+    }
+
+    pub fn settings(&self) -> Env {
+        self.defaults.clone().into_iter().chain(self.env.clone()).collect()
+    }
+
+    /// Why a test does not need it.
+    pub fn needless(&self) -> Option<&'static str> {
+        let package = files::read(&self.module.folder.join("package.json"));
+        let has_server = pattern!(r#""(express|fastify|koa|hono|pg|postgres|prisma|@nestjs/core)"\s*:"#)
+            .is_match(&package);
+        let has_pages = pattern!(r#""(react-dom|vue|svelte|@angular/core)"\s*:"#).is_match(&package);
+        let is_node =
+            self.module.toolchain == Toolchain::Other && !self.module.folder.join("manage.py").is_file();
+        if is_node && has_pages && !has_server {
+            return Some("it is a web page");
+        }
+        pattern!(r"@Enable(Eureka|Config|Admin)Server")
+            .is_match(&self.code)
+            .then_some("it only serves Spring Cloud")
+    }
+
+    /// The port on which it serves HTTP today.
+    pub fn port(&self) -> Option<u16> {
+        let settings = self.settings();
+        let named = settings.iter().filter(|(name, _)| is_http_port(name));
+        let named =
+            Vec::from_iter(named.filter_map(|(_, value)| value.rsplit(':').next()?.parse::<u16>().ok()));
+        let declared =
+            self.container.map_or_else(Vec::new, |own| [&own.ports[..], &own.built.ports].concat());
+        let both = declared.iter().find(|port| named.contains(port));
+        both.or(declared.first()).or(named.first()).copied()
+    }
+
+    pub fn serves_http(&self) -> bool {
+        let listens = pattern!(r#"ListenAndServe|\.(Run|Start|Listen)\((":|fmt\.Sprintf\(":)|\.listen\("#)
+            .is_match(&self.code);
+        let is_named_worker =
+            pattern!(r"(?i)worker|consumer|relay|subscribe|publish|scheduler|cron|beat").is_match(&self.name);
+        if self.is_java() {
+            return pattern!(r"starter-web|starter-gateway|quarkus-rest|micronaut-http-server")
+                .is_match(&self.manifests)
+                && self.settings().get("SPRING_MAIN_WEB_APPLICATION_TYPE").is_none_or(|kind| kind != "none");
+        }
+        if !listens && unsupported::starts_grpc_server(&self.code).is_some() {
+            return false;
+        }
+        match self.container {
+            Some(own) if !own.ports.is_empty() => true,
+            Some(own) => !is_named_worker && own.command.is_none() && self.port().is_some(),
+            None if self.module.toolchain == Toolchain::Go && self.home != self.module.folder => {
+                listens || self.env.keys().any(|name| is_http_port(name))
+            }
+            None => !is_named_worker,
+        }
+    }
+}
+
+pub(super) fn is_http_port(name: &str) -> bool {
+    pattern!(
+        r"(?i)^(\w+_)?(HTTP|SERVER|APP|API|WEB|REST|LISTEN|BIND|SERVICE)_(PORT|ADDR|ADDRESS)$|^(PORT|ADDR)$"
+    )
+    .is_match(name)
+        && !pattern!(r"(?i)MANAGEMENT|METRICS|GRPC").is_match(name)
+}
+
+/// The defaults in code such as `getenv("NAME", "value")`, `env.NAME || "value"` and the tags of Go.
+fn defaults_in(code: &str) -> Env {
+    let default = pattern!(
+        r#"["'.]([A-Z][A-Z0-9_]+)(?:["'],\s*(?:default=)?|["']?\]?\)?\s*(?:\|\||\?\?|or)\s*|"\s+(?:envDefault|env-default|default):)(?:["']([^"'\n]*)["']|(\d+))"#
+    );
+    let pair = |parts: regex::Captures<'_>| {
+        Some((parts[1].to_owned(), parts.get(2).or(parts.get(3))?.as_str().to_owned()))
+    };
+    default.captures_iter(code).filter_map(pair).collect()
+}
+
+impl Module {
+    fn name(&self) -> &str {
+        let names = self.folder.ancestors().map(files::name);
+        let is_general = |name: &&str| {
+            self.toolchain == Toolchain::Go && ["cmd", "main", "app", "server", "src"].contains(name)
+        };
+        names.into_iter().find(|name| !is_general(name)).unwrap_or("program")
+    }
+
+    /// The folder of `go.mod`.
+    pub fn go_root(&self) -> &Path {
+        self.folder.ancestors().find(|folder| folder.join("go.mod").is_file()).unwrap_or(&self.folder)
+    }
+
+    /// For Go, the largest folder around its `package main` that has no other.
+    fn home(&self, all: &[Self]) -> PathBuf {
+        if self.toolchain != Toolchain::Go {
+            return self.folder.clone();
+        }
+        let has_other = |folder: &Path| {
+            all.iter().any(|other| other.folder != self.folder && other.folder.starts_with(folder))
+        };
+        let around = self
+            .folder
+            .ancestors()
+            .take_while(|folder| folder.starts_with(self.go_root()) && !has_other(folder));
+        around.last().unwrap_or(&self.folder).to_owned()
+    }
+}
+
+/// Everything below a folder that can be started.
+fn modules(root: &Path) -> Vec<Module> {
+    let mut modules = Vec::<Module>::new();
+    let is_tool =
+        pattern!(r"(?i)(^|/)(examples?|scripts?|tools?|docs?|e2e|gen|load-?tests?|migrat\w*|seed\w*)(/|$)");
+    for file in files::below(root, DEPTH_MAX) {
+        let folder = files::parent(&file);
+        if modules.len() == MODULES_MAX || modules.iter().any(|module| module.folder == folder) {
+            continue;
+        }
+        let is_application = || {
+            let main = pattern!(r"@SpringBootApplication|Micronaut\.run");
+            let sources = folder.join("src/main");
+            sources.is_dir()
+                && (files::read(&file).contains("io.quarkus") || main.is_match(&files::sources(&sources)))
+        };
+        let toolchain = match files::name(&file) {
+            _ if is_tool.is_match(&files::relative(root, folder)) => None,
+            name if let Some((_, toolchain)) = JAVA_BUILDS.iter().find(|(own, _)| *own == name) => {
+                is_application().then_some(*toolchain)
+            }
+            _ if files::extension(&file) == "go" => {
+                pattern!(r"(?m)^func main\(\)").is_match(&files::read(&file)).then_some(Toolchain::Go)
+            }
+            "package.json" => {
+                let text = files::read(&file);
+                (pattern!(r#""start"\s*:"#).is_match(&text) && !text.contains("\"workspaces\""))
+                    .then_some(Toolchain::Other)
+            }
+            "manage.py" | "config.ru" | "artisan" => Some(Toolchain::Other),
+            "main.py" => project_in(folder).map(|_| Toolchain::Other),
+            _ => None,
+        };
+        modules.extend(toolchain.map(|toolchain| Module { toolchain, folder: folder.to_owned() }));
+    }
+    modules
+}
+
+/// The project whose marker is in this very folder.
+pub(super) fn project_in(folder: &Path) -> Option<Project> {
+    Project::of(&folder.join("interleave.toml"))
+        .filter(|project| folder.canonicalize().is_ok_and(|own| own == project.folder))
+}
+
+/// None if the container runs a program of others.
+fn module_of(container: &Container, modules: &[Module]) -> Option<Module> {
+    if let Some(folder) = go_package(container) {
+        return Some(Module { toolchain: Toolchain::Go, folder });
+    }
+    let is_compiled =
+        |marker: &str| marker == "go.mod" || JAVA_BUILDS.iter().any(|(name, _)| *name == marker);
+    let is_script = |folder: &PathBuf| project_in(folder).is_some_and(|project| !is_compiled(project.marker));
+    let runs_java = container.words().iter().any(|word| word.contains("java"));
+    if let Some(folder) = container.local(".").filter(|folder| !runs_java && is_script(folder)) {
+        return Some(Module { toolchain: Toolchain::Other, folder });
+    }
+    let image = container.image_name();
+    let is_named = |module: &&Module| {
+        let names = [container.name.as_str(), image.rsplit('/').next().unwrap_or_default()];
+        names.map(stem).contains(&stem(module.name()))
+    };
+    let Some(build) = &container.build else { return modules.iter().find(is_named).cloned() };
+    let inside = Vec::from_iter(modules.iter().filter(|module| module.folder.starts_with(&build.context)));
+    let mentions = container.built.copies.iter().map(|(local, _)| local.to_string_lossy().into_owned());
+    let mentions = Vec::from_iter(mentions.chain(container.words()).chain(build.arguments.values().cloned()));
+    let is_mentioned = |module: &&Module| {
+        mentions.iter().any(|text| text.split(['/', ' ', ':']).any(|part| part == module.name()))
+    };
+    let only = |found: Vec<&Module>| if let [module] = found[..] { Some(module.clone()) } else { None };
+    let tests: [&dyn Fn(&&Module) -> bool; 4] =
+        [&|module| module.folder == files::parent(&container.dockerfile), &is_named, &is_mentioned, &|_| {
+            true
+        }];
+    let found = tests.iter().find_map(|test| only(inside.iter().copied().filter(test).collect()));
+    found.or_else(|| Some(Module { toolchain: Toolchain::Other, folder: build.context.clone() }))
+}
+
+/// The package that its Dockerfile builds, or its command runs.
+fn go_package(container: &Container) -> Option<PathBuf> {
+    let words = container.words().join(" ");
+    let own = (
+        container.workdir.as_ref().map_or_else(|| container.built.workdir.clone(), PathBuf::from),
+        words.clone(),
+    );
+    let mut packages = Vec::new();
+    for (workdir, line) in container.built.runs.iter().chain([&own]) {
+        let mut workdir = Path::new("/").join(workdir);
+        for step in line.split(['&', ';']).filter_map(shlex::split) {
+            if let [first, folder] = &step[..]
+                && first == "cd"
+            {
+                workdir = files::join(&workdir, folder);
+            }
+            let Some(at) =
+                step.windows(2).position(|pair| pair[0] == "go" && ["build", "run"].contains(&&*pair[1]))
+            else {
+                continue;
+            };
+            let output = step.iter().skip_while(|word| *word != "-o").nth(1);
+            let named = step[at + 2..].iter().filter(|word| Some(*word) != output && !word.starts_with('-'));
+            let local = |word: &str| {
+                container
+                    .local(files::join(&workdir, word.trim_end_matches("*.go")))
+                    .filter(|path| path.exists())
+            };
+            let Some(path) = named.map(String::as_str).chain(["."]).find_map(local) else { continue };
+            let folder = if path.is_file() { files::parent(&path).to_owned() } else { path };
+            let program = output.map_or(files::name(&folder), |output| files::name(Path::new(output)));
+            packages.push((words.split([' ', '/']).any(|word| word == program), folder));
+        }
+    }
+    packages.retain(|(_, folder)| files::below(folder, 1).any(|file| files::extension(&file) == "go"));
+    packages.iter().find(|(is_started, _)| *is_started).or(packages.first()).map(|(_, folder)| folder.clone())
+}
+
+/// What `orders-db` and `order_service` have in common.
+pub(super) fn stem(name: &str) -> String {
+    let general =
+        ["service", "svc", "api", "app", "server", "db", "database", "postgres", "postgresql", "pg"];
+    let name = name.to_lowercase();
+    let words = name.split(['-', '_', '.']).filter(|word| !general.contains(word));
+    let stem = String::from_iter(words.map(|word| word.trim_end_matches("db").trim_end_matches('s')));
+    if stem.is_empty() { name } else { stem }
+}

@@ -1,0 +1,177 @@
+//! Writes the test file of a system.
+
+use std::path::Path;
+
+use engine::script::text::one_line;
+
+use super::MIGRATION_WARNING;
+use super::commands::BINARIES;
+use super::env::{self, NO_SECRET};
+use super::files::{self, pattern, quoted};
+use super::system::{Capture, Process, Store, System};
+use super::tables::Sql;
+use crate::cli::sanitize;
+
+/// A JVM on a busy machine.
+const SLOW_START_SECONDS: usize = 120;
+
+/// `name` is the test file's, and `from` its folder.
+pub(super) fn text(system: &System, name: &str, from: &Path) -> String {
+    let head = [
+        comment(&format!(
+            "A test of the system in {}. Change the request and the invariant, and run:",
+            system.sources.join(" and ")
+        )),
+        "#".into(),
+        comment(&format!("  interleave test {name} --engine postgres=temporary")),
+        "#".into(),
+        comment("The programs run without containers. The test brings its own databases and brokers."),
+    ];
+    let mut blocks = vec![head.join("\n")];
+    blocks.push(Vec::from_iter(system.notes.iter().map(|note| comment(note))).join("\n"));
+    blocks.push(
+        r#"# faults = ["crash", "lost-response"]  # each is tried at every step; also "lost-call""#.into(),
+    );
+    blocks.extend(system.databases.iter().map(|store| database(store, from)));
+    blocks.push(setup(&system.builds));
+    let (services, workers): (Vec<_>, Vec<_>) =
+        system.processes.iter().partition(|process| process.serves_http);
+    blocks.extend(services.iter().chain(&workers).map(|one| process(one)));
+    blocks.extend(system.captures.iter().map(capture));
+    blocks.push(match services.iter().find(|service| service.is_enabled) {
+        Some(service) => format!(
+            "# Sessions run at the same time. A [[setup.request]] has the same keys, and runs once before them.\n\
+             [[session]]\nname = \"client\"\ncopies = 2\n\n\
+             [[session.request]]\nservice = {}\npath = \"/orders\"\njson = {{ product = 1 }}",
+            string(&service.name)
+        ),
+        None => "# [[message]]\n# topic = \"orders\"  # or a queue\n# json = { id = 1 }".into(),
+    });
+    let table = |store: Option<&Store>, table| {
+        store.map_or(String::new(), |store| format!("{}.", store.name)) + table
+    };
+    blocks.push(format!(
+        "# It must return true after every run. DATABASE.table reads the final rows of that database.\n\
+         [[invariant]]\nname = \"every order is paid once\"\n\
+         sql = \"select (select count(*) from {}) = (select count(*) from {})\"",
+        table(system.databases.first(), "orders"),
+        table(system.databases.last(), "payments"),
+    ));
+    blocks.retain(|block| !block.is_empty());
+    blocks.join("\n\n") + "\n"
+}
+
+fn database(store: &Store, from: &Path) -> String {
+    let mut lines = vec!["[[database]]".to_owned(), format!("name = {}", string(&store.name))];
+    let file = |sql: &Sql| {
+        let (Sql::File(file) | Sql::Part(file, _)) = sql;
+        files::relative(from, file)
+    };
+    let are_whole = store.sql.iter().all(|sql| matches!(sql, Sql::File(_)));
+    let options = store.sql.iter().map(|sql| format!(" \\\n  -f {}", quoted(&file(sql))));
+    let psql = format!("psql -qX -v ON_ERROR_STOP=1{}", String::from_iter(options));
+    // `command` runs before `sql_file` and `sql`, and a migration may need what the init scripts make.
+    let uses_psql = are_whole && store.sql.len() > usize::from(store.migrate.is_none());
+    let migrate = store.migrate.as_ref().filter(|_| !store.is_doubtful);
+    let commands = Vec::from_iter(uses_psql.then_some(&psql).into_iter().chain(migrate).map(String::as_str));
+    if !commands.is_empty() {
+        lines.push(format!("command = {}", string(&commands.join(" &&\n"))));
+    }
+    if let Some(command) = store.migrate.as_ref().filter(|_| store.is_doubtful) {
+        lines.extend([MIGRATION_WARNING.into(), comment(&format!("command = {}", string(command)))]);
+    }
+    match &store.sql[..] {
+        _ if uses_psql => {}
+        [] if store.migrate.is_some() => {}
+        [] => lines.push(
+            "# sql_file = \"schema.sql\"  # or a command, unless its programs create their tables".into(),
+        ),
+        [whole @ Sql::File(_)] => lines.push(format!("sql_file = {}", string(&file(whole)))),
+        parts => {
+            let texts =
+                parts.iter().map(|sql| format!("-- From {}\n{}\n", one_line(&file(sql)), sql.text().trim()));
+            lines.push(format!("sql = {}", string(&String::from_iter(texts))));
+        }
+    }
+    lines.join("\n")
+}
+
+fn setup(builds: &[String]) -> String {
+    let commands = match builds {
+        [] => return String::new(),
+        [only] => only.clone(),
+        _ => Vec::from_iter(
+            builds
+                .iter()
+                .map(|build| if build.starts_with("cd ") { format!("({build})") } else { build.clone() }),
+        )
+        .join(" &&\n"),
+    };
+    let hint =
+        if commands.contains(BINARIES) { format!(" Have Git ignore {BINARIES}.") } else { String::new() };
+    format!("# It builds the programs, once for each test.{hint}\n[setup]\ncommand = {}", string(&commands))
+}
+
+fn process(process: &Process) -> String {
+    let mut lines = Vec::from_iter(process.notes.iter().map(|note| comment(note)));
+    lines.push(if process.serves_http { "[[service]]" } else { "[[worker]]" }.into());
+    lines.push(format!("name = {}", string(&process.name)));
+    lines.push(format!("command = {}", string(&process.command)));
+    lines.push(format!("database = {}", process.database.as_deref().map_or_else(|| "false".into(), string)));
+    lines.extend(process.is_slow_to_start.then(|| format!("start_seconds = {SLOW_START_SECONDS}")));
+    let is_given = |name: &str, value: &str| {
+        matches!((name, value), ("PORT", "{{port}}") | ("DATABASE_URL", "{{database_url}}"))
+    };
+    for (name, value) in process.env.iter().filter(|(name, value)| !name.is_empty() && !is_given(name, value))
+    {
+        let line = format!("env.{} = {}", key(name), string(value));
+        let own_braces = pattern!(r"\{\{\s*([\w-]+)\s*\}\}").captures_iter(value).any(|parts| {
+            !pattern!(r"^((database|redis|amqp|kafka|sqs)_\w+|port|outside|schema_registry)$")
+                .is_match(&parts[1])
+        });
+        lines.push(match env::unset_in(value) {
+            Some(unset) => comment(&format!("{line}  # no file sets {unset}")),
+            None if own_braces => {
+                comment(&format!("{line}  # a test would take its braces for a placeholder"))
+            }
+            None if value.contains(NO_SECRET) => format!("{line}  # your own value is not copied"),
+            None => line,
+        });
+    }
+    let text = lines.join("\n");
+    if process.is_enabled { text } else { Vec::from_iter(text.lines().map(comment)).join("\n") }
+}
+
+fn capture(capture: &Capture) -> String {
+    let head = comment(&format!("It stands in for Debezium, and comes from {}.", capture.source));
+    let keys = String::from_iter(capture.keys.iter().map(|(key, value)| format!("\n{key} = {value}")));
+    format!(
+        "{head}\n[[cdc]]\ndatabase = {}\ntable = {}{keys}",
+        string(&capture.database),
+        string(&capture.table)
+    )
+}
+
+fn comment(text: &str) -> String {
+    format!("# {}", sanitize(text).replace('\n', " "))
+}
+
+pub(super) fn string(text: &str) -> String {
+    let text = sanitize(text);
+    if text.contains('\n') && !text.contains("'''") {
+        return format!("'''\n{text}'''");
+    }
+    if text.contains(['"', '\\']) && !text.contains(['\'', '\n']) {
+        return format!("'{text}'");
+    }
+    // A string of JSON is one of TOML too.
+    serde_json::Value::from(text).to_string()
+}
+
+pub(super) fn key(name: &str) -> String {
+    if pattern!(r"^[A-Za-z0-9_-]+$").is_match(name) {
+        name.to_owned()
+    } else {
+        serde_json::Value::from(sanitize(name)).to_string()
+    }
+}

@@ -1,0 +1,372 @@
+use std::fs;
+
+use service::TestFile;
+
+use super::*;
+use crate::cli::test::init::render;
+
+type Files<'a> = &'a [(&'a str, &'a str)];
+
+const GO_MAIN: &str = "package main\nfunc main() { http.ListenAndServe(os.Getenv(\"PORT\"), nil) }";
+const NODE: &str = r#"{"scripts": {"start": "node a.js"}, "dependencies": {"pg": "8"}}"#;
+
+struct Written {
+    system: System,
+    text: String,
+}
+
+impl Written {
+    fn process(&self, name: &str) -> &Process {
+        self.system.processes.iter().find(|process| process.name == name).expect(&self.text)
+    }
+
+    fn env(&self, process: &str, name: &str) -> &str {
+        self.process(process).env.get(name).expect(&self.text)
+    }
+
+    fn databases(&self) -> Vec<&str> {
+        self.system.databases.iter().map(|store| &*store.name).collect()
+    }
+
+    fn assert_has(&self, parts: &[&str]) {
+        parts.iter().for_each(|part| assert!(self.text.contains(part), "{part}\n{}", self.text));
+    }
+}
+
+/// What it writes must be a test file. The error has its place.
+fn try_init(files: Files<'_>) -> Result<Option<Written>, String> {
+    let folder = tempfile::tempdir().unwrap();
+    let root = folder.path().canonicalize().unwrap();
+    for (name, text) in files {
+        fs::create_dir_all(files::parent(&root.join(name))).unwrap();
+        fs::write(root.join(name), text).unwrap();
+    }
+    let planned = plan(&Compose::find(&root, Some(&root)).unwrap(), &root);
+    let system = planned.map_err(|Problem(place, message)| format!("{}: {message}", place.shown(&root)))?;
+    Ok(system.map(|system| {
+        let text = render::text(&system, "a.toml", &root);
+        let read = |path: &Path| fs::read_to_string(path).map_err(|error| error.to_string());
+        assert_eq!(TestFile::parse(&text, &root, read).err(), None, "{text}");
+        Written { system, text }
+    }))
+}
+
+fn init(files: Files<'_>) -> Written {
+    try_init(files).unwrap().unwrap()
+}
+
+const SHOP: &str = r#"
+x-common: &common
+  KAFKA_BROKERS: kafka:9092,kafka:9093
+  LOG_LEVEL: ${LOG_LEVEL:-info}
+services:
+  db:
+    image: postgres:17-alpine
+    command: [
+      "postgres", "-c", "wal_level=logical"
+    ]
+    volumes: ["./init.sql:/docker-entrypoint-initdb.d/1.sql:ro"]
+  kafka: { image: "apache/kafka:4.0.0" }
+  registry: { image: confluentinc/cp-schema-registry }
+  mail: { image: axllent/mailpit }
+  orders:
+    build: { context: ., dockerfile: Dockerfile, args: [PROGRAM=orders] }
+    ports: ["127.0.0.1:80:8080/tcp"]
+    environment:
+      <<: *common
+      LOG_LEVEL: debug
+      HTTP_ADDR: ":8080"
+      DSN: host=db user=shop password=shop dbname=orders
+      STOCK_URL: http://warehouse:3000/v1
+      MAIL_URL: http://mail:8025/send
+      REGISTRY: http://registry:8081
+  billing:
+    build: { context: ., args: { PROGRAM: billing } }
+    env_file: billing.env
+    environment:
+      - DB_HOST=db
+      - DB_NAME=billing
+      - REPORTS=postgres://a:b@db/orders?sslmode=require&application_name=r
+      - REGION=${REGION}
+  stock:
+    build: ./stock
+    container_name: warehouse
+    environment: *common
+"#;
+
+fn shop(compose: &str) -> Written {
+    let dockerfile = "FROM golang:1.25 AS build\nARG PROGRAM\nWORKDIR /src\nCOPY . .\n\
+        RUN CGO_ENABLED=0 \\\n  go build -ldflags '-s -w' -o /out ./cmd/${PROGRAM}\n\
+        FROM scratch\nCOPY --from=build /out /app\nENTRYPOINT [\"/app\", \"--verbose\"]";
+    init(&[
+        ("compose.yaml", compose),
+        ("Dockerfile", dockerfile),
+        ("go.mod", "module shop"),
+        ("cmd/orders/main.go", GO_MAIN),
+        ("cmd/billing/main.go", "package main\nfunc main() {}"),
+        (
+            "billing.env",
+            "export DB_USER=shop # ours\r\nDB_NAME=other\r\nSTRIPE_KEY=\"sk_live_1234\"\r\nHOOK=https://a:hunter2@example.com",
+        ),
+        ("stock/package.json", r#"{"scripts": {"start": "node a.js"}}"#),
+        (
+            "init.sql",
+            "CREATE DATABASE orders;\ncreate database billing;\n\\c orders\ncreate table purchase (id int);\nGRANT ALL\n ON purchase TO shop;\n\\connect billing\ncreate table charge (id int);",
+        ),
+    ])
+}
+
+#[test]
+fn each_program_gets_its_command_and_its_database() {
+    let shop = shop(SHOP);
+    assert_eq!(shop.databases(), ["orders", "billing"]);
+    let processes =
+        shop.system.processes.iter().map(|one| (&*one.command, one.serves_http, one.database.as_deref()));
+    let expected = [
+        (".interleave/orders --verbose", true, Some("orders")),
+        (".interleave/billing --verbose", false, Some("billing")),
+        ("cd stock && npm start", true, None),
+    ];
+    assert_eq!(Vec::from_iter(processes), expected);
+    assert_eq!(shop.system.builds[1], "go build -o .interleave/billing ./cmd/billing");
+    let sql = shop.system.databases.iter().map(|store| String::from_iter(store.sql.iter().map(Sql::text)));
+    assert_eq!(Vec::from_iter(sql), ["create table purchase (id int);", "create table charge (id int);"]);
+}
+
+#[test]
+fn addresses_become_placeholders() {
+    let shop = shop(SHOP);
+    let expected = [
+        ("orders", "KAFKA_BROKERS", "{{kafka_brokers}}"),
+        ("orders", "LOG_LEVEL", "debug"),
+        ("orders", "HTTP_ADDR", ":{{port}}"),
+        ("orders", "STOCK_URL", "{{service:stock}}/v1"),
+        ("orders", "MAIL_URL", "{{outside}}/send"),
+        ("orders", "REGISTRY", "{{schema_registry}}"),
+        (
+            "orders",
+            "DSN",
+            "port={{database_port}} host={{database_host}} user={{database_user}} password={{database_password}} dbname={{database_name}}",
+        ),
+        ("billing", "DB_PORT", "{{database_port}}"),
+        ("billing", "DB_USER", "{{database_user}}"),
+        (
+            "billing",
+            "REPORTS",
+            "postgres://{{database_user}}:{{database_password}}@{{database_host}}:{{database_port}}/orders?application_name=r",
+        ),
+        ("stock", "LOG_LEVEL", "info"),
+    ];
+    for (process, name, value) in expected {
+        assert_eq!(shop.env(process, name), value);
+    }
+    shop.assert_has(&["\n# env.REGION = "]);
+}
+
+#[test]
+fn secrets_of_env_files_are_not_copied() {
+    let shop = shop(SHOP);
+    assert_eq!(shop.env("billing", "STRIPE_KEY"), env::NO_SECRET);
+    assert!(!shop.text.contains("sk_live") && !shop.text.contains("hunter2"), "{}", shop.text);
+}
+
+#[test]
+fn a_file_from_windows_gives_the_same_test() {
+    assert_eq!(shop(&format!("\u{feff}{}", SHOP.replace('\n', "\r\n"))).text, shop(SHOP).text);
+}
+
+#[test]
+fn spring_modules_are_found_beside_a_compose_file_of_servers() {
+    let compose = "services:
+  orders-db: { image: debezium/postgres:16, ports: ['5432:5432'] }
+  stock-db: { image: debezium/postgres:16, ports: [{ target: 5432, published: 5433 }] }
+  connect: { image: 'quay.io/debezium/connect:3.0' }";
+    let orders = "server.port: 8081
+spring:
+  profiles.active: dev
+  datasource.url: jdbc:postgresql://localhost:5433/postgres
+stock.url: http://${STOCK_HOST:localhost}:8082
+---
+spring.config.activate.on-profile: dev
+spring.datasource.url: jdbc:postgresql://localhost/postgres?currentSchema=shop";
+    let stock = "server.port=8082\nspring.datasource.url=jdbc:postgresql://localhost:5433/postgres\n\
+        spring.kafka.properties.schema.registry.url=http://localhost:8085";
+    let register = r#"curl -d "{\"config\": {\"connector.class\": \"io.debezium.connector.postgresql.PostgresConnector\",
+  \"database.hostname\": \"orders-db\", \"table.include.list\": \"shop.events\",
+  \"transforms.box.type\": \"io.debezium.transforms.outbox.EventRouter\",
+  \"transforms.box.route.topic.replacement\": \"\${routedByValue}.v1\", \"transforms.box.route.by.field\": \"kind\",
+  \"transforms.box.table.fields.additional.placement\": \"type:header:eventType,at:envelope\",
+  \"transforms.box.table.expand.json.payload\": true}}"
+curl -d '{"connector.class": "io.debezium.connector.postgresql.PostgresConnector", "database.hostname": "stock-db"}'"#;
+    let system = init(&[
+        ("docker/docker-compose.yml", compose),
+        ("docker/register.sh", register),
+        ("pom.xml", "org.springframework.boot spring-boot-starter-web eureka-client"),
+        ("orders/pom.xml", ""),
+        ("orders/src/main/java/A.java", "@SpringBootApplication"),
+        ("orders/src/main/resources/application.yml", orders),
+        ("stock/build.gradle", ""),
+        ("stock/src/main/java/A.java", "@SpringBootApplication"),
+        ("stock/src/main/resources/application.properties", stock),
+        ("common/pom.xml", ""),
+        ("common/src/main/java/A.java", ""),
+    ]);
+    assert_eq!(system.databases(), ["orders_db", "stock_db"]);
+    assert_eq!(
+        system.system.builds,
+        ["mvn -q package -DskipTests", "cd stock && gradle -q --no-daemon assemble"]
+    );
+    assert!(system.env("orders", "SPRING_DATASOURCE_URL").ends_with("/{{database_name}}?currentSchema=shop"));
+    assert_eq!(system.env("orders", "STOCK_URL"), "{{service:stock}}");
+    assert_eq!(system.env("orders", "EUREKA_CLIENT_ENABLED"), "false");
+    assert_eq!(system.env("stock", "SERVER_PORT"), "{{port}}");
+    assert_eq!(system.env("stock", "SPRING_KAFKA_PROPERTIES_SCHEMA_REGISTRY_URL"), "{{schema_registry}}");
+    system.assert_has(&[
+        "[[cdc]]\ndatabase = \"orders_db\"\ntable = \"shop.events\"\ntopic = \"{{aggregatetype}}.v1\"\n\
+         type_column = \"kind\"\nexpand_json = true\nheaders = { eventType = \"type\" }\n",
+        "docker/register.sh, line 7 is left out",
+    ]);
+}
+
+#[test]
+fn django_migrates_once_and_runs_without_its_reloader() {
+    let base = "services:\n  app:\n    build: .\n    env_file: [{ path: .env, required: false }]";
+    let compose = "include: [servers.yml]
+services:
+  web:
+    extends: { file: site/base.yml, service: app }
+    command: python manage.py runserver 0.0.0.0:8000
+  tasks:
+    extends: { file: site/base.yml, service: app }
+    command: sh -c './wait-for-it.sh db:5432 -- celery -A site worker'
+  pages: { build: pages, ports: ['3000:3000'] }";
+    let system = init(&[
+        ("compose.yml", compose),
+        ("compose.override.yml", "services: { web: { ports: ['8000:8000'] } }"),
+        ("servers.yml", "services: { db: { image: postgres }, mq: { image: 'rabbitmq:4-management' } }"),
+        ("site/base.yml", base),
+        ("site/.env.example", "DATABASE_URL=postgres://a:b@db/shop\nMQ_HOST=mq\nCACHE=redis://cache/1"),
+        ("site/manage.py", ""),
+        (
+            "site/Dockerfile",
+            "FROM python\nWORKDIR /code\nCOPY . .\nENV PATH=/venv/bin\nENTRYPOINT [\"/code/start.sh\"]",
+        ),
+        (
+            "site/start.sh",
+            "#!/bin/sh\nuntil nc -z db 5432; do sleep 1; done\npython manage.py migrate --noinput\nexec \"$@\"",
+        ),
+        ("pages/package.json", r#"{"dependencies": {"react-dom": "19"}}"#),
+    ]);
+    assert_eq!(
+        system.system.databases[0].migrate.as_deref(),
+        Some("cd site && python3 manage.py migrate --noinput")
+    );
+    assert_eq!(
+        system.process("web").command,
+        "cd site && python3 manage.py runserver 127.0.0.1:{{port}} --noreload"
+    );
+    assert_eq!(system.process("tasks").command, "cd site && celery -A site worker");
+    assert_eq!(
+        (system.env("tasks", "MQ_PORT"), system.env("tasks", "CACHE")),
+        ("{{amqp_port}}", "{{redis_url}}/1")
+    );
+    assert!(
+        !system.process("tasks").serves_http
+            && !system.text.contains("env.PATH")
+            && system.system.processes.len() == 2
+    );
+}
+
+#[test]
+fn migrations_of_a_container_run_by_version_and_an_outbox_gets_its_cdc() {
+    let compose = "services:
+  db: { image: postgres, environment: { POSTGRES_USER: shop } }
+  connect: { image: debezium/connect }
+  flyway:
+    image: flyway/flyway
+    command: -url=jdbc:postgresql://db/shop migrate
+    volumes: [{ type: bind, source: ./sql, target: /flyway/sql }]
+  api: { build: ., depends_on: [db], expose: [3000] }";
+    let system = init(&[
+        ("compose.yml", compose),
+        ("package.json", NODE),
+        ("sql/V10__b.sql", "create table outbox_event ();"),
+        ("sql/V2__a.sql", ""),
+        ("sql/U2__a.sql", ""),
+    ]);
+    system.assert_has(&[
+        "-f sql/V2__a.sql \\\n  -f sql/V10__b.sql'''",
+        "database = \"shop\"\ntable = \"outbox_event\"",
+    ]);
+}
+
+#[test]
+fn a_cycle_of_calls_is_cut_and_a_ninth_service_is_commented_out() {
+    let service = |number: usize| {
+        format!(
+            "  s{number}: {{ build: ., ports: [80], environment: [NEXT=http://s{}] }}\n",
+            (number + 1) % 2
+        )
+    };
+    let compose = format!("services:\n{}", String::from_iter((0..9).map(service)));
+    let system = init(&[("compose.yml", &compose), ("package.json", NODE)]);
+    assert_eq!((system.env("s0", "NEXT"), system.env("s1", "NEXT")), ("{{service:s1}}", "{{outside}}"));
+    system.assert_has(&["\n# [[service]]\n# name = \"s8\""]);
+}
+
+#[test]
+fn the_servers_of_one_program_leave_it_to_the_template() {
+    let files = [("compose.yml", "services: { db: { image: postgres } }"), ("package.json", NODE)];
+    assert!(try_init(&files).unwrap().is_none());
+}
+
+#[test]
+fn what_is_not_supported_is_named_with_its_place() {
+    let compose = "services:\n  api: { build: . }\n  documents:\n    image: mongo:8";
+    let notes = |go_mod: &str, code: &str| {
+        let main = format!("{GO_MAIN}\n{code}");
+        let notes = init(&[("compose.yml", compose), ("go.mod", go_mod), ("main.go", &main)]).system.notes;
+        Vec::from_iter(
+            notes.iter().map(|note| note.split(':').next().unwrap().replace(" is not supported", "")),
+        )
+    };
+    let all = ["MongoDB (compose.yml, line 3)", "MySQL (go.mod, line 2)", "gRPC (main.go, line 3)"];
+    assert_eq!(
+        notes("google.golang.org/grpc v1\ngithub.com/go-sql-driver/mysql v1", "grpc.NewServer()"),
+        all
+    );
+    assert_eq!(
+        notes("google.golang.org/grpc v1\ngithub.com/go-sql-driver/mysql v1 // indirect", ""),
+        all[..1]
+    );
+}
+
+#[test]
+fn a_compose_file_that_cannot_be_used_gets_its_line() {
+    let doubling = (1..30).map(|level| format!("a{level}: &a{level} [*a{0}, *a{0}]\n", level - 1));
+    let huge = format!("a0: &a0 x\n{}", String::from_iter(doubling));
+    let cases = [
+        ("services:\n  a:\n    image: a\n   ports: []", 4, "not YAML"),
+        ("services:\n  a:\n    <<: *missing", 3, "not YAML"),
+        ("services:\n  a: { image: a }\n  a: { image: b }", 3, "line 2 too"),
+        ("", 1, "no containers"),
+        ("version: '3'\nservices:\n  - a", 2, "not a map"),
+        ("services:\n  a:\n  image: a", 2, "no keys"),
+        ("services:\n  a:\n    ports: [80]", 2, "neither `image` nor `build`"),
+        ("services:\n  a:\n    build: ./gone", 3, "gone does not exist"),
+        ("services:\n  a:\n    image: a\n    environment:\n      - A: b", 5, "no variable"),
+        ("services:\n  a:\n    image: a\n    command: echo \"a", 4, "quote"),
+        ("services:\n  a:\n    extends: b", 3, "no service \"b\""),
+        ("services:\n  a:\n    extends: a", 3, "circle"),
+        ("include: [compose.yml]", 1, "circle"),
+        ("include:\n  - gone.yml", 2, "no file"),
+        (&huge, 17, "smaller file"),
+    ];
+    for (compose, line, cause) in cases {
+        let error = try_init(&[("compose.yml", compose)]).err().expect(compose);
+        assert!(
+            error.starts_with(&format!("compose.yml, line {line}: ")) && error.contains(cause),
+            "{error}"
+        );
+    }
+}
