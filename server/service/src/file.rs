@@ -78,6 +78,8 @@ pub struct Parts {
     pub databases: Vec<DeclaredDatabase>,
     pub cdc: Vec<Cdc>,
     pub workers: Vec<Worker>,
+    /// It has only a command, which runs before everything else.
+    pub build: Setup,
     pub setup: Setup,
     pub programs: Vec<Program>,
     pub sessions: Vec<Session>,
@@ -144,6 +146,11 @@ impl Parts {
         let values = self.launches().flat_map(|launch| &launch.env).map(|(_, value)| value);
         let texts = commands.map(|command| &command.text).chain(values);
         texts.flat_map(|text| template::names(text)).any(|name| name == placeholder)
+    }
+
+    /// Whether a broker is named by the placeholder for its address, such as `amqp_url`, or by that for its port.
+    pub fn names_broker(&self, placeholder: &str) -> bool {
+        self.names(placeholder) || self.names(&template::host_and_port_of(placeholder)[1])
     }
 
     /// Whether a session keeps cookies. The requests of the setup and of `[[after]]` then do so too.
@@ -242,6 +249,8 @@ pub struct Launch {
     pub database: Option<usize>,
     /// The file says that it uses none.
     pub has_no_database: bool,
+    /// The port that its code listens on, if it does not take ours.
+    pub fixed_port: Option<u16>,
 }
 
 impl Launch {

@@ -64,6 +64,9 @@ pub trait Policy {
     /// A datagram socket is asked about too, but is never redirected.
     fn decide(&self, peer: &Peer) -> Decision;
 
+    /// A port that the command's processes ask for, and the one on which they listen instead.
+    fn moved_port(&self) -> Option<(u16, u16)>;
+
     /// A connection for `destination` was redirected, and comes from `source`.
     fn note_redirect(&self, source: SocketAddr, destination: SocketAddr);
 

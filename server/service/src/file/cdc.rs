@@ -12,7 +12,7 @@ use super::template;
 use crate::limits::CAPTURED_TABLES_MAX;
 use crate::step::rows::TableInfo;
 
-const KEYS: [&str; 10] = [
+const KEYS: [&str; 11] = [
     "database",
     "table",
     "topic",
@@ -22,6 +22,7 @@ const KEYS: [&str; 10] = [
     "payload_column",
     "headers",
     "converter",
+    "key_converter",
     "expand_json",
 ];
 const CONVERTERS: [&str; 3] = ["string", "json", "json-with-schema"];
@@ -42,6 +43,7 @@ pub struct Cdc {
     /// Each with its column. The first is `id`.
     pub headers: Vec<(String, String)>,
     pub converter: Converter,
+    pub key_converter: Converter,
     /// A converter for JSON writes the payload as a value, and not as a string.
     pub expands_json: bool,
 }
@@ -94,6 +96,7 @@ fn one(table: &Table<'_>, declared: &Declared) -> Result<Cdc, ScriptError> {
     let header = |value: &Value<'_>| Ok((value.key.to_owned(), value.located()?.text));
     let placeholder = |column: &str| format!("{{{{{column}}}}}");
     let topic = text("topic", &format!("outbox.event.{}", placeholder(TYPE_COLUMN)))?;
+    let of_payload = table.get("converter").map_or(Ok(Converter::String), |value| converter(&value))?;
     Ok(Cdc {
         line: table.line(),
         database: declared.database(table)?.unwrap_or(0),
@@ -103,7 +106,8 @@ fn one(table: &Table<'_>, declared: &Declared) -> Result<Cdc, ScriptError> {
         payload_column: text("payload_column", "payload")?,
         headers: [vec![("id".into(), text("id_column", "id")?)], each(&table.pairs("headers")?, header)?]
             .concat(),
-        converter: table.get("converter").map_or(Ok(Converter::String), |value| converter(&value))?,
+        converter: of_payload,
+        key_converter: table.get("key_converter").map_or(Ok(of_payload), |value| converter(&value))?,
         expands_json: table.flag("expand_json")?,
     })
 }

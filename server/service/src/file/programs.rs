@@ -13,7 +13,8 @@ use super::{DeclaredDatabase, Launch, Located, Parts, Read, Service, Worker, err
 use crate::limits::{DATABASES_MAX, SERVICE_PROCESSES_MAX, SERVICES_MAX, SESSIONS_MAX};
 
 const START_SECONDS: usize = 30;
-const SERVICE_KEYS: [&str; 7] = ["name", "command", "env", "ready", "processes", "start_seconds", "database"];
+const SERVICE_KEYS: [&str; 8] =
+    ["name", "command", "env", "port", "ready", "processes", "start_seconds", "database"];
 const DATABASE_KEYS: [&str; 5] = ["name", "command", "sql_file", "sql", "cache"];
 /// That of a `[service]` without one.
 const SERVICE_NAME: &str = "service";
@@ -88,6 +89,7 @@ impl Declared {
             start_timeout: Duration::from_secs(start_seconds as u64),
             database: self.database(table)?.or(self.databases.iter().position(|known| known == name)),
             has_no_database: table.get("database").is_some_and(|value| value.is_false()),
+            fixed_port: table.number("port", 1..=u16::MAX.into())?.map(|port| port as u16),
         })
     }
 }
@@ -184,7 +186,7 @@ pub fn count_processes(file: &mut Parts) -> Result<(), ScriptError> {
 }
 
 pub fn workers(top: &Top<'_>, declared: &Declared, names: &mut Names) -> Result<Vec<Worker>, ScriptError> {
-    let keys = ["name", "command", "env", "copies", "reaper", "start_seconds", "database"];
+    let keys = ["name", "command", "env", "copies", "reaper", "port", "start_seconds", "database"];
     let mut workers = Vec::new();
     for table in top.list("worker", "[[worker]]", &keys)? {
         let copies = table.number("copies", 1..=SESSIONS_MAX)?.unwrap_or(1);

@@ -83,6 +83,14 @@ fn parts(top: &Top<'_>, folder: &Path, read: Read<'_>) -> Result<Parts, ScriptEr
         services,
         databases: programs::databases(top, &declared, read)?,
         cdc: cdc::all(top, &declared)?,
+        build: Setup {
+            folder: top.having("build").folder().to_owned(),
+            command: top
+                .get("build")
+                .map(|value| template::check(&value, &[]).and(value.located()))
+                .transpose()?,
+            ..Setup::default()
+        },
         workers,
         setup,
         programs,

@@ -12,8 +12,9 @@ use toml::de::{DeTable, DeValue};
 use super::{Located, error_at};
 
 /// The keys that belong before the first table.
-pub const TOP_KEYS: [&str; 9] = [
+pub const TOP_KEYS: [&str; 10] = [
     "extends",
+    "build",
     "faults",
     "preemptions",
     "assume",

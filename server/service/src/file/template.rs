@@ -9,7 +9,7 @@ use serde_json::Value as Json;
 use super::table::{Value, suggest};
 
 /// The names that `command` and `env` may use.
-pub const PROCESS_NAMES: [&str; 15] = [
+pub const PROCESS_NAMES: [&str; 19] = [
     "database_url",
     "port",
     "outside",
@@ -22,7 +22,11 @@ pub const PROCESS_NAMES: [&str; 15] = [
     "redis_host",
     "redis_port",
     "amqp_url",
+    "amqp_host",
+    "amqp_port",
     "kafka_brokers",
+    "kafka_host",
+    "kafka_port",
     "sqs_url",
     "schema_registry",
 ];
@@ -36,6 +40,12 @@ pub type Variables = BTreeMap<String, Json>;
 
 pub fn is_name(text: &str) -> bool {
     !text.is_empty() && text.chars().all(|letter| letter.is_ascii_alphanumeric() || "_-".contains(letter))
+}
+
+/// The placeholders for the parts of a server's address, from that for the whole.
+pub fn host_and_port_of(placeholder: &str) -> [String; 2] {
+    let server = placeholder.split('_').next().unwrap_or_default();
+    [format!("{server}_host"), format!("{server}_port")]
 }
 
 /// The placeholders for the URL of a service, and for its port.

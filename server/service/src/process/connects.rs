@@ -40,7 +40,7 @@ fn probe() -> Result<(), String> {
     let mut command = std::process::Command::new("/bin/sh");
     command.args(["-c", "read -r _"]).stdin(Stdio::piped());
     let (listener, mut child) =
-        filtered(|| command.spawn()).map_err(|error| format!("seccomp cannot be used: {error}"))?;
+        filtered(false, || command.spawn()).map_err(|error| format!("seccomp cannot be used: {error}"))?;
     let memory = File::open(format!("/proc/{}/mem", child.id()));
     let can_redirect = copy_of(child.id(), 0).is_ok() || listener.can_replace_sockets();
     // That closes its input first.
@@ -50,10 +50,13 @@ fn probe() -> Result<(), String> {
 }
 
 /// Calls `spawn` on a thread of its own, since a filter cannot be removed.
-fn filtered<T: Send>(spawn: impl FnOnce() -> io::Result<T> + Send) -> io::Result<(Listener, T)> {
+fn filtered<T: Send>(
+    reports_bind: bool,
+    spawn: impl FnOnce() -> io::Result<T> + Send,
+) -> io::Result<(Listener, T)> {
     std::thread::scope(|scope| {
-        let thread =
-            std::thread::Builder::new().spawn_scoped(scope, || Ok((Listener::install()?, spawn()?)))?;
+        let thread = std::thread::Builder::new()
+            .spawn_scoped(scope, || Ok((Listener::install(reports_bind)?, spawn()?)))?;
         thread.join().map_err(|_| io::Error::other("the thread that starts it has failed"))?
     })
 }
@@ -61,7 +64,7 @@ fn filtered<T: Send>(spawn: impl FnOnce() -> io::Result<T> + Send) -> io::Result
 /// The policy applies until the command's last process has ended, or the policy's token is cancelled.
 pub fn spawn(command: &mut Command, policy: Rc<dyn Policy>) -> io::Result<Child> {
     let runtime = tokio::runtime::Handle::current();
-    let (listener, child) = filtered(|| {
+    let (listener, child) = filtered(policy.moved_port().is_some(), || {
         let _context = runtime.enter();
         command.spawn()
     })?;
@@ -98,6 +101,9 @@ fn decide(listener: &Listener, call: &Call, policy: &dyn Policy) -> io::Result<A
         return Ok(Answer::Fail(libc::EFAULT));
     }
     let Some(peer) = peer_of(&bytes, call.thread) else { return Ok(Answer::Continue) };
+    if call.is_bind {
+        return move_port(listener, call, family_of(&bytes) == Some(libc::AF_INET6), &peer, policy);
+    }
     let decision = policy.decide(&peer);
     debug!(%peer, ?decision, "connection decided");
     let descriptor = PathBuf::from(format!("/proc/{}/fd/{}", call.thread, call.socket));
@@ -122,6 +128,33 @@ fn decide(listener: &Listener, call: &Call, policy: &dyn Policy) -> io::Result<A
         policy.note_redirect(source, destination);
     }
     Ok(answer)
+}
+
+/// Binds the process's socket to the policy's port, if it asks for the one that is moved.
+fn move_port(
+    listener: &Listener,
+    call: &Call,
+    is_v6: bool,
+    asked: &Peer,
+    policy: &dyn Policy,
+) -> io::Result<Answer> {
+    let descriptor = PathBuf::from(format!("/proc/{}/fd/{}", call.thread, call.socket));
+    let address = match (asked, policy.moved_port()) {
+        (Peer::Tcp(asked), Some((from, to))) if asked.port() == from && may_be_tcp(&descriptor) => {
+            match asked.ip() {
+                IpAddr::V4(ip) if is_v6 => SocketAddr::from((ip.to_ipv6_mapped(), to)),
+                ip => SocketAddr::new(ip, to),
+            }
+        }
+        _ => return Ok(Answer::Continue),
+    };
+    let copy = copy_of(call.thread, call.socket).ok().filter(|_| listener.is_waiting(call));
+    let socket = copy.map_or_else(|| replacement(listener, call, is_v6), Ok)?;
+    Ok(socket
+        .bind(&address.into())
+        .err()
+        .and_then(|error| error.raw_os_error())
+        .map_or(Answer::Succeed, Answer::Fail))
 }
 
 fn family_of(address: &[u8]) -> Option<i32> {

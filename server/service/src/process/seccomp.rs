@@ -17,10 +17,11 @@ const ARCHITECTURE: u32 = if cfg!(target_arch = "x86_64") { 0xc000_003e } else {
 /// Receives the calls of the processes under one filter. Once it is closed, each of them fails with ENOSYS.
 pub struct Listener(OwnedFd);
 
-/// A `connect` that waits for its answer.
+/// A `connect` or a `bind` that waits for its answer.
 #[derive(Clone, Copy)]
 pub struct Call {
     id: u64,
+    pub is_bind: bool,
     pub thread: u32,
     pub socket: RawFd,
     /// Where the address lies in the thread's memory.
@@ -39,26 +40,29 @@ fn checked(result: impl Into<c_long>) -> io::Result<c_long> {
     Some(result.into()).filter(|result| *result >= 0).ok_or_else(io::Error::last_os_error)
 }
 
-/// Reports `connect`. It also denies io_uring, which connects without that call; its users then fall back to epoll.
-fn program() -> [sock_filter; 8] {
+/// Reports `connect`, and `bind` if asked to. It also denies io_uring, which connects without that call; its users then
+/// fall back to epoll.
+fn program(reports_bind: bool) -> [sock_filter; 10] {
     let instruction = |code: u32, k: u32, jt: u8, jf: u8| sock_filter { code: code as u16, jt, jf, k };
     let load = |offset: usize| instruction(libc::BPF_LD | libc::BPF_W | libc::BPF_ABS, offset as u32, 0, 0);
     let skip_unless = |value: u32, count: u8| instruction(libc::BPF_JMP | libc::BPF_JEQ, value, 0, count);
     let end = |action: u32| instruction(libc::BPF_RET, action, 0, 0);
     [
         load(offset_of!(seccomp_data, arch)),
-        skip_unless(ARCHITECTURE, 5),
+        skip_unless(ARCHITECTURE, 7),
         load(offset_of!(seccomp_data, nr)),
         skip_unless(libc::SYS_connect as u32, 1),
         end(libc::SECCOMP_RET_USER_NOTIF),
+        skip_unless(libc::SYS_bind as u32, 1),
+        end(if reports_bind { libc::SECCOMP_RET_USER_NOTIF } else { libc::SECCOMP_RET_ALLOW }),
         skip_unless(libc::SYS_io_uring_setup as u32, 1),
         end(libc::SECCOMP_RET_ERRNO | libc::ENOSYS as u32),
         end(libc::SECCOMP_RET_ALLOW),
     ]
 }
 
-fn set_filter(flags: c_ulong) -> io::Result<Listener> {
-    let mut instructions = program();
+fn set_filter(flags: c_ulong, reports_bind: bool) -> io::Result<Listener> {
+    let mut instructions = program(reports_bind);
     let program = libc::sock_fprog { len: instructions.len() as u16, filter: instructions.as_mut_ptr() };
     let flags = flags | libc::SECCOMP_FILTER_FLAG_NEW_LISTENER | libc::SECCOMP_FILTER_FLAG_SPEC_ALLOW;
     // SAFETY: the kernel copies the program, which outlives the call.
@@ -70,9 +74,12 @@ fn set_filter(flags: c_ulong) -> io::Result<Listener> {
 
 impl Listener {
     /// Puts the calling thread under the filter for good, and so every process that it starts. Other threads stay free.
-    pub fn install() -> io::Result<Self> {
+    pub fn install(reports_bind: bool) -> io::Result<Self> {
         // Before Linux 5.19, a signal may interrupt a call that we are answering.
-        let install = || set_filter(libc::SECCOMP_FILTER_FLAG_WAIT_KILLABLE_RECV).or_else(|_| set_filter(0));
+        let install = || {
+            set_filter(libc::SECCOMP_FILTER_FLAG_WAIT_KILLABLE_RECV, reports_bind)
+                .or_else(|_| set_filter(0, reports_bind))
+        };
         install().or_else(|_| {
             // Only an administrator may filter a process that can still gain privileges, as by sudo.
             let (on, unused): (c_ulong, c_ulong) = (1, 0);
@@ -107,6 +114,7 @@ impl Listener {
         let [socket, address, length, ..] = notification.data.args;
         Ok(Some(Call {
             id: notification.id,
+            is_bind: c_long::from(notification.data.nr) == libc::SYS_bind,
             thread: notification.pid,
             socket: socket as RawFd,
             address,
@@ -141,7 +149,7 @@ impl Listener {
 
     /// Whether the kernel has [`Self::replace_socket`]. It then looks for the call, and finds none.
     pub fn can_replace_sockets(&self) -> bool {
-        let none = Call { id: 0, thread: 0, socket: 0, address: 0, address_bytes: 0 };
+        let none = Call { id: 0, is_bind: false, thread: 0, socket: 0, address: 0, address_bytes: 0 };
         let result = self.replace_socket(&none, self.0.as_fd(), false);
         result.is_err_and(|error| error.kind() == io::ErrorKind::NotFound)
     }

@@ -20,7 +20,7 @@ const UNREAD_MAX: usize = 3;
 
 /// The stand-ins are always there, since a process may reach one by an address of its own.
 pub fn start(file: &Parts) -> Rc<Brokers> {
-    let named = PLACEHOLDERS.into_iter().filter(|(_, placeholder)| file.names(placeholder));
+    let named = PLACEHOLDERS.into_iter().filter(|(_, placeholder)| file.names_broker(placeholder));
     let of_messages = file.messages.iter().filter_map(|message| match message.destination {
         Destination::Topic { .. } => Some(Protocol::Kafka),
         Destination::Exchange { .. } => Some(Protocol::Amqp),

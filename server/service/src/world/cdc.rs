@@ -61,7 +61,7 @@ fn message(cdc: &Cdc, row: &Inserted) -> Draft {
         row.cells.iter().map(|(column, cell)| (column.clone(), cell.clone().unwrap_or_default().into()));
     let name = fill(&cdc.topic, &Variables::from_iter(variables));
     let mut draft = Draft::new(Address::Topic { name, partition: None }, Bytes::new());
-    draft.key = cell(&cdc.key_column).map(|key| convert(cdc.converter, key.into()));
+    draft.key = cell(&cdc.key_column).map(|key| convert(cdc.key_converter, key.into()));
     draft.headers =
         cdc.headers.iter().filter_map(|(name, column)| Some((name.clone(), cell(column)?.into()))).collect();
     draft.body = cell(&cdc.payload_column).map(|payload| {

@@ -202,6 +202,9 @@ impl World {
     async fn fill_databases(&mut self) -> Result<(), Failure> {
         let file = self.file.clone();
         let is_first = !std::mem::replace(&mut self.was_filled, true);
+        if is_first {
+            self.run_setup(0, &file.build).await?;
+        }
         for (place, (database, setup)) in file.setups().enumerate() {
             // Beside a `[[database]]`, `[setup]` finds tables, and a cached state needs an empty database.
             let is_empty = place == database && self.router.phase(0) == Phase::Stopped;
@@ -338,6 +341,7 @@ impl World {
             start_timeout: SETUP_TIMEOUT,
             database: Some(database),
             has_no_database: false,
+            fixed_port: None,
         };
         self.setup_line = command.line;
         self.spawn_as(process, &launch)?;

@@ -16,7 +16,7 @@ use super::redis::{self, Redis};
 use super::routes::Routes;
 use super::servers::Servers;
 use crate::file::cast::Cast;
-use crate::file::template::{Variables, addresses_of, fill};
+use crate::file::template::{Variables, addresses_of, fill, host_and_port_of};
 use crate::file::{Launch, Parts};
 use crate::process::environment::{Scratch, ServerKind};
 use crate::process::{Log, Members, Policy, Process};
@@ -33,6 +33,8 @@ const PORT_ATTEMPTS_MAX: usize = 100;
 /// The proxy takes any name.
 const USER: &str = "interleave";
 const HOST: &str = "127.0.0.1";
+const PORT_NEEDS_GUARD: &str =
+    "the key port works only where connections are guarded; have the program listen on PORT instead";
 
 /// What the listeners of all slots share.
 #[derive(Clone)]
@@ -54,7 +56,7 @@ impl Shared {
         let is_named = match kind {
             ServerKind::Postgres => true,
             ServerKind::Redis => redis::is_named(&self.file),
-            _ => self.file.names(kind.placeholder()),
+            _ => self.file.names_broker(kind.placeholder()),
         };
         is_named || self.guard.changes_variables() && self.guard.servers.has(kind)
     }
@@ -134,16 +136,15 @@ impl Slot {
         for (kind, port) in &self.server_ports {
             let address = match kind {
                 ServerKind::Postgres => continue,
-                ServerKind::Redis => {
-                    variables.insert("redis_host".into(), HOST.into());
-                    variables.insert("redis_port".into(), port.to_string().into());
-                    format!("redis://default:{redis_password}@{HOST}:{port}")
-                }
+                ServerKind::Redis => format!("redis://default:{redis_password}@{HOST}:{port}"),
                 ServerKind::Amqp => format!("amqp://guest:guest@{HOST}:{port}"),
                 ServerKind::Kafka => format!("{HOST}:{port}"),
                 ServerKind::Sqs => format!("http://{HOST}:{port}"),
             };
             variables.insert(kind.placeholder().into(), address.into());
+            variables.extend(
+                host_and_port_of(kind.placeholder()).into_iter().zip([HOST.into(), port.to_string().into()]),
+            );
         }
         for (placeholder, port, start) in &self.http_ports {
             variables.insert(placeholder.clone(), format!("{start}{port}").into());
@@ -195,6 +196,11 @@ impl Slot {
         let reporter = self.ports.reporter();
         let on_exit = async move { reporter.send(Event::Woken).await };
         let command = fill(&launch.command.text, &variables);
+        match &self.redirector {
+            Some(redirector) => redirector.moved_port.set(launch.fixed_port.zip(Some(self.address().port()))),
+            None if launch.fixed_port.is_some() => return Err(io::Error::other(PORT_NEEDS_GUARD)),
+            None => {}
+        }
         let policy = self.redirector.clone().map(|redirector| redirector as Rc<dyn Policy>);
         let process =
             Process::start(&command, &launch.folder, &env, &removed, policy, self.log.clone(), on_exit)?;

@@ -48,6 +48,8 @@ pub struct Redirector {
     relays: Rc<()>,
     /// Ends the supervision of the latest start.
     supervision: RefCell<CancellationToken>,
+    /// See [`Policy::moved_port`].
+    pub moved_port: Cell<Option<(u16, u16)>>,
 }
 
 fn kind_by_port(port: u16) -> Option<ServerKind> {
@@ -73,6 +75,7 @@ impl Redirector {
             destinations: RefCell::default(),
             relays: Rc::default(),
             supervision: RefCell::default(),
+            moved_port: Cell::default(),
         });
         let own = Rc::clone(&redirector);
         redirector
@@ -296,6 +299,10 @@ impl Policy for Redirector {
                 }
             },
         }
+    }
+
+    fn moved_port(&self) -> Option<(u16, u16)> {
+        self.moved_port.get()
     }
 
     fn note_redirect(&self, source: SocketAddr, destination: SocketAddr) {
