@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use super::container::{Container, Kind};
 use super::env::Env;
 use super::files::pattern;
-use super::programs::{self, Program};
+use super::programs::Program;
 
 const LOCAL_HOSTS: [&str; 4] = ["localhost", "127.0.0.1", "0.0.0.0", "host.docker.internal"];
 const LOGIN: &str = "{{database_user}}:{{database_password}}@";
@@ -49,8 +49,9 @@ enum Target<'a> {
 }
 
 impl Network<'_> {
-    pub fn wire(&self, settings: &Env, names: &Names<'_>) -> Wiring {
-        let mut rewriter = Rewriter { network: self, settings, names, wiring: Wiring::default() };
+    /// `own` is the program that has these settings.
+    pub fn wire(&self, own: Option<usize>, settings: &Env, names: &Names<'_>) -> Wiring {
+        let mut rewriter = Rewriter { network: self, own, settings, names, wiring: Wiring::default() };
         // The usual names come first, so that they decide which database is the program's own.
         let is_usual = |name: &str| pattern!(r"^(DATABASE_URL|SPRING_DATASOURCE_URL|DB_\w+)$").is_match(name);
         let (usual, others): (Vec<_>, Vec<_>) = settings.iter().partition(|(name, _)| is_usual(name));
@@ -114,13 +115,15 @@ impl Network<'_> {
 
 pub(super) fn default_database(server: &Container) -> String {
     let variables = server.variables();
-    let name =
-        ["POSTGRES_DB", "POSTGRESQL_DATABASE", "POSTGRES_USER"].iter().find_map(|name| variables.get(*name));
+    let name = ["POSTGRES_DB", "POSTGRESQL_DATABASE", "POSTGRES_USER"]
+        .iter()
+        .find_map(|name| variables.get(*name).filter(|value| !value.is_empty()));
     name.cloned().unwrap_or_else(|| "postgres".into())
 }
 
 struct Rewriter<'a> {
     network: &'a Network<'a>,
+    own: Option<usize>,
     settings: &'a Env,
     names: &'a Names<'a>,
     wiring: Wiring,
@@ -222,18 +225,22 @@ impl Rewriter<'_> {
         let port =
             own_port.or(self.settings.get(&port_name).map(String::as_str)).and_then(|port| port.parse().ok());
         let kind = match self.network.target(host, port) {
-            Some(Target::Server(server)) => server.kind(),
-            Some(Target::Program(_)) if programs::is_http_port(name) || LOCAL_HOSTS.contains(&host) => {
-                return None;
-            }
+            Some(Target::Server(server)) if server.kind() != Kind::Other => server.kind(),
+            Some(Target::Program(_)) if name.to_uppercase().contains("GRPC") => return None,
+            // Its own address to listen on would look the same.
+            Some(Target::Program(index)) if Some(index) == self.own => return None,
             Some(Target::Program(index)) => {
-                let other = &self.network.programs[index].name;
-                self.wiring.notes.push(format!(
-                    "{name} names {other} by its host. A test has only its URL, in {{{{service:NAME}}}}."
-                ));
-                return None;
+                self.wiring.calls.insert(index);
+                let port = (self.names.program)(index).replace("{{service:", "{{service_port:");
+                if !port.starts_with("{{service_port:") {
+                    return None;
+                } else if own_port.is_some() {
+                    return Some(format!("127.0.0.1:{port}"));
+                }
+                self.wiring.env.extend((!prefix.is_empty()).then_some((port_name, port)));
+                return Some("127.0.0.1".into());
             }
-            None => self.kind_by_name(name, port)?,
+            _ => self.kind_by_name(name, port)?,
         };
         let server = match kind {
             Kind::Postgres => "database",
@@ -262,7 +269,7 @@ impl Rewriter<'_> {
         Some(format!("{}{address}{}", &parts[1], &parts[4]))
     }
 
-    /// For a host that the compose file does not have.
+    /// For a host that the compose file does not have, or a proxy such as PgBouncer.
     fn kind_by_name(&self, name: &str, port: Option<u16>) -> Option<Kind> {
         let has_postgres = self.network.postgres_servers().next().is_some();
         let is_database =

@@ -85,8 +85,31 @@ impl Connector {
             .collect()
     }
 
+    /// Its own, or else that of Kafka Connect, which is JSON with a schema unless its container says otherwise.
+    fn converter(&self, part: &str, containers: &[Container]) -> &'static str {
+        let worker = containers.iter().find(|container| container.kind() == Kind::Debezium);
+        let worker = worker.map(Container::variables).unwrap_or_default();
+        let (class, schemas) = (format!("{part}.converter"), format!("{part}.converter.schemas.enable"));
+        let is_own = self.option(&class).is_some();
+        let option = |key: &str| {
+            let name = spring::variable_of(key);
+            let of_worker = worker.get(&format!("CONNECT_{name}")).or(worker.get(&name)).map(String::as_str);
+            if is_own { self.option(key) } else { of_worker }
+        };
+        match (option(&class), option(&schemas)) {
+            (Some(class), _) if !class.ends_with("JsonConverter") => "string",
+            (_, Some("false")) => "json",
+            _ => "json-with-schema",
+        }
+    }
+
+    /// Whether it writes Avro or Protobuf by a schema registry.
+    pub fn uses_registry(&self) -> bool {
+        self.options.keys().any(|name| name.starts_with("VALUE_CONVERTER_") && name.contains("REGISTRY"))
+    }
+
     /// The keys of `[[cdc]]` besides `database` and `table`, with their values in TOML. None without the outbox router.
-    pub fn keys(&self) -> Option<Vec<(&'static str, String)>> {
+    pub fn keys(&self, containers: &[Container]) -> Option<Vec<(&'static str, String)>> {
         let (name, _) = self.options.iter().find(|(_, value)| value.ends_with("outbox.EventRouter"))?;
         let option = |key: &str| self.option(&format!("{}{key}", name.trim_end_matches("TYPE")));
         let text = |value: &str| super::render::string(value);
@@ -94,6 +117,9 @@ impl Connector {
             .map(|topic| topic.replace("${routedByValue}", "{{aggregatetype}}"));
         let mut keys = Vec::from_iter(topic.map(|topic| ("topic", text(&topic))));
         keys.extend(COLUMNS.iter().filter_map(|(name, key)| Some((*key, text(option(name)?)))));
+        let [of_key, of_payload] = ["key", "value"].map(|part| self.converter(part, containers));
+        keys.extend((of_payload != "string").then(|| ("converter", text(of_payload))));
+        keys.extend((of_key != of_payload).then(|| ("key_converter", text(of_key))));
         if option("table.expand.json.payload") == Some("true") {
             keys.push(("expand_json", "true".into()));
         }

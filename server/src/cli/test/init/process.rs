@@ -11,10 +11,17 @@ use super::{spring, variables};
 
 /// Where Spring Cloud looks for a service without a server for discovery.
 const INSTANCES: &str = "spring.cloud.discovery.client.simple.instances";
+/// What a build file mentions, and the variable for its port.
+const JAVA_PORTS: [(&str, &str); 3] = [
+    ("io.quarkus", "QUARKUS_HTTP_PORT"),
+    ("io.micronaut", "MICRONAUT_SERVER_PORT"),
+    ("springframework", "SERVER_PORT"),
+];
 
 /// The addresses in its settings, and the services that it finds by their names in Spring Cloud.
 pub(super) fn wire(program: &Program<'_>, network: &Network<'_>, names: &Names<'_>) -> Wiring {
-    let mut wiring = network.wire(&program.settings(), names);
+    let own = network.programs.iter().position(|other| std::ptr::eq(other, program));
+    let mut wiring = network.wire(own, &program.settings(), names);
     if !program.is_spring() || !pattern!("consul-discovery|eureka-client").is_match(&program.manifests) {
         return wiring;
     }
@@ -80,16 +87,17 @@ pub(super) fn plan(
         "./start-my-service".into()
     });
     let gets_port = env.values().chain([&command]).any(|text| text.contains("{{port}}"));
-    if serves_http && !gets_port && !pattern!(r#"["'.]PORT\b"#).is_match(&program.code) {
-        notes.push(
-            "It must listen on the port in PORT or {{port}}, and its code shows no variable for that.".into(),
-        );
+    let is_fixed = serves_http && !gets_port && !pattern!(r#"["'.]PORT\b"#).is_match(&program.code);
+    let fixed_port = program.port().filter(|_| is_fixed);
+    if is_fixed && fixed_port.is_none() {
+        notes.push("Unless it listens on PORT, add the key port with the one in its code.".into());
     }
     Process {
         name: String::new(),
         database: None,
         is_enabled: true,
         is_slow_to_start: program.is_java(),
+        fixed_port,
         serves_http,
         command,
         env,
@@ -129,9 +137,12 @@ fn ports(program: &Program<'_>, settings: &Env, addresses: &Env, serves_http: bo
         };
         env.insert(name.clone(), format!("{}{port}", parts.get(1).map_or("", |host| host.as_str())));
     }
-    if serves_http && program.is_spring() {
-        env.insert("SERVER_PORT".into(), "{{port}}".into());
-    }
+    let framework =
+        JAVA_PORTS.iter().find(|(group, _)| program.is_java() && program.manifests.contains(group));
+    env.extend(
+        framework
+            .map(|(_, name)| ((*name).to_owned(), if serves_http { "{{port}}" } else { "0" }.to_owned())),
+    );
     let read = pattern!(r#"(?:env\.|[Ee]nv\w*[(\[]["']|env:")([A-Z_]+_PORT)\b"#).captures_iter(&program.code);
     let unset = read
         .map(|parts| parts[1].to_owned())

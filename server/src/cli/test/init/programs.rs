@@ -73,12 +73,29 @@ impl<'a> Program<'a> {
         let manifests =
             above.flat_map(|folder| names.clone().map(|name| unsupported::dependencies(&folder.join(name))));
         let env = match container {
+            // Java takes `server.port` too, but the shell does not pass such a name on.
+            Some(container) if is_java => container
+                .variables()
+                .into_iter()
+                .map(|(name, value)| {
+                    (if name.contains('.') { spring::variable_of(&name) } else { name }, value)
+                })
+                .collect(),
             Some(container) => container.variables(),
             None if is_java => Env::new(),
-            None => env::read(&home.join(".env"), &Env::new()),
+            None => {
+                let mut paths = home
+                    .ancestors()
+                    .take_while(|folder| folder.starts_with(root))
+                    .map(|folder| folder.join(".env"));
+                paths
+                    .find(|path| env::file_or_example(path).is_some())
+                    .map(|path| env::read(&path, &Env::new()))
+                    .unwrap_or_default()
+            }
         };
         Self {
-            name: container.map_or_else(|| module.name().to_owned(), |container| container.name.clone()),
+            name: container.map_or_else(|| module.full_name(root), |container| container.name.clone()),
             defaults: if is_java { spring::settings(&module.folder, &env) } else { defaults_in(&code) },
             manifests: manifests.collect(),
             container,
@@ -126,11 +143,17 @@ impl<'a> Program<'a> {
         let declared =
             self.container.map_or_else(Vec::new, |own| [&own.ports[..], &own.built.ports].concat());
         let both = declared.iter().find(|port| named.contains(port));
-        both.or(declared.first()).or(named.first()).copied()
+        both.or(declared.first()).or(named.first()).copied().or_else(|| self.port_in_code())
+    }
+
+    fn port_in_code(&self) -> Option<u16> {
+        let listen =
+            pattern!(r#"(?:(?:ListenAndServe|Run|Start|Listen)\(|Addr:\s*)"[\w.]*:(\d+)"|\.listen\((\d+)"#);
+        listen.captures(&self.code)?.iter().flatten().last()?.as_str().parse().ok()
     }
 
     pub fn serves_http(&self) -> bool {
-        let listens = pattern!(r#"ListenAndServe|\.(Run|Start|Listen)\((":|fmt\.Sprintf\(":)|\.listen\("#)
+        let listens = pattern!(r#"ListenAndServe|gofiber/fiber|gin-gonic/gin|labstack/echo|go-chi/chi|\.(Run|Start|Listen)\((":|fmt\.Sprintf\(":)|\.listen\("#)
             .is_match(&self.code);
         let is_named_worker =
             pattern!(r"(?i)worker|consumer|relay|subscribe|publish|scheduler|cron|beat").is_match(&self.name);
@@ -179,6 +202,15 @@ impl Module {
             self.toolchain == Toolchain::Go && ["cmd", "main", "app", "server", "src"].contains(name)
         };
         names.into_iter().find(|name| !is_general(name)).unwrap_or("program")
+    }
+
+    /// That of `orders/cmd/worker` is `orders-worker`.
+    fn full_name(&self, root: &Path) -> String {
+        let owner = self.folder.parent().filter(|folder| folder.ends_with("cmd")).map(files::parent);
+        match owner.filter(|owner| *owner != root).map(files::name) {
+            Some(owner) if owner != self.name() => format!("{owner}-{}", self.name()),
+            _ => self.name().to_owned(),
+        }
     }
 
     /// The folder of `go.mod`.

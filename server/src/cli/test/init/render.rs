@@ -14,6 +14,7 @@ use crate::cli::sanitize;
 
 /// A JVM on a busy machine.
 const SLOW_START_SECONDS: usize = 120;
+const PSQL: &str = "psql -qX -v ON_ERROR_STOP=1";
 
 /// `name` is the test file's, and `from` its folder.
 pub(super) fn text(system: &System, name: &str, from: &Path) -> String {
@@ -32,8 +33,9 @@ pub(super) fn text(system: &System, name: &str, from: &Path) -> String {
     blocks.push(
         r#"# faults = ["crash", "lost-response"]  # each is tried at every step; also "lost-call""#.into(),
     );
+    blocks.push(build(&system.builds));
     blocks.extend(system.databases.iter().map(|store| database(store, from)));
-    blocks.push(setup(&system.builds));
+
     let (services, workers): (Vec<_>, Vec<_>) =
         system.processes.iter().partition(|process| process.serves_http);
     blocks.extend(services.iter().chain(&workers).map(|one| process(one)));
@@ -63,17 +65,20 @@ pub(super) fn text(system: &System, name: &str, from: &Path) -> String {
 
 fn database(store: &Store, from: &Path) -> String {
     let mut lines = vec!["[[database]]".to_owned(), format!("name = {}", string(&store.name))];
-    let file = |sql: &Sql| {
-        let (Sql::File(file) | Sql::Part(file, _)) = sql;
-        files::relative(from, file)
-    };
-    let are_whole = store.sql.iter().all(|sql| matches!(sql, Sql::File(_)));
-    let options = store.sql.iter().map(|sql| format!(" \\\n  -f {}", quoted(&file(sql))));
-    let psql = format!("psql -qX -v ON_ERROR_STOP=1{}", String::from_iter(options));
+    let file = |sql: &Sql| files::relative(from, sql.file());
     // `command` runs before `sql_file` and `sql`, and a migration may need what the init scripts make.
-    let uses_psql = are_whole && store.sql.len() > usize::from(store.migrate.is_none());
+    let needs_no_command = match store.sql[..] {
+        [] => true,
+        [Sql::File(_)] => store.migrate.is_none(),
+        _ => {
+            store.migrate.is_none()
+                && store.sql.iter().all(|sql| !matches!(sql, Sql::Until(..)))
+                && store.sql.iter().any(|sql| matches!(sql, Sql::Part(..)))
+        }
+    };
+    let psql = (!needs_no_command).then(|| psql(&store.sql, from));
     let migrate = store.migrate.as_ref().filter(|_| !store.is_doubtful);
-    let commands = Vec::from_iter(uses_psql.then_some(&psql).into_iter().chain(migrate).map(String::as_str));
+    let commands = Vec::from_iter(psql.iter().chain(migrate).map(String::as_str));
     if !commands.is_empty() {
         lines.push(format!("command = {}", string(&commands.join(" &&\n"))));
     }
@@ -81,7 +86,7 @@ fn database(store: &Store, from: &Path) -> String {
         lines.extend([MIGRATION_WARNING.into(), comment(&format!("command = {}", string(command)))]);
     }
     match &store.sql[..] {
-        _ if uses_psql => {}
+        _ if psql.is_some() => {}
         [] if store.migrate.is_some() => {}
         [] => lines.push(
             "# sql_file = \"schema.sql\"  # or a command, unless its programs create their tables".into(),
@@ -96,7 +101,7 @@ fn database(store: &Store, from: &Path) -> String {
     lines.join("\n")
 }
 
-fn setup(builds: &[String]) -> String {
+fn build(builds: &[String]) -> String {
     let commands = match builds {
         [] => return String::new(),
         [only] => only.clone(),
@@ -109,7 +114,7 @@ fn setup(builds: &[String]) -> String {
     };
     let hint =
         if commands.contains(BINARIES) { format!(" Have Git ignore {BINARIES}.") } else { String::new() };
-    format!("# It builds the programs, once for each test.{hint}\n[setup]\ncommand = {}", string(&commands))
+    format!("# It runs before everything else.{hint}\nbuild = {}", string(&commands))
 }
 
 fn process(process: &Process) -> String {
@@ -118,6 +123,11 @@ fn process(process: &Process) -> String {
     lines.push(format!("name = {}", string(&process.name)));
     lines.push(format!("command = {}", string(&process.command)));
     lines.push(format!("database = {}", process.database.as_deref().map_or_else(|| "false".into(), string)));
+    lines.extend(
+        process
+            .fixed_port
+            .map(|port| format!("port = {port}  # the one in its code; the test moves it to a free one")),
+    );
     lines.extend(process.is_slow_to_start.then(|| format!("start_seconds = {SLOW_START_SECONDS}")));
     let is_given = |name: &str, value: &str| {
         matches!((name, value), ("PORT", "{{port}}") | ("DATABASE_URL", "{{database_url}}"))
@@ -173,5 +183,36 @@ pub(super) fn key(name: &str) -> String {
         name.to_owned()
     } else {
         serde_json::Value::from(sanitize(name)).to_string()
+    }
+}
+
+/// The command that runs SQL in its order.
+fn psql(all: &[Sql], from: &Path) -> String {
+    let end_of = |sql: &Sql| if let Sql::Until(_, line) = sql { Some(line.clone()) } else { None };
+    let is_file = |sql: &Sql| !matches!(sql, Sql::Part(..));
+    let groups = all.chunk_by(|one, next| is_file(one) && is_file(next) && end_of(one) == end_of(next));
+    let command = |group: &[Sql]| {
+        let each = format!("for file in {}; do", file_words(group, from));
+        match &group[0] {
+            Sql::File(_) => format!("{each} {PSQL} -f \"$file\" || exit; done"),
+            Sql::Until(_, line) => format!("{each} sed '/{line}/,$d' \"$file\" | {PSQL} || exit; done"),
+            Sql::Part(_, text) => format!("printf %s {} | {PSQL}", quoted(text)),
+        }
+    };
+    Vec::from_iter(groups.map(command)).join(" &&\n")
+}
+
+/// A pattern if one gives just these files in this order, so that new migrations are found too.
+fn file_words(all: &[Sql], from: &Path) -> String {
+    let folder = files::parent(all[0].file());
+    let matches = |ending: &&str| {
+        let found = files::below(folder, 1).filter(|file| files::name(file).ends_with(ending));
+        found.eq(all.iter().map(|sql| sql.file().to_owned()))
+    };
+    match [".sql", ".up.sql"].into_iter().find(matches) {
+        Some(ending) => format!("{}/*{ending}", quoted(&files::relative(from, folder))),
+        None => {
+            Vec::from_iter(all.iter().map(|sql| quoted(&files::relative(from, sql.file())))).join(" \\\n  ")
+        }
     }
 }

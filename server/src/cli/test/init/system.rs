@@ -49,6 +49,8 @@ pub(super) struct Process {
     pub name: String,
     pub serves_http: bool,
     pub is_slow_to_start: bool,
+    /// It shows no way to be given another port.
+    pub fixed_port: Option<u16>,
     /// A worker or a service that is beyond the limits stands in comments.
     pub is_enabled: bool,
     pub command: String,
@@ -264,9 +266,9 @@ impl<'a> Planner<'a> {
                 pattern!(r"^\w+$").is_match(name) && (value.contains("{{database") || !value.contains("{{"))
             });
             let pairs = Vec::from_iter(env.map(|(name, value)| format!("{name}={}", files::quoted(value))));
-            let build = commands.build.iter().map(|build| format!("({build})"));
+
             let export = (!pairs.is_empty()).then(|| format!("export {}", pairs.join(" ")));
-            command = Vec::from_iter(build.chain(export).chain([command])).join(" && ");
+            command = Vec::from_iter(export.into_iter().chain([command])).join(" && ");
         }
         store.migrate = Some(command);
         only_migrates
@@ -320,7 +322,7 @@ impl<'a> Planner<'a> {
         let urls = pattern!(r#"(jdbc:)?postgres(ql)?://[^\s'"]+"#).find_iter(&words);
         let mut settings = migrator.variables();
         settings.extend(urls.map(|url| ("DATABASE_URL".to_owned(), url.as_str().to_owned())));
-        self.network.wire(&settings, &NO_NAMES).databases.into_iter().next()
+        self.network.wire(None, &settings, &NO_NAMES).databases.into_iter().next()
     }
 
     fn add_captures(&self, system: &mut System, has_debezium: bool) {
@@ -330,7 +332,7 @@ impl<'a> Planner<'a> {
             let host = connector.option("database.hostname").unwrap_or_default();
             let origin = self.network.database(host, None, connector.option("database.dbname"));
             let store = system.databases.iter().find(|store| store.origin == origin);
-            let (Some(store), Some(keys)) = (store, connector.keys()) else {
+            let (Some(store), Some(keys)) = (store, connector.keys(self.network.containers)) else {
                 let reason = if store.is_some() {
                     "a test stands in only for Debezium's outbox event router"
                 } else {
@@ -339,6 +341,9 @@ impl<'a> Planner<'a> {
                 system.notes.push(format!("The connector in {source} is left out: {reason}."));
                 continue;
             };
+            if connector.uses_registry() {
+                system.notes.push(format!("The connector in {source} encodes by a schema registry; [[cdc]] publishes the payload as it is."));
+            }
             for table in connector.tables() {
                 if !system
                     .captures

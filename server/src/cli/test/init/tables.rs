@@ -14,12 +14,19 @@ pub(super) enum Sql {
     File(PathBuf),
     /// The part of a file that is for this database, and fits a test.
     Part(PathBuf, String),
+    /// A migration up to the line from which it undoes itself.
+    Until(PathBuf, String),
 }
 
 impl Sql {
+    pub fn file(&self) -> &Path {
+        let (Self::File(file) | Self::Part(file, _) | Self::Until(file, _)) = self;
+        file
+    }
+
     pub fn text(&self) -> String {
         match self {
-            Self::File(file) => files::read(file),
+            Self::File(file) | Self::Until(file, _) => files::read(file),
             Self::Part(_, text) => text.clone(),
         }
     }
@@ -95,8 +102,8 @@ pub(super) fn migrations(folder: &Path) -> Vec<Sql> {
     });
     let sql = |file: PathBuf| {
         let text = files::read(&file);
-        match pattern!(r"(?i)--\s*(\+goose|\+migrate|migrate:)\s*down").find(&text) {
-            Some(down) => Sql::Part(file, text[..down.start()].trim().to_owned()),
+        match pattern!(r"(?i)(\+goose|\+migrate|migrate:) *down").find(&text) {
+            Some(down) => Sql::Until(file, down.as_str().to_owned()),
             None => Sql::File(file),
         }
     };

@@ -88,6 +88,7 @@ services:
       - DB_NAME=billing
       - REPORTS=postgres://a:b@db/orders?sslmode=require&application_name=r
       - REGION=${REGION}
+      - STOCK_ADDR=stock:3000
   stock:
     build: ./stock
     container_name: warehouse
@@ -148,6 +149,7 @@ fn addresses_become_placeholders() {
             "DSN",
             "port={{database_port}} host={{database_host}} user={{database_user}} password={{database_password}} dbname={{database_name}}",
         ),
+        ("billing", "STOCK_ADDR", "127.0.0.1:{{service_port:stock}}"),
         ("billing", "DB_PORT", "{{database_port}}"),
         ("billing", "DB_USER", "{{database_user}}"),
         (
@@ -223,7 +225,7 @@ curl -d '{"connector.class": "io.debezium.connector.postgresql.PostgresConnector
     assert_eq!(system.env("stock", "SPRING_KAFKA_PROPERTIES_SCHEMA_REGISTRY_URL"), "{{schema_registry}}");
     system.assert_has(&[
         "[[cdc]]\ndatabase = \"orders_db\"\ntable = \"shop.events\"\ntopic = \"{{aggregatetype}}.v1\"\n\
-         type_column = \"kind\"\nexpand_json = true\nheaders = { eventType = \"type\" }\n",
+         type_column = \"kind\"\nconverter = \"json-with-schema\"\nexpand_json = true\nheaders = { eventType = \"type\" }\n",
         "docker/register.sh, line 7 is left out",
     ]);
 }
@@ -295,9 +297,20 @@ fn migrations_of_a_container_run_by_version_and_an_outbox_gets_its_cdc() {
         ("sql/U2__a.sql", ""),
     ]);
     system.assert_has(&[
-        "-f sql/V2__a.sql \\\n  -f sql/V10__b.sql'''",
+        "for file in sql/V2__a.sql \\\n  sql/V10__b.sql; do psql",
         "database = \"shop\"\ntable = \"outbox_event\"",
     ]);
+}
+
+#[test]
+fn migrations_that_a_tool_applies_run_without_their_way_back() {
+    let system = init(&[
+        ("compose.yml", "services: { db: { image: postgres }, api: { build: ., depends_on: [db] } }"),
+        ("go.mod", ""),
+        ("main.go", GO_MAIN),
+        ("db/migrations/001_a.sql", "-- +goose Up\ncreate table a ();\n-- +goose Down\ndrop table a;"),
+    ]);
+    system.assert_has(&["for file in db/migrations/*.sql; do sed '/+goose Down/,$d'"]);
 }
 
 #[test]
@@ -311,7 +324,7 @@ fn a_cycle_of_calls_is_cut_and_a_ninth_service_is_commented_out() {
     let compose = format!("services:\n{}", String::from_iter((0..9).map(service)));
     let system = init(&[("compose.yml", &compose), ("package.json", NODE)]);
     assert_eq!((system.env("s0", "NEXT"), system.env("s1", "NEXT")), ("{{service:s1}}", "{{outside}}"));
-    system.assert_has(&["\n# [[service]]\n# name = \"s8\""]);
+    system.assert_has(&["\nport = 80 ", "\n# [[service]]\n# name = \"s8\""]);
 }
 
 #[test]
