@@ -1,6 +1,8 @@
 """The keys that real applications need. full/test_options.py has more."""
 
-from harness import full_tier, session
+import socket
+
+from harness import BAD_FILE, OVERSELL, file_of, full_tier, node, post, session
 from scripted import (
     ADD,
     COUNTER,
@@ -35,6 +37,18 @@ class Keys(ScriptedCase):
     @full_tier
     def test_ignore_that_matches_nothing_gets_its_line(self) -> None:
         self.assert_refused(renamed(ignore=["log.lable"]), "log.lable.*no table or column", at="log.lable")
+
+    def test_built_service_with_a_fixed_port_runs_twice_while_another_program_has_that_port(self) -> None:
+        port = self.enterContext(socket.create_server(("127.0.0.1", 0))).getsockname()[1]
+        has_broker = "test {{amqp_host}}:{{amqp_port}} = $(echo {{amqp_url}} | cut -d@ -f2)"
+        service = {"command": f"test -f built && {has_broker} && PORT={port} {node('habits')}", "port": port}
+        self.assert_broken(file_of(session(post(*OVERSELL)), service=service, build="echo once >> built"))
+        self.assertEqual((self.folder / "built").read_text(), "once\n")
+
+    @full_tier
+    def test_fixed_port_needs_the_guard(self) -> None:
+        ended = self.expect(BAD_FILE, file_of(session(post(*OVERSELL)), service={"port": 8080}), "--no-guard")
+        self.assertIn("listen on PORT", ended.stderr)
 
     def test_cycle_of_extends_is_refused(self) -> None:
         (self.folder / "base.toml").write_text('extends = "test.toml"')

@@ -90,6 +90,12 @@ pub(super) fn documents(text: &str) -> Result<Vec<Node>, Error> {
                 Event::Scalar {
                     value: text, style: ScalarStyle::Plain { .. }, anchor_id: anchor, ..
                 } if matches!(&**text, "" | "~" | "null") => (scalar(Value::Null), *anchor),
+                Event::Scalar { value: text, style: ScalarStyle::Plain { .. }, .. }
+                    if text.contains(":\u{a0}") =>
+                {
+                    let message = "a no-break space follows a colon; replace it with a plain space".into();
+                    return Err(Error { line, message });
+                }
                 Event::Scalar { value: text, anchor_id: anchor, .. } => {
                     (scalar(Value::Text((**text).into())), *anchor)
                 }

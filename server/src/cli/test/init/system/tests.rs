@@ -363,6 +363,7 @@ fn a_compose_file_that_cannot_be_used_gets_its_line() {
         ("services:\n  a:\n    <<: *missing", 3, "not YAML"),
         ("services:\n  a: { image: a }\n  a: { image: b }", 3, "line 2 too"),
         ("", 1, "no containers"),
+        ("services:\n  a:\n    image:\u{a0}a", 3, "no-break space"),
         ("version: '3'\nservices:\n  - a", 2, "not a map"),
         ("services:\n  a:\n  image: a", 2, "no keys"),
         ("services:\n  a:\n    ports: [80]", 2, "neither `image` nor `build`"),
