@@ -49,6 +49,11 @@ pub trait Codec {
 
     fn tick(&mut self, now: Instant, wire: &mut Wire<'_>) -> Result<(), Refusal>;
 
+    /// When a parked poll must get its answer, if the client is strict about that.
+    fn poll_due(&self) -> Option<Instant> {
+        None
+    }
+
     fn is_polling_a_queue(&self) -> bool;
 }
 
@@ -182,6 +187,10 @@ impl Connection {
     pub fn tick(&mut self, now: Instant, model: &mut Model) {
         self.with_wire(model, |codec, wire| codec.tick(now, wire));
         self.serve(model);
+    }
+
+    pub fn poll_due(&self) -> Option<Instant> {
+        self.codec.poll_due()
     }
 
     pub fn is_polling_a_queue(&self) -> bool {

@@ -50,8 +50,8 @@ const TRANSACTIONS: &str = "Kafka's transactions are not supported; remove trans
 const SIZE_BYTES: usize = 4;
 /// The key, the version and the correlation id.
 const HEADER_BYTES_MIN: usize = 8;
-/// A fetch is parked for its own `max_wait_ms`, within these limits.
-const FETCH_WAIT_MIN: Duration = Duration::from_millis(500);
+/// A fetch is parked for its own `max_wait_ms`, within these limits. kafka-go drops a connection that answers later.
+const FETCH_WAIT_MIN: Duration = Duration::from_millis(20);
 const FETCH_WAIT_MAX: Duration = Duration::from_secs(30);
 
 pub struct Kafka {
@@ -392,6 +392,10 @@ impl Codec for Kafka {
         let patience = self.patience;
         self.answer_heartbeat(|since| now >= since + patience, wire)?;
         self.parked.take_if(|fetch| now >= fetch.due).map_or(Ok(()), |fetch| fetch.answer(&[], wire))
+    }
+
+    fn poll_due(&self) -> Option<Instant> {
+        self.parked.as_ref().map(|fetch| fetch.due)
     }
 
     fn is_polling_a_queue(&self) -> bool {

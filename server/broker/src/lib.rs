@@ -99,6 +99,11 @@ impl Broker {
         self.with(id, |connection, model| connection.tick(now, model));
     }
 
+    /// When [`Self::tick`] should be called, so that a poll is answered in time.
+    pub fn poll_due(&self, id: ConnectionId) -> Option<Instant> {
+        self.connections.get(&id)?.poll_due()
+    }
+
     /// Whether the socket should be closed, once the output has been sent.
     pub fn is_closed(&self, id: ConnectionId) -> bool {
         self.connections.get(&id).is_none_or(Connection::is_closed)

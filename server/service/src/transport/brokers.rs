@@ -150,6 +150,11 @@ pub async fn serve(mut stream: TcpStream, reporter: Reporter, brokers: Rc<Broker
             break;
         }
         input.reserve(READ_BYTES);
+        // One that is overdue is left to the ticks, so that this loop cannot spin.
+        let due = brokers.read().poll_due(id).filter(|due| *due > std::time::Instant::now());
+        if let Some(due) = due.filter(|due| *due < std::time::Instant::now() + TICK) {
+            ticks.reset_at(due.into());
+        }
         tokio::select! {
             biased;
             written = writer.write(&output), if is_open && !output.is_empty() => {
