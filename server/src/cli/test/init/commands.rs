@@ -151,12 +151,10 @@ fn with_port(command: &str, port: Option<u16>) -> String {
 /// The simple commands that a container runs in turn, for a shell in `folder`. Those that wait for servers are left out.
 fn steps(container: &Container, folder: &Path) -> Vec<String> {
     let words = container.words();
-    let script = match &words[..] {
-        [shell, option, script, ..] if shell.ends_with("sh") && option.ends_with('c') => script.clone(),
-        _ => Vec::from_iter(words.iter().map(|word| quoted(word))).join(" "),
-    };
-    let steps =
-        split(&script).into_iter().flat_map(|step| inlined(container, &step).unwrap_or_else(|| vec![step]));
+    let line = Vec::from_iter(words.iter().map(|word| quoted(word))).join(" ");
+    let steps = script_of(&words).map_or_else(|| vec![without_wrappers(&line)], split);
+    let steps = steps.into_iter().flat_map(|step| inlined(container, &step).unwrap_or_else(|| vec![step]));
+    let steps = steps.filter(|step| !step.is_empty());
     let local = |parts: &regex::Captures<'_>| match container.local(&parts[2]).filter(|path| path.exists()) {
         Some(path) => format!("{}./{}", &parts[1], relative(folder, &path)),
         None => parts[0].to_owned(),
@@ -165,17 +163,31 @@ fn steps(container: &Container, folder: &Path) -> Vec<String> {
     steps.map(|step| pattern!(r"^python ").replace(&step, "python3 ").into_owned()).collect()
 }
 
+/// What follows `sh -c`.
+fn script_of(words: &[String]) -> Option<&str> {
+    match words {
+        [shell, option, script, ..]
+            if shell.ends_with("sh") && option.starts_with('-') && option.ends_with('c') =>
+        {
+            Some(script)
+        }
+        _ => None,
+    }
+}
+
+fn without_wrappers(step: &str) -> String {
+    pattern!(r"^(exec |\S*(dumb-init|tini) (-- )?|\S*wait-for\S* .*? -- )+")
+        .replace(step.trim(), "")
+        .into_owned()
+}
+
 fn split(script: &str) -> Vec<String> {
-    let wrapper = pattern!(r"^(exec |\S*(dumb-init|tini) (-- )?|\S*wait-for\S* .*? -- )+");
     let is_noise =
         pattern!(r"^(#|(echo|sleep|set|until|while|do|done|if|then|else|fi|nc|pg_isready)\b|\S*wait-for|$)");
     let script = script.replace("\\\n", " ");
     let lines = script.lines().filter(|line| !line.trim_start().starts_with('#'));
     let steps = lines.flat_map(|line| line.split("&&")).flat_map(|part| part.split(';'));
-    steps
-        .map(|step| wrapper.replace(step.trim(), "").into_owned())
-        .filter(|step| !is_noise.is_match(step))
-        .collect()
+    steps.map(without_wrappers).filter(|step| !is_noise.is_match(step)).collect()
 }
 
 /// The steps of a shell script of the project that this step runs.
@@ -185,5 +197,7 @@ fn inlined(container: &Container, step: &str) -> Option<Vec<String>> {
         || container.places().into_iter().map(|(local, _)| local).find(|local| local.ends_with(&parts[1]));
     let file: PathBuf = container.local(&parts[1]).filter(|file| file.is_file()).or_else(by_name)?;
     let arguments = parts.get(2).map_or("", |arguments| arguments.as_str());
+    let words = shlex::split(arguments).unwrap_or_default();
+    let arguments = script_of(&words).unwrap_or(arguments);
     Some(split(&files::read(&file).replace("\"$@\"", arguments).replace("$@", arguments)))
 }

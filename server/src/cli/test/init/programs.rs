@@ -167,7 +167,7 @@ impl<'a> Program<'a> {
         }
         match self.container {
             Some(own) if !own.ports.is_empty() => true,
-            Some(own) => !is_named_worker && own.command.is_none() && self.port().is_some(),
+            Some(own) => !is_named_worker && own.command.is_none() && (listens || self.port().is_some()),
             None if self.module.toolchain == Toolchain::Go && self.home != self.module.folder => {
                 listens || self.env.keys().any(|name| is_http_port(name))
             }
