@@ -142,7 +142,8 @@ impl FlowMap {
             _ => Vec::new(),
         };
         let (name, copies) = self.program(step.actor, step.process);
-        let own = self.add_node(NodeKind::Process, &name.to_owned(), copies);
+        let name = name.to_owned();
+        let own = self.add_node(NodeKind::Process, &name, copies);
         let targets = match &step.body {
             StepBody::Call(_) | StepBody::Fault(Fault::LostCall(_)) => {
                 Vec::from_iter(self.add_node(NodeKind::Outside, "outside", 1))

@@ -203,11 +203,13 @@ pub struct Part {
     pub is_counted: bool,
 }
 
+/// A query string, with its database.
+type Source = (usize, Rc<str>);
+
 /// The analysed statements, and the names that connections gave to cursors, statements and temporary tables.
 #[derive(Default)]
 pub struct Statements {
-    /// By database and text.
-    by_source: HashMap<(usize, Rc<str>), Rc<[Rc<Access>]>>,
+    by_source: HashMap<Source, Rc<[Rc<Access>]>>,
     source_bytes: usize,
     by_bodies: HashMap<Vec<BodyId>, Rc<Access>>,
     cursors: HashMap<(usize, String), Part>,

@@ -81,6 +81,8 @@ pub struct Trail {
     seen: Usual,
     /// Writers that a fault has struck, whose claims are meant to end.
     pub struck: Vec<Writer>,
+    /// The process of which we have held a step.
+    pub held: Option<usize>,
     /// A table or key in which the claim of a living process has ended without a fault.
     pub lapsed_lease: Option<String>,
 }
@@ -96,6 +98,13 @@ pub fn is_renewal(change: &RowChange) -> bool {
         let is_running = |ahead: f64| ahead > SHORTEST_LEASE.as_secs_f64();
         ahead(old).zip(ahead(new)).is_some_and(|(old, new)| new >= old && (old > 0.0 || !is_running(new)))
     })
+}
+
+/// Whether it sets a new deadline together with something else, such as the owner of a leader's lease.
+fn takes_over(change: &RowChange) -> bool {
+    let Some(row) = &change.new else { return false };
+    let times = Vec::from_iter(change.changed_columns().map(|column| change.table.times_in(row, column)));
+    times.iter().any(Vec::is_empty) && times.iter().flatten().any(|time| time.seconds_ahead() > 0.0)
 }
 
 fn name_without_ids(key: &Key) -> u64 {
@@ -153,6 +162,9 @@ impl Trail {
             Some((_, before)) if before.writer == write.writer && is_renewal(change) => mark = before,
             Some((place, before)) => {
                 self.note_rewrite(usual, &place, &before, mark.state);
+                if before.writer != write.writer && self.has_outlasted(&before) && takes_over(change) {
+                    self.lapsed_lease.get_or_insert_with(|| before.name(&place));
+                }
                 mark.is_detour = before.is_unfinished(usual) && !usual.states.contains(&mark.state);
                 mark.visited.extend(before.visited);
             }
@@ -212,6 +224,14 @@ impl Trail {
                 self.marks.insert(place, mark);
             }
         }
+    }
+
+    /// Whether the row's deadline has passed since we began to hold its writer.
+    fn has_outlasted(&self, mark: &Mark) -> bool {
+        self.held == Some(mark.writer.process)
+            && !self.struck.contains(&mark.writer)
+            && mark.has_deadline
+            && mark.deadline().is_none()
     }
 
     fn note_rewrite(&mut self, usual: &Usual, place: &Place, before: &Mark, state: State) {
