@@ -107,6 +107,7 @@ run_framework_tests() {
     need_sampled_libraries
     need_real_brokers
     npm --prefix "$SERVICES/full" run --silent build
+    mvn --batch-mode --quiet --file "$SERVICES/full/jpa/pom.xml" package
     run_service_tests_in "$SERVICES/full"
 }
 

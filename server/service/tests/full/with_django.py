@@ -1,10 +1,11 @@
-"""A service with Django and its development server. Each sale adds a note."""
+"""A service with Django and its development server. Each sale adds a note. With arguments, it is a manage.py."""
 
 import os
+import sys
 
 import django
 from django.conf import settings
-from django.core.management import call_command
+from django.core.management import execute_from_command_line
 from django.db import models, transaction
 from django.http import HttpRequest, HttpResponse
 from django.urls import path
@@ -43,4 +44,4 @@ def buy(_request: HttpRequest, variant: str) -> HttpResponse:
 
 
 urlpatterns = [path("<variant>", buy)]
-call_command("runserver", os.environ["PORT"], "--noreload")
+execute_from_command_line(sys.argv if sys.argv[1:] else ["", "runserver", os.environ["PORT"], "--noreload"])
