@@ -203,6 +203,25 @@ impl Explorer<'_> {
         Vec::from_iter(cut.or(postponed))
     }
 
+    /// What was done about the state that processes keep from run to run.
+    fn memory_notes(&self, has_finding: bool) -> Vec<String> {
+        let (world, mut notes) = (&*self.runner.world, Vec::new());
+        let holds_ids = self.baseline.as_ref().is_some_and(|baseline| baseline.held_ids.has_any());
+        if world.restarts_for_each_run {
+            notes
+                .push(format!("The processes were restarted for each run, because {}.", world.restart_cause));
+        } else if holds_ids && !has_finding {
+            notes.push("The processes take ids in blocks, and kept them between runs. No other order of their blocks was tried.".into());
+        }
+        if world.renews_tokens() {
+            notes.push(
+                "The processes remember logins, so the setup's requests were sent again before each run."
+                    .into(),
+            );
+        }
+        notes
+    }
+
     fn notes(&self, verdict: Verdict) -> Vec<String> {
         let (world, attempt) = (&*self.runner.world, &self.attempt);
         let finding = attempt
@@ -250,20 +269,7 @@ impl Explorer<'_> {
             ),
             None => {}
         }
-        add(
-            world.restarts_for_each_run,
-            &format!("The processes were restarted for each run, because {}.", world.restart_cause),
-        );
-        add(
-            world.renews_tokens(),
-            "The processes remember logins, so the setup's requests were sent again before each run.",
-        );
-        add(
-            self.baseline.as_ref().is_some_and(|baseline| baseline.held_ids.has_any())
-                && !world.restarts_for_each_run
-                && finding.is_none(),
-            "The processes take ids in blocks, and kept them between runs. No other order of their blocks was tried.",
-        );
+        self.memory_notes(finding.is_some()).iter().for_each(|note| add(true, note));
         let has_polls = world.router.background.rounds.iter().any(|round| round.has_worked);
         add(
             has_polls && finding.is_none(),
