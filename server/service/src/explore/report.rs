@@ -270,6 +270,12 @@ impl Explorer<'_> {
             None => {}
         }
         self.memory_notes(finding.is_some()).iter().for_each(|note| add(true, note));
+        add(
+            verdict == Verdict::Holds
+                && !world.file.has_faults()
+                && (world.has_brokers() || world.file.services.len() > 1),
+            "No fault was tried, so nothing was delivered twice or lost. Add faults = [\"crash\"] to test that.",
+        );
         let has_polls = world.router.background.rounds.iter().any(|round| round.has_worked);
         add(
             has_polls && finding.is_none(),

@@ -492,9 +492,10 @@ impl World {
             };
             let advice = match error.lacks_table && !self.has_connected() {
                 true => ". Nothing has connected through DATABASE_URL yet; create the tables in [setup]",
-                false if error.lacks_table && self.file.databases.len() > 1 => {
-                    ". Write DATABASE.table for a table of another database"
-                }
+                false if error.lacks_table && self.file.databases.len() > 1 => &format!(
+                    ". Name a table as DATABASE.table; the databases are {}",
+                    self.file.database_names().join(", ")
+                ),
                 false => "",
             };
             let cause =

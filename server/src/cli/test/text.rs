@@ -130,7 +130,10 @@ pub(super) fn repetition(tested: &Tested, style: &Style) -> Option<String> {
     let file = shell_word(style.file);
     match style.saved_to {
         _ if tested.report().counterexample.is_empty() => None,
-        Some(run) => Some(format!("Repeat it: interleave test {file} --replay {}", shell_word(run))),
+        Some(run) => Some(format!(
+            "Repeat it, with the same --engine: interleave test {file} --replay {}",
+            shell_word(run)
+        )),
         None if tested.saved_run.is_none() || tested.replay.is_some() => None,
         None => {
             Some(format!("To repeat it, save it: interleave test {file} --save FILE, and then --replay FILE"))

@@ -61,7 +61,7 @@ pub(super) fn notices(root: &Path, containers: &[Container], from: &Path) -> Vec
             }
         };
         format!(
-            "{store} is not supported ({place}): a test neither schedules nor resets it, and its processes reach your own server."
+            "{store} is not supported ({place}): a test neither schedules nor resets it, and its processes reach your own server. Point them at an empty one, or leave those services out."
         )
     };
     found.into_iter().map(sentence).collect()

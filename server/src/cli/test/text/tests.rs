@@ -116,7 +116,10 @@ fn violation_is_answered_in_five_lines_and_ends_with_its_replay() {
         text.contains("stock, id 1: allocated 0 → 1 (a serial order gives 2)") && text.contains("4.2 s"),
         "{text}"
     );
-    assert_eq!(lines.last(), Some(&"Repeat it: interleave test stock.toml --replay stock.run"));
+    assert_eq!(
+        lines.last(),
+        Some(&"Repeat it, with the same --engine: interleave test stock.toml --replay stock.run")
+    );
 
     let unsaved = report(&lost_update(), &Style { file: "my shop.toml", saved_to: None, ..STYLE });
     assert!(unsaved.lines().last().unwrap().contains("'my shop.toml' --save"), "{unsaved}");
