@@ -222,6 +222,24 @@ impl Explorer<'_> {
         notes
     }
 
+    /// Which faults were not tried.
+    fn fault_notes(&self, verdict: Verdict) -> Vec<String> {
+        let (world, attempt) = (&*self.runner.world, &self.attempt);
+        let is_distributed = world.has_brokers() || world.file.services.len() > 1;
+        if verdict == Verdict::Holds && is_distributed && !world.file.has_faults() {
+            return vec!["No fault was tried, so nothing was delivered twice or lost. Add faults = [\"crash\"] to test that.".into()];
+        }
+        let is_exhausted = attempt.search.as_ref().is_some_and(|search| search.end() == End::Exhausted);
+        let unused = world
+            .file
+            .faults
+            .iter()
+            .filter(|fault| is_exhausted && !attempt.struck.contains(&hash(fault.name())));
+        unused
+            .map(|fault| format!("The fault {} found nothing to strike in any run.", fault.name()))
+            .collect()
+    }
+
     fn notes(&self, verdict: Verdict) -> Vec<String> {
         let (world, attempt) = (&*self.runner.world, &self.attempt);
         let finding = attempt
@@ -270,12 +288,6 @@ impl Explorer<'_> {
             None => {}
         }
         self.memory_notes(finding.is_some()).iter().for_each(|note| add(true, note));
-        add(
-            verdict == Verdict::Holds
-                && !world.file.has_faults()
-                && (world.has_brokers() || world.file.services.len() > 1),
-            "No fault was tried, so nothing was delivered twice or lost. Add faults = [\"crash\"] to test that.",
-        );
         let has_polls = world.router.background.rounds.iter().any(|round| round.has_worked);
         add(
             has_polls && finding.is_none(),
@@ -307,15 +319,7 @@ impl Explorer<'_> {
                 "Nothing took up the rows of {table}, so no relay or worker of that table was tested."
             ));
         }
-        let is_exhausted = attempt.search.as_ref().is_some_and(|search| search.end() == End::Exhausted);
-        for fault in world
-            .file
-            .faults
-            .iter()
-            .filter(|fault| is_exhausted && !attempt.struck.contains(&hash(fault.name())))
-        {
-            notes.push(format!("The fault {} found nothing to strike in any run.", fault.name()));
-        }
+        notes.extend(self.fault_notes(verdict));
         if attempt.doubts.is_empty() {
             notes.extend(
                 world

@@ -7,7 +7,7 @@ use script::text::one_line;
 use super::relevance::{Relevance, changed_columns};
 use super::sql::Sql;
 use crate::step::rows::RowChange;
-use crate::step::{Fault, Http, Step, StepBody, TransactionEnd};
+use crate::step::{Fault, Http, Statement, Step, StepBody, TransactionEnd};
 
 /// Characters of a call's path in a sentence.
 const PATH_CHARACTERS_MAX: usize = 40;
@@ -65,13 +65,17 @@ pub fn of(steps: &[Step]) -> Vec<Effect<'_>> {
             StepBody::Statement(statement) if !statement.changes.is_empty() => {
                 let Some(&commit) = commits.get(&statement.transaction) else { continue };
                 let body = EffectBody::Write { sql: &statement.sql, changes: &statement.changes };
-                let shape = format!("{} {}", statement.database, Sql::new(&statement.source).shape());
-                effects.push(Effect { step: index, commit, shape, body });
+                effects.push(Effect { step: index, commit, shape: shape_of(statement), body });
             }
             _ => {}
         }
     }
     effects
+}
+
+/// Equal statements on two databases are different effects.
+pub fn shape_of(statement: &Statement) -> String {
+    format!("{} {}", statement.database, Sql::new(&statement.source).shape())
 }
 
 /// How often each shape occurs.

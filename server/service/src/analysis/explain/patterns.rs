@@ -129,7 +129,7 @@ fn refusal_at<'a>(history: &History<'a>, step: usize) -> Option<Refusal<'a>> {
     let is_rival = |effect: &&Effect| {
         effect.commit <= statement.resumed_after.unwrap_or(step)
             && history.task(effect.step) != history.task(step)
-            && effect.shape == sql.shape()
+            && effect.shape == super::effects::shape_of(statement)
     };
     history.effects.iter().rev().filter(is_rival).find_map(|winner| {
         let refutes = |change: &&RowChange| {
