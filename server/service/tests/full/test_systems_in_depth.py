@@ -94,7 +94,7 @@ class Databases(ScriptedCase):
         self.assert_broken(system(locked, other, invariant=counts(0, 2)))
 
     def test_equal_workers_poll_their_own_tables(self) -> None:
-        job = transaction(need("delete from outbox returning id"), ADD)
+        job = transaction(need("delete from outbox where id = (select min(id) from outbox) returning id"), ADD)
         databases = [database(name, COUNTER + OUTBOX) for name in ("orders", "billing")]
         workers = [worker(job, f"{name} relay") | {"database": name} for name in ("orders", "billing")]
         file = system(
