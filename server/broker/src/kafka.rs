@@ -342,7 +342,7 @@ impl Codec for Kafka {
             }
             ApiKey::ApiVersions => api_versions(&request),
             ApiKey::Metadata => cluster::metadata(&request, self.address, wire),
-            ApiKey::CreateTopics => cluster::create_topics(&request, wire.model),
+            ApiKey::CreateTopics => cluster::create_topics(&request, wire.process, wire.model),
             ApiKey::ListOffsets => cluster::list_offsets(&request, wire.model),
             ApiKey::InitProducerId => cluster::init_producer_id(&request, wire.id),
             ApiKey::FindCoordinator => coordinator::find(&request, self.address, wire),

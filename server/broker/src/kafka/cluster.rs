@@ -17,9 +17,9 @@ use kafka_protocol::messages::{
 };
 
 use super::{Request, TRANSACTIONS, check_room, partition_id};
-use crate::ConnectionId;
 use crate::connection::{Refusal, Wire};
 use crate::model::{Model, Resource};
+use crate::{ConnectionId, Process};
 
 pub const NODE: BrokerId = BrokerId(1);
 /// The times with which a client asks for an end of a partition.
@@ -68,7 +68,7 @@ pub fn metadata(request: &Request, address: SocketAddr, wire: &mut Wire<'_>) -> 
 }
 
 /// A topic of the test file keeps its partitions, and the first client that creates it is not refused.
-pub fn create_topics(request: &Request, model: &mut Model) -> Result<Bytes, Refusal> {
+pub fn create_topics(request: &Request, process: Process, model: &mut Model) -> Result<Bytes, Refusal> {
     let create: CreateTopicsRequest = request.decode()?;
     let mut results = Vec::new();
     for topic in create.topics {
@@ -84,6 +84,11 @@ pub fn create_topics(request: &Request, model: &mut Model) -> Result<Bytes, Refu
         let mut partitions = wanted;
         if !create.validate_only {
             partitions = model.logs.create_topic(&name, wanted);
+            if partitions == 1 && wanted > 1 && model.has_denied(Resource::Topic(name.clone()), process) {
+                model.doubt(format!(
+                    "the topic {name} got one partition before a process created it with {wanted}; declare it in a [[topic]]"
+                ));
+            }
             let policy = topic.configs.iter().find(|config| config.name == *"cleanup.policy");
             let policy = policy.and_then(|config| config.value.as_deref()).unwrap_or_default();
             if policy.split(',').any(|part| part.trim() == "compact") {

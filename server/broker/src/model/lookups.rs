@@ -12,6 +12,8 @@ use crate::limits::DECLARATIONS_MAX;
 
 /// A process that asks more often than this waits for the thing, and will not create it.
 const DENIALS_MAX: u32 = 2;
+/// librdkafka sends up to three requests for one lookup.
+const TOPIC_DENIALS_MAX: u32 = 3;
 
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Resource {
@@ -50,13 +52,19 @@ impl Model {
         if !self.exists(resource) && !self.lookups.is_closed && self.lookups.denials.len() < DECLARATIONS_MAX
         {
             let denials = self.lookups.denials.entry((resource.clone(), process)).or_default();
-            if *denials < DENIALS_MAX {
+            let limit = if matches!(resource, Resource::Topic(_)) { TOPIC_DENIALS_MAX } else { DENIALS_MAX };
+            if *denials < limit {
                 *denials += 1;
                 return false;
             }
         }
         self.assume(resource);
         true
+    }
+
+    /// Whether a process was told that this is missing.
+    pub fn has_denied(&self, resource: Resource, process: Process) -> bool {
+        self.lookups.denials.contains_key(&(resource, process))
     }
 
     pub fn has_missing(&self) -> bool {
