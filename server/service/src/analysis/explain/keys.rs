@@ -3,6 +3,7 @@
 use script::{Cause, CauseKind};
 
 use super::history::History;
+use super::relevance::is_same_row;
 use super::{Candidate, CauseTest};
 use crate::step::commands::{Command, Key, Lifetime, commands};
 use crate::step::{Fault, StepBody};
@@ -40,6 +41,11 @@ pub fn stale_cache(history: &History) -> Option<Candidate> {
     };
     history.evidence.missed.iter().find_map(|&(read, write)| {
         let commit = history.commit(write)?;
+        // A reader that goes on to write the row is not filling a cache. The keys may be those of its job queue.
+        let is_missed = |own| history.changes(write).iter().any(|change| is_same_row(own, change));
+        if history.after(read).iter().any(|step| history.changes(*step).iter().any(is_missed)) {
+            return None;
+        }
         let invalidations = writes(history.task(write));
         writes(history.after(read)).into_iter().find_map(|(fill, command)| {
             let is_last = |key: &&Key| !commands(&history.steps[fill + 1..]).any(|(_, later)| later.has_changed(key));

@@ -497,7 +497,9 @@ impl Miss<'_, '_> {
         let history = self.history;
         let is_stale =
             self.found_nothing() || self.statement.row_count == Some(0) || !self.stale_columns().is_empty();
-        if history.kind(self.read) != ActorKind::Worker || !is_stale {
+        // Workers also share the rows in which their library keeps its own state, and these look like jobs.
+        let is_lost = self.stale_columns().into_iter().any(|column| self.lost_update(column).is_some());
+        if history.kind(self.read) != ActorKind::Worker || !is_stale || is_lost {
             return None;
         }
         let takes = |step: usize, job: &RowChange| {
