@@ -7,6 +7,7 @@ use std::collections::{BTreeMap, BTreeSet, HashMap, HashSet};
 use std::rc::Rc;
 use std::time::Duration;
 
+use super::registrations::Values;
 use super::router::Surprise;
 use crate::analysis::access::words;
 use crate::limits::CACHED_MAX;
@@ -26,7 +27,7 @@ pub struct Round {
     pub text: String,
     pub shape: u64,
     /// The values that the poll had when it was learned.
-    pub values: BTreeSet<String>,
+    pub values: Values,
     /// The keys of its statements, with their idle replies.
     pub replies: Vec<(u64, Recording)>,
     /// The keys with the hashes of those replies.

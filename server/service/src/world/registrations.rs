@@ -27,10 +27,26 @@ pub struct Registrations {
     inserted: BTreeMap<usize, Vec<Inserted>>,
 }
 
-/// The parameters of a statement, and the words and numbers that are written into it.
-pub fn values_of(statement: &Statement) -> BTreeSet<String> {
-    let words = statement.source.split(|letter: char| !letter.is_alphanumeric() && !"-_.:@".contains(letter));
-    words.map(str::to_owned).chain(statement.parameters.iter().flatten().cloned()).collect()
+/// The parameters of a statement and the words and numbers that are written into it, each with how often it occurs.
+#[derive(Debug, Default, Clone)]
+pub struct Values(BTreeMap<String, usize>);
+
+impl Values {
+    pub fn of(statement: &Statement) -> Self {
+        let words =
+            statement.source.split(|letter: char| !letter.is_alphanumeric() && !"-_.:@".contains(letter));
+        let mut counts = BTreeMap::new();
+        for value in words.map(str::to_owned).chain(statement.parameters.iter().flatten().cloned()) {
+            *counts.entry(value).or_default() += 1;
+        }
+        Self(counts)
+    }
+
+    /// Those that occur more often than in `usual`. A worker's id may equal a constant of its poll, as in `limit 2`.
+    pub fn beyond(&self, usual: &Self) -> BTreeSet<String> {
+        let added = self.0.iter().filter(|(value, count)| usual.0.get(*value) < Some(*count));
+        added.map(|(value, _)| value.clone()).collect()
+    }
 }
 
 impl Registrations {

@@ -20,7 +20,7 @@ use tracing::debug;
 use super::Phase;
 use super::background::{Background, RoundId};
 use super::heartbeats::Heartbeats;
-use super::registrations::{Registrations, values_of};
+use super::registrations::{Registrations, Values};
 use super::standbys::{Standbys, has_lost_election};
 use crate::file::cast::Cast;
 use crate::limits::{CACHED_MAX, CALLS_MAX};
@@ -661,7 +661,7 @@ impl Router {
         if let Some(StepBody::Statement(poll)) = self.channel(id).and_then(|channel| channel.borrow().step())
         {
             self.registrations
-                .note_poll(process, &(&values_of(&poll) - &self.background.rounds[round].values));
+                .note_poll(process, &Values::of(&poll).beyond(&self.background.rounds[round].values));
         }
         let older =
             self.held(Owner::Poll(round)).find(|(other, line)| *other != id && line.process == process);

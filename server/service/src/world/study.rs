@@ -11,7 +11,7 @@ use tracing::info;
 use super::World;
 use super::background::Round;
 use super::heartbeats::is_beat;
-use super::registrations::values_of;
+use super::registrations::Values;
 use super::router::{Mode, Owner};
 use crate::analysis::access::{names_the_clock, words};
 use crate::limits::STEPS_MAX;
@@ -301,8 +301,8 @@ impl World {
             observed.changes().for_each(|beat| self.router.heartbeats.learn(beat));
         }
         let values = match &first.step {
-            StepBody::Statement(statement) => values_of(statement),
-            _ => BTreeSet::new(),
+            StepBody::Statement(statement) => Values::of(statement),
+            _ => Values::default(),
         };
         let mut round = Round {
             values,
