@@ -1,3 +1,5 @@
+//! Tests the file that `--init` writes for a compose project.
+
 use std::fs;
 
 use service::TestFile;
