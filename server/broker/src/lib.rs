@@ -278,6 +278,21 @@ impl Broker {
         self.model.logs.learn_listener(process, has_acted);
     }
 
+    /// Whether a consumer takes a partition over with this delivery, in a group whose listener is not known to matter.
+    pub fn is_silent_takeover(&self, delivery: &Delivery) -> bool {
+        self.model.logs.is_silent_takeover(delivery)
+    }
+
+    /// Until [`Self::restore`], such a takeover needs a rebalance too.
+    pub fn rebalance_at_takeovers(&mut self) {
+        self.model.logs.rebalances_at_takeovers = true;
+    }
+
+    /// From now on, each assignment in the groups of this process is a step. Tells whether that is new.
+    pub fn activate_listeners(&mut self, process: Process) -> bool {
+        self.model.logs.activate_listeners(process)
+    }
+
     /// Whether the next run needs new consumers, because these must not keep their partitions.
     pub fn needs_new_consumers(&self) -> bool {
         self.model.logs.has_old_assignment()

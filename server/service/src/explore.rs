@@ -11,6 +11,7 @@ mod causes;
 mod conflicts;
 mod evidence;
 mod findings;
+mod listeners;
 pub mod live;
 mod long_leases;
 mod report;
@@ -106,6 +107,7 @@ struct Attempt {
     /// Hashes of the names of the faults that have struck.
     struck: BTreeSet<u64>,
     lease_trials: long_leases::Trials,
+    listener_trials: listeners::Trials,
     /// The title of the step at which a replay last left its path.
     divergence: Option<String>,
     replayed: Option<Replayed>,
@@ -416,6 +418,7 @@ impl<'w> Explorer<'w> {
     fn note(&mut self, record: &Record) {
         self.attempt.activity.add(self.runner.world, record);
         self.attempt.lease_trials.add(record);
+        self.attempt.listener_trials.add(record);
         self.attempt.takeovers.add(record);
         // A retry that a fault has put off beyond the default horizon was not tested.
         let is_default = self.runner.world.file.horizon.is_none()
@@ -476,6 +479,7 @@ impl<'w> Explorer<'w> {
         if end == Some(End::Exhausted) && !has_finding {
             self.watch_for_auto_commits().await?;
             self.look_for_long_leases().await?;
+            self.look_for_listeners().await?;
             let has_backlog = self.attempt.activity.unattended_queue(self.runner.world).is_some();
             let settle = if has_backlog { waits::SETTLE_WITH_BACKLOG } else { waits::SETTLE };
             self.runner.await_timers(self.runner.world.file.settle.unwrap_or(settle)).await?;

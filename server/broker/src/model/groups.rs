@@ -53,6 +53,8 @@ pub struct Group {
     generation: i32,
     /// It has had members in two processes.
     has_rivals: bool,
+    /// Those that have ever joined it.
+    processes: BTreeSet<Process>,
     listener: Listener,
     /// Partitions that its assignor never separates.
     shares: Vec<BTreeSet<PartitionId>>,
@@ -64,6 +66,8 @@ pub struct Group {
 #[derive(Clone, Default)]
 struct Cursor {
     committed: Option<usize>,
+    /// Its latest commit came after this join.
+    committed_after: Option<usize>,
     owner: Option<String>,
     /// The first record that the owner has got.
     start: Option<usize>,
@@ -92,8 +96,6 @@ pub struct Member {
     /// None if it is assigned every partition.
     assigned: Option<BTreeSet<PartitionId>>,
     rebalance: Rebalance,
-    /// It has got a record since it joined.
-    has_handled: bool,
     /// The offsets that it fetches next.
     positions: BTreeMap<PartitionId, i64>,
     job: Job,
@@ -115,6 +117,8 @@ struct Job {
     has_returned: bool,
     /// The job is a rebalance, and has no records.
     is_rebalance: bool,
+    /// A first rebalance revokes the partitions that the member does not own, so that they are new to it in a second.
+    revokes_first: bool,
 }
 
 /// Fetches and deliveries.
@@ -163,7 +167,12 @@ impl Logs {
         if cursor.owner.as_ref().is_some_and(|owner| owner != id) {
             return None;
         }
+        let knows_last_commit = cursor.committed_after < Some(member.joined);
         let position = match member.positions.get(partition_id) {
+            // If it asks for an earlier record all the same, it has chosen that with a seek.
+            Some(offset) if knows_last_commit => {
+                return Some(self.partition(partition_id)?.index_of(*offset));
+            }
             Some(offset) => self.partition(partition_id)?.index_of(*offset),
             // It fetches the partition after a rebalance.
             None if member.assigned.is_some() || self.has_rivals(member) => 0,
@@ -239,7 +248,6 @@ impl Logs {
         member.job.records.insert(partition_id.clone(), index);
         member.job.uncommitted.insert(partition_id.clone());
         member.job.is_auto_committed = false;
-        member.has_handled = true;
         if !delivery.is_successor {
             member.job.batches.insert(partition_id.clone(), index);
         }
@@ -248,7 +256,7 @@ impl Logs {
         let cursor = group.cursors.entry(partition_id.clone()).or_default();
         self.has_ignored_a_commit |= index < cursor.dropped && cursor.start.is_none();
         cursor.delivered = cursor.delivered.max(index + 1);
-        cursor.start.get_or_insert(index);
+        cursor.start = Some(cursor.start.map_or(index, |start| start.min(index)));
         cursor.freed_after = None;
         Some((record, offset))
     }
@@ -416,10 +424,12 @@ impl Logs {
             return false;
         };
         member.job.uncommitted.retain(|partition| offsets.iter().all(|(other, _)| other != partition));
-        let group = member.group.clone();
+        let (group, last_join) = (member.group.clone(), self.joined);
         for (partition, offset) in offsets {
             let index = self.partition(partition).map(|partition| partition.index_of(*offset));
-            self.cursor_mut(&group, partition).committed = index;
+            let cursor = self.cursor_mut(&group, partition);
+            cursor.committed = index;
+            cursor.committed_after = Some(last_join);
         }
         true
     }

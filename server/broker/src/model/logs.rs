@@ -49,6 +49,8 @@ pub struct Logs {
     pub(super) is_running: bool,
     /// In this run a record has come again although a commit, which was taken for a timer's, had covered it.
     pub has_ignored_a_commit: bool,
+    /// In this run a takeover calls the rebalance listeners, although they are not known to matter.
+    pub rebalances_at_takeovers: bool,
     pub has_news: bool,
 }
 

@@ -130,3 +130,27 @@ fn a_member_whose_listener_acts_is_assigned_only_what_it_owns() {
     assert_eq!(group.join(1, RANGE), assignment(RANGE[0]));
     assert!(group.offered(0).is_empty());
 }
+
+#[test]
+fn a_takeover_with_rebalances_first_revokes_what_the_member_does_not_own() {
+    let mut group = Group::new(RANGE);
+    let everything = group.rebalance(RANGE);
+    group.broker.learn_listener(0, false);
+    group.join(1, RANGE);
+    group.fetch(1);
+    let first = group.broker.deliveries(0).remove(0);
+    assert!(!group.broker.is_silent_takeover(&first));
+    group.broker.deliver(&[first]);
+    group.broker.end_process(0);
+
+    let again = group.broker.deliveries(1).remove(0);
+    assert!(group.broker.is_silent_takeover(&again) && !group.broker.begin_rebalance(&again));
+    group.broker.rebalance_at_takeovers();
+    assert!(group.broker.begin_rebalance(&again));
+    for expected in [assignment(&[]), everything] {
+        assert!(group.heartbeat(1).ends_with(&REBALANCE_IN_PROGRESS));
+        assert_eq!(group.join(1, RANGE), expected);
+    }
+    group.fetch(1);
+    assert!(group.broker.can_deliver(&[again]));
+}

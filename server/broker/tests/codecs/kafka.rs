@@ -228,3 +228,25 @@ fn a_timer_commits_only_what_earlier_polls_have_returned() {
     client.deliver();
     assert_eq!(client.broker.commit_before_crash(PROCESS).expect("it commits").messages, [1, 2]);
 }
+
+#[test]
+fn a_new_member_can_seek_behind_the_committed_offset() {
+    let mut client = opened();
+    client.send(&[plain(), fetch(0)].concat(), usize::MAX);
+    client.deliver();
+    client.send(&[commit(1), request(13, 0, &[&text("g"), &text("member-1")])].concat(), usize::MAX);
+    client.send(&[opening().concat(), fetch(0)].concat(), usize::MAX);
+    assert_eq!(fetched(&client.deliver().expect("the record comes again"))[0].offset, 0);
+}
+
+#[test]
+fn a_topic_that_was_assumed_and_is_then_created_with_more_partitions_is_a_doubt() {
+    let look_up = request(3, 4, &[ONE, &text("q"), &[0]]);
+    let create = request(19, 2, &[ONE, &text("q"), &2_i32.to_be_bytes(), &[0, 1], ZERO, ZERO, ONE, &[0]]);
+    // librdkafka sends three requests for one lookup.
+    for (requests, doubts) in [(3, 0), (4, 1)] {
+        let mut client = Client::new(Protocol::Kafka);
+        client.send(&[look_up.repeat(requests), create.clone()].concat(), usize::MAX);
+        assert_eq!(client.broker.doubts().count(), doubts);
+    }
+}

@@ -96,7 +96,7 @@ impl Explorer<'_> {
         let (schedule, mut excused) = (Schedule::of(&judged.record), None);
         for _ in 0..REPLAYS_MAX {
             self.warm_up().await?;
-            let (record, _) = schedule.play(&mut self.runner, Reading::Tables).await?;
+            let (record, _) = schedule.play_with_rebalances(&mut self.runner, Reading::Tables).await?;
             let violation = self.bring_to_rest(&record, &broken).await?;
             let again = self.judge(record).await?;
             self.attempt.doubts.extend(again.record.doubts.to_vec());
@@ -105,6 +105,9 @@ impl Explorer<'_> {
                 return Ok(());
             } else if again.breaks_any(&broken) {
                 excused = Some(Finding::new(again, violation, self.runs));
+            } else {
+                // A rebalance listener may have prevented it.
+                self.activate_listeners(judged.record.silent_takeovers.keys().copied())?;
             }
         }
         if excused.is_none() {

@@ -5,6 +5,7 @@ use search::{End, Search};
 
 use super::Explorer;
 use super::findings::Finding;
+use super::listeners::assigned_consumers;
 use super::saved::SavedRun;
 use super::shown::Shown;
 use crate::analysis::explain::has_overlap;
@@ -210,6 +211,16 @@ impl Explorer<'_> {
         if world.restarts_for_each_run {
             notes
                 .push(format!("The processes were restarted for each run, because {}.", world.restart_cause));
+        } else if self
+            .baseline
+            .as_ref()
+            .is_some_and(|baseline| !assigned_consumers(&baseline.record).is_empty())
+        {
+            notes.push(
+                "A rebalance changes what a consumer does, so each run had new processes and real rebalances. A shorter \
+                 heartbeat.interval.ms makes those faster."
+                    .into(),
+            );
         } else if holds_ids && !has_finding {
             notes.push("The processes take ids in blocks, and kept them between runs. No other order of their blocks was tried.".into());
         }

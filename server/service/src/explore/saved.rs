@@ -1,11 +1,14 @@
 //! The file that `--save` writes and `--replay` reads.
 
+use std::collections::BTreeSet;
+
 use script::Failure;
 use script::text::clip;
 use serde::{Deserialize, Serialize};
 
 use super::Explorer;
 use super::findings::Finding;
+use super::listeners::assigned_consumers;
 use super::schedule::{Entry, Schedule};
 use crate::file::Parts;
 use crate::file::cast::Cast;
@@ -14,7 +17,7 @@ use crate::limits::waits;
 use crate::report::Replayed;
 use crate::run::record::Record;
 use crate::run::{Halt, Reading, Variation};
-use crate::step::Actor;
+use crate::step::{Actor, ActorId};
 
 /// A release that names steps differently must raise it, and still read the older ones.
 const FORMAT: u32 = 1;
@@ -28,6 +31,9 @@ struct File {
     skipped: Vec<(String, usize)>,
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     floods_consumers: bool,
+    /// The consumers of Kafka whose assignments are among the choices.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    assigned: Vec<String>,
     choices: Vec<Choice>,
 }
 
@@ -48,7 +54,10 @@ struct Header {
     interleave_run: u32,
 }
 
-pub struct SavedRun(Schedule);
+pub struct SavedRun {
+    schedule: Schedule,
+    assigned: BTreeSet<ActorId>,
+}
 
 impl SavedRun {
     pub fn write(record: &Record, file: &Parts) -> String {
@@ -74,6 +83,7 @@ impl SavedRun {
                 .map(|(session, request)| (name(*session), *request))
                 .collect(),
             floods_consumers: record.variation.floods_consumers,
+            assigned: assigned_consumers(record).into_iter().map(name).collect(),
             choices: Schedule::of(record).entries.iter().enumerate().map(choice).collect(),
         };
         serde_json::to_string_pretty(&saved).unwrap_or_default() + "\n"
@@ -109,23 +119,26 @@ impl SavedRun {
             Ok(Entry { actor: actor(&choice.actor)?, shape, rank: choice.rank })
         };
         let skipped = saved.skipped.iter().map(|(name, request)| Ok((actor(name)?, *request)));
-        Ok(Self(Schedule {
+        let schedule = Schedule {
             variation: Variation {
                 skipped: skipped.collect::<Result<_, Failure>>()?,
                 floods_consumers: saved.floods_consumers,
                 ..Variation::default()
             },
             entries: saved.choices.iter().map(entry).collect::<Result<_, Failure>>()?,
-        }))
+        };
+        let assigned = saved.assigned.iter().map(|name| actor(name)).collect::<Result<_, Failure>>()?;
+        Ok(Self { schedule, assigned })
     }
 }
 
 impl Explorer<'_> {
     /// Makes and judges the saved run in place of a search.
-    pub(super) async fn replay(&mut self, SavedRun(schedule): &SavedRun) -> Result<(), Halt> {
+    pub(super) async fn replay(&mut self, SavedRun { schedule, assigned }: &SavedRun) -> Result<(), Halt> {
         self.prepare().await?;
+        self.activate_listeners(assigned.iter().copied())?;
         self.warm_up().await?;
-        let (record, followed) = schedule.play(&mut self.runner, Reading::Tables).await?;
+        let (record, followed) = schedule.play_with_rebalances(&mut self.runner, Reading::Tables).await?;
         self.runs = 1;
         self.attempt.replayed = Some(Replayed { followed, choices: schedule.entries.len() });
         self.attempt.activity.add(self.runner.world, &record);

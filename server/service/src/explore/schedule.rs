@@ -3,7 +3,7 @@
 use std::collections::VecDeque;
 
 use crate::run::record::Record;
-use crate::run::{Action, Choice, Halt, Reading, Runner, Variation};
+use crate::run::{Action, Choice, Halt, Reading, Run, Runner, Variation};
 use crate::step::ActorId;
 
 /// Steps that a replay takes although its schedule does not have them.
@@ -65,8 +65,22 @@ impl Schedule {
 
     /// Follows it as far as possible, and runs on to the end. Also returns how many entries were followed.
     pub async fn play(&self, runner: &mut Runner<'_>, reading: Reading) -> Result<(Record, usize), Halt> {
-        let mut follower = self.follower();
+        self.play_in(runner.begin(&self.variation).await?, reading).await
+    }
+
+    /// The same with a real rebalance at each takeover of a partition.
+    pub async fn play_with_rebalances(
+        &self,
+        runner: &mut Runner<'_>,
+        reading: Reading,
+    ) -> Result<(Record, usize), Halt> {
         let mut run = runner.begin(&self.variation).await?;
+        run.rebalance_at_takeovers();
+        self.play_in(run, reading).await
+    }
+
+    async fn play_in(&self, mut run: Run<'_>, reading: Reading) -> Result<(Record, usize), Halt> {
+        let mut follower = self.follower();
         run.follow(|choices, _| follower.choose(choices)).await?;
         run.complete().await?;
         if reading == Reading::Tables {

@@ -169,8 +169,18 @@ impl Run<'_> {
         Ok(())
     }
 
+    /// Makes each takeover of a partition call the rebalance listeners. That costs a heartbeat or two.
+    pub fn rebalance_at_takeovers(&mut self) {
+        self.world.change_broker(Broker::rebalance_at_takeovers);
+    }
+
     /// Lets a consumer of Kafka join its group again if the broker asks for that. Tells whether that was the whole move.
     async fn rebalance(&mut self, actor: ActorId, batch: &[Delivery]) -> Result<bool, Halt> {
+        let is_takeover =
+            self.world.ask_broker(|broker| batch.iter().any(|delivery| broker.is_silent_takeover(delivery)));
+        if is_takeover {
+            self.record.silent_takeovers.entry(actor).or_insert(self.record.steps.len());
+        }
         let Some(cause) =
             batch.iter().find(|delivery| self.world.change_broker(|broker| broker.begin_rebalance(delivery)))
         else {
@@ -206,11 +216,16 @@ impl Run<'_> {
         }
         let has_acted = self.progress_of(actor) != before;
         self.world.change_broker(|broker| broker.learn_listener(process, has_acted));
-        if has_acted {
+        let has_sought = is_takeover && !self.is_still_next(actor, &batch[0]);
+        if has_acted || has_sought && self.world.change_broker(|broker| broker.activate_listeners(process)) {
             self.timing.forget();
             return Err(Halt::Learned);
         }
         Ok(false)
+    }
+
+    fn is_still_next(&self, actor: ActorId, delivery: &Delivery) -> bool {
+        self.deliveries(actor).iter().any(|next| next.step.messages == delivery.step.messages)
     }
 
     /// Waits until the consumer polls where the messages are. One that is at work may not poll at all.

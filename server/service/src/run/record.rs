@@ -74,6 +74,8 @@ pub struct Record {
     pub first_aging: Option<usize>,
     pub postponed: Option<Postponed>,
     pub claims: Vec<Claim>,
+    /// The consumers of Kafka that took a partition over without a step for the assignment, each with its next step.
+    pub silent_takeovers: BTreeMap<ActorId, usize>,
     /// It has made more calls than any run without a fault, which later work cannot undo.
     pub has_done_too_much: bool,
     pub has_fault: bool,
@@ -127,6 +129,7 @@ impl Record {
             first_aging: None,
             postponed: None,
             claims: Vec::new(),
+            silent_takeovers: BTreeMap::new(),
             has_done_too_much: false,
             has_fault: false,
             has_effect: false,

@@ -141,7 +141,7 @@ impl Timing {
     }
 
     /// Forgets what may have been learned from statements that were a poller's.
-    pub(super) fn forget(&mut self) {
+    pub fn forget(&mut self) {
         let Self { surprises, doubts, .. } = std::mem::take(self);
         *self = Self { surprises, doubts, ..Self::default() };
     }

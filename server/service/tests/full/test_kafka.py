@@ -152,6 +152,38 @@ class Groups(ConsumerCase):
         self.assert_lost_update(self.credits(messages=2, copies=2, KEEPS="topic", HANDLER="read and write"))
 
 
+class SilentListeners(ConsumerCase):
+    command = python("full/brokers/with_silent_listener.py")
+    broker = KAFKA
+
+    def changing_key(self, assignor: str) -> Table:
+        """The keys differ only if a consumer has a partition of its own when it takes the other over."""
+        file = self.credits("crash", messages=2, copies=2, LISTENER="counts", HANDLER="add once", ASSIGNOR=assignor)
+        return file | {"topic": [{"name": "credits", "partitions": 2}]}
+
+    def test_key_that_a_takeover_changes_is_broken_and_replays(self) -> None:
+        file, saved = self.changing_key("range"), str(self.folder / "run.json")
+        self.assertIn("is assigned", texts(self.assert_broken(file, "--preemptions", "1", "--save", saved)))
+        self.assertIn("is assigned", texts(self.assert_broken(file, "--replay", saved)))
+
+    def test_key_that_a_cooperative_takeover_changes_is_broken(self) -> None:
+        self.assert_broken(self.changing_key("cooperative-sticky"), "--preemptions", "1")
+
+    def test_fencing_token_in_memory_holds(self) -> None:
+        file = self.credits("expire", messages=2, copies=2, LISTENER="fences") | balance_is(10)
+        sql = f"{WALLET} alter table wallet add token text not null default ''"
+        self.assert_holds(file | {"setup": {"sql": sql}}, "--preemptions", "1")
+
+    def test_seek_to_the_beginning_repairs_an_early_commit(self) -> None:
+        self.assert_holds(self.credits("crash", LISTENER="rewinds", ACK="first", HANDLER="add once"))
+
+    def test_listener_without_an_effect_costs_no_restarts(self) -> None:
+        for assignor in ("range", "cooperative-sticky"):
+            with self.subTest(assignor):
+                file = self.credits("expire", copies=2, LISTENER="logs", HANDLER="add once", ASSIGNOR=assignor)
+                self.assertNotIn("rebalance", " ".join(self.assert_holds(file)["notes"]))
+
+
 class Aiokafka(Kafka.Consumer):
     command = python("full/brokers/with_aiokafka.py")
 

@@ -68,12 +68,14 @@ impl Logs {
         let group =
             self.groups.entry(join.group.clone()).or_insert_with(|| Group { is_new, ..Group::default() });
         group.has_rivals |= has_rivals;
+        group.processes.insert(join.process);
         group.generation = group.generation.wrapping_add(1);
         let generation = group.generation;
         // A later subscription may name the partitions that its member has, which no two members can share.
         let first =
             group.subscriptions.entry(join.topics.clone()).or_insert(join.subscription.clone()).clone();
         let is_rebalance = called.as_ref().is_some_and(|(_, member)| member.job.is_rebalance);
+        let revokes_first = called.as_ref().is_some_and(|(_, member)| member.job.revokes_first);
         let mut member = Member {
             process: join.process,
             connection: join.connection,
@@ -85,8 +87,7 @@ impl Logs {
             assigned: None,
             rebalance: if called.is_some() { Rebalance::Joined } else { Rebalance::None },
             positions: BTreeMap::new(),
-            job: Job { is_rebalance, ..Job::default() },
-            has_handled: false,
+            job: Job { is_rebalance, revokes_first, ..Job::default() },
             lost: None,
         };
         member.assigned = self.assignment_for(&id, &member);
@@ -190,9 +191,10 @@ impl Logs {
         }
     }
 
-    /// A member that has lost its partitions is told so if no other can replace it, or if its listener would act.
+    /// A member that has lost its partitions is told so if no other can replace it, or if its listener may act.
     pub(super) fn must_rejoin(&self, member: &Member) -> bool {
-        member.lost.is_some() && (!self.has_peer(member) || self.listener_of(member) == Listener::Active)
+        let may_act = self.rebalances_at_takeovers || self.listener_of(member) == Listener::Active;
+        member.lost.is_some() && (may_act || !self.has_peer(member))
     }
 
     pub(super) fn has_peer(&self, member: &Member) -> bool {
@@ -232,6 +234,7 @@ impl Logs {
 
     pub(in crate::model) fn restore_groups(&mut self) {
         self.evicted.clear();
+        self.rebalances_at_takeovers = false;
         self.has_ignored_a_commit = false;
         self.groups
             .retain(|name, group| !group.is_new || self.members.values().any(|member| member.group == *name));
@@ -241,7 +244,6 @@ impl Logs {
         }
         for member in self.members.values_mut() {
             member.job = Job::default();
-            member.has_handled = false;
             member.lost = None;
         }
     }

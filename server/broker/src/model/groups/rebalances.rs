@@ -5,7 +5,9 @@
 //! 1. The members of a group with several processes begin without partitions. The first delivery is preceded by a real
 //!    rebalance, which shows whether the rebalance listener (`on_assign`, `on_revoke`) sends an operation.
 //! 2. If it does not, every member fetches every partition, and the model decides who gets the records.
-//! 3. If it does, a member is assigned only what it owns. Each assignment is then a move with a real rebalance.
+//! 3. Such a listener may still change memory. So the caller repeats some runs with real rebalances at each takeover.
+//! 4. If either shows that the listener matters, a member is assigned only what it owns. Each assignment is then a move
+//!    with a real rebalance.
 
 use std::collections::BTreeSet;
 
@@ -18,8 +20,7 @@ use crate::{Process, Step, Verb};
 pub enum Listener {
     #[default]
     Unknown,
-    /// It sent nothing at a first assignment. It may when a member that has handled records takes a partition over.
-    SilentAtFirst,
+    /// It has made no difference so far.
     Silent,
     Active,
 }
@@ -66,7 +67,9 @@ impl Logs {
         let owned = group.cursors.iter().filter(|(_, cursor)| cursor.owner.as_deref() == Some(id));
         match group.listener {
             _ if member.topics.is_empty() => Some(BTreeSet::new()),
-            Listener::Active => Some(owned.map(|(partition, _)| partition.clone()).collect()),
+            listener if listener == Listener::Active || member.job.revokes_first => {
+                Some(owned.map(|(partition, _)| partition.clone()).collect())
+            }
             Listener::Unknown if self.has_rivals(member) && !member.job.is_rebalance => Some(BTreeSet::new()),
             _ => None,
         }
@@ -99,7 +102,8 @@ impl Logs {
         let member = self.members.get_mut(id)?;
         member.assigned = assigned;
         if member.rebalance == Rebalance::Joined {
-            member.rebalance = Rebalance::None;
+            let has_second = std::mem::take(&mut member.job.revokes_first);
+            member.rebalance = if has_second { Rebalance::Announced } else { Rebalance::None };
         }
         partitions.retain(|partition| !member.lacks(partition));
         Some(partitions)
@@ -125,15 +129,23 @@ impl Logs {
         Some(Step { subject: partition.to_string(), places, ..Step::new(Verb::Assign, title) })
     }
 
+    /// Whether the delivery's partition has lost its owner since the member joined, and the member fetches it already.
+    pub fn is_silent_takeover(&self, delivery: &Delivery) -> bool {
+        let Source::Log { member: id, partition, .. } = &delivery.source else { return false };
+        self.members.get(id).is_some_and(|member| {
+            self.listener_of(member) == Listener::Silent
+                && self.cursor(&member.group, partition).freed_after >= Some(member.joined)
+        })
+    }
+
     /// Tells whether the delivery needs a rebalance, and begins that.
     pub fn begin_rebalance(&mut self, delivery: &Delivery) -> bool {
         let Source::Log { member: id, partition, .. } = &delivery.source else { return false };
         let Some(member) = self.members.get(id) else { return false };
-        let is_takeover = self.cursor(&member.group, partition).freed_after >= Some(member.joined);
+        let is_takeover = self.rebalances_at_takeovers && self.is_silent_takeover(delivery);
         let is_needed = match self.listener_of(member) {
             Listener::Unknown => self.has_rivals(member) || member.lacks(partition),
-            Listener::SilentAtFirst => is_takeover && member.has_handled,
-            Listener::Silent => false,
+            Listener::Silent => is_takeover,
             Listener::Active => member.lacks(partition),
         };
         if !is_needed {
@@ -151,6 +163,7 @@ impl Logs {
         self.members.entry(id.clone()).and_modify(|member| {
             member.rebalance = Rebalance::Announced;
             member.job.is_rebalance = true;
+            member.job.revokes_first = is_takeover;
         });
         true
     }
@@ -167,16 +180,26 @@ impl Logs {
         group.listener = match group.listener {
             Listener::Unknown if !group.has_rivals => Listener::Unknown,
             _ if has_acted => Listener::Active,
-            Listener::Unknown => Listener::SilentAtFirst,
             _ => Listener::Silent,
         };
-        let is_silent = matches!(group.listener, Listener::SilentAtFirst | Listener::Silent);
+        let is_silent = group.listener == Listener::Silent;
         for member in self.members.values_mut().filter(|member| member.group == name) {
             member.job.is_rebalance = false;
             if is_silent && member.assigned.is_some() && !member.topics.is_empty() {
                 member.rebalance = Rebalance::Announced;
             }
         }
+    }
+
+    /// Takes the listeners of a process's groups to matter. Tells whether that is new.
+    pub fn activate_listeners(&mut self, process: Process) -> bool {
+        let mut is_new = false;
+        for group in self.groups.values_mut().filter(|group| group.has_rivals) {
+            if group.processes.contains(&process) {
+                is_new |= std::mem::replace(&mut group.listener, Listener::Active) != Listener::Active;
+            }
+        }
+        is_new
     }
 
     /// Whether a member has no partitions, and waits for some. Its heartbeat is parked, so that it hears of them at once.

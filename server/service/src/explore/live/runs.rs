@@ -50,6 +50,7 @@ impl Explorer<'_> {
         };
         self.warm_up().await?;
         let mut run = self.runner.begin(&schedule.variation).await?;
+        run.rebalance_at_takeovers();
         let (mut follower, mut serial) = (schedule.follower(), search::Plan::serial());
         let mut next_report = Instant::now();
         loop {
@@ -118,6 +119,7 @@ impl Explorer<'_> {
     pub(super) async fn step_through(&mut self, desk: &mut Desk, numbers: &[usize]) -> Result<Watched, Halt> {
         self.warm_up().await?;
         let mut run = self.runner.begin(&desk.variation()).await?;
+        run.rebalance_at_takeovers();
         for (index, number) in numbers.iter().enumerate() {
             let choice = run.offer().await?.0.into_iter().find(|choice| number_of(choice) == *number);
             let impossible = || Failure::Choice(format!("Move {} is not possible at that point.", index + 1));

@@ -1,0 +1,186 @@
+//! Looks for a rebalance listener of Kafka that changes only memory, such as one that clears a cache or drops a buffer.
+//!
+//! The search hands partitions over without a rebalance, because one takes seconds. Before `holds`, each kind of job that
+//! followed a takeover is run again with real rebalances. If a step or a value then differs, the listener matters, and the
+//! search begins again with a real rebalance for every assignment.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use broker::Verb;
+use tokio::time::Instant;
+use tracing::info;
+
+use super::Explorer;
+use super::schedule::Schedule;
+use crate::limits::waits;
+use crate::run::record::Record;
+use crate::run::{Halt, Reading};
+use crate::step::{ActorId, Step, StepBody, hash};
+
+/// Runs of the search with the cases that they show. Each has a case that no earlier one has.
+#[derive(Default)]
+pub struct Trials(Vec<Trial>);
+
+struct Trial {
+    schedule: Schedule,
+    consumers: Vec<ActorId>,
+    cases: BTreeSet<Case>,
+}
+
+/// A situation in which a listener may matter. `line` is that of the consumer in the test file, which its copies share.
+#[derive(PartialEq, Eq, PartialOrd, Ord)]
+enum Case {
+    /// A consumer lost its partitions, and lived on.
+    Loss { line: usize },
+    /// A job after a takeover, with hashes of its steps.
+    Job { line: usize, had_worked_before: bool, steps: BTreeSet<u64> },
+}
+
+impl Trials {
+    pub fn add(&mut self, record: &Record) {
+        if record.silent_takeovers.is_empty() || record.abort.is_some() {
+            return;
+        }
+        let cases = cases_of(record);
+        if cases.iter().any(|case| self.0.iter().all(|trial| !trial.cases.contains(case))) {
+            let consumers = record.silent_takeovers.keys().copied().collect();
+            self.0.push(Trial { schedule: Schedule::of(record), consumers, cases });
+        }
+    }
+
+    /// Takes the run with the most cases that have not been tried.
+    fn take_next(&mut self) -> Option<Trial> {
+        self.0.sort_by_key(|trial| trial.cases.len());
+        let next = self.0.pop().filter(|trial| !trial.cases.is_empty())?;
+        for other in &mut self.0 {
+            other.cases.retain(|case| !next.cases.contains(case));
+        }
+        Some(next)
+    }
+}
+
+fn steps_with(record: &Record, verb: Verb) -> impl Iterator<Item = &Step> {
+    record.steps.iter().filter(move |step| step.broker().is_some_and(|own| own.verb == verb))
+}
+
+/// The consumers whose assignments are steps of the run.
+pub fn assigned_consumers(record: &Record) -> BTreeSet<ActorId> {
+    steps_with(record, Verb::Assign).map(|step| step.actor).collect()
+}
+
+fn cases_of(record: &Record) -> BTreeSet<Case> {
+    let mut cases =
+        BTreeSet::from_iter(steps_with(record, Verb::Lose).map(|step| Case::Loss { line: step.line }));
+    for (&consumer, &first) in &record.silent_takeovers {
+        let process = record.actors[consumer].process;
+        let had_worked_before = record.steps.iter().take(first).any(|step| step.process == process);
+        let mut jobs: BTreeMap<_, BTreeSet<u64>> = BTreeMap::new();
+        for (index, step) in record.steps.iter().enumerate().skip(first) {
+            if step.actor == consumer {
+                jobs.entry((step.line, step.attempt)).or_default().insert(kind_of_step(record, index));
+            }
+        }
+        cases.extend(jobs.into_iter().map(|((line, _), steps)| Case::Job { line, had_worked_before, steps }));
+    }
+    cases
+}
+
+/// A hash that is the same for each message that takes the same path through a handler.
+fn kind_of_step(record: &Record, index: usize) -> u64 {
+    let shape = record.moves.get(record.move_of_step[index]).map(|choice| choice.offered.shape);
+    match &record.steps[index].body {
+        StepBody::Broker(step) => hash(step.verb),
+        StepBody::Statement(statement) => hash((shape, statement.row_count.map(|rows| rows > 0))),
+        _ => hash(shape),
+    }
+}
+
+/// What the processes sent in each step.
+fn texts_of(record: &Record) -> Vec<String> {
+    let text = |step: &Step| match &step.body {
+        StepBody::Statement(statement) => format!("{:?} {}", statement.row_count, statement.sql),
+        StepBody::Command(command) => command.text.clone(),
+        StepBody::Broker(step) => {
+            String::from_utf8_lossy(step.body.as_deref().unwrap_or_default()).into_owned()
+        }
+        StepBody::Call(call) | StepBody::ServiceCall(call) => {
+            format!("{} {:?} {}", call.target, call.idempotency_key, call.body)
+        }
+        _ => String::new(),
+    };
+    record.steps.iter().map(text).collect()
+}
+
+/// Whether `text` has another word where the two controls agree. Where they do not, the word is a time or random.
+fn has_other_value(controls: [&str; 2], text: &str) -> bool {
+    const SEPARATORS: [char; 7] = [' ', '\n', ',', '\'', '"', '(', ')'];
+    let [first, second] = controls.map(|control| control.split(SEPARATORS));
+    let mut words = first.zip(second).zip(text.split(SEPARATORS));
+    controls[0] == controls[1] && controls[0] != text
+        || words.any(|((first, second), word)| first == second && first != word)
+}
+
+/// Whether a run with real rebalances differs from two runs of the same schedule without them.
+fn differs(controls: [&Record; 2], rebalanced: &Record) -> bool {
+    let is_alike = |control: &Record| {
+        Schedule::of(control).entries == Schedule::of(rebalanced).entries
+            && control.steps.len() == rebalanced.steps.len()
+            && control.breaks_an_invariant() == rebalanced.breaks_an_invariant()
+    };
+    if rebalanced.abort.is_some() || !controls.into_iter().all(is_alike) {
+        return true;
+    }
+    let [first, second] = controls.map(texts_of);
+    let mut texts = first.iter().zip(&second).zip(texts_of(rebalanced));
+    texts.any(|((first, second), text)| has_other_value([first, second], &text))
+}
+
+impl Explorer<'_> {
+    pub(super) async fn look_for_listeners(&mut self) -> Result<(), Halt> {
+        while let Some(trial) = self.attempt.listener_trials.take_next() {
+            info!(cases = trial.cases.len(), "a run is repeated with real rebalances");
+            let first = self.play(&trial.schedule, self.reading()).await?;
+            self.runner.world.pump_until(Instant::now() + waits::CLOCK_TICK, |_| false).await?;
+            let second = self.play(&trial.schedule, self.reading()).await?;
+            self.warm_up().await?;
+            let (rebalanced, _) =
+                trial.schedule.play_with_rebalances(&mut self.runner, Reading::Invariants).await?;
+            if differs([&first.record, &second.record], &rebalanced) {
+                self.activate_listeners(trial.consumers)?;
+            }
+        }
+        Ok(())
+    }
+
+    /// Makes each assignment in the groups of these consumers a move. Halts unless it is one already.
+    pub(super) fn activate_listeners(
+        &mut self,
+        consumers: impl IntoIterator<Item = ActorId>,
+    ) -> Result<(), Halt> {
+        let world = &mut *self.runner.world;
+        let mut is_new = false;
+        for consumer in consumers {
+            is_new |=
+                world.change_broker(|broker| broker.activate_listeners(world.cast.actors[consumer].process));
+        }
+        if !is_new {
+            return Ok(());
+        }
+        info!("a rebalance changes what a consumer does");
+        self.runner.timing.forget();
+        Err(Halt::Learned)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::has_other_value;
+
+    #[test]
+    fn only_a_value_on_which_the_controls_agree_counts() {
+        let controls = ["values ('12:00:01', 'm1-7')", "values ('12:00:02', 'm1-7')"];
+        assert!(!has_other_value(controls, "values ('12:01:09', 'm1-7')"));
+        assert!(has_other_value(controls, "values ('12:01:09', 'm1-9')"));
+        assert!(has_other_value(["SADD seen a", "SADD seen a"], "SADD seen a b"));
+    }
+}
