@@ -130,11 +130,13 @@ async fn inspect(external: &mut ExternalDatabase, cdc: &Cdc) -> Result<Watched> 
         return Err(failure_at(cdc.line, cause));
     };
     let columns = Vec::from_iter(rows.iter().filter_map(|row| row[1].as_deref()));
-    if let Some(missing) = cdc.columns().iter().find(|column| !columns.contains(&column.as_str())) {
+    let missing = cdc.columns().into_iter().filter(|column| !columns.contains(&column.as_str()));
+    let missing = Vec::from_iter(missing.map(|column| clip(&column)));
+    if !missing.is_empty() {
         let cause = format!(
             "the table {name} has no column {}; name its own with id_column, type_column, key_column and payload_column. \
              It has {}",
-            clip(missing),
+            missing.join(" or "),
             columns.join(", ")
         );
         return Err(failure_at(cdc.line, cause));

@@ -203,7 +203,8 @@ class ChangeDataCapture(ScriptedCase):
 
     def test_missing_table_and_column_are_named(self) -> None:
         self.assert_refused(self.published("true", event(1), table="events"), "no table events")
-        self.assert_refused(self.published("true", event(1), key_column="key"), "no column key", "aggregateid")
+        file = self.published("true", event(1), key_column="key", payload_column="text")
+        self.assert_refused(file, "no column key or text", "aggregateid")
 
 
 class SchemaRegistry(ScriptedCase):

@@ -74,7 +74,11 @@ pub(super) fn plan(
         }
     }
     env.extend(usual_variables(program, &settings, has_database));
-    env.extend(ports(program, &settings, &addresses, serves_http));
+    let ports = ports(program, &settings, &addresses, serves_http);
+    if ports.values().any(|port| !port.contains("{{port}}")) {
+        notes.push("The port 0 stands for any free one, so that its copies can run side by side.".into());
+    }
+    env.extend(ports);
     env.extend(addresses);
     if program.is_spring() {
         let switches = spring::SWITCHES.iter().filter(|(library, _)| program.manifests.contains(library));
