@@ -30,6 +30,8 @@ struct Case {
     keys: String,
     tables: String,
     system: System,
+    /// The search may be given up for sampling.
+    may_sample: bool,
 }
 
 #[derive(Debug)]
@@ -46,7 +48,7 @@ impl Case {
     fn new(sql: &str, invariant: &str, system: System) -> Self {
         let tables =
             format!("[setup]\nsql = {sql:?}\n[[invariant]]\nname = 'the rule'\nsql = {invariant:?}\n");
-        Self { keys: String::new(), tables, system }
+        Self { keys: String::new(), tables, system, may_sample: false }
     }
 
     fn key(mut self, line: &str) -> Self {
@@ -86,6 +88,7 @@ impl Case {
             TestFile::parse(&(self.keys + &self.tables), Path::new("."), |_| Err(String::new())).unwrap().0;
         let test = async {
             let (cast, options) = (Cast::of(&file), Options::new(String::new(), CancellationToken::new()));
+            let options = Options { may_sample: self.may_sample, ..options };
             let links = Links::new(&cast, start_brokers(&file));
             let driver = self.system.driver(&cast, &links);
             let mut world = World::new(Arc::clone(&file), &options, links, driver);

@@ -43,7 +43,10 @@ impl IdleClock {
 
     pub fn advance(&mut self, world: &mut World) {
         let elapsed = self.looked.elapsed();
-        if elapsed >= sampling::LOOK {
+        if world.is_setting_up() {
+            // A build or a migration may take minutes, and has a time limit of its own.
+            self.looked = Instant::now();
+        } else if elapsed >= sampling::LOOK {
             // A longer gap was spent on work of our own.
             let elapsed = elapsed.min(2 * sampling::LOOK);
             self.now += if world.is_asleep() { elapsed } else { elapsed / AWAKE_DIVISOR };
@@ -125,13 +128,15 @@ impl World {
             || !self.router.background.rounds.is_empty()
     }
 
+    fn is_setting_up(&self) -> bool {
+        self.router.phase(self.cast.setup_process()) != Phase::Stopped
+    }
+
     fn is_asleep(&mut self) -> bool {
-        let is_setting_up = self.router.phase(self.cast.setup_process()) != Phase::Stopped;
-        !is_setting_up
-            && self.cast.processes().all(|process| {
-                self.router.phase(process) == Phase::Stopped
-                    || self.processes.activity(process).is_none_or(|activity| activity.is_asleep)
-            })
+        self.cast.processes().all(|process| {
+            self.router.phase(process) == Phase::Stopped
+                || self.processes.activity(process).is_none_or(|activity| activity.is_asleep)
+        })
     }
 
     /// The next event, unless the deadline comes first. Fails if the search has had its time.

@@ -121,3 +121,13 @@ fn an_error_in_the_users_sql_comes_first() {
         assert!(matches!(&reason, Reason::SqlError(error) if error.message.contains("jobz")), "{reason:?}");
     }
 }
+
+#[test]
+fn a_slow_build_is_no_reason_to_give_the_search_up() {
+    let case = leased(30, false).key("build = 'build'");
+    let system = case.system.command("build", async |process: Process| {
+        process.sleep(300_000).await;
+        process.exit();
+    });
+    Case { system, may_sample: true, ..case }.assert(Holds);
+}

@@ -60,6 +60,10 @@ impl Process {
         self.send("select pg_try_advisory_lock(1)").await == Some(vec![vec![Some("true".into())]])
     }
 
+    pub fn exit(&self) {
+        self.0.killed.cancel();
+    }
+
     pub async fn sleep(&self, milliseconds: u64) {
         tokio::time::sleep(Duration::from_millis(milliseconds)).await;
         self.run().await;
@@ -180,8 +184,8 @@ impl Processes for Scripted {
         self.running.drain(..).flatten().for_each(|running| running.0.killed.cancel());
     }
 
-    fn exit(&self, _: usize) -> Option<ExitStatus> {
-        None
+    fn exit(&self, process: usize) -> Option<ExitStatus> {
+        self.running[process].as_ref()?.0.killed.is_cancelled().then(ExitStatus::default)
     }
 
     fn activity(&mut self, process: usize) -> Option<Activity> {
