@@ -8,7 +8,8 @@ use crate::file::Invariant;
 use crate::report::doubt::{Doubt, Reason};
 use crate::run::record::Record;
 use crate::step::queues::is_library_table;
-use crate::step::rows::TableInfo;
+use crate::step::rows::{RowChange, TableInfo};
+use crate::step::times;
 use crate::world::World;
 
 /// A table with one of these in its name usually has a poller.
@@ -27,8 +28,13 @@ pub struct Backlog {
     has_calls: bool,
 }
 
-fn is_queue(table: &TableInfo) -> bool {
-    let mut words = table.columns.iter().flat_map(|column| column.name.split('_'));
+/// Whether an inserted row seems to wait for a poller. That of an inbox has been processed already.
+fn is_queued(RowChange { table, new, .. }: &RowChange) -> bool {
+    let is_now = |cell: &str| times::find(cell).any(|time| time.is_within(times::NEAR));
+    let cells = table.columns.iter().zip(new.iter().flatten());
+    let open = cells
+        .filter(|(column, cell)| !(column.name.contains("processed") && cell.as_deref().is_some_and(is_now)));
+    let mut words = open.flat_map(|(column, _)| column.name.split('_'));
     QUEUE_NAMES.iter().any(|name| table.sql.to_lowercase().contains(name))
         || words.any(|word| QUEUE_COLUMNS.contains(&word.strip_suffix("At").unwrap_or(word)))
 }
@@ -41,7 +47,7 @@ impl Backlog {
             self.changed.extend(table.name.rsplit('.').next().map(str::to_owned));
             if change.old.is_some() {
                 self.taken_up.insert(table.oid);
-            } else if is_queue(table) && !is_library_table(table) {
+            } else if is_queued(change) && !is_library_table(table) {
                 self.filled.insert(table.oid, Rc::clone(table));
             }
         }

@@ -85,7 +85,8 @@ impl Chance {
         self.choices.iter().find_map(|((table, column), line)| {
             let column = format!("{table}.{column}");
             let is_ignored = file.ignore.iter().any(|entry| [table, &column].contains(&&entry.text));
-            let is_judged = file.invariants.is_empty() || table.split('.').any(|name| names.contains(name));
+            let is_judged = file.invariants.is_empty()
+                || table.rsplit('.').next().is_some_and(|name| names.contains(name));
             (is_judged && !is_ignored).then(|| Reason::ChosenByChance { column }.at(*line))
         })
     }

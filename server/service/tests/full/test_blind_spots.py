@@ -66,6 +66,11 @@ class SlowTimers(ScriptedCase):
         file = json.loads(json.dumps(self.relayed(60, rule)).replace("outbox", "events"))
         self.assert_undecided(file, "nothing took up the rows of events")
 
+    def test_inbox_is_no_queue(self) -> None:
+        sql = f"{COUNTER} create table inbox (processed_at timestamptz)"
+        file = scripted(two(ADD, "insert into inbox values (now())"), sql=sql, invariant="select n = 2 from counter")
+        self.assertNotIn("inbox", " ".join(self.assert_holds(file)["notes"]))
+
     def test_outbox_without_its_relay_holds(self) -> None:
         buyers = two(need(f"{ADD} returning id"), ADD_EVENT)
         rule = "select n = (select count(*) from outbox) from counter"
