@@ -63,8 +63,10 @@ struct Seen {
     foreign: BTreeSet<SocketAddr>,
     /// Where a client has waited for the server to speak first.
     silent: BTreeSet<SocketAddr>,
-    /// Sentences' subjects, such as "the service connects to 127.0.0.1:4222".
-    others: BTreeSet<String>,
+    /// The processes with a connection to another server.
+    others: BTreeSet<(usize, Peer)>,
+    /// Those whose connection was silent at first. If it was then redirected, its client was only slow.
+    unclear: BTreeSet<(usize, SocketAddr)>,
     redirects: BTreeSet<(ServerKind, SocketAddr)>,
     /// The addresses under which the processes have reached the test's Redis; none for one that we gave them.
     redis_addresses: BTreeSet<Option<SocketAddr>>,
@@ -168,7 +170,14 @@ impl Guard {
     fn note_other(&self, process: usize, peer: &Peer) {
         let others = &mut self.seen.borrow_mut().others;
         if process != self.cast.setup_process() && others.len() < PEERS_MAX {
-            others.insert(format!("{} connects to {peer}", self.cast.title(process)));
+            others.insert((process, peer.clone()));
+        }
+    }
+
+    fn note_unclear(&self, process: usize, address: SocketAddr) {
+        let unclear = &mut self.seen.borrow_mut().unclear;
+        if process != self.cast.setup_process() && unclear.len() < CACHED_MAX {
+            unclear.insert((process, address));
         }
     }
 
@@ -232,7 +241,15 @@ impl Guard {
     /// The connections that the test neither schedules nor resets, as a clause.
     pub fn other_connections(&self) -> Option<String> {
         let seen = self.seen.borrow();
-        let others = Vec::from_iter(seen.others.iter().map(String::as_str));
+        let mut all = seen.others.clone();
+        for (process, address) in &seen.unclear {
+            if all.len() < PEERS_MAX && seen.redirects.iter().all(|(_, redirected)| redirected != address) {
+                all.insert((*process, Peer::Tcp(*address)));
+            }
+        }
+        let others = Vec::from_iter(
+            all.iter().map(|(process, peer)| format!("{} connects to {peer}", self.cast.title(*process))),
+        );
         (!others.is_empty()).then(|| others.join(", and "))
     }
 

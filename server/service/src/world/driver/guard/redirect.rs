@@ -223,7 +223,9 @@ impl Redirector {
         *server = self.connect(destination).await;
         let has_spoken = match server {
             Some(server) => {
-                self.note_other(destination);
+                if self.is_foreign(destination) {
+                    self.guard().note_unclear(self.servers.process, destination);
+                }
                 server.peek(&mut [0]).await.is_ok_and(|count| count > 0)
             }
             None => {
@@ -250,11 +252,8 @@ impl Redirector {
         Some(server)
     }
 
-    fn note_other(&self, destination: SocketAddr) {
-        let peer = Peer::Tcp(destination);
-        if !self.guard().is_ours(&peer) && !self.is_own(destination) {
-            self.guard().note_other(self.servers.process, &peer);
-        }
+    fn is_foreign(&self, destination: SocketAddr) -> bool {
+        !self.guard().is_ours(&Peer::Tcp(destination)) && !self.is_own(destination)
     }
 
     async fn relay(&self, mut client: TcpStream, server: Option<TcpStream>, destination: SocketAddr) {
@@ -266,7 +265,9 @@ impl Redirector {
         }
         let server = if server.is_some() { server } else { self.connect(destination).await };
         if let Some(mut server) = server {
-            self.note_other(destination);
+            if self.is_foreign(destination) {
+                self.guard().note_other(self.servers.process, &Peer::Tcp(destination));
+            }
             // A connection that fails is the client's matter.
             drop(tokio::io::copy_bidirectional(&mut client, &mut server).await);
         }
