@@ -109,6 +109,9 @@ impl Run<'_> {
             if is_ready && self.actors[actor].worker.findings.is_none() && self.may_poll(actor) {
                 self.actors[actor].worker.findings = Some(self.findings_of(actor).await?);
             }
+            for round in self.rounds_with_work(actor) {
+                self.watch_for_second_poll(actor, round).await?;
+            }
         }
         Ok(())
     }
@@ -132,6 +135,38 @@ impl Run<'_> {
             self.world.router.background.note_handover(round);
         }
         Ok(())
+    }
+
+    /// Finds out, once for each state of a job, whether the worker can take a second job there.
+    async fn watch_for_second_poll(&mut self, actor: ActorId, round: RoundId) -> Result<(), Failure> {
+        let known = &self.world.router.background.rounds[round];
+        if known.overlaps || !self.is_under_way(actor) {
+            return Ok(());
+        }
+        let (process, state) = (self.process_of(actor), self.state_of_job(actor));
+        let has_polled = |world: &World| world.router.parked(process, round).is_some();
+        let is_new = !known.polls_in_state.contains_key(&state);
+        if is_new {
+            let deadline = Instant::now() + waits::for_next_round(known.interval);
+            while !self.world.pump_until(Instant::now() + DISMISS_PAUSE, has_polled).await?
+                && Instant::now() < deadline
+            {
+                // Another parked poll may keep this one from its connection.
+                self.world.router.dismiss_all(process);
+            }
+            self.world.await_idle(process).await?;
+        }
+        let has_polled = has_polled(self.world);
+        if is_new || has_polled {
+            self.world.router.background.note_poll_in_state(round, state, has_polled);
+        }
+        Ok(())
+    }
+
+    /// A hash of what the worker's job has done, and of what it waits for.
+    fn state_of_job(&self, actor: ActorId) -> u64 {
+        let held = BTreeSet::from_iter(self.held_work(actor).iter().map(|(_, operation)| operation.shape));
+        hash((self.actors[actor].history, held))
     }
 
     /// The rounds that a worker sends. A standby sends none.
@@ -194,18 +229,28 @@ impl Run<'_> {
         text
     }
 
-    pub(super) fn poll_choices(&self, actor: ActorId) -> Vec<Choice> {
+    /// Those that would give the worker a job, or a second one.
+    fn rounds_with_work(&self, actor: ActorId) -> Vec<RoundId> {
         let rounds = self.actors[actor].worker.findings.iter().flat_map(BTreeMap::keys);
         let is_idle = !self.is_under_way(actor);
         let may_send = |round: &&RoundId| is_idle || self.races_with_itself(actor, **round);
-        let rounds = rounds.filter(|_| self.may_poll(actor)).filter(may_send);
+        rounds.filter(|_| self.may_poll(actor)).filter(may_send).copied().collect()
+    }
+
+    pub(super) fn poll_choices(&self, actor: ActorId) -> Vec<Choice> {
+        let waits_for_job = |round: RoundId| {
+            let known = &self.world.router.background.rounds[round];
+            self.is_under_way(actor)
+                && !known.overlaps
+                && known.polls_in_state.get(&self.state_of_job(actor)) == Some(&false)
+        };
         let choice = |round: &RoundId| {
             let entry = self.world.router.background.rounds[*round].replies.first().map(|(key, _)| *key);
             let mut choice = Choice::step(actor, Action::Poll(*round), hash(("poll", entry)));
             choice.offered.is_durable = true;
             choice
         };
-        rounds.map(choice).collect()
+        self.rounds_with_work(actor).iter().filter(|round| !waits_for_job(**round)).map(choice).collect()
     }
 
     pub(super) async fn can_a_worker_move(&mut self) -> Result<bool, Failure> {
@@ -237,7 +282,11 @@ impl Run<'_> {
     }
 
     pub(super) fn begin_job(&mut self, actor: ActorId, round: Option<RoundId>, cause: u64) {
-        let entry = round.map_or(cause, |round| self.world.router.background.rounds[round].shape);
+        let mut entry = round.map_or(cause, |round| self.world.router.background.rounds[round].shape);
+        if round.is_some() && self.is_under_way(actor) {
+            // Otherwise a step that the first job has held would pass for one of the second.
+            entry = hash((entry, self.actors[actor].history));
+        }
         self.begin_work(actor, entry);
         self.leases.begin_job(actor);
         let worker = &mut self.actors[actor].worker;

@@ -60,6 +60,9 @@ pub struct Round {
     pub hands_over: bool,
     /// A job was paused for long enough to show that.
     pub was_watched_in_a_job: bool,
+    /// By the state of a job that is handed over: whether the next poll comes while the job is paused there. A library may
+    /// wait for the handler, and not for the statement or the publish that follows it.
+    pub polls_in_state: BTreeMap<u64, bool>,
     /// It has committed a write or made a call in some run.
     pub has_worked: bool,
     /// The processes that send it, each with its latest poll.
@@ -172,6 +175,13 @@ impl Background {
         let round = &mut self.rounds[round];
         let was_known = std::mem::replace(&mut round.hands_over, true) || round.overlaps;
         self.has_news |= !was_known && round.races_with_itself();
+    }
+
+    pub fn note_poll_in_state(&mut self, round: RoundId, state: u64, has_polled: bool) {
+        let known = &mut self.rounds[round].polls_in_state;
+        if known.len() < CACHED_MAX {
+            self.has_news |= known.insert(state, has_polled) == Some(!has_polled);
+        }
     }
 
     /// Follows the tables into a new scratch database.

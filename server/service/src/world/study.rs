@@ -1,6 +1,6 @@
 //! Watches the idle processes, one round at a time, and learns those that repeat.
 
-use std::collections::{BTreeSet, HashMap};
+use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::time::Duration;
 
 use script::Failure;
@@ -325,6 +325,7 @@ impl World {
             overlaps: false,
             hands_over: false,
             was_watched_in_a_job: false,
+            polls_in_state: BTreeMap::new(),
             has_worked: false,
             senders: [(process, first_probe.clone())].into(),
         };
