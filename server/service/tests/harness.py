@@ -30,8 +30,10 @@ TESTS = Path(__file__).resolve().parent
 EXAMPLES = TESTS.parents[2] / "examples"
 PROGRAM = Path(os.environ["INTERLEAVE_BIN"]).absolute()
 POSTGRES = os.environ["INTERLEAVE_TEST_POSTGRES"]
-# Only a test that has failed waits this long. It outlasts the time limit of a search.
-PATIENCE_SECONDS = 480
+# For a search of hundreds of runs, which a busy machine must not cut short.
+LONG_SEARCH = ("--max-time", "800")
+# Only a test that has failed waits this long.
+PATIENCE_SECONDS = 900
 
 HOLDS, BROKEN, BAD_FILE, UNDECIDED, NO_DATABASE = range(5)
 IS_FULL_TIER = os.environ.get("INTERLEAVE_TEST_TIER") == "full"

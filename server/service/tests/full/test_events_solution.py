@@ -1,6 +1,7 @@
 """The solution of examples/events holds on each test file, and so does the smallest fix of the double charge."""
 
 from events import EventsCase
+from harness import LONG_SEARCH
 
 CHARGE = "    await client.query('update accounts set charged"
 INBOX = """\
@@ -12,7 +13,7 @@ INBOX = """\
 class Solution(EventsCase):
     def assert_solved(self, name: str) -> None:
         self.env["SHOP"] = "solution"
-        self.assert_holds(self.example(name))
+        self.assert_holds(self.example(name), *LONG_SEARCH)
 
     def test_relay_loses_no_event(self) -> None:
         self.assert_solved("lost-event")
@@ -29,4 +30,4 @@ class Solution(EventsCase):
     def test_double_charge_is_fixed_while_the_other_bugs_stay(self) -> None:
         billing = self.folder / "src/shop/billing.ts"
         billing.write_text(billing.read_text().replace(CHARGE, INBOX + CHARGE))
-        self.assert_holds(self.example("double-charge"))
+        self.assert_holds(self.example("double-charge"), *LONG_SEARCH)

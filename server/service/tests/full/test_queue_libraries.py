@@ -10,7 +10,7 @@ deposits, `work` handles jobs, and `serve` answers a POST by adding a deposit an
 
 import shlex
 
-from harness import TESTS, Case, Table, python, rows, session, steps
+from harness import LONG_SEARCH, TESTS, Case, Table, python, rows, session, steps
 
 SCHEMA = """
 create table account (balance int not null);
@@ -80,7 +80,7 @@ class Queue:
             # pg-boss sleeps for its interval after each job, which only a few runs can afford at the default.
             file["worker"][0]["env"]["PG_BOSS_POLL_SECONDS"] = "0.5"
             file["worker"][0] |= self.worker_keys or {}
-            self.assert_holds(file, "--max-time", "200")
+            self.assert_holds(file, *LONG_SEARCH)
 
 
 class GraphileWorker(Queue.Tests):

@@ -4,7 +4,7 @@ import shlex
 import sys
 
 import tomllib
-from harness import EXAMPLES, TESTS, Case, Table, python
+from harness import EXAMPLES, LONG_SEARCH, TESTS, Case, Table, python
 
 RECIPES = EXAMPLES.parent / "app/recipes"
 FAULTS = ["expire", "crash"]
@@ -48,7 +48,7 @@ class Recipes(Case):
     def test_inbox_applies_a_duplicate_once(self) -> None:
         setup = {"sql_file": str(RECIPES / "inbox/schema.sql"), "sql": MESSAGES}
         applied_once = "select (select sum(amount) from balances) = 10 and not exists (select from message)"
-        self.assert_holds(workers("consume", setup, applied_once), "--max-time", "200")
+        self.assert_holds(workers("consume", setup, applied_once), *LONG_SEARCH)
 
 
 class Shop(Case):
@@ -65,10 +65,10 @@ class Shop(Case):
         file = self.solution("dual-write")
         file["service"]["env"] = {"SHOP": "solution"}
         file["worker"] = workers("shop-relay", {}, "")["worker"]
-        self.assert_holds(file, "--max-time", "200")
+        self.assert_holds(file, *LONG_SEARCH)
 
     def test_payment_holds_when_the_lease_of_its_key_expires(self) -> None:
-        self.assert_holds(self.solution("double-charge"))
+        self.assert_holds(self.solution("double-charge"), *LONG_SEARCH)
 
     def test_typescript_relay_holds_as_a_worker(self) -> None:
         command = shlex.join(["node", str(TESTS / "full/dist/shop-solution.js")])
