@@ -80,7 +80,11 @@ impl Explorer<'_> {
         let result = self.sample(until, end, progress).await.map_err(failure_of);
         self.attempt.is_over = true;
         match (result, error) {
-            (Ok(false) | Err(Failure::Script(_)), Some(error)) => Err(error),
+            // The search's error has the worker's output, and may well be the cause of both.
+            (Ok(false) | Err(Failure::Script(_)), Some(error)) => {
+                self.announce_failed_sample();
+                Err(error)
+            }
             // The search may not meet what has failed here, such as a second start.
             (Ok(_) | Err(Failure::Script(_)), _)
                 if was_cut_short && self.attempt.finding.is_none() && Instant::now() < end =>
@@ -92,6 +96,15 @@ impl Explorer<'_> {
                 Ok(())
             }
             (result, _) => result.map(drop),
+        }
+    }
+
+    fn announce_failed_sample(&self) {
+        let doubt = self.attempt.doubts.iter().find(|doubt| !calls_for_sampling(doubt));
+        if let Some((notify, doubt)) = self.options.on_notice.as_ref().zip(doubt) {
+            let mut notice = format!("Sampling gave no verdict either: {}.", doubt.reason);
+            self.runner.world.secrets.mask(&mut notice);
+            notify(&notice);
         }
     }
 
@@ -133,7 +146,7 @@ impl Explorer<'_> {
         }
     }
 
-    /// Begins no plan after `end`, and only the likeliest after `until`. Tells whether the workers did anything.
+    /// Begins no plan after `end`, and only the likeliest after `until`. Tells whether the first run was right.
     async fn sample(
         &mut self,
         until: Instant,
@@ -152,7 +165,7 @@ impl Explorer<'_> {
                 let judged = self.judge(first.record).await?;
                 self.keep_sampled(judged, Violation::default());
             }
-            return Ok(guide.has_effects());
+            return Ok(false);
         }
         self.sampled.get_or_insert_default().serial = Some(first.record);
         let plans = guide.plans(self.runner.world);
