@@ -2,7 +2,7 @@
 
 import json
 
-from harness import BAD_FILE, HOLDS, UNDECIDED, Table, steps
+from harness import BAD_FILE, HOLDS, LONG_SEARCH, UNDECIDED, Table, steps
 from queues import (
     ADD_EVENT,
     ADD_JOB,
@@ -250,7 +250,8 @@ class AdvisoryLocks(ScriptedCase):
         self.assertEqual(len(steps(report, "fault")), 1)
 
     def test_inbox_survives_every_crash(self) -> None:
-        self.assert_holds(self.file(branch(self.IS_NEW, then=[ADD]), copies=2, faults=["crash"], preemptions=1))
+        file = self.file(branch(self.IS_NEW, then=[ADD]), copies=2, faults=["crash"], preemptions=1)
+        self.assert_holds(file, *LONG_SEARCH)
 
 
 class BadWorkers(ScriptedCase):

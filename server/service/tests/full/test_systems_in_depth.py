@@ -3,7 +3,7 @@
 import json
 
 from consumers import KAFKA, WALLET, balance_is
-from harness import EXAMPLES, Table, python, session
+from harness import EXAMPLES, LONG_SEARCH, Table, python, session
 from scripted import (
     ADD,
     COUNTER,
@@ -222,4 +222,4 @@ class SchemaRegistry(ScriptedCase):
 class Example(ScriptedCase):
     def test_solution_holds(self) -> None:
         self.env["STOCK"] = "solution"
-        self.assert_holds({"extends": str(EXAMPLES / "saga/declined.toml")})
+        self.assert_holds({"extends": str(EXAMPLES / "saga/declined.toml")}, *LONG_SEARCH)
