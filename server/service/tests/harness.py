@@ -40,7 +40,7 @@ IS_FULL_TIER = os.environ.get("INTERLEAVE_TEST_TIER") == "full"
 # A decorator for a test or a class that only the full tier runs. The fast tier counts it as skipped.
 full_tier = unittest.skipUnless(IS_FULL_TIER, "only in the full tier: ./dev test full services")
 # Each crash costs the start of a process, so the fast tier tries faults only in runs without a preemption.
-FAULT_BOUND = ("--preemptions", "2" if IS_FULL_TIER else "1")
+FAULT_BOUND = ("--preemptions", "2" if IS_FULL_TIER else "1", *LONG_SEARCH)
 
 Table = dict[str, Any]
 
