@@ -79,17 +79,19 @@ impl Explorer<'_> {
         let until = if was_cut_short { end.min(Instant::now() + sampling::INTERLUDE) } else { end };
         let result = self.sample(until, end, progress).await.map_err(failure_of);
         self.attempt.is_over = true;
+        let has_right_run = self.sampled.as_ref().is_some_and(|sampled| sampled.serial.is_some());
+        if !has_right_run {
+            self.announce_failed_sample();
+        }
         match (result, error) {
             // The search's error has the worker's output, and may well be the cause of both.
-            (Ok(false) | Err(Failure::Script(_)), Some(error)) => {
-                self.announce_failed_sample();
-                Err(error)
-            }
+            (Ok(false) | Err(Failure::Script(_)), Some(error)) => Err(error),
             // The search may not meet what has failed here, such as a second start.
             (Ok(_) | Err(Failure::Script(_)), _)
                 if was_cut_short && self.attempt.finding.is_none() && Instant::now() < end =>
             {
-                self.search_again(end, progress).await
+                self.search_again(end, progress).await?;
+                self.runner.world.fallback.error.take().filter(|_| !has_right_run).map_or(Ok(()), Err)
             }
             (Err(Failure::Script(error)), _) => {
                 self.attempt.doubts.add(Reason::Unsupported(error.message).at(error.line));
