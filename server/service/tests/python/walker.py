@@ -164,7 +164,10 @@ class KafkaWalker(Walker):
                 self.say(f"commit: {type(error).__name__}")
 
     def run(self, brokers: str) -> None:
-        self.connect(brokers)
+        from kafka.coordinator.assignors.roundrobin import RoundRobinPartitionAssignor
+
+        # A walk gives any partition to any consumer, and the default assignor would keep two topics together.
+        self.connect(brokers, partition_assignment_strategy=[RoundRobinPartitionAssignor], heartbeat_interval_ms=200)
         self.consumer.subscribe(self.topics)
         while True:
             if self.poll(timeout_ms=60_000):
