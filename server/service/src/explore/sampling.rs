@@ -105,7 +105,13 @@ impl Explorer<'_> {
         let doubt = self.attempt.doubts.iter().find(|doubt| !calls_for_sampling(doubt));
         if let Some((notify, doubt)) = self.options.on_notice.as_ref().zip(doubt) {
             let mut notice = format!("Sampling gave no verdict either: {}.", doubt.reason);
-            self.runner.world.secrets.mask(&mut notice);
+            let world = &*self.runner.world;
+            let workers = world.cast.service_processes..world.cast.setup_process();
+            for process in workers.filter(|process| world.cast.first_twin(*process) == *process) {
+                let title = format!("That run included {}.", world.cast.title(process));
+                notice += &format!("\n{}", world.explain(process, &title));
+            }
+            world.secrets.mask(&mut notice);
             notify(&notice);
         }
     }
