@@ -14,6 +14,9 @@ const PROGRAM = process.env.INTERLEAVE_BIN ?? 'INTERLEAVE_BIN is not set';
 const ENGINE = ['--engine', `postgres=${process.env.INTERLEAVE_TEST_POSTGRES}`];
 /** A start builds the example, and starts its five processes. */
 const START = { timeout: 120_000 };
+/** A search that holds restarts a process for each of its crashes. */
+const SEARCH = { timeout: 600_000 };
+const LIMIT = ['--max-time', String(SEARCH.timeout / 1000)];
 
 let folder: string;
 let child: ChildProcess | undefined;
@@ -30,7 +33,7 @@ test.afterEach(async () => {
 });
 
 async function open(page: Page, file: string): Promise<void> {
-  const started = spawn(PROGRAM, ['test', file, '--ui', ...ENGINE], { cwd: folder, stdio: ['ignore', 'pipe', 'ignore'] });
+  const started = spawn(PROGRAM, ['test', file, '--ui', ...LIMIT, ...ENGINE], { cwd: folder, stdio: ['ignore', 'pipe', 'ignore'] });
   child = started;
   const [line] = (await once(createInterface({ input: started.stdout }), 'line')) as [string];
   await page.goto(line.slice(line.indexOf('http://')));
@@ -42,7 +45,7 @@ async function expectAccessible(page: Page): Promise<void> {
 }
 
 test('a trigger charges twice, a bad save shows its output, and the fix holds in the same run', async ({ page }) => {
-  test.slow();
+  test.setTimeout(2 * SEARCH.timeout);
   const errors: string[] = [];
   page.on('pageerror', (error) => errors.push(error.message));
   page.on('console', (message) => message.type() === 'error' && errors.push(message.text()));
@@ -95,7 +98,7 @@ test('a trigger charges twice, a bad save shows its output, and the fix holds in
   await expect(verdict).toContainText('<img src=x>');
 
   await writeFile(source, await readFile(join(folder, 'src/solution/billing.ts'), 'utf8'));
-  await expect(now).toHaveAttribute('data-outcome', 'intact', START);
+  await expect(now).toHaveAttribute('data-outcome', 'intact', SEARCH);
   expect(await verdict.getAttribute('data-verdict'), 'no run is green before the search holds').toBe('holds');
   await expect(before).toHaveAttribute('data-outcome', 'broken');
   await expect(billing).toContainText('1 duplicate dropped');
