@@ -313,10 +313,21 @@ impl<'w> Explorer<'w> {
         let is_in_doubt =
             self.attempt.unconfirmed.as_ref().is_some_and(|finding| finding.judged.record.is_serial());
         let has_finding = self.attempt.finding.is_some() || self.attempt.serial_finding.is_some();
+        if !has_finding && self.has_diverged() && self.runner.world.renews_tokens() {
+            // A cache that expires in the middle of some runs does not in new processes.
+            return Err(self.runner.give_up_renewal().await);
+        }
         if !has_finding && !is_in_doubt && !self.is_stop_asked() {
             self.burst().await?;
         }
         self.conclude().await
+    }
+
+    fn has_diverged(&self) -> bool {
+        matches!(
+            self.attempt.search.as_ref().map(Search::end),
+            Some(End::Stopped(search::Reason::Diverged(_)))
+        )
     }
 
     /// Finds out whether a timer commits a record while its handler works. That takes seconds, so for a consumer that

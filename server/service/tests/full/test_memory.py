@@ -8,6 +8,7 @@ from scripted import (
     WRITE,
     ScriptedCase,
     Step,
+    branch,
     count,
     first_time,
     later,
@@ -108,6 +109,11 @@ class Logins(ScriptedCase):
 
     def test_new_tokens_hide_no_race(self) -> None:
         self.assertIn("sent again before each run", notes(self.assert_broken(self.file(READ, WRITE))))
+
+    def test_processes_that_take_other_steps_as_they_get_older_need_restarts(self) -> None:
+        work = branch("select 1 where %(count)s <= 3", then=[READ, ADD], otherwise=["update counter set n = 1 + n"])
+        report = self.assert_holds(self.file(count(), work), "--preemptions", "1")
+        self.assertIn("restarted for each run", notes(report))
 
     def assert_restarts(self, file: Table) -> None:
         report = self.assert_broken(file)
