@@ -287,7 +287,8 @@ impl Model {
             Source::Queue(queue, number) => self.queues.next_of_group(queue, *number, delivery.process),
             Source::Log { member, partition, index } => self.logs.delivery(member, partition, index + 1),
         };
-        next.filter(|next| next.step.is_delivery()).map(|next| Delivery { is_successor: true, ..next })
+        next.filter(|next| delivery.step.is_delivery() && next.step.is_delivery())
+            .map(|next| Delivery { is_successor: true, ..next })
     }
 
     pub fn can_share_a_batch(&self, one: &Delivery, other: &Delivery) -> bool {

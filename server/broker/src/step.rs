@@ -30,6 +30,10 @@ pub enum Verb {
     Assign,
     /// Time passes, and a message expires, arrives or becomes visible.
     Due,
+    /// A consumer that has lost its partitions is back in its group, and is to get some.
+    Rejoin,
+    /// Their owner gives them up.
+    Revoke,
 }
 
 /// A step of a producer or a consumer.

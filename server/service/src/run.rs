@@ -15,6 +15,7 @@ mod flood;
 mod keys;
 mod leases;
 mod moves;
+mod rebalances;
 pub mod record;
 mod recovery;
 mod rest;

@@ -120,6 +120,7 @@ pub fn join(request: &Request, patience: &mut Duration, wire: &mut Wire<'_>) -> 
         process: wire.process,
         connection: wire.id,
         topics: subscription.topics.iter().map(StrBytes::to_string).collect(),
+        assignor: protocol.name.to_string(),
         subscription: protocol.metadata.clone(),
     });
     if let Some(cause) = wire.model.logs.membership_doubt(&joined.id) {

@@ -3,11 +3,13 @@
 //! - The first member to get a record of a partition owns it, and with it those that the client's assignor keeps
 //!   together with it. [`rebalances`] says what a member is assigned on the wire.
 //! - A member that has lost its partitions learns that as from the real broker: its commit or its heartbeat is refused.
+//!   [`returns`] lets it get partitions again.
 //! - The commits of a timer come at no fixed point of a run. They are answered and dropped, and the caller decides when
 //!   the timer has fired.
 
 mod members;
 mod rebalances;
+mod returns;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::rc::Rc;
@@ -56,6 +58,8 @@ pub struct Group {
     /// Those that have ever joined it.
     processes: BTreeSet<Process>,
     listener: Listener,
+    /// Its assignor leaves partitions with their owners where it can.
+    is_sticky: bool,
     /// Partitions that its assignor never separates.
     shares: Vec<BTreeSet<PartitionId>>,
     /// The first subscription to each set of topics.
@@ -73,6 +77,10 @@ struct Cursor {
     start: Option<usize>,
     /// It lost an owner after this join.
     freed_after: Option<usize>,
+    /// Only this process, which has rejoined the group, gets further records.
+    reserved_for: Option<Process>,
+    /// Its owner is giving it up.
+    is_revoked: bool,
     /// The metadata of commits, by their offsets.
     metadata: BTreeMap<i64, String>,
     /// The furthest that a commit which was dropped would have gone.
@@ -81,6 +89,19 @@ struct Cursor {
     delivered: usize,
     /// How often in a row a member has asked for a record again, without an effect in between.
     failures: u32,
+}
+
+impl Cursor {
+    fn free(&mut self, last_join: usize) {
+        self.owner = None;
+        self.start = None;
+        self.is_revoked = false;
+        self.freed_after = Some(last_join);
+    }
+
+    fn keeps_failing(&self) -> bool {
+        self.failures > 1
+    }
 }
 
 pub struct Member {
@@ -182,23 +203,24 @@ impl Logs {
     }
 
     pub fn deliveries(&self, process: Process) -> Vec<Delivery> {
-        let mut deliveries = Vec::new();
-        for (id, member) in self.members_of(process) {
-            // Its peers have taken over, and it makes no difference which of them gets what.
-            if self.evicted.contains(&(process, member.group.clone())) && self.has_peer(member) {
-                continue;
-            }
-            // A member joins again only between two jobs.
-            let is_busy = self.members_of(process).any(|(_, own)| !own.job.batches.is_empty());
-            let is_possible =
-                |delivery: &Delivery| !member.job.is_rebalance && (!is_busy || delivery.step.is_delivery());
-            for (partition, _) in member.topics.iter().flat_map(|topic| self.partitions_of(topic)) {
-                let next =
-                    self.next_index(id, &partition).and_then(|index| self.delivery(id, &partition, index));
-                deliveries.extend(next.filter(is_possible));
-            }
+        // A member joins again only between two jobs.
+        let is_busy = self.members_of(process).any(|(_, own)| !own.job.batches.is_empty());
+        let members = self.members_of(process).filter(|(_, member)| !member.job.is_rebalance);
+        let moves = members.flat_map(|(id, member)| self.moves_of(id, member));
+        moves.filter(|delivery| !is_busy || delivery.step.is_delivery()).collect()
+    }
+
+    fn moves_of(&self, id: &str, member: &Member) -> Vec<Delivery> {
+        if self.is_away(member) {
+            return self.ways_to_rejoin(id, member);
+        } else if let Some(revocation) = self.revocation(id, member) {
+            return vec![revocation];
         }
-        deliveries
+        let partitions = member.topics.iter().flat_map(|topic| self.partitions_of(topic));
+        partitions
+            .filter(|(partition, _)| self.cursor(&member.group, partition).is_open_to(member.process))
+            .filter_map(|(partition, _)| self.delivery(id, &partition, self.next_index(id, &partition)?))
+            .collect()
     }
 
     pub fn delivery(&self, id: &str, partition_id: &PartitionId, index: usize) -> Option<Delivery> {
@@ -215,7 +237,7 @@ impl Logs {
         Some(Delivery {
             step,
             name: record.draft.name.clone(),
-            is_deferred: cursor.failures > 1,
+            is_deferred: cursor.keeps_failing(),
             delay: Duration::ZERO,
             process: member.process,
             source: Source::Log { member: id.to_owned(), partition: partition_id.clone(), index },
@@ -294,6 +316,7 @@ impl Logs {
     }
 
     pub fn end_job(&mut self, process: Process) {
+        self.end_revocations(process);
         self.members_of_mut(process).for_each(|member| member.job = Job::default());
     }
 

@@ -6,6 +6,7 @@ use crate::kafka::{NONE, ONE, ZERO, request, sized, text};
 
 const TWO: &[u8] = &2_i32.to_be_bytes();
 const TOPICS: [&str; 2] = ["a", "b"];
+const UNKNOWN_MEMBER_ID: [u8; 2] = [0, 25];
 const REBALANCE_IN_PROGRESS: [u8; 2] = [0, 27];
 /// The header and the error code before the assignment in the answer to SyncGroup.
 const ASSIGNMENT_START: usize = 14;
@@ -80,6 +81,14 @@ impl Group {
         assignment
     }
 
+    /// Makes the first move of a process.
+    fn make_move(&mut self, process: Process) -> Verb {
+        let delivery = self.broker.deliveries(process).remove(0);
+        let verb = delivery.step.verb;
+        assert!(self.broker.begin_rebalance(&delivery) || self.broker.deliver(&[delivery]).len() == 1);
+        verb
+    }
+
     fn offered(&self, process: Process) -> Vec<String> {
         self.broker.deliveries(process).into_iter().map(|delivery| delivery.step.subject).collect()
     }
@@ -129,6 +138,33 @@ fn a_member_whose_listener_acts_is_assigned_only_what_it_owns() {
     assert!(group.broker.begin_rebalance(&step));
     assert_eq!(group.join(1, RANGE), assignment(RANGE[0]));
     assert!(group.offered(0).is_empty());
+}
+
+#[test]
+fn a_member_that_rejoins_gets_a_partition_once_its_owner_has_given_it_up() {
+    let mut group = Group::new(RANGE);
+    group.rebalance(RANGE);
+    group.broker.learn_listener(0, false);
+    group.join(1, RANGE);
+    group.fetch(1);
+    assert_eq!(group.make_move(0), Verb::Receive);
+    group.broker.expire(0);
+    assert!(group.offered(0).is_empty());
+    group.broker.end_job(0);
+    assert_eq!(group.make_move(1), Verb::Receive);
+
+    assert_eq!(group.make_move(0), Verb::Rejoin);
+    assert_eq!(group.broker.debt(0), Some(Debt::Rejoin));
+    assert!(group.heartbeat(0).ends_with(&UNKNOWN_MEMBER_ID));
+    group.join(0, RANGE);
+    assert!(group.offered(0).is_empty() && group.offered(1).is_empty());
+
+    group.broker.end_job(1);
+    assert_eq!(group.make_move(1), Verb::Revoke);
+    assert!(group.offered(0).is_empty());
+    group.broker.end_job(1);
+    assert_eq!(group.offered(0), ["a/0", "b/0"]);
+    assert!(group.offered(1).is_empty());
 }
 
 #[test]

@@ -57,7 +57,11 @@ impl Run<'_> {
         // Whatever the next handler sends to the broker would wait behind such a step.
         let has_broker_step =
             self.held(actor).iter().any(|(_, operation)| operation.kind == OperationKind::Broker);
-        if state.open_deliveries == 0 || self.is_blocked(actor) || has_broker_step {
+        if state.open_deliveries == 0
+            || self.is_blocked(actor)
+            || has_broker_step
+            || !delivery.step.is_delivery()
+        {
             return false;
         } else if self.variation.floods_consumers {
             return !delivery.is_deferred
@@ -167,65 +171,6 @@ impl Run<'_> {
             return Err(Halt::Learned);
         }
         Ok(())
-    }
-
-    /// Makes each takeover of a partition call the rebalance listeners. That costs a heartbeat or two.
-    pub fn rebalance_at_takeovers(&mut self) {
-        self.world.change_broker(Broker::rebalance_at_takeovers);
-    }
-
-    /// Lets a consumer of Kafka join its group again if the broker asks for that. Tells whether that was the whole move.
-    async fn rebalance(&mut self, actor: ActorId, batch: &[Delivery]) -> Result<bool, Halt> {
-        let is_takeover =
-            self.world.ask_broker(|broker| batch.iter().any(|delivery| broker.is_silent_takeover(delivery)));
-        if is_takeover {
-            self.record.silent_takeovers.entry(actor).or_insert(self.record.steps.len());
-        }
-        let Some(cause) =
-            batch.iter().find(|delivery| self.world.change_broker(|broker| broker.begin_rebalance(delivery)))
-        else {
-            return Ok(false);
-        };
-        let (process, before, since) = (self.process_of(actor), self.progress_of(actor), Instant::now());
-        let is_a_job = cause.step.verb == Verb::Assign;
-        if is_a_job {
-            self.begin_job(actor, None, shape_of(&cause.step));
-            self.actors[actor].open_deliveries = 1;
-            self.add_step(actor, cause.step.clone().into());
-        }
-        self.release(actor);
-        let is_back = |world: &World| world.ask_broker(|broker| broker.debt(process)) != Some(Debt::Rejoin);
-        let limit = self.world.file.timeout + POLL_ALLOWANCE;
-        loop {
-            self.world.change_broker(|broker| broker.dismiss_fetches(process));
-            self.world.router.dismiss_all(process);
-            if self.await_progress_or(actor, before, DISMISS_PAUSE, is_back).await? {
-                break;
-            } else if since.elapsed() > limit {
-                self.stall(actor, Stall::NoRejoin(limit));
-                return Ok(true);
-            }
-        }
-        if is_a_job {
-            return self.await_actor(actor).await.map(|()| true);
-        }
-        // Some clients call their listener while they already fetch.
-        self.world.await_idle(process).await?;
-        if self.notice_exit() {
-            return Ok(true);
-        }
-        let has_acted = self.progress_of(actor) != before;
-        self.world.change_broker(|broker| broker.learn_listener(process, has_acted));
-        let has_sought = is_takeover && !self.is_still_next(actor, &batch[0]);
-        if has_acted || has_sought && self.world.change_broker(|broker| broker.activate_listeners(process)) {
-            self.timing.forget();
-            return Err(Halt::Learned);
-        }
-        Ok(false)
-    }
-
-    fn is_still_next(&self, actor: ActorId, delivery: &Delivery) -> bool {
-        self.deliveries(actor).iter().any(|next| next.step.messages == delivery.step.messages)
     }
 
     /// Waits until the consumer polls where the messages are. One that is at work may not poll at all.

@@ -197,6 +197,8 @@ impl Run<'_> {
                 }
             }
         }
+        // A run in which the peer keeps the partitions is shorter, so it comes first.
+        choices.sort_by_cached_key(|choice| self.is_rejoin(choice));
         let has_other_moves = !choices.is_empty();
         choices.extend(
             loops

@@ -296,7 +296,7 @@ class KafkaRun(RealRun):
         self.begun: set[str] = set()
         self.positions: dict[str, int] = {}
         self.members: set[int] = set()
-        # A member that has expired could join again. Like the stand-in, a walk leaves the rest to its peer.
+        # A member that has expired could join again. A walk never makes that move, and leaves the rest to its peer.
         self.expired: set[int] = set()
         self.is_stable = False
         self.listeners: dict[int, PauseAssigned] = {}

@@ -16,7 +16,7 @@ from consumers import (
     rule,
     texts,
 )
-from harness import Table, python
+from harness import LONG_SEARCH, Table, python, rows
 
 COMPRESSIONS = ("gzip", "snappy", "lz4", "zstd")
 # A client sends a batch uncompressed if that is shorter.
@@ -182,6 +182,36 @@ class SilentListeners(ConsumerCase):
             with self.subTest(assignor):
                 file = self.credits("expire", copies=2, LISTENER="logs", HANDLER="add once", ASSIGNOR=assignor)
                 self.assertNotIn("rebalance", " ".join(self.assert_holds(file)["notes"]))
+
+
+class Returns(ConsumerCase):
+    command = python("full/brokers/with_cache.py")
+    broker = KAFKA
+
+    def caching(self, **env: str) -> Table:
+        """A cache is stale only if each consumer has applied a credit before the first one gets the third."""
+        return self.credits("expire", messages=3, copies=2, **env) | {"preemptions": 0}
+
+    def test_cache_is_stale_when_the_partition_comes_back(self) -> None:
+        file, saved = self.caching(), str(self.folder / "run.json")
+        for flag in ("--save", "--replay"):
+            report = self.assert_broken(file, flag, saved, *LONG_SEARCH)
+            self.assertRegex(texts(report), "(?s)takes back.*rejoins its group.*gives up credits/0.*credit 3")
+            self.assertEqual(rows(report, "wallet"), [["1", "101"]])
+
+    def test_consumer_that_commits_on_a_timer_comes_back_too(self) -> None:
+        self.assertIn("rejoins its group", texts(self.assert_broken(self.caching(ACK="auto"), *LONG_SEARCH)))
+
+    def test_cache_that_a_rebalance_clears_holds(self) -> None:
+        self.assert_holds(self.caching(LISTENER="clears"), *LONG_SEARCH)
+
+    def test_cache_that_a_cooperative_rebalance_loads_holds(self) -> None:
+        file = self.caching(LISTENER="loads", ASSIGNOR="cooperative-sticky")
+        file["message"] = [message | {"partition": 0} for message in file["message"]]
+        self.assert_holds(file | {"topic": [{"name": "credits", "partitions": 2}]}, *LONG_SEARCH)
+
+    def test_sticky_assignor_leaves_a_single_partition_with_the_peer(self) -> None:
+        self.assert_holds(self.caching(ASSIGNOR="cooperative-sticky"), *LONG_SEARCH)
 
 
 class Aiokafka(Kafka.Consumer):

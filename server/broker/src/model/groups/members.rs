@@ -21,6 +21,8 @@ pub struct Join {
     pub process: Process,
     pub connection: ConnectionId,
     pub topics: BTreeSet<String>,
+    /// The name of its assignor, such as `range`.
+    pub assignor: String,
     /// Its topics and partitions, as its assignor reads them.
     pub subscription: Bytes,
 }
@@ -68,6 +70,7 @@ impl Logs {
         let group =
             self.groups.entry(join.group.clone()).or_insert_with(|| Group { is_new, ..Group::default() });
         group.has_rivals |= has_rivals;
+        group.is_sticky = join.assignor.contains("sticky");
         group.processes.insert(join.process);
         group.generation = group.generation.wrapping_add(1);
         let generation = group.generation;
@@ -171,9 +174,8 @@ impl Logs {
     pub(super) fn free_partitions(&mut self, id: &str) -> BTreeSet<PartitionId> {
         let mut freed = BTreeSet::new();
         for (partition, cursor) in self.groups.values_mut().flat_map(|group| &mut group.cursors) {
-            if cursor.owner.take_if(|owner| owner == id).is_some() {
-                cursor.start = None;
-                cursor.freed_after = Some(self.joined);
+            if cursor.owner.as_deref() == Some(id) {
+                cursor.free(self.joined);
                 freed.insert(partition.clone());
             }
         }
@@ -191,10 +193,10 @@ impl Logs {
         }
     }
 
-    /// A member that has lost its partitions is told so if no other can replace it, or if its listener may act.
+    /// A member that has lost its partitions is told so if it is to get some again, or if its listener may act.
     pub(super) fn must_rejoin(&self, member: &Member) -> bool {
         let may_act = self.rebalances_at_takeovers || self.listener_of(member) == Listener::Active;
-        member.lost.is_some() && (may_act || !self.has_peer(member))
+        member.lost.is_some() && (may_act || !self.is_away(member))
     }
 
     pub(super) fn has_peer(&self, member: &Member) -> bool {

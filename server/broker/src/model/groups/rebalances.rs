@@ -38,7 +38,7 @@ pub enum Rebalance {
 
 impl Group {
     /// The partitions that its assignor keeps together with this one.
-    fn share_of(&self, partition: &PartitionId) -> BTreeSet<PartitionId> {
+    pub(super) fn share_of(&self, partition: &PartitionId) -> BTreeSet<PartitionId> {
         let share = self.shares.iter().find(|share| share.contains(partition));
         share.cloned().unwrap_or_else(|| [partition.clone()].into())
     }
@@ -64,7 +64,10 @@ impl Logs {
     /// What a member may be assigned now. None stands for every partition.
     pub(super) fn assignment_for(&self, id: &str, member: &Member) -> Option<BTreeSet<PartitionId>> {
         let group = self.groups.get(&member.group)?;
-        let owned = group.cursors.iter().filter(|(_, cursor)| cursor.owner.as_deref() == Some(id));
+        let owned = group
+            .cursors
+            .iter()
+            .filter(|(_, cursor)| cursor.owner.as_deref() == Some(id) && !cursor.is_revoked);
         match group.listener {
             _ if member.topics.is_empty() => Some(BTreeSet::new()),
             listener if listener == Listener::Active || member.job.revokes_first => {
@@ -133,7 +136,8 @@ impl Logs {
     pub fn is_silent_takeover(&self, delivery: &Delivery) -> bool {
         let Source::Log { member: id, partition, .. } = &delivery.source else { return false };
         self.members.get(id).is_some_and(|member| {
-            self.listener_of(member) == Listener::Silent
+            delivery.step.is_delivery()
+                && self.listener_of(member) == Listener::Silent
                 && self.cursor(&member.group, partition).freed_after >= Some(member.joined)
         })
     }
@@ -141,6 +145,23 @@ impl Logs {
     /// Tells whether the delivery needs a rebalance, and begins that.
     pub fn begin_rebalance(&mut self, delivery: &Delivery) -> bool {
         let Source::Log { member: id, partition, .. } = &delivery.source else { return false };
+        match delivery.step.verb {
+            Verb::Rejoin => self.begin_return(id, partition),
+            Verb::Revoke => self.begin_revocation(id),
+            _ => return self.begin_assignment(id, partition, delivery),
+        }
+        true
+    }
+
+    /// A client that commits on a timer also commits before it gives its partitions up.
+    pub(super) fn commit_before_rebalance(&mut self, id: &str) {
+        let Some(member) = self.members.get(id) else { return };
+        for (_, offsets) in self.timer_offsets(member.process, Extent::All).iter().filter(|own| own.0 == id) {
+            self.commit(id, offsets);
+        }
+    }
+
+    fn begin_assignment(&mut self, id: &str, partition: &PartitionId, delivery: &Delivery) -> bool {
         let Some(member) = self.members.get(id) else { return false };
         let is_takeover = self.rebalances_at_takeovers && self.is_silent_takeover(delivery);
         let is_needed = match self.listener_of(member) {
@@ -151,16 +172,11 @@ impl Logs {
         if !is_needed {
             return false;
         }
-        // A client that commits on a timer also commits before it gives its partitions up.
-        for (_, offsets) in
-            self.timer_offsets(delivery.process, Extent::All).iter().filter(|own| own.0 == *id)
-        {
-            self.commit(id, offsets);
-        }
+        self.commit_before_rebalance(id);
         if delivery.step.verb == Verb::Assign {
             self.claim(id, partition);
         }
-        self.members.entry(id.clone()).and_modify(|member| {
+        self.members.entry(id.to_owned()).and_modify(|member| {
             member.rebalance = Rebalance::Announced;
             member.job.is_rebalance = true;
             member.job.revokes_first = is_takeover;
