@@ -9,6 +9,8 @@ create table deposit (amount int primary key, is_done bool not null default fals
 insert into account values (0);
 insert into deposit values (10), (20);
 """
+# Without it, a finding waits a minute for a repair.
+NO_SLOW_TIMERS = {"settle_ms": 2200}
 
 
 def deposits(handler: str, balance: int = 30) -> Table:
@@ -24,7 +26,7 @@ def deposits(handler: str, balance: int = 30) -> Table:
 
 class Sampling(Case):
     def test_lost_update_is_found_and_explained(self) -> None:
-        report = self.assert_broken(deposits("races"))
+        report = self.assert_broken(deposits("races") | NO_SLOW_TIMERS)
         self.assertEqual(report["method"], "sampling")
         self.assertIn(rows(report, "account"), ([["10"]], [["20"]]))
         self.assertEqual(report["explanation"]["cause"]["kind"], "lost-update")
@@ -44,7 +46,11 @@ class Sampling(Case):
 
     @full_tier
     def test_rare_repair_is_not_broken(self) -> None:
-        self.assert_undecided(deposits("reconciles"), "right after a restart")
+        self.assert_undecided(deposits("reconciles") | NO_SLOW_TIMERS, "right after a restart")
+
+    @full_tier
+    def test_repair_that_first_comes_after_a_minute_is_not_broken(self) -> None:
+        self.assert_undecided(deposits("reconciles later"), "until a timer repaired it")
 
     @full_tier
     def test_lease_that_a_held_step_outlasts_is_broken_only_with_expire(self) -> None:

@@ -2,8 +2,10 @@
 //!
 //! - The search comes first. It is given up when it has waited too long for a run, or has ended with such a doubt.
 //! - A first run, with one job at a time, must be right. Each further run holds one of its steps, or has one fault.
-//! - A violation counts if the same plan breaks it again, that run comes to rest, and nothing excuses it.
+//! - A violation counts if the same plan breaks it again, that run comes to rest, and nothing excuses or repairs it.
 //! - Sampling never says `holds`. So if it finds nothing, a search that was only cut short begins again.
+
+use std::time::Duration;
 
 use script::{Failure, Progress, Verdict};
 use tokio::time::Instant;
@@ -15,7 +17,7 @@ use super::{Attempt, Explorer};
 use crate::analysis::explain::causes;
 use crate::judge::Judged;
 use crate::judge::verdict::{Ending, Violation};
-use crate::limits::waits::sampling;
+use crate::limits::waits::{longest_search, sampling};
 use crate::report::doubt::{Doubt, Doubts, Reason, span};
 use crate::run::record::{Abort, Record};
 use crate::run::sampling::{Guide, Plan, Sample};
@@ -255,7 +257,7 @@ impl Explorer<'_> {
         let may_repeat = excuses.iter().all(|doubt| matches!(doubt.reason, Reason::LeaseRanOut { .. }));
         let mut is_repeated = excuses.is_empty();
         for repeats_left in (0..REPEATS_MAX).rev().filter(|_| may_repeat) {
-            let Sample { record, has_extra_effect, .. } = self.make(plan, guide, true).await?;
+            let mut record = self.make(plan, guide, true).await?.record;
             if !self.broken_by(&record).iter().any(|name| broken.contains(name)) {
                 continue;
             }
@@ -269,16 +271,16 @@ impl Explorer<'_> {
                 continue;
             }
             violation.excuses.extend(self.missed_timer(guide, &record));
-            if violation.is_proven()
-                && !has_extra_effect
-                && self.runner.world.is_repaired_by_restart(&broken).await?
-            {
-                violation.excuses.add(Reason::RepairedByRestart.at(self.runner.world.line_of(0)));
+            if violation.is_proven() {
+                let repair = self.possible_repair(&mut record).await?;
+                violation.excuses.extend(repair.map(|reason| reason.at(self.runner.world.line_of(0))));
             }
+            self.runner.world.kill_processes().await?;
             let judged = self.judge(record).await?;
             self.keep_sampled(judged, violation);
             return Ok(());
         }
+        self.runner.world.kill_processes().await?;
         if excuses.is_empty() {
             self.attempt
                 .doubts
@@ -287,6 +289,24 @@ impl Explorer<'_> {
         let judged = self.judge(seen).await?;
         self.keep_sampled(judged, Violation { excuses, ..Violation::default() });
         Ok(())
+    }
+
+    /// With `settle_ms`, the user has named the slowest timer, and the run has rested for that long.
+    async fn possible_repair(&mut self, record: &mut Record) -> Result<Option<Reason>, Failure> {
+        if self.runner.world.file.settle.is_some() {
+            return self.runner.find_repair(record, Duration::ZERO).await;
+        } else if self.time_used() + sampling::SLOW_TIMER + sampling::PATIENCE
+            > longest_search(self.options.max_time)
+        {
+            return Ok(Some(Reason::NoTimeForRepair));
+        }
+        if let Some(notify) = &self.options.on_notice {
+            notify(&format!(
+                "A sampled run broke an invariant twice. Your timers now get {} to repair it; settle_ms sets that time.",
+                span(sampling::SLOW_TIMER)
+            ));
+        }
+        self.runner.find_repair(record, sampling::SLOW_TIMER).await
     }
 
     /// A timer on the subject that the search has met, and that has not fired in this run. It may be a repair.
@@ -332,8 +352,8 @@ impl Explorer<'_> {
         notes.push(match sampled.reasons.iter().find(|doubt| calls_for_sampling(doubt)) {
             Some(Doubt { line, .. }) if verdict == Verdict::Broken => format!(
                 "Sampling found this, since the search cannot schedule the background work of line {line}. It happened \
-                 twice, and was still wrong after {} at rest; settle_ms raises that.",
-                span(sampling::REST.max(world.file.settle.unwrap_or_default()))
+                 twice, and was still wrong after {} at rest and a restart. If a slower timer repairs it, set settle_ms.",
+                span(world.file.settle.map_or(sampling::SLOW_TIMER, |settle| settle.max(sampling::REST)))
             ),
             _ => "Each sampled run had new processes in real time, and at most one held step or one fault.".into(),
         });

@@ -194,6 +194,8 @@ pub mod sampling {
     pub const PATIENCE: Duration = ms(12_000);
     /// How long the processes run free before a violation counts.
     pub const REST: Duration = ms(5_500);
+    /// How much longer, in real time, unless the file has `settle_ms`. With that it outlasts a job of every minute.
+    pub const SLOW_TIMER: Duration = ms(60_000);
     /// A claim that is rewritten sooner, in real time, was raced for and has not expired.
     pub const SHORTEST_LEASE: Duration = ms(500);
 }

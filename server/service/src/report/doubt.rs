@@ -202,6 +202,8 @@ pub enum Reason {
     },
     GaveUpOnHeldStep,
     RepairedByRestart,
+    RepairedByTimer,
+    NoTimeForRepair,
 
     // The test's servers differ from the user's
     MergedAdvisoryLocks,

@@ -9,6 +9,7 @@ mod ending;
 mod holds;
 mod jobs;
 mod plan;
+mod repair;
 mod subject;
 mod trail;
 
@@ -55,8 +56,6 @@ pub struct Sample {
     pub record: Record,
     /// What it has shown, if it is a first run.
     pub guide: Guide,
-    /// It made some effect more often than the first run.
-    pub has_extra_effect: bool,
 }
 
 #[derive(Default)]
@@ -137,7 +136,7 @@ impl Guide {
 }
 
 impl Runner<'_> {
-    /// Makes a run, and ends its processes. If it `rests`, they first run free after a violation.
+    /// Makes a run. If it `rests`, it waits after a violation, and its processes live on for [`Self::find_repair`].
     pub async fn sample(&mut self, plan: Plan, guide: &Guide, rests: bool) -> Result<Sample, Halt> {
         self.world.reset_for_sample().await?;
         let subject = if plan == Plan::Serial { Subject::of(self.world) } else { guide.subject.clone() };
@@ -196,10 +195,11 @@ impl Sampler<'_, '_> {
 
     async fn finish(mut self) -> Result<Sample, Halt> {
         self.run.world.check_connections()?;
-        self.run.world.kill_processes().await?;
+        if !self.rests {
+            self.run.world.kill_processes().await?;
+        }
         let reasons = [self.older_time_used(), self.lapsed_lease()];
         reasons.into_iter().flatten().for_each(|reason| self.excuse(reason));
-        let has_extra_effect = self.has_extra_effect();
         let record = &mut self.run.record;
         jobs::number(&record.actors, &mut record.steps, &self.subject_steps);
         if let Some((fault, Some(struck))) = self.fault {
@@ -225,7 +225,7 @@ impl Sampler<'_, '_> {
         if let Some(ended) = &mut record.ended {
             ended.differences.retain(|it| guide.subject.has(&it.table) || tables.contains(&it.table.oid));
         }
-        Ok(Sample { record, guide, has_extra_effect })
+        Ok(Sample { record, guide })
     }
 
     fn note_news(&mut self) {

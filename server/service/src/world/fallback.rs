@@ -303,32 +303,4 @@ impl World {
             is_ready => Ok(is_ready),
         }
     }
-
-    /// Whether the invariants with these names hold after a restart of all processes. Work that is too
-    /// rare to wait for, such as a reconciliation, usually runs at the start.
-    pub async fn is_repaired_by_restart(&mut self, broken: &[String]) -> Result<bool, Failure> {
-        self.kill_processes().await?;
-        self.router.set_mode(Mode::Free);
-        let cast = self.cast.clone();
-        let mut starting = Vec::new();
-        for process in cast.processes().filter(|process| cast.first_twin(*process) == *process) {
-            self.spawn_watched(process)?;
-            starting.push((process, Readiness::default()));
-        }
-        let mut clock = IdleClock::default();
-        while clock.now() < waits::SETTLE && self.first_exit().is_none() {
-            self.pump_until(Instant::now() + sampling::LOOK, |_| false).await?;
-            self.offer_pops()?;
-            clock.advance(self);
-            if let Some((process, readiness)) = starting.last_mut() {
-                clock = IdleClock::default();
-                if self.is_up(*process, readiness).await? {
-                    starting.pop();
-                }
-            }
-        }
-        self.kill_processes().await?;
-        let results = self.invariants().await?.0;
-        Ok(results.iter().all(|result| result.holds() || !broken.contains(&result.name)))
-    }
 }

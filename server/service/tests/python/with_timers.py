@@ -5,6 +5,7 @@ HANDLER says how it applies them:
 - races: it reads the balance, and writes the sum.
 - locks: the same under a lock.
 - reconciles: it races, and every minute it sets the balance to the sum of the deposits that are done.
+- reconciles later: the same, but not at its start.
 - leases: it takes deposits from their table, with a lease of 1.5 s, and adds each in one statement.
 """
 
@@ -45,10 +46,10 @@ def poll(conn: psycopg.Connection) -> None:
 
 
 def work() -> None:
-    next_reconciliation = time.monotonic()
+    next_reconciliation = time.monotonic() + (60 if HANDLER == "reconciles later" else 0)
     with psycopg.connect(autocommit=True) as conn:
         while True:
-            if HANDLER == "reconciles" and time.monotonic() >= next_reconciliation:
+            if HANDLER.startswith("reconciles") and time.monotonic() >= next_reconciliation:
                 conn.execute(RECONCILE)
                 next_reconciliation += 60
             poll(conn)

@@ -266,6 +266,16 @@ impl fmt::Display for Reason {
                 out,
                 "a process gave up on a step while a sampled run held it; raise its timeouts for the test"
             ),
+            Self::RepairedByTimer => write!(
+                out,
+                "a sampled run was wrong until a timer repaired it; if the data must be right without that timer, \
+                 switch it off for the test"
+            ),
+            Self::NoTimeForRepair => write!(
+                out,
+                "a sampled run was wrong, and no time was left to see whether a timer repairs it; raise --max-time, \
+                 or set settle_ms to the interval of your slowest timer"
+            ),
             Self::RepairedByRestart => write!(
                 out,
                 "a sampled run was wrong at rest, and right after a restart, so a slow timer may repair it; raise \
