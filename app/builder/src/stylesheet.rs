@@ -15,7 +15,7 @@ const IMPORT_DEPTH_MAX: usize = 8;
 
 /// Reads the stylesheet at `path` and everything it imports.
 ///
-/// Fails when a part is missing, or when an import has a form that is not one of the two above.
+/// Fails when a part is missing or has unmatched braces, or when an import has a form that is not one of the two above.
 pub fn bundle(path: &Path) -> Result<String> {
     let mut out = String::new();
     append(&mut out, path, 0)?;
@@ -42,6 +42,7 @@ fn append(out: &mut String, path: &Path, depth: usize) -> Result<()> {
     ensure!(depth <= IMPORT_DEPTH_MAX, "{}: imports are nested too deep; is there a cycle?", path.display());
     let text = fs::read_to_string(path).with_context(|| format!("reading stylesheet {}", path.display()))?;
     let mut is_in_comment = false;
+    let mut open_blocks: usize = 0;
     for (index, line) in text.lines().map(str::trim).enumerate() {
         if is_in_comment || line.starts_with("/*") {
             let rest = line.split_once("*/").map(|(_, rest)| rest);
@@ -56,10 +57,17 @@ fn append(out: &mut String, path: &Path, depth: usize) -> Result<()> {
             append_import(out, path, line, depth)
                 .with_context(|| format!("{}, line {}", path.display(), index + 1))?;
         } else if !line.is_empty() {
+            // After a stray brace, a browser drops the whole next part without a word.
+            open_blocks = (open_blocks + line.matches('{').count())
+                .checked_sub(line.matches('}').count())
+                .with_context(|| {
+                    format!("{}, line {}: this brace closes no block", path.display(), index + 1)
+                })?;
             out.push_str(line);
             out.push('\n');
         }
     }
+    ensure!(open_blocks == 0, "{}: a block is not closed", path.display());
     Ok(())
 }
 
@@ -149,6 +157,14 @@ mod tests {
         let error = format!("{:#}", result.unwrap_err());
         assert!(error.contains("main.css, line 2"), "{error}");
         assert!(error.contains("gone.css"), "{error}");
+    }
+
+    #[test]
+    fn unmatched_braces_are_refused() {
+        for (text, cause) in [("a {}\n}\nb {\n", "line 2: this brace"), ("a {\n", "not closed")] {
+            let error = bundled(&[("main.css", text)]).unwrap_err().to_string();
+            assert!(error.contains(cause), "{error}");
+        }
     }
 
     #[test]
