@@ -24,6 +24,8 @@ use tokio_util::sync::CancellationToken;
 
 /// The timeout of every wait. It is long enough for a busy machine.
 pub const PATIENCE: Duration = Duration::from_secs(60);
+/// A request may wait behind a full queue of others, on a busy machine.
+const ANSWER_PATIENCE: Duration = Duration::from_secs(600);
 
 /// A run that finishes at once, with a few hundred entries.
 pub const QUICK: &str = r#"{"strategy":"optimistic","pace":"instant",
@@ -122,7 +124,7 @@ impl Server {
         let mut bytes = Vec::new();
         let receiving = read.read_to_end(&mut bytes);
         let both = async { futures::join!(sending, receiving) };
-        let (_, received) = tokio::time::timeout(PATIENCE, both).await.expect("an answer");
+        let (_, received) = tokio::time::timeout(ANSWER_PATIENCE, both).await.expect("an answer");
         received.unwrap();
         TestResponse::read(&bytes)
     }

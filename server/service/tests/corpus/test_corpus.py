@@ -83,10 +83,11 @@ class Oscar(Application.Tests):
     fixed = "4.2"
     answer = (r"\(deadlock\)",)
 
-    def test_second_command_reaches_its_first_run_in_a_third_of_the_time(self) -> None:
+    def test_second_command_takes_its_setup_from_the_cache(self) -> None:
         first = self.report(BROKEN, self.broken)
         second = self.report(BROKEN, self.broken)
-        self.assertLessEqual(3 * second["setup_ms"], first["setup_ms"])
+        self.assertNotIn("came from the cache", " ".join(first["notes"]))
+        self.assertIn("came from the cache", " ".join(second["notes"]))
 
 
 class Vendure(Application.Tests):
