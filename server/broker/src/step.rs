@@ -30,7 +30,13 @@ pub enum Verb {
     Assign,
     /// Time passes, and a message expires, arrives or becomes visible.
     Due,
-    /// A consumer that has lost its partitions is back in its group, and is to get some.
+}
+
+/// A step towards the assignment of partitions to a consumer that had lost its own.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
+#[non_exhaustive]
+pub enum Handover {
+    /// It is back in its group, and is to get some.
     Rejoin,
     /// Their owner gives them up.
     Revoke,
@@ -42,6 +48,8 @@ pub enum Verb {
 pub struct Step {
     /// What it does.
     pub verb: Verb,
+    /// Present if a [`Verb::Assign`] only prepares an assignment.
+    pub handover: Option<Handover>,
     /// For people, without the body: `acks "first credit"`.
     pub title: String,
     /// The body of the first message that is published or received.
@@ -56,7 +64,15 @@ pub struct Step {
 
 impl Step {
     pub(crate) fn new(verb: Verb, title: String) -> Self {
-        Self { verb, title, body: None, messages: Vec::new(), subject: String::new(), places: Vec::new() }
+        Self {
+            verb,
+            handover: None,
+            title,
+            body: None,
+            messages: Vec::new(),
+            subject: String::new(),
+            places: Vec::new(),
+        }
     }
 
     /// `source` follows "from".

@@ -1,6 +1,6 @@
 //! A consumer group of Kafka with two processes, and two topics of two partitions each.
 
-use broker::{Address, Broker, ConnectionId, Debt, Draft, Process, Protocol, Verb};
+use broker::{Address, Broker, ConnectionId, Debt, Draft, Handover, Process, Protocol, Verb};
 
 use crate::kafka::{NONE, ONE, ZERO, request, sized, text};
 
@@ -82,11 +82,11 @@ impl Group {
     }
 
     /// Makes the first move of a process.
-    fn make_move(&mut self, process: Process) -> Verb {
+    fn make_move(&mut self, process: Process) -> Option<Handover> {
         let delivery = self.broker.deliveries(process).remove(0);
-        let verb = delivery.step.verb;
+        let handover = delivery.step.handover;
         assert!(self.broker.begin_rebalance(&delivery) || self.broker.deliver(&[delivery]).len() == 1);
-        verb
+        handover
     }
 
     fn offered(&self, process: Process) -> Vec<String> {
@@ -147,20 +147,20 @@ fn a_member_that_rejoins_gets_a_partition_once_its_owner_has_given_it_up() {
     group.broker.learn_listener(0, false);
     group.join(1, RANGE);
     group.fetch(1);
-    assert_eq!(group.make_move(0), Verb::Receive);
+    assert_eq!(group.make_move(0), None);
     group.broker.expire(0);
     assert!(group.offered(0).is_empty());
     group.broker.end_job(0);
-    assert_eq!(group.make_move(1), Verb::Receive);
+    assert_eq!(group.make_move(1), None);
 
-    assert_eq!(group.make_move(0), Verb::Rejoin);
+    assert_eq!(group.make_move(0), Some(Handover::Rejoin));
     assert_eq!(group.broker.debt(0), Some(Debt::Rejoin));
     assert!(group.heartbeat(0).ends_with(&UNKNOWN_MEMBER_ID));
     group.join(0, RANGE);
     assert!(group.offered(0).is_empty() && group.offered(1).is_empty());
 
     group.broker.end_job(1);
-    assert_eq!(group.make_move(1), Verb::Revoke);
+    assert_eq!(group.make_move(1), Some(Handover::Revoke));
     assert!(group.offered(0).is_empty());
     group.broker.end_job(1);
     assert_eq!(group.offered(0), ["a/0", "b/0"]);

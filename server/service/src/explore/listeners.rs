@@ -60,7 +60,10 @@ impl Trials {
 }
 
 fn steps_with(record: &Record, verb: Verb) -> impl Iterator<Item = &Step> {
-    record.steps.iter().filter(move |step| step.broker().is_some_and(|own| own.verb == verb))
+    record
+        .steps
+        .iter()
+        .filter(move |step| step.broker().is_some_and(|own| own.verb == verb && own.handover.is_none()))
 }
 
 /// The consumers whose assignments are steps of the run.
@@ -89,7 +92,7 @@ fn cases_of(record: &Record) -> BTreeSet<Case> {
 fn kind_of_step(record: &Record, index: usize) -> u64 {
     let shape = record.moves.get(record.move_of_step[index]).map(|choice| choice.offered.shape);
     match &record.steps[index].body {
-        StepBody::Broker(step) => hash(step.verb),
+        StepBody::Broker(step) => hash((step.verb, step.handover)),
         StepBody::Statement(statement) => hash((shape, statement.row_count.map(|rows| rows > 0))),
         _ => hash(shape),
     }

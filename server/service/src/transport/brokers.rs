@@ -56,7 +56,8 @@ impl Brokers {
 /// Names a step in every run. A part of its destination that may be an id is left out.
 pub fn shape_of(step: &broker::Step) -> u64 {
     let steady_parts = Vec::from_iter(step.subject.split(['.', '-', ':']).filter(|part| is_steady(part)));
-    hash(("broker", step.verb, steady_parts))
+    let shape = hash(("broker", step.verb, steady_parts));
+    step.handover.map_or(shape, |handover| hash((shape, handover)))
 }
 
 /// The key of every offset commit.

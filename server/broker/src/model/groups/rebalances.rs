@@ -13,7 +13,7 @@ use std::collections::BTreeSet;
 
 use super::{Extent, Group, Member};
 use crate::model::{Delivery, Logs, PartitionId, Source};
-use crate::{Process, Step, Verb};
+use crate::{Handover, Process, Step, Verb};
 
 /// What a group's rebalance listener is known to do.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
@@ -145,10 +145,10 @@ impl Logs {
     /// Tells whether the delivery needs a rebalance, and begins that.
     pub fn begin_rebalance(&mut self, delivery: &Delivery) -> bool {
         let Source::Log { member: id, partition, .. } = &delivery.source else { return false };
-        match delivery.step.verb {
-            Verb::Rejoin => self.begin_return(id, partition),
-            Verb::Revoke => self.begin_revocation(id),
-            _ => return self.begin_assignment(id, partition, delivery),
+        match delivery.step.handover {
+            Some(Handover::Rejoin) => self.begin_return(id, partition),
+            Some(Handover::Revoke) => self.begin_revocation(id),
+            None => return self.begin_assignment(id, partition, delivery),
         }
         true
     }
