@@ -25,6 +25,12 @@ pub const COMMITS_OFFSET: &str = "commits offset";
 pub const COMMIT_REFUSED: &str = "commit refused";
 /// A rebalance takes its partition.
 pub const LOSES_PARTITION: &str = "loses partition";
+/// It is back in its group after that.
+pub const REJOINS: &str = "rejoins group";
+/// It leaves a partition to a consumer that has rejoined.
+pub const GIVES_UP_PARTITION: &str = "gives up partition";
+/// A rebalance assigns a partition to it.
+pub const GETS_PARTITION: &str = "gets partition";
 /// SQS takes a message back.
 pub const VISIBLE_AGAIN: &str = "visible again";
 /// RabbitMQ takes a message back.

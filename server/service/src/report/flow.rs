@@ -109,6 +109,12 @@ pub enum StepRole {
     CommitOffsets,
     /// The broker takes its partitions away.
     LosePartitions,
+    /// It is back in its group after that.
+    Rejoin,
+    /// It leaves partitions to a consumer that has rejoined.
+    GiveUpPartitions,
+    /// A rebalance assigns partitions to it.
+    GetPartitions,
     /// The broker takes its messages back.
     LoseMessages,
     /// Its process is killed.

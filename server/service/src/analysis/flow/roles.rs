@@ -1,6 +1,6 @@
 //! Tells what a step does to transactions and messages.
 
-use broker::Verb;
+use broker::{Handover, Verb};
 
 use crate::report::StepRole;
 use crate::step::{Fault, Reply, Step, StepBody, TransactionEnd};
@@ -17,6 +17,11 @@ pub fn role_of(step: &Step) -> StepRole {
             Verb::Commit | Verb::AutoCommit => StepRole::CommitOffsets,
             Verb::Lose if step.messages.is_empty() => StepRole::LosePartitions,
             Verb::Lose => StepRole::LoseMessages,
+            Verb::Assign => match step.handover {
+                Some(Handover::Rejoin) => StepRole::Rejoin,
+                Some(Handover::Revoke) => StepRole::GiveUpPartitions,
+                _ => StepRole::GetPartitions,
+            },
             _ => StepRole::Settle,
         },
         StepBody::Fault(Fault::Crash { .. }) => StepRole::Crash,
