@@ -216,9 +216,27 @@ fn produce(request: Request, model: &mut Model) -> Result<Progress, Refusal> {
     Ok(Progress::Held(Command::Publish(drafts), Box::new(answer)))
 }
 
+/// Clients rotate or shuffle the partitions of their fetches, and handle the records in the order of the answer. A replay
+/// must have the same order.
+fn sort_partitions(fetch: &mut FetchRequest) {
+    fetch.topics.sort_by(|one, other| one.topic.cmp(&other.topic));
+    // A rotation can name a topic twice.
+    fetch.topics.dedup_by(|later, earlier| {
+        let is_same = later.topic == earlier.topic;
+        if is_same {
+            earlier.partitions.append(&mut later.partitions);
+        }
+        is_same
+    });
+    for topic in &mut fetch.topics {
+        topic.partitions.sort_by_key(|partition| partition.partition);
+    }
+}
+
 impl Fetch {
     fn park(request: Request, wire: &mut Wire<'_>) -> Result<Self, Refusal> {
-        let fetch: FetchRequest = request.decode()?;
+        let mut fetch: FetchRequest = request.decode()?;
+        sort_partitions(&mut fetch);
         for topic in &fetch.topics {
             let name = topic.topic.as_str();
             if !wire.model.logs.has_subscribed(wire.process, name) {

@@ -33,6 +33,10 @@ class Kafka:
         def overwrites(self, *faults: str, handler: str) -> Table:
             return self.credits(*faults, messages=2, copies=2, HANDLER=handler) | balance_is(10)
 
+        def inbox_on_two_partitions(self, *faults: str, copies: int) -> Table:
+            file = self.credits(*faults, messages=2, copies=copies, HANDLER="add once")
+            return file | {"topic": [{"name": "credits", "partitions": 2}]}
+
         def forwarded(self, compression: str = "gzip", **env: str) -> Table:
             file = self.credits(copies=2, FORWARD=compression, **env)
             file["message"][0]["json"]["note"] = PADDING
@@ -46,6 +50,9 @@ class Kafka:
             file = self.credits(messages=2, copies=2, HANDLER="read and write")
             file["message"] = [message | {"partition": index} for index, message in enumerate(file["message"])]
             self.assert_lost_update(file | {"topic": [{"name": "credits", "partitions": 2}]})
+
+        def test_batch_from_two_partitions_holds(self) -> None:
+            self.assert_holds(self.inbox_on_two_partitions("crash", copies=1), *LONG_SEARCH)
 
         def test_stale_overwrite_returns_after_a_rebalance(self) -> None:
             self.assert_found(self.overwrites("expire", handler="overwrite"), 1, "stale-overwrite", "lease-lost")
@@ -74,6 +81,9 @@ class KafkaPython(Kafka.Consumer):
 
     def test_auto_commit_repeats_the_work(self) -> None:
         self.assert_found(self.credits("crash", ACK="auto", HANDLER="read and write", messages=2), 12, "handled-twice")
+
+    def test_pair_on_two_partitions_survives_faults(self) -> None:
+        self.assert_holds(self.inbox_on_two_partitions("expire", "crash", copies=2), *LONG_SEARCH)
 
     def test_messages_with_one_key_share_a_partition(self) -> None:
         file = self.credits(messages=2, copies=2, HANDLER="read and write")
