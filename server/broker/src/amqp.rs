@@ -17,7 +17,7 @@ use crate::connection::{Codec, Progress, Refusal, Wire};
 use crate::limits::{AMQP_FRAME_BYTES_MAX, CHANNELS_MAX, REQUEST_BYTES_MAX};
 use crate::message::Envelope;
 use crate::model::{Command, Consumer, Delivery, Fate, Model, QueueId, Receipt, Source};
-use crate::{Address, ConnectionId, Draft, Protocol, Step, Verb};
+use crate::{Act, Address, ConnectionId, Draft, Protocol, Step};
 
 const GREETING: &[u8] = b"AMQP\x00\x00\x09\x01";
 /// Every client accepts frames of 4,096 bytes, of which 8 are not the body.
@@ -312,8 +312,8 @@ impl Amqp {
         };
         send_basic(number, method, wire.output)?;
         send_content(number, properties::for_delivery(&taken), taken.message.draft.bytes(), wire.output)?;
-        let verb = if has_auto_ack { Verb::ReceiveWithAutoAck } else { Verb::Receive };
-        Ok(Some(Step { verb, ..delivery.step.clone() }))
+        let act = if has_auto_ack { Act::ReceiveWithAutoAck } else { Act::Receive };
+        Ok(Some(Step { act, verb: act.nearest_verb(), ..delivery.step.clone() }))
     }
 
     fn dismiss_polls(

@@ -24,7 +24,7 @@ use connection::{Codec, Connection};
 pub use message::{Address, Draft, Published};
 use model::Model;
 pub use model::{Deadline, Debt, Delivery};
-pub use step::{Handover, Step, Verb};
+pub use step::{Act, Step, Verb};
 
 /// The caller's number for a process, which stays the same when the process is restarted.
 pub type Process = usize;
@@ -268,7 +268,7 @@ impl Broker {
     }
 
     /// Tells whether the consumer must join its group again before this delivery, and asks it to. It then owes a
-    /// [`Debt::Rejoin`]. A delivery whose verb is [`Verb::Assign`] is nothing but that.
+    /// [`Debt::Rejoin`]. A delivery for which [`Act::is_rebalance`] holds is nothing but that.
     pub fn begin_rebalance(&mut self, delivery: &Delivery) -> bool {
         self.model.logs.begin_rebalance(delivery)
     }

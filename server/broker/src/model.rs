@@ -21,7 +21,7 @@ use tracing::debug;
 use crate::amqp::properties::{dead_letter, is_in_a_cycle};
 use crate::limits::{DEADLINES_MAX, DOUBTS_MAX, HOPS_MAX, MESSAGES_BYTES_MAX, MESSAGES_MAX};
 use crate::message::{Envelope, Message};
-use crate::{Address, ConnectionId, Draft, Process, Protocol, Published, Step, Verb};
+use crate::{Act, Address, ConnectionId, Draft, Process, Protocol, Published, Step};
 
 /// A step that a client asks for.
 pub enum Command {
@@ -146,7 +146,7 @@ impl Model {
             places: drafts.iter().flat_map(places).collect(),
             messages,
             subject: subject.clone(),
-            ..Step::new(Verb::Publish, format!("publishes {} to {subject}", labels.join(", ")))
+            ..Step::new(Act::Publish, format!("publishes {} to {subject}", labels.join(", ")))
         }
     }
 
@@ -318,7 +318,7 @@ impl Model {
     }
 
     pub fn expire(&mut self, process: Process) -> Option<Step> {
-        let mut step = Step::new(Verb::Lose, String::new());
+        let mut step = Step::new(Act::Lose, String::new());
         let mut lost = self.queues.expire(process, &mut step);
         lost.extend(self.logs.expire(process, &mut step));
         self.route_dead_letters();

@@ -4,10 +4,35 @@ use bytes::Bytes;
 
 use crate::message::Message;
 
-/// What a step does.
+/// What a producer or a consumer does. [`Act`] also tells rebalances and the passing of time apart.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
 #[non_exhaustive]
 pub enum Verb {
+    /// A process publishes.
+    Publish,
+    /// A consumer gets a message.
+    Receive,
+    /// The same, and the broker forgets the message at once.
+    ReceiveWithAutoAck,
+    /// A consumer acknowledges or deletes a message.
+    Ack,
+    /// It gives a message back.
+    Requeue,
+    /// It gives a message up, which may become a dead letter.
+    Reject,
+    /// It commits offsets.
+    Commit,
+    /// Its timer does.
+    AutoCommit,
+    /// It loses its messages or partitions while it lives.
+    Lose,
+}
+
+/// What a step does.
+// Saved runs hold hashes of these, so their order must stay.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
+#[non_exhaustive]
+pub enum Act {
     /// A process publishes.
     Publish,
     /// A consumer gets a message.
@@ -30,16 +55,31 @@ pub enum Verb {
     Assign,
     /// Time passes, and a message expires, arrives or becomes visible.
     Due,
-}
-
-/// A step towards the assignment of partitions to a consumer that had lost its own.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
-#[non_exhaustive]
-pub enum Handover {
-    /// It is back in its group, and is to get some.
+    /// A consumer that has lost its partitions is back in its group, and is to get some.
     Rejoin,
     /// Their owner gives them up.
     Revoke,
+}
+
+impl Act {
+    /// Whether partitions move between the members of a group.
+    pub fn is_rebalance(self) -> bool {
+        matches!(self, Self::Assign | Self::Rejoin | Self::Revoke)
+    }
+
+    pub(crate) fn nearest_verb(self) -> Verb {
+        match self {
+            Self::Publish => Verb::Publish,
+            Self::Receive => Verb::Receive,
+            Self::ReceiveWithAutoAck => Verb::ReceiveWithAutoAck,
+            Self::Ack => Verb::Ack,
+            Self::Requeue | Self::Due => Verb::Requeue,
+            Self::Reject => Verb::Reject,
+            Self::Commit => Verb::Commit,
+            Self::AutoCommit => Verb::AutoCommit,
+            Self::Lose | Self::Assign | Self::Rejoin | Self::Revoke => Verb::Lose,
+        }
+    }
 }
 
 /// A step of a producer or a consumer.
@@ -47,9 +87,9 @@ pub enum Handover {
 #[non_exhaustive]
 pub struct Step {
     /// What it does.
+    pub act: Act,
+    /// The same, less exactly: a rebalance is a [`Verb::Lose`], and a message that is due a [`Verb::Requeue`].
     pub verb: Verb,
-    /// Present if a [`Verb::Assign`] only prepares an assignment.
-    pub handover: Option<Handover>,
     /// For people, without the body: `acks "first credit"`.
     pub title: String,
     /// The body of the first message that is published or received.
@@ -63,10 +103,10 @@ pub struct Step {
 }
 
 impl Step {
-    pub(crate) fn new(verb: Verb, title: String) -> Self {
+    pub(crate) fn new(act: Act, title: String) -> Self {
         Self {
-            verb,
-            handover: None,
+            act,
+            verb: act.nearest_verb(),
             title,
             body: None,
             messages: Vec::new(),
@@ -76,18 +116,18 @@ impl Step {
     }
 
     /// `source` follows "from".
-    pub(crate) fn receive(verb: Verb, message: &Message, is_again: bool, source: &str) -> Self {
+    pub(crate) fn receive(act: Act, message: &Message, is_again: bool, source: &str) -> Self {
         let again = if is_again { " again" } else { "" };
-        let ack = if verb == Verb::ReceiveWithAutoAck { " with auto-ack" } else { "" };
+        let ack = if act == Act::ReceiveWithAutoAck { " with auto-ack" } else { "" };
         Self {
             body: message.draft.body.clone(),
             messages: vec![message.number],
-            ..Self::new(verb, format!("receives {}{again} from {source}{ack}", message.label()))
+            ..Self::new(act, format!("receives {}{again} from {source}{ack}", message.label()))
         }
     }
 
     /// Whether a consumer gets a message in it.
     pub fn is_delivery(&self) -> bool {
-        matches!(self.verb, Verb::Receive | Verb::ReceiveWithAutoAck)
+        matches!(self.act, Act::Receive | Act::ReceiveWithAutoAck)
     }
 }

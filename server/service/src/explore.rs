@@ -28,7 +28,7 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::Duration;
 
-use broker::Verb;
+use broker::Act;
 use findings::Finding;
 use live::Desk;
 use saved::SavedRun;
@@ -284,7 +284,7 @@ impl<'w> Explorer<'w> {
             self.attempt.doubts.extend(activity.turned_away(&file));
             return Ok(());
         }
-        let commits = |step: &Step| step.broker().is_some_and(|step| step.verb == Verb::Commit);
+        let commits = |step: &Step| step.broker().is_some_and(|step| step.act == Act::Commit);
         if !self.baseline.as_ref().is_some_and(|baseline| baseline.record.steps.iter().any(commits)) {
             self.watch_for_auto_commits().await?;
         }

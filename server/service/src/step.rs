@@ -196,7 +196,7 @@ impl StepBody {
     pub fn is_outgoing(&self) -> bool {
         match self {
             Self::Call(_) | Self::Fault(Fault::LostCall(_)) => true,
-            Self::Broker(step) => step.verb == broker::Verb::Publish,
+            Self::Broker(step) => step.act == broker::Act::Publish,
             _ => false,
         }
     }

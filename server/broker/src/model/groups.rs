@@ -22,7 +22,7 @@ use rebalances::{Listener, Rebalance};
 use super::{Debt, Delivery, Logs, PartitionId, Source};
 use crate::limits::MESSAGES_MAX;
 use crate::message::Message;
-use crate::{ConnectionId, Process, Step, Verb};
+use crate::{Act, ConnectionId, Process, Step};
 
 pub type Offsets = Vec<(PartitionId, i64)>;
 
@@ -228,7 +228,7 @@ impl Logs {
         let record = partition.records.get(index)?;
         let cursor = self.cursor(&member.group, partition_id);
         let source = format!("{partition_id} at offset {}", partition.offset_of(index));
-        let mut step = Step::receive(Verb::Receive, record, index < cursor.delivered, &source);
+        let mut step = Step::receive(Act::Receive, record, index < cursor.delivered, &source);
         step.subject = partition_id.to_string();
         step.places = vec![partition_id.to_string()];
         if let Some(assignment) = self.assignment_step(member, partition_id) {
@@ -421,17 +421,17 @@ impl Logs {
     }
 
     pub fn describe_commit(&self, id: &str, offsets: &Offsets) -> Step {
-        let mut step = self.commit_step(Verb::Commit, offsets);
+        let mut step = self.commit_step(Act::Commit, offsets);
         if self.members.get(id).is_none_or(|member| member.lost.is_some()) {
             step.title.push_str(", and is refused");
         }
         step
     }
 
-    fn commit_step(&self, verb: Verb, offsets: &Offsets) -> Step {
-        let word = if verb == Verb::AutoCommit { "auto-commits" } else { "commits" };
+    fn commit_step(&self, act: Act, offsets: &Offsets) -> Step {
+        let word = if act == Act::AutoCommit { "auto-commits" } else { "commits" };
         let parts = offsets.iter().map(|(partition, offset)| format!("offset {offset} of {partition}"));
-        let mut step = Step::new(verb, format!("{word} {}", Vec::from_iter(parts).join(", ")));
+        let mut step = Step::new(act, format!("{word} {}", Vec::from_iter(parts).join(", ")));
         for (id, offset) in offsets {
             let Some(partition) = self.partition(id) else { continue };
             let covered = partition.records.iter().take(partition.index_of(*offset));
@@ -499,7 +499,7 @@ impl Logs {
             self.commit(&id, &offsets);
             all.extend(offsets);
         }
-        (!all.is_empty()).then(|| self.commit_step(Verb::AutoCommit, &all))
+        (!all.is_empty()).then(|| self.commit_step(Act::AutoCommit, &all))
     }
 
     pub fn group_without_commits(&self) -> Option<&str> {

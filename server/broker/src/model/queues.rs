@@ -16,7 +16,7 @@ pub use clock::Deadline;
 use super::{Debt, Delivery, Source};
 use crate::limits::DECLARATIONS_MAX;
 use crate::message::{Envelope, Message};
-use crate::{ConnectionId, Process, Protocol, Step, Verb};
+use crate::{Act, ConnectionId, Process, Protocol, Step};
 
 /// Identifies one delivery of a message.
 pub type Receipt = u64;
@@ -361,9 +361,9 @@ impl Queues {
                 continue;
             }
             let has_auto_ack = consumer.is_some_and(|consumer| consumer.has_auto_ack);
-            let verb = if has_auto_ack { Verb::ReceiveWithAutoAck } else { Verb::Receive };
+            let act = if has_auto_ack { Act::ReceiveWithAutoAck } else { Act::Receive };
             let candidates = queue.candidates(consumer).into_iter();
-            deliveries.extend(candidates.map(|entry| queue.delivery(id, entry, verb, process, self.now)));
+            deliveries.extend(candidates.map(|entry| queue.delivery(id, entry, act, process, self.now)));
         }
         deliveries
     }
@@ -375,7 +375,7 @@ impl Queues {
         let group = &entries.next()?.message.draft.key;
         let next = entries.find(|entry| entry.message.draft.key == *group && !entry.is_held)?;
         let is_offered = self.takes_batches(id, process) && next.hidden_until.is_none();
-        is_offered.then(|| queue.delivery(id, next, Verb::Receive, process, self.now))
+        is_offered.then(|| queue.delivery(id, next, Act::Receive, process, self.now))
     }
 
     /// Hands a message to a process. With auto-ack, the queue forgets it.
@@ -417,16 +417,16 @@ impl Queues {
     pub fn describe_settling(&self, receipts: &[Receipt], fate: Fate) -> Step {
         let leases = Vec::from_iter(receipts.iter().filter_map(|receipt| self.leases.get(receipt)));
         let is_sqs = leases.iter().any(|lease| lease.queue.protocol == Protocol::Sqs);
-        let (verb, word) = match fate {
-            Fate::Ack if is_sqs => (Verb::Ack, "deletes"),
-            Fate::Ack => (Verb::Ack, "acks"),
-            Fate::Requeue => (Verb::Requeue, "requeues"),
-            Fate::Reject => (Verb::Reject, "rejects"),
+        let (act, word) = match fate {
+            Fate::Ack if is_sqs => (Act::Ack, "deletes"),
+            Fate::Ack => (Act::Ack, "acks"),
+            Fate::Requeue => (Act::Requeue, "requeues"),
+            Fate::Reject => (Act::Reject, "rejects"),
         };
         let labels = Vec::from_iter(leases.iter().map(|lease| lease.message.label())).join(", ");
         let labels = if labels.is_empty() { "a message that it no longer holds" } else { &labels };
         let is_late = leases.iter().any(|lease| lease.is_expired);
-        let mut step = Step::new(verb, format!("{word} {labels}{}", if is_late { ", too late" } else { "" }));
+        let mut step = Step::new(act, format!("{word} {labels}{}", if is_late { ", too late" } else { "" }));
         for lease in leases {
             step.messages.push(lease.message.number);
             let order = self.queues.get(&lease.queue).map(|queue| queue.settings.order);
@@ -563,8 +563,8 @@ impl Queues {
 }
 
 impl Queue {
-    fn delivery(&self, id: &QueueId, entry: &Entry, verb: Verb, process: Process, now: Duration) -> Delivery {
-        let mut step = Step::receive(verb, &entry.message, entry.deliveries > 0, &id.name);
+    fn delivery(&self, id: &QueueId, entry: &Entry, act: Act, process: Process, now: Duration) -> Delivery {
+        let mut step = Step::receive(act, &entry.message, entry.deliveries > 0, &id.name);
         let is_private = self.settings.owner.is_some() || self.settings.is_auto_deleted;
         step.subject = if is_private { "a temporary queue".into() } else { id.to_string() };
         step.places = vec![id.to_string()];

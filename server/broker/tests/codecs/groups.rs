@@ -1,6 +1,6 @@
 //! A consumer group of Kafka with two processes, and two topics of two partitions each.
 
-use broker::{Address, Broker, ConnectionId, Debt, Draft, Handover, Process, Protocol, Verb};
+use broker::{Act, Address, Broker, ConnectionId, Debt, Draft, Process, Protocol};
 
 use crate::kafka::{NONE, ONE, ZERO, request, sized, text};
 
@@ -63,10 +63,17 @@ impl Group {
     }
 
     fn fetch(&mut self, process: Process) {
-        let partition = |index: &[u8]| [index, &0_i64.to_be_bytes(), ONE].concat();
-        let topics =
-            TOPICS.map(|topic| [&text(topic), TWO, &partition(ZERO), &partition(ONE)].concat()).concat();
-        self.send(process, &request(1, 4, &[NONE, ONE, ONE, ONE, &[0], TWO, &topics]));
+        self.fetch_in_order(process, [("a", 0), ("a", 1), ("b", 0), ("b", 1)]);
+    }
+
+    fn fetch_in_order(&mut self, process: Process, partitions: [(&str, i32); 4]) {
+        let topics = partitions.map(|(topic, index)| {
+            [&text(topic), ONE, &index.to_be_bytes(), &0_i64.to_be_bytes(), ONE].concat()
+        });
+        self.send(
+            process,
+            &request(1, 4, &[NONE, ONE, ONE, ONE, &[0], &4_i32.to_be_bytes(), &topics.concat()]),
+        );
     }
 
     /// Makes the rebalance before the first process's first delivery, and returns its assignment.
@@ -82,11 +89,11 @@ impl Group {
     }
 
     /// Makes the first move of a process.
-    fn make_move(&mut self, process: Process) -> Option<Handover> {
+    fn make_move(&mut self, process: Process) -> Act {
         let delivery = self.broker.deliveries(process).remove(0);
-        let handover = delivery.step.handover;
+        let act = delivery.step.act;
         assert!(self.broker.begin_rebalance(&delivery) || self.broker.deliver(&[delivery]).len() == 1);
-        handover
+        act
     }
 
     fn offered(&self, process: Process) -> Vec<String> {
@@ -114,6 +121,29 @@ fn the_assignor_decides_which_partitions_stay_together() {
 }
 
 #[test]
+fn a_batch_has_one_order_however_the_client_lists_its_partitions() {
+    let rotated = [("a", 1), ("b", 0), ("b", 1), ("a", 0)];
+    let reversed = [("b", 1), ("b", 0), ("a", 1), ("a", 0)];
+    for partitions in [rotated, reversed] {
+        let mut group = Group::new(RANGE);
+        group.rebalance(RANGE);
+        group.broker.learn_listener(0, false);
+        group.fetch_in_order(0, partitions);
+        let batch = group.broker.deliveries(0);
+        assert_eq!(group.broker.deliver(&batch).len(), 2);
+        let answer = group.send(0, &[]);
+        let places = TOPICS.map(|topic| {
+            let start = [&text(topic), TWO, ZERO].concat();
+            answer
+                .windows(start.len())
+                .position(|bytes| bytes == start)
+                .expect("partition 0 is the first of two")
+        });
+        assert!(places.is_sorted());
+    }
+}
+
+#[test]
 fn the_heartbeat_of_a_member_without_partitions_is_parked_until_it_gets_some() {
     let mut group = Group::new(RANGE);
     assert!(group.heartbeat(1).is_empty());
@@ -132,8 +162,8 @@ fn a_member_whose_listener_acts_is_assigned_only_what_it_owns() {
     assert!(group.broker.take_news() && group.broker.needs_new_consumers());
     let step = group.broker.deliveries(1).remove(0);
     assert_eq!(
-        (step.step.verb, step.step.title.as_str()),
-        (Verb::Assign, "is assigned a/0, b/0 in a rebalance")
+        (step.step.act, step.step.title.as_str()),
+        (Act::Assign, "is assigned a/0, b/0 in a rebalance")
     );
     assert!(group.broker.begin_rebalance(&step));
     assert_eq!(group.join(1, RANGE), assignment(RANGE[0]));
@@ -147,20 +177,20 @@ fn a_member_that_rejoins_gets_a_partition_once_its_owner_has_given_it_up() {
     group.broker.learn_listener(0, false);
     group.join(1, RANGE);
     group.fetch(1);
-    assert_eq!(group.make_move(0), None);
+    assert_eq!(group.make_move(0), Act::Receive);
     group.broker.expire(0);
     assert!(group.offered(0).is_empty());
     group.broker.end_job(0);
-    assert_eq!(group.make_move(1), None);
+    assert_eq!(group.make_move(1), Act::Receive);
 
-    assert_eq!(group.make_move(0), Some(Handover::Rejoin));
+    assert_eq!(group.make_move(0), Act::Rejoin);
     assert_eq!(group.broker.debt(0), Some(Debt::Rejoin));
     assert!(group.heartbeat(0).ends_with(&UNKNOWN_MEMBER_ID));
     group.join(0, RANGE);
     assert!(group.offered(0).is_empty() && group.offered(1).is_empty());
 
     group.broker.end_job(1);
-    assert_eq!(group.make_move(1), Some(Handover::Revoke));
+    assert_eq!(group.make_move(1), Act::Revoke);
     assert!(group.offered(0).is_empty());
     group.broker.end_job(1);
     assert_eq!(group.offered(0), ["a/0", "b/0"]);

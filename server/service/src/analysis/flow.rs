@@ -9,7 +9,7 @@ mod writes;
 use std::collections::{BTreeMap, BTreeSet};
 use std::rc::Rc;
 
-use broker::Verb;
+use broker::Act;
 pub use roles::role_of;
 use writes::{Write, committed_writes};
 
@@ -149,7 +149,7 @@ impl FlowMap {
                 Vec::from_iter(self.add_node(NodeKind::Outside, "outside", 1))
             }
             StepBody::Command(_) if sources.is_empty() => Vec::from_iter(self.add_redis()),
-            StepBody::Broker(step) if step.verb == Verb::Publish => self.add_places(step),
+            StepBody::Broker(step) if step.act == Act::Publish => self.add_places(step),
             _ => Vec::new(),
         };
         for source in sources {
@@ -167,7 +167,7 @@ impl FlowMap {
             StepBody::Fault(Fault::Crash { .. }) => FlowChange::Crash,
             StepBody::Fault(Fault::Expire(_)) => FlowChange::Expiry,
             // The fault's own step precedes it.
-            StepBody::Broker(step) if step.verb == Verb::Lose => return,
+            StepBody::Broker(step) if step.act == Act::Lose => return,
             _ => FlowChange::Step,
         };
         events.add(index, own, change);

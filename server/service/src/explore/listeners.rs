@@ -6,7 +6,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use broker::Verb;
+use broker::Act;
 use tokio::time::Instant;
 use tracing::info;
 
@@ -59,21 +59,18 @@ impl Trials {
     }
 }
 
-fn steps_with(record: &Record, verb: Verb) -> impl Iterator<Item = &Step> {
-    record
-        .steps
-        .iter()
-        .filter(move |step| step.broker().is_some_and(|own| own.verb == verb && own.handover.is_none()))
+fn steps_with(record: &Record, act: Act) -> impl Iterator<Item = &Step> {
+    record.steps.iter().filter(move |step| step.broker().is_some_and(|own| own.act == act))
 }
 
 /// The consumers whose assignments are steps of the run.
 pub fn assigned_consumers(record: &Record) -> BTreeSet<ActorId> {
-    steps_with(record, Verb::Assign).map(|step| step.actor).collect()
+    steps_with(record, Act::Assign).map(|step| step.actor).collect()
 }
 
 fn cases_of(record: &Record) -> BTreeSet<Case> {
     let mut cases =
-        BTreeSet::from_iter(steps_with(record, Verb::Lose).map(|step| Case::Loss { line: step.line }));
+        BTreeSet::from_iter(steps_with(record, Act::Lose).map(|step| Case::Loss { line: step.line }));
     for (&consumer, &first) in &record.silent_takeovers {
         let process = record.actors[consumer].process;
         let had_worked_before = record.steps.iter().take(first).any(|step| step.process == process);
@@ -92,7 +89,7 @@ fn cases_of(record: &Record) -> BTreeSet<Case> {
 fn kind_of_step(record: &Record, index: usize) -> u64 {
     let shape = record.moves.get(record.move_of_step[index]).map(|choice| choice.offered.shape);
     match &record.steps[index].body {
-        StepBody::Broker(step) => hash((step.verb, step.handover)),
+        StepBody::Broker(step) => hash(step.act),
         StepBody::Statement(statement) => hash((shape, statement.row_count.map(|rows| rows > 0))),
         _ => hash(shape),
     }

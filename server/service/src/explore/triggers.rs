@@ -5,7 +5,7 @@ mod wording;
 
 use std::collections::BTreeSet;
 
-use broker::Verb;
+use broker::Act;
 pub(super) use order::Order;
 
 use super::schedule::{Entry, Schedule};
@@ -116,7 +116,7 @@ impl Survey<'_> {
 
     fn add_duplicates(&self, recipes: &mut Vec<Recipe>, points: &[Point]) {
         let kind = TriggerKind::Duplicate;
-        let settles = |sent: &broker::Step| matches!(sent.verb, Verb::Ack | Verb::Commit | Verb::AutoCommit);
+        let settles = |sent: &broker::Step| matches!(sent.act, Act::Ack | Act::Commit | Act::AutoCommit);
         for point in points.iter().copied().filter(|point| self.next(*point).broker().is_some_and(settles)) {
             let title = wording::redelivery(self.name(point), self.next(point));
             self.add_fault(recipes, kind, point, Action::Crash, title, Order::Serial);
@@ -292,7 +292,7 @@ impl Survey<'_> {
                 statement.end == Some(TransactionEnd::Committed)
                     && !wording::tables_of_commit(&self.record.steps[..=index]).is_empty()
             }
-            StepBody::Broker(sent) => sent.verb != Verb::Receive,
+            StepBody::Broker(sent) => sent.act != Act::Receive,
             _ => writes(step),
         }
     }

@@ -6,7 +6,7 @@
 
 use std::time::Duration;
 
-use broker::{Broker, Debt, Delivery, Verb};
+use broker::{Act, Broker, Debt, Delivery};
 use serde_json::{Value as Json, json};
 use tokio::time::Instant;
 
@@ -344,8 +344,7 @@ impl Run<'_> {
     /// The rows of `interleave.published`.
     pub(super) fn published(&self) -> Vec<Json> {
         let publisher = |number: usize| {
-            let publishes =
-                |step: &broker::Step| step.verb == Verb::Publish && step.messages.contains(&number);
+            let publishes = |step: &broker::Step| step.act == Act::Publish && step.messages.contains(&number);
             let step = self.record.steps.iter().find(|step| step.broker().is_some_and(publishes));
             step.map_or(BACKGROUND, |step| &self.actor(step.actor).name)
         };

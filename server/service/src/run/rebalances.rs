@@ -1,6 +1,6 @@
 //! The rebalances of Kafka's groups: before a delivery, or as a job of their own.
 
-use broker::{Broker, Debt, Delivery, Handover};
+use broker::{Act, Broker, Debt, Delivery};
 use tokio::time::Instant;
 
 use super::{Action, Choice, Halt, Run};
@@ -14,9 +14,7 @@ impl Run<'_> {
     /// Whether a consumer that has lost its partitions rejoins its group in this move.
     pub(super) fn is_rejoin(&self, choice: &Choice) -> bool {
         let Action::Deliver(index) = choice.action else { return false };
-        self.deliveries(choice.actor())
-            .get(index)
-            .is_some_and(|delivery| delivery.step.handover == Some(Handover::Rejoin))
+        self.deliveries(choice.actor()).get(index).is_some_and(|delivery| delivery.step.act == Act::Rejoin)
     }
 
     /// Makes each takeover of a partition call the rebalance listeners. That costs a heartbeat or two.

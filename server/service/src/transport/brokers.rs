@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use std::rc::Rc;
 use std::time::Duration;
 
-use broker::{Broker, ConnectionId, Protocol, Verb};
+use broker::{Act, Broker, ConnectionId, Protocol};
 use bytes::{Buf, Bytes, BytesMut};
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::TcpStream;
@@ -56,8 +56,7 @@ impl Brokers {
 /// Names a step in every run. A part of its destination that may be an id is left out.
 pub fn shape_of(step: &broker::Step) -> u64 {
     let steady_parts = Vec::from_iter(step.subject.split(['.', '-', ':']).filter(|part| is_steady(part)));
-    let shape = hash(("broker", step.verb, steady_parts));
-    step.handover.map_or(shape, |handover| hash((shape, handover)))
+    hash(("broker", step.act, steady_parts))
 }
 
 /// The key of every offset commit.
@@ -86,7 +85,7 @@ impl Channel for Connection {
         let broker = self.brokers.read();
         let (number, step) = broker.held_number(self.id).zip(broker.held(self.id))?;
         let shape = shape_of(&step);
-        let key = if step.verb == Verb::Commit { commit_key() } else { shape };
+        let key = if step.act == Act::Commit { commit_key() } else { shape };
         Some(Operation { number, kind: OperationKind::Broker, shape, key, effect: Effect::Durable })
     }
 
@@ -103,7 +102,7 @@ impl Channel for Connection {
         let step = self.brokers.read().held(self.id)?;
         self.brokers.change(|broker| broker.answer(self.id));
         self.is_applied = false;
-        let has_effect = step.verb == Verb::Publish;
+        let has_effect = step.act == Act::Publish;
         Some(Finished {
             answer: hash(&step.title),
             step: step.into(),

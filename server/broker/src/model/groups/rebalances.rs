@@ -13,7 +13,7 @@ use std::collections::BTreeSet;
 
 use super::{Extent, Group, Member};
 use crate::model::{Delivery, Logs, PartitionId, Source};
-use crate::{Handover, Process, Step, Verb};
+use crate::{Act, Process, Step};
 
 /// What a group's rebalance listener is known to do.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
@@ -129,7 +129,7 @@ impl Logs {
         }
         let places = Vec::from_iter(group.share_of(partition).iter().map(PartitionId::to_string));
         let title = format!("is assigned {} in a rebalance", places.join(", "));
-        Some(Step { subject: partition.to_string(), places, ..Step::new(Verb::Assign, title) })
+        Some(Step { subject: partition.to_string(), places, ..Step::new(Act::Assign, title) })
     }
 
     /// Whether the delivery's partition has lost its owner since the member joined, and the member fetches it already.
@@ -145,10 +145,10 @@ impl Logs {
     /// Tells whether the delivery needs a rebalance, and begins that.
     pub fn begin_rebalance(&mut self, delivery: &Delivery) -> bool {
         let Source::Log { member: id, partition, .. } = &delivery.source else { return false };
-        match delivery.step.handover {
-            Some(Handover::Rejoin) => self.begin_return(id, partition),
-            Some(Handover::Revoke) => self.begin_revocation(id),
-            None => return self.begin_assignment(id, partition, delivery),
+        match delivery.step.act {
+            Act::Rejoin => self.begin_return(id, partition),
+            Act::Revoke => self.begin_revocation(id),
+            _ => return self.begin_assignment(id, partition, delivery),
         }
         true
     }
@@ -173,7 +173,7 @@ impl Logs {
             return false;
         }
         self.commit_before_rebalance(id);
-        if delivery.step.verb == Verb::Assign {
+        if delivery.step.act == Act::Assign {
             self.claim(id, partition);
         }
         self.members.entry(id.to_owned()).and_modify(|member| {

@@ -10,7 +10,7 @@ use std::time::Duration;
 use super::rebalances::{Listener, Rebalance};
 use super::{Cursor, Member};
 use crate::model::{Delivery, Logs, PartitionId, Source};
-use crate::{Handover, Process, Step, Verb};
+use crate::{Act, Process, Step};
 
 impl Cursor {
     pub(super) fn is_open_to(&self, process: Process) -> bool {
@@ -48,7 +48,7 @@ impl Logs {
             let has_record =
                 next.is_some_and(|next| next < partition.records.len()) && !cursor.keeps_failing();
             if has_record && shares.insert(group.share_of(&partition_id)) {
-                ways.extend(self.handover(id, Handover::Rejoin, &partition_id));
+                ways.extend(self.handover(id, Act::Rejoin, &partition_id));
             }
         }
         ways
@@ -59,24 +59,19 @@ impl Logs {
         let mut cursors = self.groups.get(&member.group)?.cursors.iter();
         let (partition, _) = cursors
             .find(|(_, cursor)| cursor.owner.as_deref() == Some(id) && !cursor.is_open_to(member.process))?;
-        self.handover(id, Handover::Revoke, partition)
+        self.handover(id, Act::Revoke, partition)
     }
 
-    fn handover(&self, id: &str, kind: Handover, partition: &PartitionId) -> Option<Delivery> {
+    fn handover(&self, id: &str, act: Act, partition: &PartitionId) -> Option<Delivery> {
         let member = self.members.get(id)?;
         let share = self.groups.get(&member.group)?.share_of(partition);
         let places = Vec::from_iter(share.iter().map(PartitionId::to_string));
-        let title = match kind {
-            Handover::Rejoin => format!("rejoins its group, which moves {} to it", places.join(", ")),
-            Handover::Revoke => format!("gives up {} in a rebalance", places.join(", ")),
+        let title = match act {
+            Act::Rejoin => format!("rejoins its group, which moves {} to it", places.join(", ")),
+            _ => format!("gives up {} in a rebalance", places.join(", ")),
         };
         Some(Delivery {
-            step: Step {
-                subject: partition.to_string(),
-                places,
-                handover: Some(kind),
-                ..Step::new(Verb::Assign, title)
-            },
+            step: Step { subject: partition.to_string(), places, ..Step::new(act, title) },
             name: None,
             is_deferred: false,
             delay: Duration::ZERO,

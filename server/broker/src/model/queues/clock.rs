@@ -8,7 +8,7 @@ use std::time::Duration;
 
 use super::{DeadLetter, Entry, Queue, QueueId, Queues, Receipt};
 use crate::message::{Envelope, Message};
-use crate::{Step, Verb};
+use crate::{Act, Step};
 
 /// Ordinary lag can exceed a delay of this length, so it guarantees no order.
 const SHORT_DELAY_MAX: Duration = Duration::from_secs(5);
@@ -160,6 +160,6 @@ fn due_step(title: String, message: &Message, queue: &QueueId) -> Step {
         messages: vec![message.number],
         subject: queue.to_string(),
         places: vec![queue.to_string()],
-        ..Step::new(Verb::Due, title)
+        ..Step::new(Act::Due, title)
     }
 }

@@ -1,6 +1,6 @@
 //! Finds the pairs of steps that conflict through a broker: those that change the order of one queue or partition.
 
-use broker::{Step, Verb};
+use broker::{Act, Step};
 
 use super::conflicts::Pairs;
 use super::run::{Run, is_crash};
@@ -15,14 +15,14 @@ pub fn find(run: &Run, pairs: &mut Pairs) {
         }
     }
     // A crash gives messages and partitions back.
-    let takes = |step: &Step| step.is_delivery() || step.verb == Verb::Assign;
+    let takes = |step: &Step| step.is_delivery() || step.act.is_rebalance();
     let deliveries = Vec::from_iter(all.iter().filter(|(_, step)| takes(step)).map(|(index, _)| *index));
     pairs.add_each(&run.steps_where(|step| is_crash(&run.steps[step])), &deliveries);
 }
 
 fn conflict(one: &Step, other: &Step) -> bool {
     let is_beside = |publish: &Step, delivery: &Step| {
-        publish.verb == Verb::Publish
+        publish.act == Act::Publish
             && delivery.is_delivery()
             && !delivery.messages.iter().any(|message| publish.messages.contains(message))
     };

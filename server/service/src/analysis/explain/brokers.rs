@@ -1,6 +1,6 @@
 //! Looks up what a broker did around a step: the message of its job, who published that, and when it was given up.
 
-use broker::Verb;
+use broker::Act;
 
 use super::history::History;
 
@@ -13,14 +13,14 @@ pub fn delivery_of(history: &History, step: usize) -> Option<(usize, usize)> {
 
 /// The step that published a message.
 pub fn publish_of(history: &History, message: usize) -> Option<usize> {
-    let publishes = |step: &broker::Step| step.verb == Verb::Publish && step.messages.contains(&message);
+    let publishes = |step: &broker::Step| step.act == Act::Publish && step.messages.contains(&message);
     history.steps.iter().position(|step| step.broker().is_some_and(publishes))
 }
 
 /// Whether a message came only when time had passed.
 pub fn was_delayed(history: &History, message: usize) -> bool {
     let mut steps = history.steps.iter().filter_map(|step| step.broker());
-    steps.any(|step| step.verb == Verb::Due && step.messages.contains(&message))
+    steps.any(|step| step.act == Act::Due && step.messages.contains(&message))
 }
 
 /// The step after which the message of the crashed job could no longer come again, and what it did as a clause.
@@ -28,11 +28,11 @@ pub fn acknowledgement(history: &History, crash: usize) -> Option<(usize, &'stat
     let (_, message) = delivery_of(history, crash)?;
     history.task(crash).iter().filter(|step| **step < crash).find_map(|index| {
         let step = history.steps[*index].broker().filter(|step| step.messages.contains(&message))?;
-        let clause = match step.verb {
-            Verb::ReceiveWithAutoAck => "got its message with auto-ack",
-            Verb::Ack => "acknowledged its message",
-            Verb::Commit => "committed its offset",
-            Verb::AutoCommit => "auto-committed its offset",
+        let clause = match step.act {
+            Act::ReceiveWithAutoAck => "got its message with auto-ack",
+            Act::Ack => "acknowledged its message",
+            Act::Commit => "committed its offset",
+            Act::AutoCommit => "auto-committed its offset",
             _ => return None,
         };
         Some((*index, clause))
@@ -42,5 +42,5 @@ pub fn acknowledgement(history: &History, crash: usize) -> Option<(usize, &'stat
 /// Whether an expiry took messages or partitions from its actor.
 pub fn is_loss(history: &History, expiry: usize) -> bool {
     let following = history.steps[expiry..].iter().take_while(|step| step.actor == history.actor(expiry));
-    following.filter_map(|step| step.broker()).any(|step| step.verb == Verb::Lose)
+    following.filter_map(|step| step.broker()).any(|step| step.act == Act::Lose)
 }

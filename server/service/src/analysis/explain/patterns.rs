@@ -92,7 +92,7 @@ fn lost_publish(history: &History, cause: &Cause) -> Option<Account> {
     let is_mark = |step: &Step| match (&step.body, &history.steps[mark].body) {
         (StepBody::Statement(one), StepBody::Statement(other)) => one.source == other.source,
         (StepBody::Broker(one), StepBody::Broker(other)) => {
-            one.verb == other.verb && one.verb != broker::Verb::AutoCommit
+            one.act == other.act && one.act != broker::Act::AutoCommit
         }
         (StepBody::Response(_), StepBody::Response(_)) => true,
         _ => false,
@@ -189,7 +189,7 @@ fn is_retried(history: &History, step: usize) -> bool {
 pub fn dropped_update(history: &History) -> Option<(Pattern, Candidate)> {
     let gives_up = |step: &usize| match &history.steps[*step].body {
         StepBody::Response(reply) => !matches!(reply, Reply::Answered { status: ..300, .. }),
-        StepBody::Broker(sent) => matches!(sent.verb, broker::Verb::Requeue | broker::Verb::Reject),
+        StepBody::Broker(sent) => matches!(sent.act, broker::Act::Requeue | broker::Act::Reject),
         StepBody::Fault(_) => true,
         _ => false,
     };

@@ -1,6 +1,6 @@
 //! Converts steps to the released form, in which every kind of step has its text in `sql`.
 
-use broker::Verb;
+use broker::Act;
 use script::text::{clip_to, one_line};
 
 use crate::report::StepKind;
@@ -46,9 +46,9 @@ pub fn kind(body: &StepBody) -> StepKind {
         StepBody::Request(_) => StepKind::Request,
         StepBody::Statement(_) | StepBody::Command(_) | StepBody::Notification { .. } => StepKind::Statement,
         StepBody::Call(_) | StepBody::ServiceCall(_) | StepBody::ServiceAnswer(..) => StepKind::Call,
-        StepBody::Broker(step) => match step.verb {
-            Verb::Publish => StepKind::Call,
-            Verb::Lose => StepKind::Fault,
+        StepBody::Broker(step) => match step.act {
+            Act::Publish => StepKind::Call,
+            Act::Lose => StepKind::Fault,
             _ => StepKind::Statement,
         },
         StepBody::Response(_) => StepKind::Response,

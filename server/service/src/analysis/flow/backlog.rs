@@ -4,7 +4,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use broker::Verb;
+use broker::Act;
 
 use super::{Events, FlowMap, Write};
 use crate::report::{FlowChange, NodeKind};
@@ -53,14 +53,14 @@ pub(super) fn of_brokers(map: &mut FlowMap, steps: &[Step], events: &mut Events)
     // By message and node: the consumers that have yet to get it.
     let mut owed: BTreeMap<(usize, usize), BTreeSet<usize>> = BTreeMap::new();
     for (index, step) in steps.iter().enumerate() {
-        let Some(sent) = step.broker().filter(|sent| sent.verb == Verb::Publish || sent.is_delivery()) else {
+        let Some(sent) = step.broker().filter(|sent| sent.act == Act::Publish || sent.is_delivery()) else {
             continue;
         };
         for (message, place) in placed_messages(sent) {
             let Some((node, partition)) = map.add_place(place) else { continue };
             if !owed.contains_key(&(message, node)) {
                 let was_elsewhere = owed.range((message, 0)..(message + 1, 0)).next().is_some();
-                if sent.verb == Verb::Publish || was_elsewhere {
+                if sent.act == Act::Publish || was_elsewhere {
                     events.add(index, Some(node), FlowChange::Queued(partition));
                 } else {
                     events.add_at_start(node, FlowChange::Queued(partition));

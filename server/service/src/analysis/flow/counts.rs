@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet, HashSet};
 
-use broker::Verb;
+use broker::Act;
 
 use super::{Events, FlowMap, WEBHOOKS, Write};
 use crate::report::FlowChange;
@@ -95,9 +95,9 @@ fn duplicates(map: &FlowMap, steps: &[Step], writes: &[Write<'_>], events: &mut 
 /// Whether the message or the request was accepted, if this step ends its handling.
 fn end_of_handling(body: &StepBody) -> Option<bool> {
     match body {
-        StepBody::Broker(sent) => match sent.verb {
-            Verb::Ack | Verb::Commit | Verb::AutoCommit => Some(true),
-            Verb::Requeue | Verb::Reject => Some(false),
+        StepBody::Broker(sent) => match sent.act {
+            Act::Ack | Act::Commit | Act::AutoCommit => Some(true),
+            Act::Requeue | Act::Reject => Some(false),
             _ => None,
         },
         StepBody::Response(Reply::Answered { status, .. }) => Some((200..300).contains(status)),
@@ -112,7 +112,7 @@ fn works_on(steps: &[Step], index: usize) -> bool {
     let next = steps[index + 1..].iter().find(|later| later.actor == steps[index].actor);
     next.is_some_and(|next| match &next.body {
         StepBody::Request(_) => false,
-        StepBody::Broker(sent) => sent.verb == Verb::Publish,
+        StepBody::Broker(sent) => sent.act == Act::Publish,
         _ => true,
     })
 }

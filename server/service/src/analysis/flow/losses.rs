@@ -5,7 +5,7 @@
 
 use std::collections::BTreeMap;
 
-use broker::Verb;
+use broker::Act;
 
 use super::FlowMap;
 use super::writes::committed_writes;
@@ -79,6 +79,6 @@ impl FlowMap {
 }
 
 fn acknowledges(step: &Step) -> bool {
-    let verb = step.broker().map(|sent| sent.verb);
-    matches!(verb, Some(Verb::Ack | Verb::Commit | Verb::AutoCommit | Verb::ReceiveWithAutoAck))
+    let act = step.broker().map(|sent| sent.act);
+    matches!(act, Some(Act::Ack | Act::Commit | Act::AutoCommit | Act::ReceiveWithAutoAck))
 }

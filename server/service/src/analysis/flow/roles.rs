@@ -1,6 +1,6 @@
 //! Tells what a step does to transactions and messages.
 
-use broker::{Handover, Verb};
+use broker::Act;
 
 use crate::report::StepRole;
 use crate::step::{Fault, Reply, Step, StepBody, TransactionEnd};
@@ -11,17 +11,15 @@ pub fn role_of(step: &Step) -> StepRole {
             transaction: statement.transaction,
             commits: statement.end == Some(TransactionEnd::Committed),
         },
-        StepBody::Broker(step) => match step.verb {
-            Verb::Publish => StepRole::Publish(step.messages.clone()),
-            Verb::Receive | Verb::ReceiveWithAutoAck => StepRole::Receive(step.messages.clone()),
-            Verb::Commit | Verb::AutoCommit => StepRole::CommitOffsets,
-            Verb::Lose if step.messages.is_empty() => StepRole::LosePartitions,
-            Verb::Lose => StepRole::LoseMessages,
-            Verb::Assign => match step.handover {
-                Some(Handover::Rejoin) => StepRole::Rejoin,
-                Some(Handover::Revoke) => StepRole::GiveUpPartitions,
-                _ => StepRole::GetPartitions,
-            },
+        StepBody::Broker(step) => match step.act {
+            Act::Publish => StepRole::Publish(step.messages.clone()),
+            Act::Receive | Act::ReceiveWithAutoAck => StepRole::Receive(step.messages.clone()),
+            Act::Commit | Act::AutoCommit => StepRole::CommitOffsets,
+            Act::Lose if step.messages.is_empty() => StepRole::LosePartitions,
+            Act::Lose => StepRole::LoseMessages,
+            Act::Assign => StepRole::GetPartitions,
+            Act::Rejoin => StepRole::Rejoin,
+            Act::Revoke => StepRole::GiveUpPartitions,
             _ => StepRole::Settle,
         },
         StepBody::Fault(Fault::Crash { .. }) => StepRole::Crash,

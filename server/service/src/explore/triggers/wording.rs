@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use broker::Verb;
+use broker::Act;
 use script::text::clip_to;
 
 use crate::step::{Http, Step, StepBody};
@@ -77,11 +77,11 @@ pub fn tables_of_commit(steps: &[Step]) -> BTreeSet<&str> {
 /// What follows "it".
 fn action(step: &Step) -> String {
     match &step.body {
-        StepBody::Broker(sent) => match sent.verb {
-            Verb::Publish => format!("publishes to `{}`", sent.subject),
-            Verb::Receive | Verb::ReceiveWithAutoAck => "gets a message".into(),
-            Verb::Commit | Verb::AutoCommit => "commits the offset".into(),
-            Verb::Ack => "acknowledges".into(),
+        StepBody::Broker(sent) => match sent.act {
+            Act::Publish => format!("publishes to `{}`", sent.subject),
+            Act::Receive | Act::ReceiveWithAutoAck => "gets a message".into(),
+            Act::Commit | Act::AutoCommit => "commits the offset".into(),
+            Act::Ack => "acknowledges".into(),
             _ => "gives the message back".into(),
         },
         StepBody::Statement(statement) => match statement.changes.first() {
