@@ -269,6 +269,14 @@ impl Fetch {
         is_own && asked.any(|id| id == *wanted)
     }
 
+    /// Makes a partition the first of the answer.
+    fn put_first(&mut self, first: &PartitionId) {
+        self.fetch.topics.sort_by_key(|topic| topic.topic.as_str() != first.topic);
+        if let Some(topic) = self.fetch.topics.first_mut() {
+            topic.partitions.sort_by_key(|asked| partition_id(&topic.topic, asked.partition) != *first);
+        }
+    }
+
     /// Each of `records` is a partition and its batch.
     fn answer(&self, records: &[(&PartitionId, Bytes)], wire: &mut Wire<'_>) -> Result<(), Refusal> {
         let topics = self.fetch.topics.iter().map(|topic| {
@@ -389,13 +397,16 @@ impl Codec for Kafka {
     }
 
     fn deliver(&mut self, batch: &[Delivery], wire: &mut Wire<'_>) -> Result<Vec<Step>, Refusal> {
-        let Some(fetch) = self.parked.take() else { return Ok(Vec::new()) };
+        let Some(mut fetch) = self.parked.take() else { return Ok(Vec::new()) };
         let (mut records, mut steps) = (Vec::new(), Vec::new());
         for delivery in batch {
             let Source::Log { partition, .. } = &delivery.source else { continue };
             let Some((message, offset)) = wire.model.logs.take(delivery) else { continue };
             records.push((partition, records::encode(&message.draft, offset)?));
             steps.push(delivery.step.clone());
+        }
+        for (partition, _) in records.iter().rev() {
+            fetch.put_first(partition);
         }
         fetch.answer(&records, wire)?;
         Ok(steps)

@@ -279,6 +279,8 @@ impl Model {
         let mut deliveries = self.queues.deliveries(process);
         deliveries.extend(self.logs.deliveries(process));
         deliveries.sort_by_key(|delivery| (delivery.delay, delivery.step.messages.first().copied()));
+        // A consumer without a copy has every partition from the start. With copies, that must cost no preemption.
+        deliveries.sort_by_key(|delivery| delivery.step.act != Act::Assign);
         deliveries
     }
 

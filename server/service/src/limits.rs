@@ -20,6 +20,8 @@ pub const SCHEMAS_MAX: usize = 1_000;
 pub const STEPS_MAX: usize = 50_000;
 /// Jobs of one worker in one run.
 pub const JOBS_MAX: u32 = 40;
+/// Pairs of messages that are offered to a consumer as its next batch. Ten messages have that many.
+pub const BATCH_PAIRS_MAX: usize = 45;
 /// The default of `horizon_seconds`. A day would end most retention periods.
 pub const HORIZON_SECONDS: usize = 5 * 60 * 60;
 pub const HORIZON_SECONDS_MAX: usize = 366 * 24 * 60 * 60;

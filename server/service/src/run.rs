@@ -3,6 +3,7 @@
 //! [`Run::offer`] lists what can happen next, [`Run::take`] makes one of those moves and waits until every actor is held
 //! again, and [`Run::finish`] reads what the run has left.
 
+mod batches;
 mod burst;
 mod cdc;
 mod clients;
@@ -324,7 +325,7 @@ impl Run<'_> {
             Action::Release(channel) => self.start(actor, channel).await,
             Action::Repeat(channel) => self.repeat_until_it_changes(actor, channel).await?,
             Action::Poll(round) => self.poll(actor, round).await?,
-            Action::Deliver(_) | Action::DeliverBatch(_) | Action::DeliverWithNext(_) => {
+            Action::Deliver(_) | Action::DeliverBatch(..) | Action::DeliverWithNext(_) => {
                 self.deliver(actor, choice.action).await?
             }
 

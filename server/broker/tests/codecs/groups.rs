@@ -121,15 +121,19 @@ fn the_assignor_decides_which_partitions_stay_together() {
 }
 
 #[test]
-fn a_batch_has_one_order_however_the_client_lists_its_partitions() {
+fn a_batch_keeps_its_order_however_the_client_lists_its_partitions() {
     let rotated = [("a", 1), ("b", 0), ("b", 1), ("a", 0)];
     let reversed = [("b", 1), ("b", 0), ("a", 1), ("a", 0)];
-    for partitions in [rotated, reversed] {
+    for (partitions, is_ascending) in [(rotated, true), (rotated, false), (reversed, true), (reversed, false)]
+    {
         let mut group = Group::new(RANGE);
         group.rebalance(RANGE);
         group.broker.learn_listener(0, false);
         group.fetch_in_order(0, partitions);
-        let batch = group.broker.deliveries(0);
+        let mut batch = group.broker.deliveries(0);
+        if !is_ascending {
+            batch.reverse();
+        }
         assert_eq!(group.broker.deliver(&batch).len(), 2);
         let answer = group.send(0, &[]);
         let places = TOPICS.map(|topic| {
@@ -139,7 +143,7 @@ fn a_batch_has_one_order_however_the_client_lists_its_partitions() {
                 .position(|bytes| bytes == start)
                 .expect("partition 0 is the first of two")
         });
-        assert!(places.is_sorted());
+        assert_eq!(places.is_sorted(), is_ascending);
     }
 }
 

@@ -1,5 +1,7 @@
 //! Turns a run into the types of a report, with its secrets masked.
 
+use std::ops::Range;
+
 use script::limits::ROWS_MAX;
 use script::{Ending, Explanation, Step};
 
@@ -14,6 +16,8 @@ use crate::step::ActorKind;
 
 /// The number of a choice is its actor, plus this times its place among the actor's steps or the code of its fault.
 const ACTION_FACTOR: usize = 100;
+const FAULT_CODES: Range<usize> = AUTO_COMMIT_AND_CRASH..LOSE_RESPONSE + 1;
+const AUTO_COMMIT_AND_CRASH: usize = 93;
 const CRASH_CALLER: usize = 94;
 const CRASH_CDC: usize = 95;
 const EXPIRE: usize = 96;
@@ -34,12 +38,14 @@ pub struct Shown {
 /// A choice as the released JSON and [`crate::Stepper`] number it.
 pub fn number_of(choice: &Choice) -> usize {
     let action = match choice.action {
+        Action::AutoCommitAndCrash => AUTO_COMMIT_AND_CRASH,
         Action::CrashCaller(_) => CRASH_CALLER,
         Action::CrashCdc(_) => CRASH_CDC,
         Action::Expire => EXPIRE,
         Action::LoseCall(_) => LOSE_CALL,
         Action::Crash => CRASH,
         Action::LoseResponse => LOSE_RESPONSE,
+        _ if choice.rank >= FAULT_CODES.start => choice.rank + FAULT_CODES.len(),
         _ => choice.rank,
     };
     choice.actor() + ACTION_FACTOR * action

@@ -101,6 +101,7 @@ pub enum Reason {
         topic: String,
     },
     BatchEntriesNeverFail,
+    TooManyBatches,
 
     // Time
     WorkBeyondHorizon {

@@ -46,8 +46,7 @@ impl Run<'_> {
             return self.choices_among(actor, |delivery| self.may_overlap(actor, delivery));
         }
         let mut choices = self.choices_among(actor, |delivery| !delivery.is_deferred);
-        choices.extend(self.choice_with_next(actor, &choices));
-        choices.extend(self.batch_choice(actor));
+        choices.extend(self.batch_choices(actor, &choices));
         choices
     }
 
@@ -71,33 +70,9 @@ impl Run<'_> {
             && self.is_only_taker(actor, delivery)
     }
 
-    /// A consumer may commit a whole batch after its first message, or handle one group side by side.
-    fn choice_with_next(&self, actor: ActorId, singles: &[Choice]) -> Option<Choice> {
-        singles.iter().find_map(|single| {
-            let Action::Deliver(index) = single.action else { return None };
-            let mut choice = Choice { action: Action::DeliverWithNext(index), ..*single };
-            choice.offered.shape = hash(("with the next", single.offered.shape));
-            (self.batch_of(actor, choice.action).len() > 1).then_some(choice)
-        })
-    }
-
-    /// Some clients run their handlers side by side only for the messages of one batch.
-    fn batch_choice(&self, actor: ActorId) -> Option<Choice> {
-        let deliveries = self.deliveries(actor);
-        let first = deliveries.first().filter(|first| !first.is_deferred)?;
-        let is_partner = |other: &Delivery| {
-            self.world.ask_broker(|broker| broker.can_share_a_batch(first, other))
-                && (self.variation.floods_consumers || self.is_only_taker(actor, other))
-        };
-        let partner = 1 + deliveries[1..].iter().position(is_partner)?;
-        let mut choice = Choice::step(actor, Action::DeliverBatch(partner), hash(("batch", &first.name)));
-        choice.offered.is_durable = true;
-        Some(choice)
-    }
-
     /// If a copy of the consumer could get the message, that shows most races of an overlap in one process. A copy that has
     /// not worked does not count, so that every run with fewer copies is also a run with more.
-    fn is_only_taker(&self, actor: ActorId, delivery: &Delivery) -> bool {
+    pub(super) fn is_only_taker(&self, actor: ActorId, delivery: &Delivery) -> bool {
         let is_same = |other: &Delivery| {
             other.step.messages == delivery.step.messages && other.step.places == delivery.step.places
         };
@@ -123,7 +98,7 @@ impl Run<'_> {
         let next_of = |index: usize| self.world.ask_broker(|broker| broker.successor(possible.get(index)?));
         let batch = match action {
             Action::Deliver(index) => [at(index), None],
-            Action::DeliverBatch(index) => [at(0), at(index)],
+            Action::DeliverBatch(first, second) => [at(first), at(second)],
             Action::DeliverWithNext(index) => [at(index), next_of(index)],
             _ => [None, None],
         };
@@ -133,6 +108,9 @@ impl Run<'_> {
     pub(super) async fn deliver(&mut self, actor: ActorId, action: Action) -> Result<(), Halt> {
         let batch = self.batch_of(actor, action);
         let Some(first) = batch.first() else { return Ok(()) };
+        if batch.len() > 1 {
+            self.doubt_omitted_batches(actor);
+        }
         let (process, is_overlap) = (self.process_of(actor), self.is_under_way(actor));
         if !is_overlap && self.rebalance(actor, &batch).await? {
             return Ok(());
@@ -150,7 +128,9 @@ impl Run<'_> {
         if !steps.is_empty() {
             // The work that is under way is still part of the actor's state.
             let earlier = if is_overlap { self.actors[actor].history } else { 0 };
-            self.begin_job(actor, None, hash((shape_of(&first.step), &first.name, batch.len(), earlier)));
+            let messages =
+                Vec::from_iter(batch.iter().map(|delivery| (shape_of(&delivery.step), &delivery.name)));
+            self.begin_job(actor, None, hash((messages, earlier)));
             self.actors[actor].open_deliveries += 1;
             steps.into_iter().for_each(|step| _ = self.add_step(actor, step.into()));
             self.release(actor);

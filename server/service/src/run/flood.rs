@@ -37,7 +37,7 @@ fn next_in_turn(choices: &[Choice], last: Option<ActorId>, processes: &[usize]) 
     let near = || steps().filter(is_near);
     let is_release = |index: &usize| matches!(choices[*index].action, Action::Release(_));
     let forced = steps().find(|index| choices[*index].offered.is_forced);
-    let batch = steps().find(|index| matches!(choices[*index].action, Action::DeliverBatch(_)));
+    let batch = steps().find(|index| matches!(choices[*index].action, Action::DeliverBatch(..)));
     let start = near().find(|index| matches!(choices[*index].action, Action::Deliver(_) | Action::Send));
     let other = near().filter(is_release).find(|index| Some(choices[*index].actor()) != last);
     // An actor's steps are offered with the newest first.

@@ -35,8 +35,8 @@ pub enum Action {
     Poll(RoundId),
     /// The worker gets the message with this index among those that it could get.
     Deliver(usize),
-    /// It gets the first of those and this one at once.
-    DeliverBatch(usize),
+    /// It gets two of those at once, in this order.
+    DeliverBatch(usize, usize),
     /// It gets this one, and at once the next of its partition or group.
     DeliverWithNext(usize),
     /// Its timer commits the offsets of what it has handled.

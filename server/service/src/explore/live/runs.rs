@@ -234,7 +234,7 @@ fn describe(run: &Run<'_>, choice: &Choice) -> (StepKind, String) {
         Action::Release(channel) | Action::Repeat(channel) => run.step_of(channel),
         Action::Poll(round) => return (StepKind::Statement, run.poll_text(round)),
         Action::Deliver(index) => run.delivery_step(actor, index),
-        Action::DeliverBatch(_) | Action::DeliverWithNext(_) => {
+        Action::DeliverBatch(..) | Action::DeliverWithNext(_) => {
             return (StepKind::Statement, "receive two messages at once".into());
         }
         Action::AutoCommit => return (StepKind::Statement, "auto-commit".into()),

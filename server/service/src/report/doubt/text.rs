@@ -6,8 +6,8 @@ use std::time::Duration;
 use script::limits::SERIAL_ORDERS_MAX;
 
 use super::{Reason, SqlError, Status};
-use crate::limits::CALLS_MAX;
 use crate::limits::waits;
+use crate::limits::{BATCH_PAIRS_MAX, CALLS_MAX};
 
 /// A time of a run in its largest fitting unit, rounded.
 pub fn span(time: Duration) -> String {
@@ -149,6 +149,11 @@ impl fmt::Display for Reason {
                 out,
                 "SQS may refuse single entries of SendMessageBatch, and no run tries that; if your code sends the entries \
                  in Failed again, add assume = [\"no-failed-entries\"]"
+            ),
+            Self::TooManyBatches => write!(
+                out,
+                "more than the limit of {BATCH_PAIRS_MAX} pairs of messages could be this consumer's next batch, so some \
+                 were not tried; test with fewer messages"
             ),
             Self::CdcLagNotTried { topic } => write!(
                 out,
