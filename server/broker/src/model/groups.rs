@@ -116,6 +116,8 @@ pub struct Member {
     joined: usize,
     /// None if it is assigned every partition.
     assigned: Option<BTreeSet<PartitionId>>,
+    /// The topics that its assignor has yet to divide. A client that joins before it has their metadata joins again.
+    undivided: BTreeSet<String>,
     rebalance: Rebalance,
     /// The offsets that it fetches next.
     positions: BTreeMap<PartitionId, i64>,

@@ -148,6 +148,12 @@ fn a_batch_keeps_its_order_however_the_client_lists_its_partitions() {
 }
 
 #[test]
+fn a_member_that_has_joined_without_metadata_is_not_ready() {
+    assert_eq!(Group::new(&[&[]]).broker.subscriptions(0), 0);
+    assert_eq!(Group::new(RANGE).broker.subscriptions(0), TOPICS.len());
+}
+
+#[test]
 fn the_heartbeat_of_a_member_without_partitions_is_parked_until_it_gets_some() {
     let mut group = Group::new(RANGE);
     assert!(group.heartbeat(1).is_empty());

@@ -85,6 +85,7 @@ impl Logs {
             group: join.group,
             client_id: join.client_id,
             instance: join.instance,
+            undivided: join.topics.clone(),
             topics: join.topics,
             joined: self.joined,
             assigned: None,
@@ -227,7 +228,8 @@ impl Logs {
         let is_fetched = |topic: &&String| {
             self.partitions_of(topic).all(|(id, _)| member.lacks(&id) || member.positions.contains_key(&id))
         };
-        member.topics.iter().filter(is_fetched).filter(|_| member.rebalance == Rebalance::None).count()
+        let divided = member.topics.difference(&member.undivided);
+        divided.filter(is_fetched).filter(|_| member.rebalance == Rebalance::None).count()
     }
 
     pub fn subscriptions(&self, process: Process) -> usize {

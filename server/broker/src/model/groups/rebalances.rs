@@ -101,9 +101,15 @@ impl Logs {
 
     /// Ends a member's rebalance, and returns those of the partitions that it gets. None if it is unknown.
     pub fn sync(&mut self, id: &str, mut partitions: BTreeSet<PartitionId>) -> Option<BTreeSet<PartitionId>> {
-        let assigned = self.assignment_for(id, self.members.get(id)?);
+        let member = self.members.get(id)?;
+        let assigned = self.assignment_for(id, member);
+        let is_left_out = |topic: &&String| {
+            self.partitions_of(topic).count() > 0 && partitions.iter().all(|given| given.topic != **topic)
+        };
+        let undivided = member.topics.iter().filter(is_left_out).cloned().collect();
         let member = self.members.get_mut(id)?;
         member.assigned = assigned;
+        member.undivided = undivided;
         if member.rebalance == Rebalance::Joined {
             let has_second = std::mem::take(&mut member.job.revokes_first);
             member.rebalance = if has_second { Rebalance::Announced } else { Rebalance::None };
