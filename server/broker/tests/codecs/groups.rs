@@ -181,6 +181,18 @@ fn a_member_whose_listener_acts_is_assigned_only_what_it_owns() {
 }
 
 #[test]
+fn a_further_assignment_comes_before_an_older_record() {
+    let mut group = Group::new(ROUND_ROBIN);
+    group.rebalance(ROUND_ROBIN);
+    group.broker.learn_listener(0, true);
+    assert_eq!(group.make_move(1), Act::Assign);
+    group.join(1, ROUND_ROBIN);
+    group.broker.end_job(1);
+    let acts = group.broker.deliveries(1).into_iter().map(|delivery| delivery.step.act);
+    assert_eq!(Vec::from_iter(acts), [Act::Assign, Act::Receive]);
+}
+
+#[test]
 fn a_member_that_rejoins_gets_a_partition_once_its_owner_has_given_it_up() {
     let mut group = Group::new(RANGE);
     group.rebalance(RANGE);

@@ -11,8 +11,8 @@ def is_handled(number: int) -> str:
 class BatchCase(ConsumerCase):
     command = python("full/brokers/with_batches.py")
 
-    def hasty(self, messages: int, copies: int = 1, **env: str) -> Table:
-        return self.credits("crash", messages=messages, copies=copies, ACK="each", HANDLER="add once", **env)
+    def hasty(self, messages: int) -> Table:
+        return self.credits("crash", messages=messages, ACK="each", HANDLER="add once")
 
     def assert_batch(self, report: Table, first: int, second: int) -> None:
         self.assertRegex(texts(report), f'receives "credit {first}".*\n(.*\n)?receives "credit {second}"')
@@ -39,10 +39,6 @@ class Kafka(BatchCase):
         file["setup"]["sql"] = f"{WALLET} alter table inbox add place serial"
         file |= rule(f"select {is_handled(4)} or (select id from inbox order by place limit 1) <> 'm3'")
         self.assert_batch(self.assert_broken(file, *LONG_SEARCH), 3, 4)
-
-    def test_assignments_leave_the_preemption_for_a_batch(self) -> None:
-        file = self.spread(self.hasty(2, copies=2, LISTENER="yes"), 0, 1)
-        self.assertIn("is assigned", texts(self.assert_broken(file, *LONG_SEARCH)))
 
     def test_commit_after_the_batch_holds(self) -> None:
         self.assert_holds(self.spread(self.credits("crash", messages=2, HANDLER="add once"), 0, 1), *LONG_SEARCH)

@@ -17,6 +17,8 @@ from consumers import (
     texts,
 )
 from harness import LONG_SEARCH, Table, python, rows
+from live_page import page_for
+from stepping import Stepper
 
 COMPRESSIONS = ("gzip", "snappy", "lz4", "zstd")
 # A client sends a batch uncompressed if that is shorter.
@@ -105,6 +107,13 @@ class Librdkafka(Kafka.Consumer):
 
     def test_auto_commit_loses_a_message(self) -> None:
         self.assert_auto_commit_loses_a_message()
+
+    def test_choices_with_an_auto_commit_before_a_crash_can_be_played(self) -> None:
+        file = self.credits("crash", ACK="auto", HANDLER="add once")
+        choices = self.assert_broken(file)["choices"]
+        with page_for(self, file) as page:
+            page.await_search()
+            self.assertEqual(Stepper(page).play(choices).verdict, "broken")
 
     def test_auto_commit_of_stored_offsets_holds(self) -> None:
         self.assert_holds(self.credits("crash", ACK="store", HANDLER="add once"))

@@ -1,6 +1,6 @@
 """A consumer that takes batches, with kafka-python or boto3.
 
-With ACK=each it acknowledges after each message, but for the whole batch. With LISTENER it sends SQL at each assignment.
+With ACK=each it acknowledges after each message, but for the whole batch.
 """
 
 import json
@@ -21,23 +21,10 @@ def work(bodies: list[str], acknowledge: Callable[[], object]) -> None:
 
 
 def consume_kafka() -> None:
-    from kafka import ConsumerRebalanceListener, KafkaConsumer
+    from kafka import KafkaConsumer
 
-    class Listener(ConsumerRebalanceListener):
-        def on_partitions_assigned(self, assigned: set[object]) -> None:
-            if assigned and "LISTENER" in os.environ:
-                database.execute("select id from wallet")
-
-        def on_partitions_revoked(self, _: set[object]) -> None:
-            pass
-
-    consumer = KafkaConsumer(
-        bootstrap_servers=os.environ["KAFKA_BROKERS"],
-        group_id="billing",
-        enable_auto_commit=False,
-        heartbeat_interval_ms=200,
-    )
-    consumer.subscribe(["credits"], listener=Listener())
+    brokers = os.environ["KAFKA_BROKERS"]
+    consumer = KafkaConsumer("credits", bootstrap_servers=brokers, group_id="billing", enable_auto_commit=False)
     while True:
         work([record.value for records in consumer.poll(1000).values() for record in records], consumer.commit)
 
