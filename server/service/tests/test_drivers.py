@@ -179,6 +179,26 @@ class Asyncpg(Driver.Tests):
     command = python("python/with_asyncpg.py")
     sights: ClassVar[Table] = {"enums": ["small", "large"], "afterCancel": 6}
 
+    def side_by_side(self, sql: str) -> Table:
+        return {
+            "service": {"command": self.command},
+            "setup": {"sql": "create table total (amount int); insert into total values (0)"},
+            "session": [{"name": "adder", "request": [post(sql) | {"path": "/side-by-side"}]}],
+            "invariant": [{"name": "the rule", "sql": "select amount = 3 from total"}],
+        }
+
+    @full_tier
+    def test_parallel_statements_are_told_apart_by_their_parameters(self) -> None:
+        self.assert_holds(self.side_by_side("update total set amount = amount + $1"))
+        # It is right only if 1 comes first.
+        report = self.assert_broken(self.side_by_side("update total set amount = amount * $1 + 1"))
+        self.assertEqual(rows(report, "total"), [["2"]])
+
+    @full_tier
+    def test_error_in_preparing_parallel_statements_is_shown(self) -> None:
+        ended = self.finish(self.start(self.side_by_side("update totl set amount = $1")))
+        self.assertIn('relation "totl" does not exist', ended.stdout)
+
 
 class Sqlx(Driver.Tests):
     command = shlex.quote(str(PROGRAM.parent / "examples/sqlx_service"))

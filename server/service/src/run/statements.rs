@@ -34,6 +34,10 @@ fn is_running(world: &World, channel: ChannelId) -> bool {
     world.router.stage(channel) == Stage::Running
 }
 
+fn has_succeeded(finished: Option<&Finished>) -> bool {
+    finished.is_some_and(|it| matches!(&it.step, StepBody::Statement(statement) if statement.error.is_none()))
+}
+
 fn takes_advisory_lock(sql: &str) -> bool {
     let is_lock =
         |word: String| ["pg_advisory_", "pg_try_advisory_"].iter().any(|name| word.starts_with(name));
@@ -141,9 +145,7 @@ impl Run<'_> {
     /// may ask about types in between.
     async fn execute_prepared(&mut self, index: usize, prepared: Option<&Finished>) -> Result<bool, Failure> {
         let Sent { actor, channel, operation, step } = self.sent[index];
-        if !prepared.is_some_and(
-            |prepared| matches!(&prepared.step, StepBody::Statement(statement) if statement.error.is_none()),
-        ) {
+        if !has_succeeded(prepared) {
             return Ok(false);
         }
         let (pending, had_response) = (self.actors[actor].client.pending.clone(), self.has_response(actor));
@@ -164,6 +166,57 @@ impl Run<'_> {
         self.sent[index].operation = next;
         self.start_now(actor, channel, next);
         Ok(true)
+    }
+
+    /// Parallel operations with one SQL text are ordered by their parameters, which a Parse does not show. So those of
+    /// them that only prepare do that at once. Tells whether there were any.
+    pub(super) async fn reveal_parameters(&mut self, actor: ActorId) -> Result<bool, Failure> {
+        let held = self.held_work(actor);
+        let turn = |channel: ChannelId| self.world.router.line(channel).map(|line| line.turn);
+        let is_ambiguous = |&(channel, operation): &(ChannelId, Operation)| {
+            let is_alike = |&(id, other): &(ChannelId, Operation)| {
+                id != channel && other.shape == operation.shape && turn(id) == turn(channel)
+            };
+            operation.kind == OperationKind::Preparation
+                && held.iter().any(is_alike)
+                && !self.would_take_snapshot(channel)
+        };
+        let ambiguous = Vec::from_iter(held.iter().copied().filter(is_ambiguous));
+        for &(channel, operation) in &ambiguous {
+            if self.record.abort.is_none() {
+                self.prepare_ahead(actor, channel, operation).await?;
+            }
+        }
+        Ok(!ambiguous.is_empty())
+    }
+
+    fn would_take_snapshot(&self, channel: ChannelId) -> bool {
+        let is_first = self.world.router.line(channel).is_some_and(|line| !line.is_in_transaction());
+        is_first && matches!(self.step_of(channel), Some(StepBody::Statement(held)) if held.has_snapshot)
+    }
+
+    /// Runs a Parse, and waits for its Bind. It is a step only if it fails.
+    async fn prepare_ahead(
+        &mut self,
+        actor: ActorId,
+        channel: ChannelId,
+        operation: Operation,
+    ) -> Result<(), Failure> {
+        let Some(body) = self.step_of(channel) else { return Ok(()) };
+        let limit = self.world.file.timeout;
+        self.world.router.start(channel);
+        if !self.world.pump_until(Instant::now() + limit, |world| !is_running(world, channel)).await? {
+            self.stall(actor, Stall::SlowStatement(limit));
+            return Ok(());
+        }
+        let finished = self.world.router.finish(channel);
+        if !has_succeeded(finished.as_ref()) {
+            let sent = Sent { actor, channel, operation, step: self.add_step(actor, body) };
+            self.note_result(sent, finished, sent.step);
+            return self.check_for_sql_error(sent).await;
+        }
+        let has_next = |world: &World| matches!(world.router.stage(channel), Stage::Held | Stage::Closed);
+        self.world.pump_until(Instant::now() + EXECUTE_PREPARED, has_next).await.map(drop)
     }
 
     /// Waits until every statement has ended or waits for a lock, and the server has resolved any deadlock.

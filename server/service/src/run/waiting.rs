@@ -57,11 +57,10 @@ impl Run<'_> {
     /// Waits until the actor, which has just been released, has sent what it will.
     pub(super) async fn await_actor(&mut self, actor: ActorId) -> Result<(), Halt> {
         let released = Instant::now();
-        while !self.has_ended_by_eviction(actor)
-            && !self.notice_exit()
-            && self.record.abort.is_none()
-            && self.await_more(actor).await?
-        {}
+        self.await_silence(actor).await?;
+        if self.reveal_parameters(actor).await? {
+            self.await_silence(actor).await?;
+        }
         self.world.router.awaited = None;
         let is_answered = !self.is_worker(actor) && (self.has_response(actor) || !self.is_in_flight(actor));
         if is_answered && !self.held_work(actor).is_empty() {
@@ -72,6 +71,15 @@ impl Run<'_> {
         } else if self.is_worker(actor) && !self.is_under_way(actor) {
             self.end_job(actor)?;
         }
+        Ok(())
+    }
+
+    async fn await_silence(&mut self, actor: ActorId) -> Result<(), Halt> {
+        while !self.has_ended_by_eviction(actor)
+            && !self.notice_exit()
+            && self.record.abort.is_none()
+            && self.await_more(actor).await?
+        {}
         Ok(())
     }
 

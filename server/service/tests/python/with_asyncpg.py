@@ -5,6 +5,7 @@ import contextlib
 import io
 import json
 import os
+import random
 import threading
 from collections.abc import Awaitable
 
@@ -57,7 +58,20 @@ async def tour(conn: asyncpg.Connection) -> dict[str, object]:
     return seen
 
 
+async def side_by_side(statements: list[str], **_: object) -> Reply:
+    """Prepares and runs a statement with 1 and with 2, each on a connection that chance picks."""
+
+    async def run(conn: asyncpg.Connection, value: int) -> None:
+        await (await conn.prepare(statements[0])).fetch(value)
+
+    async with pool.acquire() as one, pool.acquire() as other:
+        runs = map(run, (one, other), random.sample((1, 2), 2))
+        return 201, {"states": await asyncio.gather(*map(sqlstate, runs))}
+
+
 async def answer(path: str, body: str) -> Reply:
+    if path == "/side-by-side":
+        return await side_by_side(**json.loads(body))
     async with pool.acquire() as conn:
         if path == "/tour":
             return 200, await tour(conn)
