@@ -192,6 +192,18 @@ async fn the_changes_of_large_tables_are_undone() {
 }
 
 #[tokio::test]
+async fn a_reset_compacts_a_small_table_that_has_several_pages() {
+    with_both_logins("create table task (id int) with (fillfactor = 10)", async |database, client| {
+        let pages = "select pg_relation_size('task') / 8192";
+        client.run("insert into task select generate_series(1, 30)").await;
+        assert_eq!(select(database, pages).await, "2");
+        assert!(database.restore().await.unwrap());
+        assert_eq!(select(database, pages).await, "0");
+    })
+    .await;
+}
+
+#[tokio::test]
 async fn a_reset_leaves_the_other_rows_of_a_large_table_alone() {
     let setup = "create table stock (id int primary key, amount int); insert into stock select generate_series(0, 99), 5;
         create table orders (id bigserial primary key, product int references stock);

@@ -10,7 +10,8 @@ use super::{Connection, REPORT_WRITES, Scratch};
 use crate::Failure;
 use crate::database::snapshot::Workload;
 
-/// PostgreSQL reuses the slots of dead rows when a page of 8 kB is nearly full, which changes the order of new rows.
+const PAGE_BYTES: usize = 8_192;
+/// PostgreSQL reuses the slots of dead rows when a page is nearly full, which changes the order of new rows.
 const PAGE_BYTES_MAX: usize = 6_000;
 /// The size of a row until a larger one is seen.
 const ROW_BYTES_MIN: usize = 48;
@@ -446,18 +447,24 @@ impl Snapshot {
                     self.tables[*index].sql
                 )
             });
-            let sizes = chosen.iter().map(|index| format!("(select max(bytes) from d{index})"));
+            let sizes = chosen.iter().map(|index| {
+                let oid = &self.tables[*index].oid;
+                format!("(select max(bytes) from d{index}), pg_relation_size({oid}) / {PAGE_BYTES}")
+            });
             sql.push_str(&format!("with {} select {}", join(deletes, ", "), join(sizes, ", ")));
         }
         let mut crowded = BTreeSet::new();
-        for (index, bytes) in chosen.iter().zip(keeper.query(&sql).await?.concat()) {
+        let sizes = keeper.query(&sql).await?.concat();
+        for (index, [bytes, pages]) in chosen.iter().zip(sizes.as_chunks().0) {
             let table = &mut self.tables[*index];
             table.row_bytes = table.row_bytes.max(bytes.parse().unwrap_or_default());
             table.written_max = table.written_max.max(table.written);
             table.versions += table.written;
             let needed = table.versions + table.rows + 2 * table.written_max;
             let is_full = needed * (table.row_bytes + ROW_OVERHEAD) > PAGE_BYTES_MAX;
-            if std::mem::take(&mut table.must_compact) || self.always_compacts || is_full {
+            // Inserts at the same moment may each add a page. The order of new rows then depends on their connections.
+            let has_spread = self.pause_log.is_some() && pages.parse().is_ok_and(|pages: usize| pages > 1);
+            if std::mem::take(&mut table.must_compact) || self.always_compacts || is_full || has_spread {
                 crowded.insert(*index);
             }
         }
