@@ -22,7 +22,7 @@ remove_own_build_output() {
     for profile in dev serve release; do
         cargo clean --quiet --workspace --profile "$profile"
     done
-    for profile in wasm-serve wasm-release; do
+    for profile in wasm-dev wasm-release; do
         cargo clean --quiet --workspace --target-dir "$CARGO_TARGET_DIR/wasm" --target wasm32-unknown-unknown --profile "$profile"
     done
     rm -rf "$CARGO_TARGET_DIR/site"
