@@ -14,7 +14,7 @@
 # INTERLEAVE_WASM=debian forces the Debian route; CI does that, to walk it every time.
 set -euo pipefail
 here=$(cd "$(dirname "${BASH_SOURCE[0]}")" && pwd)
-. "$here/packages.sh"
+. "$here/../../scripts/packages.sh"
 
 readonly TARGET=wasm32-unknown-unknown
 readonly TOOLCHAIN=interleave-wasm

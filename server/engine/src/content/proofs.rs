@@ -4,7 +4,7 @@ use lab::catalog::{GuaranteeValue, ScenarioCard, StrategyCard};
 use lab::proof::{NOT_PROVEN, Proofs};
 
 /// The file at the repository root.
-const FILE: &str = include_str!("../../../../promises.json");
+const FILE: &str = include_str!("promises.json");
 
 /// Returns the stored test records for these scenarios. They are empty if the file is invalid, which a test rules out.
 pub fn on_file(scenarios: &[ScenarioCard]) -> Proofs {

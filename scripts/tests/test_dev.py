@@ -4,7 +4,7 @@ import subprocess
 import unittest
 from pathlib import Path
 
-ROOT = Path(__file__).resolve().parents[3]
+ROOT = Path(__file__).resolve().parents[2]
 # `./dev` reads its arguments here, after it has defined its functions.
 DISPATCH = "\ncommand=${1:-serve}\n"
 

@@ -24,7 +24,7 @@ from collections.abc import Callable, Iterator
 from pathlib import Path
 from urllib.parse import urljoin, urlsplit
 
-ROOT = Path(__file__).resolve().parents[3]
+ROOT = Path(__file__).resolve().parents[2]
 README = (ROOT / "README.md").read_text(encoding="utf-8")
 PROGRAM = Path(os.environ["INTERLEAVE_BIN"]).absolute()
 SITE = Path(os.environ["INTERLEAVE_TEST_SITE"]).absolute()
@@ -259,7 +259,7 @@ class Readme(Clone):
 
 
 class Install(Clone):
-    paths = ("dev", "app/builder/*.sh")
+    paths = ("dev", "scripts/*.sh")
 
     def setUp(self) -> None:
         super().setUp()

@@ -4,7 +4,7 @@
 # run_manual_tests FILE: they need only Python's standard library.
 run_manual_tests() {
     have python3 || install_packages "testing the documents" python3
-    recording_failures python3 -B -m unittest discover --start-directory app/builder/tests --pattern "$1"
+    recording_failures python3 -B -m unittest discover --start-directory scripts/tests --pattern "$1"
 }
 
 check_links() { run_manual_tests test_links.py; }
