@@ -4,6 +4,7 @@ pub mod arguments;
 pub mod engines;
 pub mod exit;
 
+mod cargo_run;
 mod catalog;
 mod check;
 mod doctor;

@@ -12,7 +12,7 @@ use super::exit::{Exit, Failure};
 use super::headless::mask_passwords;
 use super::invocation::WorkshopArguments;
 use super::shop_brokers::Brokers;
-use super::{folders, listen, say, signals, temporary, warn};
+use super::{cargo_run, folders, listen, say, signals, temporary, warn};
 use crate::class::Class;
 use crate::class::file::ClassFile;
 use crate::class::talk::Talk;
@@ -133,7 +133,12 @@ fn open_browser(bound: SocketAddr, share: Option<&Share>) {
 fn site(given: Option<&Path>) -> Result<Site, Failure> {
     let site = match given {
         Some(folder) => Site::at(folder).map_err(Failure::usage)?,
-        None => Site::beside_program(),
+        None => {
+            if cargo_run::started_us() && !Site::is_embedded() {
+                cargo_run::build_page()?;
+            }
+            Site::beside_program()
+        }
     };
     if let Err(problem) = site.location() {
         warn(problem);

@@ -71,6 +71,11 @@ impl Site {
         folders.find_map(|above| Self::at(&above.join(SITE)).ok()).unwrap_or_else(Self::none)
     }
 
+    /// Whether the program contains its site.
+    pub(crate) fn is_embedded() -> bool {
+        Embedded::in_program().is_some()
+    }
+
     /// No site: pages are readable, but have no style and no scripts.
     pub fn none() -> Self {
         Self(Source::Missing)
