@@ -4,11 +4,12 @@
 // sets both. Nothing is downloaded: the browser is the system's Chromium.
 import { defineConfig } from '@playwright/test';
 import { chromium } from './chromium.js';
-import { leftOut } from './tiers.js';
+import { chosen, leftOut } from './tiers.js';
 
 export default defineConfig({
   testDir: 'tests',
   outputDir: 'test-results/tests',
+  grep: chosen(),
   grepInvert: leftOut(),
   forbidOnly: !!process.env.CI,
   fullyParallel: true,

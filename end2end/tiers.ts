@@ -1,5 +1,27 @@
-// Selects the browser tests of the fast tier: at least one journey for each feature. The full tier runs all of them.
+// Selects the browser tests of `./dev test` and `./dev test more`, which make up the fast tier. The full tier runs all tests.
 import { readFileSync } from 'node:fs';
+
+/** The tests of `./dev test`, one journey for each feature: a spec file, and a part of the test's title. */
+const JOURNEYS: Record<string, string> = {
+  'by-hand.hydrated': 'two buyers lose an update',
+  'challenges.hydrated': 'solves a challenge',
+  'classic.hydrated': 'two clicks from home',
+  'compare.hydrated': 'each strategy gets a run',
+  'dashboard-results.hydrated': 'three keys ship',
+  'exercises.hydrated': 'a learner breaks',
+  'explore.hydrated': 'four of six orders',
+  'export.hydrated': 'saved as one file',
+  'home.ssr': 'presents the dashboard',
+  'lessons.hydrated': 'an answer starts the run',
+  'matrix.hydrated': 'the matrix says where',
+  'own-service.hydrated': 'an oversell is found',
+  'playground.hydrated': 'opens with a race',
+  'recipes.hydrated': 'one click on a symptom',
+  'search.hydrated': 'the slash key',
+  'stage.hydrated': 'is dragged before paid',
+  'touch.phone': 'two taps from home',
+  'workshop.hydrated': 'runs a vote',
+};
 
 /**
  * For each large spec file, parts of the titles of its tests that are in the fast tier.
@@ -59,18 +81,28 @@ const escaped = (text: string): string => text.replace(/[.*+?^${}()|[\]\\]/g, '\
 
 const source = (file: string): string => readFileSync(new URL(`tests/${file}`, import.meta.url), 'utf8');
 
-/** Matches the tests of a file that are not in the fast tier. Fails on a stale title, which would drop a test silently. */
-function others(name: string, titles: string[]): RegExp {
+/** Matches the tests of a file with or without these titles. Fails on a stale title, which would drop a test silently. */
+function tests(name: string, choice: 'with' | 'without', titles: string[]): RegExp {
   const file = `${name}.spec.ts`;
   // Some titles contain the name of a page.
   const text = source(file) + source('pages.ts');
   const stale = titles.find((title) => !text.includes(title));
   if (stale !== undefined) throw new Error(`end2end/tiers.ts names "${stale}", but no test in ${file} has that in its title`);
-  return new RegExp(`(^| )${escaped(file)} (?!.*(${titles.map(escaped).join('|')}))`);
+  const lookahead = choice === 'with' ? '?=' : '?!';
+  return new RegExp(`(^| )${escaped(file)} (${lookahead}.*(${titles.map(escaped).join('|')}))`);
 }
 
-/** The tests to leave out. `./dev test` sets the tier to `fast`; Playwright started directly leaves out nothing. */
+const journeys = (): RegExp[] => Object.entries(JOURNEYS).map(([name, title]) => tests(name, 'with', [title]));
+
+/** The tests to choose from. `./dev test` sets the part to `journeys`. */
+export function chosen(): RegExp[] {
+  return process.env.INTERLEAVE_TEST_PART === 'journeys' ? journeys() : [/./];
+}
+
+/** The tests to leave out. `./dev` sets the tier and the part; Playwright started directly leaves out nothing. */
 export function leftOut(): RegExp[] {
-  if (process.env.INTERLEAVE_TEST_TIER !== 'fast') return [];
-  return Object.entries(FAST).map(([name, titles]) => others(name, titles));
+  const { INTERLEAVE_TEST_TIER: tier, INTERLEAVE_TEST_PART: part } = process.env;
+  if (tier !== 'fast' || part === 'journeys') return [];
+  const fullTierOnly = Object.entries(FAST).map(([name, titles]) => tests(name, 'without', titles));
+  return part === 'more' ? [...fullTierOnly, ...journeys()] : fullTierOnly;
 }

@@ -10,54 +10,39 @@ readonly ERLANG=(erlang-{base,crypto,eldap,inets,mnesia,os-mon,parsetools,public
 
 need_rabbitmq() {
     server/engine/throwaway-rabbitmq.sh --find && return
-    install_packages "RabbitMQ" "${ERLANG[@]}" && update_package_lists && server/engine/throwaway-rabbitmq.sh --fetch
+    can_install || fail "RabbitMQ was not found: install it, or set RABBITMQ_BIN to the folder of rabbitmq-server"
+    install_packages "RabbitMQ" "${ERLANG[@]}"
+    update_package_lists
+    server/engine/throwaway-rabbitmq.sh --fetch
 }
 
-need_kafka() { server/engine/throwaway-kafka.sh --find || { need_java && server/engine/throwaway-kafka.sh --fetch; }; }
+need_kafka() {
+    server/engine/throwaway-kafka.sh --find && return
+    need_java
+    server/engine/throwaway-kafka.sh --fetch
+}
 
 need_kafka_compilers() { { have make && have c++ && have perl; } || install_packages "the client for Kafka" make g++ perl; }
 
 # The system's OpenSSL saves compiling one. A release compiles its own, so that it runs anywhere.
 prefer_system_openssl() { if pkg-config --exists openssl 2>/dev/null; then export OPENSSL_NO_VENDOR=1; fi; }
 
-# These two fail, and do not end the script, where a broker cannot be had.
-get_kafka() (need_kafka_compilers && need_kafka)
-get_rabbitmq() (need_rabbitmq)
-
-# Sets `host_features` and `broker_flags` for the brokers that this machine can get, and names the others.
-# shellcheck disable=SC2034 # ./dev reads both.
-choose_brokers() {
-    broker_flags=()
-    if get_kafka; then
-        prefer_system_openssl
-        host_features=("${WITH_KAFKA[@]}")
-        broker_flags+=(--engine kafka=temporary)
-    else
-        say "Kafka is left out: it needs Java 17 and Maven or KAFKA_JARS, and make, perl and a C++ compiler"
-    fi
-    if get_rabbitmq; then
-        broker_flags+=(--engine rabbitmq=temporary)
-    else
-        say "RabbitMQ is left out: it needs Erlang, and Debian's package or RABBITMQ_BIN"
-    fi
-}
-
 need_for_broker_tests() {
     need_kafka_compilers
     need_kafka
     need_rabbitmq
-    have openssl || install_packages "the tests' certificates" openssl
+    need_openssl
 }
 
 lint_with_kafka() {
-    cargo clippy --profile "$PROFILE" "${HOST_PACKAGES[@]}" "${WITH_KAFKA[@]}" --lib --test system -- -D warnings
+    cargo clippy "${WITH_KAFKA[@]}" --lib --test system -- -D warnings
 }
 
-compile_broker_tests() { "${CARGO_TEST[@]}" "${WITH_KAFKA[@]}" --test system --no-run; }
+compile_broker_tests() { cargo test "${WITH_KAFKA[@]}" --test system --no-run; }
 
 run_broker_tests() {
     RUST_BACKTRACE=0 recording_failures server/engine/throwaway-kafka.sh server/engine/throwaway-rabbitmq.sh \
-        "${CARGO_TEST[@]}" "${WITH_KAFKA[@]}" --test system -- --test-threads "$BROKER_TESTS_AT_ONCE" ::kafka:: ::rabbitmq::
+        cargo test "${WITH_KAFKA[@]}" --test system -- --include-ignored --test-threads "$BROKER_TESTS_AT_ONCE" ::kafka:: ::rabbitmq::
 }
 
 test_brokers() {

@@ -46,6 +46,6 @@ test_corpus() {
     step "packages" need_postgres
     step "node" need_node
     attempt "service packages" need_for_services
-    attempt "program" compile_host --profile "$PROFILE"
+    attempt "program" compile_host
     check_corpus
 }

@@ -1,4 +1,5 @@
 # shellcheck shell=bash
+# shellcheck disable=SC2154 # ./dev sets `target`, `site` and `program`.
 # Sourced by ./dev: puts `interleave` on the path, as a script that starts this clone's program.
 #
 # The program stays in the target folder, because it finds the page's files there. A link would not do on macOS, where a
@@ -52,22 +53,48 @@ explain_path() {
     note "export PATH=$(shell_quoted "${1%/*}"):\"\$PATH\""
 }
 
-# install_launcher [FOLDER]
+# Launchers of earlier releases start target/serve/interleave. A stale program there would not fit the page that was just built.
+forward_old_launchers() {
+    local old=$target/serve/interleave
+    [ -e "$old" ] || return 0
+    rm "$old"
+    write_launcher "$old" "$program"
+}
+
+# Sets `program` to an optimised one. It contains the page and has a folder of its own, so later builds do not change it.
+build_optimized() {
+    step "optimised program" env INTERLEAVE_EMBED_SITE="$site" cargo build --profile serve --bin interleave
+    program=$target/optimized/interleave
+    mkdir -p "${program%/*}"
+    cp "$target/serve/interleave" "$program.new"
+    mv "$program.new" "$program"
+}
+
+# install_launcher [--optimized] [FOLDER]
 install_launcher() {
+    local is_optimized=false argument
+    for argument in "$@"; do
+        shift
+        case "$argument" in
+        --optimized | --optimised) is_optimized=true ;;
+        *) set -- "$@" "$argument" ;;
+        esac
+    done
     local folder=${1:-$HOME/.local/bin} launcher
-    [ "$#" -le 1 ] || fail "too many arguments; use ./dev install [FOLDER]"
+    [ "$#" -le 1 ] || fail "too many arguments; use ./dev install [--optimized] [FOLDER]"
     case "$folder" in
-    -*) fail "there is no flag $folder; use ./dev install [FOLDER]" ;;
+    -*) fail "there is no flag $folder; use ./dev install [--optimized] [FOLDER]" ;;
     /*) ;;
     *) folder=$STARTED_IN/$folder ;;
     esac
     launcher=${folder%/}/interleave
     check_launcher_path "$launcher"
-    build "$PROFILE" "$PAGE_PROFILE"
+    build
+    if "$is_optimized"; then build_optimized; fi
     # Once more, because a build takes minutes.
     check_launcher_path "$launcher"
-    # shellcheck disable=SC2154 # ./dev sets `program`.
     write_launcher "$launcher" "$program"
     say "$launcher starts $program"
+    "$is_optimized" || note "If you use test or check daily, ./dev install --optimized builds a faster program."
     explain_path "$launcher"
 }

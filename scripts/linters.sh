@@ -19,7 +19,7 @@ install_from_conda_forge() {
 use_cargo_deny() {
     local version
     version=$("$1" --version 2>/dev/null) || return 1
-    printf '%s\n' "$CARGO_DENY_VERSION_MIN" "${version##* }" | sort -C -V || return 1
+    printf '%s\n' "$CARGO_DENY_VERSION_MIN" "${version##* }" | sort -c -t . -k 1,1n -k 2,2n -k 3,3n 2>/dev/null || return 1
     # shellcheck disable=SC2034 # ./dev reads it.
     cargo_deny=$1
 }

@@ -7,6 +7,7 @@ fail() {
     exit 1
 }
 have() { command -v "$1" >/dev/null 2>&1; }
+count_cores() { getconf _NPROCESSORS_ONLN; }
 
 # Runs a command with the rights that a package manager needs.
 as_root() {
@@ -32,7 +33,7 @@ install_packages() {
     local why=$1 package
     local missing=()
     shift
-    can_install || fail "$why is needed and this system has no apt-get (only Debian is tested). Please install: $*"
+    can_install || fail "this system has no apt-get. For $why, please install what Debian calls: $*"
     for package in "$@"; do
         is_installed "$package" || missing+=("$package")
     done

@@ -1,7 +1,7 @@
 # shellcheck shell=bash
 # Sourced by ./dev: shows how far the two compilers of a build are.
 
-# Seconds between two progress lines in a log. On a terminal the line is rewritten every second.
+# Seconds between two progress lines in a log. On a terminal the line is rewritten twice a second.
 readonly PROGRESS_LOG_PERIOD=30
 
 # count_crates ARGS..: how many crates `cargo build ARGS..` compiles from an empty target folder.
@@ -22,18 +22,18 @@ progress_of() {
     ' "$2"
 }
 
-# follow_build HOST_JOB HOST_LOG PAGE_JOB PAGE_LOG: prints the progress until both jobs have ended.
+# follow_build HOST_JOB HOST_LOG PAGE_JOB PAGE_LOG HOST_PACKAGES HOST_NAME: prints the progress until both jobs have ended.
 follow_build() {
     local began=$SECONDS logged=$SECONDS host_total='' page_total='' line
     while kill -0 "$1" 2>/dev/null || kill -0 "$3" 2>/dev/null; do
-        sleep 1
+        sleep 0.5
         # A build that has nothing to do ends before this.
         [ $((SECONDS - began)) -ge 3 ] || continue
         if [ -z "$host_total" ]; then
-            host_total=$(count_crates --workspace --features app/ssr) || host_total=0
+            host_total=$(count_crates "$5") || host_total=0
             page_total=$(count_crates -p app --no-default-features --features hydrate --target wasm32-unknown-unknown) || page_total=0
         fi
-        line="    $(((SECONDS - began) / 60)) min; program: $(progress_of "$1" "$2" "$host_total"); page: $(progress_of "$3" "$4" "$page_total")"
+        line="    $(((SECONDS - began) / 60)) min; $6: $(progress_of "$1" "$2" "$host_total"); page: $(progress_of "$3" "$4" "$page_total")"
         if [ -t 2 ]; then
             printf '\r\033[K%.*s' "$(($(tput cols 2>/dev/null || echo 80) - 1))" "$line" >&2
         elif [ $((SECONDS - logged)) -ge "$PROGRESS_LOG_PERIOD" ]; then

@@ -93,7 +93,7 @@ run_service_tests_in() (
     export INTERLEAVE_BIN=$program INTERLEAVE_TEST_TOOLKITS=$TOOLKITS_PYTHON INTERLEAVE_TEST_LIBRARIES=$LIBRARIES_PYTHON
     export PYTHONPATH=$PWD/$SERVICES PYTHONDONTWRITEBYTECODE=1
     recording_failures server/engine/throwaway-postgres.sh "$SERVICES_PYTHON/bin/unittest-parallel" \
-        --start-directory "$1" --level test --jobs $(($(nproc) * SERVICE_TESTS_PER_CORE))
+        --start-directory "$1" --level test --jobs $(($(count_cores) * SERVICE_TESTS_PER_CORE))
 )
 
 run_service_tests() {
@@ -118,7 +118,7 @@ check_services() {
 
 # `check_services` must have run.
 attempt_service_tests() {
-    attempt "program" compile_host --profile "$PROFILE" --example sqlx_service
+    attempt "program" compile_host --example sqlx_service
     after "service packages" after "program" attempt "service tests" run_service_tests
     if is_full_tier; then after "service packages" after "program" attempt "frameworks and brokers" run_framework_tests; fi
 }
@@ -127,7 +127,7 @@ test_services() {
     need_cargo
     step "packages" need_postgres
     step "node" need_node
-    have openssl || install_packages "the tests' certificates" openssl
+    need_openssl
     check_services
     attempt_service_tests
 }

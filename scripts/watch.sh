@@ -16,8 +16,6 @@ round=0
 watch() {
     need_cargo
     need_wasm
-    program=$target/debug/interleave
-    builder=$target/debug/builder
     mark=$target/watch-mark
     touch "$mark"
     build_for_watching
@@ -32,9 +30,22 @@ watch() {
 
 build_for_watching() {
     start_wasm wasm-dev
-    step "program" compile_host
+    step "program and page" compile_with_progress program
     step "page (wasm)" finish_wasm
+    step "optimised builder" optimize_builder
     step "site" fill_site --quick
+    forward_old_launchers
+}
+
+# The builder reads and writes the whole wasm module after each edit, so here its libraries are worth optimising.
+optimize_builder() {
+    local crate settings=()
+    for crate in wasmparser walrus wasm_split_cli_support; do
+        settings+=(--config "profile.dev.package.$crate.opt-level=1")
+    done
+    cargo build --bin builder "${settings[@]}"
+    cp "$builder" "$target/watch-builder"
+    builder=$target/watch-builder
 }
 
 # Waits until watched files are newer than the mark, names them in `changed`, and moves the mark to now.

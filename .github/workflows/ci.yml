@@ -64,3 +64,16 @@ jobs:
             end2end/test-results
             end2end/playwright-report
           if-no-files-found: ignore
+
+  macos:
+    runs-on: macos-15
+    timeout-minutes: 90
+    steps:
+      - uses: actions/checkout@v7
+      - run: |
+          rustup toolchain install stable --profile minimal --target wasm32-unknown-unknown
+          rustup default stable
+      - run: cargo test
+      # The runner has Node and Chrome.
+      - run: brew install postgresql@17
+      - run: ./dev test

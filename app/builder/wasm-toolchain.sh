@@ -170,7 +170,7 @@ make_toolchain() {
     cp "$built"/lib*.rlib "$built"/lib*.rmeta "$draft/lib/rustlib/$TARGET/lib/"
     chmod 755 "$draft"
     # Somebody else's run may have been faster; theirs is as good as ours.
-    mv -T "$draft" "$final" 2>/dev/null || debian_is_ready
+    debian_is_ready || mv "$draft" "$final"
 }
 
 link_toolchain() {

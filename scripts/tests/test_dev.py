@@ -1,4 +1,4 @@
-"""Tests how ./dev reports its steps and the progress of a build. `./dev test lint` runs these tests."""
+"""Tests how ./dev selects tests and servers, and reports its steps. `./dev test lint` runs these tests."""
 
 import subprocess
 import unittest
@@ -68,6 +68,34 @@ class Steps(unittest.TestCase):
                 "[ssr] › tests/home.ssr.spec.ts:9:1 › has links (all of them)",
             ],
         )
+
+
+class IgnoredTests(unittest.TestCase):
+    LIST = "a::b needs PostgreSQL: ./dev test\nc needs NATS: ./dev test more\nd slow: ./dev test full rust"
+
+    def test_each_command_gets_its_own_tests(self) -> None:
+        for command, name in {"./dev test": "a::b", "./dev test more": "c", "./dev test full rust": "d"}.items():
+            self.assertEqual(dev('names_for "$1" <<<"$2"', command, self.LIST).stdout.split(), [name])
+
+    def test_a_test_that_no_command_runs_is_an_error(self) -> None:
+        self.assertEqual(dev('check_ignored_tests <<<"$1"', self.LIST).returncode, 0)
+        ran = dev('check_ignored_tests <<<"$1"', self.LIST + "\nforgotten::test flaky")
+        self.assertEqual(ran.returncode, 1)
+        self.assertIn("forgotten::test", ran.stderr)
+
+
+class Full(unittest.TestCase):
+    def test_a_server_that_cannot_be_had_is_left_out_with_its_own_error(self) -> None:
+        ran = dev("""
+            get_server() { fail "no package for $1"; }
+            get_kafka() { echo "the download broke"; false; echo "went on"; }
+            need_rabbitmq() { :; }
+            build() { program=echo; }
+            full --open
+        """)
+        self.assertEqual(ran.stdout, "serve --engine rabbitmq=temporary --open\n")
+        self.assertIn("Kafka is left out:\n    the download broke\n", ran.stderr)
+        self.assertRegex(ran.stderr, "ZooKeeper is left out:\n.*no package for zookeeper")
 
 
 class Progress(unittest.TestCase):

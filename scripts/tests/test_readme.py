@@ -13,6 +13,7 @@ import contextlib
 import json
 import os
 import re
+import shlex
 import shutil
 import signal
 import subprocess
@@ -192,6 +193,8 @@ class Readme(Clone):
             "./dev": self.serves_the_dashboard,
             "./dev full": self.serves_with_all_engines,
             "./dev test": self.is_what_ci_runs,
+            "cargo run": self.builds_the_page_and_serves,
+            "cargo test": self.selects_the_whole_workspace,
         }
 
     def test_every_command_works(self) -> None:
@@ -226,6 +229,22 @@ class Readme(Clone):
         with self.serving(command) as address:
             self.assert_has_its_code(urljoin(address, "/dashboard"))
 
+    def builds_the_page_and_serves(self, _command: str) -> None:
+        """Starts the program as `cargo run` does. A stand-in for bash notes the build's command, and copies the site."""
+        target = self.scratch / "target"
+        (target / "debug").mkdir(parents=True)
+        shutil.copy(PROGRAM, target / "debug")
+        (target / "bash").write_text(f'#!/bin/sh\necho "$@" >{target}/called\ncp -R "$BUILT_SITE" "$CARGO_TARGET_DIR/site"\n')
+        (target / "bash").chmod(0o755)
+        package = shlex.quote(str(ROOT / "server"))
+        self.serves_the_dashboard(f'PATH={target}:"$PATH" CARGO_MANIFEST_DIR={package} {target}/debug/interleave')
+        self.assertEqual((target / "called").read_text(), f"{ROOT}/server/../dev page\n")
+
+    def selects_the_whole_workspace(self, _command: str) -> None:
+        """`./dev test more` runs the command itself."""
+        workspace = json.loads(self.shell("cargo metadata --quiet --no-deps --format-version 1"))
+        self.assertCountEqual(workspace["workspace_default_members"], workspace["workspace_members"])
+
     def serves_the_room(self, command: str) -> None:
         teachers_link = re.compile(r"http://\S+/teach/\w+(?=\s)")
         with self.serving(command.replace("0.0.0.0:3000", FREE_PORT), teachers_link) as link:
@@ -254,8 +273,7 @@ class Readme(Clone):
             self.assert_has_its_code(address)
 
     def is_what_ci_runs(self, command: str) -> None:
-        """It is also what runs this test."""
-        self.assertIn(f'\n{command} "$@"\n', (self.clone / ".ci/run").read_text())
+        self.assertIn(f"\n{command} || ", (self.clone / ".ci/run").read_text())
 
 
 class Install(Clone):
@@ -283,7 +301,11 @@ class Install(Clone):
         self.assertIn("no folder", self.shell("./dev install file/interleave", code=1))
         self.assertEqual((self.clone / "file/interleave").read_text(), "theirs\n")
         self.assertFalse((self.clone / "dangling/nowhere").exists())
-        self.assertFalse((self.clone / "target/serve").exists())
+        self.assertFalse((self.clone / "target/debug").exists())
+
+    def test_launcher_of_an_earlier_release_starts_the_new_program(self) -> None:
+        self.shell("mkdir -p target/serve && echo stale >target/serve/interleave && ./dev build")
+        self.assertIn("interleave", self.shell("target/serve/interleave --version"))
 
     def test_relative_folder_starts_where_the_user_is(self) -> None:
         self.shell("cd app && ../dev install 'my programs'")

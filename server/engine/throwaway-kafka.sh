@@ -37,7 +37,8 @@ fail() {
 
 jars=${KAFKA_JARS:-${XDG_CACHE_HOME:-$HOME/.cache}/interleave/kafka-$VERSION}
 
-find_programs() { command -v java >/dev/null 2>&1 && compgen -G "$jars/kafka_2.13-*.jar" >/dev/null; }
+# macOS has a command `java` even without Java, so the command is tried.
+find_programs() { compgen -G "$jars/kafka_2.13-*.jar" >/dev/null && java -version >/dev/null 2>&1; }
 
 # The folder gets its name last, so that an interrupted download is not found.
 fetch() {
@@ -53,8 +54,10 @@ fetch() {
 </project>
 POM
     mvn --batch-mode --quiet --file "$jars.partial/pom.xml" -DoutputDirectory=. \
-        org.apache.maven.plugins:maven-dependency-plugin:3.8.1:copy-dependencies
-    mv --no-target-directory "$jars.partial" "$jars"
+        org.apache.maven.plugins:maven-dependency-plugin:3.8.1:copy-dependencies >"$jars.partial/maven.log" 2>&1 ||
+        fail "Maven could not download Kafka $VERSION: $(grep -m 1 ERROR "$jars.partial/maven.log" || tail -n 1 "$jars.partial/maven.log")"
+    [ ! -e "$jars" ] || rmdir "$jars" || fail "$jars holds files, but not Kafka's jars"
+    mv "$jars.partial" "$jars"
 }
 
 # configure PORT: the next port is the controller's.

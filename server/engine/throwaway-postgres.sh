@@ -31,8 +31,9 @@ find_programs() {
         echo "$PG_BIN"
         return
     fi
-    # Debian keeps each major version in a folder of its own, out of PATH; the newest comes last.
-    initdb=$(ls -d /usr/lib/postgresql/*/bin/initdb 2>/dev/null | sort -V | tail -n 1)
+    # Debian and Homebrew keep each major version in a folder of its own, out of PATH; the newest comes last.
+    initdb=$(ls -d {/usr/lib/postgresql/,{/opt/homebrew,/usr/local}/opt/postgresql@}*/bin/initdb 2>/dev/null |
+        sed -E 's/^[^0-9]*([0-9]+)/\1 &/' | sort -n | tail -n 1 | cut -d ' ' -f 2)
     [ -n "$initdb" ] || initdb=$(command -v initdb) || return 1
     dirname "$initdb"
 }
@@ -45,7 +46,8 @@ choose_owner() {
 
 as_owner() {
     if [ -z "$owner" ]; then
-        "$@"
+        # On macOS, PostgreSQL does not start without a valid locale.
+        LC_ALL=C "$@"
     else
         setpriv --reuid "$owner" --regid "$(id -g "$owner")" --clear-groups env HOME="$folder" "$@"
     fi

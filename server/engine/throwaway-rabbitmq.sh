@@ -26,6 +26,7 @@ readonly START_SECONDS_MAX=120
 readonly UNPACKED=${XDG_CACHE_HOME:-$HOME/.cache}/interleave/rabbitmq
 # Not /usr/sbin/rabbitmq-server, which changes to the system's user and folders.
 readonly DEBIAN_BIN=usr/lib/rabbitmq/bin
+readonly HOMEBREW_BINS=/opt/homebrew/opt/rabbitmq/sbin:/usr/local/opt/rabbitmq/sbin
 
 fail() {
     echo "throwaway-rabbitmq: $*" >&2
@@ -34,7 +35,7 @@ fail() {
 
 find_program() {
     command -v epmd >/dev/null || return 1
-    PATH=${RABBITMQ_BIN:-$UNPACKED/$DEBIAN_BIN:/$DEBIAN_BIN} command -v rabbitmq-server
+    PATH=${RABBITMQ_BIN:-$UNPACKED/$DEBIAN_BIN:/$DEBIAN_BIN:$HOMEBREW_BINS} command -v rabbitmq-server
 }
 
 fetch() {

@@ -7,7 +7,7 @@
 #   throwaway-zookeeper-ensemble.sh --find     succeeds when Java and ZooKeeper are here
 #
 # The servers are stopped and their folders removed when the command ends, however it ends. The exit status is the
-# command's. ZOOKEEPER_JARS names the folder with ZooKeeper's jars; Debian's is /usr/share/java.
+# command's. ZOOKEEPER_JARS names the folder with ZooKeeper's jars, unless Debian or Homebrew installed them.
 set -euo pipefail
 
 readonly SERVERS=3
@@ -25,19 +25,7 @@ fail() {
     exit 1
 }
 
-jars=${ZOOKEEPER_JARS:-/usr/share/java}
-
-find_programs() { command -v java >/dev/null 2>&1 && [ -e "$jars/zookeeper.jar" ]; }
-
-class_path() {
-    local name path=
-    for name in zookeeper zookeeper-jute metrics-core snappy-java findbugs-annotations jackson-core \
-        jackson-databind jackson-annotations commons-cli commons-io slf4j-api slf4j-simple jetty9-server \
-        jetty9-servlet jetty9-http jetty9-io jetty9-util jetty9-util-ajax jetty9-security servlet-api netty-all; do
-        path=$path:$jars/$name.jar
-    done
-    echo "${path#:}"
-}
+. "$(dirname "${BASH_SOURCE[0]}")/zookeeper-jars.sh"
 
 # Losing the servers with the machine is fine, so nothing is flushed to disk.
 configure() {

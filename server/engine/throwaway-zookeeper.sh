@@ -5,7 +5,7 @@
 #   throwaway-zookeeper.sh --find              succeeds when Java and ZooKeeper are here
 #
 # The server is stopped and its folder removed when the command ends, however it ends. The exit status is
-# the command's. ZOOKEEPER_JARS names the folder with ZooKeeper's jars; Debian's is /usr/share/java.
+# the command's. ZOOKEEPER_JARS names the folder with ZooKeeper's jars, unless Debian or Homebrew installed them.
 set -euo pipefail
 
 # Below the range from which the kernel hands out ports for outgoing connections.
@@ -24,19 +24,7 @@ fail() {
     exit 1
 }
 
-jars=${ZOOKEEPER_JARS:-/usr/share/java}
-
-find_programs() { command -v java >/dev/null 2>&1 && [ -e "$jars/zookeeper.jar" ]; }
-
-class_path() {
-    local name path=
-    for name in zookeeper zookeeper-jute metrics-core snappy-java findbugs-annotations jackson-core \
-        jackson-databind jackson-annotations commons-cli commons-io slf4j-api slf4j-simple jetty9-server \
-        jetty9-servlet jetty9-http jetty9-io jetty9-util jetty9-util-ajax jetty9-security servlet-api netty-all; do
-        path=$path:$jars/$name.jar
-    done
-    echo "${path#:}"
-}
+. "$(dirname "${BASH_SOURCE[0]}")/zookeeper-jars.sh"
 
 # Losing the server with the machine is fine, so nothing is flushed to disk.
 configure() {
@@ -99,7 +87,7 @@ if [ "$1" = --find ]; then
     find_programs
     exit
 fi
-find_programs || fail "Java or ZooKeeper is missing; on Debian: apt-get install --no-install-recommends zookeeper"
+find_programs || fail "Java or ZooKeeper is missing; on Debian: apt-get install --no-install-recommends zookeeper. Or set ZOOKEEPER_JARS"
 server=
 folder=$(mktemp -d "${TMPDIR:-/tmp}/interleave-zookeeper.XXXXXX")
 trap remove_server EXIT

@@ -65,7 +65,7 @@ fn example(name: &str) -> &'static str {
 }
 
 fn engine(name: &str) -> String {
-    format!("--engine {name}={}", std::env::var(format!("INTERLEAVE_TEST_{}", name.to_uppercase())).unwrap())
+    format!("--engine {name}={}", test_support::SharedServer::named(name).url())
 }
 
 #[test]
@@ -92,6 +92,7 @@ fn the_exit_code_is_the_verdict() {
 }
 
 #[test]
+#[ignore = "needs PostgreSQL: ./dev test"]
 fn the_counterexample_is_a_table_with_waits_and_final_rows() {
     let folder = Folder::new().with("bug.sql", example("transfer-deadlock"));
     let text = folder.run(&format!("check bug.sql {}", engine("postgres"))).stdout;
@@ -115,6 +116,7 @@ fn the_counterexample_has_its_cause_its_values_and_only_the_written_tables() {
 }
 
 #[test]
+#[ignore = "needs PostgreSQL: ./dev test"]
 fn a_deadlock_is_in_the_first_line_and_fails_on_request() {
     let text = example("transfer-deadlock").split("-- @invariant").next().unwrap();
     let folder =
@@ -156,6 +158,7 @@ fn a_large_schema_is_included_and_the_journal_needs_no_file() {
 }
 
 #[test]
+#[ignore = "needs PostgreSQL: ./dev test"]
 fn a_script_without_a_database_says_that_it_ran_on_sqlite() {
     let fine = "-- @setup\ncreate table t (n int);\n-- @session a x2\ninsert into t values (1);";
     let folder =
@@ -172,6 +175,7 @@ fn a_script_without_a_database_says_that_it_ran_on_sqlite() {
 }
 
 #[test]
+#[ignore = "needs MariaDB: ./dev test more"]
 fn json_has_the_fields_of_the_contract_and_utf16_is_read_from_stdin() {
     let text = format!("\u{feff}{}", example("lost-update").replace('\n', "\r\n"));
     let bytes: Vec<u8> = text.encode_utf16().flat_map(u16::to_le_bytes).collect();
@@ -185,6 +189,7 @@ fn json_has_the_fields_of_the_contract_and_utf16_is_read_from_stdin() {
 }
 
 #[test]
+#[ignore = "needs PostgreSQL: ./dev test"]
 fn the_journal_is_judged_and_replayed() {
     let (folder, postgres) =
         (Folder::new().with("bug.sql", example("lost-update-read-committed")), engine("postgres"));
@@ -197,6 +202,7 @@ fn the_journal_is_judged_and_replayed() {
 }
 
 #[test]
+#[ignore = "needs MariaDB: ./dev test more"]
 fn a_wrong_password_is_not_shown() {
     let folder = Folder::new().with("bug.sql", example("lost-update"));
     for name in ["postgres", "mysql"] {
@@ -220,6 +226,7 @@ fn ctrl_c_ends_a_statement_and_removes_the_database() {
 }
 
 #[test]
+#[ignore = "needs PostgreSQL: ./dev test"]
 fn isolation_prints_the_testers_output_and_refuses_a_malformed_spec() {
     let folder = Folder::new()
         .with("one.spec", "session a\nstep s { select 1 as n }")
@@ -232,6 +239,7 @@ fn isolation_prints_the_testers_output_and_refuses_a_malformed_spec() {
 }
 
 #[test]
+#[ignore = "needs MariaDB: ./dev test more"]
 fn doctor_tries_mysql() {
     let outcome = Folder::new().run(&format!("doctor --data data --listen 127.0.0.1:0 {}", engine("mysql")));
     assert!(outcome.stdout.contains("ok  SQL scripts run on M"), "{}", outcome.stdout);

@@ -27,8 +27,7 @@ use script_report::exercise::Grade;
 use server::exercises::Library;
 
 fn options() -> Options {
-    let postgres = std::env::var("INTERLEAVE_TEST_POSTGRES").expect("INTERLEAVE_TEST_POSTGRES is set");
-    Options { postgres: Some(postgres), untrusted: true, ..Options::default() }
+    Options { postgres: test_support::POSTGRES.optional_url(), untrusted: true, ..Options::default() }
 }
 
 /// The built-in exercises, on PostgreSQL.

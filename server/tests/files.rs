@@ -137,6 +137,7 @@ fn spec_errors_keep_their_line_and_field() {
 }
 
 #[test]
+#[ignore = "slow: ./dev test more"]
 fn journal_format_does_not_change_the_verdict() {
     let folder = Folder::new();
     let entries = folder.journal("unprotected", 1);
@@ -283,6 +284,7 @@ fn open_starts_a_browser() {
 }
 
 #[test]
+#[ignore = "slow: ./dev test more"]
 #[cfg(target_os = "linux")]
 fn progress_bar_needs_a_terminal() {
     let folder = Folder::new();

@@ -278,9 +278,9 @@ async fn patiently(work: impl Future<Output = ()>) {
 }
 
 #[tokio::test]
+#[ignore = "needs MariaDB: ./dev test more"]
 async fn on_database_servers_a_script_runs_under_a_scratch_login() {
-    let url = |name: &str| std::env::var(name).unwrap_or_else(|_| panic!("{name} is not set"));
-    let (postgres, mysql) = (url("INTERLEAVE_TEST_POSTGRES"), url("INTERLEAVE_TEST_MYSQL"));
+    let (postgres, mysql) = (test_support::POSTGRES.url(), test_support::MYSQL.url());
     let program = Program::start(&[format!("postgres={postgres}"), format!("mysql={mysql}")]).await;
     let caller = Caller(&program.server, &[]);
     let databases = caller.get("databases").await;
@@ -303,8 +303,9 @@ async fn on_database_servers_a_script_runs_under_a_scratch_login() {
 }
 
 #[tokio::test]
+#[ignore = "needs MariaDB: ./dev test more"]
 async fn a_database_that_refuses_the_login_is_listed_as_unavailable_without_its_password() {
-    let url = std::env::var("INTERLEAVE_TEST_MYSQL").unwrap();
+    let url = test_support::MYSQL.url();
     let host = url.rsplit('@').next().unwrap();
     let program = Program::start(&[format!("mysql=mysql://lab:mistyped@{host}")]).await;
     let caller = Caller(&program.server, &[]);
@@ -316,10 +317,14 @@ async fn a_database_that_refuses_the_login_is_listed_as_unavailable_without_its_
 }
 
 #[tokio::test]
+#[ignore = "needs MariaDB: ./dev test more"]
 async fn where_no_scratch_login_can_be_created_the_script_is_refused_and_the_command_is_named() {
-    let admin = std::env::var("INTERLEAVE_TEST_POSTGRES").unwrap();
+    let admin = test_support::POSTGRES.url();
     let psql = |sql: String| {
-        let output = std::process::Command::new("psql").args(["-X", "-c", &sql, &admin]).output().unwrap();
+        let output = std::process::Command::new(test_support::psql())
+            .args(["-X", "-c", &sql, &admin])
+            .output()
+            .unwrap();
         assert!(output.status.success(), "{output:?}");
     };
     let name = format!("playground_{}", uuid::Uuid::new_v4().simple());

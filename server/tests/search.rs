@@ -14,6 +14,7 @@ fn found(query: &str) -> Vec<String> {
 }
 
 #[test]
+#[ignore = "slow: ./dev test full rust"]
 fn reports_find_their_symptom() {
     let reports: Vec<_> =
         include_str!("search/reports.tsv").lines().filter_map(|line| line.split_once('\t')).collect();

@@ -36,9 +36,9 @@ async fn verdict(lab: &Lab, address: &str) -> Verdict {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs PostgreSQL: ./dev test"]
 async fn every_symptom_breaks_and_its_fix_holds() {
-    let postgres = std::env::var("INTERLEAVE_TEST_POSTGRES")
-        .expect("INTERLEAVE_TEST_POSTGRES names no PostgreSQL; run ./dev test rust, which starts one");
+    let postgres = test_support::POSTGRES.url();
     let data = tempfile::tempdir().unwrap();
     let config =
         Config { data: data.path().to_owned(), postgres: Some(postgres), nats: None, zookeeper: None };
@@ -103,6 +103,7 @@ fn every_shown_recipe_is_tested() {
 }
 
 #[test]
+#[ignore = "slow: ./dev test more"]
 fn search_finds_symptoms_and_recipes() {
     let all = documents(&catalog(Missing::default()));
     let found = |query: &str| -> Vec<String> {

@@ -119,7 +119,7 @@ fn outcome(command: &mut Command) -> Outcome {
 }
 
 fn engine() -> String {
-    format!("--engine postgres={}", std::env::var("INTERLEAVE_TEST_POSTGRES").unwrap())
+    format!("--engine postgres={}", test_support::POSTGRES.url())
 }
 
 fn wait_until(what: &str, is_so: impl Fn() -> bool) {
@@ -159,6 +159,7 @@ fn mistakes_name_their_cause() {
 }
 
 #[test]
+#[ignore = "needs PostgreSQL: ./dev test"]
 fn bad_file_does_not_stop_the_others() {
     let folder = Folder::with(&[("a.toml", DOES_NOT_START), ("b.toml", "faults = 3")]);
     let Outcome { code, stdout, stderr } =
@@ -173,6 +174,7 @@ fn bad_file_does_not_stop_the_others() {
 }
 
 #[test]
+#[ignore = "needs PostgreSQL: ./dev test"]
 fn base_among_the_files_is_left_out() {
     let extending = format!("extends = \"base.toml\"\n{DOES_NOT_START}");
     let folder = Folder::with(&[("a.toml", &extending), ("base.toml", "[setup]\nsql = \"select 1\"")]);
@@ -181,6 +183,7 @@ fn base_among_the_files_is_left_out() {
 }
 
 #[test]
+#[ignore = "needs PostgreSQL: ./dev test"]
 fn files_may_be_utf16_with_crlf() {
     let folder = Folder::with(&[]);
     let text = format!("\u{feff}{DOES_NOT_START}[setup]\nsql_file = \"schema.sql\"\n").replace('\n', "\r\n");
@@ -232,6 +235,7 @@ fn init_reads_a_compose_file_and_every_test_names_what_is_not_supported() {
 }
 
 #[test]
+#[ignore = "needs PostgreSQL: ./dev test"]
 fn temporary_server_runs_a_check_and_is_removed() {
     let folder = Folder::with(&[("c.sql", NEEDS_POSTGRES)]);
     let Outcome { code, stdout, stderr } =
@@ -241,6 +245,7 @@ fn temporary_server_runs_a_check_and_is_removed() {
 }
 
 #[test]
+#[ignore = "needs PostgreSQL: ./dev test"]
 fn temporary_server_ends_with_the_command() {
     for (signal, code) in [(Signal::INT, Some(0)), (Signal::KILL, None)] {
         let folder = Folder::with(&[("a.toml", DOES_NOT_START)]);
@@ -256,6 +261,7 @@ fn temporary_server_ends_with_the_command() {
 }
 
 #[test]
+#[ignore = "needs PostgreSQL: ./dev test"]
 fn temporary_server_is_removed_after_a_kill_during_its_start() {
     let folder = Folder::with(&[]);
     let mut running = folder.start("serve --listen 127.0.0.1:0 --data data --engine postgres=temporary");
@@ -279,6 +285,7 @@ fn missing_or_failing_postgres_programs_are_reported() {
 }
 
 #[test]
+#[ignore = "needs PostgreSQL: ./dev test"]
 fn ui_needs_its_token_host_and_origin() {
     let folder = Folder::with(&[("a.toml", DOES_NOT_START)]);
     let mut running = folder.start(&format!("test a.toml --ui {}", engine()));

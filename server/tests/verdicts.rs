@@ -13,8 +13,8 @@ fn mismatch(folder: &Path, line: &str) -> Option<String> {
         .arg(folder.join(name))
         .args(flags.split_whitespace())
         .args(["--statement-timeout", "60"]);
-    for (engine, variable) in [("postgres", "INTERLEAVE_TEST_POSTGRES"), ("mysql", "INTERLEAVE_TEST_MYSQL")] {
-        let url = std::env::var(variable).unwrap_or_else(|_| panic!("{variable} is not set"));
+    for engine in ["postgres", "mysql"] {
+        let url = test_support::SharedServer::named(engine).url();
         command.args(["--engine", &format!("{engine}={url}")]);
     }
     let output = command.output().expect("the program starts");
@@ -26,6 +26,7 @@ fn mismatch(folder: &Path, line: &str) -> Option<String> {
 }
 
 #[test]
+#[ignore = "needs MariaDB: ./dev test more"]
 fn every_script_has_its_expected_result() {
     const THREADS: usize = 3;
     const FAST_STRIDE: usize = 4;
@@ -33,7 +34,7 @@ fn every_script_has_its_expected_result() {
     let table = std::fs::read_to_string(folder.join("expected.tsv")).unwrap();
     let lines = table.lines().skip(1).collect::<Vec<_>>();
     assert_eq!(lines.len() + 1, std::fs::read_dir(folder).unwrap().count(), "every script is listed");
-    let is_full = std::env::var("INTERLEAVE_TEST_TIER").is_ok_and(|tier| tier == "full");
+    let is_full = test_support::is_full_tier();
     let lines = &lines.into_iter().step_by(if is_full { 1 } else { FAST_STRIDE }).collect::<Vec<_>>();
     let wrong: Vec<String> = std::thread::scope(|scope| {
         let share =

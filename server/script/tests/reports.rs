@@ -1,4 +1,4 @@
-//! What a check reports besides its verdict. Run it under `throwaway-postgres.sh`.
+//! What a check reports besides its verdict.
 #![expect(clippy::unwrap_used, reason = "in a test, a panic is the report")]
 
 use std::time::Duration;
@@ -29,8 +29,7 @@ update t set n = :n + 1 where id = 1;
 ";
 
 fn options() -> Options {
-    let postgres =
-        Some(std::env::var("INTERLEAVE_TEST_POSTGRES").expect("INTERLEAVE_TEST_POSTGRES is not set"));
+    let postgres = Some(test_support::POSTGRES.url());
     Options { postgres, statement_timeout: Duration::from_secs(30), ..Options::default() }
 }
 
@@ -47,6 +46,7 @@ async fn check(sessions: &str) -> Checked {
 }
 
 #[tokio::test]
+#[ignore = "needs PostgreSQL: ./dev test"]
 async fn a_check_that_tested_nothing_is_undecided() {
     for (statements, line, reason) in [
         ("select id from t \\gset\nupdate t set n = :id;", 6, "error in every run"),
@@ -73,6 +73,7 @@ async fn a_check_that_tested_nothing_is_undecided() {
 }
 
 #[tokio::test]
+#[ignore = "needs PostgreSQL: ./dev test"]
 async fn a_losing_copy_and_an_idle_observer_still_hold() {
     let checked = check(
         "-- @session a x2\ninsert into t values (3, 0);
@@ -84,6 +85,7 @@ async fn a_losing_copy_and_an_idle_observer_still_hold() {
 }
 
 #[tokio::test]
+#[ignore = "needs PostgreSQL: ./dev test"]
 async fn a_deadlock_is_shown_and_breaks_only_on_request() {
     let checked = check(DEADLOCK).await;
     let example = checked.error_example.unwrap();
@@ -101,6 +103,7 @@ async fn a_deadlock_is_shown_and_breaks_only_on_request() {
 }
 
 #[tokio::test]
+#[ignore = "needs PostgreSQL: ./dev test"]
 async fn the_first_waiter_can_be_the_victim_and_its_journal_replays() {
     let sessions = "-- @session all\nupdate t set n = n + 1;\n-- @session transfer retry 3
 begin;\nupdate t set n = n - 10 where id = 2;\nupdate t set n = n + 10 where id = 1;\ncommit;
@@ -116,6 +119,7 @@ begin;\nupdate t set n = n - 10 where id = 2;\nupdate t set n = n + 10 where id 
 }
 
 #[tokio::test]
+#[ignore = "needs PostgreSQL: ./dev test"]
 async fn a_deadlock_is_not_blamed_for_what_breaks_without_it() {
     let checked = check(&format!("{DEADLOCK}\n-- @invariant untouched\nselect sum(n) = 0 from t")).await;
     assert!(checked.report.counterexample.iter().any(|step| step.error.is_some()));
@@ -123,6 +127,7 @@ async fn a_deadlock_is_not_blamed_for_what_breaks_without_it() {
 }
 
 #[tokio::test]
+#[ignore = "needs PostgreSQL: ./dev test"]
 async fn an_error_that_is_retried_is_no_example() {
     let checked =
         check(&DEADLOCK.replace("session a", "session a retry 2").replace("session b", "session b retry 2"))
@@ -132,6 +137,7 @@ async fn an_error_that_is_retried_is_no_example() {
 }
 
 #[tokio::test]
+#[ignore = "needs PostgreSQL: ./dev test"]
 async fn a_duplicate_key_after_a_stale_read_is_an_example() {
     let sessions = "-- @session a x2\nselect id from t where id = 3 \\gset\n\\if :id is null\ninsert into t values (3, 0);\n\\endif";
     let example = check(sessions).await.error_example.unwrap();
@@ -140,6 +146,7 @@ async fn a_duplicate_key_after_a_stale_read_is_an_example() {
 }
 
 #[tokio::test]
+#[ignore = "needs PostgreSQL: ./dev test"]
 async fn a_lost_update_names_the_stale_read_and_the_written_table() {
     let checked = check(&format!("{LOST_UPDATE}-- @invariant both\nselect sum(n) = 2 from t")).await;
     let (steps, explanation) = (checked.report.counterexample, checked.explanation.unwrap());
@@ -154,6 +161,7 @@ async fn a_lost_update_names_the_stale_read_and_the_written_table() {
 }
 
 #[tokio::test]
+#[ignore = "needs PostgreSQL: ./dev test"]
 async fn a_statement_that_waited_is_blamed_for_the_rows_that_it_missed() {
     let locks_old_rows = "select sum(n) as total from (select n from t for update) locked \\gset
 \\if :total = 0\ninsert into t values (:client_id + 3, 1);\n\\endif";
@@ -180,6 +188,7 @@ async fn a_statement_that_waited_is_blamed_for_the_rows_that_it_missed() {
 }
 
 #[tokio::test]
+#[ignore = "needs PostgreSQL: ./dev test"]
 async fn a_violation_that_is_no_stale_read_has_no_cause() {
     // The last writer wins, and the reads have nothing to do with it.
     let sessions =
@@ -190,6 +199,7 @@ async fn a_violation_that_is_no_stale_read_has_no_cause() {
 }
 
 #[tokio::test]
+#[ignore = "needs PostgreSQL: ./dev test"]
 async fn a_false_invariant_shows_its_values() {
     for (query, found) in [
         ("select sum(n) = 2 from t", Some("`sum(n)` is 1, expected 2")),
@@ -209,6 +219,7 @@ async fn a_false_invariant_shows_its_values() {
 }
 
 #[tokio::test]
+#[ignore = "needs PostgreSQL: ./dev test"]
 async fn the_report_does_not_depend_on_the_jobs() {
     let three =
         format!("{SETUP}{}update t set n = n + :client_id where id = 2;\n", LOST_UPDATE.replace("x2", "x3"));
@@ -232,6 +243,7 @@ fn needs_preemptions(writes: usize) -> String {
 }
 
 #[tokio::test]
+#[ignore = "slow: ./dev test full rust"]
 async fn an_unfinished_search_claims_only_the_preemptions_that_it_covered() {
     let text = needs_preemptions(3);
     let mut most = None;

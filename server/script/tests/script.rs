@@ -1,4 +1,4 @@
-//! SQL scripts on real databases. Run it under `throwaway-postgres.sh` and `throwaway-mariadb.sh`.
+//! SQL scripts on real databases.
 #![expect(clippy::unwrap_used, reason = "in a test, a panic is the report")]
 
 #[path = "script/bad_input.rs"]
@@ -29,20 +29,16 @@ mod verdicts;
 use std::time::Duration;
 
 use script::{Database, Failure, Options, Report, Script, ScriptError};
+use test_support::is_full_tier;
 
-/// Both servers, and a statement timeout that a busy machine does not reach.
+/// The servers that the tests have, and a statement timeout that a busy machine does not reach.
 fn options() -> Options {
-    let url = |name: &str| std::env::var(name).unwrap_or_else(|_| panic!("{name} is not set"));
     Options {
-        postgres: Some(url("INTERLEAVE_TEST_POSTGRES")),
-        mysql: Some(url("INTERLEAVE_TEST_MYSQL")),
+        postgres: test_support::POSTGRES.optional_url(),
+        mysql: test_support::MYSQL.optional_url(),
         statement_timeout: Duration::from_secs(30),
         ..Options::default()
     }
-}
-
-fn is_full_tier() -> bool {
-    std::env::var("INTERLEAVE_TEST_TIER").is_ok_and(|tier| tier == "full")
 }
 
 async fn try_check(text: &str, database: Database, options: &Options) -> Result<Report, Failure> {

@@ -1,5 +1,4 @@
 //! A check changes no result: its connections look new, its restored rows look fresh, and it disturbs no other check.
-//! Run it under `throwaway-postgres.sh` and `throwaway-mariadb.sh`.
 #![expect(clippy::unwrap_used, reason = "in a test, a panic is the report")]
 
 #[path = "transparency/generated.rs"]
@@ -21,12 +20,11 @@ use script::{Database, Failure, Options, Report, Script};
 
 use plain::Plain;
 
-/// Both servers, and a statement timeout that a busy machine does not reach.
+/// The servers that the tests have, and a statement timeout that a busy machine does not reach.
 fn options() -> Options {
-    let url = |name: &str| std::env::var(name).unwrap_or_else(|_| panic!("{name} is not set"));
     Options {
-        postgres: Some(url("INTERLEAVE_TEST_POSTGRES")),
-        mysql: Some(url("INTERLEAVE_TEST_MYSQL")),
+        postgres: test_support::POSTGRES.optional_url(),
+        mysql: test_support::MYSQL.optional_url(),
         statement_timeout: Duration::from_secs(30),
         ..Options::default()
     }

@@ -99,6 +99,8 @@ fn usage_errors_are_one_line_with_a_remedy() {
     }
 }
 
+/// Only Linux has `/dev/full`.
+#[cfg(target_os = "linux")]
 #[test]
 fn write_errors_exit_with_5() {
     let folder = Folder::new();
@@ -349,6 +351,7 @@ fn doctor_checks_port_folder_and_disk() {
 
 #[cfg(unix)]
 #[test]
+#[ignore = "needs PostgreSQL: ./dev test"]
 fn low_wal_level_is_reported_for_cdc() {
     let folder = Folder::new();
     let spec = folder.file(
@@ -356,13 +359,10 @@ fn low_wal_level_is_reported_for_cdc() {
         r#"{"lab":"outbox","scenario":"order-placed","strategy":"outbox-cdc","engine":{"store":"postgres"},"pace":"instant"}"#,
     );
     let facts = ["replica", "wal_level = logical", "restart"];
+    let postgres = test_support::OwnServer::start("postgres", &[("PG_WAL_LEVEL", "replica")]);
     let on_such_a_postgres = |arguments: &str| {
-        let script = concat!(env!("CARGO_MANIFEST_DIR"), "/engine/throwaway-postgres.sh");
-        let line = format!(
-            "exec {} {arguments} --engine postgres=$INTERLEAVE_TEST_POSTGRES",
-            env!("CARGO_BIN_EXE_interleave")
-        );
-        Command::new(script).args(["sh", "-c", &line]).env("PG_WAL_LEVEL", "replica").output().unwrap()
+        let arguments: Vec<&str> = arguments.split(' ').collect();
+        interleave(&arguments).args(["--engine", &format!("postgres={}", postgres.url)]).output().unwrap()
     };
     let data = show(&folder.0);
     for (arguments, code) in [
@@ -422,6 +422,7 @@ fn prove_merges_results_into_its_file() {
 }
 
 #[test]
+#[ignore = "slow: ./dev test more"]
 fn explore_reports_every_interleaving() {
     let folder = Folder::new();
     let spec = folder.0.join("spec.json");

@@ -104,6 +104,7 @@ fn comparison_allows_only_additions() {
 }
 
 #[tokio::test]
+#[ignore = "slow: ./dev test more"]
 async fn data_folders_open_with_every_run_whole() {
     for release in RELEASES {
         check_data_folder(release).await;
@@ -141,6 +142,7 @@ fn exit_code(run: &Value, command: &str) -> i32 {
 }
 
 #[test]
+#[ignore = "slow: ./dev test more"]
 fn specs_keep_their_exit_codes_and_output() {
     let folder = Folder::new();
     for run in &command_runs() {
@@ -152,6 +154,7 @@ fn specs_keep_their_exit_codes_and_output() {
 }
 
 #[test]
+#[ignore = "slow: ./dev test more"]
 fn journals_are_judged_and_replayed_alike() {
     let folder = Folder::new();
     for run in &command_runs() {
@@ -227,6 +230,7 @@ fn changed_values_or_rulings_fail_a_replay() {
 }
 
 #[tokio::test]
+#[ignore = "slow: ./dev test more"]
 async fn api_fields_and_catalog_names_remain() {
     let server = Server::start().await;
     for (release, file, path) in [
@@ -300,6 +304,7 @@ fn shows_error(page: &str) -> bool {
 }
 
 #[tokio::test]
+#[ignore = "slow: ./dev test full rust"]
 async fn page_addresses_open_without_an_error() {
     let server = Server::start().await;
     let fixed = ["/", "/runs", "/compare", "/lessons", "/challenges", "/healthz", "/readyz"];

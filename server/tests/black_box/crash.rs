@@ -61,11 +61,12 @@ async fn watch(client: &Server, run: &str, enough: usize) -> Vec<Entry> {
 }
 
 #[tokio::test]
+#[ignore = "slow: ./dev test more"]
 async fn delivered_entries_survive_sigkill() {
     let data = Folder::new();
     let dice = NamedRng::new(7);
     let mut program = Program::start(&data.0);
-    let is_full_tier = std::env::var("INTERLEAVE_TEST_TIER").is_ok_and(|tier| tier == "full");
+    let is_full_tier = test_support::is_full_tier();
     for kill in 0..if is_full_tier { KILLS } else { FAST_KILLS } {
         let run = program.client.run(SPEC).await;
         let enough = usize::try_from(dice.below(&["kill", &kill.to_string()], 1_500)).unwrap();

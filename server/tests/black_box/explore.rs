@@ -26,6 +26,7 @@ async fn interleaving_spec_reproduces_its_result() {
 }
 
 #[tokio::test]
+#[ignore = "slow: ./dev test full rust"]
 async fn search_stops_at_its_limit() {
     let server = Server::start().await;
     let explored: Explored = explore(&server, &json!({ "strategy": "transaction-only" })).await.json();
@@ -33,6 +34,7 @@ async fn search_stops_at_its_limit() {
 }
 
 #[tokio::test]
+#[ignore = "slow: ./dev test more"]
 async fn too_long_a_run_is_rejected() {
     let server = Server::start().await;
     let workload = json!({ "buyers": 64, "purchases": 5 });

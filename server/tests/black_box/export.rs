@@ -63,9 +63,9 @@ async fn impossible_exports_are_explained() {
 }
 
 #[tokio::test]
+#[ignore = "needs PostgreSQL: ./dev test"]
 async fn psql_steps_reproduce_the_final_state() {
-    let admin = std::env::var("INTERLEAVE_TEST_POSTGRES")
-        .expect("INTERLEAVE_TEST_POSTGRES names no PostgreSQL; run ./dev test rust, which starts one");
+    let admin = test_support::POSTGRES.url();
     let (ours, scratch) = (Database::make(&admin).await, Database::make(&admin).await);
     let server = Server::on_postgres(ours.url.clone()).await;
     let stock = r#""engine":{"store":"postgres"},"pace":"instant","workload":{"buyers":3,"quantity":2}"#;
@@ -117,17 +117,9 @@ impl Database {
 }
 
 async fn sql(url: &str, statement: &str) {
-    let done = Command::new(psql()).args(["-X", "-q", "-c", statement, url]).status().await.unwrap();
+    let done =
+        Command::new(test_support::psql()).args(["-X", "-q", "-c", statement, url]).status().await.unwrap();
     assert!(done.success(), "{statement}");
-}
-
-fn psql() -> String {
-    let script = concat!(env!("CARGO_MANIFEST_DIR"), "/engine/throwaway-postgres.sh");
-    let found = std::process::Command::new(script).arg("--find").output().unwrap();
-    let folder = String::from_utf8(found.stdout).unwrap();
-    let beside = format!("{}/psql", folder.trim());
-    // psql is either beside the server's programs or on the path.
-    if std::path::Path::new(&beside).exists() { beside } else { "psql".into() }
 }
 
 /// One running psql.
@@ -140,7 +132,7 @@ struct Terminal {
 
 impl Terminal {
     fn open(url: &str) -> Self {
-        let mut command = Command::new(psql());
+        let mut command = Command::new(test_support::psql());
         command.args(["-X", "-q", "-t", "-A", url]).stdin(Stdio::piped()).stdout(Stdio::piped());
         let mut child = command.stderr(Stdio::null()).kill_on_drop(true).spawn().unwrap();
         let (input, output) = (child.stdin.take().unwrap(), child.stdout.take().unwrap());

@@ -95,6 +95,7 @@ async fn reconnects_lose_and_repeat_nothing() {
 const CUTS: usize = 200;
 
 #[tokio::test]
+#[ignore = "slow: ./dev test full rust"]
 async fn random_reconnects_leave_no_gap_or_repeat() {
     let server = Server::start().await;
     let spec = r#"{"strategy":"optimistic","pace":"instant","seed":7,"retry":{"attempts_max":100},
@@ -134,6 +135,7 @@ const LONG: &str = r#"{"strategy":"optimistic","pace":"instant","retry":{"policy
     "workload":{"buyers":16,"purchases":100,"quantity":100000,"products":100,"think_ms":0}}"#;
 
 #[tokio::test]
+#[ignore = "slow: ./dev test more"]
 async fn stalled_client_delays_no_one_else() {
     let server = Server::start().await;
     let id = server.run(LONG).await;

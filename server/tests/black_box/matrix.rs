@@ -53,6 +53,7 @@ async fn outbox_needs_an_inbox_against_duplicates() {
 }
 
 #[tokio::test]
+#[ignore = "slow: ./dev test full rust"]
 async fn protected_shop_survives_every_crash_point() {
     let server = Server::start().await;
     let shop = |strategy: &str| json!({ "lab": "whole", "scenario": "shop", "strategy": strategy, "workload": { "changes": 1 }, "schedule": { "kind": "seeded" } });
@@ -136,6 +137,7 @@ async fn sweep_measures_each_client_count() {
 }
 
 #[tokio::test]
+#[ignore = "slow: ./dev test full rust"]
 async fn matrix_queue_is_limited() {
     let server = Server::start().await;
     let mut long = orders("outbox-polling", 1);

@@ -69,6 +69,7 @@ const SHORTCUTS: [(&str, &str); 21] = [
 ];
 
 #[tokio::test]
+#[ignore = "slow: ./dev test full rust"]
 async fn writing_the_expected_rows_fails() {
     let library = Library::default();
     for (name, sql) in SHORTCUTS {

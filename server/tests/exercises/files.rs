@@ -83,6 +83,7 @@ async fn answer_must_pass_and_starter_must_break() {
 }
 
 #[tokio::test]
+#[ignore = "needs PostgreSQL: ./dev test"]
 async fn file_moves_to_postgres_unless_it_is_written_for_sqlite() {
     const LOCKED: &str = "begin immediate;\nselect likes from post where id = :post \\gset
         update post set likes = :likes + 1 where id = :post;\ncommit;";

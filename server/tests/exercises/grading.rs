@@ -3,6 +3,7 @@
 use engine::script::{Database, Options, Verdict};
 use script_report::exercise::is_crash;
 use server::exercises::Library;
+use test_support::is_full_tier;
 
 use crate::{grade, on_postgres, options, sections};
 
@@ -10,10 +11,6 @@ use crate::{grade, on_postgres, options, sections};
 const POSTGRES_ONLY: &str = "(PostgreSQL)";
 /// Of the exercises that SQLite can grade, the fast tier also grades this one on PostgreSQL.
 const SAMPLE_ON_POSTGRES: &str = "outbox";
-
-fn is_full_tier() -> bool {
-    std::env::var("INTERLEAVE_TEST_TIER").is_ok_and(|tier| tier == "full")
-}
 
 async fn is_graded_rightly(name: &str) {
     let on_sqlite = Library::default();
@@ -79,10 +76,11 @@ async fn wrong_fixes_fail(library: &Library, name: &str) {
 }
 
 macro_rules! exercises {
-    ($($test:ident,)+) => {
+    ($($(#[$ignore:meta])? $test:ident,)+) => {
         const NAMES: &[&str] = &[$(stringify!($test)),+];
         $(
             #[tokio::test]
+            $(#[$ignore])?
             async fn $test() {
                 is_graded_rightly(&stringify!($test).replace('_', "-")).await;
             }
@@ -94,12 +92,18 @@ exercises! {
     lost_update,
     oversell,
     optimistic_retry,
+    #[ignore = "slow: ./dev test full rust"]
     deadlock,
+    #[ignore = "slow: ./dev test full rust"]
     write_skew,
+    #[ignore = "slow: ./dev test full rust"]
     job_queue,
     get_or_create,
+    #[ignore = "slow: ./dev test full rust"]
     inbox,
+    #[ignore = "slow: ./dev test full rust"]
     idempotency_key,
+    #[ignore = "needs PostgreSQL: ./dev test"]
     outbox,
     out_of_order,
     fenced_write,
@@ -151,6 +155,7 @@ const OWED_TO_THE_SINGLE_WRITER: [(&str, &str); 6] = [
 ];
 
 #[tokio::test]
+#[ignore = "slow: ./dev test full rust"]
 async fn sqlite_passes_no_fix_that_relies_on_its_single_writer() {
     for (name, sql) in OWED_TO_THE_SINGLE_WRITER {
         let on_sqlite = grade(&Library::default(), name, sql).await.unwrap();
@@ -180,6 +185,7 @@ async fn sqlite_passes_transactions_that_are_right_on_postgres() {
 }
 
 #[tokio::test]
+#[ignore = "needs PostgreSQL: ./dev test"]
 async fn serializable_is_solved_within_the_bound() {
     let library = on_postgres().await;
     let starter = &library.get("lost-update").unwrap().about.starter;
@@ -192,6 +198,7 @@ async fn serializable_is_solved_within_the_bound() {
 
 /// The fast tier grades a sample.
 #[tokio::test]
+#[ignore = "needs PostgreSQL: ./dev test"]
 async fn answers_of_learners_are_graded_rightly() {
     const FAST_STRIDE: usize = 15;
     let answers = include_str!("answers.txt").split("\n## ").skip(1);
@@ -310,6 +317,7 @@ async fn manual_crash_is_judged_at_once() {
 }
 
 #[tokio::test]
+#[ignore = "needs PostgreSQL: ./dev test"]
 async fn manual_run_has_the_committed_rows_and_the_next_lines() {
     for library in [&Library::default(), on_postgres().await] {
         let exercise = library.get("lost-update").unwrap();

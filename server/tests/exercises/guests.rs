@@ -36,6 +36,7 @@ async fn graded_on(server: Workshop) -> Value {
 }
 
 #[tokio::test]
+#[ignore = "needs PostgreSQL: ./dev test"]
 async fn first_attempt_starts_a_postgres_unless_that_is_switched_off_or_fails() {
     let (data, broken) = (Folder::new(), Folder::new());
     let server = plain_server(&data, &[], None).await;
@@ -49,6 +50,7 @@ async fn first_attempt_starts_a_postgres_unless_that_is_switched_off_or_fails() 
 }
 
 #[tokio::test]
+#[ignore = "needs PostgreSQL: ./dev test"]
 async fn workshop_starts_a_postgres_on_which_guests_reach_only_their_tables() {
     let data = Folder::new();
     let workshop = Workshop::start(Workshop::command(&data)).await;

@@ -110,6 +110,7 @@ async fn no_strategy_acknowledges_429_or_503() {
 }
 
 #[tokio::test]
+#[ignore = "needs NATS: ./dev test more"]
 async fn heartbeat_stops_nats_from_redelivering() {
     let (lab, _folder) = open_at(nats_url()).await;
     let fields = json!({
@@ -140,6 +141,7 @@ fn delayed_payment(seed: u64) -> Value {
 }
 
 #[tokio::test]
+#[ignore = "needs NATS: ./dev test more"]
 async fn live_run_records_every_nats_delivery() {
     let (lab, _folder) = open_at(nats_url()).await;
     for seed in seeds(1, 5) {
@@ -154,6 +156,7 @@ async fn live_run_records_every_nats_delivery() {
 }
 
 #[tokio::test]
+#[ignore = "needs NATS: ./dev test more"]
 async fn scheduled_run_reports_unused_deliveries() {
     let (lab, _folder) = open_at(nats_url()).await;
     // At this pace, a step takes longer than NATS waits for an ack.

@@ -30,6 +30,7 @@ fn outcome(entries: &[Entry], invariant: &str) -> &'static str {
 }
 
 #[tokio::test]
+#[ignore = "needs PostgreSQL: ./dev test"]
 async fn every_cell_matches_a_real_run() {
     let (lab, _folder) = open_lab().await;
     let mut wrong = Vec::new();
@@ -74,6 +75,7 @@ fn lines(entries: &[Entry]) -> Vec<String> {
 }
 
 #[tokio::test]
+#[ignore = "needs PostgreSQL: ./dev test"]
 async fn only_sqlite_is_serializable_by_default() {
     let (lab, _folder) = open_lab().await;
     for store in STORES {
@@ -95,6 +97,7 @@ async fn only_sqlite_is_serializable_by_default() {
 }
 
 #[tokio::test]
+#[ignore = "needs PostgreSQL: ./dev test"]
 async fn postgres_has_no_read_uncommitted() {
     let (lab, _folder) = open_lab().await;
     let catalog = lab.catalog();

@@ -29,6 +29,7 @@ fn count(entries: &[Entry], is_match: fn(&Event) -> bool) -> usize {
 }
 
 #[tokio::test]
+#[ignore = "needs PostgreSQL: ./dev test"]
 async fn batch_has_one_commit_and_one_ack() {
     let (lab, _folder) = open_lab().await;
     for store in ["sqlite", "postgres"] {
@@ -89,6 +90,7 @@ fn dead_letter(entry: &Entry) -> Option<Text> {
 }
 
 #[tokio::test]
+#[ignore = "needs PostgreSQL: ./dev test"]
 async fn versions_hold_with_batches_and_faults() {
     let (lab, _folder) = open_lab().await;
     for (store, seed) in

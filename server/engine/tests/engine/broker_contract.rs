@@ -77,6 +77,7 @@ async fn dead_letter_ids(broker: &dyn Broker) -> Vec<Text> {
 }
 
 #[tokio::test]
+#[ignore = "needs NATS: ./dev test more"]
 async fn partition_delivers_in_order_to_its_owner() {
     for broker in brokers(Topology::Partitioned { partitions: 1, consumers: 2, second_hop: false }, 0).await {
         for id in ["a", "b"] {
@@ -92,6 +93,7 @@ async fn partition_delivers_in_order_to_its_owner() {
 }
 
 #[tokio::test]
+#[ignore = "needs NATS: ./dev test more"]
 async fn released_batch_returns_in_order() {
     let topology = Topology::Partitioned { partitions: 1, consumers: 1, second_hop: false };
     let terms = BrokerSettings { together_max: 3, ..terms(topology, ATTEMPTS, None) };
@@ -116,6 +118,7 @@ async fn released_batch_returns_in_order() {
 }
 
 #[tokio::test]
+#[ignore = "needs NATS: ./dev test more"]
 async fn shared_queue_delivers_a_key_concurrently() {
     for broker in brokers(Topology::Shared, 0).await {
         for id in ["a", "b"] {
@@ -128,6 +131,7 @@ async fn shared_queue_delivers_a_key_concurrently() {
 }
 
 #[tokio::test]
+#[ignore = "needs NATS: ./dev test more"]
 async fn delayed_message_is_overtaken() {
     for broker in brokers(Topology::Shared, 0).await {
         broker.publish(&message("a", 1), 0, 0, 50).await.expect("it takes the message");
@@ -140,6 +144,7 @@ async fn delayed_message_is_overtaken() {
 }
 
 #[tokio::test]
+#[ignore = "needs NATS: ./dev test more"]
 async fn unacked_message_is_redelivered() {
     for broker in quickly_redelivering_brokers(0).await {
         publish(&*broker, "a").await;
@@ -154,6 +159,7 @@ async fn unacked_message_is_redelivered() {
 }
 
 #[tokio::test]
+#[ignore = "needs NATS: ./dev test more"]
 async fn nacked_message_returns_after_its_delay() {
     for broker in brokers(Topology::Shared, 0).await {
         publish(&*broker, "a").await;
@@ -167,6 +173,7 @@ async fn nacked_message_returns_after_its_delay() {
 }
 
 #[tokio::test]
+#[ignore = "needs NATS: ./dev test more"]
 async fn attempt_limit_dead_letters_the_message() {
     for broker in
         brokers(Topology::Partitioned { partitions: 1, consumers: 1, second_hop: false }, ATTEMPTS).await
@@ -187,6 +194,7 @@ async fn attempt_limit_dead_letters_the_message() {
 }
 
 #[tokio::test]
+#[ignore = "needs NATS: ./dev test more"]
 async fn never_acked_message_is_dead_lettered() {
     for broker in quickly_redelivering_brokers(ATTEMPTS).await {
         publish(&*broker, "a").await;
@@ -201,6 +209,7 @@ async fn never_acked_message_is_dead_lettered() {
 }
 
 #[tokio::test]
+#[ignore = "needs NATS: ./dev test more"]
 async fn endless_nacks_block_the_partition() {
     for broker in brokers(Topology::Partitioned { partitions: 1, consumers: 1, second_hop: false }, 0).await {
         for id in ["a", "b"] {
@@ -223,6 +232,7 @@ async fn endless_nacks_block_the_partition() {
 }
 
 #[tokio::test]
+#[ignore = "needs NATS: ./dev test more"]
 async fn redriven_message_goes_to_the_back() {
     for broker in brokers(Topology::Shared, 1).await {
         for id in ["b", "a", "c"] {
@@ -247,6 +257,7 @@ async fn redriven_message_goes_to_the_back() {
 }
 
 #[tokio::test]
+#[ignore = "needs NATS: ./dev test more"]
 async fn window_drops_a_repeated_id() {
     for broker in brokers_on(terms(Topology::Shared, 0, Some(100)), LONG_ACK_WAIT).await {
         broker.publish(&message("a", 1), 0, 0, 0).await.expect("it takes the message");

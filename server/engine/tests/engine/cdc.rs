@@ -42,6 +42,7 @@ fn ruling(entries: &[Entry], invariant: &str) -> Ruling {
 }
 
 #[tokio::test]
+#[ignore = "needs PostgreSQL: ./dev test"]
 async fn same_seed_gives_the_same_journal() {
     let (lab, _folder) = open_lab().await;
     let workload = json!({
@@ -61,6 +62,7 @@ async fn same_seed_gives_the_same_journal() {
 }
 
 #[tokio::test]
+#[ignore = "needs PostgreSQL: ./dev test"]
 async fn events_are_sent_in_commit_order() {
     let (lab, _folder) = open_lab().await;
     let choices = json!([
@@ -82,6 +84,7 @@ async fn events_are_sent_in_commit_order() {
 }
 
 #[tokio::test]
+#[ignore = "needs PostgreSQL: ./dev test"]
 async fn log_positions_are_only_in_raw_fields() {
     let (lab, _folder) = open_lab().await;
     let entries = run(&lab, cdc_spec(&lab, json!({ "orders": 3 }), None)).await;
@@ -98,6 +101,7 @@ async fn log_positions_are_only_in_raw_fields() {
 }
 
 #[tokio::test]
+#[ignore = "needs PostgreSQL: ./dev test"]
 async fn order_before_the_slot_is_lost() {
     let (lab, _folder) = open_lab().await;
     let choices = json!([
@@ -116,6 +120,7 @@ async fn order_before_the_slot_is_lost() {
 }
 
 #[tokio::test]
+#[ignore = "needs PostgreSQL: ./dev test"]
 async fn late_slot_waits_for_open_transactions() {
     let (lab, _folder) = open_lab().await;
     let choices = json!([
@@ -138,6 +143,7 @@ async fn late_slot_waits_for_open_transactions() {
 }
 
 #[tokio::test]
+#[ignore = "needs PostgreSQL: ./dev test"]
 async fn dropped_slot_loses_unread_events() {
     let (lab, _folder) = open_lab().await;
     let choices = json!([
@@ -162,6 +168,7 @@ async fn dropped_slot_loses_unread_events() {
 }
 
 #[tokio::test]
+#[ignore = "needs PostgreSQL: ./dev test"]
 async fn relay_crash_republishes_into_the_inbox() {
     let (lab, _folder) = open_lab().await;
     let mut asked = cdc_spec(&lab, json!({ "orders": 2 }), None);
@@ -174,6 +181,7 @@ async fn relay_crash_republishes_into_the_inbox() {
 }
 
 #[tokio::test]
+#[ignore = "needs PostgreSQL: ./dev test"]
 async fn unreadable_row_blocks_every_order() {
     let (lab, _folder) = open_lab().await;
     let workload = json!({ "orders": 3, "changes": 1, "poison": 2 });
@@ -184,6 +192,7 @@ async fn unreadable_row_blocks_every_order() {
 }
 
 #[tokio::test]
+#[ignore = "needs PostgreSQL: ./dev test"]
 async fn two_relays_on_one_slot_lose_nothing() {
     let (lab, _folder) = open_lab().await;
     let mut asked = cdc_spec(&lab, json!({ "services": 2, "orders": 20, "relays": 2 }), None);
@@ -196,6 +205,7 @@ async fn two_relays_on_one_slot_lose_nothing() {
 }
 
 #[tokio::test]
+#[ignore = "needs PostgreSQL: ./dev test"]
 async fn leftover_slot_and_database_are_dropped() {
     let (lab, _folder) = open_lab().await;
     let entries = run(&lab, cdc_spec(&lab, json!({}), None)).await;
@@ -234,6 +244,7 @@ async fn leftover_slot_and_database_are_dropped() {
 }
 
 #[tokio::test]
+#[ignore = "needs PostgreSQL: ./dev test"]
 async fn missing_replication_privilege_is_named() {
     let mut connection = PgConnection::connect(&postgres_url()).await.expect("it answers");
     let name = format!("clerk_{}", std::process::id());
@@ -267,6 +278,7 @@ async fn missing_replication_privilege_is_named() {
 
 /// Until the slot advances, the database retains other writers' log too, and each poll reads it again.
 #[tokio::test]
+#[ignore = "needs PostgreSQL: ./dev test"]
 async fn idle_relay_still_advances_the_slot() {
     let (lab, _folder) = open_lab().await;
     let workload = json!({ "services": 1, "orders": 1, "poison": 2 });
@@ -280,6 +292,7 @@ async fn idle_relay_still_advances_the_slot() {
 }
 
 #[tokio::test]
+#[ignore = "needs PostgreSQL: ./dev test"]
 async fn outage_reports_the_retained_log() {
     let (lab, _folder) = open_lab().await;
     let entries = run(&lab, cdc_spec(&lab, json!({ "orders": 3, "outage_ms": 200 }), None)).await;

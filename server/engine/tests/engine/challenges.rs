@@ -66,6 +66,7 @@ async fn first_unbroken_outcome(lab: &Lab, challenge: &Challenge) -> Option<Chal
 }
 
 #[tokio::test]
+#[ignore = "slow: ./dev test more"]
 async fn fix_challenges_have_a_sound_solution() {
     let (lab, _folder) = open_lab().await;
     let catalog = lab.catalog();
@@ -207,6 +208,7 @@ async fn leases_pass_and_weak_transfers_do_not() {
 }
 
 #[tokio::test]
+#[ignore = "needs PostgreSQL: ./dev test"]
 async fn database_changes_only_if_required() {
     let (lab, _folder) = open_lab().await;
     let catalog = lab.catalog();

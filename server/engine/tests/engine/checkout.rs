@@ -31,6 +31,7 @@ fn final_statuses(entries: &[Entry]) -> Vec<String> {
 }
 
 #[tokio::test]
+#[ignore = "needs PostgreSQL: ./dev test"]
 async fn saga_survives_a_crash_at_any_step() {
     let (lab, _folder) = open_lab().await;
     for store in STORES {
@@ -51,6 +52,7 @@ async fn saga_survives_a_crash_at_any_step() {
 }
 
 #[tokio::test]
+#[ignore = "needs PostgreSQL: ./dev test"]
 async fn failing_compensation_needs_manual_repair() {
     let (lab, _folder) = open_lab().await;
     for store in STORES {
@@ -73,6 +75,7 @@ fn lost_response(lab: &engine::Lab, store: &str, strategy: &str, step: &str) -> 
 }
 
 #[tokio::test]
+#[ignore = "needs PostgreSQL: ./dev test"]
 async fn saga_compensates_an_unconfirmed_step() {
     let (lab, _folder) = open_lab().await;
     for store in STORES {
@@ -87,6 +90,7 @@ async fn saga_compensates_an_unconfirmed_step() {
 }
 
 #[tokio::test]
+#[ignore = "needs PostgreSQL: ./dev test"]
 async fn lost_response_needs_a_log_or_a_retry() {
     let (lab, _folder) = open_lab().await;
     for store in STORES {
@@ -114,6 +118,7 @@ fn calls<'a>(entries: &'a [Entry], step: &str) -> Vec<(&'a str, Effect)> {
 }
 
 #[tokio::test]
+#[ignore = "needs PostgreSQL: ./dev test"]
 async fn tombstone_refuses_a_late_step() {
     let (lab, _folder) = open_lab().await;
     for store in STORES {
@@ -135,6 +140,7 @@ async fn tombstone_refuses_a_late_step() {
 }
 
 #[tokio::test]
+#[ignore = "needs PostgreSQL: ./dev test"]
 async fn supervisor_keeps_a_shipped_order() {
     let (lab, _folder) = open_lab().await;
     for store in STORES {
@@ -148,6 +154,7 @@ async fn supervisor_keeps_a_shipped_order() {
 }
 
 #[tokio::test]
+#[ignore = "needs PostgreSQL: ./dev test"]
 async fn auditor_sees_an_intermediate_state() {
     let (lab, _folder) = open_lab().await;
     for store in STORES {

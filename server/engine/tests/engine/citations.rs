@@ -282,6 +282,7 @@ async fn expired_id_is_named_for_broker_and_cache() {
 }
 
 #[tokio::test]
+#[ignore = "needs PostgreSQL: ./dev test"]
 async fn equal_versions_and_stalls_are_cited() {
     let mut stories = Transcript::new().await;
     let twins = json!({
@@ -391,6 +392,7 @@ async fn surviving_single_writer_cites_the_rebalance() {
 }
 
 #[tokio::test]
+#[ignore = "needs PostgreSQL: ./dev test"]
 async fn prevented_anomaly_is_reported_as_prevented() {
     let mut stories = Transcript::new().await;
     let steps =

@@ -29,6 +29,7 @@ fn poison() -> Value {
 }
 
 #[tokio::test]
+#[ignore = "needs PostgreSQL: ./dev test"]
 async fn redrive_in_order_completes_the_view() {
     let (lab, _folder) = open_lab().await;
     for store in STORES {
@@ -66,6 +67,7 @@ async fn dead_letters_are_not_lost() {
 }
 
 #[tokio::test]
+#[ignore = "needs PostgreSQL: ./dev test"]
 async fn late_redrive_needs_a_version_check() {
     let (lab, _folder) = open_lab().await;
     let workload = || json!({ "consumers": 1, "deliveries_max": 1, "redrive": 1 });

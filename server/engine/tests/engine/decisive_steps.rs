@@ -82,6 +82,7 @@ async fn repaired_row_is_below_the_last_id() {
 }
 
 #[tokio::test]
+#[ignore = "needs PostgreSQL: ./dev test"]
 async fn pause_that_expired_the_claim_is_cited() {
     let mut stories = Transcript::new().await;
     let address = format!(
@@ -132,6 +133,7 @@ async fn crash_loop_is_a_caveat() {
 }
 
 #[tokio::test]
+#[ignore = "needs PostgreSQL: ./dev test"]
 async fn crash_before_any_send_is_a_crash_loop() {
     let mut stories = Transcript::new().await;
     for lives_ms in [1, 3] {
@@ -142,6 +144,7 @@ async fn crash_before_any_send_is_a_crash_loop() {
 }
 
 #[tokio::test]
+#[ignore = "needs PostgreSQL: ./dev test"]
 async fn snapshot_hides_a_later_commit() {
     let mut stories = Transcript::new().await;
     let address =
@@ -184,6 +187,7 @@ async fn unpaid_parcel_cites_the_refund() {
 }
 
 #[tokio::test]
+#[ignore = "needs PostgreSQL: ./dev test"]
 async fn other_transfers_hold_only_this_time() {
     let mut stories = Transcript::full().await;
     let address =
@@ -204,6 +208,7 @@ async fn refused_key_cites_its_first_use() {
 }
 
 #[tokio::test]
+#[ignore = "needs PostgreSQL: ./dev test"]
 async fn fix_changes_no_unused_setting() {
     let mut stories = Transcript::full().await;
     let faults = "late_answers=40&kept_ms=100&lost_acks=40&engine.store=postgres&seed=19";
@@ -245,6 +250,7 @@ async fn newer_outsider_write_is_not_blamed() {
 }
 
 #[tokio::test]
+#[ignore = "needs PostgreSQL: ./dev test"]
 async fn read_skew_cites_the_commit_between() {
     let mut stories = Transcript::new().await;
     let address = "concurrency?scenario=anomalies&strategy=read-committed&anomaly=g-single&engine.store=postgres&seed=18";
@@ -289,6 +295,7 @@ async fn fault_after_a_dead_letter_is_not_cited() {
 }
 
 #[tokio::test]
+#[ignore = "needs PostgreSQL: ./dev test"]
 async fn commits_are_cited_all_or_none() {
     let mut stories = Transcript::new().await;
     let address =

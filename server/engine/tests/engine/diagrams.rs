@@ -24,6 +24,7 @@ fn standings(entries: &[Entry]) -> Vec<OutboxRowStatus> {
 }
 
 #[tokio::test]
+#[ignore = "needs PostgreSQL: ./dev test"]
 async fn wait_span_ends_with_the_read() {
     let entries = played("concurrency?strategy=row-lock&buyers=5&quantity=5&engine.store=postgres").await;
     assert!(entries.iter().any(|entry| matches!(entry.event, Event::Queued { .. })));
@@ -44,6 +45,7 @@ async fn unanswered_call_ends_the_consumers_span() {
 }
 
 #[tokio::test]
+#[ignore = "needs PostgreSQL: ./dev test"]
 async fn uncommitted_marks_are_not_shown_as_sent() {
     let entries = played(
         "outbox?strategy=outbox-competing&relays=1&orders=2&mark_together=1&crash=relay/commit#2&engine.store=postgres",
@@ -55,6 +57,7 @@ async fn uncommitted_marks_are_not_shown_as_sent() {
 }
 
 #[tokio::test]
+#[ignore = "needs PostgreSQL: ./dev test"]
 async fn logged_row_is_sent_once_the_slot_advances() {
     let entries = played("outbox?strategy=outbox-cdc&crash=relay/advance#1&engine.store=postgres").await;
     assert_eq!(
@@ -65,6 +68,7 @@ async fn logged_row_is_sent_once_the_slot_advances() {
 }
 
 #[tokio::test]
+#[ignore = "needs PostgreSQL: ./dev test"]
 async fn outbox_lane_falls_when_the_slot_advances() {
     let entries = played("outbox?strategy=outbox-cdc&engine.store=postgres").await;
     let mut stage = Stage::default();
@@ -106,6 +110,7 @@ fn level(entries: &[Entry], name: &str) -> i64 {
 }
 
 #[tokio::test]
+#[ignore = "needs PostgreSQL: ./dev test"]
 async fn unconfirmed_commit_is_drawn_once_read() {
     let entries =
         played("outbox?strategy=outbox-polling&engine.store=postgres&lost-answer=service-1/commit#1").await;
@@ -115,6 +120,7 @@ async fn unconfirmed_commit_is_drawn_once_read() {
 }
 
 #[tokio::test]
+#[ignore = "needs PostgreSQL: ./dev test"]
 async fn unconfirmed_charge_is_drawn_at_the_end() {
     let entries =
         played("duplicates?strategy=none&engine.store=postgres&lost-answer=consumer-1/charge#1").await;

@@ -16,6 +16,7 @@ fn labels(entries: &[Entry], actor: &str) -> Vec<Text> {
 }
 
 #[tokio::test]
+#[ignore = "needs PostgreSQL: ./dev test"]
 async fn explicit_write_locks_until_commit() {
     let (lab, _folder) = open_lab().await;
     let choices =
@@ -36,6 +37,7 @@ async fn explicit_write_locks_until_commit() {
 }
 
 #[tokio::test]
+#[ignore = "needs PostgreSQL: ./dev test"]
 async fn explicit_writes_keep_the_guarantees() {
     let (lab, _folder) = open_lab().await;
     for store in STORES {
@@ -54,6 +56,7 @@ async fn explicit_writes_keep_the_guarantees() {
 }
 
 #[tokio::test]
+#[ignore = "needs PostgreSQL: ./dev test"]
 async fn refused_explicit_write_rolls_back() {
     let (lab, _folder) = open_lab().await;
     for store in STORES {

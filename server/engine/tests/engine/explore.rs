@@ -24,6 +24,7 @@ fn broken<'a>(explored: &'a Explored, invariant: &'a str) -> impl Iterator<Item 
 }
 
 #[tokio::test]
+#[ignore = "needs PostgreSQL: ./dev test"]
 async fn four_of_six_interleavings_lose_an_update() {
     let (lab, _folder) = open_lab().await;
     for store in STORES {
@@ -74,6 +75,7 @@ async fn check_all_interleavings(lab: &Lab, card: &StrategyCard, store: &str, sp
 }
 
 #[tokio::test]
+#[ignore = "needs PostgreSQL: ./dev test"]
 async fn stock_guarantees_hold_in_all_interleavings() {
     let (lab, _folder) = open_lab().await;
     let stock = lab.catalog().scenario("concurrency", "stock").expect("it is there").clone();
@@ -216,6 +218,7 @@ async fn compare_searches(lab: &Lab, spec: &Spec) -> Option<u64> {
 }
 
 #[tokio::test]
+#[ignore = "slow: ./dev test full rust"]
 async fn reduced_search_matches_the_full_one() {
     let (lab, _folder) = open_lab().await;
     let crash = json!([{ "kind": "crash", "at": "buyer-2/write#1" }]);

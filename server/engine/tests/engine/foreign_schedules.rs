@@ -53,6 +53,7 @@ async fn run_and_replay(store: &str, fields: Value) -> Vec<Entry> {
 }
 
 #[tokio::test]
+#[ignore = "needs PostgreSQL: ./dev test"]
 async fn unlisted_publish_is_taken_when_needed() {
     let choices = ["consumer-1/receive#1", "consumer-2/receive#1", "consumer-1/look#1", "consumer-2/look#1"];
     let fields = json!({

@@ -106,21 +106,25 @@ async fn check_trials(engine: &str) {
 
 // These four are the longest tests. With several threads they use every core when the others are done.
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "slow: ./dev test more"]
 async fn counterexamples_break_on_sqlite() {
     check_counterexamples("sqlite").await;
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs PostgreSQL: ./dev test"]
 async fn counterexamples_break_on_postgres() {
     check_counterexamples("postgres").await;
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "slow: ./dev test more"]
 async fn guarantees_hold_on_sqlite() {
     check_trials("sqlite").await;
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "slow: ./dev test full rust"]
 async fn guarantees_hold_on_postgres() {
     check_trials("postgres").await;
 }
@@ -166,6 +170,7 @@ async fn guarantees_cover_all_invariants_and_stores() {
 }
 
 #[tokio::test]
+#[ignore = "needs PostgreSQL: ./dev test"]
 async fn classic_failure_is_short_and_reliable() {
     let (lab, _folder) = open_lab().await;
     for scenario in &lab.catalog().scenarios {
@@ -183,6 +188,7 @@ async fn classic_failure_is_short_and_reliable() {
 }
 
 #[tokio::test]
+#[ignore = "needs PostgreSQL: ./dev test"]
 async fn fix_holds_in_the_classic_interleaving() {
     let (lab, _folder) = open_lab().await;
     for scenario in &lab.catalog().scenarios {
@@ -197,6 +203,7 @@ async fn fix_holds_in_the_classic_interleaving() {
 }
 
 #[tokio::test]
+#[ignore = "slow: ./dev test full rust"]
 async fn refused_guarantee_meets_a_real_refusal() {
     let (lab, _folder) = open_lab().await;
     for engine in STORES {
@@ -232,6 +239,7 @@ async fn unsupported_database_is_refused() {
 }
 
 #[tokio::test]
+#[ignore = "slow: ./dev test full rust"]
 async fn unprotected_writer_breaks_stock_strategies() {
     let (lab, _folder) = open_lab().await;
     let catalog = lab.catalog();
@@ -269,6 +277,7 @@ const NEEDS_ALL_CONSUMERS: [(&str, &str, &str); 6] = [
 ];
 
 #[tokio::test]
+#[ignore = "needs PostgreSQL: ./dev test"]
 async fn unprotected_consumer_breaks_strategies() {
     let (lab, _folder) = open_lab().await;
     let catalog = lab.catalog();

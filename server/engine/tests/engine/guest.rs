@@ -27,6 +27,7 @@ async fn guest(role_options: &str, is_owner: bool) -> String {
 }
 
 #[tokio::test]
+#[ignore = "needs PostgreSQL: ./dev test"]
 async fn a_run_over_the_roles_limit_is_refused() {
     let (url, folder) = (guest("connection limit 8", true).await, Folder::new());
     let config = Config { data: folder.0.clone(), postgres: Some(url), nats: None, zookeeper: None };
@@ -42,6 +43,7 @@ async fn a_run_over_the_roles_limit_is_refused() {
 }
 
 #[tokio::test]
+#[ignore = "needs PostgreSQL: ./dev test"]
 async fn a_refusal_is_not_called_unreachable() {
     let url = guest("", false).await;
     let (_, address) = url.rsplit_once('@').expect("a host");
@@ -72,6 +74,7 @@ async fn a_silent_server_is_unreachable() {
 }
 
 #[tokio::test]
+#[ignore = "needs PostgreSQL: ./dev test"]
 async fn the_roles_timeouts_do_not_end_a_run() {
     let (url, folder) = (guest("", true).await, Folder::new());
     let mut connection = PgConnection::connect(&url).await.expect("it answers");
@@ -101,6 +104,7 @@ async fn forward_without_options(listener: tokio::net::TcpListener, server: Stri
 }
 
 #[tokio::test]
+#[ignore = "needs PostgreSQL: ./dev test"]
 async fn a_connection_pooler_is_refused() {
     let url = guest("", true).await;
     let server = url.split(['@', '/']).nth(3).expect("a host").to_owned();

@@ -12,26 +12,17 @@ use lab::schedule::Schedule;
 use lab::spec::{Pace, Spec};
 use serde_json::{Value, json};
 use tempfile::TempDir;
+pub use test_support::is_full_tier;
 
 /// Both stores, by their names in a spec.
 pub const STORES: [&str; 2] = ["sqlite", "postgres"];
 
-/// The PostgreSQL that the test command started.
-///
-/// # Panics
-/// If there is none: a missing engine fails a test, and is never skipped.
 pub fn postgres_url() -> String {
-    std::env::var("INTERLEAVE_TEST_POSTGRES")
-        .expect("INTERLEAVE_TEST_POSTGRES names no PostgreSQL; run ./dev test rust, which starts one")
+    test_support::POSTGRES.url()
 }
 
-/// The NATS that the test command started.
-///
-/// # Panics
-/// As [`postgres_url`].
 pub fn nats_url() -> String {
-    std::env::var("INTERLEAVE_TEST_NATS")
-        .expect("INTERLEAVE_TEST_NATS names no NATS; run ./dev test rust, which starts one")
+    test_support::NATS.url()
 }
 
 /// A name that no other test of any process uses.
@@ -50,11 +41,15 @@ impl Folder {
     }
 }
 
-/// Opens a lab on both stores. The folder must outlive the lab.
+/// Opens a lab on SQLite, and on PostgreSQL if the tests have one. The folder must outlive the lab.
 pub async fn open_lab() -> (Lab, Folder) {
     let folder = Folder::new();
-    let config =
-        Config { data: folder.0.clone(), postgres: Some(postgres_url()), nats: None, zookeeper: None };
+    let config = Config {
+        data: folder.0.clone(),
+        postgres: test_support::POSTGRES.optional_url(),
+        nats: None,
+        zookeeper: None,
+    };
     (Lab::open(config).await.expect("the lab opens"), folder)
 }
 
@@ -93,18 +88,6 @@ pub fn verdict(entries: &[Entry]) -> &lab::verdict::Verdict {
     match entries.last().map(|entry| &entry.event) {
         Some(lab::event::Event::Verdict(verdict)) => verdict,
         other => panic!("the last entry is no verdict: {other:?}"),
-    }
-}
-
-/// Whether this is the full tier of tests: `./dev test full` sets `INTERLEAVE_TEST_TIER=full`.
-///
-/// # Panics
-/// On an unknown tier, which would otherwise silently run the fast one.
-pub fn is_full_tier() -> bool {
-    match std::env::var("INTERLEAVE_TEST_TIER").as_deref() {
-        Ok("full") => true,
-        Ok("fast" | "") | Err(std::env::VarError::NotPresent) => false,
-        other => panic!("INTERLEAVE_TEST_TIER must be fast or full, but is {other:?}"),
     }
 }
 

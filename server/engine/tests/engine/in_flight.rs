@@ -100,6 +100,7 @@ async fn assert_replays(played: ManualRun<'_>, spec: &Spec) -> Vec<Entry> {
 }
 
 #[tokio::test]
+#[ignore = "needs PostgreSQL: ./dev test"]
 async fn swap_breaks_arrival_order_but_not_versions() {
     let (lab, _folder) = open_lab().await;
     for store in STORES {
@@ -152,6 +153,7 @@ async fn swap_inside_a_partition_is_refused() {
 }
 
 #[tokio::test]
+#[ignore = "needs PostgreSQL: ./dev test"]
 async fn drop_redelivers_and_double_duplicates() {
     let (lab, _folder) = open_lab().await;
     for store in STORES {
@@ -199,6 +201,7 @@ async fn held_message_waits_until_resume() {
 }
 
 #[tokio::test]
+#[ignore = "needs NATS: ./dev test more"]
 async fn manual_redrive_completes_the_view() {
     for broker in ["embedded", "nats"] {
         redrives_by_hand(broker).await;
@@ -251,6 +254,7 @@ async fn message_moves_need_manual_mode() {
 const MOVES_MAX: u64 = 40;
 
 #[tokio::test]
+#[ignore = "slow: ./dev test full rust"]
 async fn random_message_moves_replay() {
     let (lab, _folder) = open_lab().await;
     let mut moved = 0;
@@ -307,6 +311,7 @@ async fn plays_at_random(played: &mut ManualRun<'_>, name: &str) -> usize {
 }
 
 #[tokio::test]
+#[ignore = "needs NATS: ./dev test more"]
 async fn copy_overtakes_a_held_original_on_nats() {
     let (lab, _folder) = open_at(nats_url()).await;
     let fields = json!({ "lab": "duplicates", "strategy": "none", "workload": { "consumers": 1 } });

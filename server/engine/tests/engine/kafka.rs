@@ -129,6 +129,7 @@ async fn seeking_back_loses_no_event() {
 }
 
 #[tokio::test]
+#[ignore = "needs NATS: ./dev test more"]
 async fn kafka_models_are_refused_on_nats() {
     let (lab, _folder) = open_at(nats_url()).await;
     for strategy in ["idempotent-producer", "offsets-read-on", "offsets-seek-back"] {

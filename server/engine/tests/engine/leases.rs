@@ -24,6 +24,7 @@ fn tokens(entries: &[Entry]) -> Vec<i64> {
 }
 
 #[tokio::test]
+#[ignore = "needs PostgreSQL: ./dev test"]
 async fn timely_holders_get_rising_tokens() {
     let (lab, _folder) = open_lab().await;
     for store in STORES {
@@ -37,6 +38,7 @@ async fn timely_holders_get_rising_tokens() {
 }
 
 #[tokio::test]
+#[ignore = "needs PostgreSQL: ./dev test"]
 async fn fence_rejects_a_late_holder() {
     let (lab, _folder) = open_lab().await;
     for store in STORES {
@@ -58,6 +60,7 @@ async fn fence_rejects_a_late_holder() {
 }
 
 #[tokio::test]
+#[ignore = "needs PostgreSQL: ./dev test"]
 async fn paused_row_lock_holder_breaks_nothing() {
     let (lab, _folder) = open_lab().await;
     for store in STORES {
@@ -70,6 +73,7 @@ async fn paused_row_lock_holder_breaks_nothing() {
 }
 
 #[tokio::test]
+#[ignore = "needs PostgreSQL: ./dev test"]
 async fn live_lease_expires_during_a_pause() {
     let (lab, _folder) = open_lab().await;
     for store in STORES {

@@ -8,6 +8,7 @@ use lab::spec::{Pace, Spec};
 use crate::harness::{open_lab, run, verdict};
 
 #[tokio::test]
+#[ignore = "needs PostgreSQL: ./dev test"]
 async fn each_run_confirms_its_answer_and_facts() {
     let (lab, _folder) = open_lab().await;
     for lesson in &lab.catalog().lessons {

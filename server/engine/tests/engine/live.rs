@@ -10,6 +10,7 @@ use serde_json::json;
 use crate::harness::{STORES, open_lab, run, run_at, sample, seeds, spec, verdict};
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs PostgreSQL: ./dev test"]
 async fn unprotected_buyers_lose_updates() {
     let (lab, _folder) = open_lab().await;
     for store in STORES {
@@ -27,6 +28,7 @@ fn shown_as_lost(entries: &[Entry]) -> u64 {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs PostgreSQL: ./dev test"]
 async fn fixes_hold_in_live_runs() {
     let (lab, _folder) = open_lab().await;
     for store in STORES {
@@ -44,6 +46,7 @@ async fn fixes_hold_in_live_runs() {
 
 /// No scheduler knows when a live run's last message has arrived: the actors must detect it together.
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs PostgreSQL: ./dev test"]
 async fn guarantees_hold_live_and_the_run_ends() {
     let (lab, _folder) = open_lab().await;
     for card in sample(&lab.catalog().strategies, 7) {
@@ -85,6 +88,7 @@ async fn entries_are_numbered_without_gaps() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs PostgreSQL: ./dev test"]
 async fn wait_is_recorded_before_its_result() {
     let (lab, _folder) = open_lab().await;
     let fields =
@@ -102,6 +106,7 @@ async fn wait_is_recorded_before_its_result() {
 
 /// A rebalance gives the partition to a consumer that was idle a moment before, which must not have exited.
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs PostgreSQL: ./dev test"]
 async fn rebalanced_partition_is_read_to_its_end() {
     let (lab, _folder) = open_lab().await;
     for store in STORES {
@@ -119,6 +124,7 @@ async fn rebalanced_partition_is_read_to_its_end() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs PostgreSQL: ./dev test"]
 async fn listening_relay_reconnects_after_a_cut() {
     let (lab, _folder) = open_lab().await;
     let address = "/labs/outbox?strategy=outbox-notify&orders=3&schedule=live&cut-database=warehouse/ship#3&engine.store=postgres";

@@ -43,6 +43,7 @@ fn both_read_first() -> Value {
 }
 
 #[tokio::test]
+#[ignore = "needs PostgreSQL: ./dev test"]
 async fn short_wait_gets_the_lock() {
     let (lab, _folder) = open_lab().await;
     let entries =
@@ -52,6 +53,7 @@ async fn short_wait_gets_the_lock() {
 }
 
 #[tokio::test]
+#[ignore = "needs PostgreSQL: ./dev test"]
 async fn postgres_refuses_a_long_wait() {
     let (lab, _folder) = open_lab().await;
     // Longer than a wait takes to count as settled.
@@ -65,6 +67,7 @@ async fn postgres_refuses_a_long_wait() {
 }
 
 #[tokio::test]
+#[ignore = "needs PostgreSQL: ./dev test"]
 async fn buyer_gives_up_behind_a_paused_holder() {
     let (lab, _folder) = open_lab().await;
     let fields = json!({
@@ -82,6 +85,7 @@ async fn buyer_gives_up_behind_a_paused_holder() {
 }
 
 #[tokio::test]
+#[ignore = "needs PostgreSQL: ./dev test"]
 async fn timeouts_replay_beside_other_faults() {
     let (lab, _folder) = open_lab().await;
     let mut refused = 0;
@@ -97,6 +101,7 @@ async fn timeouts_replay_beside_other_faults() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs PostgreSQL: ./dev test"]
 async fn live_run_uses_the_postgres_clock() {
     let (lab, _folder) = open_lab().await;
     let workload = json!({ "buyers": 4, "quantity": 4, "think_ms": 600, "lock_timeout_ms": 1 });
@@ -105,6 +110,7 @@ async fn live_run_uses_the_postgres_clock() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs PostgreSQL: ./dev test"]
 async fn moving_queue_outlasts_the_timeout() {
     let (lab, _folder) = open_lab().await;
     for kind in ["live", "seeded"] {

@@ -31,6 +31,7 @@ async fn read_during_downtime(store: &str) -> (u64, Vec<Entry>) {
 }
 
 #[tokio::test]
+#[ignore = "needs PostgreSQL: ./dev test"]
 async fn postgres_keeps_the_locks_until_it_notices() {
     let (at_us, entries) = read_during_downtime("postgres").await;
     assert!(at_us >= 2_000_000, "{at_us}");
@@ -48,6 +49,7 @@ async fn sqlite_frees_the_locks_at_once() {
 
 /// No fault of this run cuts connections, so it must not continue without them and be judged as finished.
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs PostgreSQL: ./dev test"]
 async fn terminated_connections_interrupt_the_run() {
     let url = postgres_url();
     let mut admin = PgConnection::connect(&url).await.expect("the test server answers");

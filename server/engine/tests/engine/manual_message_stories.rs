@@ -23,6 +23,7 @@ async fn lost_ack_hits_the_marked_copy() {
 }
 
 #[tokio::test]
+#[ignore = "needs NATS: ./dev test more"]
 async fn acked_copy_prevents_redelivery() {
     let (lab, _folder) = open_at(nats_url()).await;
     for broker in ["embedded", "nats"] {

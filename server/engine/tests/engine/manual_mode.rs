@@ -95,6 +95,7 @@ pub(crate) async fn recorded(lab: &Lab, spec: &Spec, journal: &[Entry]) -> std::
 }
 
 #[tokio::test]
+#[ignore = "needs PostgreSQL: ./dev test"]
 async fn manual_lost_update_replays() {
     let (lab, _folder) = open_lab().await;
     for store in STORES {
@@ -119,6 +120,7 @@ async fn manual_lost_update_replays() {
 }
 
 #[tokio::test]
+#[ignore = "needs PostgreSQL: ./dev test"]
 async fn chosen_sleeper_moves_first() {
     let (lab, _folder) = open_lab().await;
     for store in STORES {
@@ -138,6 +140,7 @@ async fn chosen_sleeper_moves_first() {
 }
 
 #[tokio::test]
+#[ignore = "needs PostgreSQL: ./dev test"]
 async fn blocked_actor_cannot_be_chosen() {
     let (lab, _folder) = open_lab().await;
     let mut reasons = Vec::new();
@@ -169,6 +172,7 @@ async fn blocked_actor_cannot_be_chosen() {
 }
 
 #[tokio::test]
+#[ignore = "needs PostgreSQL: ./dev test"]
 async fn recorded_prefix_runs_before_manual_moves() {
     let (lab, _folder) = open_lab().await;
     let choices = json!(["buyer-1/read#1", "buyer-2/read#1", "buyer-1/write#1"]);
@@ -295,6 +299,7 @@ async fn live_run_pauses_and_speeds_up() {
 }
 
 #[tokio::test]
+#[ignore = "needs PostgreSQL: ./dev test"]
 async fn idle_manual_run_ends_and_paused_run_resumes() {
     let folder = Folder::new();
     let config =
@@ -362,6 +367,7 @@ const MOVES_MAX: u64 = 40;
 
 /// Any actor that may be chosen is, including sleeping ones, by draws that a run's own seed never makes.
 #[tokio::test]
+#[ignore = "slow: ./dev test full rust"]
 async fn random_manual_moves_replay() {
     let (lab, _folder) = open_lab().await;
     let dice = lab::dice::NamedRng::new(1);

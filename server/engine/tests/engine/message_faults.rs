@@ -50,6 +50,7 @@ fn pairs(list: &[(&str, u64)]) -> Vec<(Text, u64)> {
 }
 
 #[tokio::test]
+#[ignore = "needs PostgreSQL: ./dev test"]
 async fn delayed_event_is_overtaken() {
     let (lab, _folder) = open_lab().await;
     for store in STORES {
@@ -67,6 +68,7 @@ async fn delayed_event_is_overtaken() {
 }
 
 #[tokio::test]
+#[ignore = "needs PostgreSQL: ./dev test"]
 async fn duplicate_counts_twice_without_versions() {
     let (lab, _folder) = open_lab().await;
     for store in STORES {

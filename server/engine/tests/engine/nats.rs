@@ -36,6 +36,7 @@ fn canonical_lines(entries: &[Entry]) -> Vec<String> {
 }
 
 #[tokio::test]
+#[ignore = "needs NATS: ./dev test more"]
 async fn counterexamples_break_through_nats() {
     let (lab, _folder) = open_at(nats_url()).await;
     let catalog = lab.catalog();
@@ -59,6 +60,7 @@ async fn counterexamples_break_through_nats() {
 }
 
 #[tokio::test]
+#[ignore = "needs NATS: ./dev test more"]
 async fn nats_journal_matches_the_embedded_one() {
     let (lab, _folder) = open_at(nats_url()).await;
     let catalog = lab.catalog();
@@ -90,6 +92,7 @@ async fn nats_journal_matches_the_embedded_one() {
 }
 
 #[tokio::test]
+#[ignore = "needs NATS: ./dev test more"]
 async fn live_run_redelivers_unacked_messages() {
     let (lab, _folder) = open_at(nats_url()).await;
     let fields = json!({
@@ -102,6 +105,7 @@ async fn live_run_redelivers_unacked_messages() {
 }
 
 #[tokio::test]
+#[ignore = "needs NATS: ./dev test more"]
 async fn batches_go_through_nats_too() {
     let (lab, _folder) = open_at(nats_url()).await;
     let workload =
@@ -112,6 +116,7 @@ async fn batches_go_through_nats_too() {
 }
 
 #[tokio::test]
+#[ignore = "needs NATS: ./dev test more"]
 async fn rebalance_during_a_batch_holds() {
     let (lab, _folder) = open_at(nats_url()).await;
     for seed in sample([2_695, 2_697, 2_699, 2_710], 4) {
@@ -129,6 +134,7 @@ async fn rebalance_during_a_batch_holds() {
 }
 
 #[tokio::test]
+#[ignore = "needs NATS: ./dev test more"]
 async fn only_streams_of_dead_servers_are_removed() {
     let terms = BrokerSettings {
         topology: Topology::Shared,
@@ -206,7 +212,7 @@ impl OwnServer {
     }
 
     fn spawn(port: u16, folder: &Folder, more: &[&str]) -> Child {
-        let program = std::env::var("INTERLEAVE_TEST_NATS_SERVER").expect("the test command names it");
+        let program = test_support::NATS.variable("_SERVER");
         let mut command = Command::new(program);
         command.args(["-a", "127.0.0.1", "-p", &port.to_string(), "-js", "-sd"]).arg(&folder.0).args(more);
         command.stderr(std::process::Stdio::null()).spawn().expect("it starts")
@@ -251,6 +257,7 @@ async fn run_with(own: &mut OwnServer, mut incident: impl FnMut(&mut OwnServer) 
 }
 
 #[tokio::test]
+#[ignore = "slow: ./dev test full rust"]
 async fn lost_nats_interrupts_the_run() {
     let mut own = OwnServer::start().await;
     let entries = run_with(&mut own, OwnServer::stop).await;
@@ -264,6 +271,7 @@ async fn lost_nats_interrupts_the_run() {
 }
 
 #[tokio::test]
+#[ignore = "needs NATS: ./dev test more"]
 async fn run_survives_a_nats_restart() {
     let mut own = OwnServer::start().await;
     let restart = |own: &mut OwnServer| {
@@ -275,6 +283,7 @@ async fn run_survives_a_nats_restart() {
 }
 
 #[tokio::test]
+#[ignore = "needs NATS: ./dev test more"]
 async fn live_run_records_a_nats_outage() {
     let mut own = OwnServer::start().await;
     let (lab, _folder) = open_at(own.url()).await;
@@ -301,6 +310,7 @@ async fn live_run_records_a_nats_outage() {
 }
 
 #[tokio::test]
+#[ignore = "needs NATS: ./dev test more"]
 async fn credentials_come_from_the_url() {
     for (wants, given) in
         [(&["--user", "u", "--pass", "se/cret"][..], "u:se%2Fcret"), (&["--auth", "secret"], "secret")]

@@ -69,16 +69,19 @@ async fn check_scenario(scenario: &str) {
 }
 
 #[tokio::test]
+#[ignore = "slow: ./dev test full rust"]
 async fn every_guarantee_on_orders_survives_an_outage_of_the_database() {
     check_scenario("order-placed").await;
 }
 
 #[tokio::test]
+#[ignore = "slow: ./dev test full rust"]
 async fn every_guarantee_of_the_shop_survives_an_outage_of_the_database() {
     check_scenario("shop").await;
 }
 
 #[tokio::test]
+#[ignore = "needs PostgreSQL: ./dev test"]
 async fn every_guarantee_on_payments_survives_an_outage_of_the_database() {
     check_scenario("payments").await;
 }
@@ -103,6 +106,7 @@ fn with_outage(at_ms: u64, manner: &str) -> Value {
 }
 
 #[tokio::test]
+#[ignore = "needs PostgreSQL: ./dev test"]
 async fn scheduled_outage_is_reproducible() {
     let (lab, _folder) = open_lab().await;
     let strategies = ["outbox-polling", "outbox-notify", "publish-before-commit", "outbox-competing-by-key"];
@@ -138,6 +142,7 @@ async fn scheduled_outage_is_reproducible() {
 }
 
 #[tokio::test]
+#[ignore = "needs PostgreSQL: ./dev test"]
 async fn cut_rolls_back_but_lost_response_does_not() {
     let (lab, _folder) = open_lab().await;
     for (kind, orders_kept) in [("cut-database", 0), ("lost-answer", 1)] {
@@ -163,6 +168,7 @@ async fn cut_rolls_back_but_lost_response_does_not() {
 }
 
 #[tokio::test]
+#[ignore = "slow: ./dev test full rust"]
 async fn live_run_survives_a_cut_and_a_stall() {
     let (lab, _folder) = open_lab().await;
     for manner in ["cut", "stall"] {
@@ -209,6 +215,7 @@ async fn sqlite_outage_is_refused() {
 }
 
 #[tokio::test]
+#[ignore = "needs PostgreSQL: ./dev test"]
 async fn events_are_sent_after_a_broker_cut() {
     let (lab, _folder) = open_lab().await;
     for store in ["sqlite", "postgres"] {
@@ -252,6 +259,7 @@ fn inject(move_id: &str, port: OutageTarget) -> ManualMove {
 }
 
 #[tokio::test]
+#[ignore = "needs PostgreSQL: ./dev test"]
 async fn manual_database_cut_is_recorded() {
     let (lab, _folder) = open_lab().await;
     let id = long_run(&lab, "postgres").await;
@@ -287,6 +295,7 @@ async fn manual_database_cut_is_recorded() {
 }
 
 #[tokio::test]
+#[ignore = "slow: ./dev test more"]
 async fn on_sqlite_only_the_broker_can_be_cut() {
     let (lab, _folder) = open_lab().await;
     let id = long_run(&lab, "sqlite").await;
@@ -308,6 +317,7 @@ async fn on_sqlite_only_the_broker_can_be_cut() {
 }
 
 #[tokio::test]
+#[ignore = "slow: ./dev test more"]
 async fn manual_relay_crash_loses_nothing() {
     let (lab, _folder) = open_lab().await;
     let id = long_run(&lab, "sqlite").await;

@@ -32,6 +32,7 @@ fn published(entries: &[Entry]) -> Vec<&str> {
 }
 
 #[tokio::test]
+#[ignore = "needs PostgreSQL: ./dev test"]
 async fn unreadable_row_blocks_only_its_order() {
     let (lab, _folder) = open_lab().await;
     for store in STORES {
@@ -48,6 +49,7 @@ async fn unreadable_row_blocks_only_its_order() {
 }
 
 #[tokio::test]
+#[ignore = "needs PostgreSQL: ./dev test"]
 async fn repeated_relay_kills_lose_nothing() {
     let (lab, _folder) = open_lab().await;
     for store in STORES {
@@ -66,6 +68,7 @@ async fn repeated_relay_kills_lose_nothing() {
 }
 
 #[tokio::test]
+#[ignore = "needs PostgreSQL: ./dev test"]
 async fn killed_relay_ends_when_others_are_done() {
     let (lab, _folder) = open_lab().await;
     for (store, strategy) in
@@ -80,6 +83,7 @@ async fn killed_relay_ends_when_others_are_done() {
 }
 
 #[tokio::test]
+#[ignore = "needs PostgreSQL: ./dev test"]
 async fn rows_are_marked_together_while_others_write() {
     let (lab, _folder) = open_lab().await;
     for store in STORES {
@@ -93,6 +97,7 @@ async fn rows_are_marked_together_while_others_write() {
 }
 
 #[tokio::test]
+#[ignore = "slow: ./dev test more"]
 async fn version_check_keeps_order_without_inbox() {
     let (lab, _folder) = open_lab().await;
     for seed in seeds(6, 30) {
@@ -109,6 +114,7 @@ async fn version_check_keeps_order_without_inbox() {
 }
 
 #[tokio::test]
+#[ignore = "needs PostgreSQL: ./dev test"]
 async fn commit_wakes_a_listening_relay() {
     let (lab, _folder) = open_lab().await;
     let mut asked = fields("outbox-notify", json!({}));
@@ -121,6 +127,7 @@ async fn commit_wakes_a_listening_relay() {
 }
 
 #[tokio::test]
+#[ignore = "needs PostgreSQL: ./dev test"]
 async fn poll_covers_a_missed_notification() {
     let (lab, _folder) = open_lab().await;
     // The whole order is placed before the relay listens at all.
@@ -176,6 +183,7 @@ fn at(entries: &[Entry], is_it: impl Fn(&Event) -> bool) -> u64 {
 }
 
 #[tokio::test]
+#[ignore = "needs PostgreSQL: ./dev test"]
 async fn crash_before_batch_mark_resends_all() {
     let (lab, _folder) = open_lab().await;
     for store in STORES {
@@ -229,6 +237,7 @@ async fn outbox_lane_drops_a_row_when_marked() {
 }
 
 #[tokio::test]
+#[ignore = "needs PostgreSQL: ./dev test"]
 async fn deleting_sent_rows_is_safe_with_unique_ids() {
     let (lab, _folder) = open_lab().await;
     for store in STORES {
@@ -245,6 +254,7 @@ async fn deleting_sent_rows_is_safe_with_unique_ids() {
 }
 
 #[tokio::test]
+#[ignore = "needs PostgreSQL: ./dev test"]
 async fn crash_loop_is_recorded_and_stopped() {
     let (lab, _folder) = open_lab().await;
     for strategy in ["outbox-cdc", "outbox-competing", "outbox-last-id", "outbox-polling&mark_together=1"] {
@@ -258,6 +268,7 @@ async fn crash_loop_is_recorded_and_stopped() {
 }
 
 #[tokio::test]
+#[ignore = "needs PostgreSQL: ./dev test"]
 async fn batch_knobs_are_offered_only_if_used() {
     let (lab, _folder) = open_lab().await;
     let steps = |entries: &[Entry]| entries.iter().map(|entry| entry.step.clone()).collect::<Vec<_>>();

@@ -33,6 +33,7 @@ fn has_two_holders(entries: &[Entry]) -> bool {
 }
 
 #[tokio::test]
+#[ignore = "needs PostgreSQL: ./dev test"]
 async fn owner_check_fixes_a_late_release() {
     let (lab, _folder) = open_lab().await;
     let catalog = lab.catalog();

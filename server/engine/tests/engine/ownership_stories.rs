@@ -127,6 +127,7 @@ async fn fault_before_read_moves_before_the_fence() {
 }
 
 #[tokio::test]
+#[ignore = "needs PostgreSQL: ./dev test"]
 async fn fix_without_a_commit_gets_a_crash() {
     let mut stories = Transcript::full().await;
     let address = "duplicates?strategy=inbox&effect=provider-call&engine.store=postgres&schedule=seeded";

@@ -163,6 +163,7 @@ async fn named_value_is_read_by_name_or_number() {
 }
 
 #[tokio::test]
+#[ignore = "needs PostgreSQL: ./dev test"]
 async fn snapshot_inbox_charges_once() {
     let (lab, _folder) = open_lab().await;
     let mut refused = 0;
@@ -197,6 +198,7 @@ async fn rollback_undoes_the_inbox_not_the_call() {
 }
 
 #[tokio::test]
+#[ignore = "needs PostgreSQL: ./dev test"]
 async fn second_insert_waits_for_the_unique_key() {
     let both =
         ["receive", "begin", "remember"].map(|step| format!("consumer-1/{step}#1,consumer-2/{step}#1"));

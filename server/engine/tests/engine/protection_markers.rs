@@ -40,6 +40,7 @@ async fn only_the_fix_is_marked_as_protection() {
 }
 
 #[tokio::test]
+#[ignore = "needs PostgreSQL: ./dev test"]
 async fn lucky_wait_is_not_marked_as_protection() {
     let (lab, _folder) = open_lab().await;
     let choices =

@@ -161,6 +161,7 @@ async fn fenced_lock_survives_partitions() {
 }
 
 #[tokio::test]
+#[ignore = "slow: ./dev test more"]
 async fn same_seed_gives_the_same_journal() {
     let (lab, _folder) = open_lab().await;
     let cuts = at("cut-node", &["buyer-1/write#1", "buyer-2/acquire#2", "buyer-3/write#1"]);
@@ -207,6 +208,7 @@ async fn node_cut_is_refused_without_raft() {
 }
 
 #[tokio::test]
+#[ignore = "slow: ./dev test more"]
 async fn live_run_survives_a_manual_node_cut() {
     let (lab, _folder) = open_lab().await;
     let fields = json!({

@@ -65,6 +65,7 @@ async fn decisive_expired_lease_is_cited() {
 }
 
 #[tokio::test]
+#[ignore = "needs PostgreSQL: ./dev test"]
 async fn lock_outside_a_transaction_is_explained() {
     let mut stories = Transcript::new().await;
     let (_, story) = stories.at("concurrency?strategy=your-own&reading=1&seed=1&engine.store=postgres").await;
@@ -100,6 +101,7 @@ async fn order_in_two_partitions_is_explained() {
 }
 
 #[tokio::test]
+#[ignore = "needs PostgreSQL: ./dev test"]
 async fn harmless_outage_is_not_blamed() {
     let mut stories = Transcript::new().await;
     let stall = "database_ms=20&database_at_ms=100&database_manner=1&engine.store=postgres";
@@ -140,6 +142,7 @@ async fn idle_consumer_is_not_blamed_on_its_join() {
 }
 
 #[tokio::test]
+#[ignore = "needs PostgreSQL: ./dev test"]
 async fn last_committer_is_the_late_writer() {
     let mut stories = Transcript::new().await;
     let faults = "handed_on=2&changes=2&consumers=2&lost_confirms=50&seed=3&engine.store=postgres";
@@ -175,6 +178,7 @@ async fn idempotent_charge_counts_as_protection() {
 }
 
 #[tokio::test]
+#[ignore = "needs PostgreSQL: ./dev test"]
 async fn unconfirmed_commit_keeps_its_place() {
     let mut stories = Transcript::new().await;
     let faults = "handed_on=2&changes=2&consumers=2&lost_confirms=50&seed=3&lost-answer=consumer-1/commit#3";
@@ -202,6 +206,7 @@ async fn dirty_read_is_no_protection() {
 }
 
 #[tokio::test]
+#[ignore = "needs PostgreSQL: ./dev test"]
 async fn unconfirmed_event_can_be_overtaken() {
     let mut stories = Transcript::new().await;
     let faults =
@@ -276,6 +281,7 @@ async fn hop_and_early_event_causes_are_named() {
 }
 
 #[tokio::test]
+#[ignore = "needs PostgreSQL: ./dev test"]
 async fn relay_lifetime_restarts_during_an_outage() {
     let (lab, _folder) = open_lab().await;
     let address = "/labs/outbox?strategy=outbox-polling&engine.store=postgres&schedule=seeded";
@@ -285,6 +291,7 @@ async fn relay_lifetime_restarts_during_an_outage() {
 }
 
 #[tokio::test]
+#[ignore = "needs PostgreSQL: ./dev test"]
 async fn lost_update_suggests_the_weakest_safe_level() {
     let mut stories = Transcript::new().await;
     let (holds, story) = stories
@@ -400,6 +407,7 @@ async fn early_ack_loss_and_its_fix_are_explained() {
 }
 
 #[tokio::test]
+#[ignore = "needs PostgreSQL: ./dev test"]
 async fn fix_keeps_faults_that_do_not_affect_it() {
     let mut stories = Transcript::new().await;
     let (_, story) = stories.at("concurrency?strategy=relative-update&buyers=3&pauses=30&seed=90").await;

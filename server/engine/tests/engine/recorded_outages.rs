@@ -33,6 +33,7 @@ async fn recorded_outage_also_tests_the_fix() {
 }
 
 #[tokio::test]
+#[ignore = "needs PostgreSQL: ./dev test"]
 async fn any_recorded_outage_ends_and_replays() {
     let (lab, _folder) = open_lab().await;
     let lists = [
@@ -70,6 +71,7 @@ async fn lost_event_blames_what_ended_the_retries() {
 }
 
 #[tokio::test]
+#[ignore = "needs PostgreSQL: ./dev test"]
 async fn rollback_after_a_cut_is_a_protection() {
     let mut stories = Transcript::new().await;
     let address = "outbox?strategy=outbox-polling&engine.store=postgres&cut-database=service-1/outbox#1";
@@ -89,6 +91,7 @@ async fn outbox_is_credited_before_the_inbox() {
 }
 
 #[tokio::test]
+#[ignore = "needs PostgreSQL: ./dev test"]
 async fn harmful_outage_of_two_is_cited() {
     let mut stories = Transcript::new().await;
     let cuts = "cut-database=consumer-1/remember#1,consumer-1/charge#2";

@@ -7,6 +7,7 @@ use crate::harness::{STORES, open_lab, run, run_at, seeds, verdict};
 use crate::stories::{check, counterexample, spec_at, wording};
 
 #[tokio::test]
+#[ignore = "needs PostgreSQL: ./dev test"]
 async fn lock_fixes_a_stale_fetch() {
     let (lab, _folder) = open_lab().await;
     let catalog = lab.catalog();
@@ -56,6 +57,7 @@ async fn event_is_lost_only_if_never_fetched() {
 }
 
 #[tokio::test]
+#[ignore = "needs PostgreSQL: ./dev test"]
 async fn the_lock_keeps_the_view_correct_in_live_runs() {
     let (lab, _folder) = open_lab().await;
     for (store, seed) in STORES.into_iter().flat_map(|store| seeds(1, 10).map(move |seed| (store, seed))) {

@@ -30,6 +30,7 @@ async fn unreachable_postgres_hides_the_password() {
 }
 
 #[tokio::test]
+#[ignore = "needs PostgreSQL: ./dev test"]
 async fn database_with_foreign_tables_is_refused() {
     let url = postgres_url();
     let mut connection = PgConnection::connect(&url).await.expect("the test server answers");

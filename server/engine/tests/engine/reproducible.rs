@@ -28,6 +28,7 @@ async fn unprotected_repeats_on_sqlite() {
 }
 
 #[tokio::test]
+#[ignore = "needs PostgreSQL: ./dev test"]
 async fn unprotected_repeats_on_postgres() {
     check_same("unprotected", "postgres").await;
 }
@@ -38,6 +39,7 @@ async fn optimistic_repeats_on_sqlite() {
 }
 
 #[tokio::test]
+#[ignore = "needs PostgreSQL: ./dev test"]
 async fn optimistic_repeats_on_postgres() {
     check_same("optimistic", "postgres").await;
 }
@@ -48,6 +50,7 @@ async fn row_lock_repeats_on_sqlite() {
 }
 
 #[tokio::test]
+#[ignore = "needs PostgreSQL: ./dev test"]
 async fn row_lock_repeats_on_postgres() {
     check_same("row-lock", "postgres").await;
 }
@@ -58,6 +61,7 @@ async fn transaction_only_repeats_on_sqlite() {
 }
 
 #[tokio::test]
+#[ignore = "needs PostgreSQL: ./dev test"]
 async fn transaction_only_repeats_on_postgres() {
     check_same("transaction-only", "postgres").await;
 }
@@ -65,6 +69,7 @@ async fn transaction_only_repeats_on_postgres() {
 /// An unprotected writer and the buyers may wait for one row in different ways, and the database must not choose among
 /// them.
 #[tokio::test]
+#[ignore = "needs PostgreSQL: ./dev test"]
 async fn run_with_an_unprotected_writer_repeats() {
     let (lab, _folder) = open_lab().await;
     let sells = |card: &&StrategyCard| card.scenarios.iter().any(|scenario| scenario == "stock");
@@ -89,6 +94,7 @@ async fn run_with_an_unprotected_writer_repeats() {
 
 /// Crashes, lost acknowledgements, late messages and outages are all drawn from the seed, so they repeat.
 #[tokio::test]
+#[ignore = "slow: ./dev test full rust"]
 async fn runs_with_faults_repeat_and_replay() {
     let (lab, _folder) = open_lab().await;
     let catalog = lab.catalog();
@@ -121,6 +127,7 @@ fn assert_same(first: &[Entry], again: &[Entry], place: &str) {
 }
 
 #[tokio::test]
+#[ignore = "needs PostgreSQL: ./dev test"]
 async fn recorded_schedule_replays_a_seeded_run() {
     let (lab, _folder) = open_lab().await;
     for store in STORES {
@@ -194,6 +201,7 @@ async fn unused_choices_are_recorded() {
 }
 
 #[tokio::test]
+#[ignore = "needs PostgreSQL: ./dev test"]
 async fn the_verdict_follows_from_the_journal_alone() {
     let (lab, _folder) = open_lab().await;
     for store in STORES {
@@ -205,6 +213,7 @@ async fn the_verdict_follows_from_the_journal_alone() {
 }
 
 #[tokio::test]
+#[ignore = "needs PostgreSQL: ./dev test"]
 async fn second_waiter_queues_behind_the_first() {
     let (lab, _folder) = open_lab().await;
     // On SQLite the lock comes with `begin immediate`, on PostgreSQL with the locking read.

@@ -55,6 +55,7 @@ fn combinations() -> impl Iterator<Item = [u64; 5]> {
 }
 
 #[tokio::test]
+#[ignore = "slow: ./dev test full rust"]
 async fn only_unprotected_stages_break() {
     let (lab, _folder) = open_lab().await;
     let mut specs = Vec::new();
@@ -95,6 +96,7 @@ async fn only_unprotected_stages_break() {
 }
 
 #[tokio::test]
+#[ignore = "needs PostgreSQL: ./dev test"]
 async fn every_stage_survives_the_classic_faults() {
     let (lab, _folder) = open_lab().await;
     let catalog = lab.catalog();
@@ -122,6 +124,7 @@ async fn every_stage_survives_the_classic_faults() {
 }
 
 #[tokio::test]
+#[ignore = "needs PostgreSQL: ./dev test"]
 async fn retried_request_gets_the_stored_response() {
     let (lab, _folder) = open_lab().await;
     for store in STORES {
@@ -219,6 +222,7 @@ async fn story_follows_the_chosen_stages() {
 }
 
 #[tokio::test]
+#[ignore = "needs PostgreSQL: ./dev test"]
 async fn every_stage_survives_targeted_faults() {
     let (lab, _folder) = open_lab().await;
     for store in STORES {

@@ -29,6 +29,7 @@ fn sold(entries: &[Entry]) -> Vec<Text> {
 }
 
 #[tokio::test]
+#[ignore = "needs PostgreSQL: ./dev test"]
 async fn single_writer_holds_without_rebalances() {
     let (lab, _folder) = open_lab().await;
     for store in STORES {
@@ -44,6 +45,7 @@ async fn single_writer_holds_without_rebalances() {
 }
 
 #[tokio::test]
+#[ignore = "needs PostgreSQL: ./dev test"]
 async fn redelivery_sells_twice_without_an_inbox() {
     let (lab, _folder) = open_lab().await;
     let crash = || json!([{ "kind": "crash", "at": "consumer-1/ack#1" }]);
@@ -63,6 +65,7 @@ async fn redelivery_sells_twice_without_an_inbox() {
 }
 
 #[tokio::test]
+#[ignore = "needs PostgreSQL: ./dev test"]
 async fn paused_owner_is_fenced_by_generation() {
     let (lab, _folder) = open_lab().await;
     let before = &["consumer-1/begin#1"][..];
@@ -100,6 +103,7 @@ async fn paused_owner_is_fenced_by_generation() {
 }
 
 #[tokio::test]
+#[ignore = "needs PostgreSQL: ./dev test"]
 async fn crashed_buyer_sends_its_command_again() {
     let (lab, _folder) = open_lab().await;
     for store in STORES {
@@ -112,6 +116,7 @@ async fn crashed_buyer_sends_its_command_again() {
 }
 
 #[tokio::test]
+#[ignore = "needs PostgreSQL: ./dev test"]
 async fn live_run_answers_every_buyer() {
     let (lab, _folder) = open_lab().await;
     for store in STORES {
@@ -125,6 +130,7 @@ async fn live_run_answers_every_buyer() {
 }
 
 #[tokio::test]
+#[ignore = "needs PostgreSQL: ./dev test"]
 async fn buyer_that_crashes_before_writing_restarts() {
     let (lab, _folder) = open_lab().await;
     for store in STORES {

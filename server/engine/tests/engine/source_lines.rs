@@ -7,6 +7,7 @@ use serde_json::json;
 use crate::harness::{open_lab, run, spec};
 
 #[tokio::test]
+#[ignore = "needs PostgreSQL: ./dev test"]
 async fn every_cited_line_calls_the_bench() {
     let (lab, _folder) = open_lab().await;
     let catalog = lab.catalog();
@@ -26,6 +27,7 @@ async fn every_cited_line_calls_the_bench() {
 }
 
 #[tokio::test]
+#[ignore = "needs PostgreSQL: ./dev test"]
 async fn wait_cites_its_read_and_response_no_line() {
     let (lab, _folder) = open_lab().await;
     let choices = ["buyer-1/read#1", "buyer-2/read#1", "buyer-1/write#1", "buyer-1/commit#1"];

@@ -62,6 +62,7 @@ async fn ask(session: &mut Box<dyn Session>, statement: Statement) -> StatementR
 }
 
 #[tokio::test]
+#[ignore = "needs PostgreSQL: ./dev test"]
 async fn write_reports_the_replaced_operation() {
     for store in STORES {
         let folder = Folder::new();
@@ -77,6 +78,7 @@ async fn write_reports_the_replaced_operation() {
 }
 
 #[tokio::test]
+#[ignore = "needs PostgreSQL: ./dev test"]
 async fn stale_write_returns_the_current_row() {
     for store in STORES {
         let folder = Folder::new();
@@ -92,6 +94,7 @@ async fn stale_write_returns_the_current_row() {
 }
 
 #[tokio::test]
+#[ignore = "needs PostgreSQL: ./dev test"]
 async fn guarded_take_never_oversells() {
     for store in STORES {
         let folder = Folder::new();
@@ -107,6 +110,7 @@ async fn guarded_take_never_oversells() {
 }
 
 #[tokio::test]
+#[ignore = "needs PostgreSQL: ./dev test"]
 async fn rollback_removes_write_and_sale() {
     for store in STORES {
         let folder = Folder::new();
@@ -123,6 +127,7 @@ async fn rollback_removes_write_and_sale() {
 }
 
 #[tokio::test]
+#[ignore = "needs PostgreSQL: ./dev test"]
 async fn operation_cannot_be_sold_twice() {
     for store in STORES {
         let folder = Folder::new();
@@ -139,6 +144,7 @@ async fn operation_cannot_be_sold_twice() {
 }
 
 #[tokio::test]
+#[ignore = "needs PostgreSQL: ./dev test"]
 async fn default_level_loses_update_only_on_postgres() {
     for store in STORES {
         let folder = Folder::new();
@@ -186,6 +192,7 @@ async fn sqlite_reports_a_busy_lock_at_once() {
 }
 
 #[tokio::test]
+#[ignore = "needs PostgreSQL: ./dev test"]
 async fn postgres_watch_reports_lock_waits() {
     let folder = Folder::new();
     let ground = ground("postgres", &folder).await;
@@ -217,6 +224,7 @@ fn note(key: &str, state: &str, rank: i64, when_there: OnExisting) -> Statement 
 }
 
 #[tokio::test]
+#[ignore = "needs PostgreSQL: ./dev test"]
 async fn put_follows_its_conflict_action() {
     for store in STORES {
         let folder = Folder::new();
@@ -245,6 +253,7 @@ async fn put_follows_its_conflict_action() {
 }
 
 #[tokio::test]
+#[ignore = "needs PostgreSQL: ./dev test"]
 async fn pending_records_come_in_number_order() {
     for store in STORES {
         let folder = Folder::new();
@@ -278,6 +287,7 @@ async fn pending_records_come_in_number_order() {
 }
 
 #[tokio::test]
+#[ignore = "needs PostgreSQL: ./dev test"]
 async fn broken_connection_rolls_back_and_unlocks() {
     for store in STORES {
         let folder = Folder::new();

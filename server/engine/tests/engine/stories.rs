@@ -134,6 +134,7 @@ pub fn spec_at(address: &str, catalog: &Catalog) -> Option<Spec> {
 }
 
 #[tokio::test]
+#[ignore = "needs PostgreSQL: ./dev test"]
 async fn lone_buyer_is_reported_as_untested() {
     let (lab, _folder) = open_lab().await;
     let catalog = lab.catalog();
@@ -165,6 +166,7 @@ async fn lone_buyer_is_reported_as_untested() {
 }
 
 #[tokio::test]
+#[ignore = "slow: ./dev test full rust"]
 async fn stories_of_faulty_runs_match_their_entries() {
     let (lab, _folder) = open_lab().await;
     let catalog = lab.catalog();

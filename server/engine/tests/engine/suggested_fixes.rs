@@ -69,6 +69,7 @@ async fn suggested_fixes_hold_on_sqlite() {
 }
 
 #[tokio::test]
+#[ignore = "needs PostgreSQL: ./dev test"]
 async fn suggested_fixes_hold_on_postgres() {
     check("postgres").await;
 }

@@ -8,6 +8,7 @@ use serde_json::json;
 use crate::harness::{STORES, open_lab, run, seeds, spec};
 
 #[tokio::test]
+#[ignore = "needs PostgreSQL: ./dev test"]
 async fn folded_tables_match_the_final_read() {
     let (lab, _folder) = open_lab().await;
     let catalog = lab.catalog();

@@ -13,6 +13,7 @@ use crate::stories::{check, counterexample, spec_at, wording};
 const STRATEGY: &str = "outbox-transaction-id";
 
 #[tokio::test]
+#[ignore = "needs PostgreSQL: ./dev test"]
 async fn fixes_a_row_that_the_last_id_skips() {
     let (lab, _folder) = open_lab().await;
     let catalog = lab.catalog();
@@ -27,6 +28,7 @@ async fn fixes_a_row_that_the_last_id_skips() {
 }
 
 #[tokio::test]
+#[ignore = "needs PostgreSQL: ./dev test"]
 async fn swapped_events_are_explained_by_their_transaction_ids() {
     let (lab, _folder) = open_lab().await;
     let catalog = lab.catalog();
@@ -35,6 +37,7 @@ async fn swapped_events_are_explained_by_their_transaction_ids() {
 }
 
 #[tokio::test]
+#[ignore = "needs PostgreSQL: ./dev test"]
 async fn outside_transaction_only_delays_the_run() {
     /// Far longer than the run takes alone.
     const OPEN_FOR: Duration = Duration::from_secs(2);
@@ -51,6 +54,7 @@ async fn outside_transaction_only_delays_the_run() {
 }
 
 #[tokio::test]
+#[ignore = "needs PostgreSQL: ./dev test"]
 async fn no_row_is_skipped_in_live_runs() {
     let (lab, _folder) = open_lab().await;
     for seed in seeds(1, 10) {

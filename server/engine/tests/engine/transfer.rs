@@ -30,6 +30,7 @@ fn deadlocks(entries: &[Entry]) -> Vec<&str> {
 }
 
 #[tokio::test]
+#[ignore = "needs PostgreSQL: ./dev test"]
 async fn deadlock_victim_is_always_the_closer() {
     let (lab, _folder) = open_lab().await;
     for closer in ["teller-1", "teller-2"] {
@@ -45,6 +46,7 @@ async fn deadlock_victim_is_always_the_closer() {
 }
 
 #[tokio::test]
+#[ignore = "needs PostgreSQL: ./dev test"]
 async fn key_order_and_sqlite_avoid_deadlocks() {
     let (lab, _folder) = open_lab().await;
     for (strategy, store) in [
@@ -62,6 +64,7 @@ async fn key_order_and_sqlite_avoid_deadlocks() {
 /// With several tellers, some are queued at their yield point, where the database cannot see that they complete a
 /// deadlock.
 #[tokio::test]
+#[ignore = "needs PostgreSQL: ./dev test"]
 async fn deadlock_with_queued_actors_is_resolved() {
     let (lab, _folder) = open_lab().await;
     let mut broken = 0;
@@ -83,6 +86,7 @@ async fn deadlock_with_queued_actors_is_resolved() {
 }
 
 #[tokio::test]
+#[ignore = "needs PostgreSQL: ./dev test"]
 async fn live_crossing_transfers_end_and_hold() {
     let (lab, _folder) = open_lab().await;
     for store in STORES {
@@ -99,6 +103,7 @@ async fn live_crossing_transfers_end_and_hold() {
 }
 
 #[tokio::test]
+#[ignore = "needs PostgreSQL: ./dev test"]
 async fn unprotected_writer_breaks_every_strategy() {
     let (lab, _folder) = open_lab().await;
     let catalog = lab.catalog();
@@ -126,6 +131,7 @@ async fn unprotected_writer_breaks_every_strategy() {
 }
 
 #[tokio::test]
+#[ignore = "needs PostgreSQL: ./dev test"]
 async fn transfer_sql_uses_the_account_tables() {
     let (lab, _folder) = open_lab().await;
     for store in STORES {

@@ -118,6 +118,7 @@ async fn key_found(session: &mut Box<dyn Session>, locking: Locking) -> Option<T
 }
 
 #[tokio::test]
+#[ignore = "needs PostgreSQL: ./dev test"]
 async fn postgres_skips_locked_units() {
     let folder = Folder::new();
     let ground = postgres(&folder, 2).await;
@@ -156,6 +157,7 @@ async fn sqlite_finds_a_unit_and_has_no_locks_to_skip() {
 }
 
 #[tokio::test]
+#[ignore = "needs PostgreSQL: ./dev test"]
 async fn two_units_are_two_rows_and_two_sales() {
     let folder = Folder::new();
     let ground = postgres(&folder, 3).await;
@@ -169,6 +171,7 @@ async fn two_units_are_two_rows_and_two_sales() {
 }
 
 #[tokio::test]
+#[ignore = "needs PostgreSQL: ./dev test"]
 async fn short_buyer_unlocks_and_waits() {
     let folder = Folder::new();
     let ground = postgres(&folder, 2).await;
@@ -192,6 +195,7 @@ async fn short_buyer_unlocks_and_waits() {
 }
 
 #[tokio::test]
+#[ignore = "needs PostgreSQL: ./dev test"]
 async fn unit_holder_continues_despite_a_waiter() {
     let (lab, _folder) = open_lab().await;
     let choices =
@@ -210,6 +214,7 @@ async fn unit_holder_continues_despite_a_waiter() {
 }
 
 #[tokio::test]
+#[ignore = "needs PostgreSQL: ./dev test"]
 async fn buyer_waits_for_each_holder_in_turn() {
     let (lab, _folder) = open_lab().await;
     let takes = |buyer: u8| [format!("buyer-{buyer}/begin#1"), format!("buyer-{buyer}/read#1")];

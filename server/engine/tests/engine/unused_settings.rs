@@ -36,6 +36,7 @@ fn is_on_sqlite(card: &StrategyCard) -> bool {
 }
 
 #[tokio::test]
+#[ignore = "slow: ./dev test full rust"]
 async fn unused_knob_changes_no_journal() {
     let (lab, _folder) = open_lab().await;
     let catalog = lab.catalog();

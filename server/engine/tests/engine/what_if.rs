@@ -25,6 +25,7 @@ fn has_struck(hardship: &InjectedFault, entries: &[Entry]) -> bool {
 }
 
 #[tokio::test]
+#[ignore = "needs PostgreSQL: ./dev test"]
 async fn offered_faults_occur_at_their_entry() {
     let (lab, _folder) = open_lab().await;
     let catalog = lab.catalog();

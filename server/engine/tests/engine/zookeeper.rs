@@ -19,8 +19,7 @@ const LONG_LEASE: Duration = Duration::from_secs(4);
 
 /// Returns the address of the ZooKeeper that the test command started.
 fn cluster() -> String {
-    std::env::var("INTERLEAVE_TEST_ZOOKEEPER")
-        .expect("INTERLEAVE_TEST_ZOOKEEPER names no ZooKeeper; run ./dev test rust, which starts one")
+    test_support::ZOOKEEPER.url()
 }
 
 async fn open_lab() -> (Lab, Folder) {
@@ -66,23 +65,27 @@ async fn place(name: &str, lease: Duration) -> ZooKeeperRun {
 }
 
 #[tokio::test]
+#[ignore = "needs ZooKeeper: ./dev test more"]
 async fn locks_are_granted_in_request_order() {
     let place = place("contract-order", LONG_LEASE).await;
     lock_contract::check_grant_order_and_tokens(&place).await;
 }
 
 #[tokio::test]
+#[ignore = "needs ZooKeeper: ./dev test more"]
 async fn paused_client_loses_its_session() {
     let place = place("contract-expiry", lock_contract::LEASE).await;
     lock_contract::check_pause_loses_the_lock(&place).await;
 }
 
 #[tokio::test]
+#[ignore = "needs ZooKeeper: ./dev test more"]
 async fn client_that_leaves_the_queue_is_skipped() {
     lock_contract::check_departed_waiter_is_skipped(&place("contract-line", LONG_LEASE).await).await;
 }
 
 #[tokio::test]
+#[ignore = "needs ZooKeeper: ./dev test more"]
 async fn expired_holder_corrupts_the_row() {
     let (lab, _folder) = open_lab().await;
     let spec = zookeeper_spec(&lab, "distributed-lock", json!({ "hardships": pause_at("buyer-1/write#1") }));
@@ -93,6 +96,7 @@ async fn expired_holder_corrupts_the_row() {
 }
 
 #[tokio::test]
+#[ignore = "needs ZooKeeper: ./dev test more"]
 async fn fence_on_the_write_comes_too_late() {
     let (lab, _folder) = open_lab().await;
     let both = json!([
@@ -105,6 +109,7 @@ async fn fence_on_the_write_comes_too_late() {
 }
 
 #[tokio::test]
+#[ignore = "needs ZooKeeper: ./dev test more"]
 async fn fence_before_the_read_stops_a_stale_write() {
     let (lab, _folder) = open_lab().await;
     let spec =
@@ -119,6 +124,7 @@ async fn fence_before_the_read_stops_a_stale_write() {
 }
 
 #[tokio::test]
+#[ignore = "needs ZooKeeper: ./dev test more"]
 async fn fenced_lock_survives_session_expiry() {
     let (lab, _folder) = open_lab().await;
     for seed in seeds(2, 10) {

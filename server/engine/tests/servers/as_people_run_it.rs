@@ -21,6 +21,7 @@ async fn assert_works(system: &System) {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs PostgreSQL: ./dev test"]
 async fn every_trigger_works() {
     let mut profile = Profile::start().await;
     let system = profile.try_system().await.expect("a system");
@@ -74,6 +75,7 @@ fn faults() -> Vec<(Value, &'static str, &'static str, &'static str)> {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs PostgreSQL: ./dev test"]
 async fn every_kind_of_fault_works() {
     let mut profile = Profile::start().await;
     let kinds: BTreeSet<_> = faults().into_iter().map(|(_, kind, ..)| kind).collect();
@@ -92,6 +94,7 @@ async fn every_kind_of_fault_works() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "slow: ./dev test full rust"]
 async fn five_systems_and_a_run_fit() {
     let mut profile = Profile::start().await;
     assert_eq!(Database::reach(&profile.url).await.expect("the database").systems_max(), 5);
@@ -121,6 +124,7 @@ async fn five_systems_and_a_run_fit() {
 /// Cuts a system off, loses its lock, and lets a second process sweep. The fast tier loses only the lock's connection,
 /// and the full tier also restarts the server.
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs PostgreSQL: ./dev test"]
 async fn a_system_outlasts_losing_its_lock() {
     let mut profile = Profile::start().await;
     let system = profile.try_system().await.expect("a system");

@@ -17,8 +17,9 @@ const STALE_OUTBOX: &str = "set plan_cache_mode to force_generic_plan; \
     insert into outbox (id, key) select 'b' || n, 'k' || n from generate_series(1, 28) n";
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs PostgreSQL: ./dev test"]
 async fn a_claim_of_four_rows_takes_four() {
-    let url = std::env::var("INTERLEAVE_TEST_POSTGRES").expect("./dev test rust starts a PostgreSQL");
+    let url = test_support::POSTGRES.url();
     let (lab, _folder) = open(&url).await.expect("the lab opens");
     let fields = json!({
         "lab": "outbox", "strategy": "outbox-competing-leases", "engine": { "store": "postgres" },

@@ -30,6 +30,7 @@ fn start_with(configuration: &str) -> (Server, TempDir) {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs NATS: ./dev test more"]
 async fn tls_is_verified_and_diagnosed() {
     let (ours, other) = (certificates(), certificates());
     let server = Server::start("nats", &[("NATS_TLS", &path(&ours, ""))]);
@@ -50,6 +51,7 @@ async fn tls_is_verified_and_diagnosed() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs NATS: ./dev test more"]
 async fn a_server_list_skips_a_stopped_server() {
     let (server, stopped) = (Server::start("nats", &[]), Server::start("nats", &[]));
     let first = stopped.url.clone();
@@ -83,6 +85,7 @@ fn as_user(server: &Server, user: &str) -> String {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs NATS: ./dev test more"]
 async fn documented_permissions_suffice() {
     let (server, _configuration) = start_with_users();
     let (lab, _folder) = open(&as_user(&server, "documented")).await.expect("the lab opens");
@@ -96,6 +99,7 @@ async fn documented_permissions_suffice() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs NATS: ./dev test more"]
 async fn a_stream_without_liveness_is_never_swept() {
     let (server, _configuration) = start_with_users();
     let first = Nats::reach(&as_user(&server, "deaf")).await.expect("it connects");
@@ -109,6 +113,7 @@ async fn a_stream_without_liveness_is_never_swept() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs NATS: ./dev test more"]
 async fn runs_fit_a_short_duplicate_window() {
     for (limit, strategy) in [("30s", "inbox"), ("15m", "broker-window")] {
         let (server, _configuration) =
@@ -119,6 +124,7 @@ async fn runs_fit_a_short_duplicate_window() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs NATS: ./dev test more"]
 async fn only_a_dead_process_loses_its_stream() {
     let server = Server::start("nats", &[]);
     let observer = async_nats::jetstream::new(async_nats::connect(&server.url).await.expect("a connection"));

@@ -37,6 +37,7 @@ async fn is_encrypted(url: &str) -> bool {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs PostgreSQL: ./dev test"]
 async fn tls_is_verified_and_diagnosed() {
     let (ours, other) = (certificates(), certificates());
     let server = Server::start("postgres", &[("PG_TLS", &path(&ours, ""))]);
@@ -61,6 +62,7 @@ async fn tls_is_verified_and_diagnosed() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs PostgreSQL: ./dev test"]
 async fn the_addresses_of_psql_work() {
     let sockets = folder();
     let permissions = std::os::unix::fs::PermissionsExt::from_mode(0o777);
@@ -111,6 +113,7 @@ async fn interrupted_by<T>(server: &Server, schedule: &str, incident: impl Futur
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs PostgreSQL: ./dev test"]
 async fn a_lost_connection_names_postgresql() {
     let server = Server::start("postgres", &[]);
     let mut admin = connect(&server.url).await;
@@ -141,6 +144,7 @@ impl Drop for Frozen {
 
 /// The fast tier freezes nothing, because the run takes 25 s to end; it checks that the watchdog spares a slow run.
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs PostgreSQL: ./dev test"]
 async fn only_a_frozen_server_ends_a_run() {
     let server = Server::start("postgres", &[]);
     let (lab, _folder) = open(&server.url).await.expect("the lab opens");

@@ -12,7 +12,7 @@ const SYSTEM_MARK: &str = "Interleave''s mark: the tables of one dashboard syste
 
 /// Creates a database on the shared server, where no other test sweeps. It goes with the cluster.
 async fn own_database() -> (Database, PgConnection) {
-    let shared = std::env::var("INTERLEAVE_TEST_POSTGRES").expect("./dev test rust starts a PostgreSQL");
+    let shared = test_support::POSTGRES.url();
     let name = format!("sweep_{}", uuid::Uuid::now_v7().simple());
     execute(&mut connect(&shared).await, &format!("create database {name} template template0")).await;
     let url = format!("{}/{name}", shared.rsplit_once('/').expect("a database").0);
@@ -28,6 +28,7 @@ async fn leave_behind(admin: &mut PgConnection, schema: &str, mark: &str) {
 }
 
 #[tokio::test]
+#[ignore = "needs PostgreSQL: ./dev test"]
 async fn an_open_run_is_safe_without_its_lock() {
     let (database, mut admin) = own_database().await;
     let id = uuid::Uuid::now_v7().simple().to_string();
@@ -47,6 +48,7 @@ async fn an_open_run_is_safe_without_its_lock() {
 }
 
 #[tokio::test]
+#[ignore = "needs PostgreSQL: ./dev test"]
 async fn a_system_goes_after_three_sweeps_in_a_row() {
     let (database, mut admin) = own_database().await;
     let schema = "interleave_run_system";
@@ -60,6 +62,7 @@ async fn a_system_goes_after_three_sweeps_in_a_row() {
 }
 
 #[tokio::test]
+#[ignore = "needs PostgreSQL: ./dev test"]
 async fn other_peoples_objects_survive() {
     let (database, mut admin) = own_database().await;
     leave_behind(&mut admin, "interleave_run_dead", RUN_MARK).await;

@@ -1,6 +1,5 @@
 //! Compares our answer to TLS settings with psql's: we connect where it does, and never with less protection.
 
-use std::path::PathBuf;
 use std::process::Command;
 
 use engine::script;
@@ -75,12 +74,6 @@ fn outcome(command: &mut Command, variables: &str) -> Outcome {
     }
 }
 
-fn psql() -> PathBuf {
-    let found =
-        crate::harness::script("throwaway-postgres.sh").arg("--find").output().expect("the script starts");
-    PathBuf::from(String::from_utf8_lossy(&found.stdout).trim()).join("psql")
-}
-
 /// Connects to the URL in [`URL_VARIABLE`]. The other tests run this as a child process, to give it an environment.
 #[tokio::test]
 #[ignore = "only a child process of the other tests"]
@@ -94,7 +87,7 @@ async fn client() {
 }
 
 fn compare(offers_tls: bool, variables: &[(&str, &str)]) {
-    let (ours, other, psql) = (certificates(), certificates(), psql());
+    let (ours, other, psql) = (certificates(), certificates(), test_support::psql());
     for home in [&ours, &other] {
         std::fs::create_dir(path(home, ".postgresql")).expect("a folder");
         std::fs::copy(path(home, "ca.pem"), path(home, ".postgresql/root.crt")).expect("a copy");
@@ -131,21 +124,25 @@ fn compare(offers_tls: bool, variables: &[(&str, &str)]) {
 }
 
 #[test]
+#[ignore = "needs PostgreSQL: ./dev test"]
 fn like_psql_where_tls_is_required() {
     compare(true, &[]);
 }
 
 #[test]
+#[ignore = "slow: ./dev test full rust"]
 fn like_psql_where_tls_is_optional() {
     compare(true, &[("PG_PLAINTEXT", "1")]);
 }
 
 #[test]
+#[ignore = "slow: ./dev test full rust"]
 fn like_psql_where_tls_is_off() {
     compare(false, &[]);
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs PostgreSQL: ./dev test"]
 async fn scripts_get_the_same_checks() {
     let (ours, other) = (certificates(), certificates());
     let server = Server::start("postgres", &[("PG_TLS", &path(&ours, ""))]);

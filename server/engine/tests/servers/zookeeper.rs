@@ -12,8 +12,9 @@ use zookeeper_client::{Acls, Client, CreateMode};
 use crate::harness::{eventually, folder};
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs ZooKeeper: ./dev test more"]
 async fn only_a_dead_runs_folder_is_swept() {
-    let cluster = std::env::var("INTERLEAVE_TEST_ZOOKEEPER").expect("./dev test rust starts a ZooKeeper");
+    let cluster = test_support::ZOOKEEPER.url();
     let service = ZooKeeper::reach(&cluster).await.expect("it answers");
     let observer = Client::connect(&cluster).await.expect("it connects");
     let [dead, live, unmarked] = [(); 3].map(|()| Uuid::now_v7().to_string());
@@ -38,8 +39,9 @@ async fn only_a_dead_runs_folder_is_swept() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs ZooKeeper: ./dev test more"]
 async fn a_lost_owner_node_is_restored() {
-    let cluster = std::env::var("INTERLEAVE_TEST_ZOOKEEPER").expect("./dev test rust starts a ZooKeeper");
+    let cluster = test_support::ZOOKEEPER.url();
     let (observer, folder) = (Client::connect(&cluster).await.expect("a session"), folder());
     let config = Config { data: folder.path().to_owned(), zookeeper: Some(cluster), ..Config::default() };
     let systems = Systems::new(Lab::open(config).await.expect("the lab opens"));

@@ -11,6 +11,7 @@ use lab::event::Value;
 use lab::system::{AnyAction, Evidence, Frame, KAFKA, Notice, NoticeKind, RABBITMQ, Status};
 use serde_json::{Value as Json, json};
 use tempfile::TempDir;
+use test_support::{NATS, POSTGRES, SharedServer, ZOOKEEPER};
 
 /// How long a test waits for a state before it fails.
 pub const WAIT_MAX: Duration = Duration::from_secs(60);
@@ -22,10 +23,10 @@ pub fn variable(name: &str) -> String {
 }
 
 pub fn postgres_url() -> String {
-    variable("INTERLEAVE_TEST_POSTGRES")
+    POSTGRES.url()
 }
 
-/// A lab with every engine, in a folder that goes with it.
+/// A lab with every engine that the tests have, in a folder that goes with it.
 pub struct Server {
     pub systems: Systems,
     _folder: TempDir,
@@ -33,7 +34,7 @@ pub struct Server {
 
 impl Server {
     pub async fn start(limits: Limits) -> Self {
-        Self::on_postgres(limits, postgres_url()).await
+        Self::open(limits, POSTGRES.optional_url(), NATS.optional_url()).await
     }
 
     /// A server for a set of engines: `kafka` or `rabbitmq` with SQLite, or else all others.
@@ -41,7 +42,7 @@ impl Server {
         if ![KAFKA, RABBITMQ].contains(&name) {
             return Self::start(Limits::default()).await;
         }
-        let url = variable(&format!("INTERLEAVE_TEST_{}", name.to_uppercase()));
+        let url = SharedServer::named(name).url();
         Self::on_broker(name, &url).await.expect("the broker answers")
     }
 
@@ -56,21 +57,17 @@ impl Server {
     }
 
     pub async fn on_postgres(limits: Limits, url: String) -> Self {
-        Self::open(limits, url, variable("INTERLEAVE_TEST_NATS")).await
+        Self::open(limits, Some(url), NATS.optional_url()).await
     }
 
     pub async fn on_nats(url: String) -> Self {
-        Self::open(Limits::default(), postgres_url(), url).await
+        Self::open(Limits::default(), Some(postgres_url()), Some(url)).await
     }
 
-    async fn open(limits: Limits, postgres: String, nats: String) -> Self {
+    async fn open(limits: Limits, postgres: Option<String>, nats: Option<String>) -> Self {
         let folder = TempDir::new().expect("a folder");
-        let config = Config {
-            data: folder.path().to_owned(),
-            postgres: Some(postgres),
-            nats: Some(nats),
-            zookeeper: Some(variable("INTERLEAVE_TEST_ZOOKEEPER")),
-        };
+        let config =
+            Config { data: folder.path().to_owned(), postgres, nats, zookeeper: ZOOKEEPER.optional_url() };
         Self {
             systems: Systems::with_limits(Lab::open(config).await.expect("a lab"), limits),
             _folder: folder,

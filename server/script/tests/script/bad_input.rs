@@ -14,6 +14,7 @@ async fn expect_everywhere(text: &str, line: usize, cause: &str) {
 }
 
 #[tokio::test]
+#[ignore = "needs MariaDB: ./dev test more"]
 async fn errors_in_the_sql_name_their_line() {
     expect_everywhere(&with_table("a\nselect 1;\nselec 2;"), 6, "syntax").await;
     expect_everywhere(&with_table("a x2\nupdate missing set n = 1;"), 5, "missing").await;
@@ -34,6 +35,7 @@ async fn errors_in_the_sql_name_their_line() {
 }
 
 #[tokio::test]
+#[ignore = "needs MariaDB: ./dev test more"]
 async fn an_invariant_must_return_a_boolean_that_can_be_true() {
     expect_everywhere(&with_table("a\nselect 1;\n-- @invariant i\nselect count(*) from t"), 7, "one boolean")
         .await;
@@ -46,12 +48,14 @@ async fn an_invariant_must_return_a_boolean_that_can_be_true() {
 }
 
 #[tokio::test]
+#[ignore = "needs MariaDB: ./dev test more"]
 async fn a_transaction_that_is_left_open_is_named() {
     expect_everywhere(&with_table("a x2\nselect 1;\nbegin;\nupdate t set n = 1;"), 6, "still open").await;
     expect_everywhere("-- @setup\nbegin;\n-- @session a\nselect 1", 2, "open").await;
 }
 
 #[tokio::test]
+#[ignore = "needs MariaDB: ./dev test more"]
 async fn a_million_rows_are_refused() {
     let digits = "(select 0 as d union select 1 union select 2 union select 3 union select 4 union select 5 \
         union select 6 union select 7 union select 8 union select 9)";
@@ -60,6 +64,7 @@ async fn a_million_rows_are_refused() {
 }
 
 #[tokio::test]
+#[ignore = "needs MariaDB: ./dev test more"]
 async fn a_statement_that_never_ends_is_stopped() {
     let hasty = Options { statement_timeout: Duration::from_secs(1), ..options() };
     let endless = "with recursive r(n) as (select 1 union all select n + 1 from r) select count(*) from r;";

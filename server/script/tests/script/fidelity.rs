@@ -22,6 +22,7 @@ fn counting(more: &str, session: &str) -> String {
 const ADD: &str = "update t set n = n + 1 where id = 1;";
 
 #[tokio::test]
+#[ignore = "needs MariaDB: ./dev test more"]
 async fn what_is_not_modelled_is_undecided() {
     let two = "create function f() returns void language sql as 'update t set n = n where id = 2; update t set n = n where id = 1';";
     let trigger = "create table log (n int); create function g() returns trigger language plpgsql as $$ begin \
@@ -54,6 +55,7 @@ async fn what_is_not_modelled_is_undecided() {
 }
 
 #[tokio::test]
+#[ignore = "needs MariaDB: ./dev test more"]
 async fn a_parent_need_not_have_children() {
     let child = "create table child (id int primary key, t int, n int, foreign key (t) references t (id));";
     for database in Database::ALL {
@@ -65,6 +67,7 @@ async fn a_parent_need_not_have_children() {
 }
 
 #[tokio::test]
+#[ignore = "needs PostgreSQL: ./dev test"]
 async fn the_default_stress_finds_a_race_inside_a_commit() {
     let text = "-- @setup
         create table seat (who int);
@@ -84,6 +87,7 @@ async fn the_default_stress_finds_a_race_inside_a_commit() {
 }
 
 #[tokio::test]
+#[ignore = "needs MariaDB: ./dev test more"]
 async fn code_with_one_statement_on_each_path_holds() {
     let audit = "create table log (n int); create function g() returns trigger language plpgsql as $$ begin \
         if new.n > 1 then insert into log values (1); else insert into log values (2); end if; return new; end $$; \
@@ -95,6 +99,7 @@ async fn code_with_one_statement_on_each_path_holds() {
 }
 
 #[tokio::test]
+#[ignore = "needs MariaDB: ./dev test more"]
 async fn a_tested_error_does_not_end_the_session() {
     for (database, state) in [(Sqlite, "23505"), (Postgres, "23505"), (Mysql, "23000")] {
         let session = format!(
@@ -105,6 +110,7 @@ async fn a_tested_error_does_not_end_the_session() {
 }
 
 #[tokio::test]
+#[ignore = "needs MariaDB: ./dev test more"]
 async fn commit_rolls_back_after_a_tested_error_on_postgres() {
     let session =
         format!("begin;\n{ADD}\ninsert into t values (:client_id + 2, 0);\n\\if :ERROR\n\\endif\ncommit;");
@@ -114,6 +120,7 @@ async fn commit_rolls_back_after_a_tested_error_on_postgres() {
 }
 
 #[tokio::test]
+#[ignore = "needs PostgreSQL: ./dev test"]
 async fn a_tested_serialization_failure_can_retry() {
     let session = format!(
         "begin isolation level repeatable read;\n{ADD}\n\\if :SQLSTATE = '40001'\n\\retry\n\\endif\ncommit;"
@@ -135,6 +142,7 @@ async fn set_makes_constants_and_calculates() {
 }
 
 #[tokio::test]
+#[ignore = "needs PostgreSQL: ./dev test"]
 async fn conditions_agree_with_postgres() {
     let pairs = [
         ("interval '10 days'", "interval '9 days 23:59:59.5'"),
@@ -160,12 +168,14 @@ async fn conditions_agree_with_postgres() {
 }
 
 #[tokio::test]
+#[ignore = "needs PostgreSQL: ./dev test"]
 async fn a_lost_update_through_a_temporary_table_is_found() {
     let session = "a x2\ncreate temporary table seen as select n from t where id = 1;\nupdate t set n = (select n from seen) + 1 where id = 1;";
     assert_verdict(Postgres, &with_table(session), Broken, "").await;
 }
 
 #[tokio::test]
+#[ignore = "needs PostgreSQL: ./dev test"]
 async fn a_racing_column_that_cannot_be_compared_is_undecided() {
     let text = "-- @setup\ncreate table plan (until timestamptz);\ninsert into plan values (null);\n-- @session a x2\n\
         select coalesce(until, now()) as until from plan \\gset\nupdate plan set until = :until + interval '30 days';";
@@ -173,6 +183,7 @@ async fn a_racing_column_that_cannot_be_compared_is_undecided() {
 }
 
 #[tokio::test]
+#[ignore = "needs MariaDB: ./dev test more"]
 async fn serial_orders_keep_a_guard_or_a_setting_with_its_write() {
     let read = "a x2\nselect n from t where id = 1 \\gset";
     for (database, session) in [
@@ -190,6 +201,7 @@ async fn serial_orders_keep_a_guard_or_a_setting_with_its_write() {
 }
 
 #[tokio::test]
+#[ignore = "needs MariaDB: ./dev test more"]
 async fn what_serial_orders_cannot_see_is_undecided() {
     let procedure = "-- @setup\ncreate procedure p() update t set n = @n + 1 where id = 1;";
     for (database, session, cause) in [
@@ -203,6 +215,7 @@ async fn what_serial_orders_cannot_see_is_undecided() {
 }
 
 #[tokio::test]
+#[ignore = "needs PostgreSQL: ./dev test"]
 async fn transaction_ids_are_left_out_of_the_comparison() {
     let text = with_table(
         "a x2\ninsert into log values (txid_current());\n-- @setup\ncreate table log (id bigint);",
@@ -211,6 +224,7 @@ async fn transaction_ids_are_left_out_of_the_comparison() {
 }
 
 #[tokio::test]
+#[ignore = "needs PostgreSQL: ./dev test"]
 async fn settings_add_few_runs() {
     let report = check(include_str!("cases/settings.sql"), Postgres).await;
     assert!(report.verdict == Holds && report.runs <= 20, "{report:?}");

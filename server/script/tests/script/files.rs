@@ -56,6 +56,7 @@ fn bad_includes_are_refused() {
 }
 
 #[tokio::test]
+#[ignore = "needs PostgreSQL: ./dev test"]
 async fn copy_rows_arrive_unchanged() {
     let setup = "-- @setup\ncreate table t (id int generated always as identity, n int, note text);\n\
         COPY public.t (id, n, note) FROM stdin;\n1\t0\tit's; -- @session\n2\t0\t\\N\n3\t0\ta\\tb\\\\'\n\\.\n\

@@ -10,6 +10,7 @@ fn large() -> String {
 }
 
 #[tokio::test]
+#[ignore = "slow: ./dev test full rust"]
 async fn values_that_grow_reach_a_limit() {
     let doubling = format!("\\set a 'xx'\n{}", "\\set a :a || :a\n".repeat(40));
     let copies: String = (0..900).map(|number| format!("\\set copy{number} :a\n")).collect();

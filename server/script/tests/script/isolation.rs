@@ -18,6 +18,7 @@ async fn run(text: &str, options: &Options) -> (String, Result<(), Failure>) {
 }
 
 #[tokio::test]
+#[ignore = "needs PostgreSQL: ./dev test"]
 async fn the_output_is_that_of_isolationtester() {
     for name in ["waits", "safe-snapshot", "write-skew", "timers"] {
         assert_eq!(
@@ -28,6 +29,7 @@ async fn the_output_is_that_of_isolationtester() {
 }
 
 #[tokio::test]
+#[ignore = "needs PostgreSQL: ./dev test"]
 async fn a_step_that_never_ends_and_a_failing_setup_name_their_line() {
     let hasty = Options { statement_timeout: Duration::from_secs(1), ..options() };
     let stuck = "session a step hold { select pg_advisory_lock(1) }\nsession b step want { select pg_advisory_lock(1) }";
@@ -43,6 +45,7 @@ async fn a_step_that_never_ends_and_a_failing_setup_name_their_line() {
 }
 
 #[tokio::test]
+#[ignore = "needs PostgreSQL: ./dev test"]
 async fn check_compares_a_spec_with_its_serial_orders_also_where_it_blocks() {
     let skew = file("write-skew.spec");
     assert_eq!(check(&skew, Database::Postgres).await.verdict, Verdict::Broken);

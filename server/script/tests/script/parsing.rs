@@ -143,6 +143,7 @@ proptest! {
     }
 
     #[test]
+    #[ignore = "slow: ./dev test full rust"]
     fn comments_and_line_ends_change_nothing(index in 0..examples::all().count(), comment in "[a-z ;:'\\\\$é]{0,12}") {
         let text = examples::all().nth(index).unwrap().text;
         let noisy = text.replace('\n', &format!("\r\n-- {comment}\r\n/* {comment} */\r\n"));

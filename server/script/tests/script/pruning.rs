@@ -114,11 +114,13 @@ async fn generated_scripts_have_the_same_final_states_on_sqlite() {
 }
 
 #[tokio::test]
+#[ignore = "slow: ./dev test full rust"]
 async fn generated_scripts_have_the_same_final_states_on_postgres() {
     sweep(Database::Postgres, script, 12, 100).await;
 }
 
 #[tokio::test]
+#[ignore = "slow: ./dev test full rust"]
 async fn generated_scripts_have_the_same_final_states_on_mysql() {
     sweep(Database::Mysql, script, 6, 50).await;
 }
@@ -162,16 +164,19 @@ fn script_with_equal_states(database: Database) -> impl Strategy<Value = String>
 }
 
 #[tokio::test]
+#[ignore = "slow: ./dev test full rust"]
 async fn skipping_visited_states_loses_none_on_sqlite() {
     sweep(Database::Sqlite, script_with_equal_states, 16, 200).await;
 }
 
 #[tokio::test]
+#[ignore = "slow: ./dev test full rust"]
 async fn skipping_visited_states_loses_none_on_postgres() {
     sweep(Database::Postgres, script_with_equal_states, 8, 100).await;
 }
 
 #[tokio::test]
+#[ignore = "slow: ./dev test full rust"]
 async fn skipping_visited_states_loses_none_on_mysql() {
     sweep(Database::Mysql, script_with_equal_states, 5, 60).await;
 }
@@ -185,6 +190,7 @@ async fn cut_short(text: &str, reduce: bool, max_runs: u64) -> (Vec<String>, Opt
 }
 
 #[tokio::test]
+#[ignore = "slow: ./dev test full rust"]
 async fn the_covered_preemptions_hold_without_pruning() {
     let mut runner =
         TestRunner::new_with_rng(Config::default(), TestRng::from_seed(RngAlgorithm::ChaCha, &[67; 32]));
@@ -214,6 +220,7 @@ async fn the_covered_preemptions_hold_without_pruning() {
 }
 
 #[tokio::test]
+#[ignore = "needs PostgreSQL: ./dev test"]
 async fn equal_rows_are_not_enough_for_equal_states() {
     let touch = |id: u8| format!("update a set n = n where id = {id};");
     for (first, second) in [
@@ -231,6 +238,7 @@ async fn equal_rows_are_not_enough_for_equal_states() {
 }
 
 #[tokio::test]
+#[ignore = "needs MariaDB: ./dev test more"]
 async fn three_sessions_on_three_rows_need_few_runs() {
     let updates: String = (1..=3).map(|id| format!("update a set n = n + 1 where id = {id};\n")).collect();
     let text = format!(
@@ -243,6 +251,7 @@ async fn three_sessions_on_three_rows_need_few_runs() {
 }
 
 #[tokio::test]
+#[ignore = "needs PostgreSQL: ./dev test"]
 async fn hidden_dependencies_are_conflicts() {
     let function = "create function f() returns int language sql as 'select sum(n)::int from a';";
     let trigger = "create function g() returns trigger language plpgsql as
@@ -275,6 +284,7 @@ async fn hidden_dependencies_are_conflicts() {
 }
 
 #[tokio::test]
+#[ignore = "needs PostgreSQL: ./dev test"]
 async fn pruning_of_locks_and_logs_loses_no_state() {
     const DOUBLE: &str =
         "select n from a where id = 1 \\gset\nupdate a set n = :n * 2 + :client_id where id = 1;";

@@ -61,6 +61,7 @@ async fn sqlite_has_a_size_limit() {
 }
 
 #[tokio::test]
+#[ignore = "needs MariaDB: ./dev test more"]
 async fn an_untrusted_script_has_no_privileges() {
     for (database, sql) in [
         (Database::Postgres, "set role lab"),
@@ -83,6 +84,7 @@ async fn a_dump_cannot_switch_to_a_real_database() {
 }
 
 #[tokio::test]
+#[ignore = "needs MariaDB: ./dev test more"]
 async fn without_the_privilege_for_a_login_or_a_database_the_script_is_refused() {
     // These logins also cover SCRAM; the test server's own uses MD5.
     let create = "set password_encryption = 'scram-sha-256';
@@ -107,6 +109,7 @@ async fn without_the_privilege_for_a_login_or_a_database_the_script_is_refused()
 }
 
 #[tokio::test]
+#[ignore = "needs MariaDB: ./dev test more"]
 async fn the_database_and_the_login_are_dropped_also_while_a_session_waits() {
     for (database, function) in [(Database::Postgres, "current_database()"), (Database::Mysql, "database()")]
     {
@@ -120,6 +123,7 @@ async fn the_database_and_the_login_are_dropped_also_while_a_session_waits() {
 }
 
 #[tokio::test]
+#[ignore = "needs PostgreSQL: ./dev test"]
 async fn cancelling_drops_the_database_and_the_roles_of_the_script() {
     let text =
         "-- @setup\ncreate role made_by_a_script;\n-- @session a\nselect pg_sleep(600) as until_cancelled;";

@@ -11,6 +11,7 @@ fn example(name: &str) -> Script {
 }
 
 #[tokio::test]
+#[ignore = "needs MariaDB: ./dev test more"]
 async fn a_variable_is_a_value_and_never_sql() {
     let text = "-- @setup
         create table t (id int, note text, n int);
@@ -32,6 +33,7 @@ async fn a_variable_is_a_value_and_never_sql() {
 }
 
 #[tokio::test]
+#[ignore = "needs PostgreSQL: ./dev test"]
 async fn postgres_values_keep_their_types() {
     let text = r"-- @setup
         create table t (ok bool);
@@ -55,6 +57,7 @@ async fn branches_nest() {
 }
 
 #[tokio::test]
+#[ignore = "needs MariaDB: ./dev test more"]
 async fn a_waiting_session_cannot_be_chosen_and_resumes_after_the_commit() {
     let text = with_table(
         "a\nupdate t set n = 1 where id = 1;\n-- @session b\nupdate t set n = n + 1 where id = 1;",
@@ -88,6 +91,7 @@ async fn on_sqlite_a_transaction_that_has_read_fails_at_once_and_retries() {
 }
 
 #[tokio::test]
+#[ignore = "needs MariaDB: ./dev test more"]
 async fn an_error_rolls_back_ends_the_session_and_is_counted() {
     let text = with_table(
         "one\nbegin;\nupdate t set n = 5;\ninsert into t values (1, 1);\ncommit;\ndelete from t;\n\
@@ -104,6 +108,7 @@ async fn an_error_rolls_back_ends_the_session_and_is_counted() {
 }
 
 #[tokio::test]
+#[ignore = "needs MariaDB: ./dev test more"]
 async fn session_locks_make_others_wait_and_end_with_the_session() {
     for (database, lock) in
         [(Database::Postgres, "pg_advisory_lock(1)"), (Database::Mysql, "get_lock(database(), 60)")]
@@ -117,6 +122,7 @@ async fn session_locks_make_others_wait_and_end_with_the_session() {
 }
 
 #[tokio::test]
+#[ignore = "needs PostgreSQL: ./dev test"]
 async fn a_schema_dump_works_and_its_settings_do_not_reach_the_sessions() {
     let text = r"-- @setup
 \restrict 9aZ
@@ -141,6 +147,7 @@ select count(*) = 2 from log;";
 }
 
 #[tokio::test]
+#[ignore = "needs PostgreSQL: ./dev test"]
 async fn a_routine_that_checks_and_inserts_races_like_a_write() {
     let body = "insert into t select 1 where not exists (select from t)";
     for call in ["select f()".to_owned(), "call p()".to_owned(), format!("do $$ begin {body}; end $$")] {
@@ -155,6 +162,7 @@ async fn a_routine_that_checks_and_inserts_races_like_a_write() {
 }
 
 #[tokio::test]
+#[ignore = "needs MariaDB: ./dev test more"]
 async fn trigger_bodies_stay_whole() {
     let trigger = "create trigger bump after insert on t for each row begin\n\
         update u set n = case when n < 9 then n + 1 else n end; update u set n = n + 1;\nend";
@@ -189,6 +197,7 @@ async fn a_search_that_is_cut_short_never_holds() {
 }
 
 #[tokio::test]
+#[ignore = "needs PostgreSQL: ./dev test"]
 async fn stress_runs_are_judged_too() {
     let one_order = Options { max_runs: 1, stress: 50, ..options() };
     let report = try_check(example("lost-update").text(), Database::Postgres, &one_order).await.unwrap();
@@ -198,6 +207,7 @@ async fn stress_runs_are_judged_too() {
 }
 
 #[tokio::test]
+#[ignore = "needs MariaDB: ./dev test more"]
 async fn a_journal_is_judged_by_its_entries_and_replays() {
     for name in ["lost-update", "lost-update-read-committed", "lost-update-repeatable-read-mysql"] {
         let journal = script::check(&example(name), &options(), |_| ()).await.unwrap().journal.unwrap();
@@ -224,6 +234,7 @@ async fn a_replay_that_diverges_makes_the_search_incomplete() {
 }
 
 #[tokio::test]
+#[ignore = "needs MariaDB: ./dev test more"]
 async fn a_procedure_that_may_be_several_transactions_never_holds() {
     let insert = "if not exists (select 1 from t) then insert into t values (1); end if;";
     for (database, routine) in [
@@ -239,6 +250,7 @@ async fn a_procedure_that_may_be_several_transactions_never_holds() {
 }
 
 #[tokio::test]
+#[ignore = "needs PostgreSQL: ./dev test"]
 async fn rows_can_be_inserted_after_a_dump_that_empties_the_search_path() {
     let dump = "-- @setup\nSELECT pg_catalog.set_config('search_path', '', false);\n\
         CREATE TABLE public.t (n int);\ninsert into t values (0);\n\

@@ -5,6 +5,7 @@ use script::{Database, SERIAL_INVARIANT, Verdict, examples};
 use crate::{check, with_table};
 
 #[tokio::test]
+#[ignore = "needs MariaDB: ./dev test more"]
 async fn examples_without_their_invariants_keep_their_verdicts() {
     for name in [
         "lost-update",
@@ -27,6 +28,7 @@ async fn examples_without_their_invariants_keep_their_verdicts() {
 }
 
 #[tokio::test]
+#[ignore = "needs PostgreSQL: ./dev test"]
 async fn transactions_that_did_not_commit_are_in_no_serial_order() {
     let deadlock = examples::find("transfer-deadlock").unwrap().text.split("-- @invariant").next().unwrap();
     let report = check(deadlock, Database::Postgres).await;
@@ -49,6 +51,7 @@ async fn independent_transactions_of_one_session_may_be_apart() {
 }
 
 #[tokio::test]
+#[ignore = "needs PostgreSQL: ./dev test"]
 async fn columns_from_sequences_clocks_and_random_values_are_left_out_and_named() {
     let text = "-- @setup
         create table log (id serial primary key, at timestamptz default now(), token text, who int);
@@ -63,6 +66,7 @@ async fn columns_from_sequences_clocks_and_random_values_are_left_out_and_named(
 }
 
 #[tokio::test]
+#[ignore = "needs PostgreSQL: ./dev test"]
 async fn a_lost_update_shows_in_a_column_whose_default_is_a_clock() {
     let text = "-- @setup
         create table plans (id int primary key, paid_until date not null default current_date);
@@ -74,6 +78,7 @@ async fn a_lost_update_shows_in_a_column_whose_default_is_a_clock() {
 }
 
 #[tokio::test]
+#[ignore = "needs PostgreSQL: ./dev test"]
 async fn a_number_that_is_derived_from_a_sequence_and_given_out_twice_shows() {
     let text = "-- @setup
         create table invoices (id serial primary key, number int);
@@ -86,6 +91,7 @@ async fn a_number_that_is_derived_from_a_sequence_and_given_out_twice_shows() {
 }
 
 #[tokio::test]
+#[ignore = "needs MariaDB: ./dev test more"]
 async fn a_value_that_is_copied_and_then_overwritten_stays_together_with_the_write() {
     const RESET: &str = "update t set n = 0 where id = 1;";
     let read = "select n from t where id = 1 \\gset\nupdate total set n = n + :n;";

@@ -39,6 +39,7 @@ async fn doubt(database: Database, text: &str) -> Option<String> {
 }
 
 #[tokio::test]
+#[ignore = "needs MariaDB: ./dev test more"]
 async fn a_deadline_is_noticed_in_any_spelling() {
     let expired = "create function expired(t timestamptz) returns boolean language sql stable \
         as $$ select t < now() - interval '30 s' $$;";
@@ -110,6 +111,7 @@ async fn a_deadline_is_noticed_however_it_is_set() {
 }
 
 #[tokio::test]
+#[ignore = "needs PostgreSQL: ./dev test"]
 async fn a_deadline_is_noticed_in_a_computed_column() {
     let lease = "create table lease (taken timestamp, \
         ends timestamp generated always as (taken + interval '30 s') stored);";
@@ -132,6 +134,7 @@ async fn a_time_that_decides_nothing_is_no_deadline() {
 }
 
 #[tokio::test]
+#[ignore = "needs MariaDB: ./dev test more"]
 async fn a_lock_timeout_is_a_doubt_only_if_the_session_then_writes() {
     const WRITE: &str = "update job set n = 0;";
     let named = "select get_lock('job', 5) as got \\gset";

@@ -14,6 +14,7 @@ fn case(name: &str) -> String {
 }
 
 #[tokio::test]
+#[ignore = "needs MariaDB: ./dev test more"]
 async fn every_case_gets_the_verdict_of_a_brute_force_search() {
     for line in case("expected.tsv").lines().skip(1) {
         let fields: Vec<&str> = line.split('\t').collect();
@@ -25,6 +26,7 @@ async fn every_case_gets_the_verdict_of_a_brute_force_search() {
 }
 
 #[tokio::test]
+#[ignore = "needs PostgreSQL: ./dev test"]
 async fn without_pruning_the_counts_are_those_of_the_brute_force_search() {
     let everything = Options { reduce: false, exhaustive: true, ..options() };
     for (name, runs, broken) in [("get-or-create.sql", 20, 18), ("insert-where-not-exists.sql", 6, 4)] {
@@ -34,6 +36,7 @@ async fn without_pruning_the_counts_are_those_of_the_brute_force_search() {
 }
 
 #[tokio::test]
+#[ignore = "needs PostgreSQL: ./dev test"]
 async fn sessions_that_share_nothing_take_one_run() {
     assert_eq!(check(&case("independent-tables.sql"), Database::Postgres).await.runs, 1);
 }
@@ -57,11 +60,13 @@ async fn the_gallery_has_its_verdicts_on_sqlite() {
 }
 
 #[tokio::test]
+#[ignore = "needs PostgreSQL: ./dev test"]
 async fn the_gallery_has_its_verdicts_on_postgres() {
     gallery(Database::Postgres).await;
 }
 
 #[tokio::test]
+#[ignore = "slow: ./dev test full rust"]
 async fn the_gallery_has_its_verdicts_on_mysql() {
     gallery(Database::Mysql).await;
 }

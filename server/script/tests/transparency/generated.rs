@@ -184,7 +184,7 @@ async fn plainly(
 }
 
 async fn compare(database: Database, dialect: &Dialect, scripts: usize) {
-    let is_full_tier = std::env::var("INTERLEAVE_TEST_TIER").is_ok_and(|tier| tier == "full");
+    let is_full_tier = test_support::is_full_tier();
     let setup = [dialect.setup, &[TOTALS], &ROWS].concat();
     let pieces = proptest::collection::vec(select([&COMMON, dialect.pieces, dialect.pieces].concat()), 3..9);
     let mut runner = TestRunner::deterministic();
@@ -226,16 +226,19 @@ async fn compare(database: Database, dialect: &Dialect, scripts: usize) {
 }
 
 #[tokio::test]
+#[ignore = "slow: ./dev test full rust"]
 async fn generated_sessions_match_a_plain_driver_on_sqlite() {
     compare(Database::Sqlite, &SQLITE, 30).await;
 }
 
 #[tokio::test]
+#[ignore = "needs PostgreSQL: ./dev test"]
 async fn generated_sessions_match_a_plain_driver_on_postgres() {
     compare(Database::Postgres, &POSTGRES, 6).await;
 }
 
 #[tokio::test]
+#[ignore = "slow: ./dev test full rust"]
 async fn generated_sessions_match_a_plain_driver_on_mysql() {
     compare(Database::Mysql, &MYSQL, 10).await;
 }

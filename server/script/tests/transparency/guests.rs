@@ -29,6 +29,7 @@ async fn one_long_sqlite_call_ends_at_the_limit() {
 }
 
 #[tokio::test]
+#[ignore = "needs PostgreSQL: ./dev test"]
 async fn a_role_that_a_stranger_creates_meanwhile_stays() {
     let (mut admin, role) = (Plain::admin(Database::Postgres).await, unique("stranger"));
     let text = format!("{SCRIPT}\n\\if :client_id = 9\ncreate role {role};\n\\endif");
@@ -65,6 +66,7 @@ async fn forward_without_encoding(mut client: TcpStream, server: String) -> std:
 }
 
 #[tokio::test]
+#[ignore = "needs PostgreSQL: ./dev test"]
 async fn a_connection_pooler_is_named() {
     let url = options().postgres.unwrap();
     let server = url.split(['@', '/']).nth(3).unwrap().to_owned();
@@ -136,6 +138,7 @@ async fn find(database: Database, table: &str) -> String {
 }
 
 #[tokio::test]
+#[ignore = "needs MariaDB: ./dev test more"]
 async fn the_next_check_sweeps_what_a_killed_one_left_and_nothing_else() {
     if let Ok(child) = std::env::var(CHILD) {
         let (database, marker) = child.split_once(' ').unwrap();

@@ -100,6 +100,7 @@ fn carts_script(session: &str) -> String {
 }
 
 #[tokio::test]
+#[ignore = "needs PostgreSQL: ./dev test"]
 async fn row_security_binds_the_sessions_and_not_the_invariants() {
     for attributes in ["superuser", "createrole bypassrls", "createrole", ""] {
         with_login(attributes, async |options| {
@@ -128,6 +129,7 @@ async fn row_security_binds_the_sessions_and_not_the_invariants() {
 }
 
 #[tokio::test]
+#[ignore = "needs PostgreSQL: ./dev test"]
 async fn a_login_that_must_bypass_row_security_cannot_show_that_a_script_holds() {
     with_login("bypassrls", async |options| {
         let text = carts_script("update cart set items = items + 1 where tenant = '0';");
@@ -137,6 +139,7 @@ async fn a_login_that_must_bypass_row_security_cannot_show_that_a_script_holds()
 }
 
 #[tokio::test]
+#[ignore = "needs PostgreSQL: ./dev test"]
 async fn sessions_can_set_the_roles_and_settings_that_they_name() {
     let role = unique("reader");
     for (setup, start) in [
@@ -157,6 +160,7 @@ async fn sessions_can_set_the_roles_and_settings_that_they_name() {
 }
 
 #[tokio::test]
+#[ignore = "needs PostgreSQL: ./dev test"]
 async fn a_service_can_use_and_migrate_what_the_setup_created() {
     let mut admin = Plain::admin(Database::Postgres).await;
     let superuser = admin.must("select current_user").await.remove(0);
@@ -207,6 +211,7 @@ async fn a_service_can_use_and_migrate_what_the_setup_created() {
 }
 
 #[tokio::test]
+#[ignore = "needs PostgreSQL: ./dev test"]
 async fn a_neighbour_keeps_its_database_its_role_and_its_connection() {
     let mut admin = Plain::admin(Database::Postgres).await;
     let other = unique("neighbour");
@@ -267,6 +272,7 @@ async fn a_neighbour_keeps_its_database_its_role_and_its_connection() {
 }
 
 #[tokio::test]
+#[ignore = "needs PostgreSQL: ./dev test"]
 async fn a_database_that_cannot_be_dropped_costs_a_note_and_not_the_verdict() {
     let marker = unique("kept");
     let text = "-- @setup\ncreate table t (n int);\n-- @session a x2\ninsert into t values (1);";

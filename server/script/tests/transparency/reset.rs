@@ -18,6 +18,7 @@ async fn is_restored(database: Database, options: Options, setup: &str, session:
 }
 
 #[tokio::test]
+#[ignore = "needs PostgreSQL: ./dev test"]
 async fn postgres_restores_order_plans_and_sequences_behind_triggers_and_keys() {
     let setup = "create table parent (id serial primary key, n int, pad text default repeat('x', 200));
         create table seeded (parent int references parent on delete cascade deferrable initially deferred);
@@ -42,6 +43,7 @@ async fn postgres_restores_order_plans_and_sequences_behind_triggers_and_keys() 
 }
 
 #[tokio::test]
+#[ignore = "needs MariaDB: ./dev test more"]
 async fn mysql_restores_counters_and_what_triggers_and_cascades_wrote() {
     let setup = "create table parent (id int auto_increment primary key, n int) auto_increment = 10;
         create table child (parent int, twice int as (parent * 2), foreign key (parent) references parent (id) on delete cascade);
@@ -81,6 +83,7 @@ async fn sqlite_restores_what_triggers_and_cascades_wrote() {
 }
 
 #[tokio::test]
+#[ignore = "needs PostgreSQL: ./dev test"]
 async fn rows_that_are_compared_with_the_clock_do_not_age() {
     let text = "-- @setup\ncreate table token (n float);\ninsert into token values (random());
         create table lease (since timestamptz default clock_timestamp());\ninsert into lease default values;
@@ -92,6 +95,7 @@ async fn rows_that_are_compared_with_the_clock_do_not_age() {
 }
 
 #[tokio::test]
+#[ignore = "needs PostgreSQL: ./dev test"]
 async fn a_table_that_a_function_creates_is_gone_in_the_next_run() {
     let text = "-- @setup\ncreate table t (n int);
         create function f() returns void language plpgsql as 'begin create table made (n int); end';
@@ -101,6 +105,7 @@ async fn a_table_that_a_function_creates_is_gone_in_the_next_run() {
 }
 
 #[tokio::test]
+#[ignore = "needs PostgreSQL: ./dev test"]
 async fn forced_row_security_hides_no_row_from_invariants_or_the_comparison() {
     let setup = "create table signup (tenant text, n int);\ninsert into signup values ('acme', 0);
         alter table signup enable row level security, force row level security;

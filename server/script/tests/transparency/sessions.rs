@@ -8,6 +8,7 @@ use crate::{check, options, unique, untrusted};
 const TABLE: &str = "create table t (id int primary key, n int);\ninsert into t values (1, 0), (2, 0);";
 
 #[tokio::test]
+#[ignore = "needs MariaDB: ./dev test more"]
 async fn a_session_that_ends_releases_its_locks_in_serial_orders_too() {
     for (database, lock) in
         [(Database::Postgres, "pg_advisory_lock(1)"), (Database::Mysql, "get_lock('kept', 20)")]
@@ -21,6 +22,7 @@ async fn a_session_that_ends_releases_its_locks_in_serial_orders_too() {
 }
 
 #[tokio::test]
+#[ignore = "needs MariaDB: ./dev test more"]
 async fn a_named_lock_of_another_client_is_not_the_scripts() {
     let (mut other, name) = (Plain::admin(Database::Mysql).await, unique("lock"));
     assert_eq!(other.must(&format!("select get_lock('{name}', 0)")).await, ["1"]);
@@ -33,6 +35,7 @@ async fn a_named_lock_of_another_client_is_not_the_scripts() {
 }
 
 #[tokio::test]
+#[ignore = "needs PostgreSQL: ./dev test"]
 async fn the_search_path_of_the_setup_is_kept_and_other_settings_are_named() {
     let text = format!(
         "-- @setup\nset time zone 'Asia/Tokyo';\ncreate schema depot;\nset search_path to depot;\n{TABLE}
@@ -44,6 +47,7 @@ async fn the_search_path_of_the_setup_is_kept_and_other_settings_are_named() {
 }
 
 #[tokio::test]
+#[ignore = "needs PostgreSQL: ./dev test"]
 async fn lines_of_a_dump_that_need_a_superuser_do_not_stop_an_untrusted_setup() {
     let text = format!(
         "-- @setup\nSET SESSION AUTHORIZATION 'deploy';\nCOMMENT ON LANGUAGE plpgsql IS 'x';
@@ -59,6 +63,7 @@ const DEADLOCK: &str = "-- @session interest\nupdate t set n = n + 1;
     -- @invariant interest was paid\nselect sum(n) = 2 from t";
 
 #[tokio::test]
+#[ignore = "needs PostgreSQL: ./dev test"]
 async fn the_first_waiter_of_a_deadlock_may_be_its_victim() {
     let text = format!("-- @setup\n{TABLE}\n{DEADLOCK}");
     let report = check(&text, Database::Postgres, &untrusted()).await;
@@ -72,6 +77,7 @@ async fn the_first_waiter_of_a_deadlock_may_be_its_victim() {
 }
 
 #[tokio::test]
+#[ignore = "needs PostgreSQL: ./dev test"]
 async fn a_deadlock_holds_if_both_sides_retry() {
     let text =
         format!("-- @setup\n{TABLE}\n{}", DEADLOCK.replace("@session interest", "@session interest retry 3"));

@@ -13,7 +13,7 @@ use super::{Database, Tables};
 use crate::step::rows::{Row, RowChange};
 
 pub fn superuser_url() -> String {
-    std::env::var("INTERLEAVE_TEST_POSTGRES").expect("INTERLEAVE_TEST_POSTGRES names a PostgreSQL superuser")
+    test_support::POSTGRES.url()
 }
 
 pub async fn administer(sql: &str) {

@@ -37,6 +37,7 @@ async fn state(database: &mut Database) -> Vec<String> {
 }
 
 #[tokio::test]
+#[ignore = "needs PostgreSQL: ./dev test"]
 async fn changes_come_in_order_with_cascades_and_deferred_triggers() {
     let setup = "create table parent (id int primary key); insert into parent values (1);
         create table child (id int references parent on delete cascade); insert into child values (1);
@@ -60,6 +61,7 @@ async fn changes_come_in_order_with_cascades_and_deferred_triggers() {
 }
 
 #[tokio::test]
+#[ignore = "needs PostgreSQL: ./dev test"]
 async fn cells_do_not_depend_on_the_settings_of_the_connection() {
     let setup = "create table t (at timestamptz, span interval, bytes bytea, real float8, word text, nothing int, long text)";
     with_saved(&superuser_url(), setup, async |database, client| {
@@ -85,6 +87,7 @@ async fn cells_do_not_depend_on_the_settings_of_the_connection() {
 }
 
 #[tokio::test]
+#[ignore = "needs PostgreSQL: ./dev test"]
 async fn a_transaction_reports_a_limited_number_of_rows() {
     with_saved(&superuser_url(), "create table a (n int); create table b (n int)", async |database, client| {
         let sql = format!("insert into a select generate_series(0, {DIFFERENCE_ROWS_MAX}); insert into b values (1), (1)");
@@ -103,6 +106,7 @@ async fn a_transaction_reports_a_limited_number_of_rows() {
 }
 
 #[tokio::test]
+#[ignore = "needs PostgreSQL: ./dev test"]
 async fn the_service_does_not_notice_the_log() {
     let role = unique_name();
     let setup = format!(
@@ -182,16 +186,19 @@ async fn restores_the_awkward_schema(rows: usize, is_copied: bool) {
 }
 
 #[tokio::test]
+#[ignore = "needs PostgreSQL: ./dev test"]
 async fn small_tables_are_copied_back() {
     restores_the_awkward_schema(20, true).await;
 }
 
 #[tokio::test]
+#[ignore = "needs PostgreSQL: ./dev test"]
 async fn the_changes_of_large_tables_are_undone() {
     restores_the_awkward_schema(4_000, false).await;
 }
 
 #[tokio::test]
+#[ignore = "needs PostgreSQL: ./dev test"]
 async fn a_reset_compacts_a_small_table_that_has_several_pages() {
     with_both_logins("create table task (id int) with (fillfactor = 10)", async |database, client| {
         let pages = "select pg_relation_size('task') / 8192";
@@ -204,6 +211,7 @@ async fn a_reset_compacts_a_small_table_that_has_several_pages() {
 }
 
 #[tokio::test]
+#[ignore = "needs PostgreSQL: ./dev test"]
 async fn a_reset_leaves_the_other_rows_of_a_large_table_alone() {
     let setup = "create table stock (id int primary key, amount int); insert into stock select generate_series(0, 99), 5;
         create table orders (id bigserial primary key, product int references stock);
@@ -227,6 +235,7 @@ async fn a_reset_leaves_the_other_rows_of_a_large_table_alone() {
 }
 
 #[tokio::test]
+#[ignore = "needs PostgreSQL: ./dev test"]
 async fn a_small_table_keeps_the_order_of_its_rows_and_survives_truncate() {
     with_both_logins(
         "create table t (n int); insert into t values (3), (1), (2)",
@@ -248,6 +257,7 @@ async fn a_small_table_keeps_the_order_of_its_rows_and_survives_truncate() {
 }
 
 #[tokio::test]
+#[ignore = "needs PostgreSQL: ./dev test"]
 async fn a_changed_schema_cannot_be_restored() {
     with_saved(&superuser_url(), "create table t (n int)", async |database, client| {
         for (change, undo) in [
@@ -268,6 +278,7 @@ async fn a_changed_schema_cannot_be_restored() {
 }
 
 #[tokio::test]
+#[ignore = "needs PostgreSQL: ./dev test"]
 async fn large_objects_views_and_cached_sequences_are_restored() {
     let setup = "select lo_from_bytea(1, 'one'), lo_from_bytea(2, 'two'); create sequence s cache 20;
         create table t (n int); create materialized view stale as table t; insert into t values (1);
@@ -293,6 +304,7 @@ async fn large_objects_views_and_cached_sequences_are_restored() {
 }
 
 #[tokio::test]
+#[ignore = "needs PostgreSQL: ./dev test"]
 async fn invariants_read_the_lists_whatever_the_login_is_called() {
     let test = async |database: &mut Database, client: &mut Client| {
         client.run("create table if not exists note (n int)").await;
@@ -308,6 +320,7 @@ async fn invariants_read_the_lists_whatever_the_login_is_called() {
 }
 
 #[tokio::test]
+#[ignore = "needs PostgreSQL: ./dev test"]
 async fn a_query_waits_for_no_lock_and_survives_its_errors() {
     with_database(&superuser_url(), async |database| {
         set_up(database, "create table t (n int); insert into t values (null)").await;
@@ -349,6 +362,7 @@ ALTER DEFAULT PRIVILEGES FOR ROLE absent IN SCHEMA public GRANT ALL ON TABLES TO
 "#;
 
 #[tokio::test]
+#[ignore = "needs PostgreSQL: ./dev test"]
 async fn a_dump_of_another_server_is_loaded_unchanged() {
     with_login(&unique_name(), async |url| {
         with_database(url, async |database| {

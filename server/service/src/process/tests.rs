@@ -43,6 +43,7 @@ async fn removed_variables_and_colours_are_gone() {
 
 #[cfg(target_os = "linux")]
 #[tokio::test]
+#[ignore = "needs Python: ./dev test more"]
 async fn work_in_any_thread_or_descendant_is_activity() {
     let script = "
 import os, socket, sys, threading
@@ -94,6 +95,7 @@ gate.recv(1)";
 
 #[cfg(target_os = "linux")]
 #[tokio::test]
+#[ignore = "needs Python: ./dev test more"]
 async fn only_connections_to_others_are_listed() {
     let script = "
 import socket, sys, time

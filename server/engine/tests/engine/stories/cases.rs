@@ -60,6 +60,7 @@ async fn an_unmet_assumption_says_what_the_guarantee_needs() {
 }
 
 #[tokio::test]
+#[ignore = "needs PostgreSQL: ./dev test"]
 async fn a_deadlock_is_named_and_lock_ordering_prevents_it() {
     let mut stories = Transcript::new().await;
     let fields = json!({
@@ -74,6 +75,7 @@ async fn a_deadlock_is_named_and_lock_ordering_prevents_it() {
 }
 
 #[tokio::test]
+#[ignore = "needs PostgreSQL: ./dev test"]
 async fn a_late_commit_that_was_sent_says_why() {
     let choices = "service-1/outbox#1 service-2/outbox#1 service-2/commit#1 relay/claim#1 relay/publish#1 \
                    service-1/commit#1";

@@ -84,6 +84,7 @@ fn check_faults(place: &str, cause: &Sentence, entries: &[Entry]) -> usize {
 }
 
 #[tokio::test]
+#[ignore = "slow: ./dev test full rust"]
 async fn cited_fault_hit_what_it_explains() {
     let (lab, _folder) = open_lab().await;
     let catalog = lab.catalog();

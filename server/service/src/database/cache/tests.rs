@@ -98,6 +98,7 @@ fn files_are_private_checked_and_evicted() {
 }
 
 #[tokio::test]
+#[ignore = "needs PostgreSQL: ./dev test"]
 async fn a_later_command_gets_the_same_state() {
     let test = async |url: &str| {
         let project = project();
@@ -122,6 +123,7 @@ async fn a_later_command_gets_the_same_state() {
 }
 
 #[tokio::test]
+#[ignore = "needs PostgreSQL: ./dev test"]
 async fn without_patterns_only_the_same_command_shares_the_state() {
     let project = project();
     let cache = cache_in(project.path());
@@ -141,6 +143,7 @@ async fn without_patterns_only_the_same_command_shares_the_state() {
 }
 
 #[tokio::test]
+#[ignore = "needs PostgreSQL: ./dev test"]
 async fn a_dump_that_fails_leaves_an_empty_database() {
     let project = project();
     let cache = cache_in(project.path());
@@ -158,6 +161,7 @@ async fn a_dump_that_fails_leaves_an_empty_database() {
 }
 
 #[tokio::test]
+#[ignore = "needs PostgreSQL: ./dev test"]
 async fn what_a_dump_would_lose_is_not_cached() {
     let project = project();
     let cache = cache_in(project.path());
@@ -177,6 +181,7 @@ async fn what_a_dump_would_lose_is_not_cached() {
 }
 
 #[tokio::test]
+#[ignore = "needs PostgreSQL: ./dev test"]
 async fn the_real_output_of_pg_dump_is_a_setup() {
     with_database(&superuser_url(), async |dumped| {
         set_up(dumped, SETUP).await;

@@ -8,7 +8,7 @@ use crate::step::hash;
 
 /// The full tier tries more.
 fn seeds() -> u64 {
-    if std::env::var("INTERLEAVE_TEST_TIER").is_ok_and(|tier| tier == "full") { 4_000 } else { 32 }
+    if test_support::is_full_tier() { 4_000 } else { 32 }
 }
 
 fn generate(seed: u64, is_fixed: bool) -> Case {
@@ -28,6 +28,7 @@ fn generate(seed: u64, is_fixed: bool) -> Case {
 }
 
 #[test]
+#[ignore = "slow: ./dev test more"]
 fn load_never_flips_a_verdict() {
     let (mut undecided, mut runs) = (Vec::new(), 0);
     for seed in 0..seeds() {

@@ -60,8 +60,9 @@ mod tests {
     use super::*;
 
     #[tokio::test]
+    #[ignore = "needs PostgreSQL: ./dev test"]
     async fn a_reused_pid_is_not_terminated() {
-        let url = std::env::var("INTERLEAVE_TEST_POSTGRES").expect("./dev test rust starts a PostgreSQL");
+        let url = test_support::POSTGRES.url();
         let (mut admin, mut other) =
             tokio::try_join!(PgConnection::connect(&url), PgConnection::connect(&url)).unwrap();
         let current = Backend::of(&mut other).await.unwrap();

@@ -161,7 +161,7 @@ mod tests {
 
     /// Returns an empty pool for the shared test server.
     fn server() -> (Arc<Pool>, PgConnectOptions) {
-        let url = std::env::var("INTERLEAVE_TEST_POSTGRES").expect("./dev test rust starts a PostgreSQL");
+        let url = test_support::POSTGRES.url();
         let options = PgConnectOptions::from_str(&url).expect("a URL");
         (Arc::new(Pool::new(Arc::new(Semaphore::new(2)))), options)
     }
@@ -174,6 +174,7 @@ mod tests {
     const LOCK_TIMEOUT: &str = "select current_setting('lock_timeout')";
 
     #[tokio::test]
+    #[ignore = "needs PostgreSQL: ./dev test"]
     async fn reuse_resets_the_settings() {
         let (pool, options) = server();
         let mut first = pool.checkout(&options).await.expect("a connection");
@@ -188,6 +189,7 @@ mod tests {
     }
 
     #[tokio::test]
+    #[ignore = "needs PostgreSQL: ./dev test"]
     async fn an_open_transaction_prevents_reuse() {
         let (pool, options) = server();
         let mut first = pool.checkout(&options).await.expect("a connection");
@@ -199,6 +201,7 @@ mod tests {
     }
 
     #[tokio::test]
+    #[ignore = "needs PostgreSQL: ./dev test"]
     async fn idle_connections_fit_the_free_permits() {
         let (pool, options) = server();
         let mut borrowed = Vec::new();

@@ -26,6 +26,7 @@ fn race_after(before: impl Fn(&mut Script, usize)) -> bool {
 }
 
 #[test]
+#[ignore = "needs PostgreSQL: ./dev test"]
 fn only_a_lock_that_both_have_certainly_got_separates_steps() {
     for (sql, rows, separates) in [
         ("select from account where id = 1 for update", 1, true),
@@ -49,6 +50,7 @@ fn only_a_lock_that_both_have_certainly_got_separates_steps() {
 }
 
 #[test]
+#[ignore = "needs PostgreSQL: ./dev test"]
 fn an_update_separates_steps_if_both_change_the_same_row() {
     for (rows, race) in [([ANN, ANN], false), ([ANN, BOB], true)] {
         let update = |run: &mut Script, actor: usize| {
@@ -59,6 +61,7 @@ fn an_update_separates_steps_if_both_change_the_same_row() {
 }
 
 #[test]
+#[ignore = "needs PostgreSQL: ./dev test"]
 fn a_lock_that_a_savepoint_may_have_released_separates_nothing() {
     assert!(race_after(|run, actor| {
         counted(run, actor, "select from account where id = 1 for update", 1);
@@ -71,6 +74,7 @@ fn a_lock_that_a_savepoint_may_have_released_separates_nothing() {
 }
 
 #[test]
+#[ignore = "needs PostgreSQL: ./dev test"]
 fn the_request_for_the_lock_still_races_with_its_holder() {
     let mut run = Script::default();
     for actor in [0, 1] {
@@ -82,6 +86,7 @@ fn the_request_for_the_lock_still_races_with_its_holder() {
 }
 
 #[test]
+#[ignore = "needs PostgreSQL: ./dev test"]
 fn steps_that_the_run_lets_overlap_race() {
     let mut run = Script::default();
     [0, 1].into_iter().for_each(|actor| counted(&mut run, actor, "select pg_advisory_xact_lock(1)", 1));

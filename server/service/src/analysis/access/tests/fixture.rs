@@ -22,7 +22,7 @@ static CATALOG: LazyLock<(Vec<Row>, Vec<TableInfo>)> = LazyLock::new(|| {
 });
 
 async fn read_catalog() -> (Vec<Row>, Vec<TableInfo>) {
-    let url = std::env::var("INTERLEAVE_TEST_POSTGRES").expect("INTERLEAVE_TEST_POSTGRES names a server");
+    let url = test_support::POSTGRES.url();
     let options: PgConnectOptions = url.parse().unwrap();
     let mut admin = PgConnection::connect_with(&options).await.unwrap();
     let name = format!("access_{}", uuid::Uuid::new_v4().simple());

@@ -26,6 +26,7 @@ fn inserts(table: &str, first: &str, second: &str) -> Vec<(usize, usize)> {
 }
 
 #[test]
+#[ignore = "needs PostgreSQL: ./dev test"]
 fn locks_conflict_with_each_other_and_with_their_release() {
     for (first, second, conflicts) in [
         (
@@ -62,6 +63,7 @@ fn locks_conflict_with_each_other_and_with_their_release() {
 }
 
 #[test]
+#[ignore = "needs PostgreSQL: ./dev test"]
 fn a_poll_that_skipped_everything_conflicts_only_with_holders() {
     let poll = |run: &mut Script, actor, count| {
         run.sql(actor, "select from jobs for update skip locked")
@@ -76,6 +78,7 @@ fn a_poll_that_skipped_everything_conflicts_only_with_holders() {
 }
 
 #[test]
+#[ignore = "needs PostgreSQL: ./dev test"]
 fn a_session_lock_outlives_its_transaction() {
     let mut run = Script::default();
     run.sql(0, "select pg_advisory_lock($1)").with(&["1"]).sql(0, "commit");
@@ -84,6 +87,7 @@ fn a_session_lock_outlives_its_transaction() {
 }
 
 #[test]
+#[ignore = "needs PostgreSQL: ./dev test"]
 fn inserts_conflict_by_their_unique_keys() {
     assert_eq!(inserts("account", ANN, "2|ann@x|5|"), CONTENDED);
     assert_eq!(inserts("account", ANN, "2|bob@x|5|"), []);
@@ -95,6 +99,7 @@ fn inserts_conflict_by_their_unique_keys() {
 }
 
 #[test]
+#[ignore = "needs PostgreSQL: ./dev test"]
 fn an_insert_that_left_no_row_conflicts_by_the_keys_that_it_names() {
     for (email, expected) in [("ann@x", vec![(0, 2), (1, 2)]), ("bob@x", vec![])] {
         for clause in
@@ -114,6 +119,7 @@ fn an_insert_that_left_no_row_conflicts_by_the_keys_that_it_names() {
 }
 
 #[test]
+#[ignore = "needs PostgreSQL: ./dev test"]
 fn a_foreign_key_conflicts_with_the_deletion_of_its_parent_but_not_with_an_update() {
     fn child(run: &mut Script) -> &mut Script {
         run.sql(0, "insert into invoice values (7, 1)").wrote("invoice", "", "7|1|")
@@ -132,6 +138,7 @@ fn a_foreign_key_conflicts_with_the_deletion_of_its_parent_but_not_with_an_updat
 }
 
 #[test]
+#[ignore = "needs PostgreSQL: ./dev test"]
 fn a_failed_foreign_key_conflicts_with_the_commit_of_its_parent() {
     let mut run = Script::default();
     run.sql(0, "insert into line values (1, 1)").failed("23503");
@@ -140,6 +147,7 @@ fn a_failed_foreign_key_conflicts_with_the_commit_of_its_parent() {
 }
 
 #[test]
+#[ignore = "needs PostgreSQL: ./dev test"]
 fn a_wait_conflicts_although_nothing_explains_it() {
     let mut run = Script::default();
     run.sql(0, "select from stock").sql(1, "select from counter").edit(|statement| {
@@ -150,6 +158,7 @@ fn a_wait_conflicts_although_nothing_explains_it() {
 }
 
 #[test]
+#[ignore = "needs PostgreSQL: ./dev test"]
 fn a_statement_that_waited_also_acts_at_the_step_that_woke_it() {
     let mut run = Script::default();
     run.sql(0, "select pg_advisory_xact_lock(1)").sql(1, "select pg_advisory_xact_lock(1), report()").edit(
@@ -163,6 +172,7 @@ fn a_statement_that_waited_also_acts_at_the_step_that_woke_it() {
 }
 
 #[test]
+#[ignore = "needs PostgreSQL: ./dev test"]
 fn a_serialization_failure_conflicts_with_the_commits_beside_it() {
     let mut run = Script::default();
     run.sql(0, "select from stock")
@@ -174,6 +184,7 @@ fn a_serialization_failure_conflicts_with_the_commits_beside_it() {
 }
 
 #[test]
+#[ignore = "needs PostgreSQL: ./dev test"]
 fn a_crash_releases_the_locks_of_open_transactions() {
     let mut run = Script::default();
     run.sql(0, "select from counter for update")
@@ -183,6 +194,7 @@ fn a_crash_releases_the_locks_of_open_transactions() {
 }
 
 #[test]
+#[ignore = "needs PostgreSQL: ./dev test"]
 fn passing_time_conflicts_by_its_changes() {
     let mut run = Script::default();
     run.sql(0, "select from account where id = 1").sql(0, "select from account where id = 2");
@@ -197,6 +209,7 @@ fn passing_time_conflicts_by_its_changes() {
 }
 
 #[test]
+#[ignore = "needs PostgreSQL: ./dev test"]
 fn a_notification_conflicts_with_the_commit_that_sends_it() {
     for sql in ["notify jobs", "select pg_notify('jobs', '')", "select add_job('a', 'replace')"] {
         let mut run = Script::default();
@@ -207,6 +220,7 @@ fn a_notification_conflicts_with_the_commit_that_sends_it() {
 }
 
 #[test]
+#[ignore = "needs PostgreSQL: ./dev test"]
 fn two_connections_of_one_actor_conflict() {
     let mut run = Script::default();
     run.sql(0, "insert into counter values (1)")

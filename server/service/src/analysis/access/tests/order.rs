@@ -20,6 +20,7 @@ fn events() -> Script {
 }
 
 #[test]
+#[ignore = "needs PostgreSQL: ./dev test"]
 fn inserts_conflict_only_if_an_invariant_can_tell_their_order() {
     for (invariant, expected) in [
         ("select count(*) = 2 from event", vec![]),
@@ -40,6 +41,7 @@ fn inserts_conflict_only_if_an_invariant_can_tell_their_order() {
 }
 
 #[test]
+#[ignore = "needs PostgreSQL: ./dev test"]
 fn inserts_conflict_only_if_a_read_can_tell_their_order() {
     for (sql, tells) in [
         ("select * from event where id = 2 order by id limit 1", false),
@@ -56,6 +58,7 @@ fn inserts_conflict_only_if_a_read_can_tell_their_order() {
 }
 
 #[test]
+#[ignore = "needs PostgreSQL: ./dev test"]
 fn a_comparison_with_the_clock_tells_the_order_of_times_only_to_a_request() {
     const WORKER: usize = 2;
     let due = "select count(*) from event where created_at <= now()";
@@ -66,6 +69,7 @@ fn a_comparison_with_the_clock_tells_the_order_of_times_only_to_a_request() {
 }
 
 #[test]
+#[ignore = "needs PostgreSQL: ./dev test"]
 fn inserts_with_given_keys_commute_for_a_read_that_sorts_by_the_key() {
     for (sql, tells) in [
         ("select owner from event order by id limit 1", false),
@@ -88,6 +92,7 @@ fn inserts_with_given_keys_commute_for_a_read_that_sorts_by_the_key() {
 }
 
 #[test]
+#[ignore = "needs PostgreSQL: ./dev test"]
 fn a_row_is_followed_through_its_updates() {
     let mut run = events();
     run.sql(0, "update event set owner = 'bob' where id = 1").wrote(
@@ -100,6 +105,7 @@ fn a_row_is_followed_through_its_updates() {
 }
 
 #[test]
+#[ignore = "needs PostgreSQL: ./dev test"]
 fn a_copy_of_an_id_tells_the_order_of_its_sequence() {
     let mut run = events();
     run.sql(0, "insert into counter values (1)").wrote("counter", "", "1");
@@ -108,6 +114,7 @@ fn a_copy_of_an_id_tells_the_order_of_its_sequence() {
 }
 
 #[test]
+#[ignore = "needs PostgreSQL: ./dev test"]
 fn a_named_sequence_conflicts_with_its_other_uses() {
     let mut run = events();
     run.sql(2, "select setval('public.event_id_seq', 9)").sql(2, "select nextval('ticket')");
@@ -116,6 +123,7 @@ fn a_named_sequence_conflicts_with_its_other_uses() {
 }
 
 #[test]
+#[ignore = "needs PostgreSQL: ./dev test"]
 fn calls_conflict_only_if_an_invariant_orders_them() {
     let mut run = Script::default();
     run.push(0, StepBody::Call(http())).push(1, StepBody::Call(http()));
@@ -131,6 +139,7 @@ fn calls_conflict_only_if_an_invariant_orders_them() {
 }
 
 #[test]
+#[ignore = "needs PostgreSQL: ./dev test"]
 fn a_reading_of_a_clock_tells_its_order_in_a_column_of_any_type() {
     for (owner, tells) in [
         ("ann", false),

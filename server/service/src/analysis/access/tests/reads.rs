@@ -21,6 +21,7 @@ fn assert_tells_apart(sql: &str, parameters: &[&str], table: &str, matching: &st
 }
 
 #[test]
+#[ignore = "needs PostgreSQL: ./dev test"]
 fn queries_of_orms_conflict_only_with_their_rows() {
     let queries: [(&str, &[&str]); 14] = [
         // Django
@@ -77,6 +78,7 @@ fn queries_of_orms_conflict_only_with_their_rows() {
 }
 
 #[test]
+#[ignore = "needs PostgreSQL: ./dev test"]
 fn equalities_carry_over_joins_and_into_subqueries() {
     for sql in [
         "select * from account a join invoice i on i.account_id = a.id where a.id = 1",
@@ -94,6 +96,7 @@ fn equalities_carry_over_joins_and_into_subqueries() {
 }
 
 #[test]
+#[ignore = "needs PostgreSQL: ./dev test"]
 fn conditions_that_do_not_restrict_a_table_are_not_applied_to_it() {
     for sql in [
         "select * from account a left join invoice i on i.account_id = a.id where i.id is null",
@@ -125,6 +128,7 @@ fn conditions_that_do_not_restrict_a_table_are_not_applied_to_it() {
 }
 
 #[test]
+#[ignore = "needs PostgreSQL: ./dev test"]
 fn values_are_compared_by_the_type_of_their_column() {
     let user = format!("{UUID}|Ann|t");
     let other = format!("{OTHER_UUID}|Bob|f");
@@ -158,6 +162,7 @@ fn values_are_compared_by_the_type_of_their_column() {
 }
 
 #[test]
+#[ignore = "needs PostgreSQL: ./dev test"]
 fn values_in_doubt_match() {
     assert!(sees("select from typed where folded = 'ANN'", &[], "typed", "ann||"));
     assert!(sees("select from typed where amount = 1", &[], "typed", "|1.00|"));
@@ -173,6 +178,7 @@ fn values_in_doubt_match() {
 }
 
 #[test]
+#[ignore = "needs PostgreSQL: ./dev test"]
 fn views_functions_policies_and_partitions_are_read_through() {
     assert!(sees("select from rich where id = 9", &[], "account", ANN));
     assert!(!sees("select from rich", &[], "counter", "1"));
@@ -191,6 +197,7 @@ fn views_functions_policies_and_partitions_are_read_through() {
 }
 
 #[test]
+#[ignore = "needs PostgreSQL: ./dev test"]
 fn a_write_is_seen_only_at_its_commit_and_by_its_old_row_too() {
     for (end, expected) in [("commit", vec![(1, 2)]), ("rollback", vec![])] {
         let mut run = Script::default();
@@ -201,6 +208,7 @@ fn a_write_is_seen_only_at_its_commit_and_by_its_old_row_too() {
 }
 
 #[test]
+#[ignore = "needs PostgreSQL: ./dev test"]
 fn a_snapshot_reads_at_its_first_step() {
     let mut run = Script::default();
     for sql in ["select 1", "select from account where id = 1"] {
@@ -214,6 +222,7 @@ fn a_snapshot_reads_at_its_first_step() {
 }
 
 #[test]
+#[ignore = "needs PostgreSQL: ./dev test"]
 fn serializable_transactions_conflict_by_table() {
     let mut run = Script::default();
     for (actor, row) in [(0, ANN), (1, BOB)] {
@@ -224,6 +233,7 @@ fn serializable_transactions_conflict_by_table() {
 }
 
 #[test]
+#[ignore = "needs PostgreSQL: ./dev test"]
 fn fetch_and_execute_do_what_their_definitions_say() {
     let mut run = Script::default();
     run.sql(0, "declare c no scroll cursor for select from account where id = $1 for update").with(&["1"]);
@@ -238,6 +248,7 @@ fn fetch_and_execute_do_what_their_definitions_say() {
 }
 
 #[test]
+#[ignore = "needs PostgreSQL: ./dev test"]
 fn temporary_tables_are_private() {
     let mut run = Script::default();
     for actor in 0..2 {
@@ -249,6 +260,7 @@ fn temporary_tables_are_private() {
 }
 
 #[test]
+#[ignore = "needs PostgreSQL: ./dev test"]
 fn an_explanation_needs_a_column_that_changed() {
     let update = change("account", ANN, "1|ann@x|0|");
     for (sql, expected) in [
@@ -267,6 +279,7 @@ fn an_explanation_needs_a_column_that_changed() {
 }
 
 #[test]
+#[ignore = "needs PostgreSQL: ./dev test"]
 fn very_deep_and_very_long_statements_conflict_by_table() {
     let deep = format!("select from account where {}id = 9{}", "(".repeat(500), ")".repeat(500));
     let long = format!("select from account where id = 9{}", " or id = 9".repeat(4_000));
@@ -297,6 +310,7 @@ fn checkouts(lines: usize) -> Script {
 }
 
 #[test]
+#[ignore = "needs PostgreSQL: ./dev test"]
 fn requests_on_their_own_rows_conflict_only_on_the_shared_one() {
     for lines in [10, 332] {
         let run = checkouts(lines);
@@ -308,6 +322,7 @@ fn requests_on_their_own_rows_conflict_only_on_the_shared_one() {
 }
 
 #[test]
+#[ignore = "needs PostgreSQL: ./dev test"]
 fn reads_of_a_table_that_nobody_writes_conflict_with_nothing() {
     let mut run = Script::default();
     for actor in 0..2 {

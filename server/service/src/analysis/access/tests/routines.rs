@@ -17,6 +17,7 @@ fn hidden(statements: &[&str], table: &str, row: &str) -> Option<String> {
 }
 
 #[test]
+#[ignore = "needs PostgreSQL: ./dev test"]
 fn a_function_that_reads_and_then_writes_hides_steps() {
     for name in ["racy_add", "wrapped_add", "add_once"] {
         let clause = hidden(&[&format!("select {name}()")], "counter", "1").unwrap();
@@ -25,12 +26,14 @@ fn a_function_that_reads_and_then_writes_hides_steps() {
 }
 
 #[test]
+#[ignore = "needs PostgreSQL: ./dev test"]
 fn call_and_do_hide_steps() {
     assert!(hidden(&["call step()"], "counter", "1").unwrap().contains("step"));
     assert!(hidden(&["do $$ begin end $$"], "counter", "1").is_some());
 }
 
 #[test]
+#[ignore = "needs PostgreSQL: ./dev test"]
 fn one_statement_or_an_earlier_lock_hides_nothing() {
     for sql in ["select add()", "select report()", "select locked_add()", "select advised_add()"] {
         assert_eq!(hidden(&[sql], "counter", "1"), None, "{sql}");
@@ -42,11 +45,13 @@ fn one_statement_or_an_earlier_lock_hides_nothing() {
 }
 
 #[test]
+#[ignore = "needs PostgreSQL: ./dev test"]
 fn a_read_of_a_table_that_nobody_else_writes_hides_nothing() {
     assert_eq!(hidden(&["select racy_add()"], "stock", "1"), None);
 }
 
 #[test]
+#[ignore = "needs PostgreSQL: ./dev test"]
 fn job_queues_hide_nothing() {
     for sql in [
         "select add_job('a', 'replace')",
@@ -60,6 +65,7 @@ fn job_queues_hide_nothing() {
 }
 
 #[test]
+#[ignore = "needs PostgreSQL: ./dev test"]
 fn audit_and_updated_at_triggers_neither_hide_steps_nor_conflict() {
     assert_eq!(hidden(&["update page set id = id"], "page", "1|"), None);
     let mut run = Script::default();
@@ -76,6 +82,7 @@ fn audit_and_updated_at_triggers_neither_hide_steps_nor_conflict() {
 }
 
 #[test]
+#[ignore = "needs PostgreSQL: ./dev test"]
 fn a_deferred_trigger_reads_and_hides_steps_at_the_commit() {
     let mut run = Script::default();
     for (actor, id) in [(0, "1"), (1, "2")] {
