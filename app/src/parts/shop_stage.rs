@@ -20,6 +20,7 @@ use std::sync::Arc;
 use leptos::prelude::*;
 
 pub use self::backdrop::Surroundings;
+pub use self::film::Caption;
 pub use self::layer::LAYER;
 pub use self::layout::Zone;
 pub use self::player::{Player, change};

@@ -32,8 +32,16 @@ enum Pace {
 /// The sentence above the stage.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Caption {
+    /// The sentence's entry in the list of a scene's sentences.
+    pub label: String,
     pub text: String,
     pub tone: Tone,
+}
+
+impl Caption {
+    fn new(text: String, tone: Tone) -> Self {
+        Self { label: text.split(' ').take(4).collect::<Vec<_>>().join(" "), text, tone }
+    }
 }
 
 /// One picture of a film.
@@ -72,7 +80,7 @@ impl Film {
         for (order, step) in &steps[..start] {
             picture.apply(*order, step);
         }
-        let caption = Caption { text: scene.opening.clone(), tone: Tone::Plain };
+        let caption = Caption::new(scene.opening.clone(), Tone::Plain);
         let mut builder =
             Builder { scene, beats: Vec::new(), picture, caption, moved: Vec::new(), moments: Vec::new() };
         builder.push(Pace::Start);
@@ -97,6 +105,11 @@ impl Film {
         self.0.len() - 1
     }
 
+    /// The beats at which a sentence begins.
+    pub fn sentence_starts(&self) -> impl Iterator<Item = usize> {
+        (0..self.0.len()).filter(|index| *index == 0 || self.0[*index].caption != self.0[index - 1].caption)
+    }
+
     /// The beat with this index, or the last.
     pub fn beat(&self, index: usize) -> &Beat {
         &self.0[index.min(self.last_index())]
@@ -110,7 +123,7 @@ fn add_findings(scene: &Scene, last: &mut Beat) {
         last.picture.tables.has_lost_update |= scene.has_lost_update;
     }
     if let Some(damage) = scene.damage.as_ref().filter(|_| last.caption.tone != Tone::Bad) {
-        last.caption = Caption { text: damage.clone(), tone: Tone::Bad };
+        last.caption = Caption::new(damage.clone(), Tone::Bad);
     }
 }
 
@@ -174,8 +187,7 @@ impl Builder<'_> {
         self.picture.apply(order, step);
         if let Some(moment) = moment {
             self.moments.push(moment);
-            self.caption =
-                Caption { text: moment.sentence(order, step.version.unwrap_or(1)), tone: moment.tone() };
+            self.caption = Caption::new(moment.sentence(order, step.version.unwrap_or(1)), moment.tone());
         }
         if self.picture == before {
             return;

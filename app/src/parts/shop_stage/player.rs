@@ -17,6 +17,8 @@ const MOVE_MS: (u32, u32) = (180, 420);
 /// What the stage shows besides its sprites.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Shown {
+    /// The number of the scene's trigger.
+    pub action: Option<u64>,
     pub subject: Subject,
     pub caption: Caption,
     /// The protection that the scene is about, in words, and whether it is on.
@@ -39,8 +41,26 @@ struct Playback {
     scene: Scene,
     film: Film,
     index: usize,
+    /// The furthest beat that was shown.
+    reached: usize,
     /// Rises when a timer that is set must no longer count.
     timer: u64,
+}
+
+impl Playback {
+    fn sentences(&self) -> Vec<Caption> {
+        let told = self.film.sentence_starts().take_while(|start| *start <= self.reached);
+        told.map(|start| self.film.beat(start).caption.clone()).collect()
+    }
+
+    fn sentence(&self) -> usize {
+        self.film.sentence_starts().skip(1).take_while(|start| *start <= self.index).count()
+    }
+
+    fn move_to(&mut self, index: usize) {
+        self.index = index.min(self.film.last_index());
+        self.reached = self.reached.max(self.index);
+    }
 }
 
 /// Plays one scene at a time. Copies share it.
@@ -49,6 +69,10 @@ pub struct Player {
     playback: StoredValue<Playback>,
     pub sprites: RwSignal<Vec<Sprite>>,
     pub shown: RwSignal<Shown>,
+    /// The scene's sentences so far. They stay when the user steps back.
+    pub sentences: RwSignal<Vec<Caption>>,
+    /// The position of the current one among them.
+    pub sentence: RwSignal<usize>,
     pub move_ms: RwSignal<u32>,
     pub is_paused: RwSignal<bool>,
     /// Whether every step that has arrived was played.
@@ -60,6 +84,7 @@ fn shown(Playback { scene, film, index, .. }: &Playback) -> Shown {
     let count = |place| beat.picture.events.iter().filter(|chip| chip.place == place).count();
     let drawn = scene.traces.len();
     Shown {
+        action: scene.action,
         subject: scene.subject,
         caption: beat.caption.clone(),
         guard: scene.guard.map(|guard| {
@@ -90,10 +115,13 @@ impl Player {
     /// A player that shows the end of a scene.
     pub fn new(scene: Scene) -> Self {
         let film = Film::of(&scene);
-        let playback = Playback { index: film.last_index(), scene, film, timer: 0 };
+        let playback =
+            Playback { index: film.last_index(), reached: film.last_index(), scene, film, timer: 0 };
         Self {
             sprites: RwSignal::new(sprites(&playback.scene, &playback.film.beat(playback.index).picture)),
             shown: RwSignal::new(shown(&playback)),
+            sentences: RwSignal::new(playback.sentences()),
+            sentence: RwSignal::new(playback.sentence()),
             move_ms: RwSignal::new(MOVE_MS.0),
             is_paused: RwSignal::new(false),
             has_ended: RwSignal::new(true),
@@ -124,7 +152,7 @@ impl Player {
     /// Cuts the current scene short, and plays this one.
     pub fn play(self, scene: Scene) {
         self.playback.update_value(|playback| {
-            (playback.film, playback.index) = (Film::of(&scene), 0);
+            (playback.film, playback.index, playback.reached) = (Film::of(&scene), 0, 0);
             playback.scene = scene;
         });
         change(self.is_paused, false);
@@ -156,6 +184,28 @@ impl Player {
         }
     }
 
+    /// Pauses at the picture of a sentence. Beyond the last sentence, that is the end of the scene.
+    pub fn go_to(self, sentence: usize) {
+        self.pause(true);
+        let mut is_at_end = false;
+        self.playback.update_value(|playback| {
+            let index = playback.film.sentence_starts().nth(sentence).unwrap_or(usize::MAX);
+            playback.move_to(index);
+            is_at_end = playback.index == playback.film.last_index();
+        });
+        change(self.move_ms, MOVE_MS.1);
+        change(self.has_ended, is_at_end);
+        self.draw();
+    }
+
+    pub fn back(self) {
+        self.go_to(self.sentence.get_untracked().saturating_sub(1));
+    }
+
+    pub fn next(self) {
+        self.go_to(self.sentence.get_untracked() + 1);
+    }
+
     fn advance(self) {
         if self.is_paused.get_untracked() {
             return;
@@ -166,7 +216,7 @@ impl Player {
         }
         // A hidden page skips to the end, so that it has no backlog to play when it is shown again.
         let next = if document().hidden() { last } else { index + 1 };
-        self.playback.update_value(|playback| playback.index = next);
+        self.playback.update_value(|playback| playback.move_to(next));
         self.show_beat();
     }
 
@@ -193,5 +243,7 @@ impl Player {
         });
         change(self.sprites, sprites);
         change(self.shown, shown);
+        change(self.sentences, self.playback.with_value(Playback::sentences));
+        change(self.sentence, self.playback.with_value(Playback::sentence));
     }
 }
