@@ -24,7 +24,7 @@ use super::standing::Topic;
 use crate::backends::store::BackendError;
 
 const SCHEMES: Schemes = Schemes { plain: ("amqp", 5672), tls: ("amqps", 5671) };
-/// The most systems on RabbitMQ. Each has six connections, with a thread for each, and six queues.
+/// The most systems on RabbitMQ. Each has six connections, with a thread for each, and up to eight queues.
 const SYSTEMS_MAX: usize = 16;
 
 /// A RabbitMQ server.

@@ -17,6 +17,8 @@ pub(super) use owners::Owners;
 
 /// After this many failed deliveries a message is a dead letter.
 pub(crate) const DELIVERIES_MAX: u64 = 3;
+/// A topic can grow to this many partitions.
+pub(crate) const PARTITIONS_MAX: u64 = 6;
 
 /// The broker's answer to an acknowledgement.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -36,12 +38,15 @@ pub struct Abilities {
     pub repeats: bool,
     /// A consumer can keep one message unacknowledged while it handles later ones.
     pub reorders: bool,
+    /// [`Topic::add_partition`] works.
+    pub adds_partitions: bool,
 }
 
 /// A partitioned topic with at-least-once delivery.
 ///
 /// Consumer N owns partition N and gets one message of it at a time, unless the topic is shared: then any consumer
 /// gets the next message of any partition. A consumer keeps a message for as long as it lives, as with a heartbeat.
+/// Added partitions go to the same consumers in turn, starting with the first.
 ///
 /// The shop settles a message by its [`Delivery`], because after a rebalance two consumers have the same position. The
 /// methods that take a position serve brokers that need no more than that.
@@ -131,8 +136,25 @@ pub trait Topic: Send + Sync {
     fn broker_state(&self) -> BrokerState {
         BrokerState::default()
     }
+    /// The number of partitions.
+    fn partitions(&self) -> u64 {
+        self.broker_state().lanes.iter().filter(|lane| lane.partition.is_some()).count() as u64
+    }
+    /// Adds an empty partition, and returns the new number of partitions. Calls must not overlap.
+    fn add_partition(&self) -> BoxFuture<'_, Result<u64, BackendError>> {
+        let refusal = format!("A topic on {} cannot get another partition.", self.version());
+        Box::pin(std::future::ready(Err(BackendError::Lost(refusal))))
+    }
     /// Removes the topic.
     fn tear_down(&self) -> BoxFuture<'_, Result<(), BackendError>>;
+}
+
+/// The number of partitions after one is added to `partitions`, if the limit allows it.
+pub(super) fn one_more(partitions: u64) -> Result<u64, BackendError> {
+    if partitions < PARTITIONS_MAX {
+        return Ok(partitions + 1);
+    }
+    Err(BackendError::Lost(format!("A topic has at most {PARTITIONS_MAX} partitions; reset the system.")))
 }
 
 /// The `number`th delivery of a message.

@@ -5,7 +5,9 @@
 use std::collections::BTreeSet;
 use std::time::Duration;
 
-use rdkafka::admin::{AdminClient, AdminOptions, NewTopic, ResourceSpecifier, TopicReplication};
+use rdkafka::admin::{
+    AdminClient, AdminOptions, NewPartitions, NewTopic, ResourceSpecifier, TopicReplication,
+};
 use rdkafka::consumer::{BaseConsumer, Consumer};
 use rdkafka::error::{KafkaError, RDKafkaErrorCode};
 use tokio::time::sleep;
@@ -76,6 +78,20 @@ impl Admin {
             Some((topic, code)) => {
                 Err(self.cluster.error(&format!("refuses to create the topic {topic}: {code}")))
             }
+        }
+    }
+
+    /// Raises the number of a topic's partitions.
+    pub async fn grow_topic(&self, name: &str, partitions: usize) -> Result<(), BackendError> {
+        let request = [NewPartitions::new(name, partitions)];
+        let results = self.client.create_partitions(&request, &options()).await;
+        match results.map_err(|it| self.silence(&it))?.into_iter().find_map(Result::err) {
+            // The topic has that many already, after a request whose response was lost.
+            None | Some((_, RDKafkaErrorCode::InvalidPartitions)) => Ok(()),
+            Some((_, RDKafkaErrorCode::TopicAuthorizationFailed)) => Err(self.cluster.error(&format!(
+                "does not let this user add a partition; it needs the right Alter for the prefix {PREFIX}"
+            ))),
+            Some((_, code)) => Err(self.cluster.error(&format!("refuses to add a partition: {code}"))),
         }
     }
 

@@ -7,6 +7,7 @@ use std::time::{Duration, Instant};
 use rdkafka::config::{FromClientConfigAndContext, RDKafkaLogLevel};
 use rdkafka::consumer::{BaseConsumer, Consumer, ConsumerContext};
 use rdkafka::error::{KafkaError, RDKafkaErrorCode};
+use rdkafka::metadata::Metadata;
 use rdkafka::{ClientConfig, ClientContext};
 
 use crate::backends::broker::address::Address;
@@ -194,6 +195,11 @@ fn read_errors(client: &BaseConsumer<Causes>) -> bool {
 pub(super) fn forget_errors(client: &BaseConsumer<Causes>) {
     read_errors(client);
     locked(&client.context().0).take();
+}
+
+/// The number of a topic's partitions; 0 if the metadata lacks the topic.
+pub(super) fn partitions_in(metadata: &Metadata, topic: &str) -> usize {
+    metadata.topics().iter().find(|it| it.name() == topic).map_or(0, |it| it.partitions().len())
 }
 
 pub(super) async fn blocking<T: Send + 'static>(

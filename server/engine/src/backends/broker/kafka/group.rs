@@ -6,7 +6,7 @@ use std::time::{Duration, Instant};
 use lab::event::Message;
 use tokio::sync::{Notify, oneshot};
 
-use crate::backends::broker::standing::{Ack, delivery, locked};
+use crate::backends::broker::standing::{Ack, PARTITIONS_MAX, delivery, locked};
 use crate::backends::broker::{Delivery, MessagePosition};
 
 /// The session of a consumer, if the broker allows one this short. A crash costs this long.
@@ -85,6 +85,12 @@ struct State {
     refusal: Option<String>,
 }
 
+impl State {
+    fn grow(&mut self, partitions: usize) {
+        self.partitions.resize_with(partitions.max(self.partitions.len()), Partition::default);
+    }
+}
+
 fn index(number: u64) -> usize {
     usize::try_from(number).unwrap_or(usize::MAX)
 }
@@ -134,6 +140,15 @@ impl Group {
 
     pub fn partitions(&self) -> Vec<Partition> {
         self.state().partitions.clone()
+    }
+
+    pub fn partition_count(&self) -> usize {
+        self.state().partitions.len()
+    }
+
+    /// Tells the members that the topic has this many partitions.
+    pub fn grow(&self, partitions: usize) {
+        self.state().grow(partitions);
     }
 
     pub fn refusal(&self) -> Option<String> {
@@ -186,6 +201,8 @@ impl Group {
         let mut state = self.state();
         state.refusal = None;
         for number in partitions {
+            // A rebalance for another reason can assign a new partition before its addition has returned.
+            state.grow(index(PARTITIONS_MAX.min(number + 1)));
             if let Some(partition) = state.partitions.get_mut(index(number)) {
                 (partition.owner, partition.reassigned_at) = (Some(consumer), None);
             }

@@ -13,7 +13,7 @@ use rdkafka::error::{KafkaError, KafkaResult, RDKafkaErrorCode};
 use rdkafka::message::BorrowedMessage;
 use rdkafka::{ClientContext, Message, Offset, TopicPartitionList};
 
-use super::client::{ANSWER_MAX, Cluster};
+use super::client::{ANSWER_MAX, Cluster, partitions_in};
 use super::group::{Answer, Group, Outcome};
 use crate::backends::broker::MessagePosition;
 use crate::backends::broker::shop_brokers::PREFIX;
@@ -22,6 +22,8 @@ use crate::backends::store::BackendError;
 
 /// How long one poll waits, and a member that may not join sleeps.
 const POLL_MAX: Duration = Duration::from_millis(100);
+/// How long a member waits for metadata; well within `max.poll.interval.ms`.
+const METADATA_MAX: Duration = Duration::from_secs(2);
 /// A handled record's offset is committed this soon, together with those that follow meanwhile.
 const COMMIT_AFTER: Duration = Duration::from_millis(20);
 /// The heartbeats also tell a member of a rebalance.
@@ -65,7 +67,8 @@ pub(super) fn run(cluster: &Cluster, group: &Arc<Group>, number: u64) {
     while !group.is_closed() {
         let mut away = POLL_MAX;
         if !group.must_leave() {
-            match join(cluster, group, number).map(|client| consume(&client)) {
+            let partitions = group.partition_count();
+            match join(cluster, group, number).map(|client| consume(&client, partitions)) {
                 Ok(End::Crash) => away = group.session + RESTART,
                 Ok(End::Leave) => {}
                 Err(error) => group.set_refusal(error.into_sentence()),
@@ -79,11 +82,12 @@ pub(super) fn run(cluster: &Cluster, group: &Arc<Group>, number: u64) {
 fn join(cluster: &Cluster, group: &Arc<Group>, number: u64) -> Result<BaseConsumer<Member>, BackendError> {
     let id = format!("consumer-{}", number + 1);
     let mut config = cluster.consumer_config(&id, &group.name);
-    // The range assignor sorts static members by name, so in a full group consumer N owns partition N.
+    // The assignor sorts static members by name, so in a full group consumer N owns partition N. The range assignor
+    // would also move the old partitions when one is added.
     config
         .set("group.instance.id", id)
         .set("group.protocol", "classic")
-        .set("partition.assignment.strategy", "range");
+        .set("partition.assignment.strategy", "roundrobin");
     config.set("session.timeout.ms", group.session.as_millis().to_string());
     config.set("max.poll.interval.ms", group.poll_interval_max.as_millis().to_string());
     config.set("heartbeat.interval.ms", HEARTBEAT_MS).set("fetch.wait.max.ms", FETCH_WAIT_MS);
@@ -95,11 +99,17 @@ fn join(cluster: &Cluster, group: &Arc<Group>, number: u64) -> Result<BaseConsum
     Ok(client)
 }
 
-fn consume(client: &BaseConsumer<Member>) -> End {
+fn consume(client: &BaseConsumer<Member>, mut known_partitions: usize) -> End {
     let member = &**client.context();
     let end = loop {
         if member.group.must_leave() {
             break End::Leave;
+        }
+        // The client would notice a new partition only after minutes. A request for all topics makes it rejoin now.
+        if known_partitions < member.group.partition_count()
+            && let Ok(metadata) = client.fetch_metadata(None, METADATA_MAX)
+        {
+            known_partitions = partitions_in(&metadata, &member.group.name);
         }
         match client.poll(member.commit_if_due(client)) {
             Some(Ok(record)) => {

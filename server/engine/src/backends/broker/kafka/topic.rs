@@ -16,12 +16,12 @@ use tokio::time::{sleep, timeout};
 use tokio_util::task::TaskTracker;
 
 use super::admin::{Admin, dead_letters_name};
-use super::client::{ANSWER_MAX, Causes, Client, Cluster, blocking, forget_errors, spawn};
+use super::client::{ANSWER_MAX, Causes, Client, Cluster, blocking, forget_errors, partitions_in, spawn};
 use super::dead_letters::{self, DeadLetters};
 use super::group::{Group, Outcome};
 use super::{InUse, member};
 use crate::backends::broker::shop_brokers::PREFIX;
-use crate::backends::broker::standing::{Abilities, Ack, Topic, locked};
+use crate::backends::broker::standing::{Abilities, Ack, Topic, locked, one_more};
 use crate::backends::broker::{DeadLetter, Delivery, MESSAGES_MAX, MessagePosition};
 use crate::backends::store::BackendError;
 
@@ -138,6 +138,39 @@ impl KafkaTopic {
         Ok(())
     }
 
+    /// Adds partitions in Kafka, and waits for the rebalance that gives them an owner.
+    async fn grow(&self, partitions: usize) -> Result<(), BackendError> {
+        Admin::new(&self.cluster)?.grow_topic(&self.group.name, partitions).await?;
+        let began = Instant::now();
+        while !self.clients_know(partitions).await? {
+            if began.elapsed() >= ASSIGNMENT_MAX {
+                return Err(self.cluster.error("has accepted a new partition, but does not serve it"));
+            }
+            sleep(LOOK_EVERY).await;
+        }
+        self.group.grow(partitions);
+        // The partition exists, so a late rebalance is no failure: records wait for their consumer.
+        let is_assigned = || self.group.partitions().iter().all(|it| it.owner.is_some());
+        while !is_assigned() && !self.group.must_leave() && began.elapsed() < ASSIGNMENT_MAX {
+            sleep(LOOK_EVERY).await;
+        }
+        Ok(())
+    }
+
+    /// Refreshes the metadata of the producer and the monitor. True if both can use this many partitions.
+    async fn clients_know(&self, partitions: usize) -> Result<bool, BackendError> {
+        let (producer, monitor, name) = (self.producer()?, self.monitor.clone(), self.group.name.clone());
+        blocking(move || {
+            let answers = [
+                producer.client().fetch_metadata(Some(&name), ANSWER_MAX),
+                monitor.fetch_metadata(Some(&name), ANSWER_MAX),
+            ];
+            let knowing = answers.iter().flatten().filter(|it| partitions_in(it, &name) >= partitions);
+            Ok(knowing.count() == answers.len() && offsets(&monitor, &name, partitions).is_ok())
+        })
+        .await
+    }
+
     fn start_threads(&self, members: u64) -> Result<(), BackendError> {
         let (reader, letters) =
             (dead_letters::subscribe(&self.cluster, &self.group)?, self.dead_letters.clone());
@@ -183,7 +216,7 @@ impl KafkaTopic {
 
     async fn read_offsets(&self) -> Result<Vec<Offsets>, BackendError> {
         let (cluster, monitor, group) = (self.cluster.clone(), self.monitor.clone(), self.group.clone());
-        let read = blocking(move || match offsets(&monitor, &group) {
+        let read = blocking(move || match offsets(&monitor, &group.name, group.partition_count()) {
             Ok(offsets) => {
                 forget_errors(&monitor);
                 Ok(offsets)
@@ -207,10 +240,10 @@ impl KafkaTopic {
     }
 }
 
-fn offsets(monitor: &BaseConsumer<Causes>, group: &Group) -> KafkaResult<Vec<Offsets>> {
+fn offsets(monitor: &BaseConsumer<Causes>, topic: &str, partitions: usize) -> KafkaResult<Vec<Offsets>> {
     let mut list = TopicPartitionList::new();
-    for (_, partition) in group.partitions().iter().zip(0..) {
-        list.add_partition_offset(&group.name, partition, Offset::End)?;
+    for partition in (0..).take(partitions) {
+        list.add_partition_offset(topic, partition, Offset::End)?;
     }
     let numbers = |list: TopicPartitionList| -> KafkaResult<Vec<u64>> {
         let number = |offset| if let Offset::Offset(offset) = offset { offset.unsigned_abs() } else { 0 };
@@ -254,7 +287,7 @@ impl Topic for KafkaTopic {
     }
 
     fn abilities(&self) -> Abilities {
-        Abilities { repeats: true, reorders: false }
+        Abilities { repeats: true, reorders: false, adds_partitions: true }
     }
 
     /// While the topic is shared, a record has no key, and an order's events go to one partition after the other.
@@ -365,9 +398,24 @@ impl Topic for KafkaTopic {
         })
     }
 
+    fn partitions(&self) -> u64 {
+        self.group.partition_count() as u64
+    }
+
+    fn add_partition(&self) -> BoxFuture<'_, Result<u64, BackendError>> {
+        Box::pin(async move {
+            let partitions = one_more(self.partitions())?;
+            self.check_connected()?;
+            self.grow(usize::try_from(partitions).unwrap_or(usize::MAX)).await?;
+            Ok(partitions)
+        })
+    }
+
     fn broker_state(&self) -> BrokerState {
         let (mut state, offsets) = (BrokerState::default(), locked(&self.offsets).clone());
         state.name = Some(self.group.name.clone());
+        // A new partition is empty until its offsets have been read.
+        let offsets = offsets.into_iter().chain(std::iter::repeat(Offsets::default()));
         for ((partition, offsets), number) in self.group.partitions().into_iter().zip(offsets).zip(0..) {
             let left = partition.reassigned_at.map(|at| at.saturating_duration_since(Instant::now()));
             let mut lane = Lane::default();

@@ -20,11 +20,13 @@ use futures::StreamExt;
 use futures::future::{BoxFuture, join, join_all};
 use lab::event::Message;
 use lab::system::BrokerState;
-use tokio::sync::Notify;
+use tokio::sync::{Notify, SetOnce};
 use tokio::time::{sleep, timeout};
 
 use super::{Nats, PREFIX};
-use crate::backends::broker::standing::{Ack, Owners, Topic, delivery, locked};
+use crate::backends::broker::standing::{
+    Abilities, Ack, Owners, PARTITIONS_MAX, Topic, delivery, locked, one_more,
+};
 use crate::backends::broker::{Delivery, MESSAGES_MAX, MessagePosition};
 use crate::backends::store::BackendError;
 
@@ -48,7 +50,10 @@ pub struct NatsTopic {
     nats: Nats,
     stream: Stream,
     subject: String,
-    partitions: Vec<Partition>,
+    /// A slot for each partition that the topic may get, filled from the front.
+    slots: Vec<SetOnce<Partition>>,
+    /// Locked while consumers are created or changed, so that a new partition misses no switch of the routing.
+    configuring: tokio::sync::Mutex<()>,
     is_shared: AtomicBool,
     owners: Mutex<Owners>,
     /// Where to acknowledge each message that was pulled and is neither acknowledged nor given up.
@@ -84,31 +89,25 @@ impl Nats {
             max_messages: i64::try_from(MESSAGES_MAX).unwrap_or(i64::MAX),
             ..Config::default()
         };
-        let stream = self.create(config).await?;
-        let mut opened = Vec::new();
-        for number in 0..partitions {
-            match stream.create_consumer(consumer_config(&subject, number, false)).await {
-                Ok(consumer) => {
-                    opened.push(Partition { consumer, next: Mutex::default(), taken: Notify::new() })
-                }
-                Err(error) => {
-                    // The first failure says more than one of the clean-up would.
-                    let _ = self.remove(&name).await;
-                    return Err(self.refuses(error));
-                }
+        let topic = NatsTopic {
+            nats: self.clone(),
+            stream: self.create(config).await?,
+            subject,
+            slots: (0..partitions.max(PARTITIONS_MAX)).map(|_| SetOnce::new()).collect(),
+            configuring: ().into(),
+            is_shared: AtomicBool::new(false),
+            owners: Mutex::new(Owners::new(partitions)),
+            in_progress: Mutex::default(),
+            arrivals,
+        };
+        for _ in 0..partitions {
+            if let Err(error) = topic.open_partition().await {
+                // The first failure says more than one of the clean-up would.
+                let _ = self.remove(&name).await;
+                return Err(error);
             }
         }
-        let (is_shared, in_progress) = (AtomicBool::new(false), Mutex::default());
-        Ok(NatsTopic {
-            nats: self.clone(),
-            stream,
-            subject,
-            partitions: opened,
-            is_shared,
-            owners: Mutex::new(Owners::new(partitions)),
-            in_progress,
-            arrivals,
-        })
+        Ok(topic)
     }
 }
 
@@ -124,16 +123,32 @@ fn consumer_config(subject: &str, partition: u64, is_shared: bool) -> pull::Conf
 }
 
 impl NatsTopic {
+    fn opened(&self) -> Vec<&Partition> {
+        self.slots.iter().map_while(SetOnce::get).collect()
+    }
+
+    /// Creates the consumer of the next partition. The stream already takes its subject.
+    async fn open_partition(&self) -> Result<(), BackendError> {
+        let _configuring = self.configuring.lock().await;
+        let config =
+            consumer_config(&self.subject, self.partitions(), self.is_shared.load(Ordering::Relaxed));
+        let consumer = self.stream.create_consumer(config).await.map_err(|error| self.nats.refuses(error))?;
+        let partition = Partition { consumer, next: Mutex::default(), taken: Notify::new() };
+        let stored = self.slots.get(self.opened().len()).and_then(|slot| slot.set(partition).ok());
+        stored.ok_or_else(|| BackendError::Broken("the topic has no slot for another partition".into()))
+    }
+
     /// The partition that holds the consumer's next message.
     fn next_for(&self, consumer: u64) -> Option<&Partition> {
         let is_shared = self.is_shared.load(Ordering::Relaxed);
         let is_mine = |number: u64| is_shared || locked(&self.owners).owner(number) == Some(consumer);
-        let mine = self.partitions.iter().zip(0..).filter(|(_, number)| is_mine(*number));
+        let mine = self.opened().into_iter().zip(0..).filter(|(_, number)| is_mine(*number));
         let waiting = mine.filter_map(|(it, _)| Some((locked(&it.next).as_ref()?.place.offset, it)));
         waiting.min_by_key(|(offset, _)| *offset).map(|(_, partition)| partition)
     }
 
-    async fn keep_pulling(&self, partition: &Partition, number: u64) {
+    async fn keep_pulling(&self, slot: &SetOnce<Partition>, number: u64) {
+        let partition = slot.wait().await;
         loop {
             match timeout(2 * PULL_MAX, self.pull(partition, number)).await {
                 Ok(Ok(Some(pulled))) => {
@@ -244,7 +259,8 @@ impl Topic for NatsTopic {
     fn share(&self, is_shared: bool) -> BoxFuture<'_, Result<(), BackendError>> {
         Box::pin(async move {
             self.check_connected()?;
-            for number in 0..self.partitions.len() as u64 {
+            let _configuring = self.configuring.lock().await;
+            for number in 0..self.partitions() {
                 let updated = self.stream.create_consumer(consumer_config(&self.subject, number, is_shared));
                 updated.await.map_err(|error| self.nats.lost(error))?;
             }
@@ -257,7 +273,8 @@ impl Topic for NatsTopic {
     fn lag(&self) -> BoxFuture<'_, Result<Vec<u64>, BackendError>> {
         Box::pin(async move {
             self.check_connected()?;
-            let infos = join_all(self.partitions.iter().map(|partition| partition.consumer.get_info())).await;
+            let infos =
+                join_all(self.opened().into_iter().map(|partition| partition.consumer.get_info())).await;
             let lags =
                 infos.into_iter().map(|info| info.map(|it| it.num_pending + it.num_ack_pending as u64));
             lags.collect::<Result<_, _>>().map_err(|error| match error.kind() {
@@ -279,7 +296,7 @@ impl Topic for NatsTopic {
     fn wait_until_consumed(&self) -> BoxFuture<'_, Result<(), BackendError>> {
         Box::pin(async move {
             self.wait_for_earlier_appends().await?;
-            for (partition, number) in self.partitions.iter().zip(0_u64..) {
+            for (partition, number) in self.opened().into_iter().zip(0_u64..) {
                 let subject = format!("{}.partition.{number}", self.subject);
                 let last = match self.stream.get_last_raw_message_by_subject(&subject).await {
                     Ok(message) => message.sequence,
@@ -298,8 +315,7 @@ impl Topic for NatsTopic {
     }
 
     fn drive(&self) -> BoxFuture<'_, ()> {
-        let pulls =
-            self.partitions.iter().zip(0..).map(|(partition, number)| self.keep_pulling(partition, number));
+        let pulls = self.slots.iter().zip(0..).map(|(slot, number)| self.keep_pulling(slot, number));
         let pulls = join_all(pulls);
         Box::pin(async move { drop(join(pulls, self.send_heartbeats()).await) })
     }
@@ -323,8 +339,25 @@ impl Topic for NatsTopic {
         locked(&self.owners).rejoin(consumer);
     }
 
+    fn abilities(&self) -> Abilities {
+        Abilities { adds_partitions: true, ..Abilities::default() }
+    }
+
+    fn partitions(&self) -> u64 {
+        self.opened().len() as u64
+    }
+
+    fn add_partition(&self) -> BoxFuture<'_, Result<u64, BackendError>> {
+        Box::pin(async move {
+            let partitions = one_more(self.partitions())?;
+            self.check_connected()?;
+            self.open_partition().await?;
+            Ok(partitions)
+        })
+    }
+
     fn broker_state(&self) -> BrokerState {
-        locked(&self.owners).state()
+        locked(&self.owners).state(self.partitions())
     }
 
     fn tear_down(&self) -> BoxFuture<'_, Result<(), BackendError>> {

@@ -86,14 +86,14 @@ impl State {
     }
 
     /// Claims the partitions that the consumer owns and that no consumer has.
-    fn claim(&mut self, consumer: u64) -> Vec<u64> {
+    fn claim(&mut self, consumer: u64, partitions: u64) -> Vec<u64> {
         let is_free = |partition: &u64| {
             let has = |it: &Session| {
                 it.partitions.contains(partition) || it.holds(Queue::Partition(*partition)) > 0
             };
             self.owners.owner(*partition) == Some(consumer) && !self.sessions.iter().any(has)
         };
-        let free: Vec<u64> = (0..self.sessions.len() as u64).filter(is_free).collect();
+        let free: Vec<u64> = (0..partitions).filter(is_free).collect();
         self.session(consumer).partitions.extend(&free);
         free
     }
@@ -101,8 +101,9 @@ impl State {
 
 impl Consumers {
     pub fn new(server: Server, topology: Topology, arrivals: Arc<Notify>) -> Self {
-        let sessions = (0..topology.partitions).map(|_| Session::default()).collect();
-        let state = State { sessions, owners: Owners::new(topology.partitions), is_cut: false, received: 0 };
+        let sessions = (0..topology.partitions()).map(|_| Session::default()).collect();
+        let state =
+            State { sessions, owners: Owners::new(topology.partitions()), is_cut: false, received: 0 };
         Self { server, topology, state: Mutex::new(state), changed: Notify::new(), arrivals }
     }
 
@@ -110,8 +111,13 @@ impl Consumers {
         locked(&self.state)
     }
 
-    /// Runs one consumer, and never returns.
-    pub async fn run(&self, consumer: u64) {
+    /// Runs all consumers, and never returns.
+    pub async fn run_all(&self) {
+        let consumers = self.state().sessions.len() as u64;
+        futures::future::join_all((0..consumers).map(|consumer| self.run(consumer))).await;
+    }
+
+    async fn run(&self, consumer: u64) {
         loop {
             if self.state().may_connect(consumer)
                 && let Err(error) = self.connect_and_receive(consumer).await
@@ -144,7 +150,7 @@ impl Consumers {
                 }
                 let is_given_up = |partition: &u64| state.owners.owner(*partition) != Some(consumer);
                 let given_up: Vec<u64> = subscribed.extract_if(.., is_given_up).collect();
-                (state.claim(consumer), given_up)
+                (state.claim(consumer, self.topology.partitions()), given_up)
             };
             for partition in claimed {
                 arrivals.push(self.subscribe(&link, Queue::Partition(partition)).await?);

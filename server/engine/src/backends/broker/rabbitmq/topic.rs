@@ -1,22 +1,23 @@
 //! Implements the shop's topic on RabbitMQ: publishes with confirms, settles deliveries, and reads the queues' lengths.
 
+use std::collections::BTreeMap;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::sync::{Arc, Mutex};
 use std::time::{Duration, Instant};
 
-use futures::future::{BoxFuture, join, join_all, ready};
+use futures::future::{BoxFuture, join, ready};
 use lab::event::Message;
 use lab::system::{BrokerState, Lane};
 use lapin::Confirmation;
 use lapin::options::{BasicAckOptions, BasicNackOptions, BasicPublishOptions, BasicRejectOptions};
 use tokio::sync::{Notify, OwnedSemaphorePermit};
-use tokio::time::sleep;
+use tokio::time::{sleep, timeout};
 
 use super::consumers::Consumers;
 use super::dead_letters::DeadLetters;
 use super::link::{LazyLink, Server};
 use super::topology::{EXPIRY, Queue, Topology, properties};
-use crate::backends::broker::standing::{Abilities, Ack, Topic, locked};
+use crate::backends::broker::standing::{Abilities, Ack, Topic, locked, one_more};
 use crate::backends::broker::{DeadLetter, Delivery, MessagePosition};
 use crate::backends::store::BackendError;
 
@@ -24,8 +25,13 @@ use crate::backends::store::BackendError;
 const LOOK_EVERY: Duration = Duration::from_millis(200);
 /// A server that has just come back gets this long to store what it had received before.
 const LATE_PUBLISH_MAX: Duration = Duration::from_secs(1);
+/// How long the addition of a partition waits for a consumer to take its queue.
+const SUBSCRIPTION_MAX: Duration = Duration::from_secs(10);
 /// The queues are declared again this many times within their expiry.
 const RENEWALS: u32 = 5;
+
+/// A number of messages for each work queue: the partitions in their order, and then the shared queue.
+type Lengths = BTreeMap<Queue, u64>;
 
 pub(super) struct RabbitTopic {
     server: Server,
@@ -38,7 +44,7 @@ pub(super) struct RabbitTopic {
     is_shared: AtomicBool,
     published: AtomicU64,
     /// The ready messages of each work queue, as last read.
-    ready: Mutex<Vec<u64>>,
+    ready: Mutex<Lengths>,
     /// Why the last reading failed.
     outage: Mutex<Option<String>>,
     place: Mutex<Option<OwnedSemaphorePermit>>,
@@ -62,10 +68,10 @@ impl RabbitTopic {
     ) -> Result<Self, BackendError> {
         let link = |role: &str| LazyLink::new(server.clone(), format!("{name} {role}"));
         let (publisher, monitor) = (link("publisher"), link("monitor"));
-        let topology = Topology { exchange: name, partitions };
+        let topology = Topology::new(name, partitions);
         let topic = Self {
             consumers: Consumers::new(server.clone(), topology.clone(), arrivals),
-            ready: Mutex::new(topology.work_queues().map(|_| 0).collect()),
+            ready: Mutex::default(),
             server,
             topology,
             publisher,
@@ -144,23 +150,25 @@ impl RabbitTopic {
     }
 
     /// Reads the queues. Returns the ready and unacknowledged messages of each work queue.
-    async fn measure(&self) -> Result<Vec<u64>, BackendError> {
+    async fn measure(&self) -> Result<Lengths, BackendError> {
         let read = async {
-            let (link, mut ready) = (self.monitor.get().await?, Vec::new());
+            let (link, mut ready) = (self.monitor.get().await?, Lengths::new());
             let reading = async {
                 for queue in self.topology.work_queues() {
-                    ready.push(self.topology.ready(&link.channel, queue).await?);
+                    ready.insert(queue, self.topology.ready(&link.channel, queue).await?);
                 }
                 self.dead_letters.refresh(&self.topology, &link.channel).await
             };
             self.server.call(reading).await.inspect_err(|_| link.break_off()).map(|()| ready)
         };
-        let read: Result<Vec<u64>, BackendError> = read.await;
+        let read: Result<Lengths, BackendError> = read.await;
         *locked(&self.outage) = read.as_ref().err().map(|error| error.clone().into_sentence());
         let ready = read?;
         locked(&self.ready).clone_from(&ready);
-        let queues = self.topology.work_queues().zip(ready);
-        Ok(queues.map(|(queue, ready)| ready + self.consumers.unacknowledged(queue)).collect())
+        Ok(ready
+            .into_iter()
+            .map(|(queue, ready)| (queue, ready + self.consumers.unacknowledged(queue)))
+            .collect())
     }
 
     /// Notices the end of an outage, closes the publisher in a cut, and keeps the queues from expiring.
@@ -195,7 +203,7 @@ impl Topic for RabbitTopic {
     }
 
     fn abilities(&self) -> Abilities {
-        Abilities { repeats: true, reorders: true }
+        Abilities { repeats: true, reorders: true, adds_partitions: true }
     }
 
     fn append<'a>(
@@ -290,7 +298,7 @@ impl Topic for RabbitTopic {
     fn lag(&self) -> BoxFuture<'_, Result<Vec<u64>, BackendError>> {
         Box::pin(async move {
             self.check_connected()?;
-            let mut lag = self.measure().await?;
+            let mut lag: Vec<u64> = self.measure().await?.into_values().collect();
             if let Some((shared, first)) = lag.pop().zip(lag.first_mut()) {
                 *first += shared;
             }
@@ -298,10 +306,34 @@ impl Topic for RabbitTopic {
         })
     }
 
+    fn partitions(&self) -> u64 {
+        self.topology.partitions()
+    }
+
+    fn add_partition(&self) -> BoxFuture<'_, Result<u64, BackendError>> {
+        Box::pin(async move {
+            let partitions = one_more(self.partitions())?;
+            self.check_connected()?;
+            // On a connection of its own: a refusal closes the channel, which the monitor would take for an outage.
+            let link = self.server.connect(&format!("{} admin", self.topology.exchange)).await?;
+            self.server.call(self.topology.add_partition(&link.channel)).await?;
+            link.close().await;
+            let subscribed = async {
+                while self.consumers.subscriber(partitions - 1).is_none() && !self.consumers.is_cut() {
+                    sleep(LOOK_EVERY).await;
+                }
+            };
+            // The queue exists, so a late subscriber is no failure.
+            let _ = timeout(SUBSCRIPTION_MAX, subscribed).await;
+            Ok(partitions)
+        })
+    }
+
     fn broker_state(&self) -> BrokerState {
         let mut state = BrokerState::default();
         state.name = Some(self.topology.exchange.clone());
-        for (queue, ready) in self.topology.work_queues().zip(locked(&self.ready).clone()) {
+        for queue in self.topology.work_queues() {
+            let ready = locked(&self.ready).get(&queue).copied().unwrap_or(0);
             let mut lane = Lane::default();
             (lane.ready, lane.unacknowledged) = (Some(ready), Some(self.consumers.unacknowledged(queue)));
             if let Queue::Partition(partition) = queue {
@@ -324,11 +356,12 @@ impl Topic for RabbitTopic {
             self.measure().await?;
             for pause in [LATE_PUBLISH_MAX, LOOK_EVERY] {
                 sleep(pause).await;
-                let mut least = self.measure().await?;
-                while least.iter().any(|length| *length > 0) {
+                let mut waiting = self.measure().await?;
+                waiting.retain(|_, length| *length > 0);
+                while !waiting.is_empty() {
                     sleep(LOOK_EVERY).await;
-                    least =
-                        least.into_iter().zip(self.measure().await?).map(|(old, new)| old.min(new)).collect();
+                    let lengths = self.measure().await?;
+                    waiting.retain(|queue, _| lengths.get(queue).is_some_and(|length| *length > 0));
                 }
             }
             Ok(())
@@ -336,8 +369,7 @@ impl Topic for RabbitTopic {
     }
 
     fn drive(&self) -> BoxFuture<'_, ()> {
-        let consumers = join_all((0..self.topology.partitions).map(|number| self.consumers.run(number)));
-        Box::pin(async move { drop(join(consumers, self.look_after()).await) })
+        Box::pin(async move { drop(join(self.consumers.run_all(), self.look_after()).await) })
     }
 
     fn tear_down(&self) -> BoxFuture<'_, Result<(), BackendError>> {

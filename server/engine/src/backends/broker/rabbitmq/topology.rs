@@ -1,5 +1,7 @@
 //! Names, declares and deletes a system's exchange and queues, and encodes its messages.
 
+use std::sync::Arc;
+use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
 
 use lab::event::Message;
@@ -9,7 +11,7 @@ use lapin::options::{
 use lapin::types::{AMQPValue, FieldTable};
 use lapin::{BasicProperties, Channel, ExchangeKind};
 
-use crate::backends::broker::standing::DELIVERIES_MAX;
+use crate::backends::broker::standing::{DELIVERIES_MAX, PARTITIONS_MAX};
 use crate::backends::broker::{MESSAGES_MAX, MessagePosition};
 
 /// RabbitMQ deletes a queue that has had no consumer and no declaration for this long.
@@ -22,7 +24,7 @@ const PARTITION: &str = "partition";
 const NUMBER: &str = "number";
 
 /// One of a system's queues.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum Queue {
     Partition(u64),
     Shared,
@@ -42,7 +44,8 @@ impl Queue {
 #[derive(Clone)]
 pub(super) struct Topology {
     pub exchange: String,
-    pub partitions: u64,
+    /// Clones share the number, so the consumers see an added partition.
+    partitions: Arc<AtomicU64>,
 }
 
 fn long(number: impl TryInto<i64>) -> AMQPValue {
@@ -50,13 +53,21 @@ fn long(number: impl TryInto<i64>) -> AMQPValue {
 }
 
 impl Topology {
+    pub fn new(exchange: String, partitions: u64) -> Self {
+        Self { exchange, partitions: Arc::new(partitions.into()) }
+    }
+
+    pub fn partitions(&self) -> u64 {
+        self.partitions.load(Ordering::SeqCst)
+    }
+
     pub fn name(&self, queue: Queue) -> String {
         format!("{}-{}", self.exchange, queue.routing_key())
     }
 
     /// The queues from which consumers take messages.
     pub fn work_queues(&self) -> impl Iterator<Item = Queue> + use<> {
-        (0..self.partitions).map(Queue::Partition).chain([Queue::Shared])
+        (0..self.partitions()).map(Queue::Partition).chain([Queue::Shared])
     }
 
     fn queues(&self) -> impl Iterator<Item = Queue> + use<> {
@@ -91,26 +102,45 @@ impl Topology {
         table
     }
 
-    /// Creates everything. For a queue that exists, this restarts the time until it expires.
+    pub async fn declare_queue(&self, channel: &Channel, queue: Queue) -> lapin::Result<()> {
+        let (name, arguments) = (self.name(queue).into(), self.arguments(queue));
+        channel.queue_declare(name, QueueDeclareOptions::durable(), arguments).await.map(drop)
+    }
+
+    async fn bind(&self, channel: &Channel, queue: Queue) -> lapin::Result<()> {
+        let (name, key) = (self.name(queue).into(), queue.routing_key().into());
+        let exchange = self.exchange.as_str().into();
+        channel.queue_bind(name, exchange, key, QueueBindOptions::default(), FieldTable::default()).await
+    }
+
+    /// Creates the queues and the exchange.
     pub async fn declare(&self, channel: &Channel) -> lapin::Result<()> {
-        let (exchange, none) = (|| self.exchange.as_str().into(), FieldTable::default);
         // The queues come first: an exchange that has never had a binding would not be deleted automatically.
         for queue in self.queues() {
-            channel
-                .queue_declare(self.name(queue).into(), QueueDeclareOptions::durable(), self.arguments(queue))
-                .await?;
+            self.declare_queue(channel, queue).await?;
         }
+        let exchange = self.exchange.as_str().into();
         let options = ExchangeDeclareOptions { durable: true, auto_delete: true, ..Default::default() };
-        channel.exchange_declare(exchange(), ExchangeKind::Direct, options, none()).await?;
+        channel.exchange_declare(exchange, ExchangeKind::Direct, options, FieldTable::default()).await?;
         for queue in self.queues() {
-            let (name, key) = (self.name(queue).into(), queue.routing_key().into());
-            channel.queue_bind(name, exchange(), key, QueueBindOptions::default(), none()).await?;
+            self.bind(channel, queue).await?;
         }
         Ok(())
     }
 
+    /// Creates the queue of the next partition.
+    pub async fn add_partition(&self, channel: &Channel) -> lapin::Result<()> {
+        let number = self.partitions();
+        self.declare_queue(channel, Queue::Partition(number)).await?;
+        self.bind(channel, Queue::Partition(number)).await?;
+        self.partitions.fetch_max(number + 1, Ordering::SeqCst);
+        Ok(())
+    }
+
     pub async fn delete(&self, channel: &Channel) -> lapin::Result<()> {
-        for queue in self.work_queues().chain([Queue::DeadLetters]) {
+        // An interrupted addition may have left a queue that is not counted. Deleting a missing queue succeeds.
+        let uncounted = (self.partitions()..PARTITIONS_MAX).map(Queue::Partition);
+        for queue in self.work_queues().chain(uncounted).chain([Queue::DeadLetters]) {
             channel.queue_delete(self.name(queue).into(), QueueDeleteOptions::default()).await?;
         }
         channel.exchange_delete(self.exchange.as_str().into(), ExchangeDeleteOptions::default()).await

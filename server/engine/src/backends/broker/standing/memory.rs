@@ -9,7 +9,7 @@ use lab::event::Message;
 use lab::system::BrokerState;
 use tokio::sync::Notify;
 
-use super::{Ack, Owners, Topic, delivery};
+use super::{Abilities, Ack, Owners, Topic, delivery, one_more};
 use crate::backends::broker::{Delivery, MESSAGES_MAX, MessagePosition};
 use crate::backends::store::BackendError;
 
@@ -178,8 +178,25 @@ impl Topic for MemoryTopic {
         self.state().owners.rejoin(consumer);
     }
 
+    fn abilities(&self) -> Abilities {
+        Abilities { adds_partitions: true, ..Abilities::default() }
+    }
+
+    fn partitions(&self) -> u64 {
+        self.state().partitions.len() as u64
+    }
+
+    fn add_partition(&self) -> BoxFuture<'_, Result<u64, BackendError>> {
+        Box::pin(async move {
+            let partitions = one_more(self.partitions())?;
+            self.state().partitions.push(VecDeque::new());
+            Ok(partitions)
+        })
+    }
+
     fn broker_state(&self) -> BrokerState {
-        self.state().owners.state()
+        let state = self.state();
+        state.owners.state(state.partitions.len() as u64)
     }
 
     fn tear_down(&self) -> BoxFuture<'_, Result<(), BackendError>> {

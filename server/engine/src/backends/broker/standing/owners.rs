@@ -1,6 +1,7 @@
 //! Assigns partitions to consumers on brokers that do not do so themselves.
 //!
-//! Consumer N owns partition N. While it is stalled past its timeout, the next consumer that is not stalled owns it.
+//! The partitions go to the consumers in turn. While a consumer is stalled past its timeout, the next one that is not
+//! stalled owns its partitions.
 
 use std::time::{Duration, Instant};
 
@@ -48,13 +49,19 @@ impl Owners {
         self.stall_of(consumer).is_some()
     }
 
+    /// The consumer that owns a partition while no consumer is stalled.
+    fn usual_owner(&self, partition: u64) -> u64 {
+        partition.checked_rem(self.0.len() as u64).unwrap_or(0)
+    }
+
     /// The partition's owner; `None` if all consumers are stalled.
     pub fn owner(&self, partition: u64) -> Option<u64> {
-        if self.stall_of(partition).is_none_or(|stall| Instant::now() < stall.loses_at) {
-            return Some(partition);
+        let usual = self.usual_owner(partition);
+        if self.stall_of(usual).is_none_or(|stall| Instant::now() < stall.loses_at) {
+            return Some(usual);
         }
         let consumers = self.0.len() as u64;
-        (1..consumers).map(|step| (partition + step) % consumers).find(|other| !self.is_stalled(*other))
+        (1..consumers).map(|step| (usual + step) % consumers).find(|other| !self.is_stalled(*other))
     }
 
     /// The answer to the ack of a delivery that a stalled consumer has lost.
@@ -64,11 +71,11 @@ impl Owners {
         is_lost.then(|| Ack::Refused("its ack timeout had passed".into()))
     }
 
-    pub fn state(&self) -> BrokerState {
+    pub fn state(&self, partitions: u64) -> BrokerState {
         let mut state = BrokerState::default();
-        for partition in 0..self.0.len() as u64 {
-            let left =
-                self.stall_of(partition).and_then(|it| it.loses_at.checked_duration_since(Instant::now()));
+        for partition in 0..partitions {
+            let stall = self.stall_of(self.usual_owner(partition));
+            let left = stall.and_then(|it| it.loses_at.checked_duration_since(Instant::now()));
             let mut lane = Lane::default();
             lane.partition = u8::try_from(partition).ok();
             lane.owner = self.owner(partition).and_then(|owner| u8::try_from(owner).ok());
