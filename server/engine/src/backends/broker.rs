@@ -11,6 +11,7 @@
 mod address;
 pub mod embedded;
 pub mod group;
+mod heartbeat;
 #[cfg(feature = "kafka")]
 mod kafka;
 pub mod ledger;

@@ -123,7 +123,12 @@ async fn only_a_dead_process_loses_its_stream() {
     let server = Server::start("nats", &[]);
     let observer = async_nats::jetstream::new(async_nats::connect(&server.url).await.expect("a connection"));
     let dead = format!("made by interleave {}", uuid::Uuid::now_v7().simple());
+    let now_s = std::time::UNIX_EPOCH.elapsed().expect("a time").as_secs();
+    let [asleep, silent] =
+        [2, 25].map(|hours| format!("{dead} {}", json!({ "at_s": now_s - hours * 3_600 })));
     let streams = [
+        ("INTERLEAVE-sleeping-shop", asleep.as_str(), true),
+        ("INTERLEAVE-dead-shop", silent.as_str(), false),
         ("INTERLEAVE-dead", dead.as_str(), false),
         ("INTERLEAVE-notes", "made by interleave users", true),
         ("ORDERS", dead.as_str(), true),

@@ -141,6 +141,38 @@ async fn a_reset_replaces_all_that_the_broker_has(broker: &str) {
     shop.stop().await;
 }
 
+async fn added_partitions_exist_in_the_broker_until_the_system_stops(broker: &str) {
+    let own = OwnBroker::start(broker, false).await;
+    let neighbour = Neighbour::move_in(broker, &own.url).await;
+    let server = Server::on_broker(broker, &own.url).await.expect("a server");
+    let shop = shop_on(&server, broker).await;
+    let name = shop.broker().name.expect("a name");
+    for partitions in [5, 6] {
+        shop.change(json!({ "traffic": { "orders_per_s": 10 } })).await;
+        shop.trigger(json!({ "kind": "add-partition" })).await;
+        shop.until("another partition", |it| it.sample.gauges.partition_lag.len() == partitions).await;
+        shop.change(json!({ "traffic": { "orders_per_s": 0 } })).await;
+        assert_eq!(shop.audited().await.sample.anomalies.total(), 0);
+        assert_eq!(neighbour.partitions_of(&name).await, partitions);
+    }
+    until_broker(&shop, "owners in turn", |broker| {
+        broker.lanes.iter().all(|lane| lane.owner == lane.partition.map(|number| number % 4))
+    })
+    .await;
+    shop.stop().await;
+    assert_eq!(neighbour.things_of(&name).await, [""; 0]);
+}
+
+/// A time in seconds since 1970.
+fn hours_ago(hours: u64) -> u64 {
+    (std::time::UNIX_EPOCH.elapsed().expect("a time") - Duration::from_hours(hours)).as_secs()
+}
+
+fn dead_letters_of_a_system_aged(hours: u64) -> String {
+    let id = uuid::Uuid::new_v7(uuid::Timestamp::from_unix(uuid::NoContext, hours_ago(hours), 0));
+    format!("interleave-shop-{id}-0-dead-letters")
+}
+
 async fn until_broker(shop: &Shop, what: &str, holds: impl Fn(&BrokerState) -> bool) {
     shop.until(what, |_| holds(&shop.broker())).await;
 }
@@ -165,6 +197,11 @@ macro_rules! on_both_brokers {
                 super::a_reset_replaces_all_that_the_broker_has($broker).await;
             }
 
+            #[tokio::test(flavor = "multi_thread")]
+            async fn added_partitions_exist_in_the_broker_until_the_system_stops() {
+                super::added_partitions_exist_in_the_broker_until_the_system_stops($broker).await;
+            }
+
             $(#[tokio::test(flavor = "multi_thread")] $own)*
         }
     };
@@ -187,19 +224,40 @@ on_both_brokers!(kafka, KAFKA, {
         shop.stop().await;
     }
 
-    async fn only_topics_without_a_living_owner_are_cleaned_up() {
+    async fn only_the_topics_of_dead_systems_are_cleaned_up() {
         let own = OwnBroker::start(KAFKA, false).await;
         let neighbour = Neighbour::move_in(KAFKA, &own.url).await;
         let first = Server::on_broker(KAFKA, &own.url).await.expect("a server");
         let shop = shop_on(&first, KAFKA).await;
         // In a cut, its consumer group is empty.
         shop.trigger(json!({ "kind": "cut", "target": "broker" })).await;
-        let dead = format!("interleave-shop-{}-0", uuid::Uuid::now_v7());
-        neighbour.leave_behind(&dead).await;
+        let reader = format!("{}-dead-letters", shop.broker().name.expect("a name"));
+        shop.until("a heartbeat", |_| !neighbour.committed_metadata(&reader).is_empty()).await;
+        let heartbeat = neighbour.committed_metadata(&reader);
+        let mut killed: serde_json::Value = serde_json::from_str(&heartbeat).expect("a heartbeat");
+        killed["process"]["id"] = u32::MAX.into();
+        let silent_for = |hours| json!({ "at_s": hours_ago(hours) }).to_string();
+        // The cleanup goes from the oldest system to the newest, so the last to go is the last that it judges.
+        let systems = [
+            (50, silent_for(2), true),
+            (49, heartbeat, true),
+            (48, silent_for(25), false),
+            (47, String::new(), false),
+            (3, String::new(), true),
+            (2, killed.to_string(), !cfg!(target_os = "linux")),
+            (1, silent_for(25), false),
+        ]
+        .map(|(age, metadata, stays)| (dead_letters_of_a_system_aged(age), metadata, stays));
+        for (name, metadata, _) in &systems {
+            neighbour.leave_behind(name, metadata).await;
+        }
         let (_second, began) = (Server::on_broker(KAFKA, &own.url).await.expect("a server"), Instant::now());
-        while !neighbour.things_of(&dead).await.is_empty() {
-            assert!(began.elapsed() < WAIT_MAX, "the dead system's topic stays");
+        while !neighbour.things_of(&systems[6].0).await.is_empty() {
+            assert!(began.elapsed() < 2 * WAIT_MAX, "the dead system's topic stays");
             sleep(Duration::from_secs(1)).await;
+        }
+        for (name, metadata, stays) in &systems {
+            assert_eq!(neighbour.things_of(name).await.len(), if *stays { 2 } else { 0 }, "{metadata}");
         }
         shop.trigger(json!({ "kind": "restore", "target": "broker" })).await;
         assert_eq!(shop.audited().await.sample.counters.handled, 3);
@@ -209,6 +267,17 @@ on_both_brokers!(kafka, KAFKA, {
 });
 
 on_both_brokers!(rabbitmq, RABBITMQ, {
+    async fn queues_expire_only_after_a_day() {
+        let server = Server::for_engines(RABBITMQ).await;
+        let shop = shop_on(&server, RABBITMQ).await;
+        let (url, name) = (variable("INTERLEAVE_TEST_RABBITMQ"), shop.broker().name.expect("a name"));
+        for queue in ["partition-0", "shared", "dead-letters"] {
+            let refusal = neighbour::refusal_without_expiry(&url, &format!("{name}-{queue}")).await;
+            assert!(refusal.contains("x-expires") && refusal.contains("'86400000'"), "{refusal}");
+        }
+        shop.stop().await;
+    }
+
     async fn a_slow_consumer_shows_as_unacknowledged_and_a_dead_letter_as_ready() {
         let server = Server::for_engines(RABBITMQ).await;
         let shop = shop_on(&server, RABBITMQ).await;

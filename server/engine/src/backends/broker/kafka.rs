@@ -7,6 +7,7 @@ mod admin;
 mod client;
 mod dead_letters;
 mod group;
+mod leftovers;
 mod member;
 mod topic;
 
@@ -16,7 +17,6 @@ use std::sync::{Arc, Mutex};
 use futures::future::BoxFuture;
 use tokio::sync::Notify;
 
-use self::admin::Admin;
 use self::client::Cluster;
 use self::topic::KafkaTopic;
 use super::address::{Address, Schemes};
@@ -92,6 +92,6 @@ impl TopicServer for Kafka {
     }
 
     fn remove_leftovers(&self) -> BoxFuture<'_, ()> {
-        Box::pin(Admin::remove_leftovers(&self.cluster, |name| locked(&self.in_use).contains(name)))
+        Box::pin(leftovers::keep_removing(&self.cluster, |name| locked(&self.in_use).contains(name)))
     }
 }

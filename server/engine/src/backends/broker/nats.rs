@@ -36,6 +36,7 @@ use permissions::Denials;
 use uuid::Uuid;
 
 use super::BrokerSettings;
+use super::heartbeat::Heartbeat;
 use crate::backends::store::BackendError;
 pub use run::NatsRun;
 pub use standing::NatsTopic;
@@ -150,6 +151,11 @@ impl Nats {
         if self.liveness.is_some() { format!("{MARK}{}", self.maker) } else { UNSWEPT.to_owned() }
     }
 
+    /// The description of a shop's stream, which must outlast a sleeping laptop.
+    fn shop_description(&self) -> String {
+        format!("{} {}", self.stream_description(), Heartbeat::now().encode())
+    }
+
     fn lost(&self, error: impl std::fmt::Display) -> BackendError {
         BackendError::Lost(format!(
             "NATS at {} does not answer: {error}{}",
@@ -165,7 +171,7 @@ impl Nats {
         ))
     }
 
-    /// The streams that may be swept, each with the id of its process.
+    /// The streams that may be swept, each with the id of its process. A shop's stream is one only if the shop seems dead.
     async fn streams(&self) -> Result<Vec<(String, String)>, BackendError> {
         let listed: Result<Vec<_>, _> = self.context.streams().try_collect().await;
         let not_answering = |error| {
@@ -176,8 +182,13 @@ impl Nats {
             ))
         };
         let ours = listed.map_err(not_answering)?.into_iter().filter_map(|info| {
-            let maker = info.config.description?.strip_prefix(MARK)?.to_owned();
-            info.config.name.starts_with(PREFIX).then_some((info.config.name, maker))
+            let description = info.config.description?;
+            let mut maker = description.strip_prefix(MARK)?;
+            if let Some((id, heartbeat)) = maker.split_once(' ') {
+                let heartbeat = Heartbeat::decode(heartbeat)?.renewed(info.state.last_timestamp.into());
+                maker = heartbeat.is_of_dead_shop().then_some(id)?;
+            }
+            info.config.name.starts_with(PREFIX).then(|| (info.config.name, maker.to_owned()))
         });
         Ok(ours.collect())
     }

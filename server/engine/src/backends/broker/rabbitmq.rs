@@ -1,8 +1,8 @@
 //! Runs a shop's topic on RabbitMQ.
 //!
 //! A topic is one exchange, a quorum queue for each partition, a shared one, and a queue of dead letters. RabbitMQ
-//! decides every redelivery, and dead-letters a message at the queues' delivery limit. Unused queues expire, and the
-//! exchange goes with the last of them, so a killed server leaves nothing for long.
+//! decides every redelivery, and dead-letters a message at the queues' delivery limit. Queues expire after a day without
+//! a consumer, and the exchange goes with the last of them. So they outlast a cut or a sleeping laptop.
 
 mod consumers;
 mod dead_letters;

@@ -106,12 +106,12 @@ fn server(name: &str, url: &str) -> Result<(&'static str, Arc<dyn TopicServer>),
     }
 }
 
-/// Whether [`topic_name`] gives such a name.
+/// The system's id in a name that [`topic_name`] gives; `None` for any other name.
 #[cfg_attr(not(any(test, feature = "kafka")), expect(dead_code, reason = "only Kafka lists its topics"))]
-pub(super) fn is_topic_name(name: &str) -> bool {
-    let parts = name.strip_prefix(PREFIX).and_then(|rest| rest.rsplit_once('-'));
-    let parts = parts.and_then(|(id, resets)| Some((Uuid::try_parse(id).ok()?, resets.parse().ok()?)));
-    parts.is_some_and(|(id, resets)| topic_name(&id.to_string(), resets) == name)
+pub(super) fn system_of_topic(name: &str) -> Option<Uuid> {
+    let (id, resets) = name.strip_prefix(PREFIX)?.rsplit_once('-')?;
+    let id = Uuid::try_parse(id).ok()?;
+    (topic_name(&id.to_string(), resets.parse().ok()?) == name).then_some(id)
 }
 
 #[cfg(test)]
@@ -121,11 +121,11 @@ mod tests {
     #[test]
     fn only_our_own_names_are_recognised() {
         let name = topic_name(&Uuid::now_v7().to_string(), 12);
-        assert!(is_topic_name(&name));
+        assert!(system_of_topic(&name).is_some());
         for other in
             [format!("{name}-copy"), format!("my-{name}"), format!("{PREFIX}orders-1"), PREFIX.into()]
         {
-            assert!(!is_topic_name(&other), "{other}");
+            assert!(system_of_topic(&other).is_none(), "{other}");
         }
     }
 }

@@ -16,8 +16,16 @@ use crate::harness::WAIT_MAX;
 
 /// The name of its topic and group, or of its queue. It has our prefix, to tempt the cleanup.
 const NAME: &str = "interleave-shop-orders-1";
-const QUEUES: [&str; 6] =
-    ["partition-0", "partition-1", "partition-2", "partition-3", "shared", "dead-letters"];
+const QUEUES: [&str; 8] = [
+    "partition-0",
+    "partition-1",
+    "partition-2",
+    "partition-3",
+    "partition-4",
+    "partition-5",
+    "shared",
+    "dead-letters",
+];
 
 pub struct Neighbour {
     is_kafka: bool,
@@ -40,6 +48,13 @@ pub async fn ready_messages(url: &str, queue: &str) -> Option<u32> {
         .map(|it| it.message_count())
 }
 
+/// RabbitMQ's refusal to declare a queue again without its expiry. The refusal names the expiry that the queue has.
+pub async fn refusal_without_expiry(url: &str, queue: &str) -> String {
+    let (_connection, channel) = channel(url).await;
+    let declared = channel.queue_declare(queue.into(), QueueDeclareOptions::durable(), FieldTable::default());
+    declared.await.expect_err("a refusal").to_string()
+}
+
 fn first_partition(topic: &str, offset: Offset) -> TopicPartitionList {
     let mut list = TopicPartitionList::new();
     list.add_partition_offset(topic, 0, offset).expect("an offset");
@@ -51,7 +66,7 @@ impl Neighbour {
     pub async fn move_in(broker: &str, url: &str) -> Self {
         let neighbour = Self { is_kafka: broker == KAFKA, url: url.to_owned() };
         if neighbour.is_kafka {
-            neighbour.leave_behind(NAME).await;
+            neighbour.leave_behind(NAME, "mine").await;
             return neighbour;
         }
         let (_connection, channel) = channel(url).await;
@@ -81,8 +96,8 @@ impl Neighbour {
         self.config().create().expect("a client")
     }
 
-    /// Creates a topic and an empty group of this name on Kafka.
-    pub async fn leave_behind(&self, name: &str) {
+    /// Creates a topic and an empty group of this name on Kafka, whose committed offset has this metadata.
+    pub async fn leave_behind(&self, name: &str, metadata: &str) {
         let topic = NewTopic::new(name, 1, TopicReplication::Fixed(1));
         assert!(
             self.admin().create_topics([&topic], &AdminOptions::new()).await.expect("an answer")[0].is_ok()
@@ -94,6 +109,7 @@ impl Neighbour {
             .expect("it is stored");
         // A new cluster takes a moment to create its topic of offsets.
         let (consumer, offsets) = (self.consumer(name), first_partition(name, Offset::Offset(1)));
+        offsets.elements()[0].set_metadata(metadata);
         for _ in 0..WAIT_MAX.as_secs() {
             if consumer.commit(&offsets, CommitMode::Sync).is_ok() {
                 return;
@@ -101,6 +117,22 @@ impl Neighbour {
             tokio::time::sleep(Duration::from_secs(1)).await;
         }
         panic!("the neighbour cannot commit");
+    }
+
+    /// The metadata that the group of this name has committed for the topic of this name.
+    pub fn committed_metadata(&self, name: &str) -> String {
+        let committed =
+            self.consumer(name).committed_offsets(first_partition(name, Offset::Invalid), WAIT_MAX);
+        committed.expect("the group").elements()[0].metadata().to_owned()
+    }
+
+    /// The partitions of a system's topic, or the queues that stand for them.
+    pub async fn partitions_of(&self, name: &str) -> usize {
+        if !self.is_kafka {
+            return self.things_of(name).await.iter().filter(|thing| thing.contains("-partition-")).count();
+        }
+        let metadata = self.consumer(NAME).fetch_metadata(Some(name), WAIT_MAX).expect("the topic");
+        metadata.topics()[0].partitions().len()
     }
 
     pub async fn assert_unchanged(&self) {

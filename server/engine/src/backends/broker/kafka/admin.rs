@@ -1,22 +1,17 @@
-//! Creates and deletes a system's topics and groups, and deletes those that a killed server has left.
-//!
-//! A living system always has a member in the group of its dead letters, and Kafka refuses to delete a group with members.
+//! Creates, grows and deletes a system's topics and groups.
 
-use std::collections::BTreeSet;
 use std::time::Duration;
 
 use rdkafka::admin::{
     AdminClient, AdminOptions, NewPartitions, NewTopic, ResourceSpecifier, TopicReplication,
 };
-use rdkafka::consumer::{BaseConsumer, Consumer};
 use rdkafka::error::{KafkaError, RDKafkaErrorCode};
-use tokio::time::sleep;
 
-use super::client::{ANSWER_MAX, Causes, Client, Cluster, blocking};
-use crate::backends::broker::shop_brokers::{PREFIX, is_topic_name};
+use super::client::{ANSWER_MAX, Causes, Client, Cluster};
+use crate::backends::broker::shop_brokers::PREFIX;
 use crate::backends::store::BackendError;
 
-const DEAD_LETTERS_SUFFIX: &str = "-dead-letters";
+pub(super) const DEAD_LETTERS_SUFFIX: &str = "-dead-letters";
 /// Each partition keeps at most a day, and about 256 MB. Kafka deletes whole segments.
 const RETENTION: [(&str, &str); 4] = [
     ("cleanup.policy", "delete"),
@@ -27,15 +22,9 @@ const RETENTION: [(&str, &str); 4] = [
 /// Stands for the cluster's default number of replicas.
 const DEFAULT_REPLICAS: i32 = -1;
 /// How long Kafka may take to create or delete topics.
-const OPERATION_MAX: Duration = Duration::from_secs(15);
+pub(super) const OPERATION_MAX: Duration = Duration::from_secs(15);
 /// Kafka's default for `group.min.session.timeout.ms`.
 const SESSION_MIN_DEFAULT: Duration = Duration::from_secs(6);
-/// A system must be without a member twice, this far apart, so that one that starts or reconnects is left alone.
-const ASK_AGAIN: Duration = Duration::from_secs(15);
-/// The first searches follow each other closely, because the members of a server that was just killed have not expired.
-const QUICK_SEARCHES: u64 = 4;
-/// The wait between later searches that found nothing.
-const SEARCH_EVERY: Duration = Duration::from_mins(10);
 
 /// The name of a system's topic of dead letters, and of the group that reads it.
 pub(super) fn dead_letters_name(name: &str) -> String {
@@ -128,70 +117,4 @@ impl Admin {
             }
         }
     }
-
-    /// Keeps deleting the topics of other processes' systems that have no members.
-    pub async fn remove_leftovers(cluster: &Cluster, is_in_use: impl Fn(&str) -> bool) {
-        let mut suspects = BTreeSet::new();
-        for search in 1_u64.. {
-            let others = system_names(cluster).await.map(|mut names| {
-                names.retain(|name| !is_in_use(name));
-                names
-            });
-            let has_others = others.as_ref().is_ok_and(|names| !names.is_empty());
-            suspects = match async { Self::remove_abandoned(cluster, others?, &suspects).await }.await {
-                Ok(suspects) => suspects,
-                Err(error) => {
-                    tracing::warn!(%error, "the topics of killed servers were not deleted");
-                    BTreeSet::new()
-                }
-            };
-            let is_soon = !suspects.is_empty() || has_others && search < QUICK_SEARCHES;
-            sleep(if is_soon { ASK_AGAIN } else { SEARCH_EVERY }).await;
-        }
-    }
-
-    /// Deletes the `suspects` that are still without members. Returns the other systems without members.
-    async fn remove_abandoned(
-        cluster: &Cluster,
-        names: BTreeSet<String>,
-        suspects: &BTreeSet<String>,
-    ) -> Result<BTreeSet<String>, BackendError> {
-        let (admin, mut new_suspects) = (Self::new(cluster)?, BTreeSet::new());
-        for name in names {
-            if suspects.contains(&name) {
-                if admin.delete_groups(&name).await? {
-                    admin.delete_topics(&name).await?;
-                }
-            } else if !has_members(cluster, dead_letters_name(&name)).await? {
-                new_suspects.insert(name);
-            }
-        }
-        Ok(new_suspects)
-    }
-}
-
-async fn has_members(cluster: &Cluster, group: String) -> Result<bool, BackendError> {
-    let cluster = cluster.clone();
-    blocking(move || {
-        let client: Client<BaseConsumer<Causes>> = cluster.client(&cluster.config("interleave-admin"))?;
-        let list = client
-            .fetch_group_list(Some(&group), OPERATION_MAX)
-            .map_err(|it| cluster.failure(&client, &it))?;
-        Ok(list.groups().iter().any(|group| !["Empty", "Dead"].contains(&group.state())))
-    })
-    .await
-}
-
-/// The names of all systems that have a topic.
-async fn system_names(cluster: &Cluster) -> Result<BTreeSet<String>, BackendError> {
-    let cluster = cluster.clone();
-    blocking(move || {
-        let client: Client<BaseConsumer<Causes>> = cluster.client(&cluster.config("interleave-admin"))?;
-        let metadata =
-            client.fetch_metadata(None, OPERATION_MAX).map_err(|it| cluster.failure(&client, &it))?;
-        let topics = metadata.topics().iter().map(|topic| topic.name());
-        let names = topics.map(|topic| topic.strip_suffix(DEAD_LETTERS_SUFFIX).unwrap_or(topic));
-        Ok(names.filter(|name| is_topic_name(name)).map(str::to_owned).collect())
-    })
-    .await
 }

@@ -1,23 +1,27 @@
 //! Reads a system's topic of dead letters. The lag of the reader's group is the letters that wait for a redrive.
 //!
-//! The reader stays in its group for as long as the system lives, also in a cut. That keeps other servers' cleanup away.
+//! The reader stays in its group also in a cut, and its commits carry a heartbeat. Both keep other servers' cleanup away.
 
 use std::collections::BTreeMap;
 use std::sync::Mutex;
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 use rdkafka::consumer::{BaseConsumer, CommitMode, Consumer};
+use rdkafka::error::KafkaResult;
 use rdkafka::message::{BorrowedMessage, Header, Headers, OwnedHeaders};
 use rdkafka::{Message, Offset, TopicPartitionList};
 
 use super::admin::dead_letters_name;
 use super::client::{Causes, Cluster};
 use super::group::Group;
+use crate::backends::broker::heartbeat::Heartbeat;
 use crate::backends::broker::standing::{dead_letter, locked};
 use crate::backends::broker::{DeadLetter, MessagePosition};
 use crate::backends::store::BackendError;
 
-/// A system whose server is silent for this long may be taken for dead.
+/// The reader commits at least this often.
+const HEARTBEAT_EVERY: Duration = Duration::from_mins(1);
+/// The reader of a killed server stays in its group for this long.
 const SESSION: Duration = Duration::from_secs(20);
 const POLL_MAX: Duration = Duration::from_millis(100);
 /// The headers that say where a dead letter came from.
@@ -61,6 +65,14 @@ pub(super) fn subscribe(cluster: &Cluster, group: &Group) -> Result<BaseConsumer
     Ok(client)
 }
 
+fn commit_with_heartbeat(client: &BaseConsumer<Causes>, topic: &str, offset: i64) -> KafkaResult<()> {
+    let mut list = TopicPartitionList::new();
+    let mut partition = list.add_partition(topic, 0);
+    partition.set_offset(Offset::Offset(offset))?;
+    partition.set_metadata(Heartbeat::now().encode());
+    client.commit(&list, CommitMode::Sync)
+}
+
 impl DeadLetters {
     pub fn list(&self) -> Vec<DeadLetter> {
         locked(&self.0).waiting.values().cloned().collect()
@@ -73,16 +85,18 @@ impl DeadLetters {
     /// Reads and commits until the system's group closes.
     pub fn read(&self, client: &BaseConsumer<Causes>, group: &Group) {
         let (name, mut committed) = (dead_letters_name(&group.name), 0);
+        let mut heartbeat_due = Instant::now();
         while !group.is_closed() {
             if let Some(Ok(record)) = client.poll(POLL_MAX) {
                 self.add(&record);
             }
-            let (oldest, mut list) = (self.oldest_offset(), TopicPartitionList::new());
-            if oldest > committed
-                && list.add_partition_offset(&name, 0, Offset::Offset(oldest)).is_ok()
-                && client.commit(&list, CommitMode::Sync).is_ok()
+            let oldest = self.oldest_offset();
+            if (oldest > committed || Instant::now() >= heartbeat_due)
+                && client.assignment().is_ok_and(|partitions| partitions.count() > 0)
+                && commit_with_heartbeat(client, &name, oldest).is_ok()
             {
                 committed = oldest;
+                heartbeat_due = Instant::now() + HEARTBEAT_EVERY;
             }
         }
     }

@@ -83,7 +83,7 @@ impl Nats {
         let config = Config {
             name: name.clone(),
             subjects: vec![format!("{subject}.>")],
-            description: Some(self.stream_description()),
+            description: Some(self.shop_description()),
             retention: RetentionPolicy::WorkQueue,
             discard: DiscardPolicy::New,
             max_messages: i64::try_from(MESSAGES_MAX).unwrap_or(i64::MAX),

@@ -16,7 +16,7 @@ use tokio::time::{sleep, timeout};
 use super::consumers::Consumers;
 use super::dead_letters::DeadLetters;
 use super::link::{LazyLink, Server};
-use super::topology::{EXPIRY, Queue, Topology, properties};
+use super::topology::{Queue, Topology, properties};
 use crate::backends::broker::standing::{Abilities, Ack, Topic, locked, one_more};
 use crate::backends::broker::{DeadLetter, Delivery, MessagePosition};
 use crate::backends::store::BackendError;
@@ -27,8 +27,8 @@ const LOOK_EVERY: Duration = Duration::from_millis(200);
 const LATE_PUBLISH_MAX: Duration = Duration::from_secs(1);
 /// How long the addition of a partition waits for a consumer to take its queue.
 const SUBSCRIPTION_MAX: Duration = Duration::from_secs(10);
-/// The queues are declared again this many times within their expiry.
-const RENEWALS: u32 = 5;
+/// How often the queue of dead letters is declared again. It has no consumer, and would otherwise expire.
+const RENEW_EVERY: Duration = Duration::from_mins(1);
 
 /// A number of messages for each work queue: the partitions in their order, and then the shared queue.
 type Lengths = BTreeMap<Queue, u64>;
@@ -92,6 +92,11 @@ impl RabbitTopic {
 
     async fn declare(&self) -> Result<(), BackendError> {
         self.server.call(self.topology.declare(&self.monitor.get().await?.channel)).await
+    }
+
+    async fn renew_dead_letters(&self) -> Result<(), BackendError> {
+        let link = self.monitor.get().await?;
+        self.server.call(self.topology.declare_queue(&link.channel, Queue::DeadLetters)).await
     }
 
     async fn publish(&self, message: &Message, place: MessagePosition) -> Result<(), BackendError> {
@@ -171,7 +176,7 @@ impl RabbitTopic {
             .collect())
     }
 
-    /// Notices the end of an outage, closes the publisher in a cut, and keeps the queues from expiring.
+    /// Notices the end of an outage, closes the publisher in a cut, and keeps the dead letters from expiring.
     async fn look_after(&self) {
         let mut declared = Instant::now();
         loop {
@@ -179,13 +184,13 @@ impl RabbitTopic {
             if self.consumers.is_cut() {
                 self.publisher.close().await;
             }
-            let is_due = declared.elapsed() >= EXPIRY / RENEWALS;
+            let is_due = declared.elapsed() >= RENEW_EVERY;
             if !is_due && self.check_connected().is_ok() {
                 continue;
             }
             // The reading comes first: a declaration would hide that a queue was lost with its messages.
             let is_reachable = self.measure().await.is_ok();
-            if is_reachable && is_due && self.declare().await.is_ok() {
+            if is_reachable && is_due && self.renew_dead_letters().await.is_ok() {
                 declared = Instant::now();
             }
         }

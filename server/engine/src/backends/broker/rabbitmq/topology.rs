@@ -11,11 +11,10 @@ use lapin::options::{
 use lapin::types::{AMQPValue, FieldTable};
 use lapin::{BasicProperties, Channel, ExchangeKind};
 
+use crate::backends::broker::heartbeat::SILENCE_MAX;
 use crate::backends::broker::standing::{DELIVERIES_MAX, PARTITIONS_MAX};
 use crate::backends::broker::{MESSAGES_MAX, MessagePosition};
 
-/// RabbitMQ deletes a queue that has had no consumer and no declaration for this long.
-pub(super) const EXPIRY: Duration = Duration::from_mins(5);
 /// A message that waits for a consumer this long becomes a dead letter.
 const MESSAGE_AGE_MAX: Duration = Duration::from_hours(24);
 const PERSISTENT: u8 = 2;
@@ -77,7 +76,8 @@ impl Topology {
     fn arguments(&self, queue: Queue) -> FieldTable {
         let text = |text: &str| AMQPValue::LongString(text.into());
         let mut arguments = vec![
-            ("x-expires", long(EXPIRY.as_millis())),
+            // The time without a consumer. A declaration restarts it for a classic queue, but not for a quorum queue.
+            ("x-expires", long(SILENCE_MAX.as_millis())),
             ("x-max-length", long(MESSAGES_MAX)),
             ("x-overflow", text("reject-publish")),
         ];
