@@ -205,7 +205,7 @@ pub const RECIPES: &[Recipe] = &[
             "The relay looks only at the oldest 10,000 rows, so that a backlog does not slow it. A key with more \
                 unsent events than that delays the keys behind it. Alert on the age of the oldest row.",
             "With Kafka, set `enable.idempotence=true`, or the producer's own retries can repeat and reorder \
-                events. It is off by default in librdkafka, and was in the Java client 3.0.0 and 3.1.0.",
+                events. It is off by default in librdkafka, and in the Java client up to 3.0.0 and in 3.1.0.",
             "Here the ID is the whole request. If yours has more fields, compare them with the stored order \
                 before you answer a repeated ID with success.",
             "Write or lock the order before inserting its event. Otherwise two transactions can take IDs in one \

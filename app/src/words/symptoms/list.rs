@@ -110,8 +110,9 @@ const DUPLICATES: &[Symptom] = &[
             "Kafka poll timeout has expired",
         ],
         cause: "The job took longer than the broker's ack timeout, so the broker gave it to another worker.",
-        fix: "Extend the timeout with a heartbeat while the job runs; in Kafka, raise `max.poll.interval.ms` \
-            instead. Keep the handler idempotent too, because a paused process sends no heartbeats.",
+        fix: "Extend the timeout with a heartbeat while the job runs. Kafka and RabbitMQ cannot extend it: \
+            raise `max.poll.interval.ms` or `consumer_timeout`, and fetch fewer messages at once. \
+            Keep the handler idempotent too, because a paused process sends no heartbeats.",
         run: "scenario=payments&strategy=none&effect=provider-call&consumers=2&\
             late-answer=consumer-1/call#1&choices=publisher/publish#1,consumer-1/receive#1",
         breaks: "no-double-charge",

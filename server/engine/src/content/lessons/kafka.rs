@@ -39,8 +39,8 @@ pub(super) const LESSON: LessonDef = LessonDef {
         PartDef {
             text: &[
                 "The other fix is the *idempotent producer*. Set `enable.idempotence=true`: it is off by \
-                 default in librdkafka, and was in the Java client 3.0.0 and 3.1.0. It numbers the events of \
-                 each partition, and the broker stores only the next number.",
+                 default in librdkafka, and in the Java client up to 3.0.0 and in 3.1.0. It numbers the \
+                 events of each partition, and the broker stores only the next number.",
             ],
             scenario: "order-status",
             strategy: "idempotent-producer",
@@ -51,9 +51,9 @@ pub(super) const LESSON: LessonDef = LessonDef {
             after: &[
                 "The broker expected the number of *placed*, so it refused *paid*. The producer then sent both \
                  again, in order.",
-                "Kafka checks this once it has stored one event of the producer; unlike this model, it accepts \
-                 any first number. The numbers last for one producer session: what a restarted publisher \
-                 resends is stored again.",
+                "Kafka checks this once it has stored one event of the producer; unlike this model, it \
+                 usually accepts any first number. The numbers last for one producer session: what a restarted \
+                 publisher resends is stored again.",
             ],
             shows: &[Times("out-of-sequence", "publisher", 1), Times("published", "publisher", 2)],
         },
@@ -95,8 +95,9 @@ pub(super) const LESSON: LessonDef = LessonDef {
         },
         PartDef {
             text: &[
-                "A consumer that is silent for `max.poll.interval.ms` loses its partitions in a *rebalance*. \
-                     The group then starts a new generation, and refuses commits from the old one.",
+                "A consumer loses its partitions in a *rebalance* if it sends no heartbeat for \
+                 `session.timeout.ms`, or does not poll for `max.poll.interval.ms`. The group then starts a new \
+                 generation, and refuses commits from the old one.",
             ],
             scenario: "order-status",
             strategy: "offsets-seek-back",
