@@ -84,7 +84,12 @@ impl ZooKeeperClient {
     async fn until_expired(&self, node: &str) -> Result<(), BackendError> {
         let polling = async {
             loop {
-                match self.observer.check_stat(node).await {
+                // The observer's server may lag behind the leader, and not have the node yet.
+                let read = async {
+                    self.observer.sync(node).await?;
+                    self.observer.check_stat(node).await
+                };
+                match read.await {
                     Ok(None) => return Ok(()),
                     // No server answers during a leader election.
                     Ok(Some(_)) => tokio::time::sleep(POLL_EVERY).await,
