@@ -94,11 +94,9 @@ pub(super) const LESSON: LessonDef = LessonDef {
             shows: &[Times("committed-past", "", 0), Times("delivered", "consumer-1", 4)],
         },
         PartDef {
-            text: &[
-                "A consumer loses its partitions in a *rebalance* if it sends no heartbeat for \
+            text: &["A consumer loses its partitions in a *rebalance* if it sends no heartbeat for \
                  `session.timeout.ms`, or does not poll for `max.poll.interval.ms`. The group then starts a new \
-                 generation, and refuses commits from the old one.",
-            ],
+                 generation, and refuses commits from the old one."],
             scenario: "order-status",
             strategy: "offsets-seek-back",
             given: &[

@@ -374,7 +374,9 @@ impl Topic for RabbitTopic {
     }
 
     fn drive(&self) -> BoxFuture<'_, ()> {
-        Box::pin(async move { drop(join(self.consumers.run_all(), self.look_after()).await) })
+        Box::pin(async move {
+            join(self.consumers.run_all(), self.look_after()).await;
+        })
     }
 
     fn tear_down(&self) -> BoxFuture<'_, Result<(), BackendError>> {
