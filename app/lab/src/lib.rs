@@ -6,7 +6,8 @@
 //!
 //! | layer | job |
 //! |---|---|
-//! | [`system`] | defines what the dashboard's shop accepts and reports |
+//! | `compat` | keeps released types that newer ones have replaced |
+//! | [`shop`] | defines what the dashboard's shop accepts and reports |
 //! | [`teaching`] | grades lessons and challenges |
 //! | [`search`] | plans sets of related runs: crash points, interleavings, contention |
 //! | [`story`] | explains a run in sentences |
@@ -40,14 +41,18 @@
 //! The re-exports below are short public paths for other crates. Code in this crate imports by the full path.
 
 pub mod checks;
+#[expect(deprecated, reason = "it defines the deprecated types")]
+mod compat;
 pub mod journal;
 pub mod search;
+pub mod shop;
 pub mod spec;
 pub mod story;
-pub mod system;
 pub mod teaching;
 pub mod view;
 
+#[expect(deprecated, reason = "the released path")]
+pub use compat::system;
 pub use journal::{canon, event, hand, verdict, wire};
 pub use search::{explore, matrix, sweep, what_if, without};
 pub use spec::{catalog, counters, dice, knobs, names, query, retry};

@@ -7,7 +7,7 @@ use std::path::{Path, PathBuf};
 const MODULES_MAX: usize = 12;
 
 /// The layers of `lab`, top first.
-const LAB: [&str; 8] = ["system", "teaching", "search", "story", "view", "checks", "journal", "spec"];
+const LAB: [&str; 9] = ["compat", "shop", "teaching", "search", "story", "view", "checks", "journal", "spec"];
 
 /// The layers of `engine`, top first.
 const ENGINE: [&str; 9] =

@@ -10,6 +10,10 @@ use super::settings::named;
 pub const BURST_CLIENTS: RangeInclusive<u64> = 2..=64;
 /// The same when the caller names no number.
 pub const BURST_CLIENTS_DEFAULT: u64 = 16;
+/// The orders that `hot-key` places for its one product.
+pub const HOT_KEY_ORDERS: u64 = 24;
+/// `add-partition` adds one partition at a time, up to this many.
+pub const PARTITIONS_MAX: u64 = 6;
 /// Units added by one restock.
 pub const RESTOCK_AMOUNT: RangeInclusive<u64> = 1..=1_000_000;
 /// Tickets in a flash sale.
@@ -50,6 +54,7 @@ named! {
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema), schemars(rename = "SystemAction"))]
 #[serde(tag = "kind", rename_all = "kebab-case", deny_unknown_fields)]
+#[non_exhaustive]
 pub enum Action {
     /// Concurrent orders for one product.
     Burst {
@@ -81,7 +86,7 @@ pub enum Action {
     Reorder {},
     /// One consumer stalls before it handles an event that it has received.
     SlowConsumer {},
-    /// An order's last event cannot be read and becomes a dead letter.
+    /// An order's last event cannot be read and becomes a dead letter. With the buffer, the event before it does.
     Poison {},
     /// The dead letters are published again, and can be read now.
     Redrive {},
@@ -114,6 +119,28 @@ pub enum Action {
     EndSale {},
     /// Tables, counters and anomalies are emptied. The settings stay.
     Reset {},
+    /// A consumer stalls until another has taken over its event, and then handles it too.
+    Rebalance {},
+    /// Places an order, and holds its events in front of the consumers. Other orders flow on.
+    Hold {},
+    /// Delivers one held event. The call returns when a consumer has handled it.
+    Deliver {
+        /// The event's id.
+        event: String,
+        /// Whether it also stays held, so that it can be delivered again.
+        #[serde(default)]
+        keep: bool,
+    },
+    /// Delivers all held events, each order's in the order of their versions.
+    Release {},
+    /// A lock's holder pauses until its lease or session has expired, and another order has taken the lock.
+    PauseHolder {},
+    /// An order takes its unit, and is then cancelled because its payment is declined.
+    DeclinePayment {},
+    /// Many orders for one product, and one order for another product of each writer.
+    HotKey {},
+    /// The topic gets one more partition while an order's event waits, and the order's key moves there.
+    AddPartition {},
 }
 
 impl Action {
@@ -133,6 +160,14 @@ impl Action {
         "flash-sale",
         "end-sale",
         "reset",
+        "rebalance",
+        "hold",
+        "deliver",
+        "release",
+        "pause-holder",
+        "decline-payment",
+        "hot-key",
+        "add-partition",
     ];
 
     /// Its `kind` in JSON.
@@ -152,6 +187,14 @@ impl Action {
             Self::FlashSale { .. } => "flash-sale",
             Self::EndSale {} => "end-sale",
             Self::Reset {} => "reset",
+            Self::Rebalance {} => "rebalance",
+            Self::Hold {} => "hold",
+            Self::Deliver { .. } => "deliver",
+            Self::Release {} => "release",
+            Self::PauseHolder {} => "pause-holder",
+            Self::DeclinePayment {} => "decline-payment",
+            Self::HotKey {} => "hot-key",
+            Self::AddPartition {} => "add-partition",
         }
     }
 }

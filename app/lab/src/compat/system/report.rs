@@ -1,30 +1,14 @@
-//! Defines a shop's reports: its status, samples, notices, evidence and the frames of its feed.
-
-use std::collections::BTreeMap;
+//! Keeps the released status, samples, evidence and frames.
 
 use serde::{Deserialize, Serialize};
 
-use super::settings::{Engines, Protection, Protections, Traffic, named};
-use super::{DEAD_LETTERS, Link, Process};
-use crate::journal::event::{Entry, Value};
+use super::{Protection, Protections, Traffic};
+use crate::journal::event::Entry;
+use crate::shop::{DEAD_LETTERS, Down, EngineNames, Engines, Latency, Notice, Sale, State, named};
 
 /// The tables that can be read. The dead letters are read like one.
 pub const TABLES: &[&str] =
     &["stock", "orders", "requests", "outbox", "inbox", "order_view", "shipments", DEAD_LETTERS];
-/// The most rows in one page of a table.
-pub const TABLE_ROWS_MAX: u64 = 1_000;
-
-named! {
-    /// The state of a system.
-    State as "SystemState" {
-        /// It runs, and all its engines answer.
-        Running = "running",
-        /// It runs, but an engine is cut off or does not answer.
-        Degraded = "degraded",
-        /// It was stopped, and its tables are gone.
-        Stopped = "stopped",
-    }
-}
 
 named! {
     /// A kind of anomaly that the audit of the tables can find.
@@ -54,22 +38,6 @@ impl AnomalyKind {
             Self::DoubleShipments => Protection::Dedup,
             Self::StaleViews => Protection::Ordering,
         }
-    }
-}
-
-named! {
-    /// The subject of a notice.
-    NoticeKind as "SystemNoticeKind" {
-        /// A trigger was accepted; `name` is its kind.
-        Trigger = "trigger",
-        /// A protection was switched; `name` is its key.
-        Switch = "switch",
-        /// The audit found a problem; `name` is the anomaly's kind.
-        Anomaly = "anomaly",
-        /// A protection did its job; `name` is the counter that rose. At high rates these are a sample.
-        Prevented = "prevented",
-        /// A fault struck, or an engine went down or came back.
-        Fault = "fault",
     }
 }
 
@@ -154,16 +122,6 @@ impl Anomalies {
     }
 }
 
-/// The time that recent orders took from request to response; 0 without any.
-#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
-#[cfg_attr(feature = "schema", derive(schemars::JsonSchema), schemars(rename = "SystemLatency"))]
-pub struct Latency {
-    /// The median, in microseconds.
-    pub p50_us: u64,
-    /// The 95th percentile, in microseconds.
-    pub p95_us: u64,
-}
-
 /// The numbers at one moment. A rate is the difference of two samples' counters over their times.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema), schemars(rename = "SystemSample"))]
@@ -178,50 +136,6 @@ pub struct Sample {
     pub anomalies: Anomalies,
     /// Order latency over the last five seconds.
     pub latency: Latency,
-}
-
-/// The parts of a system that are down at the moment.
-#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
-#[cfg_attr(feature = "schema", derive(schemars::JsonSchema), schemars(rename = "SystemDown"))]
-pub struct Down {
-    /// Links that a trigger has cut.
-    pub cut: Vec<Link>,
-    /// Engines that do not answer although no trigger cut them: `database`, `broker` or `locks`, with the error.
-    pub unreachable: BTreeMap<String, String>,
-    /// Processes that have crashed and not yet restarted.
-    pub crashed: Vec<Process>,
-    /// Consumers that stall, from 0. Consumer N owns partition N, except around a rebalance.
-    pub stalled: Vec<u64>,
-}
-
-/// A flash sale.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-#[cfg_attr(feature = "schema", derive(schemars::JsonSchema), schemars(rename = "SystemSale"))]
-pub struct Sale {
-    /// The product to order.
-    pub product: String,
-    /// Tickets on sale.
-    pub tickets: u64,
-    /// When it opens, on the clock of `at_ms`.
-    pub opens_at_ms: u64,
-    /// The simulated wait between read and write.
-    pub payment_check_ms: u64,
-    /// The orders for it, including pruned ones.
-    pub sold: u64,
-    /// The nicknames on the first 200 of those orders, oldest first; empty where none was given.
-    pub holders: Vec<String>,
-}
-
-/// The engines' own names and versions.
-#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
-#[cfg_attr(feature = "schema", derive(schemars::JsonSchema), schemars(rename = "SystemEngineNames"))]
-pub struct EngineNames {
-    /// For instance `SQLite 3.51.3`.
-    pub store: String,
-    /// For instance `NATS 2.9.10`.
-    pub broker: String,
-    /// For instance `lease table`.
-    pub locks: String,
 }
 
 /// Everything about a system at one moment.
@@ -251,22 +165,6 @@ pub struct Status {
     pub sample: Sample,
 }
 
-/// One line of the integrity feed, or a marker on the chart.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-#[cfg_attr(feature = "schema", derive(schemars::JsonSchema), schemars(rename = "SystemNotice"))]
-pub struct Notice {
-    /// Its number, from 1. An anomaly's evidence has the same.
-    pub id: u64,
-    /// Milliseconds since the system was created.
-    pub at_ms: u64,
-    /// The notice's subject.
-    pub kind: NoticeKind,
-    /// The name of the trigger, protection, anomaly or counter.
-    pub name: String,
-    /// One sentence.
-    pub text: String,
-}
-
 /// The evidence for one anomaly. The newest 100 are kept.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema), schemars(rename = "SystemEvidence"))]
@@ -284,18 +182,6 @@ pub struct Evidence {
     /// Their journal entries that bear on it, with the SQL that ran, numbered from 1 and timed from 0. Empty if a
     /// long backlog has pushed them out of memory.
     pub entries: Vec<Entry>,
-}
-
-/// One page of a table, newest first.
-#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
-#[cfg_attr(feature = "schema", derive(schemars::JsonSchema), schemars(rename = "SystemRows"))]
-pub struct Rows {
-    /// The columns in the table's order.
-    pub columns: Vec<String>,
-    /// The rows.
-    pub rows: Vec<BTreeMap<String, Value>>,
-    /// The value of `before` for the next page; null on the last one.
-    pub next: Option<u64>,
 }
 
 /// One message of a system's websocket feed.

@@ -1,34 +1,11 @@
-//! Defines a trigger's result, the audit's summary, and table pages with their wrong rows marked.
+//! Keeps the released results of triggers and of the audit.
 
 use std::collections::BTreeMap;
 
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 
-use super::{
-    Action, Anomalies, AnomalyKind, AnyAction, BrokerState, Counters, Protection, Protections, Rows, Status,
-};
-use crate::journal::event::Value;
-
-/// The results of this many triggers are kept.
-pub const RESULTS_KEPT: usize = 100;
-/// The most orders that one result follows. Only an outage or a sale can reach more.
-pub const RESULT_ORDERS_MAX: usize = 2_000;
-/// The dead letters are read like a table under this name.
-pub const DEAD_LETTERS: &str = "dead_letters";
-
-/// A table's row, by column.
-pub type TableRow = BTreeMap<String, Value>;
-
-/// The order that a row belongs to. A row of `stock` has none.
-pub fn order_of_row(table: &str, row: &TableRow) -> Option<u64> {
-    match row.get("order_id").or_else(|| row.get("id"))? {
-        Value::Integer(id) => u64::try_from(*id).ok(),
-        Value::Text(event) if table == "outbox" || table == "inbox" => {
-            event.strip_prefix("order-")?.split('.').next()?.parse().ok()
-        }
-        _ => None,
-    }
-}
+use super::{Action, Anomalies, AnomalyKind, AnyAction, Counters, Protection, Protections, Status};
+use crate::shop::{BrokerState, Rows, TableRow};
 
 /// The response to a trigger.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -64,30 +41,6 @@ impl WrongRow {
     /// Creates the mark.
     pub const fn new(index: usize, kind: AnomalyKind) -> Self {
         Self { index, kind }
-    }
-}
-
-/// Selects rows of a table. A row must match every condition.
-#[derive(Debug, Clone, Default, PartialEq, Eq)]
-#[non_exhaustive]
-pub struct RowFilter {
-    /// The rows of this order; in `stock`, its product.
-    pub order_id: Option<u64>,
-    /// The rows of this product and of its orders.
-    pub product: Option<String>,
-    /// Only rows that are part of an anomaly.
-    pub is_wrong: bool,
-}
-
-impl RowFilter {
-    /// Selects the rows of one order.
-    pub fn of_order(id: u64) -> Self {
-        Self { order_id: Some(id), ..Self::default() }
-    }
-
-    /// Selects the rows of one product.
-    pub fn of_product(name: &str) -> Self {
-        Self { product: Some(name.to_owned()), ..Self::default() }
     }
 }
 

@@ -1,41 +1,8 @@
-//! The settings of a standing shop: protections, traffic and engines.
-
-use std::ops::RangeInclusive;
+//! Keeps the released settings, which have six switches and one replica.
 
 use serde::{Deserialize, Serialize};
 
-/// Background orders a second. The upper end also limits the sum over all systems.
-pub const ORDERS_PER_S: RangeInclusive<u64> = 0..=2_000;
-/// The wait between reading the stock and writing it, in milliseconds.
-pub const PAYMENT_CHECK_MS: RangeInclusive<u64> = 0..=2_000;
-/// The relay's speed limit in events a second; 0 switches it off.
-pub const RELAY_LIMIT_PER_S: RangeInclusive<u64> = 0..=100_000;
-
-/// Declares an enum whose variants have names in JSON and in addresses.
-macro_rules! named {
-    ($(#[$doc:meta])* $name:ident as $schema:literal { $($(#[$about:meta])* $variant:ident = $text:literal,)+ }) => {
-        $(#[$doc])*
-        #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, serde::Serialize, serde::Deserialize)]
-        #[cfg_attr(feature = "schema", derive(schemars::JsonSchema), schemars(rename = $schema))]
-        pub enum $name { $($(#[$about])* #[serde(rename = $text)] $variant,)+ }
-
-        impl $name {
-            /// Every value.
-            pub const ALL: &[Self] = &[$(Self::$variant),+];
-
-            /// The name in JSON and in addresses.
-            pub const fn name(self) -> &'static str {
-                match self { $(Self::$variant => $text),+ }
-            }
-
-            /// The value with this name.
-            pub fn named(name: &str) -> Option<Self> {
-                Self::ALL.iter().copied().find(|value| value.name() == name)
-            }
-        }
-    };
-}
-pub(super) use named;
+use crate::shop::{Dedup, Engines, Publishing, Requests, Routing, named, present};
 
 named! {
     /// One of the six switches.
@@ -68,46 +35,6 @@ named! {
         AtomicUpdate = "atomic-update",
         /// A lease with a fencing token.
         DistributedLock = "distributed-lock",
-    }
-}
-
-named! {
-    /// Deduplication of requests.
-    Requests as "SystemRequests" {
-        /// Every request places an order.
-        None = "none",
-        /// A repeated key gets the stored response.
-        IdempotencyKey = "idempotency-key",
-    }
-}
-
-named! {
-    /// The way in which events reach the broker.
-    Publishing as "SystemPublishing" {
-        /// The service commits, then publishes once.
-        AfterCommit = "after-commit",
-        /// The event commits with the order, and a relay publishes it.
-        Outbox = "outbox",
-    }
-}
-
-named! {
-    /// The assignment of events to consumers.
-    Routing as "SystemRouting" {
-        /// Any consumer takes the next event.
-        SharedQueue = "shared-queue",
-        /// One consumer gets all events of an order, one at a time.
-        PartitionByKey = "partition-by-key",
-    }
-}
-
-named! {
-    /// Deduplication of events.
-    Dedup as "SystemDedup" {
-        /// Every delivery is handled.
-        None = "none",
-        /// The event's id commits with its effects.
-        Inbox = "inbox",
     }
 }
 
@@ -286,30 +213,6 @@ pub struct TrafficPatch {
     #[serde(skip_serializing_if = "Option::is_none", deserialize_with = "present")]
     #[cfg_attr(feature = "schema", schemars(with = "Option<u64>", range(max = 100_000)))]
     pub relay_limit_per_s: Option<Option<u64>>,
-}
-
-/// Distinguishes a null from a missing field.
-fn present<'de, D: serde::Deserializer<'de>>(deserializer: D) -> Result<Option<Option<u64>>, D::Error> {
-    Option::deserialize(deserializer).map(Some)
-}
-
-/// The engines that a system runs on, named as in a spec.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-#[cfg_attr(feature = "schema", derive(schemars::JsonSchema), schemars(rename = "SystemEngines"))]
-#[serde(default, deny_unknown_fields)]
-pub struct Engines {
-    /// `sqlite` or `postgres`.
-    pub store: String,
-    /// `embedded`, `nats`, `kafka` or `rabbitmq`.
-    pub broker: String,
-    /// `lease-table`, `raft` or `zookeeper`.
-    pub locks: String,
-}
-
-impl Default for Engines {
-    fn default() -> Self {
-        Self { store: "sqlite".into(), broker: "embedded".into(), locks: "lease-table".into() }
-    }
 }
 
 /// The body that creates a system. Everything is optional.

@@ -16,11 +16,11 @@ pub const TRACED_TRIGGERS: usize = 10;
 pub enum StepKind {
     /// The request for `product` reached the order service.
     Requested,
-    /// The request waits for a lock or a lease on the stock.
+    /// The request waits for a lock or a lease on the stock, or for the mutex of `replica`.
     Waited,
     /// The request read `stock`.
     Read,
-    /// A version check, a fence or the database refused the request's write.
+    /// The request's write matched no row, because of a version check or of `fence`; or the database refused it.
     Conflict,
     /// The request waits for `wait_ms`, and then tries again.
     Retry,
@@ -62,6 +62,22 @@ pub enum StepKind {
     Rejected,
     /// The event became a dead letter.
     DeadLettered,
+    /// The request got a lease with `token`, or the mutex of `replica`.
+    Locked,
+    /// The holder of the lease with `token` pauses.
+    Paused,
+    /// The holder goes on after `wait_ms`, unaware that its lease has expired.
+    Resumed,
+    /// The request joined the queue of `writer`, behind `ahead` others.
+    Queued,
+    /// The order's payment was declined.
+    Declined,
+    /// The consumer committed `view`, and returned the order's unit to `stock`.
+    Compensated,
+    /// The topic got `partition`, to which the order's key moves from `from_partition`.
+    PartitionAdded,
+    /// The event came before the version `missing`, and waits in the buffer.
+    Buffered,
 }
 
 /// A stock row as a statement returned it.
@@ -118,7 +134,7 @@ pub struct TraceStep {
     /// The stock row that was read or committed.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub stock: Option<StockRow>,
-    /// The wait before a retry, in milliseconds.
+    /// The wait before a retry, or the length of a pause, in milliseconds.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub wait_ms: Option<u32>,
     /// Whether the commit put the event into the outbox.
@@ -148,6 +164,33 @@ pub struct TraceStep {
     /// The id of the new row in `shipments`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub shipment: Option<u64>,
+    /// The replica whose mutex the request takes, from 0.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub replica: Option<u8>,
+    /// The fencing token of the request's lease.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub token: Option<i64>,
+    /// The higher token that the stock row has seen.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub fence: Option<i64>,
+    /// The writer, from 0.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub writer: Option<u8>,
+    /// The orders that were at the writer before this one.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub ahead: Option<u32>,
+    /// The partition that the order's key had before.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub from_partition: Option<u8>,
+    /// The version that the view needs next.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub missing: Option<u8>,
+    /// Whether the event is "cancelled", which takes the place of "paid" as version 2.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub cancelled: bool,
+    /// Whether the event came out of the buffer.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub from_buffer: bool,
     /// The statements that led to the step. The feed leaves them out.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub sql: Vec<Sql>,
@@ -172,6 +215,15 @@ impl TraceStep {
             process: None,
             view: None,
             shipment: None,
+            replica: None,
+            token: None,
+            fence: None,
+            writer: None,
+            ahead: None,
+            from_partition: None,
+            missing: None,
+            cancelled: false,
+            from_buffer: false,
             sql: Vec::new(),
         }
     }

@@ -1,4 +1,4 @@
-//! Defines what a shop's broker reports about itself, and the trigger that takes a partition from its consumer.
+//! Defines what a shop's broker reports about itself.
 
 use serde::{Deserialize, Serialize};
 
@@ -8,16 +8,6 @@ pub const KAFKA: &str = "kafka";
 pub const RABBITMQ: &str = "rabbitmq";
 /// The catalog's port for the brokers that the shop can use and the labs cannot.
 pub const SHOP_BROKER_PORT: &str = "shop-broker";
-
-/// A trigger that acts on the group of consumers.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-#[cfg_attr(feature = "schema", derive(schemars::JsonSchema), schemars(rename = "SystemGroupAction"))]
-#[serde(tag = "kind", rename_all = "kebab-case", deny_unknown_fields)]
-#[non_exhaustive]
-pub enum GroupAction {
-    /// A consumer stalls until another has taken over its event, and then handles it too.
-    Rebalance {},
-}
 
 /// One partition or queue. Fields that the broker does not have are left out.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]

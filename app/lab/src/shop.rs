@@ -1,0 +1,37 @@
+//! Defines the requests and reports of the dashboard's shop, which the server and the browser share.
+
+mod action;
+mod broker;
+pub mod comparison;
+mod manual;
+mod need;
+mod report;
+mod result;
+mod settings;
+mod tour;
+mod trace;
+
+pub use action::{
+    Action, BURST_CLIENTS, BURST_CLIENTS_DEFAULT, COUNTDOWN_S, CUSTOMER_CHARS_MAX, HOT_KEY_ORDERS,
+    IDEMPOTENCY_KEY_BYTES_MAX, Link, OrderPlaced, OrderRequest, PARTITIONS_MAX, Process, RESTOCK_AMOUNT,
+    SALE_PAYMENT_CHECK_MS_DEFAULT, TICKETS,
+};
+pub use broker::{BrokerState, KAFKA, Lane, RABBITMQ, SHOP_BROKER_PORT};
+pub use manual::{HELD_ORDERS_MAX, Held, HeldEvent};
+pub use need::Need;
+pub use report::{
+    Anomalies, AnomalyKind, BUFFER, COMPENSATIONS, Counters, Down, EngineNames, Evidence, Frame, Gauges,
+    Latency, Notice, NoticeKind, Rows, Sale, Sample, State, Status, TABLE_ROWS_MAX, TABLES,
+};
+pub use result::{
+    Accepted, ActionResult, AuditSummary, DEAD_LETTERS, Finding, Fix, FrameDetails, MarkedRows,
+    RESULT_ORDERS_MAX, RESULTS_KEPT, RowFilter, TableRow, WrongRow, order_of_row,
+};
+pub use settings::{
+    Compensation, Dedup, Engines, ORDERS_PER_S, Ordering, PAYMENT_CHECK_MS, Patch, Protection, Protections,
+    ProtectionsPatch, Publishing, RELAY_LIMIT_PER_S, REPLICAS, Requests, Routing, Settings, Stock, Traffic,
+    TrafficPatch, WRITERS, writer_of,
+};
+pub(crate) use settings::{named, present};
+pub use tour::{TOUR, TourRecording, TourStop};
+pub use trace::{StepKind, StockRow, TRACED_TRIGGERS, Trace, TraceFrame, TraceStep, ViewChange};

@@ -1,0 +1,35 @@
+//! Defines the events that a user holds and delivers one by one.
+
+use serde::{Deserialize, Serialize};
+
+/// The most orders whose events are held at once.
+pub const HELD_ORDERS_MAX: usize = 8;
+
+/// An event that waits for a `deliver` or a `release`.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "schema", derive(schemars::JsonSchema), schemars(rename = "SystemHeldEvent"))]
+#[non_exhaustive]
+pub struct HeldEvent {
+    /// The event's id.
+    pub event: String,
+    /// Its order.
+    pub order_id: u64,
+    /// 1 for placed, 2 for paid, and 3 for shipped.
+    pub version: u64,
+}
+
+impl HeldEvent {
+    /// The event of an order's version.
+    pub fn new(order_id: u64, version: u64) -> Self {
+        Self { event: format!("order-{order_id}.{version}"), order_id, version }
+    }
+}
+
+/// All held events of a shop.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "schema", derive(schemars::JsonSchema), schemars(rename = "SystemHeld"))]
+#[non_exhaustive]
+pub struct Held {
+    /// The events, by order and version.
+    pub events: Vec<HeldEvent>,
+}
