@@ -14,6 +14,7 @@ const FAST: Record<string, string[]> = {
   'classic.hydrated': ['two clicks from home', 'in the order that broke the classic'],
   'code.hydrated': ['stand at the read'],
   'compare.hydrated': ['each strategy gets a run'],
+  'dashboard-controls.hydrated': ['stands below', 'a mutex holds', 'Pause holder offers', 'a declined payment', 'a hot key', 'an added partition', 'Compare locks'],
   'dashboard-results.hydrated': ['three keys ship'],
   'dashboard.hydrated': ['one click from home', 'breaks the data, Why? explains it', 'a dropped feed', 'five guests'],
   'engine.hydrated': ['PostgreSQL breaks like SQLite'],

@@ -3,6 +3,7 @@
 pub mod challenge;
 pub mod connection;
 pub mod controls;
+pub(crate) mod cost_bars;
 pub mod entries;
 pub mod example_link;
 pub mod hand_panel;

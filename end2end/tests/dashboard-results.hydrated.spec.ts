@@ -34,7 +34,7 @@ test.afterEach(async ({ lab }) => {
 });
 
 test('three keys ship an order twice, fix it and repeat, within the first screen of a laptop', async ({ lab }) => {
-  await lab.page.setViewportSize({ width: 1366, height: 680 });
+  await lab.page.setViewportSize({ width: 1366, height: 650 });
   await open(lab, 'orders_per_s=5');
   await lab.page.keyboard.press('i');
   await lab.page.keyboard.press('3');
@@ -43,13 +43,14 @@ test('three keys ship an order twice, fix it and repeat, within the first screen
   expect(shipments).toHaveLength(2);
   await expect(rowsOf(lab, 'off', 'shipments')).toHaveText(shipments);
 
+  await expect(lab.at('stage-verdict')).toHaveText(`Order ${off.orders[0]} shipped twice.`);
   await lab.page.keyboard.press('f');
   const on = await outcome(lab, 'on', 'intact');
   await expect(rowsOf(lab, 'on', 'shipments')).toHaveText([new RegExp(`order_id ${on.orders[0]}`)]);
   await expect(lab.at('protection-dedup')).toBeChecked();
   await expect(lab.at('integrity')).toHaveClass(/is-clean/);
   await expect(lab.at('anomalies-double_shipments')).toHaveAttribute('data-count', '1');
-  for (const testid of ['trigger-duplicate', 'protection-dedup', 'stage']) {
+  for (const testid of ['trigger-duplicate', 'protection-dedup', 'protection-compensation', 'all-on', 'stage', 'result-next']) {
     await expect(lab.at(testid)).toBeInViewport({ ratio: 1 });
   }
 
@@ -74,7 +75,7 @@ test('the trigger and the stage fit one screen of a phone, and the result passes
   await lab.at('result-next').click();
   await outcome(lab, 'on', 'intact');
   await lab.page.evaluate(() => scrollTo(0, 0));
-  for (const testid of ['trigger-duplicate', 'stage']) {
+  for (const testid of ['trigger-duplicate', 'stage', 'stage-verdict', 'result-next']) {
     await expect(lab.at(testid)).toBeInViewport({ ratio: 1 });
   }
   const found = await new AxeBuilder({ page: lab.page }).withTags(['wcag2a', 'wcag2aa', 'wcag21aa', 'wcag22aa']).analyze();

@@ -85,7 +85,7 @@ test('the outbox fills during a broker outage and drains after it', async ({ lab
   await lab.page.getByRole('button', { name: 'Restore broker' }).click();
   await expect.poll(depth).toBeLessThan(30);
   await lab.at('traffic').fill('0');
-  expect(Object.values((await settled(lab.page)).anomalies)).toEqual([0, 0, 0, 0, 0, 0]);
+  expect(new Set(Object.values((await settled(lab.page)).anomalies))).toEqual(new Set([0]));
   await expect(lab.at('tile-outbox-value')).toHaveText('0');
 });
 
@@ -123,7 +123,7 @@ test('a dropped feed comes back without a hole, and a gone shop is replaced with
   await expect(lab.at('why')).toHaveCount(0);
 });
 
-test('a follower sees the same shop, tile and pause, also after a change of engine', async ({ lab, browser, server }) => {
+test('a follower sees the same shop, sentence, tile and pause, also after a change of engine', async ({ lab, browser, server }) => {
   await open(lab, 'orders_per_s=0&stock=hope');
   await expect(lab.at('system-problem')).toContainText('stock=hope');
   const context = await browser.newContext({ baseURL: server.url });
@@ -138,6 +138,10 @@ test('a follower sees the same shop, tile and pause, also after a change of engi
     await isLive(follower);
     expect(await systemPath(follower)).toBe(await systemPath(lab.page));
     await expect(follower.getByTestId('trigger-burst')).toBeDisabled();
+    await lab.at('trigger-duplicate').click();
+    await expect(follower.getByTestId('stage-verdict')).toContainText('shipped once');
+    await lab.at('stage-sentences').getByRole('button').first().click();
+    await expect(follower.getByTestId('stage-sentences').getByRole('button').first()).toHaveAttribute('aria-current', 'step');
     await lab.at('tile-lag').click();
     await lab.at('dashboard-pause').click();
     await expect(follower.getByTestId('tile-lag')).toHaveAttribute('aria-pressed', 'true');

@@ -4,7 +4,7 @@ import type { Page } from '@playwright/test';
 import { expect, type Lab } from './lab.js';
 
 export type Row = Record<string, string | number | null>;
-export type Status = { idle: boolean; counters: Record<string, number>; anomalies: Record<string, number>; protections: Record<string, string>; down: { cut: string[] } };
+export type Status = { idle: boolean; counters: Record<string, number>; anomalies: Record<string, number>; protections: Record<string, string>; traffic: Record<string, number | null>; down: { cut: string[] } };
 
 const WCAG: string[] = ['wcag2a', 'wcag2aa', 'wcag21a', 'wcag21aa', 'wcag22aa'];
 

@@ -1,8 +1,8 @@
 //! Calls the routes under `/api/v1/systems`.
 
-use lab::system::{
-    Action, AnyAction, Evidence, MarkedRows, OrderPlaced, OrderRequest, Patch, RowFilter, Settings, Status,
-    Trace,
+use lab::shop::comparison::Comparison;
+use lab::shop::{
+    Action, Evidence, MarkedRows, OrderPlaced, OrderRequest, Patch, RowFilter, Settings, Status, Trace,
 };
 
 use super::transport::{Failure, Method, call, json};
@@ -34,17 +34,12 @@ pub async fn patch(id: &str, patch: &Patch) -> Result<Status, Failure> {
 
 /// Sends a trigger.
 pub async fn act(id: &str, action: &Action) -> Result<Status, Failure> {
-    send(id, &action.clone().into()).await
+    call(Method::Post, &path(id, "/actions"), json(action)).await?.parse()
 }
 
 /// Fetches the steps of an order.
 pub(crate) async fn trace(id: &str, order: u64) -> Result<Trace, Failure> {
     call(Method::Get, &path(id, &format!("/traces/{order}")), None).await?.parse()
-}
-
-/// Sends a trigger or a manual action.
-pub(crate) async fn send(id: &str, action: &AnyAction) -> Result<Status, Failure> {
-    call(Method::Post, &path(id, "/actions"), json(action)).await?.parse()
 }
 
 /// Places an order.
@@ -64,6 +59,16 @@ pub async fn rows(id: &str, table: &str, filter: &RowFilter, limit: usize) -> Re
 /// Fetches the journal entries behind an anomaly.
 pub async fn evidence(id: &str, anomaly: u64) -> Result<Evidence, Failure> {
     call(Method::Get, &path(id, &format!("/anomalies/{anomaly}")), None).await?.parse()
+}
+
+/// Starts a comparison of the stock's protections.
+pub async fn compare(id: &str) -> Result<Comparison, Failure> {
+    call(Method::Post, &path(id, "/comparisons"), None).await?.parse()
+}
+
+/// Fetches a comparison, as far as it has come.
+pub async fn comparison(id: &str, comparison: u64) -> Result<Comparison, Failure> {
+    call(Method::Get, &path(id, &format!("/comparisons/{comparison}")), None).await?.parse()
 }
 
 /// Stops a system.

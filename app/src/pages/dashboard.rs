@@ -4,6 +4,7 @@ mod buy;
 mod card;
 mod chart;
 mod commands;
+mod costs;
 mod evidence;
 mod flow;
 mod head;
@@ -12,6 +13,8 @@ mod integrity;
 mod manual;
 mod metrics;
 mod notices;
+mod offer;
+mod pair;
 mod rows;
 mod sale;
 mod scenes;
@@ -26,6 +29,7 @@ mod testids;
 mod tips;
 mod tour;
 mod triggers;
+mod verdict;
 mod why;
 
 use std::rc::Rc;
@@ -35,6 +39,7 @@ use lab::wire::ViewState;
 use leptos::prelude::*;
 
 use self::card::ResultCard;
+use self::costs::Costs;
 use self::metrics::Metric;
 use self::setup::{BUY_KEY, Request, SALE_KEY, SYSTEM_KEY};
 use self::state::Shop;
@@ -70,6 +75,7 @@ pub fn show(PageData { catalog, .. }: PageData) -> AnyView {
     sync_followers(shop);
     listen_to_keys(shop);
     tour::prepare(shop, has_settings);
+    let costs = Costs::new(shop);
     let shows_sale = Memo::new(move |_| shop.wants_sale.get() || shop.sale.with(Option::is_some));
     view! {
         <div
@@ -80,9 +86,8 @@ pub fn show(PageData { catalog, .. }: PageData) -> AnyView {
             data-phase=text(move || shop.phase.with(|phase| phase.name()))
             data-system=text(move || shop.id.get().unwrap_or_default())
         >
-            {head::head(shop)}
+            {head::head(shop, costs)}
             {head::banners(shop)}
-            {triggers::toolbar(shop)}
             {flow::diagram(shop)}
             {tips::tips(shop)}
             <div class="dash-bottom" class:has-sale=flag(move || shows_sale.get())>
@@ -99,6 +104,7 @@ pub fn show(PageData { catalog, .. }: PageData) -> AnyView {
             {why::dialog(shop)}
             {rows::dialog(shop)}
             {steps::dialog(shop)}
+            {costs.dialog()}
         </div>
     }
     .into_any()
@@ -114,30 +120,40 @@ fn keep_address(shop: Shop) {
         let flags = [(SALE_KEY, shop.wants_sale.get()), (PRESENT_KEY, shop.is_presenting.get())];
         let flags = flags.into_iter().filter(|(_, is_on)| *is_on).map(|(key, _)| (key.into(), "1".into()));
         let mut setup = shop.setup.get();
-        // The tour's switches are not the user's.
+        // The tour's switches and traffic are not the user's.
         if let Some(tour) = shop.tour.get_value().filter(|_| shop.is_touring.get()) {
-            setup.protections = tour.protections;
+            (setup.protections, setup.traffic.orders_per_s) = (tour.protections, tour.orders_per_s);
         }
         named.into_iter().chain(setup.pairs()).chain(flags).collect()
     };
     address::keep_updated(Arc::new(pairs), Arc::new(Vec::new));
 }
 
-/// Followers get the system, the selected tile (as `picked`) and whether the charts are paused (as `shown`).
+/// Followers get the system, the selected tile (as `picked`) and `shown`: 0 while the page is frozen, or else the
+/// sentence at which the scene is paused, from 1.
 fn sync_followers(shop: Shop) {
+    let player = shop.scenes.player;
     following::publish_changes(move || {
         let mut pairs = vec![(SYSTEM_KEY.to_owned(), shop.id.get().filter(|_| shop.is_owner.get())?)];
         if shop.wants_sale.get() {
             pairs.push((SALE_KEY.to_owned(), "1".to_owned()));
         }
-        let (picked, shown) = (Some(shop.metric.get() as u64 + 1), shop.is_paused.get().then_some(0));
+        let picked = Some(shop.metric.get() as u64 + 1);
+        // The end of a scene comes after its last sentence.
+        let sentence = || player.sentence.get() as u64 + 1 + u64::from(player.has_ended.get());
+        let shown = if shop.is_paused.get() { Some(0) } else { player.is_paused.get().then(sentence) };
         Some(([PAGE, &encode(&pairs)].concat(), ViewState { picked, shown, ..ViewState::default() }))
     });
     following::follow_presenter(move |look| {
         if let Some(metric) = Metric::ALL.into_iter().find(|metric| Some(*metric as u64 + 1) == look.picked) {
             shop.metric.set(metric);
         }
-        shop.pause(look.shown.is_some());
+        shop.pause(look.shown == Some(0));
+        match look.shown {
+            None => player.pause(false),
+            Some(0) => {}
+            Some(sentence) => player.go_to(usize::try_from(sentence - 1).unwrap_or(usize::MAX)),
+        }
     });
 }
 
@@ -146,11 +162,13 @@ fn listen_to_keys(shop: Shop) {
         match event.key().as_str() {
             "p" => shop.is_presenting.update(|is_on| *is_on = !*is_on),
             " " => shop.pause(!shop.is_paused.get_untracked()),
-            "Escape" if triggers::close_menu() => {}
+            "Escape" if triggers::close_menu() || offer::close(shop).is_some() => {}
             "Escape" => shop.is_presenting.set(false),
             // A held key would fill the queue of commands.
             _ if event.repeat() => return false,
-            card::KEY => card::take_step(shop),
+            verdict::KEY => verdict::take_step(shop),
+            "ArrowLeft" => shop.scenes.player.back(),
+            "ArrowRight" => shop.scenes.player.next(),
             key => return triggers::press_key(shop, key) || switches::press_key(shop, key),
         }
         true

@@ -1,20 +1,27 @@
 //! Holds the texts of the dashboard's frame, banners and settings.
 
 pub(crate) mod brokers;
+mod compat;
+pub(crate) mod costs;
 pub mod flow;
 pub mod integrity;
 pub mod metrics;
 pub(crate) mod result;
 pub mod sale;
 pub(crate) mod stage;
+pub(crate) mod stepping;
 pub mod triggers;
 
 use std::ops::RangeInclusive;
 
-use lab::system::{EngineNames, Notice, NoticeKind, Protection, Protections, Stock};
+use lab::shop::{EngineNames, Notice, NoticeKind, Ordering, Protection, Protections, Stock};
 
 #[doc(hidden)]
 pub use super::client::{OTHER_VERSION, UNREACHABLE, unexpected_status as status};
+
+#[doc(hidden)]
+#[expect(deprecated, reason = "released paths")]
+pub use self::compat::one_of;
 
 /// Declares public text constants. Each text is its own documentation.
 macro_rules! texts {
@@ -37,8 +44,8 @@ texts! {
     RECONNECTING = "Reconnecting";
     STOPPED = "Stopped";
 
-    PAUSE = "Pause";
-    RESUME = "Resume";
+    PAUSE = "Freeze";
+    RESUME = "Unfreeze";
     RESET = "Reset";
     SETTINGS = "Settings";
     PRESENT = "Present";
@@ -128,9 +135,10 @@ pub fn number_in(range: &RangeInclusive<u64>) -> String {
 }
 
 /// Describes the valid values of a protection.
-pub fn one_of(protection: Protection) -> String {
+pub(crate) fn valid_values(protection: Protection) -> String {
     let names: Vec<&str> = match protection {
         Protection::Stock => Stock::ALL.iter().map(|stock| stock.name()).collect(),
+        Protection::Ordering => Ordering::ALL.iter().map(|ordering| ordering.name()).collect(),
         _ => vec![Protections::OFF.value(protection), Protections::ON.value(protection)],
     };
     format!("one of {}", names.join(", "))

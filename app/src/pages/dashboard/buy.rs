@@ -1,6 +1,6 @@
 //! Shows the customer's view: a nickname and a button that places a real order.
 
-use lab::system::{CUSTOMER_CHARS_MAX, OrderRequest};
+use lab::shop::{CUSTOMER_CHARS_MAX, OrderRequest};
 use leptos::prelude::*;
 use leptos::task::spawn_local;
 

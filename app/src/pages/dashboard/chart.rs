@@ -3,7 +3,7 @@
 use std::fmt::Write;
 use std::sync::Arc;
 
-use lab::system::NoticeKind;
+use lab::shop::NoticeKind;
 use leptos::prelude::*;
 
 use super::history::{KEPT_MS, Series};
@@ -19,8 +19,8 @@ use crate::words::dashboard::{metrics as words, number};
 const SPANS_MS: [u64; 2] = [60_000, KEPT_MS];
 /// The width and height of the plot in its own units.
 const SIZE: i64 = 10_000;
-/// The number of heights at which the markers' labels stand.
-const LABEL_ROWS: usize = 3;
+/// The rows of labels above the plot. The style sheet leaves room for them.
+const LABEL_ROWS: usize = 2;
 /// The width of one character of a label, and of the room around it, in pixels; both a little generous.
 const LABEL_PX: (u64, u64) = (7, 18);
 /// The plot takes at least this share of the window's width.
@@ -169,7 +169,7 @@ mod tests {
     #[test]
     fn labels_never_overlap() {
         let labels = [(60_000, 9), (59_900, 9), (59_800, 9), (59_700, 9), (50_000, 9)];
-        assert_eq!(label_rows(labels.into_iter(), 100), [Some(0), Some(1), Some(2), None, Some(0)]);
+        assert_eq!(label_rows(labels.into_iter(), 100), [Some(0), Some(1), None, None, Some(0)]);
     }
 
     #[test]

@@ -1,32 +1,41 @@
 //! Sends triggers and switches to the server one at a time, in the order in which they were pressed.
 
-use lab::system::{Action, AnyAction, Patch, Protection, Protections, ProtectionsPatch, TrafficPatch};
+use lab::shop::{Action, Patch, Protection, Protections, ProtectionsPatch, TrafficPatch};
 use leptos::prelude::*;
 use leptos::task::spawn_local;
 
+use super::setup::Setup;
 use super::state::{Shop, change};
 use crate::client::systems;
+use crate::platform::browser::sleep;
 use crate::words::dashboard as words;
 
 /// The most commands that wait for their turn.
 const QUEUED_MAX: usize = 32;
+const SETTLE_LOOK_EVERY_MS: u32 = 100;
+/// The queue goes on after this many looks, even if a trigger has not settled.
+const SETTLE_LOOKS_MAX: u32 = 30;
 
-/// A request that changes the system.
+/// A request that changes the system, or a wait between two.
 #[derive(Debug, Clone)]
 pub enum Command {
     Patch(Patch),
-    Act(AnyAction),
+    Act(Action),
+    /// Waits until the triggers after this one have settled, so that the next switch does not cut into them.
+    Settle {
+        after: u64,
+    },
 }
 
 impl Shop {
-    /// Queues a trigger or a manual action.
-    pub fn act(self, action: impl Into<AnyAction>) {
-        self.submit(Command::Act(action.into()));
+    /// Queues a trigger.
+    pub fn act(self, action: Action) {
+        self.submit(Command::Act(action));
     }
 
     /// Queues a change of protections.
     pub fn set_protections(self, protections: ProtectionsPatch) {
-        self.submit(Command::Patch(Patch { protections, ..Patch::default() }));
+        self.submit(Command::Patch(protections.into()));
     }
 
     /// Moves one switch to its position in `all`.
@@ -45,14 +54,30 @@ impl Shop {
                 Protection::Routing => patch.routing = Some(all.routing),
                 Protection::Dedup => patch.dedup = Some(all.dedup),
                 Protection::Ordering => patch.ordering = Some(all.ordering),
+                Protection::Compensation => patch.compensation = Some(all.compensation),
+                _ => {}
             }
         }
         self.set_protections(patch);
     }
 
     /// Queues a change of traffic.
-    pub fn set_traffic(self, traffic: TrafficPatch) {
-        self.submit(Command::Patch(Patch { traffic, ..Patch::default() }));
+    pub fn set_traffic(self, edit: impl FnOnce(&mut TrafficPatch)) {
+        let mut traffic = TrafficPatch::default();
+        edit(&mut traffic);
+        self.submit(Command::Patch(traffic.into()));
+    }
+
+    /// The settings that will be in force once the queued commands have been sent.
+    pub fn expected_setup(self) -> Setup {
+        let mut setup = self.setup.get_untracked();
+        for command in self.commands.get_value() {
+            if let Command::Patch(patch) = command {
+                setup.protections = setup.protections.with(patch.protections);
+                setup.traffic = setup.traffic.with(patch.traffic);
+            }
+        }
+        setup
     }
 
     /// A switch is in force only when its call returns, so a trigger that is pressed right after it has to wait.
@@ -63,10 +88,10 @@ impl Shop {
         self.end_tour();
         self.pause(false);
         change(self.problem, None);
+        change(self.offer, None);
         // Do not queue this: a queued switch may be waiting for the very outage that it ends.
         let is_cut = |link| self.down.with_untracked(|down| down.cut.contains(link));
-        if matches!(&command, Command::Act(AnyAction::Trigger(Action::Restore { target })) if is_cut(target))
-        {
+        if matches!(&command, Command::Act(Action::Restore { target }) if is_cut(target)) {
             return spawn_local(self.send(command));
         }
         self.enqueue(command);
@@ -89,11 +114,21 @@ impl Shop {
         }
     }
 
+    async fn settle(self, after: u64) {
+        for _ in 0..SETTLE_LOOKS_MAX {
+            sleep(SETTLE_LOOK_EVERY_MS).await;
+            if self.has_settled_after(after) {
+                return;
+            }
+        }
+    }
+
     async fn send(self, command: Command) {
         let Some(id) = self.id.get_untracked() else { return };
         let outcome = match &command {
             Command::Patch(patch) => systems::patch(&id, patch).await,
-            Command::Act(action) => systems::send(&id, action).await,
+            Command::Act(action) => systems::act(&id, action).await,
+            Command::Settle { after } => return self.settle(*after).await,
         };
         match outcome {
             _ if self.id.get_untracked() != Some(id) => {}

@@ -5,8 +5,8 @@ use std::collections::HashMap;
 use lab::event::{Basis, CounterRow, Entry, Event, Header};
 use lab::fold::Stage;
 use lab::names::{ORDERS, SHIPMENTS, VIEW};
+use lab::shop::{AnomalyKind, COMPENSATIONS};
 use lab::spec::{Engines, Spec, VERSION};
-use lab::system::AnomalyKind;
 use leptos::prelude::*;
 
 use crate::parts::stage_view::LegendItems;
@@ -34,7 +34,7 @@ pub fn show(kind: AnomalyKind, entries: Vec<Entry>, store: String) -> AnyView {
     let culprit = journal.iter().rfind(|entry| does_damage(kind, entry));
     let breach = culprit.map(|entry| Violation {
         seq: entry.seq,
-        words: vec![words::short_label(kind).to_owned()],
+        words: vec![words::anomaly_label(kind).to_owned()],
         is_unsent: false,
         origin: None,
     });
@@ -79,10 +79,12 @@ fn does_damage(kind: AnomalyKind, entry: &Entry) -> bool {
     let stores_in = |table: &str| matches!(&entry.event, Event::Stored { row, .. } if row.table == table);
     match kind {
         AnomalyKind::LostUpdates | AnomalyKind::Oversold => matches!(entry.event, Event::Wrote { .. }),
-        AnomalyKind::DuplicateOrders => stores_in(ORDERS),
+        AnomalyKind::DuplicateOrders | AnomalyKind::StrandedUnits => stores_in(ORDERS),
         AnomalyKind::LostEvents => matches!(entry.event, Event::Crashed | Event::Unreachable { .. }),
         AnomalyKind::DoubleShipments => stores_in(SHIPMENTS),
         AnomalyKind::StaleViews => stores_in(VIEW),
+        AnomalyKind::DoubleCompensations => stores_in(COMPENSATIONS),
+        _ => false,
     }
 }
 

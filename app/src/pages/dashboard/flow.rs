@@ -1,32 +1,32 @@
-//! Shows the stage with the live state of the shop around it, and each protection below the part that it guards.
+//! Shows the stage with the live state of the shop around it, and the triggers and switches below its parts.
 
-use lab::system::{Anomalies, DEAD_LETTERS, Link, Process, Protection};
+use lab::shop::{Anomalies, BUFFER, COMPENSATIONS, DEAD_LETTERS, Link, Process, Protection};
 use leptos::prelude::*;
 
 use super::history::Series;
 use super::state::Shop;
-use super::{manual, rows, steps, switches, testids};
-use crate::parts::shop_stage::{self, Subject, Surroundings, TOOL, Zone};
+use super::{manual, rows, steps, switches, testids, triggers, verdict};
+use crate::parts::shop_stage::{self, Extras, Subject, Surroundings, TOOL, Zone};
 use crate::parts::system_flow::Trouble;
 use crate::parts::widgets::Button;
+use crate::platform::browser;
 use crate::platform::reactive::{Each, effect, flag, text};
 use crate::words::dashboard::{brokers, flow as words, stage};
 
 /// An outbox whose oldest row has waited this long has a backlog.
 const BACKLOG_MS: u64 = 1_000;
-/// The protections, in the order in which an order meets them.
-const PROTECTIONS: [Protection; 6] = [
-    Protection::Requests,
-    Protection::Stock,
-    Protection::Publishing,
-    Protection::Routing,
-    Protection::Dedup,
-    Protection::Ordering,
-];
+/// The id of the element around the stage.
+pub const STAGE: &str = "dashboard-stage";
 /// The tables that have a button.
-const TABLES: [&str; 7] = ["stock", "orders", "outbox", DEAD_LETTERS, "inbox", "order_view", "shipments"];
+const TABLES: [&str; 9] =
+    ["stock", "orders", "outbox", DEAD_LETTERS, "inbox", BUFFER, "order_view", "shipments", COMPENSATIONS];
 
-/// Renders the stage with its switches.
+/// Scrolls the stage into view, unless all of it is.
+pub fn reveal_stage() {
+    browser::scroll_soon(STAGE, false);
+}
+
+/// Renders the stage with its triggers and switches.
 pub fn diagram(shop: Shop) -> AnyView {
     let player = shop.scenes.player;
     let is_paused = Memo::new(move |_| shop.is_paused.get());
@@ -45,6 +45,11 @@ pub fn diagram(shop: Shop) -> AnyView {
         {Button::new(testids::REPLAY, stage::REPLAY).class(TOOL).on_press(move || shop.scenes.replay())}
         {Button::new(testids::STEPS, stage::STEPS).class(TOOL).enabled(has_order).on_press(show_steps)}
     };
+    let extras = Extras {
+        verdict: Memo::new(move |_| verdict::of_scene(shop)),
+        button: verdict::button(shop),
+        tools: tools.into_any(),
+    };
     let around = Memo::new(move |_| surroundings(shop));
     let table = |table: &'static str| {
         Button::new(&format!("table-{table}"), table)
@@ -54,15 +59,14 @@ pub fn diagram(shop: Shop) -> AnyView {
     };
     view! {
         <section class="dash-shop panel" aria-label=words::TITLE>
-            {manual::around(shop, shop_stage::stage(player, around, tools.into_any()))}
-            <div class="dash-protections" role="group" aria-label=words::PROTECTIONS>
-                {PROTECTIONS.map(|protection| switches::protection(shop, protection)).each()}
-            </div>
+            {manual::around(shop, shop_stage::stage(player, around, Some(extras)))}
+            {triggers::row(shop)}
+            {switches::row(shop)}
             <p class="dash-note" role="status" data-testid=testids::FLOW_NOTE>{text(move || note.get())}</p>
             <div class="dash-shop-foot">
+                {triggers::traffic(shop)}
                 <div class="dash-tables" role="group" aria-label=words::TABLES>{TABLES.map(table).each()}</div>
                 {switches::relay_limit(shop)}
-                {switches::all(shop)}
             </div>
             {broker_name(shop)}
         </section>

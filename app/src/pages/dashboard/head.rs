@@ -1,11 +1,12 @@
 //! Shows the dashboard's title, the system's state and the banners about it.
 
-use lab::system::{Action, Engines};
+use lab::shop::{Action, Engines};
 use leptos::prelude::*;
 
+use super::costs::Costs;
 use super::setup::{SYSTEM_KEY, Setup};
 use super::state::{Phase, Shop};
-use super::{PAGE, buy, session, settings, testids};
+use super::{PAGE, buy, session, settings, testids, tour};
 use crate::client::systems::TEACHER;
 use crate::parts::widgets::{self, Button};
 use crate::platform::reactive::{piece, piece_when, text};
@@ -14,7 +15,7 @@ use crate::words::dashboard as words;
 const QUIET: &str = "button quiet-button";
 
 /// Renders the title, the status and the page's tools.
-pub fn head(shop: Shop) -> AnyView {
+pub fn head(shop: Shop, costs: Costs) -> AnyView {
     let pause = text(move || if shop.is_paused.get() { words::RESUME } else { words::PAUSE });
     let present =
         text(move || if shop.is_presenting.get() { words::STOP_PRESENTING } else { words::PRESENT });
@@ -26,6 +27,7 @@ pub fn head(shop: Shop) -> AnyView {
             <h1>{words::HEADING}</h1>
             {status(shop)}
             <span class="dash-engines quiet">{text(move || shop.versions.with(words::engines))}</span>
+            <div class="dash-starts">{tour::button(shop)}{costs.button()}</div>
             <div class="dash-tools">
                 {piece_when(is_away, to_teacher)}
                 {Button::new(testids::SALE_OPEN, words::sale::TITLE)

@@ -2,7 +2,7 @@
 
 use std::collections::VecDeque;
 
-use lab::system::{Counters, Sample};
+use lab::shop::{Counters, Sample};
 
 /// The time for which samples are kept.
 pub const KEPT_MS: u64 = 300_000;
@@ -121,7 +121,8 @@ mod tests {
     fn history(seconds: u64, fill: impl Fn(&mut Sample)) -> History {
         let mut history = History::default();
         for at_ms in (0..=seconds * 1_000).step_by(200) {
-            let mut sample = Sample { at_ms, ..Sample::default() };
+            let mut sample = Sample::default();
+            sample.at_ms = at_ms;
             fill(&mut sample);
             history.push(sample);
         }

@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use lab::system::{AnomalyKind, Finding, Notice, NoticeKind};
+use lab::shop::{AnomalyKind, Finding, Notice, NoticeKind};
 use leptos::prelude::*;
 
 use super::state::Shop;
@@ -19,14 +19,14 @@ pub fn panel(shop: Shop) -> AnyView {
         let count = move || anomalies.get().of(kind);
         view! {
             <li data-testid=format!("anomalies-{}", kind.name()) data-count=text(move || count().to_string())>
-                {text(move || words::found(kind, count()))}
+                {text(move || words::anomaly_count(kind, count()))}
             </li>
         }
     };
     let is_clean = move || shop.audit.with(|audit| audit.new.total() == 0);
     let summary = move || {
         let orders = shop.sample.with(|sample| sample.counters.orders);
-        shop.audit.with(|audit| words::since_fix(audit, orders, shop.protections()))
+        shop.audit.with(|audit| words::since_fix(audit, orders, shop.protections(), shop.replicas()))
     };
     let is_pointed_at = RwSignal::new(false);
     let findings = held(is_pointed_at, move || shop.audit.with(|audit| audit.findings.clone()));

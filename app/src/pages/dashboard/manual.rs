@@ -2,14 +2,15 @@
 
 use std::time::Duration;
 
-use lab::system::{HeldEvent, ManualAction};
+use lab::shop::{Action, HeldEvent};
 use leptos::prelude::*;
 use leptos::task::spawn_local;
 use wasm_bindgen::JsCast;
 use web_sys::{HtmlElement, KeyboardEvent, MouseEvent, PointerEvent};
 
+use super::flow::{STAGE, reveal_stage};
 use super::state::Shop;
-use super::{steps, testids};
+use super::{offer, steps, testids};
 use crate::parts::shop_stage::LAYER;
 use crate::parts::widgets::Button;
 use crate::platform::browser;
@@ -39,7 +40,8 @@ struct Drag {
 pub fn button(shop: Shop) -> AnyView {
     let button = Button::new(testids::HOLD, words::HOLD).with_id().enabled(shop.control_flag());
     let hold = move || {
-        shop.act(ManualAction::Hold {});
+        shop.act(Action::Hold {});
+        reveal_stage();
         if document()
             .active_element()
             .is_some_and(|element| element.matches(":focus-visible").unwrap_or(false))
@@ -48,7 +50,7 @@ pub fn button(shop: Shop) -> AnyView {
         }
     };
     view! {
-        <span class="dash-trigger" title=words::HOLD_HELP>
+        <span class="dash-action" title=words::HOLD_HELP>
             {button.on_press(hold)}
         </span>
     }
@@ -120,6 +122,7 @@ pub fn around(shop: Shop, stage: AnyView) -> AnyView {
     view! {
         <div
             class="dash-handle"
+            id=STAGE
             class:is-dragging=flag(move || is_dragging.get())
             on:pointerdown=on_down
             on:pointermove=on_move
@@ -129,6 +132,7 @@ pub fn around(shop: Shop, stage: AnyView) -> AnyView {
             on:keydown=on_key
         >
             {stage}
+            {offer::banner(shop)}
             {piece_when(has_held, move || controls(shop, keeps))}
         </div>
     }
@@ -149,7 +153,7 @@ fn controls(shop: Shop, keeps: RwSignal<bool>) -> AnyView {
                 {words::KEEP}
             </label>
             {Button::new(testids::HOLD_RELEASE, words::RELEASE).enabled(shop.control_flag()).on_press(move || {
-                shop.act(ManualAction::Release {});
+                shop.act(Action::Release {});
                 browser::move_keyboard_focus(testids::HOLD);
             })}
             <p class="quiet">{words::STANDS_FOR}</p>
@@ -186,7 +190,7 @@ fn deliver(shop: Shop, chip: &HtmlElement, keep: bool) {
         return;
     }
     shop.scenes.player.pause(false);
-    shop.act(ManualAction::Deliver { event: HeldEvent::new(order, version).event, keep });
+    shop.act(Action::Deliver { event: HeldEvent::new(order, version).event, keep });
     // The chip moves on when its trace says so.
     let _ = chip.set_attribute(SENT, "");
     let chip = chip.clone();

@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use lab::system::{Protection, Protections, Stock};
+use lab::shop::{Ordering, Protection, Protections, Sample, Stock};
 use leptos::prelude::*;
 
 use super::history::Series;
@@ -28,10 +28,14 @@ pub enum Metric {
     Outbox,
     Lag,
     Latency,
+    Fenced,
+    Compensations,
+    Buffer,
+    Writers,
 }
 
 impl Metric {
-    pub const ALL: [Self; 8] = [
+    pub const ALL: [Self; 12] = [
         Self::Orders,
         Self::Conflicts,
         Self::Retries,
@@ -40,6 +44,10 @@ impl Metric {
         Self::Outbox,
         Self::Lag,
         Self::Latency,
+        Self::Fenced,
+        Self::Compensations,
+        Self::Buffer,
+        Self::Writers,
     ];
 
     /// Returns the metric's name for tests, and its texts.
@@ -53,6 +61,10 @@ impl Metric {
             Self::Outbox => ("outbox", words::OUTBOX),
             Self::Lag => ("lag", words::LAG),
             Self::Latency => ("latency", words::LATENCY),
+            Self::Fenced => ("fenced", words::FENCED),
+            Self::Compensations => ("compensations", words::COMPENSATIONS),
+            Self::Buffer => ("buffer", words::BUFFER),
+            Self::Writers => ("writers", words::WRITERS),
         }
     }
 
@@ -74,6 +86,15 @@ impl Metric {
                 Level(|now| now.latency.p95_us as f64 / 1e3),
                 Some(Level(|now| now.latency.p50_us as f64 / 1e3)),
             ),
+            Self::Fenced => (Rate(|all| all.writes_fenced), None),
+            Self::Compensations => (Rate(|all| all.compensations), None),
+            Self::Buffer => {
+                (Rate(|all| all.events_buffered), Some(Level(|now| now.gauges.buffer_depth as f64)))
+            }
+            Self::Writers => (
+                Level(busiest_writer),
+                Some(Level(|now| now.gauges.writer_backlog.iter().sum::<u64>() as f64 - busiest_writer(now))),
+            ),
         }
     }
 
@@ -82,10 +103,16 @@ impl Metric {
         let if_on = |protection, metric| if protections.is_on(protection) { metric } else { Self::Orders };
         match trigger {
             "burst" if protections.stock == Stock::AtomicUpdate => Some(Self::Orders),
+            "burst" | "hot-key" if protections.stock == Stock::SingleWriter => Some(Self::Writers),
             "burst" => Some(if_on(Protection::Stock, Self::Conflicts)),
             "duplicate" => Some(if_on(Protection::Dedup, Self::Duplicates)),
             "lose-response" => Some(if_on(Protection::Requests, Self::Duplicates)),
-            "reorder" => Some(if_on(Protection::Ordering, Self::Stale)),
+            "pause-holder" if protections.stock == Stock::DistributedLock => Some(Self::Fenced),
+            "decline-payment" => Some(if_on(Protection::Compensation, Self::Compensations)),
+            "reorder" | "add-partition" | "poison" if protections.ordering == Ordering::Buffer => {
+                Some(Self::Buffer)
+            }
+            "reorder" | "add-partition" => Some(if_on(Protection::Ordering, Self::Stale)),
             "slow-consumer" | "rebalance" | "poison" | "redrive" => Some(Self::Lag),
             _ => None,
         }
@@ -105,12 +132,22 @@ impl Metric {
                 Self::Outbox => (now, words::oldest(gauges.outbox_oldest_ms)),
                 Self::Lag => (now, words::dead_letters(gauges.dead_letters)),
                 Self::Latency => words::latency(sample.latency),
+                Self::Fenced => (number(counters.writes_fenced as f64), words::IN_TOTAL.to_owned()),
+                Self::Compensations => (number(counters.compensations as f64), words::IN_TOTAL.to_owned()),
+                Self::Buffer => {
+                    (number(counters.events_buffered as f64), words::waiting(gauges.buffer_depth))
+                }
+                Self::Writers => (now, words::WRITERS.first.to_owned()),
             }
         })
     }
 }
 
-/// Renders a tile for each metric. Conflicts and retries mostly move together, so they share one.
+fn busiest_writer(sample: &Sample) -> f64 {
+    sample.gauges.writer_backlog.iter().copied().max().unwrap_or(0) as f64
+}
+
+/// Renders a tile for each metric.
 pub fn tiles(shop: Shop) -> AnyView {
     let tile = |metric: Metric| {
         let (name, names) = metric.names();
@@ -135,12 +172,9 @@ pub fn tiles(shop: Shop) -> AnyView {
             />
         }
     };
-    let [orders, conflicts, retries, others @ ..] = Metric::ALL.map(tile);
     view! {
         <section class="tiles dash-tiles" aria-label=words::TITLE>
-            {orders}
-            <div class="dash-tile-pair">{conflicts}{retries}</div>
-            {others.each()}
+            {Metric::ALL.map(tile).each()}
         </section>
     }
     .into_any()

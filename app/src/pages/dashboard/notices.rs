@@ -2,7 +2,7 @@
 
 use std::collections::VecDeque;
 
-use lab::system::{Notice, NoticeKind};
+use lab::shop::{Notice, NoticeKind};
 
 use crate::words::dashboard as words;
 
@@ -34,6 +34,22 @@ impl Notices {
     /// Adds a notice.
     pub fn push(&mut self, notice: Notice) {
         self.mark(&notice);
+        self.list(notice);
+    }
+
+    /// Marks the start of a tour.
+    pub fn mark_tour(&mut self, at_ms: u64) {
+        self.markers.push_front(Marker {
+            at_ms,
+            kind: NoticeKind::Trigger,
+            label: words::stage::TOUR.to_owned(),
+            merged: 1,
+        });
+        self.markers.truncate(MARKERS_MAX);
+    }
+
+    /// Adds a notice without a marker.
+    pub fn list(&mut self, notice: Notice) {
         if notice.kind != NoticeKind::Anomaly {
             self.activity.push_front(notice);
             self.activity.truncate(ACTIVITY_MAX);

@@ -2,7 +2,7 @@
 
 use lab::event::Value;
 use lab::names::{ORDERS, SHIPMENTS, STOCK, VIEW};
-use lab::system::{Action, Anomalies, DEAD_LETTERS, MarkedRows, RowFilter, TABLES, TableRow};
+use lab::shop::{Action, Anomalies, COMPENSATIONS, DEAD_LETTERS, MarkedRows, RowFilter, TABLES, TableRow};
 use leptos::prelude::*;
 use leptos::task::spawn_local;
 
@@ -29,7 +29,8 @@ pub fn open_at_problems(shop: Shop, table: &'static str) {
     let mut filter = RowFilter::default();
     filter.is_wrong = match table {
         STOCK => found.lost_updates > 0,
-        ORDERS => found.duplicate_orders + found.lost_events > 0,
+        ORDERS => found.duplicate_orders + found.lost_events + found.stranded_units > 0,
+        COMPENSATIONS => found.double_compensations > 0,
         SHIPMENTS => found.double_shipments > 0,
         VIEW => found.stale_views > 0,
         _ => false,
@@ -151,7 +152,7 @@ pub fn table(name: &'static str, marked: &MarkedRows) -> AnyView {
         view! {
             <tr data-wrong=kind.map(|kind| kind.name())>
                 {columns.iter().map(|column| view! { <td>{cell(row.get(column))}</td> }).each()}
-                {has_marks.then(|| view! { <td>{kind.map(words::integrity::short_label)}</td> })}
+                {has_marks.then(|| view! { <td>{kind.map(words::integrity::anomaly_label)}</td> })}
             </tr>
         }
     };

@@ -1,6 +1,6 @@
 //! Runs a flash sale and shows who holds its tickets.
 
-use lab::system::{Action, Protection, Protections, SALE_PAYMENT_CHECK_MS_DEFAULT, Sale, TICKETS};
+use lab::shop::{Action, Protection, Protections, SALE_PAYMENT_CHECK_MS_DEFAULT, Sale, TICKETS};
 use leptos::prelude::*;
 
 use super::state::Shop;
@@ -78,7 +78,7 @@ pub fn panel(shop: Shop) -> AnyView {
         if !is_explained.get() {
             return String::new();
         }
-        words::conditions(shop.protections().stock, payment_check_ms())
+        words::settings(shop.protections().stock, payment_check_ms())
     };
     let explain = move || {
         Button::new("sale-explain", words::EXPLAIN)
@@ -168,7 +168,7 @@ fn controls(shop: Shop, is_explained: Signal<bool>) -> AnyView {
         });
     };
     let label = text(move || if shop.sale.with(Option::is_some) { words::AGAIN } else { words::START });
-    let is_protected = move || shop.is_on(Protection::Stock);
+    let is_protected = move || shop.is_safe(Protection::Stock);
     let other_label = text(move || match (is_protected(), is_explained.get()) {
         (true, _) => words::START_UNPROTECTED,
         (false, true) => words::START_PROTECTED,

@@ -2,9 +2,7 @@
 
 use lab::event::Value;
 use lab::names::STOCK;
-use lab::system::{
-    Action, ActionResult, AnyAction, Link, ManualAction, Protections, Status, StockRow, Trace, TraceFrame,
-};
+use lab::shop::{Action, ActionResult, Link, Protections, Status, StockRow, Trace, TraceFrame};
 use leptos::prelude::*;
 
 use super::state::Shop;
@@ -47,8 +45,7 @@ struct State {
 }
 
 fn is_manual(frame: &TraceFrame) -> bool {
-    let kinds =
-        [ManualAction::Hold {}, ManualAction::Release {}].map(|action| AnyAction::from(action).kind());
+    let kinds = [Action::Hold {}, Action::Release {}].map(|action| action.kind());
     frame.trigger.as_deref().is_some_and(|kind| kinds.contains(&kind))
 }
 
@@ -103,13 +100,13 @@ impl Scenes {
         let mut state = State { newest_action, ..State::default() };
         let mut scene = Scene::idle(status.protections);
         if let Some(result) =
-            results.iter().rfind(|result| result.ongoing && matches!(result.sent, AnyAction::Trigger(_)))
+            results.iter().rfind(|result| result.ongoing && result.trigger != Action::Hold {})
         {
-            scene = Scene::of(result.action, &result.sent, result.protections);
+            scene = Scene::of(result.action, &result.trigger, result.protections);
             take_findings(&mut scene, result);
             state.catches_up_until_ms = status.sample.at_ms + CATCH_UP_MS;
         }
-        scene.is_always_partitioned = status.engine.broker == lab::system::KAFKA;
+        scene.is_always_partitioned = status.engine.broker == lab::shop::KAFKA;
         self.state.set_value(state);
         change(self.is_premiere, false);
         self.player.play(scene);
@@ -174,12 +171,12 @@ impl Scenes {
     }
 
     fn begin(self, shop: Shop, result: &ActionResult) {
-        let is_release = result.sent == ManualAction::Release {}.into();
+        let is_release = result.trigger == (Action::Release {});
         let goes_on = is_release && self.player.with_scene(|scene| scene.subject == Subject::Manual);
-        if goes_on || result.sent == (Action::Reset {}).into() {
+        if goes_on || result.trigger == (Action::Reset {}) {
             return;
         }
-        let mut scene = Scene::of(result.action, &result.sent, result.protections);
+        let mut scene = Scene::of(result.action, &result.trigger, result.protections);
         scene.is_always_partitioned = untrack(|| shop.is_on_kafka());
         scene.is_brief = shop.is_touring.get_untracked();
         scene.earlier = self.player.last_rows();
@@ -259,7 +256,7 @@ impl Scenes {
         let protections = untrack(|| shop.protections());
         let mut next = match background {
             _ if !held.is_empty() && has_rested(LINGER_BEFORE_HELD_MS) => {
-                let mut scene = Scene::of(self.newest_action(), &ManualAction::Hold {}.into(), protections);
+                let mut scene = Scene::of(self.newest_action(), &(Action::Hold {}), protections);
                 scene.resume(held);
                 scene
             }

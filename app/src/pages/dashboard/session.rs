@@ -1,6 +1,6 @@
 //! Finds or starts the page's system, and follows its feed over lost connections.
 
-use lab::system::{Action, Frame, Status};
+use lab::shop::{Action, Frame, Status};
 use leptos::prelude::*;
 use leptos::task::spawn_local;
 

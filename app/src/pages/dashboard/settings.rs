@@ -2,7 +2,7 @@
 
 use js_sys::{Function, Reflect};
 use lab::catalog::EngineCard;
-use lab::system::{KAFKA, RABBITMQ, SHOP_BROKER_PORT, TrafficPatch};
+use lab::shop::{KAFKA, RABBITMQ, SHOP_BROKER_PORT};
 use leptos::prelude::*;
 use wasm_bindgen::JsCast;
 
@@ -25,7 +25,7 @@ pub fn dialog(shop: Shop, engines: Vec<EngineCard>) -> AnyView {
         PAYMENT_CHECKS.map(|value| Choice { value: value.into(), label: words::milliseconds(value) });
     let current = text(move || shop.setup.with(|setup| setup.traffic.payment_check_ms.to_string()));
     let choose = Callback::new(move |value: String| {
-        shop.set_traffic(TrafficPatch { payment_check_ms: value.parse().ok(), ..TrafficPatch::default() });
+        shop.set_traffic(|traffic| traffic.payment_check_ms = value.parse().ok());
     });
     let names = (testids::PAYMENT_CHECK, words::PAYMENT_CHECK);
     let broker = Memo::new(move |_| shop.broker_name());

@@ -2,9 +2,9 @@
 
 use std::ops::RangeInclusive;
 
-use lab::system::{
+use lab::shop::{
     Engines, ORDERS_PER_S, PAYMENT_CHECK_MS, Patch, Protection, Protections, ProtectionsPatch,
-    RELAY_LIMIT_PER_S, Settings, Status, Traffic, TrafficPatch,
+    RELAY_LIMIT_PER_S, REPLICAS, Settings, Status, Traffic,
 };
 
 use crate::state::address::Pairs;
@@ -20,6 +20,7 @@ pub const BUY_KEY: &str = "buy";
 const ORDERS_KEY: &str = "orders_per_s";
 const PAYMENT_KEY: &str = "payment_check_ms";
 const RELAY_KEY: &str = "relay_limit_per_s";
+const REPLICAS_KEY: &str = "replicas";
 /// The keys of the engines, which are also their ports in the catalog.
 pub const PORTS: [&str; 3] = ["store", "broker", "locks"];
 
@@ -44,18 +45,21 @@ impl Setup {
 
     /// The patch that gives a running system these protections and this traffic.
     pub fn patch(&self) -> Patch {
-        let traffic = TrafficPatch {
-            orders_per_s: Some(self.traffic.orders_per_s),
-            payment_check_ms: Some(self.traffic.payment_check_ms),
-            relay_limit_per_s: Some(self.traffic.relay_limit_per_s),
-        };
-        Patch { protections: self.protections.into(), traffic }
+        let mut patch = Patch::from(self.protections);
+        patch.traffic.orders_per_s = Some(self.traffic.orders_per_s);
+        patch.traffic.payment_check_ms = Some(self.traffic.payment_check_ms);
+        patch.traffic.relay_limit_per_s = Some(self.traffic.relay_limit_per_s);
+        patch.traffic.replicas = Some(self.traffic.replicas);
+        patch
     }
 
     /// The body that creates such a system.
     pub fn settings(&self) -> Settings {
-        let Patch { protections, traffic } = self.patch();
-        Settings { protections, traffic, engine: self.engine.clone() }
+        let Patch { protections, traffic, .. } = self.patch();
+        let mut settings = Settings::default();
+        (settings.protections, settings.traffic, settings.engine) =
+            (protections, traffic, self.engine.clone());
+        settings
     }
 
     /// The name of the engine at one of the [`PORTS`].
@@ -84,11 +88,12 @@ impl Setup {
     fn all_pairs(&self) -> Pairs {
         let protections =
             Protection::ALL.iter().map(|key| (key.name(), self.protections.value(*key).to_owned()));
-        let Traffic { orders_per_s, payment_check_ms, relay_limit_per_s } = self.traffic;
+        let Traffic { orders_per_s, payment_check_ms, relay_limit_per_s, replicas, .. } = self.traffic;
         let numbers = [
             (ORDERS_KEY, Some(orders_per_s)),
             (PAYMENT_KEY, Some(payment_check_ms)),
             (RELAY_KEY, relay_limit_per_s),
+            (REPLICAS_KEY, Some(replicas)),
         ];
         let numbers = numbers.into_iter().filter_map(|(key, number)| Some((key, number?.to_string())));
         let engines = PORTS.map(|port| (port, self.engine_at(port).to_owned()));
@@ -134,6 +139,7 @@ impl Request {
             ORDERS_KEY => traffic.orders_per_s = number(ORDERS_PER_S)?,
             PAYMENT_KEY => traffic.payment_check_ms = number(PAYMENT_CHECK_MS)?,
             RELAY_KEY => traffic.relay_limit_per_s = Some(number(RELAY_LIMIT_PER_S)?),
+            REPLICAS_KEY => traffic.replicas = number(REPLICAS)?,
             SALE_KEY => self.wants_sale = value != "0",
             PRESENT_KEY => self.is_presenting = true,
             // The id becomes part of a path.
@@ -146,12 +152,12 @@ impl Request {
             _ => {
                 let Some(protection) = Protection::named(key) else { return Ok(()) };
                 let patch =
-                    ProtectionsPatch::of(protection, value).ok_or_else(|| words::one_of(protection))?;
+                    ProtectionsPatch::of(protection, value).ok_or_else(|| words::valid_values(protection))?;
                 self.setup.protections = self.setup.protections.with(patch);
                 self.has_settings = true;
             }
         }
-        self.has_settings |= [ORDERS_KEY, PAYMENT_KEY, RELAY_KEY].contains(&key);
+        self.has_settings |= [ORDERS_KEY, PAYMENT_KEY, RELAY_KEY, REPLICAS_KEY].contains(&key);
         Ok(())
     }
 }
@@ -167,7 +173,9 @@ mod tests {
     #[test]
     fn settings_round_trip_without_defaults() {
         assert_eq!(Setup::default().pairs(), []);
-        let traffic = Traffic { orders_per_s: 0, payment_check_ms: 50, relay_limit_per_s: Some(0) };
+        let mut traffic = Traffic::DEFAULT;
+        (traffic.orders_per_s, traffic.payment_check_ms) = (0, 50);
+        (traffic.relay_limit_per_s, traffic.replicas) = (Some(0), 2);
         let mut setup = Setup { protections: Protections::OFF, traffic, ..Setup::default() };
         setup.set_engine("store", "postgres".into());
         let request = Request::read(&setup.pairs());
@@ -176,7 +184,7 @@ mod tests {
 
     #[test]
     fn invalid_value_is_reported_and_ignored() {
-        let pairs = [("stock", "hope"), ("orders_per_s", "2001"), ("system", "../runs")];
+        let pairs = [("stock", "hope"), ("orders_per_s", "2001"), ("replicas", "3"), ("system", "../runs")];
         let request = Request::read(&pairs.map(|(key, value)| (key.to_owned(), value.to_owned())));
         assert_eq!(request.faults.len(), pairs.len());
         for ((key, value), fault) in pairs.iter().zip(&request.faults) {

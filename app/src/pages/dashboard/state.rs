@@ -2,7 +2,7 @@
 
 use std::collections::VecDeque;
 
-use lab::system::{
+use lab::shop::{
     ActionResult, AuditSummary, BrokerState, Down, EngineNames, Frame, FrameDetails, KAFKA, Link, Notice,
     NoticeKind, Protection, Protections, RowFilter, Sale, Sample, Status,
 };
@@ -12,6 +12,7 @@ use super::commands::Command;
 use super::history::{History, Series};
 use super::metrics::Metric;
 use super::notices::Notices;
+use super::offer::Offer;
 use super::scenes::Scenes;
 use super::setup::{Request, Setup};
 use super::tour::Tour;
@@ -85,6 +86,8 @@ pub struct Shop {
     pub commands: StoredValue<VecDeque<Command>>,
     /// The error of the last command, or the errors in the URL.
     pub problem: RwSignal<Option<String>>,
+    /// The trigger that waits for the user to accept a setting.
+    pub offer: RwSignal<Option<Offer>>,
     /// The metric in the large chart. It follows the triggers until the user picks a tile.
     pub metric: RwSignal<Metric>,
     pub has_picked_metric: StoredValue<bool>,
@@ -129,6 +132,7 @@ impl Shop {
             announce_from_ms: StoredValue::default(),
             commands: StoredValue::default(),
             problem: RwSignal::new((!request.faults.is_empty()).then(|| request.faults.join(" "))),
+            offer: RwSignal::default(),
             metric: RwSignal::new(Metric::Orders),
             has_picked_metric: StoredValue::default(),
             is_paused: RwSignal::default(),
@@ -165,6 +169,22 @@ impl Shop {
 
     pub fn is_on(self, protection: Protection) -> bool {
         self.protections().is_on(protection)
+    }
+
+    pub fn replicas(self) -> u64 {
+        self.setup.with(|setup| setup.traffic.replicas)
+    }
+
+    /// Whether a switch is on, and in a position that no trigger defeats.
+    pub fn is_safe(self, protection: Protection) -> bool {
+        self.protections().is_safe(protection, self.replicas())
+    }
+
+    /// Whether the results of all triggers after this one are final.
+    pub fn has_settled_after(self, action: u64) -> bool {
+        self.results.with_untracked(|results| {
+            results.iter().all(|result| result.action <= action || !result.is_open())
+        })
     }
 
     pub fn is_on_sqlite(self) -> bool {
@@ -219,6 +239,7 @@ impl Shop {
                 self.history.set_value(history);
                 self.notices.set(notices);
                 self.results.set(Vec::new());
+                change(self.offer, None);
                 self.clock_ms.set(0);
                 self.pause(false);
                 self.scenes.restart(&details.results, &status);
@@ -228,6 +249,7 @@ impl Shop {
             Frame::Sample(status) => self.apply_sample(*status),
             Frame::Event(notice) => self.apply_notice(notice),
             Frame::Stopped { reason } => self.phase.set(Phase::Gone(reason)),
+            _ => {}
         }
         let changed = is_sample.then(|| details.results.clone());
         self.apply_details(details);
@@ -295,7 +317,9 @@ impl Shop {
             return self.notices.update_untracked(|notices| notices.push(notice));
         }
         self.announce(&notice);
-        self.notices.update(|notices| notices.push(notice));
+        // The tour has one marker for all its triggers and switches.
+        let is_of_tour = self.is_touring.get_untracked() && notice.kind != NoticeKind::Anomaly;
+        self.notices.update(|notices| if is_of_tour { notices.list(notice) } else { notices.push(notice) });
     }
 
     /// Announces every trigger and its first outcome, and otherwise an anomaly now and then.

@@ -2,7 +2,7 @@
 
 use lab::event::Sql;
 use lab::names::{ORDERS, SHIPMENTS, VIEW};
-use lab::system::{MarkedRows, RowFilter, Trace, TraceStep};
+use lab::shop::{BUFFER, COMPENSATIONS, MarkedRows, RowFilter, Trace, TraceStep};
 use leptos::prelude::*;
 use leptos::task::spawn_local;
 
@@ -70,7 +70,7 @@ fn step(step: &TraceStep) -> AnyView {
 
 async fn load(id: &str, order: u64) -> Result<Details, Failure> {
     let (trace, mut tables) = (systems::trace(id, order).await?, Vec::new());
-    for table in [ORDERS, VIEW, SHIPMENTS] {
+    for table in [ORDERS, VIEW, SHIPMENTS, BUFFER, COMPENSATIONS] {
         let rows = systems::rows(id, table, &RowFilter::of_order(order), ROWS_MAX).await?;
         tables.extend((!rows.page.rows.is_empty()).then_some((table, rows)));
     }

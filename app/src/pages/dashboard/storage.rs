@@ -8,6 +8,8 @@ pub const SYSTEM: &str = "dashboard-system";
 pub const TIPS: &str = "dashboard-tips";
 /// While a tour runs: its system, and the switches before it.
 pub const TOUR: &str = "dashboard-tour";
+/// While a tour runs: the background orders a second before it.
+pub const TOUR_TRAFFIC: &str = "dashboard-tour-traffic";
 /// The customer's nickname.
 pub const NICKNAME: &str = "dashboard-nickname";
 

@@ -1,13 +1,13 @@
-//! Shows the six protections and the relay's speed limit, each with a line about its effect.
+//! Shows the protections, the replicas and the relay's speed limit, each with a line about its effect.
 
-use lab::system::{Protection, Protections, ProtectionsPatch, Stock, TrafficPatch};
+use lab::shop::{Ordering, Protection, Protections, ProtectionsPatch, REPLICAS, Stock};
 use leptos::prelude::*;
 
 use super::state::Shop;
 use super::testids;
 use crate::parts::widgets::{Button, Choice, choice};
-use crate::platform::reactive::{Live, attribute, press, text};
-use crate::words::dashboard::flow as words;
+use crate::platform::reactive::{Live, attribute, flag, press, text};
+use crate::words::dashboard::{flow as words, with_key};
 
 /// The relay's speed limits that can be chosen, in events a second. The empty one is automatic, and 0 is no limit.
 const RELAY_LIMITS: [&str; 6] = ["", "30", "100", "300", "1000", "0"];
@@ -21,6 +21,8 @@ const fn key(protection: Protection) -> &'static str {
         Protection::Routing => "r",
         Protection::Dedup => "i",
         Protection::Ordering => "v",
+        Protection::Compensation => "c",
+        _ => "",
     }
 }
 
@@ -34,75 +36,144 @@ fn flip(shop: Shop, protection: Protection) {
     shop.switch(protection, if is_on { Protections::OFF } else { Protections::ON });
 }
 
-/// Renders the buttons "All on" and "All off".
-pub fn all(shop: Shop) -> AnyView {
-    let button = |testid, label, all: Protections| {
-        Button::new(testid, label)
-            .enabled(shop.control_flag())
-            .on_press(move || shop.set_protections(all.into()))
-    };
-    let count = move || Protection::ALL.iter().filter(|protection| shop.is_on(**protection)).count();
+/// Renders the row of switches. Each group stands below the part of the stage that it guards.
+pub fn row(shop: Shop) -> AnyView {
+    let switch = move |protection| switch(shop, protection);
     view! {
-        <div class="dash-all" role="group" aria-label=words::PROTECTIONS>
-            <span class="quiet">{text(move || words::protections_on(count()))}</span>
-            {button(testids::ALL_ON, words::ALL_ON, Protections::ON)}
-            {button(testids::ALL_OFF, words::ALL_OFF, Protections::OFF)}
+        <div class="dash-row dash-protections" role="group" aria-label=words::PROTECTIONS>
+            <div class="dash-row-name"><b>{words::PROTECT}</b></div>
+            <div class="dash-group is-service">
+                {stock(shop)}
+                {replicas(shop)}
+                {switch(Protection::Requests)}
+                {switch(Protection::Compensation)}
+            </div>
+            <div class="dash-group">{switch(Protection::Publishing)}</div>
+            <div class="dash-group">{switch(Protection::Routing)}</div>
+            <div class="dash-group is-consumers">{switch(Protection::Dedup)}{switch(Protection::Ordering)}{buffer(shop)}{all(shop)}</div>
         </div>
     }
     .into_any()
 }
 
-/// Renders a protection's switch with its caption.
-pub fn protection(shop: Shop, protection: Protection) -> AnyView {
-    let testid = format!("protection-{}", protection.name());
-    let control =
-        if protection == Protection::Stock { stock(shop, &testid) } else { toggle(shop, protection, testid) };
+fn all(shop: Shop) -> AnyView {
+    let button = |testid, label| Button::new(testid, label).enabled(shop.control_flag());
+    let all_on = move || {
+        shop.end_tour();
+        let setup = shop.expected_setup();
+        shop.set_protections(setup.protections.all_on(setup.traffic.replicas).into());
+    };
+    let count = move || Protection::ALL.iter().filter(|protection| shop.is_safe(**protection)).count();
+    view! {
+        <div class="dash-all">
+            <span class="quiet">{text(move || words::protections_on(count()))}</span>
+            {button(testids::ALL_ON, words::ALL_ON).on_press(all_on)}
+            {button(testids::ALL_OFF, words::ALL_OFF).on_press(move || shop.set_protections(Protections::OFF.into()))}
+        </div>
+    }
+    .into_any()
+}
+
+fn testid(protection: Protection) -> String {
+    format!("protection-{}", protection.name())
+}
+
+fn with_effect(shop: Shop, protection: Protection, control: AnyView) -> AnyView {
     let caption = text(move || {
-        shop.sample.with(|sample| words::effect(protection, shop.protections(), sample, shop.is_on_sqlite()))
+        shop.sample
+            .with(|sample| words::switch_effect(protection, shop.protections(), sample, shop.is_on_sqlite()))
     });
-    captioned(control, caption, text(move || if shop.is_on(protection) { "on" } else { "off" }))
+    captioned(control, caption, text(move || if shop.is_safe(protection) { "on" } else { "off" }))
 }
 
 fn captioned(control: AnyView, caption: Live<String>, state: Live<String>) -> AnyView {
     view! { <div class="dash-control" data-state=state>{control}<p>{caption}</p></div> }.into_any()
 }
 
-fn toggle(shop: Shop, protection: Protection, testid: String) -> AnyView {
-    view! {
-        <button
-            type="button"
-            class="dash-switch"
-            role="switch"
-            data-testid=testid
-            title=crate::words::dashboard::with_key(words::about(protection), key(protection))
-            aria-keyshortcuts=key(protection)
-            aria-checked=text(move || shop.is_on(protection).to_string())
-            aria-disabled=attribute(move || (!shop.can_control()).then_some("true"))
-            on:click=press(move || flip(shop, protection))
-        >
-            {words::protection(protection)}
-        </button>
-    }
-    .into_any()
+/// A control with two positions.
+struct Toggle {
+    testid: String,
+    label: &'static str,
+    help: &'static str,
+    key: Option<&'static str>,
+    is_on: Live<bool>,
 }
 
-fn stock(shop: Shop, testid: &str) -> AnyView {
+impl Toggle {
+    fn on_flip(self, shop: Shop, flip: impl Fn() + 'static) -> AnyView {
+        let Self { testid, label, help, key, is_on } = self;
+        view! {
+            <button
+                type="button"
+                class="dash-switch"
+                role="switch"
+                data-testid=testid
+                title=key.map_or_else(|| help.to_owned(), |key| with_key(help, key))
+                aria-keyshortcuts=key
+                aria-checked=text(move || is_on().to_string())
+                aria-disabled=attribute(move || (!shop.can_control()).then_some("true"))
+                on:click=press(flip)
+            >
+                {label}
+            </button>
+        }
+        .into_any()
+    }
+}
+
+fn switch(shop: Shop, protection: Protection) -> AnyView {
+    let toggle = Toggle {
+        testid: testid(protection),
+        label: words::switch_name(protection),
+        help: words::switch_help(protection),
+        key: Some(key(protection)),
+        is_on: flag(move || shop.is_on(protection)),
+    };
+    with_effect(shop, protection, toggle.on_flip(shop, move || flip(shop, protection)))
+}
+
+/// The buffer is a stricter version check, so the plain check remains when it is switched off.
+fn buffer(shop: Shop) -> AnyView {
+    let is_on = move || shop.protections().ordering == Ordering::Buffer;
+    let flip = move || {
+        let mut patch = ProtectionsPatch::default();
+        patch.ordering = Some(if untrack(is_on) { Ordering::VersionCheck } else { Ordering::Buffer });
+        shop.set_protections(patch);
+    };
+    let toggle = Toggle {
+        testid: testids::BUFFER.to_owned(),
+        label: words::BUFFER,
+        help: words::BUFFER_HELP,
+        key: None,
+        is_on: flag(is_on),
+    };
+    let caption = text(move || {
+        words::buffer_effect(is_on(), shop.sample.with(|sample| sample.counters.events_buffered))
+    });
+    captioned(toggle.on_flip(shop, flip), caption, text(move || if is_on() { "on" } else { "optional" }))
+}
+
+fn stock(shop: Shop) -> AnyView {
     let choices = Stock::ALL
         .iter()
-        .map(|stock| Choice { value: stock.name().into(), label: words::stock(*stock).into() });
-    let choose = move |name: String| {
-        shop.set_protections(ProtectionsPatch { stock: Stock::named(&name), ..ProtectionsPatch::default() });
-    };
+        .map(|stock| Choice { value: stock.name().into(), label: words::stock_name(*stock).into() });
+    let choose = Callback::new(move |name: String| {
+        shop.set_protections(ProtectionsPatch::of(Protection::Stock, &name).unwrap_or_default());
+    });
     let current = text(move || shop.protections().stock.name());
-    let label = words::protection(Protection::Stock);
-    choice(
-        shop.control_flag(),
-        (testid, label),
-        choices.collect(),
-        str::to_owned,
-        current,
-        Callback::new(choose),
-    )
+    let (testid, label) = (testid(Protection::Stock), words::switch_name(Protection::Stock));
+    let select =
+        choice(shop.control_flag(), (&testid, label), choices.collect(), str::to_owned, current, choose);
+    with_effect(shop, Protection::Stock, select)
+}
+
+fn replicas(shop: Shop) -> AnyView {
+    let choices = REPLICAS.map(|count| Choice { value: count.to_string(), label: words::replicas(count) });
+    let choose =
+        Callback::new(move |count: String| shop.set_traffic(|traffic| traffic.replicas = count.parse().ok()));
+    let (names, current) = ((testids::REPLICAS, words::REPLICAS), text(move || shop.replicas().to_string()));
+    let select = choice(shop.control_flag(), names, choices.collect(), str::to_owned, current, choose);
+    view! { <div class="dash-control" data-state="plain">{select}</div> }.into_any()
 }
 
 /// Renders the select for the relay's speed limit.
@@ -111,10 +182,7 @@ pub fn relay_limit(shop: Shop) -> AnyView {
     let limit = move || shop.setup.with(|setup| setup.traffic.relay_limit_per_s);
     let current = text(move || limit().map(|limit| limit.to_string()).unwrap_or_default());
     let choose = Callback::new(move |value: String| {
-        shop.set_traffic(TrafficPatch {
-            relay_limit_per_s: Some(value.parse().ok()),
-            ..TrafficPatch::default()
-        });
+        shop.set_traffic(|traffic| traffic.relay_limit_per_s = Some(value.parse().ok()));
     });
     let names = (testids::RELAY_LIMIT, words::RELAY_LIMIT);
     let select = choice(shop.control_flag(), names, choices.into(), words::relay_limit, current, choose);

@@ -2,26 +2,21 @@
 
 use std::mem::discriminant;
 
-use lab::system::{Action, Dedup, Link, Protection, Protections, Stock};
+use lab::shop::{Action, Link, Protection};
 use leptos::prelude::*;
 
 use super::state::{Phase, Shop};
-use super::{storage, testids};
+use super::{flow, storage, testids};
 use crate::parts::widgets::Button;
 use crate::platform::browser;
 use crate::platform::reactive::{effect, piece_when, text};
 use crate::words::dashboard::triggers as words;
 
-/// For each of [`words::TIPS`]: the protections that it sets, the trigger that it then presses, and the protection
-/// that fixes what it breaks.
-const EXPERIMENTS: [(Protections, Action, Option<Protection>); words::TIPS.len()] = [
-    (Protections { dedup: Dedup::None, ..Protections::ON }, Action::Duplicate {}, Some(Protection::Dedup)),
-    (
-        Protections { stock: Stock::None, ..Protections::ON },
-        Action::Burst { clients: None },
-        Some(Protection::Stock),
-    ),
-    (Protections::ON, Action::Cut { target: Link::Broker }, None),
+/// For each of [`words::TIPS`]: its trigger, and the one protection that it switches off.
+const EXPERIMENTS: [(Action, Option<Protection>); words::TIPS.len()] = [
+    (Action::Duplicate {}, Some(Protection::Dedup)),
+    (Action::Burst { clients: None }, Some(Protection::Stock)),
+    (Action::Cut { target: Link::Broker }, None),
 ];
 
 /// Renders the banner with the current suggestion.
@@ -37,14 +32,14 @@ pub fn tips(shop: Shop) -> AnyView {
         done.set(next);
         storage::set(storage::TIPS, &next.to_string());
     };
-    // The suggestions also follow the toolbar and the card: the failure counts as tried, and its fix completes the step.
+    // The suggestions also follow the user's own presses: the failure counts as tried, and its fix completes the step.
     let latest = Memo::new(move |_| {
         shop.results
             .with(|results| results.last().map(|last| (last.action, last.trigger.clone(), last.protections)))
     });
     effect(move || {
         let (Some((_, trigger, used)), index) = (latest.get(), done.get_untracked()) else { return };
-        let Some((_, action, protection)) = EXPERIMENTS.get(index) else { return };
+        let Some((action, protection)) = EXPERIMENTS.get(index) else { return };
         if shop.is_touring.get_untracked() {
             return;
         }
@@ -56,7 +51,7 @@ pub fn tips(shop: Shop) -> AnyView {
     });
     let proceed = move || {
         let index = done.get_untracked();
-        let Some((protections, action, _)) = EXPERIMENTS.get(index).cloned() else { return };
+        let Some((action, off)) = EXPERIMENTS.get(index).cloned() else { return };
         if is_tried.get_untracked() {
             // Leave no outage behind.
             if shop.down.with_untracked(|down| down.cut.contains(&Link::Broker)) {
@@ -64,7 +59,9 @@ pub fn tips(shop: Shop) -> AnyView {
             }
             return go_to(index + 1);
         }
-        shop.set_protections(protections.into());
+        let all = untrack(|| shop.protections().all_on(shop.replicas()));
+        shop.set_protections(off.map_or(all, |off| all.without(off)).into());
+        flow::reveal_stage();
         shop.act(action);
         is_tried.set(true);
     };

@@ -1,6 +1,10 @@
-//! Runs the tour with real triggers, and puts the switches back when it ends.
+//! Runs the tour with real triggers, and puts the switches and the traffic back when it ends.
+//!
+//! Background orders stop meanwhile, so that the tour's missing protections harm only its own orders.
 
-use lab::system::{Action, Link, OrderRequest, Patch, Protections, TOUR, TourStop};
+use std::collections::VecDeque;
+
+use lab::shop::{Action, Link, OrderRequest, Patch, Protections, ProtectionsPatch, TOUR, TourStop};
 use leptos::ev::{click, keydown};
 use leptos::prelude::*;
 use leptos::task::spawn_local;
@@ -19,11 +23,14 @@ use crate::words::dashboard::stage::{self as words, Tone};
 
 /// Starts the tour when the page opens.
 const KEY: &str = "tour";
-/// The controls that a press does not end the tour on: its own button, and the stage's Pause.
-const KEEPS_TOUR: &str = ".dash-tour,[data-testid=stage-pause]";
+/// The controls that a press does not end the tour on: its own button, and those that pause or step its scene.
+const KEEPS_TOUR: &str =
+    ".dash-tour,.shop-told,[data-testid=stage-pause],[data-testid=stage-back],[data-testid=stage-next]";
 const LOOK_EVERY_MS: u32 = 50;
 /// The tour goes on after this many looks, even if a scene has no outcome: about twenty seconds.
 const LOOKS_MAX: u32 = 400;
+/// The time to read that the broker is back, in milliseconds.
+const RESTORED_MS: u32 = 2_500;
 const RESTORE: Action = Action::Restore { target: Link::Broker };
 
 /// A tour in progress.
@@ -33,25 +40,49 @@ pub struct Tour {
     number: u64,
     /// The switches before it.
     pub protections: Protections,
+    /// The traffic before it.
+    pub orders_per_s: u64,
+    /// The last trigger before it.
+    last_action: u64,
     has_cut_broker: bool,
 }
 
 impl Shop {
     fn start_tour(self) {
-        let number = self.scenes.newest_action() + self.clock_ms.get_untracked();
-        let protections = untrack(|| self.protections());
+        let (last_action, now_ms) = (self.scenes.newest_action(), self.clock_ms.get_untracked());
+        let (number, setup) = (last_action + now_ms, self.expected_setup());
+        let (protections, orders_per_s) = (setup.protections, setup.traffic.orders_per_s);
         for target in self.down.with_untracked(|down| down.cut.clone()) {
             self.act(Action::Restore { target });
         }
         self.pause(false);
         change(self.problem, None);
-        self.tour.set_value(Some(Tour { number, protections, has_cut_broker: false }));
+        change(self.offer, None);
+        self.tour.set_value(Some(Tour {
+            number,
+            protections,
+            orders_per_s,
+            last_action,
+            has_cut_broker: false,
+        }));
         self.is_touring.set(true);
         let undo = self.id.get_untracked().map(|id| (id, protections));
         storage::set(storage::TOUR, &serde_json::to_string(&undo).unwrap_or_default());
+        storage::set(storage::TOUR_TRAFFIC, &orders_per_s.to_string());
+        self.notices.update(|notices| notices.mark_tour(now_ms));
+        self.enqueue_traffic(0);
         spawn_local(async move {
+            let is_quiet = || {
+                self.commands.with_value(VecDeque::is_empty)
+                    && self
+                        .sample
+                        .with_untracked(|now| now.gauges.outbox_depth + now.gauges.consumer_lag == 0)
+            };
+            if !self.wait_in_tour(number, is_quiet).await {
+                return;
+            }
             for stop in TOUR.into_iter().flatten() {
-                if !self.play_stop(number, stop).await {
+                if !self.end_outage_before(number, stop).await || !self.play_stop(number, stop).await {
                     return;
                 }
             }
@@ -64,32 +95,76 @@ impl Shop {
         let Some(tour) = self.tour.try_update_value(Option::take).flatten() else { return };
         change(self.is_touring, false);
         if tour.has_cut_broker {
-            self.enqueue(Command::Act(RESTORE.into()));
+            self.enqueue(Command::Act(RESTORE));
         }
+        self.enqueue(Command::Settle { after: tour.last_action });
         self.enqueue_switches(tour.protections);
+        self.enqueue_traffic(tour.orders_per_s);
         storage::set(storage::TOUR, "");
     }
 
     /// Undoes a tour that was cut off when its page closed. Switches that the address names stay as they are.
     fn undo_abandoned_tour(self, keeps_switches: bool) {
         let stored = storage::get(storage::TOUR)
-            .and_then(|json| serde_json::from_str::<(String, Protections)>(&json).ok());
+            .and_then(|json| serde_json::from_str::<(String, ProtectionsPatch)>(&json).ok());
         let Some((_, protections)) = stored.filter(|(id, _)| self.id.get_untracked().as_ref() == Some(id))
         else {
             return;
         };
         storage::set(storage::TOUR, "");
         if untrack(|| self.is_down(Link::Broker)) {
-            self.enqueue(Command::Act(RESTORE.into()));
+            self.enqueue(Command::Act(RESTORE));
         }
         if !keeps_switches {
-            self.enqueue_switches(protections);
-            self.setup.update(|setup| setup.protections = protections);
+            self.enqueue(Command::Patch(protections.into()));
+            if let Some(orders_per_s) = storage::get(storage::TOUR_TRAFFIC).and_then(|rate| rate.parse().ok())
+            {
+                self.enqueue_traffic(orders_per_s);
+            }
         }
     }
 
     fn enqueue_switches(self, protections: Protections) {
-        self.enqueue(Command::Patch(Patch { protections: protections.into(), ..Patch::default() }));
+        self.enqueue(Command::Patch(protections.into()));
+    }
+
+    fn enqueue_traffic(self, orders_per_s: u64) {
+        let mut patch = Patch::default();
+        patch.traffic.orders_per_s = Some(orders_per_s);
+        self.enqueue(Command::Patch(patch));
+    }
+
+    /// Ends the tour's outage before a stop with other switches, so that no result mixes two settings; false if the
+    /// tour has ended meanwhile.
+    async fn end_outage_before(self, number: u64, stop: &TourStop) -> bool {
+        let Some(tour) = self.tour.get_value() else { return false };
+        if !tour.has_cut_broker || stop.protections == untrack(|| self.protections()) {
+            return true;
+        }
+        self.enqueue(Command::Act(RESTORE));
+        self.wait_in_tour(number, || self.has_settled_after(tour.last_action)).await;
+        sleep(RESTORED_MS).await;
+        self.wait_in_tour(number, || true).await
+    }
+
+    /// Orders the product of the scene's order once more, so that both stand under one stock row.
+    async fn add_order(self, number: u64) {
+        let product = || {
+            self.scenes.player.with_scene(|scene| {
+                scene
+                    .traces
+                    .first()?
+                    .steps
+                    .iter()
+                    .find_map(|step| step.product.as_ref().map(ToString::to_string))
+            })
+        };
+        if self.wait_in_tour(number, || product().is_some()).await
+            && let Some(id) = self.id.get_untracked()
+        {
+            // If the order fails, the outbox only has fewer chips.
+            let _ = systems::order(&id, &OrderRequest { product: product(), customer: None }).await;
+        }
     }
 
     /// Plays one scene; false if the tour has ended meanwhile.
@@ -99,8 +174,8 @@ impl Shop {
             tour.iter_mut().for_each(|tour| tour.has_cut_broker = matches!(stop.trigger, Action::Cut { .. }));
         });
         self.enqueue_switches(stop.protections);
-        self.enqueue(Command::Act(stop.trigger.clone().into()));
-        let result = move |read: fn(&lab::system::ActionResult) -> bool| {
+        self.enqueue(Command::Act(stop.trigger.clone()));
+        let result = move |read: fn(&lab::shop::ActionResult) -> bool| {
             self.results.with_untracked(|results| {
                 results
                     .iter()
@@ -110,11 +185,8 @@ impl Shop {
         if !self.wait_in_tour(number, || result(|_| true)).await {
             return false;
         }
-        if stop.adds_order
-            && let Some(id) = self.id.get_untracked()
-        {
-            // Without it, the outbox only has fewer chips.
-            let _ = systems::order(&id, &OrderRequest::default()).await;
+        if stop.adds_order {
+            self.add_order(number).await;
         }
         let player = self.scenes.player;
         let has_outcome = || {
@@ -173,7 +245,7 @@ pub fn button(shop: Shop) -> AnyView {
     let label = text(move || if shop.is_touring.get() { words::END_TOUR } else { words::TOUR });
     let button = Button::changing(testids::TOUR, label).primary().enabled(shop.control_flag());
     view! {
-        <span class="dash-trigger dash-tour" class:is-running=flag(move || shop.is_touring.get()) title=words::TOUR_HELP>
+        <span class="dash-tour" class:is-running=flag(move || shop.is_touring.get()) title=words::TOUR_HELP>
             {button.on_press(move || if shop.is_touring.get_untracked() { shop.end_tour() } else { shop.start_tour() })}
         </span>
     }
@@ -195,7 +267,9 @@ fn end_on_any_press(shop: Shop) {
         let keys = window_event_listener(keydown, move |event| {
             let key = event.key();
             let is_click = is_on_button(&event) && matches!(key.as_str(), "Enter" | " ");
-            if !is_click && !matches!(key.as_str(), "Shift" | "Control" | "Alt" | "Meta") {
+            if !is_click
+                && !matches!(key.as_str(), "Shift" | "Control" | "Alt" | "Meta" | "ArrowLeft" | "ArrowRight")
+            {
                 shop.end_tour();
             }
         });

@@ -1,20 +1,21 @@
 //! Shows the traffic slider and the buttons that inject faults.
 
-use lab::system::{Action, GroupAction, Link, Process, Protection, TrafficPatch};
+use lab::shop::{Action, Link, Process};
 use leptos::prelude::*;
 use wasm_bindgen::JsCast;
 
+use super::offer::send_or_offer;
 use super::state::Shop;
-use super::{manual, testids, tour};
+use super::{flow, manual, testids};
 use crate::parts::widgets::Button;
 use crate::platform::browser;
 use crate::platform::reactive::{Each, effect, flag, text};
-use crate::words::dashboard::{brokers, triggers as words};
+use crate::words::dashboard::{brokers, triggers as words, with_key};
 
 /// The slider's positions, in orders a second.
 const RATES: [u64; 12] = [0, 1, 2, 5, 10, 20, 50, 100, 200, 500, 1_000, 2_000];
-/// The triggers that are always visible. The keys 1 to 7 press them.
-const MAIN: [Action; 7] = [
+/// The triggers that the keys 1 to 7 press.
+const KEYED: [Action; 7] = [
     Action::Burst { clients: None },
     Action::Reorder {},
     Action::Duplicate {},
@@ -23,8 +24,23 @@ const MAIN: [Action; 7] = [
     Action::SlowConsumer {},
     Action::Cut { target: Link::Broker },
 ];
+/// The triggers below the order service, the outbox and the broker.
+const BY_PART: [&[Action]; 3] = [
+    &[
+        Action::Burst { clients: None },
+        Action::LoseResponse {},
+        Action::HotKey {},
+        Action::PauseHolder {},
+        Action::DeclinePayment {},
+    ],
+    &[Action::Crash { target: Process::Service }, Action::Cut { target: Link::Broker }],
+    &[Action::SlowConsumer {}, Action::AddPartition {}],
+];
+/// The triggers below the consumers, before Hold messages and the menu.
+const AT_CONSUMERS: &[Action] = &[Action::Duplicate {}, Action::Reorder {}];
 /// The triggers in the menu.
-const MORE: [Action; 6] = [
+const MORE: [Action; 7] = [
+    Action::Rebalance {},
     Action::Crash { target: Process::Relay },
     Action::Crash { target: Process::Consumer },
     Action::Cut { target: Link::Database },
@@ -34,54 +50,34 @@ const MORE: [Action; 6] = [
 ];
 const MENU: &str = "trigger-menu";
 
-/// Renders the tour's button, the triggers and their menu.
-pub fn toolbar(shop: Shop) -> AnyView {
-    let main = MAIN.into_iter().zip(1_u8..).map(|(action, key)| {
-        let asked = action.clone();
-        let help = move || brokers::help(&asked, &shop.broker_name());
-        let title = text(move || crate::words::dashboard::with_key(help(), &key.to_string()));
-        view! {
-            <span class="dash-trigger" title=title>
-                {trigger(shop, action)}
-            </span>
-        }
-    });
+/// Renders the row of triggers. Each group stands below the part of the stage that it strikes.
+pub fn row(shop: Shop) -> AnyView {
+    let buttons = |actions: &[Action]| actions.iter().map(|action| trigger(shop, action.clone())).each();
     let more = MORE.map(|action| {
-        let asked = action.clone();
-        let help =
-            move || obstacle(shop, &asked).unwrap_or_else(|| brokers::help(&asked, &shop.broker_name()));
-        view! { <li>{trigger(shop, action)}<p>{text(help)}</p></li> }
+        let button = trigger(shop, action.clone());
+        view! { <li>{button}<p>{text(move || brokers::help(&action, &shop.broker_name()))}</p></li> }
     });
-    let rebalance = Button::new("trigger-rebalance", brokers::REBALANCE)
-        .enabled(shop.control_flag())
-        .on_press(move || {
-            shop.act(GroupAction::Rebalance {});
-            close_menu();
-        });
     close_menu_on_outside_press();
     view! {
-        <section class="dash-toolbar" aria-label=words::TITLE>
-            <div class="dash-triggers">
-                {tour::button(shop)}
+        <div class="dash-row dash-triggers" role="group" aria-label=words::BREAK>
+            <div class="dash-row-name"><b>{words::BREAK}</b></div>
+            {BY_PART.map(|actions| view! { <div class="dash-group">{buttons(actions)}</div> }).each()}
+            <div class="dash-group">
+                {buttons(AT_CONSUMERS)}
                 {manual::button(shop)}
-                {main.each()}
                 <details class="dash-menu" id=MENU>
                     <summary class="button" id=testids::MORE data-testid=testids::MORE>{words::MORE}</summary>
-                    <ul>
-                        <li><span class="dash-action">{rebalance}</span><p>{brokers::REBALANCE_HELP}</p></li>
-                        {more.each()}
-                    </ul>
+                    <ul>{more.each()}</ul>
                 </details>
             </div>
-            {traffic(shop)}
-        </section>
+        </div>
     }
     .into_any()
 }
 
 /// Presses the trigger that has this key; false if none has.
 pub fn press_key(shop: Shop, key: &str) -> bool {
-    let action = key.parse::<usize>().ok().and_then(|number| MAIN.get(number.checked_sub(1)?).cloned());
+    let action = key.parse::<usize>().ok().and_then(|number| KEYED.get(number.checked_sub(1)?).cloned());
     action.map(|action| shop.act(untrack(|| in_force(shop, &action)))).is_some()
 }
 
@@ -95,33 +91,39 @@ fn in_force(shop: Shop, action: &Action) -> Action {
     }
 }
 
-/// Why a trigger cannot be used with the current settings.
-fn obstacle(shop: Shop, action: &Action) -> Option<&'static str> {
+fn testid(action: &Action) -> String {
     match action {
-        Action::Crash { target: Process::Relay } if !shop.is_on(Protection::Publishing) => {
-            Some(words::NEEDS_OUTBOX)
-        }
-        Action::Cut { target: Link::Database } if shop.is_on_sqlite() => Some(words::NEEDS_POSTGRES),
-        _ => None,
+        Action::Crash { target } => format!("trigger-crash-{}", target.name()),
+        Action::Cut { target } => format!("trigger-cut-{}", target.name()),
+        other => format!("trigger-{}", other.kind()),
     }
+}
+
+/// Moves the keyboard's focus to a trigger's button, or to the menu that has it.
+pub fn focus(action: &Action) {
+    let id = if MORE.contains(action) { testids::MORE.to_owned() } else { testid(action) };
+    browser::move_keyboard_focus(&id);
 }
 
 /// Renders a trigger's button.
 fn trigger(shop: Shop, action: Action) -> AnyView {
-    let testid = match &action {
-        Action::Crash { target } => format!("trigger-crash-{}", target.name()),
-        Action::Cut { target } => format!("trigger-cut-{}", target.name()),
-        other => format!("trigger-{}", other.kind()),
-    };
+    let (testid, described) = (testid(&action), action.clone());
+    let key = KEYED.iter().position(|keyed| *keyed == action).map(|index| (index + 1).to_string());
+    let title = text(move || {
+        let help = brokers::help(&described, &shop.broker_name());
+        key.as_ref().map_or_else(|| help.to_owned(), |key| with_key(help, key))
+    });
     let current = Memo::new(move |_| in_force(shop, &action));
-    let button = Button::changing(&testid, text(move || current.with(words::label)))
-        .enabled(flag(move || shop.can_control() && obstacle(shop, &current.get()).is_none()))
+    let button = Button::changing(&testid, text(move || current.with(words::name)))
+        .with_id()
+        .enabled(shop.control_flag())
         .on_press(move || {
-            shop.act(current.get_untracked());
+            send_or_offer(shop, current.get_untracked());
+            flow::reveal_stage();
             close_menu();
         });
     let is_restore = flag(move || current.with(|action| matches!(action, Action::Restore { .. })));
-    view! { <span class="dash-action" class:is-restore=is_restore>{button}</span> }.into_any()
+    view! { <span class="dash-action" class:is-restore=is_restore title=title>{button}</span> }.into_any()
 }
 
 /// Closes the menu, and says whether it was open.
@@ -148,7 +150,8 @@ fn close_menu_on_outside_press() {
     });
 }
 
-fn traffic(shop: Shop) -> AnyView {
+/// Renders the slider of the background orders.
+pub fn traffic(shop: Shop) -> AnyView {
     // While the slider is dragged it shows its own value; the server gets the one at which it is released.
     let shown = RwSignal::new(shop.setup.with_untracked(|setup| setup.traffic.orders_per_s));
     effect(move || shown.set(shop.setup.with(|setup| setup.traffic.orders_per_s)));
@@ -168,7 +171,7 @@ fn traffic(shop: Shop) -> AnyView {
                 aria-valuetext=text(move || words::rate(shown.get()))
                 disabled=flag(move || !shop.can_control())
                 on:input=move |event| shown.set(rate(&event).unwrap_or_default())
-                on:change=move |event| shop.set_traffic(TrafficPatch { orders_per_s: rate(&event), ..TrafficPatch::default() })
+                on:change=move |event| shop.set_traffic(|traffic| traffic.orders_per_s = rate(&event))
             />
             <span aria-hidden="true">{text(move || words::rate(shown.get()))}</span>
         </div>

@@ -1,7 +1,7 @@
 //! Explains one anomaly in a dialog, and offers the fix.
 
 use lab::names::{ORDERS, SHIPMENTS, STOCK, VIEW};
-use lab::system::{AnomalyKind, Evidence, MarkedRows, Protection, Protections, RowFilter, WrongRow};
+use lab::shop::{AnomalyKind, COMPENSATIONS, Evidence, MarkedRows, Protection, RowFilter, WrongRow};
 use leptos::prelude::*;
 use leptos::task::spawn_local;
 
@@ -61,6 +61,8 @@ async fn load(id: &str, anomaly: u64) -> Result<(Evidence, Tables), Failure> {
         AnomalyKind::DuplicateOrders => &[ORDERS],
         AnomalyKind::LostEvents | AnomalyKind::StaleViews => &[ORDERS, VIEW],
         AnomalyKind::DoubleShipments => &[SHIPMENTS],
+        AnomalyKind::StrandedUnits | AnomalyKind::DoubleCompensations => &[ORDERS, STOCK, COMPENSATIONS],
+        _ => &[],
     };
     let mut tables = Tables::new();
     for name in names {
@@ -99,7 +101,7 @@ fn explanation(
         evidence::show(kind, entries, shop.setup.with(|setup| setup.engine.store.clone()))
     };
     view! {
-        <p>{words::cause(kind)}</p>
+        <p>{words::anomaly_cause(kind)}</p>
         <div class="dash-why-rows">{tables.each()}</div>
         {fixes.each()}
         {evidence}
@@ -109,28 +111,36 @@ fn explanation(
 }
 
 fn fix(shop: Shop, protection: Protection) -> AnyView {
+    let fixed = shop.protections().all_on(shop.replicas());
     let lessons: &[&str] = match protection {
+        Protection::Stock if fixed.stock.takes_lease() => &["leases"],
         Protection::Stock => &["lost-update", "versions"],
         Protection::Requests => &["whole-way"],
         Protection::Publishing => &["two-systems"],
         Protection::Routing => &["in-line"],
         Protection::Dedup => &["once-more"],
         Protection::Ordering => &["out-of-order"],
+        Protection::Compensation => &["undo"],
+        _ => &[],
     };
     let link = |name: &&str| view! { <a href=format!("{LESSONS}/{name}")>{words::lesson(name)}</a> };
     let label = text(move || {
-        if shop.is_on(protection) { words::ALREADY_ON.to_owned() } else { words::switch_on(protection) }
+        if shop.is_safe(protection) {
+            words::ALREADY_ON.to_owned()
+        } else {
+            words::fix_label(protection, fixed.stock)
+        }
     });
     let button = Button::changing(&format!("{}-{}", testids::FIX, protection.name()), label)
         .primary()
-        .enabled(flag(move || shop.can_control() && !shop.is_on(protection)))
+        .enabled(flag(move || shop.can_control() && !shop.is_safe(protection)))
         .on_press(move || {
-            shop.switch(protection, Protections::ON);
+            shop.switch(protection, fixed);
             widgets::close(testids::WHY_DIALOG);
         });
     view! {
         <div class="dash-fix">
-            <p><b>{words::was_off(protection)}</b>" "{words::remedy(protection)}" "{lessons.iter().map(link).each()}</p>
+            <p><b>{words::missing(protection)}</b>" "{words::prevention(protection, fixed.stock)}" "{lessons.iter().map(link).each()}</p>
             {button}
         </div>
     }

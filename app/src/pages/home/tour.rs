@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use lab::system::{Protections, TOUR, TourRecording};
+use lab::shop::{Protections, TOUR, TourRecording};
 use leptos::prelude::*;
 
 use crate::parts::shop_stage::{self, Player, Scene, Subject, Surroundings, Zone};
@@ -41,7 +41,7 @@ fn scenes(recording: TourRecording) -> Vec<(usize, Scene)> {
         .flat_map(|(chapter, stops)| stops.iter().map(move |stop| (chapter, stop)));
     let mut scenes: Vec<(usize, Scene)> = Vec::new();
     for ((chapter, stop), traces) in stops.zip(recording.stops) {
-        let mut scene = Scene::of(0, &stop.trigger.clone().into(), stop.protections);
+        let mut scene = Scene::of(0, &stop.trigger, stop.protections);
         if let Some((_, before)) = scenes.last().filter(|(_, before)| scene.continues(before)) {
             scene.resume(before.traces.clone());
         }
@@ -109,7 +109,7 @@ pub(crate) fn show() -> AnyView {
     };
     view! {
         <section class="panel" aria-label=words::TOUR data-testid="tour">
-            {shop_stage::stage(player, around, ().into_any())}
+            {shop_stage::stage(player, around, None)}
             <ol class="home-chapters">{words::CHAPTERS.into_iter().enumerate().map(chapter).each()}</ol>
         </section>
     }

@@ -1,7 +1,7 @@
 //! Draws the fixed parts of the stage: the service, the outbox, the lanes, the consumers, the gates and the tables.
 
 use lab::names::{SHIPMENTS, VIEW};
-use lab::system::{Lane, Protection, Protections};
+use lab::shop::{Lane, Protection, Protections};
 use leptos::prelude::*;
 
 use super::layout::{LANES, Layout, Part, Zone, area_style};

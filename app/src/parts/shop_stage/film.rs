@@ -5,7 +5,7 @@
 
 use std::mem::discriminant;
 
-use lab::system::{StepKind, TraceStep};
+use lab::shop::{StepKind, TraceStep};
 
 use super::moments::moment;
 use super::picture::{LAST_VERSION, Picture};

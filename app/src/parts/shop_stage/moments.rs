@@ -1,6 +1,6 @@
 //! Finds the steps of a scene that deserve a sentence.
 
-use lab::system::{Process, StepKind, Stock, TraceStep};
+use lab::shop::{Process, StepKind, Stock, TraceStep};
 
 use super::picture::{LAST_VERSION, Picture, Place};
 use super::scene::{Scene, Subject};

@@ -1,6 +1,6 @@
 //! Holds what is on the stage at one moment, and changes it by one step of a trace.
 
-use lab::system::{Process, StepKind, StockRow, TraceStep};
+use lab::shop::{Process, StepKind, StockRow, TraceStep};
 
 /// The version whose event ships the order.
 pub const LAST_VERSION: u8 = 3;

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use lab::system::{Process, Protections};
+use lab::shop::{Process, Protections};
 use leptos::prelude::*;
 
 use super::film::{Caption, Film};

@@ -1,8 +1,7 @@
 //! Defines a scene: the traces that the stage plays for one trigger, or for one background order.
 
-use lab::system::{
-    Action, AnyAction, Link, Process, Protection, Protections, StepKind, StockRow, Trace, TraceFrame,
-    TraceStep,
+use lab::shop::{
+    Action, Link, Process, Protection, Protections, StepKind, StockRow, Trace, TraceFrame, TraceStep,
 };
 
 use super::picture::Tables;
@@ -93,16 +92,10 @@ impl Scene {
     }
 
     /// The scene of an action, still without traces.
-    pub fn of(action: u64, sent: &AnyAction, protections: Protections) -> Self {
-        let (subject, guard) = match sent {
-            AnyAction::Trigger(trigger) => subject_and_guard(trigger),
-            AnyAction::Group(_) => (Subject::Rebalance, Some(Protection::Dedup)),
-            _ => (Subject::Manual, None),
-        };
+    pub fn of(action: u64, sent: &Action, protections: Protections) -> Self {
+        let (subject, guard) = subject_and_guard(sent);
         let order_count = match sent {
-            AnyAction::Trigger(Action::Burst { clients }) => {
-                clients.unwrap_or(lab::system::BURST_CLIENTS_DEFAULT)
-            }
+            Action::Burst { clients } => clients.unwrap_or(lab::shop::BURST_CLIENTS_DEFAULT),
             _ => 0,
         };
         let opening = words::opening(sent, protections);
@@ -129,7 +122,7 @@ impl Scene {
         let orders_max = match self.subject {
             Subject::Outage | Subject::Recovery if self.is_brief => BRIEF_ORDERS_MAX,
             Subject::Outage | Subject::Recovery => OUTAGE_ORDERS_MAX,
-            Subject::Manual => lab::system::HELD_ORDERS_MAX,
+            Subject::Manual => lab::shop::HELD_ORDERS_MAX,
             _ => ORDERS_MAX,
         };
         let has_room = self.traces.len() < orders_max;
@@ -171,6 +164,8 @@ const fn subject_and_guard(trigger: &Action) -> (Subject, Option<Protection>) {
         Action::Duplicate {} => (Subject::Duplicate, Some(Protection::Dedup)),
         Action::Reorder {} => (Subject::Reorder, Some(Protection::Ordering)),
         Action::SlowConsumer {} => (Subject::SlowConsumer, Some(Protection::Routing)),
+        Action::Rebalance {} => (Subject::Rebalance, Some(Protection::Dedup)),
+        Action::Hold {} | Action::Deliver { .. } | Action::Release {} => (Subject::Manual, None),
         Action::Poison {} => (Subject::Poison, None),
         Action::Redrive {} => (Subject::Redrive, None),
         _ => (Subject::Other, None),

@@ -1,6 +1,6 @@
 //! Places the chips, labels and rows of a picture. The result is plain data, which the server and the browser both draw.
 
-use lab::system::{Process, Routing, StepKind};
+use lab::shop::{Process, Routing, StepKind};
 
 use super::layout::{Layout, Point, REQUEST_LINES, Spot, TABLE_ROWS, point_style};
 use super::moments::is_stalling;

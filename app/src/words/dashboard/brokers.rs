@@ -1,12 +1,10 @@
 //! Holds the dashboard's texts that depend on the broker: what it does itself, and its own numbers on the stage.
 
-use lab::system::{Action, KAFKA, Lane, Link, Process, RABBITMQ};
+use lab::shop::{Action, KAFKA, Lane, Link, Process, RABBITMQ};
 
 use super::{SIMULATED, number, texts, triggers};
 
 texts! {
-    REBALANCE = "Rebalance";
-    REBALANCE_HELP = "A consumer stalls, loses its partition, and goes on beside the new owner.";
     REAL_TITLE = "What the broker really does";
     CUT = "The shop's connections to the broker are closed. Events wait in the outbox.";
     CUT_DIRECT = "The shop's connections to the broker are closed. Without an outbox, new events are lost.";
@@ -18,6 +16,12 @@ const CAUSES: &str =
     "The causes of faults: a lost response, a consumer's stall or crash, and an event that cannot be read.";
 const HELD: &str = "Held events. They are acknowledged, and wait in the server's memory.";
 
+const ON_EVERY_BROKER: [&str; 3] = [
+    "Replicas and writers. They run in the server and share its connections: a replica has its own mutexes, and a writer its own queue.",
+    "A declined payment, and the pause of a lock's holder. Its lease or session really expires.",
+    "The backlog behind which an event waits while a partition is added. The partition is real.",
+];
+
 /// Whether the shop runs on Kafka or RabbitMQ.
 pub fn is_external(broker: &str) -> bool {
     [KAFKA, RABBITMQ].contains(&broker)
@@ -28,26 +32,30 @@ pub fn simulated(broker: &str) -> Vec<&'static str> {
     let [customers, .., relay_limit] = SIMULATED;
     let reordering = "Reordering. A partition keeps its order, so one event is committed and then delayed in the server's memory.";
     let takeover = "A rebalance. The shop itself hands the partition to the next consumer when the ack timeout has passed.";
-    match broker {
+    let mut lines = match broker {
         KAFKA => vec![customers, CAUSES, OWN_CRASHES, reordering, HELD, relay_limit],
         RABBITMQ => vec![customers, CAUSES, OWN_CRASHES, HELD, relay_limit],
         _ => [&SIMULATED[..], &[takeover]].concat(),
-    }
+    };
+    lines.extend(ON_EVERY_BROKER);
+    lines
 }
 
 /// The list of what this broker does itself.
 pub fn real(broker: &str) -> &'static [&'static str] {
     match broker {
         KAFKA => &[
-            "A consumer group assigns the four partitions, and the lag is the end offset less the committed one.",
+            "A consumer group assigns the partitions, and the lag is the end offset less the committed one.",
             "A crashed consumer goes without leaving or committing. Kafka reassigns its partition when its session ends.",
             "A consumer that stalls past max.poll.interval.ms loses its partition, and its commit is refused.",
+            "Add partition creates one in the topic, and the group rebalances. The shop maps keys to partitions.",
             "A duplicate is a seek back, and dead letters go to a topic of their own.",
             "In a cut, the producer and the consumers disconnect. Kafka keeps running.",
         ],
         RABBITMQ => &[
             "Four quorum queues with one consumer each, or one that all share, and publisher confirms.",
             "When a consumer crashes or stalls, the shop drops its connection, and RabbitMQ requeues its messages. In a stall, the shop subscribes the next consumer.",
+            "Add partition declares one more queue. The shop maps keys to queues.",
             "A duplicate and a reordering are a nack with requeue.",
             "A message that is returned three times goes through the dead-letter exchange, also if crashes caused that.",
             "In a cut, the publisher and the consumers disconnect. RabbitMQ keeps running.",
@@ -74,7 +82,7 @@ pub fn help(action: &Action, broker: &str) -> &'static str {
         (Action::Crash { target: Process::Consumer }, KAFKA) => {
             "It dies after its transaction, before it commits the offset."
         }
-        _ => triggers::help(action),
+        _ => triggers::description(action),
     }
 }
 

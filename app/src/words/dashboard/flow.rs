@@ -1,9 +1,13 @@
 //! Holds the texts of the dashboard's flow diagram and protections.
 
-use lab::system::{Protection, Protections, Sample, Stock};
+use lab::shop::{Ordering, Protection, Protections, Sample, Stock};
 
 use super::{number, texts};
 use crate::words::units::count;
+
+#[doc(hidden)]
+#[expect(deprecated, reason = "released paths")]
+pub use super::compat::{about, effect, protection, stock};
 
 texts! {
     TITLE = "Order flow";
@@ -58,7 +62,7 @@ pub fn protections_on(on: usize) -> String {
 }
 
 /// A switch's label.
-pub const fn protection(protection: Protection) -> &'static str {
+pub(crate) const fn switch_name(protection: Protection) -> &'static str {
     match protection {
         Protection::Stock => "Stock protection",
         Protection::Requests => "Idempotency key",
@@ -66,15 +70,15 @@ pub const fn protection(protection: Protection) -> &'static str {
         Protection::Routing => "Partition by key",
         Protection::Dedup => "Inbox",
         Protection::Ordering => "Version check",
+        Protection::Compensation => "Compensation",
+        _ => protection.name(),
     }
 }
 
 /// Describes what a protection does.
-pub const fn about(protection: Protection) -> &'static str {
+pub(crate) const fn switch_help(protection: Protection) -> &'static str {
     match protection {
-        Protection::Stock => {
-            "Optimistic locking checks the row's version in the UPDATE, and retries on a conflict."
-        }
+        Protection::Stock => stock_help(Stock::Optimistic),
         Protection::Requests => "A request that repeats an idempotency key gets the stored response.",
         Protection::Publishing => {
             "The event commits with the order, and a relay publishes it until the broker confirms."
@@ -82,22 +86,75 @@ pub const fn about(protection: Protection) -> &'static str {
         Protection::Routing => "One consumer gets all events of an order, one at a time.",
         Protection::Dedup => "The event's id commits with its effects, so a second delivery is dropped.",
         Protection::Ordering => "The view accepts an event only if its version is higher.",
+        Protection::Compensation => {
+            "A consumer of the event \u{201c}cancelled\u{201d} returns the unit in a second transaction."
+        }
+        _ => "",
     }
 }
 
 /// The label of a way to protect the stock.
-pub const fn stock(stock: Stock) -> &'static str {
+pub(crate) const fn stock_name(stock: Stock) -> &'static str {
     match stock {
         Stock::None => "Stock unprotected",
         Stock::Optimistic => "Optimistic locking",
         Stock::RowLock => "Row lock",
         Stock::AtomicUpdate => "Atomic update",
         Stock::DistributedLock => "Distributed lock",
+        Stock::Mutex => "Mutex in memory",
+        Stock::UnfencedLock => "Unfenced lock",
+        Stock::SingleWriter => "Single writer",
+        _ => stock.name(),
     }
 }
 
+/// Describes a way to protect the stock.
+pub(crate) const fn stock_help(stock: Stock) -> &'static str {
+    match stock {
+        Stock::Optimistic => {
+            "Optimistic locking checks the row's version in the UPDATE, and retries on a conflict."
+        }
+        Stock::RowLock => "A row lock makes other orders wait from the read to the commit.",
+        Stock::AtomicUpdate => "An atomic update checks and lowers the stock in one statement.",
+        Stock::DistributedLock => {
+            "A distributed lock comes with a fencing token, and the row rejects a write with an older one."
+        }
+        Stock::Mutex => {
+            "A mutex makes the orders of one replica wait for each other. Another replica does not see it."
+        }
+        Stock::UnfencedLock => "Without fencing, a holder whose lock has expired can still write.",
+        Stock::SingleWriter => "A single writer handles all orders for a product, one at a time.",
+        _ => "An order reads the stock, and writes back what it has computed.",
+    }
+}
+
+/// The label of the buffer's switch.
+pub(crate) const BUFFER: &str = "Buffer";
+/// Describes what the buffer does.
+pub(crate) const BUFFER_HELP: &str =
+    "An early event waits in a table for the versions before it, so the view skips none.";
+/// The heading of the row of switches.
+pub(crate) const PROTECT: &str = "Protect";
+/// The name of the select for the replicas.
+pub(crate) const REPLICAS: &str = "Replicas of the order service";
+
+/// A number of replicas.
+pub(crate) fn replicas(replicas: u64) -> String {
+    count(replicas, "replica", "replicas")
+}
+
+/// The line below the buffer's switch.
+pub(crate) fn buffer_effect(is_on: bool, buffered: u64) -> String {
+    if is_on { count(buffered, "event buffered", "events buffered") } else { "Gaps are skipped".to_owned() }
+}
+
 /// The line below a switch: what it has done so far, or what happens without it.
-pub fn effect(protection: Protection, all: Protections, sample: &Sample, is_sqlite: bool) -> String {
+pub(crate) fn switch_effect(
+    protection: Protection,
+    all: Protections,
+    sample: &Sample,
+    is_sqlite: bool,
+) -> String {
     let counters = &sample.counters;
     let fixed = match (protection, all.is_on(protection)) {
         (Protection::Stock, false) => "Updates can be lost",
@@ -107,6 +164,9 @@ pub fn effect(protection: Protection, all: Protections, sample: &Sample, is_sqli
                 return count(counters.lock_waits, "lock wait", "lock waits");
             }
             Stock::AtomicUpdate => "One conditional UPDATE",
+            Stock::Mutex => "Guards one replica only",
+            Stock::UnfencedLock => "A late holder still writes",
+            Stock::SingleWriter => "Orders queue by product",
             _ => return count(counters.conflicts, "conflict caught", "conflicts caught"),
         },
         (Protection::Requests, false) => "A retry orders again",
@@ -122,9 +182,15 @@ pub fn effect(protection: Protection, all: Protections, sample: &Sample, is_sqli
             return count(counters.duplicates_dropped, "duplicate dropped", "duplicates dropped");
         }
         (Protection::Ordering, false) => "Last write wins",
+        (Protection::Ordering, true) if all.ordering == Ordering::Buffer => "Only the next version",
         (Protection::Ordering, true) => {
             return count(counters.stale_events_ignored, "late event ignored", "late events ignored");
         }
+        (Protection::Compensation, false) => "Units stay taken",
+        (Protection::Compensation, true) => {
+            return count(counters.compensations, "unit returned", "units returned");
+        }
+        _ => "",
     };
     fixed.to_owned()
 }

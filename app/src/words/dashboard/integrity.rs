@@ -2,12 +2,16 @@
 
 use lab::event::{Effect, Entry, Event, Value};
 use lab::names::{ORDERS, SHIPMENTS, VIEW};
-use lab::system::{AnomalyKind, AuditSummary, Protection, Protections};
+use lab::shop::{AnomalyKind, AuditSummary, COMPENSATIONS, Protection, Protections, Stock};
 
 use super::{flow, many, texts};
 
 #[doc(hidden)]
-pub use self::{ALREADY_ON as IS_ON, INBOX_ALTERNATIVE as NEWEST_ONLY, short_label as sign};
+pub use self::{ALREADY_ON as IS_ON, INBOX_ALTERNATIVE as NEWEST_ONLY};
+
+#[doc(hidden)]
+#[expect(deprecated, reason = "released paths")]
+pub use super::compat::{cause, found, remedy, short_label, short_label as sign, switch_on, was_off};
 
 texts! {
     TITLE = "Data integrity";
@@ -39,25 +43,39 @@ pub(crate) fn status(audit: &AuditSummary) -> String {
 
 /// Separates the orders since the last fix from the problems before it. A fix answers only for the kinds of problem that
 /// it prevents, and while it is on; the others are put down to their own protections.
-pub(crate) fn since_fix(audit: &AuditSummary, orders: u64, protections: Protections) -> String {
+pub(crate) fn since_fix(
+    audit: &AuditSummary,
+    orders: u64,
+    protections: Protections,
+    replicas: u64,
+) -> String {
     let Some(fix) = audit.fix.as_ref().filter(|_| audit.earlier.total() > 0) else { return AUDIT.to_owned() };
     let fixes: Vec<Protection> =
-        fix.protections.iter().copied().filter(|it| protections.is_on(*it)).collect();
-    let (own, others): (Vec<AnomalyKind>, Vec<AnomalyKind>) =
-        AnomalyKind::ALL.iter().partition(|kind| fixes.contains(&kind.protection()));
+        fix.protections.iter().copied().filter(|it| protections.is_safe(*it, replicas)).collect();
+    let (own, others): (Vec<AnomalyKind>, Vec<AnomalyKind>) = AnomalyKind::ALL
+        .iter()
+        .filter(|kind| **kind != AnomalyKind::DoubleCompensations || audit.new.of(**kind) > 0)
+        .partition(|kind| fixes.contains(&kind.protection()));
     let mut sentences = Vec::new();
     if !own.is_empty() {
-        let counts: Vec<String> = own.iter().map(|kind| found(*kind, audit.new.of(*kind))).collect();
+        let counts: Vec<String> = own.iter().map(|kind| anomaly_count(*kind, audit.new.of(*kind))).collect();
         let switched = match fixes.as_slice() {
-            [one] => format!("{} was", flow::protection(*one)),
+            [one] => format!("{} was", flow::switch_name(*one)),
             all => format!("{} protections were", all.len()),
         };
         let orders = many(orders.saturating_sub(fix.orders_before), "order", "orders");
         sentences.push(format!("Since {switched} switched on: {} in {orders}.", counts.join(", ")));
     }
     for kind in others.into_iter().filter(|kind| audit.new.of(*kind) > 0) {
-        let (count, protection) = (found(kind, audit.new.of(kind)), flow::protection(kind.protection()));
-        sentences.push(format!("With {protection} off: {count}."));
+        let count = anomaly_count(kind, audit.new.of(kind));
+        sentences.push(match kind.protection() {
+            // A mutex or an unfenced lock may have been on, and so may a compensation whose event was lost.
+            Protection::Stock => {
+                format!("With {} off or unsafe: {count}.", flow::switch_name(Protection::Stock))
+            }
+            Protection::Compensation => format!("Not compensated: {count}."),
+            other => format!("With {} off: {count}.", flow::switch_name(other)),
+        });
     }
     let earlier = many(audit.earlier.total(), "earlier problem stays", "earlier problems stay");
     sentences.push(format!("{earlier} in the tables: a fix does not repair data."));
@@ -92,6 +110,9 @@ pub(crate) fn step(entry: &Entry) -> Option<String> {
                 (SHIPMENTS, Effect::Inserted) => {
                     format!("creates shipment {} for order {}", cell("id"), cell("order_id"))
                 }
+                (COMPENSATIONS, Effect::Inserted) => {
+                    format!("records that the unit of order {} is returned", cell("order_id"))
+                }
                 _ => return None,
             }
         }
@@ -101,7 +122,7 @@ pub(crate) fn step(entry: &Entry) -> Option<String> {
 }
 
 /// The number of anomalies of one kind.
-pub fn found(kind: AnomalyKind, total: u64) -> String {
+pub(crate) fn anomaly_count(kind: AnomalyKind, total: u64) -> String {
     match kind {
         AnomalyKind::LostUpdates => many(total, "lost update", "lost updates"),
         AnomalyKind::Oversold => many(total, "unit oversold", "units oversold"),
@@ -109,6 +130,9 @@ pub fn found(kind: AnomalyKind, total: u64) -> String {
         AnomalyKind::LostEvents => many(total, "lost event", "lost events"),
         AnomalyKind::DoubleShipments => many(total, "double shipment", "double shipments"),
         AnomalyKind::StaleViews => many(total, "stale view", "stale views"),
+        AnomalyKind::StrandedUnits => many(total, "stranded unit", "stranded units"),
+        AnomalyKind::DoubleCompensations => many(total, "unit returned twice", "units returned twice"),
+        _ => many(total, kind.name(), kind.name()),
     }
 }
 
@@ -122,7 +146,7 @@ pub fn clock(ms: u64) -> String {
 }
 
 /// Explains how an anomaly of this kind arises.
-pub const fn cause(kind: AnomalyKind) -> &'static str {
+pub(crate) const fn anomaly_cause(kind: AnomalyKind) -> &'static str {
     match kind {
         AnomalyKind::LostUpdates => {
             "Concurrent orders read the stock and then wrote back what they had computed. A later write replaced one that it had not seen."
@@ -142,39 +166,55 @@ pub const fn cause(kind: AnomalyKind) -> &'static str {
         AnomalyKind::StaleViews => {
             "An older event was handled after a newer one, and overwrote it in the view."
         }
+        AnomalyKind::StrandedUnits => {
+            "The order committed its unit, and was then cancelled. A commit cannot be rolled back, and no second transaction returned the unit."
+        }
+        AnomalyKind::DoubleCompensations => {
+            "The event \u{201c}cancelled\u{201d} was delivered more than once, and each delivery returned a unit."
+        }
+        _ => "",
     }
 }
 
 /// The label of a wrong row, and of the step that caused an anomaly. The evidence of an oversell is one of its lost updates.
-pub const fn short_label(kind: AnomalyKind) -> &'static str {
+pub(crate) const fn anomaly_label(kind: AnomalyKind) -> &'static str {
     match kind {
         AnomalyKind::LostUpdates | AnomalyKind::Oversold => "lost update",
         AnomalyKind::DuplicateOrders => "duplicate order",
         AnomalyKind::LostEvents => "event lost",
         AnomalyKind::DoubleShipments => "shipped twice",
         AnomalyKind::StaleViews => "stale view",
+        AnomalyKind::StrandedUnits => "unit stranded",
+        AnomalyKind::DoubleCompensations => "returned twice",
+        _ => kind.name(),
     }
 }
 
 /// Names the protection that was missing.
-pub fn was_off(protection: Protection) -> String {
-    format!("{} was off.", flow::protection(protection))
+pub(crate) fn missing(protection: Protection) -> String {
+    match protection {
+        Protection::Stock => "The stock had no safe protection.".to_owned(),
+        _ => format!("{} was off.", flow::switch_name(protection)),
+    }
 }
 
-/// Explains what the protection would have done.
-pub fn remedy(protection: Protection) -> String {
-    let about = flow::about(protection);
-    let (first, rest) = about.split_at(1);
+/// Explains what the protection would have done. `stock` is the proposed protection of the stock.
+pub(crate) fn prevention(protection: Protection, stock: Stock) -> String {
+    let about = flow::switch_help(protection);
+    let (first, rest) = about.split_at_checked(1).unwrap_or_default();
     match protection {
-        Protection::Stock => about.to_owned(),
+        Protection::Stock => flow::stock_help(stock).to_owned(),
         _ => format!("With it, {}{rest}", first.to_lowercase()),
     }
 }
 
 /// The button that switches a protection on.
-pub fn switch_on(protection: Protection) -> String {
-    let name =
-        if protection == Protection::Stock { "optimistic locking" } else { flow::protection(protection) };
+pub(crate) fn fix_label(protection: Protection, stock: Stock) -> String {
+    let name = match (protection, stock) {
+        (Protection::Stock, Stock::DistributedLock) => "fencing",
+        (Protection::Stock, _) => flow::stock_name(stock),
+        _ => flow::switch_name(protection),
+    };
     format!("Switch on {}", name.to_lowercase())
 }
 
@@ -187,6 +227,8 @@ pub fn lesson(name: &str) -> String {
         "in-line" => "partitioning",
         "once-more" => "duplicates",
         "out-of-order" => "late events",
+        "leases" => "leases and fencing",
+        "undo" => "compensation",
         _ => "end to end",
     };
     format!("Lesson: {topic}")
@@ -194,7 +236,7 @@ pub fn lesson(name: &str) -> String {
 
 #[cfg(test)]
 mod tests {
-    use lab::system::{Fix, Stock};
+    use lab::shop::Fix;
 
     use super::*;
 
@@ -206,11 +248,11 @@ mod tests {
         audit.fix = Some(fix);
         audit.earlier.double_shipments = 1;
         audit.new.lost_updates = 22;
-        let text = since_fix(&audit, 30, Protections { stock: Stock::None, ..Protections::ON });
+        let text = since_fix(&audit, 30, Protections::ON.with_stock(Stock::None), 1);
         let sentences: Vec<&str> = text.split(". ").collect();
         assert!(sentences[0].contains("Inbox") && sentences[0].contains("0 double shipments"), "{text}");
         assert!(
-            sentences[1].contains(flow::protection(Protection::Stock)) && sentences[1].contains("22"),
+            sentences[1].contains(flow::switch_name(Protection::Stock)) && sentences[1].contains("22"),
             "{text}"
         );
     }

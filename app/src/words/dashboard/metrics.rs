@@ -1,6 +1,6 @@
 //! Holds the texts of the dashboard's tiles and chart.
 
-use lab::system::Latency;
+use lab::shop::Latency;
 
 use super::{number, texts};
 use crate::words::units::count;
@@ -48,6 +48,21 @@ pub const OUTBOX: Names = names("Outbox depth", "Unsent rows in the outbox", "",
 pub const LAG: Names = names("Consumer lag", "Messages in the broker", "not acknowledged", "dead letters");
 /// Latency.
 pub const LATENCY: Names = names("Latency p95, ms", "Order latency in ms", "p95", "p50");
+
+/// Writes that a fence rejected.
+pub(crate) const FENCED: Names = names("Writes fenced", "Writes fenced per second", "", "");
+/// Compensations.
+pub(crate) const COMPENSATIONS: Names = names("Compensations", "Units returned per second", "", "");
+/// The buffer.
+pub(crate) const BUFFER: Names = names("Events buffered", "Early events", "buffered per second", "waiting");
+/// The single writers' queues.
+pub(crate) const WRITERS: Names =
+    names("Writer backlog", "Orders at the writers", "busiest writer", "all others");
+
+/// The events that are in the buffer now.
+pub(crate) fn waiting(events: u64) -> String {
+    format!("{} waiting", number(events as f64))
+}
 
 /// A counter's total, beside its rate.
 pub fn total(total: u64) -> String {

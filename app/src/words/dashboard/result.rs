@@ -2,9 +2,9 @@
 
 use lab::event::Value;
 use lab::names::{ORDERS, SHIPMENTS, STOCK, VIEW};
-use lab::system::{
-    Action, ActionResult, AnomalyKind, AnyAction, DEAD_LETTERS, Link, ManualAction, Process, Protection,
-    Protections,
+use lab::shop::{
+    Action, ActionResult, AnomalyKind, BUFFER, COMPENSATIONS, DEAD_LETTERS, HOT_KEY_ORDERS, Link, Ordering,
+    Process, Protection, Stock,
 };
 
 use super::{flow, integrity, many, texts, triggers};
@@ -16,6 +16,8 @@ texts! {
     UNTRIED = "Not tried yet.";
     NO_ROW = "no row";
     WRONG = "wrong";
+    SLOWEST = "The slowest response for each product:";
+    SECOND_REPLICA = "Add a second replica and repeat";
 }
 
 /// Before the first trigger: four triggers, each with what happens without its protection and with it.
@@ -27,7 +29,7 @@ pub const EXPERIMENTS: [(&str, &str, &str); 4] = [
 ];
 
 fn is_hold(result: &ActionResult) -> bool {
-    result.sent == ManualAction::Hold {}.into()
+    result.trigger == (Action::Hold {})
 }
 
 /// The state of a trigger's orders.
@@ -42,20 +44,11 @@ pub enum Outcome {
 /// The trigger, and the fault that it injects.
 pub fn title(result: &ActionResult) -> String {
     let order = result.orders.first().map_or_else(|| "an order".to_owned(), |id| format!("order {id}"));
-    if is_hold(result) {
-        return format!("{}: you deliver the events of {order}", super::stage::HOLD);
-    }
-    if matches!(result.sent, AnyAction::Group(_)) {
-        return format!(
-            "{}: a stalled consumer and its successor both handle {order}",
-            super::brokers::REBALANCE
-        );
-    }
     let fault = match &result.trigger {
         Action::Burst { clients } => {
             format!(
                 "{} customers order one product at once",
-                clients.unwrap_or(lab::system::BURST_CLIENTS_DEFAULT)
+                clients.unwrap_or(lab::shop::BURST_CLIENTS_DEFAULT)
             )
         }
         Action::LoseResponse {} => format!("the response to {order} is lost, and the customer retries"),
@@ -69,13 +62,19 @@ pub fn title(result: &ActionResult) -> String {
         Action::Duplicate {} => format!("\u{201c}shipped\u{201d} of {order} is delivered twice"),
         Action::Reorder {} => format!("\u{201c}shipped\u{201d} of {order} overtakes \u{201c}paid\u{201d}"),
         Action::SlowConsumer {} => format!("it stalls on \u{201c}paid\u{201d} of {order}"),
-        Action::Poison {} => format!("\u{201c}shipped\u{201d} of {order} cannot be read"),
+        Action::Poison {} => format!("an event of {order} cannot be read"),
         Action::Redrive {} => "the dead letters are published again".to_owned(),
         Action::Restock { .. } => "units are added to the stock".to_owned(),
         Action::FlashSale { .. } => "customers compete for a few tickets".to_owned(),
-        Action::EndSale {} | Action::Reset {} => return triggers::label(&result.trigger).to_owned(),
+        Action::Hold {} => format!("you deliver the events of {order}"),
+        Action::Rebalance {} => format!("a stalled consumer and its successor both handle {order}"),
+        Action::PauseHolder {} => format!("{order} outlasts its lock, and another order takes it"),
+        Action::DeclinePayment {} => format!("{order} takes a unit, and is then cancelled"),
+        Action::HotKey {} => format!("{HOT_KEY_ORDERS} orders for one product, and a few for others"),
+        Action::AddPartition {} => format!("{order} moves to the new partition while its event waits"),
+        _ => return triggers::name(&result.trigger).to_owned(),
     };
-    format!("{}: {fault}", triggers::label(&result.trigger))
+    format!("{}: {fault}", triggers::name(&result.trigger))
 }
 
 const fn position(is_on: bool) -> &'static str {
@@ -83,10 +82,15 @@ const fn position(is_on: bool) -> &'static str {
 }
 
 /// The heading of one side of the card.
-pub fn side(trigger: &Action, guards: &[Protection], protections: Protections, is_fixed: bool) -> String {
+pub fn side(result: &ActionResult, guards: &[Protection], is_fixed: bool) -> String {
+    let ActionResult { trigger, protections, replicas, .. } = result;
     let state = |guard: &Protection| match guard {
-        Protection::Stock => flow::stock(protections.stock).to_owned(),
-        _ => format!("{} {}", flow::protection(*guard), position(protections.is_on(*guard))),
+        Protection::Ordering if protections.ordering == Ordering::Buffer => format!("{} on", flow::BUFFER),
+        Protection::Stock if protections.stock == Stock::Mutex => {
+            format!("{}, {}", flow::stock_name(Stock::Mutex), flow::replicas(*replicas))
+        }
+        Protection::Stock => flow::stock_name(protections.stock).to_owned(),
+        _ => format!("{} {}", flow::switch_name(*guard), position(protections.is_on(*guard))),
     };
     match trigger {
         Action::Poison {} | Action::Redrive {} => {
@@ -99,13 +103,14 @@ pub fn side(trigger: &Action, guards: &[Protection], protections: Protections, i
 
 /// Warns that a result mixes both positions of a switch.
 pub fn switched(protection: Protection) -> String {
-    format!("{} was switched while this ran.", flow::protection(protection))
+    format!("{} was switched while this ran.", flow::switch_name(protection))
 }
 
 /// The button that sends a trigger from the card.
 pub const fn send(trigger: &Action) -> &'static str {
     match trigger {
         Action::Restore { .. } => "End the outage",
+        Action::Release {} => super::stage::RELEASE,
         Action::Redrive {} => "Publish the dead letters again",
         Action::Poison {} => "Poison another event",
         _ => "Repeat",
@@ -115,7 +120,7 @@ pub const fn send(trigger: &Action) -> &'static str {
 /// The button that moves switches, unless the user has done so, and repeats the trigger.
 pub fn switch_and_repeat(protections: &[Protection], is_on: bool, is_switched: bool) -> String {
     let names = match protections {
-        [one] => flow::protection(*one).to_owned(),
+        [one] => flow::switch_name(*one).to_owned(),
         [_, _] => "both protections".to_owned(),
         all => format!("{} protections", all.len()),
     };
@@ -127,23 +132,47 @@ pub fn switch_and_repeat(protections: &[Protection], is_on: bool, is_switched: b
     }
 }
 
+/// The button that chooses another protection of the stock, and repeats the trigger.
+pub fn choose_and_repeat(stock: Stock) -> String {
+    match stock {
+        Stock::DistributedLock | Stock::UnfencedLock => {
+            format!("Switch fencing {} and repeat", position(stock == Stock::DistributedLock))
+        }
+        _ => format!("Use {} and repeat", flow::stock_name(stock).to_lowercase()),
+    }
+}
+
+/// The button that sends the trigger which shows a protection's cost.
+pub fn show_cost(trigger: &Action) -> String {
+    format!("See its cost: {}", triggers::name(trigger))
+}
+
+/// A single writer's label; `index` counts from 0.
+pub fn writer(index: u8) -> String {
+    format!("writer {}", u32::from(index) + 1)
+}
+
 /// The note below a sample of rows.
 pub fn more_rows(rows: u64) -> String {
     format!("and {}", many(rows, "more row", "more rows"))
 }
 
-/// What happened to a trigger's orders.
-pub fn verdict(result: &ActionResult) -> (Outcome, String) {
+/// What happened to a trigger's orders, in a few words.
+pub fn headline(result: &ActionResult) -> (Outcome, String) {
     if let Some(error) = &result.error {
-        return (Outcome::Waiting, format!("The trigger did not strike. {error}"));
-    }
-    let (outcome, sentence) = if result.anomalies.total() > 0 {
+        (Outcome::Waiting, format!("The trigger did not strike. {error}"))
+    } else if result.anomalies.total() > 0 {
         (Outcome::Broken, damage(result))
     } else if let Some(sentence) = obstacle(result) {
         (Outcome::Waiting, sentence)
     } else {
         (Outcome::Intact, success(result))
-    };
+    }
+}
+
+/// The [`headline`], followed by what the protections did.
+pub fn verdict(result: &ActionResult) -> (Outcome, String) {
+    let (outcome, sentence) = headline(result);
     let parts: Vec<String> = std::iter::once(sentence).chain(counted(result)).collect();
     (outcome, parts.join("; "))
 }
@@ -172,6 +201,9 @@ fn damage(result: &ActionResult) -> String {
     let statuses = status(result, ORDERS).zip(status(result, VIEW));
     match (only_kind, only_order(result), result.orders.as_slice(), statuses) {
         (Some(AnomalyKind::DoubleShipments), Some(id), ..) => format!("Order {id} shipped twice"),
+        (Some(AnomalyKind::StrandedUnits), Some(id), ..) => {
+            format!("Order {id} is cancelled, but its unit is stranded")
+        }
         (Some(AnomalyKind::StaleViews), Some(id), _, Some((status, shown))) => {
             format!("Order {id} is {status}, but its view says {shown}")
         }
@@ -182,7 +214,8 @@ fn damage(result: &ActionResult) -> String {
             format!("One request placed two orders: {first} and {second}")
         }
         _ => {
-            let totals: Vec<String> = kinds.map(|kind| integrity::found(kind, found.of(kind))).collect();
+            let totals: Vec<String> =
+                kinds.map(|kind| integrity::anomaly_count(kind, found.of(kind))).collect();
             format!("{} in {}", totals.join(" and "), all_orders(result))
         }
     }
@@ -204,6 +237,8 @@ fn obstacle(result: &ActionResult) -> Option<String> {
         "Waiting for the orders to settle\u{2026}".to_owned()
     } else if result.rows_of(DEAD_LETTERS).is_empty() {
         return None;
+    } else if !result.rows_of(BUFFER).is_empty() {
+        format!("Order {} has not shipped: the buffer waits for a dead letter", result.orders.first()?)
     } else {
         format!("Order {} has not shipped: its event is a dead letter", result.orders.first()?)
     })
@@ -217,11 +252,19 @@ fn success(result: &ActionResult) -> String {
         }
         (Action::Redrive {}, ..) if result.orders.is_empty() => "There were no dead letters".to_owned(),
         _ if result.orders.is_empty() => "No order was harmed".to_owned(),
-        (Action::Burst { .. } | Action::FlashSale { .. }, ..) => {
+        (Action::DeclinePayment {}, Some(id), _) if !result.rows_of(COMPENSATIONS).is_empty() => {
+            format!("Order {id} is cancelled, and its unit is back")
+        }
+        (Action::HotKey {}, ..) => format!(
+            "{} with {}",
+            all_orders(result),
+            many(result.counters.conflicts, "conflict", "conflicts")
+        ),
+        (Action::Burst { .. } | Action::FlashSale { .. } | Action::PauseHolder {}, ..) => {
             format!("{} sold, and no update lost", result.counters.orders)
         }
         (Action::LoseResponse {}, Some(id), _) => format!("One order: {id}"),
-        (Action::Reorder {} | Action::SlowConsumer {}, Some(id), Some(shown)) => {
+        (Action::Reorder {} | Action::SlowConsumer {} | Action::AddPartition {}, Some(id), Some(shown)) => {
             format!("The view of order {id} says {shown}")
         }
         (_, Some(id), _) if is_shipped_once => format!("Order {id} shipped once"),
@@ -241,9 +284,11 @@ fn counted(result: &ActionResult) -> impl Iterator<Item = String> {
         (counters.requests_replayed, ("response replayed", "responses replayed")),
         (counters.duplicates_dropped, ("duplicate dropped", "duplicates dropped")),
         (counters.stale_events_ignored, ("late event ignored", "late events ignored")),
+        (counters.writes_fenced, ("write fenced", "writes fenced")),
+        (counters.events_buffered, ("early event buffered", "early events buffered")),
     ];
     // While one order is on its way, the counts would only flicker.
-    let is_shown = result.settled || result.ongoing;
+    let is_shown = (result.settled || result.ongoing) && result.error.is_none();
     counts
         .into_iter()
         .filter(move |(total, _)| is_shown && *total > 0)

@@ -2,10 +2,14 @@
 
 use std::ops::RangeInclusive;
 
-use lab::system::{OrderPlaced, Stock};
+use lab::shop::{OrderPlaced, Stock};
 
 use super::{flow, number_in, texts};
 use crate::words::units::count;
+
+#[doc(hidden)]
+#[expect(deprecated, reason = "released paths")]
+pub use super::compat::conditions;
 
 texts! {
     TITLE = "Flash sale";
@@ -35,10 +39,10 @@ texts! {
 }
 
 /// The settings that decide a sale's outcome.
-pub fn conditions(stock: Stock, payment_check_ms: u64) -> String {
+pub(crate) fn settings(stock: Stock, payment_check_ms: u64) -> String {
     format!(
         "{} \u{b7} simulated payment check of {payment_check_ms} ms between read and write",
-        flow::stock(stock)
+        flow::stock_name(stock)
     )
 }
 

@@ -1,8 +1,7 @@
 //! Holds the texts of the stage: its labels, and the sentence for each moment of a scene.
 
-use lab::system::{
-    Action, AnyAction, BURST_CLIENTS_DEFAULT, Link, ManualAction, Process, Protection, Protections,
-    Publishing, StepKind, TraceStep,
+use lab::shop::{
+    Action, BURST_CLIENTS_DEFAULT, Link, Process, Protection, Protections, Publishing, StepKind, TraceStep,
 };
 
 use super::{flow, number, texts};
@@ -256,13 +255,7 @@ impl Moment {
 }
 
 /// The sentence with which an action's scene begins.
-pub fn opening(action: &AnyAction, protections: Protections) -> String {
-    let trigger = match action {
-        AnyAction::Trigger(trigger) => trigger,
-        AnyAction::Group(_) => return "An order is placed, and its consumer is about to stall for too long.".to_owned(),
-        AnyAction::Manual(ManualAction::Release {}) => return "The held events are released, and go to the consumers in order.".to_owned(),
-        _ => return "You are the network. Deliver \u{201c}placed\u{201d}, and then \u{201c}shipped\u{201d} before \u{201c}paid\u{201d}.".to_owned(),
-    };
+pub fn opening(trigger: &Action, protections: Protections) -> String {
     let sentence = match trigger {
         Action::Burst { clients } => {
             return format!(
@@ -293,7 +286,12 @@ pub fn opening(action: &AnyAction, protections: Protections) -> String {
         Action::Restock { .. } => "Units are added to the stock.",
         Action::FlashSale { .. } => "Flash sale: every press of Buy is an order for the same stock row.",
         Action::EndSale {} => "The flash sale has ended.",
-        Action::Reset {} => IDLE,
+        Action::Rebalance {} => "An order is placed, and its consumer is about to stall for too long.",
+        Action::Release {} => "The held events are released, and go to the consumers in order.",
+        Action::Hold {} | Action::Deliver { .. } => {
+            "You are the network. Deliver \u{201c}placed\u{201d}, and then \u{201c}shipped\u{201d} before \u{201c}paid\u{201d}."
+        }
+        _ => IDLE,
     };
     sentence.to_owned()
 }
@@ -306,14 +304,16 @@ pub fn background(order: u64) -> String {
 /// Names the protection that a scene is about, and its position.
 pub fn protection(protection: Protection, all: Protections) -> String {
     match protection {
-        Protection::Stock => flow::stock(all.stock).to_owned(),
-        _ => format!("{} {}", flow::protection(protection), if all.is_on(protection) { "on" } else { "off" }),
+        Protection::Stock => flow::stock_name(all.stock).to_owned(),
+        _ => {
+            format!("{} {}", flow::switch_name(protection), if all.is_on(protection) { "on" } else { "off" })
+        }
     }
 }
 
 /// The same for one that was switched in mid-scene.
 pub fn switched(protection: Protection) -> String {
-    format!("{} was switched", flow::protection(protection))
+    format!("{} was switched", flow::switch_name(protection))
 }
 
 /// Says how many of a trigger's orders are on the stage.

@@ -1,8 +1,12 @@
 //! Holds the texts of the dashboard's triggers and first-visit suggestions.
 
-use lab::system::{Action, BURST_CLIENTS_DEFAULT, Link, Process};
+use lab::shop::{Action, BURST_CLIENTS_DEFAULT, Link, PARTITIONS_MAX, Process};
 
 use super::{number, texts};
+
+#[doc(hidden)]
+#[expect(deprecated, reason = "released paths")]
+pub use super::compat::{help, label};
 
 texts! {
     TITLE = "Traffic and triggers";
@@ -17,15 +21,50 @@ texts! {
     DONE = "Done";
 }
 
+/// The heading of the row of triggers.
+pub(crate) const BREAK: &str = "Break";
+/// The button that makes room for another partition.
+pub(crate) const RESET_AND_ADD: &str = "Reset the shop and add one";
+
+/// Says why no partition can be added.
+pub(crate) fn no_more_partitions() -> String {
+    format!(
+        "The shop has its {PARTITIONS_MAX} partitions. A reset removes the added ones, and empties the tables."
+    )
+}
+
+/// Says which setting a trigger needs.
+pub(crate) fn need(action: &Action) -> String {
+    let need = match action {
+        Action::Crash { .. } => "the outbox: without it there is no relay",
+        Action::Cut { .. } => "PostgreSQL: SQLite has no connection to cut",
+        Action::PauseHolder {} => "a lock that can expire",
+        Action::HotKey {} => "a single writer for each product",
+        Action::AddPartition {} => "partitioning by key",
+        _ => "another setting",
+    };
+    format!("{} needs {need}.", name(action))
+}
+
+/// The button that makes the setting that a trigger needs.
+pub(crate) const fn meet_need(action: &Action) -> &'static str {
+    match action {
+        Action::Cut { .. } => "Choose the database",
+        Action::PauseHolder {} => "Use an unfenced lock and run it",
+        Action::HotKey {} => "Use single writers and run it",
+        _ => "Switch it on and run",
+    }
+}
+
 /// Each suggestion, before and after it was tried.
 pub const TIPS: [(&str, &str); 3] = [
     (
         "Ship an order twice: switch the inbox off and deliver an event twice.",
-        "Watch the copy pass. The card's button then switches the inbox on and repeats the trigger.",
+        "Watch the copy pass. The button on the stage then switches the inbox on and repeats the trigger.",
     ),
     (
         "Lose an update: switch the stock protection off and send a burst of concurrent orders.",
-        "Press Why? to see the SQL. Then fix it and repeat from the card.",
+        "Press Why? to see the SQL. Then fix it and repeat from the stage.",
     ),
     (
         "Survive an outage: switch all protections on and cut the broker.",
@@ -44,7 +83,7 @@ pub fn rate(orders_per_s: u64) -> String {
 }
 
 /// The label of a trigger's button.
-pub fn label(action: &Action) -> &'static str {
+pub(crate) fn name(action: &Action) -> &'static str {
     match action {
         Action::Burst { .. } => "Burst",
         Action::LoseResponse {} => "Lose response",
@@ -63,6 +102,14 @@ pub fn label(action: &Action) -> &'static str {
         Action::Restock { .. } => "Restock",
         Action::FlashSale { .. } | Action::EndSale {} => super::sale::TITLE,
         Action::Reset {} => super::RESET,
+        Action::Rebalance {} => "Rebalance",
+        Action::Hold {} => super::stage::HOLD,
+        Action::Release {} => super::stage::RELEASE,
+        Action::PauseHolder {} => "Pause holder",
+        Action::DeclinePayment {} => "Decline payment",
+        Action::HotKey {} => "Hot key",
+        Action::AddPartition {} => "Add partition",
+        _ => action.kind(),
     }
 }
 
@@ -70,7 +117,7 @@ pub fn label(action: &Action) -> &'static str {
 const _: () = assert!(BURST_CLIENTS_DEFAULT == 16);
 
 /// Describes a trigger and the protection against it.
-pub fn help(action: &Action) -> &'static str {
+pub(crate) fn description(action: &Action) -> &'static str {
     match action {
         Action::Burst { .. } => {
             "Burst: 16 customers order one product at the same moment. Protection: a lock, or an atomic update."
@@ -105,6 +152,20 @@ pub fn help(action: &Action) -> &'static str {
         Action::Poison {} => "An event cannot be read and becomes a dead letter.",
         Action::Redrive {} => "Publishes the dead letters again.",
         Action::Restock { .. } => "Adds units of every product.",
-        Action::Restore { .. } | Action::FlashSale { .. } | Action::EndSale {} | Action::Reset {} => HINT,
+        Action::Rebalance {} => "A consumer stalls, loses its partition, and goes on beside the new owner.",
+        Action::Hold {} => super::stage::HOLD_HELP,
+        Action::PauseHolder {} => {
+            "Pause holder: an order pauses until its lock has expired, and then writes. Protection: a distributed lock with fencing."
+        }
+        Action::DeclinePayment {} => {
+            "Decline payment: an order takes its unit, and is then cancelled. Protection: compensation."
+        }
+        Action::HotKey {} => {
+            "Hot key: many orders for one product queue at its single writer, and that writer's other products wait too."
+        }
+        Action::AddPartition {} => {
+            "Add partition: an order's key moves while its event waits in the old partition. Protection: version check, or buffer."
+        }
+        _ => HINT,
     }
 }

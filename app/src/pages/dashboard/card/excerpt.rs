@@ -2,13 +2,16 @@
 
 use lab::event::Value;
 use lab::names::{INBOX, ORDERS, OUTBOX, SHIPMENTS, STOCK, VIEW};
-use lab::system::{Action, ActionResult, DEAD_LETTERS, Process, RowFilter, TABLES, TableRow};
+use lab::shop::{
+    Action, ActionResult, BUFFER, COMPENSATIONS, DEAD_LETTERS, Process, RowFilter, TABLES, TableRow, WRITERS,
+    writer_of,
+};
 use leptos::prelude::*;
 
 use crate::pages::dashboard::rows;
 use crate::pages::dashboard::state::Shop;
 use crate::platform::reactive::{Each, press};
-use crate::words::dashboard::result as words;
+use crate::words::dashboard::{milliseconds, result as words};
 
 /// The most rows of one table.
 const ROWS_MAX: usize = 2;
@@ -16,25 +19,29 @@ const ROWS_MAX: usize = 2;
 /// The tables in which a trigger shows.
 const fn tables_of(trigger: &Action) -> &'static [&'static str] {
     match trigger {
-        Action::Burst { .. } | Action::FlashSale { .. } => &[STOCK, ORDERS],
+        Action::Burst { .. } | Action::FlashSale { .. } | Action::PauseHolder {} => &[STOCK, ORDERS],
+        Action::DeclinePayment {} => &[STOCK, ORDERS, COMPENSATIONS],
         Action::Restock { .. } => &[STOCK],
         Action::LoseResponse {} => &[ORDERS, "requests"],
         Action::Crash { target: Process::Service } | Action::Cut { .. } => &[ORDERS, OUTBOX, VIEW, SHIPMENTS],
-        Action::Duplicate {} | Action::Crash { .. } => &[SHIPMENTS, INBOX],
-        Action::Poison {} | Action::Redrive {} => &[DEAD_LETTERS, VIEW, SHIPMENTS],
+        Action::Duplicate {} | Action::Crash { .. } | Action::Rebalance {} => &[SHIPMENTS, INBOX],
+        Action::Poison {} | Action::Redrive {} => &[DEAD_LETTERS, BUFFER, VIEW, SHIPMENTS],
         _ => &[ORDERS, VIEW],
     }
 }
 
 fn columns_of(table: &str, trigger: &Action) -> &'static [&'static str] {
     match (table, trigger) {
+        (STOCK, Action::DeclinePayment {}) => &["product", "amount", "returned"],
         (STOCK, _) => &["product", "supplied", "amount"],
         (ORDERS, Action::LoseResponse {}) => &["id", "request_key"],
-        (ORDERS, Action::Burst { .. } | Action::FlashSale { .. }) => &["id", "product"],
+        (ORDERS, Action::Burst { .. } | Action::FlashSale { .. } | Action::PauseHolder {}) => {
+            &["id", "product"]
+        }
         (ORDERS, _) => &["id", "status"],
         (OUTBOX, _) => &["id", "state"],
         (INBOX, _) => &["id"],
-        (VIEW, _) => &["order_id", "status"],
+        (VIEW | BUFFER, _) => &["order_id", "status"],
         (DEAD_LETTERS, _) => &["id", "deliveries"],
         _ => &["id", "order_id"],
     }
@@ -42,13 +49,28 @@ fn columns_of(table: &str, trigger: &Action) -> &'static [&'static str] {
 
 /// Renders the rows, by table. A table's name opens it at those rows.
 pub fn excerpt(shop: Shop, result: &ActionResult) -> AnyView {
+    if result.trigger == (Action::HotKey {}) && !result.slowest_ms.is_empty() {
+        return waits(result);
+    }
     let usual = tables_of(&result.trigger);
     let is_wrong =
         |table: &&&str| !usual.contains(*table) && result.wrong.get(**table).is_some_and(|it| !it.is_empty());
     let tables = usual.iter().chain(TABLES.iter().filter(is_wrong));
-    let lines =
-        tables.filter(|table| result.rows.contains_key(**table)).map(|table| line(shop, result, table));
+    // Most shops have no buffer, so an empty one is left out.
+    let is_shown =
+        |table: &&&str| result.rows.get(**table).is_some_and(|rows| **table != BUFFER || !rows.is_empty());
+    let lines = tables.filter(is_shown).map(|table| line(shop, result, table));
     view! { <dl class="dash-excerpt">{lines.each()}</dl> }.into_any()
+}
+
+/// Renders how long the products of each writer took. A hot key harms no row, so these times are its evidence.
+fn waits(result: &ActionResult) -> AnyView {
+    let line = |writer| {
+        let own = result.slowest_ms.iter().filter(|(product, _)| writer_of(product) == writer);
+        let times = own.map(|(product, ms)| view! { <span>{product.clone()}" "<b>{milliseconds(&ms.to_string())}</b></span>" " });
+        view! { <div><dt>{words::writer(writer)}</dt><dd>{times.each()}</dd></div> }.into_any()
+    };
+    view! { <p class="quiet">{words::SLOWEST}</p><dl class="dash-excerpt">{(0..WRITERS).map(line).each()}</dl> }.into_any()
 }
 
 fn line(shop: Shop, result: &ActionResult, table: &'static str) -> AnyView {

@@ -1,6 +1,6 @@
 //! Tests films and their sprites on traces as the shop writes them.
 
-use lab::system::{Action, AnyAction, Link, ManualAction, Protections, Trace};
+use lab::shop::{Action, Link, Protections, Trace};
 use serde_json::{Value, json};
 
 use super::*;
@@ -9,8 +9,8 @@ use crate::parts::shop_stage::picture::Place;
 use crate::parts::shop_stage::sprites::sprites;
 
 /// Builds a scene from steps in the journal's order, each with its `order`.
-fn scene(action: impl Into<AnyAction>, steps: impl IntoIterator<Item = Value>) -> Scene {
-    let mut scene = Scene::of(1, &action.into(), Protections::ON);
+fn scene(action: Action, steps: impl IntoIterator<Item = Value>) -> Scene {
+    let mut scene = Scene::of(1, &action, Protections::ON);
     for (mut step, seq) in steps.into_iter().zip(1..) {
         step["seq"] = seq.into();
         let order = step["order"].as_u64().unwrap_or(1);
@@ -170,7 +170,7 @@ fn a_kept_event_stays_held_as_a_twin() {
         json!({ "kind": "delivered", "version": 3, "was_held": true }),
         applied(0, 3, Some(8)),
     ]);
-    let scene = scene(ManualAction::Hold {}, steps);
+    let scene = scene(Action::Hold {}, steps);
     let film = Film::of(&scene);
     assert_eq!((journey(&film, 3, 0).pop(), journey(&film, 3, 1)), (Some(Place::Applied), vec![Place::Held]));
     assert!(crate::parts::shop_stage::has_held_events(&scene.traces[0]));

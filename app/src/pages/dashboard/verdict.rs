@@ -1,0 +1,84 @@
+//! Puts a trigger's verdict on the stage, with the one button that leads on from it.
+
+use lab::shop::{Action, Protection, Protections, Stock};
+use leptos::prelude::*;
+
+use super::offer::send_or_offer;
+use super::pair::{Pair, Step};
+use super::state::Shop;
+use super::testids;
+use crate::parts::shop_stage::{Subject, Verdict};
+use crate::parts::widgets::Button;
+use crate::platform::reactive::{piece_when, text};
+use crate::words::dashboard::result::{self as words, Outcome};
+
+/// The key that presses the button.
+pub const KEY: &str = "f";
+
+/// The verdict on the scene that the stage shows, once that has been played and judged (tracked).
+pub fn of_scene(shop: Shop) -> Option<Verdict> {
+    let player = shop.scenes.player;
+    let (action, subject) = player.shown.with(|shown| (shown.action, shown.subject));
+    if !player.has_ended.get() || subject == Subject::Manual && shop.scenes.has_held.get() {
+        return None;
+    }
+    shop.results.with(|results| {
+        let result = results.iter().rfind(|result| match subject {
+            // Held events can return to the stage after another trigger.
+            Subject::Manual => result.trigger == Action::Hold {},
+            _ => Some(result.action) == action,
+        })?;
+        let (outcome, headline) = words::headline(result);
+        let is_judged = outcome != Outcome::Waiting && !result.orders.is_empty();
+        let sentence = format!("{}.", headline.trim_end_matches('.'));
+        (is_judged || result.error.is_some())
+            .then_some(Verdict { sentence, is_broken: outcome == Outcome::Broken })
+    })
+}
+
+/// Renders the button, once a trigger has a result.
+pub fn button(shop: Shop) -> AnyView {
+    let pair = Memo::new(move |_| shop.results.with(|results| Pair::of(results)));
+    let button = move || {
+        let label =
+            text(move || pair.with(|pair| pair.as_ref().map(|pair| label(shop, pair)).unwrap_or_default()));
+        Button::changing(testids::RESULT_NEXT, label)
+            .primary()
+            .enabled(shop.control_flag())
+            .on_press(move || take_step(shop))
+    };
+    piece_when(move || pair.with(Option::is_some), button).into_any()
+}
+
+fn label(shop: Shop, pair: &Pair) -> String {
+    match pair.next_step() {
+        Step::Send(trigger) => words::send(&trigger).to_owned(),
+        Step::ShowCost(trigger) => words::show_cost(&trigger),
+        Step::Choose(stock) => words::choose_and_repeat(stock),
+        Step::AddReplica => words::SECOND_REPLICA.to_owned(),
+        Step::Switch(protections, is_on) => {
+            let is_switched = protections.iter().all(|it| shop.is_on(*it) == is_on);
+            words::switch_and_repeat(&protections, is_on, is_switched)
+        }
+    }
+}
+
+/// Takes the step that the button offers.
+pub fn take_step(shop: Shop) {
+    let Some(pair) = shop.results.with_untracked(|results| Pair::of(results)) else { return };
+    let choose = |stock| shop.switch(Protection::Stock, Protections::ON.with_stock(stock));
+    match pair.next_step() {
+        Step::Send(trigger) | Step::ShowCost(trigger) => return send_or_offer(shop, trigger),
+        Step::Choose(stock) => choose(stock),
+        Step::AddReplica => {
+            choose(Stock::Mutex);
+            shop.set_traffic(|traffic| traffic.replicas = Some(2));
+        }
+        Step::Switch(protections, is_on) => {
+            // A switch that is on stays as it is: the stock has several protections.
+            let moved = protections.into_iter().filter(|it| untrack(|| shop.is_on(*it)) != is_on);
+            shop.switch_all(moved, if is_on { Protections::ON } else { Protections::OFF });
+        }
+    }
+    send_or_offer(shop, pair.latest.trigger);
+}

@@ -1,0 +1,126 @@
+//! Shows what stands above the picture: the current sentence, the verdict, and the controls of the scene.
+//!
+//! The style is `style/parts/shop-head.css`.
+
+use leptos::prelude::*;
+
+use super::{Player, Subject, TOOL};
+use crate::parts::widgets::Button;
+use crate::platform::browser;
+use crate::platform::reactive::{Each, attribute, effect, flag, piece, press, text};
+use crate::words::dashboard::stage::{self as words, Tone};
+use crate::words::dashboard::stepping;
+
+/// The id of the list of sentences.
+const SENTENCES: &str = "stage-sentences";
+
+/// What the audit says of a scene's orders.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct Verdict {
+    pub sentence: String,
+    pub is_broken: bool,
+}
+
+/// What a page adds to a stage whose scenes the user starts and steps through.
+pub struct Extras {
+    /// The verdict, once the scene has reached its end.
+    pub verdict: Memo<Option<Verdict>>,
+    /// The one button that leads on from the scene.
+    pub button: AnyView,
+    /// Small buttons that follow Pause.
+    pub tools: AnyView,
+}
+
+/// Renders the head. Without `extras` it has only the sentence and Pause.
+pub fn head(player: Player, extras: Option<Extras>) -> AnyView {
+    let (shown, verdict) = (player.shown, extras.as_ref().map(|extras| extras.verdict));
+    let verdict = move || verdict?.get();
+    let tone = move || match shown.with(|shown| shown.caption.tone) {
+        _ if verdict().is_some_and(|verdict| verdict.is_broken) => "bad",
+        Tone::Plain => "plain",
+        Tone::Good => "good",
+        Tone::Bad => "bad",
+    };
+    let guard = Memo::new(move |_| shown.with(|shown| shown.guard.clone()));
+    // Background orders would keep a screen reader talking.
+    let politeness =
+        move || if shown.with(|shown| shown.subject == Subject::Background) { "off" } else { "polite" };
+    let sentence = Memo::new(move |_| shown.with(|shown| shown.caption.text.clone()));
+    // A scene can end with the verdict as its own sentence.
+    let headline = move || {
+        verdict().map(|it| it.sentence).filter(|it| !sentence.get().contains(it.trim_end_matches('.')))
+    };
+    let pause = text(move || if player.is_paused.get() { words::PLAY } else { words::PAUSE });
+    let has_steps = extras.is_some();
+    let (button, tools) = extras.map(|extras| (extras.button, extras.tools)).unzip();
+    view! {
+        <div class="shop-head" class:has-steps=has_steps data-tone=text(tone)>
+            <p class="shop-sentence" class:has-verdict=flag(move || headline().is_some()) aria-live=text(politeness) aria-atomic="true">
+                <span class="shop-guard" data-on=attribute(move || guard.get().map(|(_, is_on)| is_on.to_string()))>
+                    {text(move || guard.get().map(|(name, _)| name).unwrap_or_default())}
+                </span>
+                " "
+                <b data-testid="stage-verdict">{text(move || headline().unwrap_or_default())}</b>
+                " "
+                <span class="shop-caption" data-testid="stage-caption">{text(move || sentence.get())}</span>
+            </p>
+            {button}
+            {has_steps.then(|| sentences(player))}
+            <div class="shop-tools">
+                <span class="quiet">
+                    <span>{words::SLOWED}</span>
+                    <span>{text(move || shown.with(|shown| shown.count.clone().unwrap_or_default()))}</span>
+                </span>
+                {has_steps.then(|| back_and_next(player))}
+                {Button::changing("stage-pause", pause).class(TOOL).on_press(move || player.pause(!player.is_paused.get_untracked()))}
+                {tools}
+            </div>
+        </div>
+    }
+    .into_any()
+}
+
+fn back_and_next(player: Player) -> AnyView {
+    let (has_earlier, has_later) =
+        (flag(move || player.sentence.get() > 0), flag(move || !player.has_ended.get()));
+    view! {
+        {Button::new("stage-back", stepping::BACK).class(TOOL).enabled(has_earlier).on_press(move || player.back())}
+        {Button::new("stage-next", stepping::NEXT).class(TOOL).enabled(has_later).on_press(move || player.next())}
+    }
+    .into_any()
+}
+
+/// Lists the scene's sentences so far. A press on one shows its picture again.
+fn sentences(player: Player) -> AnyView {
+    let is_background = Memo::new(move |_| player.shown.with(|shown| shown.subject == Subject::Background));
+    effect(move || {
+        player.sentence.track();
+        request_animation_frame(reveal_current);
+    });
+    let items = piece(move || {
+        let captions = if is_background.get() { Vec::new() } else { player.sentences.get() };
+        let items = captions.into_iter().enumerate().map(|(index, caption)| {
+            let current = attribute(move || (player.sentence.get() == index).then_some("step"));
+            view! {
+                <li>
+                    <button type="button" title=caption.text aria-current=current on:click=press(move || player.go_to(index))>
+                        {caption.label}
+                    </button>
+                </li>
+            }
+        });
+        items.each()
+    });
+    view! { <ol class="shop-told" id=SENTENCES data-testid=SENTENCES aria-label=stepping::SENTENCES>{items}</ol> }.into_any()
+}
+
+/// Scrolls a long list sideways to its current sentence, and leaves the page where it is.
+fn reveal_current() {
+    let Some(list) = browser::element::<web_sys::Element>(SENTENCES) else { return };
+    let Ok(Some(current)) = list.query_selector("[aria-current]") else { return };
+    let (frame, item) = (list.get_bounding_client_rect(), current.get_bounding_client_rect());
+    list.scroll_by_with_x_and_y(
+        (item.right() - frame.right()).max(0.0) + (item.left() - frame.left()).min(0.0),
+        0.0,
+    );
+}

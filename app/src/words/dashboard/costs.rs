@@ -1,0 +1,151 @@
+//! Holds the texts of Compare locks. A conclusion states only what the comparison's rows show.
+
+use lab::shop::Stock;
+use lab::shop::comparison::{CHECK_MS, CLIENTS, CONTENDED, Comparison, Measurement, Pace, Reason, SPREAD};
+
+use super::{flow, many, texts};
+
+texts! {
+    TITLE = "Compare locks";
+    QUESTION = "When is optimistic locking faster than a lock?";
+    AGAIN = "Measure again";
+    UNIT = "Orders a second";
+    TOO_SLOW = "The comparison did not end in time.";
+}
+
+/// One statement of a conclusion.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct Statement {
+    pub claim: String,
+    /// Empty if the rows bear out no reason.
+    pub reason: String,
+}
+
+/// Describes the workload, and the engines that it runs on.
+pub fn method(store: &str, locks: &str) -> String {
+    format!(
+        "{CLIENTS} clients order without a break, each with a simulated payment check of {CHECK_MS} ms. Real transactions in separate tables, on {store} and {locks}. Other workloads give other numbers."
+    )
+}
+
+/// Says how far the measurement has come.
+pub fn progress(begun: usize, all: usize) -> String {
+    format!("Measuring {} of {all}\u{2026}", begun.max(1))
+}
+
+/// The heading of a workload's bars.
+pub fn workload(products: u64) -> String {
+    match products {
+        CONTENDED => "Contended: all order 1 product".to_owned(),
+        _ => format!("Spread over {products} products"),
+    }
+}
+
+/// The other numbers of a row, and the reason for them in a few words.
+pub fn details(comparison: &Comparison, row: &Measurement) -> String {
+    let mut parts = vec![format!("p95 {}", many(row.p95_ms, "ms", "ms"))];
+    parts.extend((row.retries > 0).then(|| many(row.retries, "retry", "retries")));
+    parts.extend((row.refused > 0).then(|| format!("{} refused", row.refused)));
+    // The last row may still change.
+    let is_final = comparison.conclusion().is_some() || comparison.rows.last() != Some(row);
+    parts.extend(match comparison.reason(row).filter(|_| is_final) {
+        Some(Reason::NoConflicts) => Some("no conflicts".to_owned()),
+        Some(Reason::CheckOutsideLock) => Some("checks before it locks".to_owned()),
+        Some(Reason::ConnectionsHeld) => Some(format!("all {} connections held", comparison.connections)),
+        Some(Reason::DatabaseLocked) => Some("locks the whole database".to_owned()),
+        Some(Reason::WritersBusy) => Some(format!("all {} writers busy", comparison.writers)),
+        Some(Reason::OneAtATime) => Some("one order at a time".to_owned()),
+        _ => None,
+    });
+    parts.join(" \u{b7} ")
+}
+
+/// The conclusion of a comparison; empty until that has finished without an error.
+pub fn conclusion(comparison: &Comparison) -> Vec<Statement> {
+    let Some(conclusion) = comparison.conclusion() else { return Vec::new() };
+    let paces = [
+        (Stock::Optimistic, SPREAD, conclusion.optimistic_spread),
+        (Stock::Optimistic, CONTENDED, conclusion.optimistic_contended),
+        (Stock::AtomicUpdate, CONTENDED, conclusion.atomic_contended),
+    ];
+    paces
+        .into_iter()
+        .filter_map(|(stock, products, pace)| against_row_lock(comparison, stock, products, pace))
+        .collect()
+}
+
+fn against_row_lock(comparison: &Comparison, stock: Stock, products: u64, pace: Pace) -> Option<Statement> {
+    let (row, lock) = (comparison.row(stock, products)?, comparison.row(Stock::RowLock, products)?);
+    let name = match stock {
+        Stock::AtomicUpdate => "the atomic update".to_owned(),
+        _ => flow::stock_name(stock).to_lowercase(),
+    };
+    let relation = match pace {
+        Pace::Faster => "is faster than a row lock",
+        Pace::Slower => "is slower than a row lock",
+        Pace::WithinNoise => "and a row lock are within the noise",
+    };
+    let workload = many(products, "product", "products");
+    let claim =
+        format!("On {workload}, {name} {relation}: {} against {}.", row.orders_per_s, lock.orders_per_s);
+    // A reason is given only for the outcome that it explains.
+    let reason = match (pace, comparison.reason(row), comparison.reason(lock)) {
+        (Pace::Faster, Some(Reason::NoConflicts), Some(Reason::DatabaseLocked)) => {
+            "It holds nothing during the payment check. On SQLite, the lock holds the whole database."
+                .to_owned()
+        }
+        (Pace::Faster, Some(Reason::NoConflicts), Some(Reason::ConnectionsHeld)) => {
+            format!(
+                "It holds nothing during the payment check. The lock holds one of {} connections.",
+                comparison.connections
+            )
+        }
+        (Pace::Faster, Some(Reason::NoConflicts), _) => {
+            "It holds nothing during the payment check, and met no conflict.".to_owned()
+        }
+        (Pace::Faster, Some(Reason::CheckOutsideLock), _) => {
+            "Its payment check runs before the row is locked, which not every business rule allows."
+                .to_owned()
+        }
+        (Pace::WithinNoise | Pace::Slower, Some(Reason::WastedAttempts), _) => format!(
+            "Only one of the overlapping attempts can win. Optimistic locking needed {}, and refused {}.",
+            many(row.retries, "retry", "retries"),
+            many(row.refused, "order", "orders")
+        ),
+        _ => String::new(),
+    };
+    Some(Statement { claim, reason })
+}
+
+#[cfg(test)]
+mod tests {
+    use lab::shop::comparison::{STOCKS, WORKLOADS};
+
+    use super::*;
+
+    /// The first statement, when optimistic locking has this rate and every other protection has 100.
+    fn first_statement(optimistic_per_s: u64) -> Statement {
+        let mut comparison = Comparison::default();
+        for products in WORKLOADS {
+            for stock in STOCKS {
+                let mut row = Measurement::new(stock, products);
+                row.orders_per_s = if stock == Stock::Optimistic { optimistic_per_s } else { 100 };
+                row.checks_at_once = CLIENTS;
+                comparison.rows.push(row);
+            }
+        }
+        assert_eq!(conclusion(&comparison), []);
+        comparison.finished = true;
+        conclusion(&comparison).remove(0)
+    }
+
+    #[test]
+    fn claim_follows_the_rows_and_only_a_win_gets_its_reason() {
+        for (rate, word, has_reason) in [(300, "faster", true), (105, "noise", false), (30, "slower", false)]
+        {
+            let Statement { claim, reason } = first_statement(rate);
+            assert!(claim.contains(word) && claim.contains(&rate.to_string()), "{claim}");
+            assert_eq!(!reason.is_empty(), has_reason, "{claim} {reason}");
+        }
+    }
+}
