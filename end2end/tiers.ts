@@ -38,6 +38,7 @@ const FAST: Record<string, string[]> = {
   'replay.hydrated': ['the scrubber and the steps'],
   'search.hydrated': ['the slash key'],
   'simple.hydrated': ['after Break it', 'a fault is picked'],
+  'stage-sentences.hydrated': ['a mutex on two replicas', 'an outbox', 'a buffer'],
   'stage.hydrated': ['is dragged before paid', 'the keyboard delivers', 'the tour breaks', 'a chip for each unsent row'],
   'story.hydrated': ['names both buyers'],
   'tables.hydrated': ['the tables of any moment'],

@@ -11,8 +11,8 @@ import { expect, test } from './tests/lab.js';
 
 const PICTURE: string = fileURLToPath(new URL('../docs/tour.gif', import.meta.url));
 const FRAME_MS = 80;
-/** A minute: the tour takes about half of it. */
-const FRAMES_MAX = 750;
+/** Eighty seconds: the tour takes under a minute. */
+const FRAMES_MAX = 1_000;
 const BYTES_MAX = 2_000_000;
 /** Few colours without dithering, and only the part of a frame that has changed. */
 const FILTER = 'split[a][b];[a]palettegen=max_colors=96[p];[b][p]paletteuse=dither=none:diff_mode=rectangle';

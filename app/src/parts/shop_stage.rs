@@ -1,16 +1,20 @@
 //! Draws the stage, on which real orders and events move through the shop as chips.
 //!
-//! A [`Scene`] has the traces of one trigger. `film` turns it into pictures, `sprites` gives their chips coordinates, and
-//! the [`Player`] shows them one after another. Only the last three modules below need a browser. The style is
-//! `style/parts/shop-stage.css`.
+//! A [`Scene`] has the traces of one trigger, and that trigger's script from `scenes`. `film` turns it into pictures and
+//! sentences, `overview` or `close_up` draws each picture as sprites, and the [`Player`] shows them one after another.
+//! Only the last three modules below need a browser. The style is in `style/parts/shop-*.css`.
 
 mod backdrop;
+mod close_up;
 mod film;
 mod layout;
 mod moments;
+mod overview;
 mod picture;
 mod scene;
-mod sprites;
+mod scenes;
+mod script;
+mod sprite;
 
 mod head;
 mod layer;
@@ -24,9 +28,11 @@ pub use self::backdrop::Surroundings;
 pub use self::head::{Extras, Verdict};
 pub use self::layer::LAYER;
 pub use self::layout::Zone;
+pub use self::picture::StockLine;
 pub use self::player::{Player, change};
-pub use self::scene::{Scene, Subject, has_held_events};
-use crate::platform::reactive::{flag, text};
+pub use self::scene::{Scene, has_held_events};
+pub use self::script::Subject;
+use crate::platform::reactive::{attribute, flag, text};
 
 /// The class of the stage's small buttons.
 pub const TOOL: &str = "button quiet-button shop-tool";
@@ -38,6 +44,7 @@ pub fn stage(player: Player, around: Memo<Surroundings>, extras: Option<Extras>)
         <div
             class="shop-stage"
             data-testid="stage"
+            data-action=attribute(move || shown.with(|shown| Some(shown.action?.to_string())))
             data-playing=text(move || (!player.has_ended.get()).to_string())
             class:is-paused=flag(move || player.is_paused.get())
         >
@@ -45,12 +52,13 @@ pub fn stage(player: Player, around: Memo<Surroundings>, extras: Option<Extras>)
             <div class="shop-frame">
                 <div
                     class="shop-picture"
+                    data-focus=text(move || shown.with(|shown| shown.plan.focus.name()))
                     class:is-cut=flag(move || around.with(|around| around.is_broker_cut))
                     class:has-traffic=flag(move || around.with(|around| around.has_traffic))
                     class:has-held=flag(move || shown.with(|shown| shown.has_held))
                     style=text(move || format!("--orders:{}", shown.with(|shown| shown.orders)))
                 >
-                    {backdrop::backdrop(around)}
+                    {backdrop::backdrop(around, shown)}
                     <div style=text(move || format!("--move:{}ms", player.move_ms.get()))>
                         {layer::layer(Arc::new(move || player.sprites.get()))}
                     </div>

@@ -2,16 +2,16 @@
 
 use lab::event::Value;
 use lab::names::STOCK;
-use lab::shop::{Action, ActionResult, Link, Protections, Status, StockRow, Trace, TraceFrame};
+use lab::shop::{Action, ActionResult, Link, Protections, Sample, Status, StockRow, Trace, TraceFrame};
 use leptos::prelude::*;
 
 use super::state::Shop;
-use crate::parts::shop_stage::{Player, Scene, Subject, change, has_held_events};
+use crate::parts::shop_stage::{Player, Scene, StockLine, Subject, change, has_held_events};
 use crate::words::dashboard::result::verdict;
-use crate::words::dashboard::stage::SWITCHED;
+use crate::words::dashboard::stage::openings;
 
-/// A trigger's last picture stays this long before a background order replaces it, in milliseconds.
-const LINGER_MS: u64 = 8_000;
+/// A trigger's last picture and its verdict stay this long before a background order replaces them, in milliseconds.
+const LINGER_MS: u64 = 60_000;
 /// The same before held events come back.
 const LINGER_BEFORE_HELD_MS: u64 = 2_500;
 /// The steps of an ongoing trigger follow a snapshot within this time.
@@ -50,12 +50,15 @@ fn is_manual(frame: &TraceFrame) -> bool {
 }
 
 /// The first stock row of a result. A burst, a sale and a restock have one.
-fn stock_of(result: &ActionResult) -> Option<(String, StockRow)> {
+fn stock_of(result: &ActionResult) -> Option<StockLine> {
     let row = result.rows_of(STOCK).first()?;
     match (row.get("product")?, row.get("amount")?, row.get("version")?) {
-        (Value::Text(product), Value::Integer(amount), Value::Integer(version)) => {
-            Some((product.to_string(), StockRow::new(*amount, *version)))
-        }
+        (Value::Text(product), Value::Integer(amount), Value::Integer(version)) => Some(StockLine {
+            product: product.to_string(),
+            row: StockRow::new(*amount, *version),
+            first_amount: *amount,
+            has_lost_update: result.anomalies.lost_updates > 0,
+        }),
         _ => None,
     }
 }
@@ -63,15 +66,19 @@ fn stock_of(result: &ActionResult) -> Option<(String, StockRow)> {
 /// Brings a scene up to date with its result.
 fn take_findings(scene: &mut Scene, result: &ActionResult) {
     // In manual mode, the stage follows the switches itself.
-    if scene.subject != Subject::Manual {
+    if scene.subject() != Subject::Manual {
         // A sale gets its orders, and its protection, after it has begun.
-        scene.protections = result.protections;
-        scene.order_count = scene.order_count.max(result.counters.orders + result.counters.refused);
-        scene.switched.clone_from(&result.switched);
+        (scene.protections, scene.replicas) = (result.protections, result.replicas);
+        scene.findings.orders = result.counters.orders + result.counters.refused;
+        scene.findings.switched.clone_from(&result.switched);
     }
-    scene.last_stock = stock_of(result);
-    scene.has_lost_update = result.anomalies.lost_updates > 0;
-    scene.damage = (result.anomalies.total() > 0).then(|| format!("{}.", verdict(result).1));
+    scene.findings.stock = stock_of(result);
+    scene.findings.damage = (result.anomalies.total() > 0).then(|| verdict(result).1);
+}
+
+/// Gives a scene the broker's partitions, if it has more than at its start.
+fn count_partitions(scene: &mut Scene, sample: &Sample) {
+    scene.partitions = scene.partitions.max(u8::try_from(sample.gauges.partition_lag.len()).unwrap_or(0));
 }
 
 impl Scenes {
@@ -107,6 +114,8 @@ impl Scenes {
             state.catches_up_until_ms = status.sample.at_ms + CATCH_UP_MS;
         }
         scene.is_always_partitioned = status.engine.broker == lab::shop::KAFKA;
+        scene.is_broker_cut = status.down.cut.contains(&Link::Broker);
+        count_partitions(&mut scene, &status.sample);
         self.state.set_value(state);
         change(self.is_premiere, false);
         self.player.play(scene);
@@ -138,7 +147,7 @@ impl Scenes {
             self.state.try_update_value(|state| std::mem::take(&mut state.pending)).unwrap_or_default();
         self.keep_held(&frames);
         let (action, subject, background) = self.player.with_scene(|scene| {
-            (scene.action, scene.subject, scene.traces.first().map(|trace| trace.order_id))
+            (scene.action, scene.subject(), scene.traces.first().map(|trace| trace.order_id))
         });
         let (own, others): (Vec<_>, Vec<_>) = frames.into_iter().partition(|frame| match subject {
             Subject::Manual => is_manual(frame),
@@ -172,22 +181,16 @@ impl Scenes {
 
     fn begin(self, shop: Shop, result: &ActionResult) {
         let is_release = result.trigger == (Action::Release {});
-        let goes_on = is_release && self.player.with_scene(|scene| scene.subject == Subject::Manual);
+        let goes_on = is_release && self.player.with_scene(|scene| scene.subject() == Subject::Manual);
         if goes_on || result.trigger == (Action::Reset {}) {
             return;
         }
         let mut scene = Scene::of(result.action, &result.trigger, result.protections);
-        scene.is_always_partitioned = untrack(|| shop.is_on_kafka());
         scene.is_brief = shop.is_touring.get_untracked();
-        scene.earlier = self.player.last_rows();
-        if scene.subject == Subject::Manual {
+        self.set_up(shop, &mut scene);
+        if scene.subject() == Subject::Manual {
             scene.resume(self.state.with_value(|state| state.held.clone()));
         }
-        self.player.with_scene(|before| {
-            if scene.continues(before) {
-                scene.resume(before.traces.clone());
-            }
-        });
         self.state.update_value(|state| {
             state.replaced = None;
             state.catches_up_until_ms = 0;
@@ -195,6 +198,15 @@ impl Scenes {
         });
         change(self.is_premiere, true);
         self.player.play(scene);
+    }
+
+    /// Gives a new scene the state of the broker, and what the current scene leaves on the stage.
+    fn set_up(self, shop: Shop, scene: &mut Scene) {
+        scene.is_always_partitioned = untrack(|| shop.is_on_kafka());
+        scene.is_broker_cut = scene.subject() != Subject::Recovery && untrack(|| shop.is_down(Link::Broker));
+        shop.sample.with_untracked(|sample| count_partitions(scene, sample));
+        scene.earlier = self.player.last_rows();
+        self.player.with_scene(|before| scene.follow(before));
     }
 
     /// Keeps the traces of held orders, whose frames are always whole.
@@ -218,14 +230,15 @@ impl Scenes {
         let scene = player.with_scene(Scene::clone);
         let is_open = |result: &ActionResult| Some(result.action) == scene.action && result.is_open();
         let mut next = Scene::idle(protections);
-        if scene.subject == Subject::Manual && self.has_held.get_untracked() {
-            next = Scene { protections, opening: SWITCHED.to_owned(), ..scene.clone() };
+        if scene.subject() == Subject::Manual && self.has_held.get_untracked() {
+            next = Scene { protections, ..scene.clone() };
+            next.script.opening = openings::switched();
             next.resume(scene.traces);
         } else if shop.results.with_untracked(|results| results.iter().any(is_open)) {
             return;
         } else {
-            next.earlier = player.last_rows();
-            if scene.subject != Subject::Background {
+            self.set_up(shop, &mut next);
+            if scene.subject() != Subject::Background {
                 self.state.update_value(|state| state.replaced = Some(scene));
             }
         }
@@ -236,7 +249,7 @@ impl Scenes {
     /// Once a scene has ended and its last picture was seen, shows the held events or a background order.
     fn fill_pause(self, shop: Shop, background: Option<TraceFrame>) {
         let (player, now_ms) = (self.player, shop.clock_ms.get_untracked());
-        let subject = player.with_scene(|scene| scene.subject);
+        let subject = player.with_scene(|scene| scene.subject());
         let is_busy = !player.has_ended.get_untracked() || player.is_paused.get_untracked();
         if is_busy && subject != Subject::Background {
             self.state.update_value(|state| state.played_ms = now_ms);
@@ -244,8 +257,9 @@ impl Scenes {
         let (held, rested_ms) =
             self.state.with_value(|state| (state.held.clone(), now_ms.saturating_sub(state.played_ms)));
         let has_rested = |ms| subject == Subject::Background || rested_ms >= ms;
+        let is_cut = shop.down.with_untracked(|down| !down.cut.is_empty());
         let is_ongoing = match subject {
-            Subject::Outage => untrack(|| shop.is_down(Link::Broker)),
+            Subject::Outage => is_cut,
             Subject::Race => shop.sale.with_untracked(Option::is_some),
             Subject::Manual => !held.is_empty(),
             _ => false,
@@ -260,11 +274,11 @@ impl Scenes {
                 scene.resume(held);
                 scene
             }
-            Some(frame) if has_rested(LINGER_MS) => Scene::background(frame.trace, protections),
+            // In an outage, no order travels to the tables.
+            Some(frame) if !is_cut && has_rested(LINGER_MS) => Scene::background(frame.trace, protections),
             _ => return,
         };
-        next.is_always_partitioned = untrack(|| shop.is_on_kafka());
-        next.earlier = player.last_rows();
+        self.set_up(shop, &mut next);
         if subject != Subject::Background {
             self.state.update_value(|state| state.replaced = Some(player.with_scene(Scene::clone)));
         }

@@ -42,8 +42,8 @@ fn scenes(recording: TourRecording) -> Vec<(usize, Scene)> {
     let mut scenes: Vec<(usize, Scene)> = Vec::new();
     for ((chapter, stop), traces) in stops.zip(recording.stops) {
         let mut scene = Scene::of(0, &stop.trigger, stop.protections);
-        if let Some((_, before)) = scenes.last().filter(|(_, before)| scene.continues(before)) {
-            scene.resume(before.traces.clone());
+        if let Some((_, before)) = scenes.last() {
+            scene.follow(before);
         }
         (scene.traces, scene.is_brief) = (traces, true);
         scenes.push((chapter, scene));

@@ -1,12 +1,13 @@
 //! Draws the fixed parts of the stage: the service, the outbox, the lanes, the consumers, the gates and the tables.
 
 use lab::names::{SHIPMENTS, VIEW};
-use lab::shop::{Lane, Protection, Protections};
+use lab::shop::{Lane, Ordering, Protection, Protections};
 use leptos::prelude::*;
 
-use super::layout::{LANES, Layout, Part, Zone, area_style};
+use super::layout::{CONSUMERS, OUTBOX_SLOTS, Part, Plan, Point, SIZE, Zone};
+use super::player::Shown;
 use crate::parts::system_flow::Trouble;
-use crate::platform::reactive::{Each, attribute, flag, piece, text};
+use crate::platform::reactive::{Each, Live, attribute, flag, piece, text};
 use crate::words::dashboard::{brokers, flow, stage as words};
 
 /// The backlog at which the outbox is drawn half full.
@@ -64,60 +65,86 @@ const fn names(zone: Zone) -> (&'static str, &'static str) {
     }
 }
 
+/// The style that gives a part its place and size.
+fn area_style(plan: Memo<Plan>, part: Part) -> Live<String> {
+    text(move || {
+        let area = plan.get().area(part);
+        area.corner().position_style() + &area.size().size_style()
+    })
+}
+
 /// Renders the backdrop.
-pub fn backdrop(around: Memo<Surroundings>) -> AnyView {
+pub fn backdrop(around: Memo<Surroundings>, shown: RwSignal<Shown>) -> AnyView {
+    let plan = Memo::new(move |_| shown.with(|shown| shown.plan));
     let is_on = move |protection| around.with(|around| around.protections.is_on(protection));
     let is_partitioned =
         move || is_on(Protection::Routing) || around.with(|around| around.is_always_partitioned);
-    let routes = Memo::new(move |_| (is_on(Protection::Publishing), is_partitioned()));
+    let has_outbox = Memo::new(move |_| is_on(Protection::Publishing));
+    let partitions = Memo::new(move |_| is_partitioned().then(|| plan.get().partitions));
+    // The chips and this number add up to the outbox's depth.
+    let undrawn = move || {
+        let drawn = shown.with(|shown| shown.unsent) as u64;
+        let backlog = around.with(|around| if around.is_broker_cut { around.outbox_depth } else { 0 });
+        words::more(backlog.max(drawn) - drawn.min(OUTBOX_SLOTS as u64))
+    };
     let level = move || {
         let depth = around.with(|around| around.outbox_depth);
         format!("--fill:{}", depth * 100 / (depth + OUTBOX_HALF_FULL))
     };
-    let gate = |part, protection, on: &'static str, off: &'static str| {
+    let gate = |part, protection, name: fn(Protections) -> &'static str| {
         view! {
-            <div class="shop-part shop-gate" class:is-open=flag(move || !is_on(protection)) style=area_style(part)>
-                <span>{text(move || if is_on(protection) { on } else { off })}</span>
+            <div class="shop-part shop-gate" class:is-open=flag(move || !is_on(protection)) style=area_style(plan, part)>
+                <span>{text(move || around.with(|around| name(around.protections)))}</span>
             </div>
         }
     };
-    let table = |part, name: &'static str| view! { <div class="shop-part shop-table" style=area_style(part)>{name}</div> };
-    let consumer = |lane| view! { <div class="shop-part shop-consumer" style=area_style(Part::Consumer(lane))>{brokers::consumer(lane)}</div> };
+    let table = |part, name: &'static str| view! { <div class="shop-part shop-table" style=area_style(plan, part)>{name}</div> };
+    let consumer = |lane| view! { <div class="shop-part shop-consumer" style=area_style(plan, Part::Consumer(lane))>{brokers::consumer(lane)}</div> };
     view! {
         <div class="shop-backdrop" aria-hidden="true">
-            {piece(move || {
-                let (has_outbox, is_partitioned) = routes.get();
-                Layout::BOTH.map(|layout| wires(layout, has_outbox, is_partitioned)).each()
-            })}
-            <div class="shop-part shop-customers" style=area_style(Part::Zone(Zone::Customers))>
+            {piece(move || wires(plan.get(), has_outbox.get(), partitions.get()))}
+            <div class="shop-part shop-customers" style=area_style(plan, Part::Zone(Zone::Customers))>
                 {(0..CUSTOMERS).map(|_| view! { <i></i> }).each()}
             </div>
-            <div class="shop-part shop-service" style=area_style(Part::Service)></div>
-            <div class="shop-part shop-tank" class:is-unused=flag(move || !is_on(Protection::Publishing)) style=area_style(Part::Tank)>
+            <div class="shop-part shop-service" style=area_style(plan, Part::Service)></div>
+            <div class="shop-part shop-tank" class:is-unused=flag(move || !is_on(Protection::Publishing)) style=area_style(plan, Part::Tank)>
                 <i style=text(level)></i>
                 <span>{words::NO_OUTBOX}</span>
+                <b>{text(undrawn)}</b>
             </div>
-            {piece(move || lanes(around, routes.get().1))}
-            <div class="shop-part shop-cut" style=area_style(Part::Zone(Zone::Broker))><span>{words::CUT}</span></div>
-            {(0..LANES).map(consumer).each()}
-            {gate(Part::InboxGate, Protection::Dedup, words::INBOX_GATE, words::NO_INBOX)}
-            {gate(Part::VersionGate, Protection::Ordering, words::VERSION_GATE, words::NO_VERSION_GATE)}
+            {piece(move || lanes(around, plan, partitions.get()))}
+            <div class="shop-part shop-cut" style=area_style(plan, Part::Zone(Zone::Broker))><span>{words::CUT}</span></div>
+            {(0..CONSUMERS).map(consumer).each()}
+            {gate(Part::InboxGate, Protection::Dedup, inbox_gate)}
+            {gate(Part::VersionGate, Protection::Ordering, version_gate)}
             {table(Part::Views, VIEW)}
             {table(Part::Shipments, SHIPMENTS)}
         </div>
-        {Zone::ALL.map(|zone| heading(around, zone)).each()}
-        <div class="shop-part shop-tray" style=area_style(Part::Tray)>{words::HELD}</div>
+        {Zone::ALL.map(|zone| heading(around, plan, zone)).each()}
+        <div class="shop-part shop-tray" style=area_style(plan, Part::Tray)>{words::HELD}</div>
     }
     .into_any()
 }
 
-fn heading(around: Memo<Surroundings>, zone: Zone) -> AnyView {
+fn inbox_gate(protections: Protections) -> &'static str {
+    if protections.is_on(Protection::Dedup) { words::INBOX_GATE } else { words::NO_INBOX }
+}
+
+const fn version_gate(protections: Protections) -> &'static str {
+    match protections.ordering {
+        Ordering::LastWriteWins => words::NO_VERSION_GATE,
+        Ordering::Buffer => words::BUFFER_GATE,
+        _ => words::VERSION_GATE,
+    }
+}
+
+fn heading(around: Memo<Surroundings>, plan: Memo<Plan>, zone: Zone) -> AnyView {
     let (name, title) = names(zone);
     let trouble = move || around.with(|around| around.troubles[zone as usize]);
     view! {
         <div
             class="shop-part shop-zone"
-            style=area_style(Part::Zone(zone))
+            style=area_style(plan, Part::Zone(zone))
             data-zone=name
             data-testid=format!("node-{name}")
             data-state=attribute(move || trouble().map(Trouble::name))
@@ -132,17 +159,16 @@ fn heading(around: Memo<Surroundings>, zone: Zone) -> AnyView {
     .into_any()
 }
 
-fn lanes(around: Memo<Surroundings>, is_partitioned: bool) -> Vec<AnyView> {
-    if is_partitioned {
-        (0..LANES).map(|partition| lane(around, Some(partition))).collect()
-    } else {
-        vec![lane(around, None)]
+fn lanes(around: Memo<Surroundings>, plan: Memo<Plan>, partitions: Option<u8>) -> Vec<AnyView> {
+    match partitions {
+        Some(count) => (0..count).map(|partition| lane(around, plan, Some(partition))).collect(),
+        None => vec![lane(around, plan, None)],
     }
 }
 
 /// One partition, or the shared queue.
-fn lane(around: Memo<Surroundings>, partition: Option<u8>) -> AnyView {
-    let part = partition.map_or(Part::SharedLane, Part::Lane);
+fn lane(around: Memo<Surroundings>, plan: Memo<Plan>, partition: Option<u8>) -> AnyView {
+    let part = Part::Lane(partition);
     let own = Memo::new(move |_| {
         around.with(|around| {
             around.lanes.iter().find(|lane| lane.partition == partition).cloned().unwrap_or_default()
@@ -158,7 +184,7 @@ fn lane(around: Memo<Surroundings>, partition: Option<u8>) -> AnyView {
         None => around.partition_lag.iter().sum(),
     };
     view! {
-        <div class="shop-part shop-lane" class:is-moving=flag(move || handover().is_some()) style=area_style(part) data-testid="lane">
+        <div class="shop-part shop-lane" class:is-moving=flag(move || handover().is_some()) style=area_style(plan, part) data-testid="lane">
             <span>{text(label)}" "<small>{text(move || own.with(brokers::figures))}</small></span>
             <em>{text(move || handover().unwrap_or_default())}</em>
             <i style=text(move || format!("--marks:{}", around.with(lag).min(LAG_MARKS_MAX)))></i>
@@ -168,14 +194,16 @@ fn lane(around: Memo<Surroundings>, partition: Option<u8>) -> AnyView {
     .into_any()
 }
 
-fn wires(layout: Layout, has_outbox: bool, is_partitioned: bool) -> AnyView {
-    let mut path = String::new();
-    for consumer in 0..LANES {
-        let lane = is_partitioned.then_some(consumer);
-        path += &layout.wire_to_lane(lane, has_outbox);
-        path += &layout.wire_to_consumer(lane, consumer);
+fn wires(plan: Plan, has_outbox: bool, partitions: Option<u8>) -> AnyView {
+    let (mut wide, mut narrow) = (String::new(), String::new());
+    for index in 0..partitions.unwrap_or(CONSUMERS) {
+        let wire = plan.wire(partitions.map(|_| index), index % CONSUMERS, has_outbox);
+        wide += &wire.wide;
+        narrow += &wire.narrow;
     }
-    let (width, height) = layout.size();
-    let class = if layout == Layout::Wide { "shop-wires is-wide" } else { "shop-wires is-narrow" };
-    view! { <svg class=class viewBox=format!("0 0 {width} {height}")><path d=path></path></svg> }.into_any()
+    let drawing = |class: &'static str, size: Point, path: String| {
+        view! { <svg class=class viewBox=format!("0 0 {} {}", size.x, size.y)><path d=path></path></svg> }
+    };
+    [drawing("shop-wires is-wide", SIZE.wide, wide), drawing("shop-wires is-narrow", SIZE.narrow, narrow)]
+        .into_any()
 }

@@ -3,8 +3,7 @@
 use leptos::prelude::*;
 use web_sys::Element;
 
-use super::layout::point_style;
-use super::sprites::Sprite;
+use super::sprite::Sprite;
 use crate::platform::reactive::{Each, Live, effect};
 use crate::words::dashboard::stage as words;
 
@@ -14,19 +13,19 @@ const KEY: &str = "data-key";
 
 /// The attributes that differ between sprites; `None` for one that is absent.
 fn attributes(sprite: &Sprite) -> [(&'static str, Option<String>); 10] {
-    let held = sprite.held();
+    let held = Some(sprite).filter(|sprite| sprite.is_held());
     [
         ("class", Some(sprite.class.clone())),
         ("style", Some(sprite.style())),
         ("data-testid", sprite.chip.map(|_| "stage-chip".to_owned())),
         ("data-order", sprite.order.map(|order| order.to_string())),
-        ("data-version", sprite.chip.and_then(|(_, version)| Some(version?.to_string()))),
-        ("data-place", sprite.chip.map(|(place, _)| place.to_owned())),
+        ("data-version", sprite.chip.and_then(|chip| Some(chip.version?.to_string()))),
+        ("data-place", sprite.chip.map(|chip| chip.place.to_owned())),
         // Screen readers get the sentences, and the chips that can be pressed.
         ("aria-hidden", held.is_none().then(|| "true".to_owned())),
         ("role", held.map(|_| "button".to_owned())),
         ("tabindex", held.map(|_| "0".to_owned())),
-        ("aria-label", held.map(|(order, version)| words::deliver(order, version))),
+        ("aria-label", held.map(|held| words::deliver(&held.text))),
     ]
 }
 
@@ -87,7 +86,7 @@ fn create(layer: &Element, sprite: &Sprite) -> Option<Element> {
     element.set_attribute(KEY, &sprite.key).ok()?;
     update(&element, sprite);
     if let Some(origin) = sprite.origin {
-        element.set_attribute("style", &point_style(origin)).ok()?;
+        element.set_attribute("style", &origin.position_style()).ok()?;
     }
     layer.append_child(&element).ok()?;
     Some(element)

@@ -1,6 +1,14 @@
 //! Holds what is on the stage at one moment, and changes it by one step of a trace.
 
-use lab::shop::{Process, StepKind, StockRow, TraceStep};
+mod request;
+mod tables;
+
+use lab::shop::{Process, StepKind, TraceStep};
+
+pub use self::request::{Lease, Request};
+use self::tables::{Shipment, ViewRow};
+pub use self::tables::{StockLine, Tables};
+use crate::words::dashboard::stage::EventName;
 
 /// The version whose event ships the order.
 pub const LAST_VERSION: u8 = 3;
@@ -24,6 +32,7 @@ pub enum Place {
     AtVersionCheck(u8),
     Dropped(u8),
     Ignored(u8),
+    Buffer,
     Applied,
 }
 
@@ -44,6 +53,7 @@ impl Place {
             Self::AtVersionCheck(_) => "version-check",
             Self::Dropped(_) => "dropped",
             Self::Ignored(_) => "ignored",
+            Self::Buffer => "buffer",
             Self::Applied => "applied",
         }
     }
@@ -86,6 +96,9 @@ impl Place {
 pub struct EventChip {
     pub order: u64,
     pub version: u8,
+    pub is_cancelled: bool,
+    /// The partition in which the event was last seen.
+    pub partition: u8,
     /// 0 for the original.
     pub copy: usize,
     pub place: Place,
@@ -95,76 +108,18 @@ pub struct EventChip {
     pub last: StepKind,
 }
 
-/// One request in the order service.
-#[derive(Debug, Clone, PartialEq, Eq)]
-pub struct Request {
-    pub order: u64,
-    pub product: String,
-    /// The order whose response was lost, if this request repeats it.
-    pub repeats: Option<u64>,
-    /// Whether it is touching the stock row.
-    pub is_writing: bool,
-    /// The stock version that it read in this attempt.
-    pub read: Option<i64>,
-    /// The same for its first attempt, if that met a conflict.
-    pub stale_read: Option<i64>,
-    pub retries: u32,
-    pub wait_ms: u32,
-    pub has_waited: bool,
-    pub has_conflicted: bool,
-    pub has_overwritten: bool,
-    pub is_second_order: bool,
-    /// The kind of its last step.
-    pub last: StepKind,
+impl EventChip {
+    pub const fn name(&self) -> EventName {
+        EventName { order: self.order, version: self.version, is_cancelled: self.is_cancelled }
+    }
 }
 
-/// An order's row in `order_view`.
+/// A process that has crashed.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub struct ViewRow {
-    pub order: u64,
-    pub version: u8,
-    /// The highest version that the row has had, or that was lost on its way.
-    pub expected: u8,
-}
-
-impl ViewRow {
-    pub const fn is_wrong(self) -> bool {
-        self.version < self.expected
-    }
-}
-
-/// A row of `shipments`.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub struct Shipment {
-    pub id: u64,
-    pub order: u64,
-}
-
-/// The rows on the stage, newest first.
-#[derive(Debug, Clone, Default, PartialEq, Eq)]
-pub struct Tables {
-    pub product: String,
-    pub stock: Option<StockRow>,
-    pub has_lost_update: bool,
-    pub views: Vec<ViewRow>,
-    pub shipments: Vec<Shipment>,
-}
-
-impl Tables {
-    /// Shows a product's stock row, unless a newer version of it is shown.
-    pub fn show_stock(&mut self, product: &str, row: StockRow) {
-        if self.product != product {
-            self.product = product.to_owned();
-            (self.stock, self.has_lost_update) = (None, false);
-        }
-        if self.stock.is_none_or(|shown| shown.version <= row.version) {
-            self.stock = Some(row);
-        }
-    }
-
-    pub fn shipments_of(&self, order: u64) -> usize {
-        self.shipments.iter().filter(|shipment| shipment.order == order).count()
-    }
+pub struct Crash {
+    pub process: Process,
+    /// The consumer's number, if the process is one.
+    pub consumer: u8,
 }
 
 /// The chips and rows at one moment.
@@ -173,8 +128,10 @@ pub struct Picture {
     pub requests: Vec<Request>,
     pub events: Vec<EventChip>,
     pub tables: Tables,
-    /// The process that has crashed, with the consumer's number if it is one.
-    pub crashed: Option<(Process, u8)>,
+    /// Oldest first.
+    pub leases: Vec<Lease>,
+    pub crashed: Option<Crash>,
+    pub new_partition: Option<u8>,
 }
 
 impl Picture {
@@ -185,7 +142,7 @@ impl Picture {
             let is_complete = chips.iter().any(|chip| chip.version == LAST_VERSION);
             chips.is_empty() || is_complete && chips.iter().all(|chip| chip.place.is_final())
         };
-        let mut tables = self.tables.clone();
+        let mut tables = Tables { stock: Vec::new(), ..self.tables.clone() };
         tables.views.retain(|view| is_settled(view.order));
         tables.views.truncate(EARLIER_ROWS_MAX);
         // An order keeps all its shipments or none, so that a double one is never shown as single.
@@ -197,6 +154,21 @@ impl Picture {
 
     pub fn request(&self, order: u64) -> Option<&Request> {
         self.requests.iter().find(|request| request.order == order)
+    }
+
+    /// The stock row of the first request's product.
+    pub fn stock(&self) -> Option<&StockLine> {
+        self.tables.stock_of(&self.requests.first()?.product)
+    }
+
+    /// The number of requests that have taken a unit.
+    pub fn sold(&self) -> usize {
+        self.requests.iter().filter(|request| request.wrote.is_some()).count()
+    }
+
+    /// The number of events in a place.
+    pub fn count(&self, place: Place) -> usize {
+        self.events.iter().filter(|chip| chip.place == place).count()
     }
 
     /// Whether a copy of an event is in a place of this kind.
@@ -217,7 +189,7 @@ impl Picture {
                 return row.map(|chip| chip.place = Place::AtRelay).is_some();
             }
             StepKind::DuplicateDropped => Place::AtInbox(consumer),
-            StepKind::LateIgnored | StepKind::RepeatIgnored | StepKind::Applied => {
+            StepKind::LateIgnored | StepKind::RepeatIgnored | StepKind::Applied | StepKind::Buffered => {
                 Place::AtVersionCheck(consumer)
             }
             _ => return false,
@@ -227,71 +199,52 @@ impl Picture {
 
     /// Applies one step of an order.
     pub fn apply(&mut self, order: u64, step: &TraceStep) {
-        if step.version.is_none_or(|version| version == 1 && step.kind == StepKind::Committed) {
+        if step.kind == StepKind::PartitionAdded {
+            self.new_partition = step.partition;
+            return;
+        }
+        let is_placing = step.kind == StepKind::Committed && step.version == Some(1);
+        if step.version.is_none() || is_placing || step.kind == StepKind::Declined {
             self.apply_to_request(order, step);
         }
         if step.version.is_some() {
             self.apply_to_event(order, step);
         }
+        if let Some((row, request)) = step.stock.zip(self.request(order)) {
+            self.tables.show_stock(StockLine {
+                product: request.product.clone(),
+                row,
+                // An atomic update takes its unit without a read.
+                first_amount: row.amount + i64::from(is_placing),
+                has_lost_update: step.overwrote.is_some(),
+            });
+        }
     }
 
     fn apply_to_request(&mut self, order: u64, step: &TraceStep) {
         if step.kind == StepKind::Requested {
-            self.begin_request(order, step);
+            let unanswered = self.requests.last().filter(|request| request.last == StepKind::ResponseLost);
+            let product = step.product.as_deref().unwrap_or_default();
+            self.requests.push(Request::new(order, product, unanswered.map(|request| request.order)));
         }
         let Some(request) = self.requests.iter_mut().find(|request| request.order == order) else { return };
-        if let Some(stock) = step.stock {
-            self.tables.show_stock(&request.product, stock);
-            self.tables.has_lost_update |= step.overwrote.is_some();
-        }
-        (request.last, request.is_writing) = (step.kind, false);
-        match step.kind {
-            StepKind::Read => request.read = step.stock.map(|stock| stock.version),
-            StepKind::Waited => request.has_waited = true,
-            StepKind::Conflict => request.has_conflicted = true,
-            StepKind::Retry => {
-                if request.retries == 0 {
-                    request.stale_read = request.read;
-                }
-                request.read = None;
-                request.retries += 1;
-                request.wait_ms = step.wait_ms.unwrap_or(0);
+        request.apply(step);
+        let granted = step.token.filter(|_| step.kind == StepKind::Locked);
+        for lease in self.leases.iter_mut().filter(|lease| lease.is_in_use()) {
+            if lease.holder.order == order {
+                lease.holder = request.clone();
+            } else if lease.holder.product == request.product {
+                lease.has_expired |= granted.is_some();
             }
-            StepKind::Committed => {
-                request.has_overwritten = step.overwrote.is_some();
-                request.is_second_order = step.other_order.is_some();
-            }
-            _ => {}
         }
-    }
-
-    fn begin_request(&mut self, order: u64, step: &TraceStep) {
-        let product = step.product.as_deref().unwrap_or_default();
-        if self.requests.is_empty() {
-            self.tables.product = product.to_owned();
-            (self.tables.stock, self.tables.has_lost_update) = (None, false);
-        }
-        let unanswered = self.requests.last().filter(|request| request.last == StepKind::ResponseLost);
-        self.requests.push(Request {
-            order,
-            product: product.to_owned(),
-            repeats: unanswered.map(|request| request.order),
-            is_writing: false,
-            read: None,
-            stale_read: None,
-            retries: 0,
-            wait_ms: 0,
-            has_waited: false,
-            has_conflicted: false,
-            has_overwritten: false,
-            is_second_order: false,
-            last: step.kind,
-        });
+        self.leases.extend(granted.map(|token| Lease { token, holder: request.clone(), has_expired: false }));
     }
 
     fn apply_to_event(&mut self, order: u64, step: &TraceStep) {
         let (partition, consumer) = (step.partition.unwrap_or(0), step.consumer.unwrap_or(0));
-        let lane = self.lane_of(order);
+        let lane = self.partition_of(order, step);
+        let is_handled =
+            if step.from_buffer { |place| place == Place::Buffer } else { Place::is_at_consumer };
         match step.kind {
             StepKind::Committed => {
                 self.add(order, step, if step.in_outbox { Place::Outbox } else { Place::Sending })
@@ -318,23 +271,21 @@ impl Picture {
                 self.advance(order, step, Place::is_at_consumer, Place::Dropped(consumer))
             }
             StepKind::LateIgnored | StepKind::RepeatIgnored => {
-                self.advance(order, step, Place::is_at_consumer, Place::Ignored(consumer));
+                self.advance(order, step, is_handled, Place::Ignored(consumer));
             }
-            StepKind::Applied => {
-                self.advance(order, step, Place::is_at_consumer, Place::Applied);
+            StepKind::Buffered => self.advance(order, step, Place::is_at_consumer, Place::Buffer),
+            StepKind::Applied | StepKind::Compensated => {
+                self.advance(order, step, is_handled, Place::Applied);
                 self.write_rows(order, step);
             }
             _ => {}
         }
     }
 
-    /// The lane in which an order's events were last seen.
-    fn lane_of(&self, order: u64) -> u8 {
-        let lane = |chip: &EventChip| match chip.place {
-            Place::Partition(lane) | Place::Consumer(lane) if chip.order == order => Some(lane),
-            _ => None,
-        };
-        self.events.iter().rev().find_map(lane).unwrap_or(0)
+    /// The partition in which the step's event was last seen.
+    fn partition_of(&self, order: u64, step: &TraceStep) -> u8 {
+        let copy = self.events.iter().rfind(|chip| chip.order == order && Some(chip.version) == step.version);
+        step.partition.or(copy.map(|chip| chip.partition)).unwrap_or(0)
     }
 
     /// The oldest copy of the step's event in a place of this kind. Of two consumers' copies, the step's own.
@@ -349,7 +300,16 @@ impl Picture {
     fn add(&mut self, order: u64, step: &TraceStep, place: Place) {
         let version = step.version.unwrap_or(1);
         let copy = self.events.iter().filter(|chip| (chip.order, chip.version) == (order, version)).count();
-        self.events.push(EventChip { order, version, copy, place, since_seq: step.seq, last: step.kind });
+        self.events.push(EventChip {
+            order,
+            version,
+            is_cancelled: step.cancelled,
+            partition: self.partition_of(order, step),
+            copy,
+            place,
+            since_seq: step.seq,
+            last: step.kind,
+        });
     }
 
     /// Moves an event on. If no copy is where it should come from, the step has made a new one.
@@ -359,6 +319,7 @@ impl Picture {
                 // A rejected event keeps its place at the head of its partition.
                 let since_seq = if step.kind == StepKind::Rejected { 0 } else { step.seq };
                 (chip.place, chip.since_seq, chip.last) = (place, since_seq, step.kind);
+                chip.partition = step.partition.unwrap_or(chip.partition);
             }
             None => self.add(order, step, place),
         }
@@ -382,13 +343,13 @@ impl Picture {
 
     fn crash(&mut self, order: u64, step: &TraceStep, lane: u8) {
         let Some(process) = step.process else { return };
-        self.crashed = Some((process, step.consumer.unwrap_or(0)));
+        self.crashed = Some(Crash { process, consumer: step.consumer.unwrap_or(0) });
         match process {
             Process::Service => self.lose(order, step),
             // The row is not marked as sent.
             Process::Relay => self.add(order, step, Place::Outbox),
             // The message is not acknowledged.
-            Process::Consumer => self.add(order, step, Place::Partition(step.consumer.unwrap_or(lane))),
+            Process::Consumer => self.add(order, step, Place::Partition(lane)),
         }
     }
 
@@ -401,7 +362,9 @@ impl Picture {
                 .position(|view| view.order == order)
                 .map(|index| tables.views.remove(index));
             let expected = known.map_or(0, |view| view.expected).max(change.from).max(change.to);
-            tables.views.insert(0, ViewRow { order, version: change.to, expected });
+            tables
+                .views
+                .insert(0, ViewRow { order, version: change.to, is_cancelled: step.cancelled, expected });
         }
         if let Some(id) = step.shipment {
             tables.shipments.insert(0, Shipment { id, order });

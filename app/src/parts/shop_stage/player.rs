@@ -5,14 +5,17 @@ use std::time::Duration;
 use lab::shop::{Process, Protections};
 use leptos::prelude::*;
 
-use super::film::{Caption, Film};
+use super::film::{Film, reading_ms};
+use super::layout::Plan;
 use super::picture::{Place, Tables};
-use super::scene::{Scene, Subject};
-use super::sprites::{Sprite, sprites};
-use crate::words::dashboard::stage::{self as words, Tone};
+use super::scene::Scene;
+use super::script::Subject;
+use super::sprite::Sprite;
+use crate::words::dashboard::stage::{self as words, Caption, Tone};
 
 /// A chip's move takes at least and at most this long, in milliseconds.
-const MOVE_MS: (u32, u32) = (180, 420);
+const MOVE_MS_MIN: u32 = 180;
+const MOVE_MS_MAX: u32 = 420;
 
 /// What the stage shows besides its sprites.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -21,6 +24,7 @@ pub struct Shown {
     pub action: Option<u64>,
     pub subject: Subject,
     pub caption: Caption,
+    pub plan: Plan,
     /// The protection that the scene is about, in words, and whether it is on.
     pub guard: Option<(String, bool)>,
     /// Says how many orders are drawn, if not all are.
@@ -43,23 +47,39 @@ struct Playback {
     index: usize,
     /// The furthest beat that was shown.
     reached: usize,
+    /// How long the current sentence has been played, in milliseconds.
+    read_ms: u32,
     /// Rises when a timer that is set must no longer count.
     timer: u64,
 }
 
 impl Playback {
     fn sentences(&self) -> Vec<Caption> {
-        let told = self.film.sentence_starts().take_while(|start| *start <= self.reached);
-        told.map(|start| self.film.beat(start).caption.clone()).collect()
+        self.film.sentences[..=self.film.beat(self.reached).sentence].to_vec()
     }
 
     fn sentence(&self) -> usize {
-        self.film.sentence_starts().skip(1).take_while(|start| *start <= self.index).count()
+        self.film.beat(self.index).sentence
+    }
+
+    fn sprites(&self) -> Vec<Sprite> {
+        self.scene.sprites(&self.film.beat(self.index).picture)
     }
 
     fn move_to(&mut self, index: usize) {
+        if self.film.beat(index).sentence != self.sentence() {
+            self.read_ms = 0;
+        }
         self.index = index.min(self.film.last_index());
         self.reached = self.reached.max(self.index);
+    }
+
+    /// The time that the current sentence still needs before the next beat may replace it.
+    fn unread_ms(&self) -> u32 {
+        if self.film.beat(self.index + 1).sentence == self.sentence() {
+            return 0;
+        }
+        reading_ms(&self.scene, self.film.caption(self.index)).saturating_sub(self.read_ms)
     }
 }
 
@@ -81,26 +101,29 @@ pub struct Player {
 
 fn shown(Playback { scene, film, index, .. }: &Playback) -> Shown {
     let beat = film.beat(*index);
-    let count = |place| beat.picture.events.iter().filter(|chip| chip.place == place).count();
     let drawn = scene.traces.len();
     Shown {
         action: scene.action,
-        subject: scene.subject,
-        caption: beat.caption.clone(),
-        guard: scene.guard.map(|guard| {
-            if scene.switched.contains(&guard) {
+        subject: scene.subject(),
+        plan: scene.plan(&beat.picture),
+        caption: film.caption(*index).clone(),
+        guard: scene.script.guard.map(|guard| {
+            if scene.findings.switched.contains(&guard) {
                 return (words::switched(guard), false);
             }
-            (words::protection(guard, scene.protections), scene.protections.is_on(guard))
+            (
+                words::protection(guard, scene.protections, scene.replicas),
+                scene.protections.is_safe(guard, scene.replicas),
+            )
         }),
-        count: (drawn > 0 && scene.order_count > drawn as u64)
-            .then(|| words::drawn(drawn, scene.order_count)),
+        count: (drawn > 0 && scene.order_count() > drawn as u64)
+            .then(|| words::drawn(drawn, scene.order_count())),
         protections: scene.protections,
-        is_switched: !scene.switched.is_empty(),
-        crashed: beat.picture.crashed.map(|(process, _)| process),
+        is_switched: !scene.findings.switched.is_empty(),
+        crashed: beat.picture.crashed.map(|crash| crash.process),
         orders: drawn,
-        has_held: count(Place::Held) > 0,
-        unsent: count(Place::Outbox),
+        has_held: beat.picture.count(Place::Held) > 0,
+        unsent: if scene.is_close_up() { 0 } else { beat.picture.count(Place::Outbox) },
     }
 }
 
@@ -115,14 +138,20 @@ impl Player {
     /// A player that shows the end of a scene.
     pub fn new(scene: Scene) -> Self {
         let film = Film::of(&scene);
-        let playback =
-            Playback { index: film.last_index(), reached: film.last_index(), scene, film, timer: 0 };
+        let playback = Playback {
+            index: film.last_index(),
+            reached: film.last_index(),
+            scene,
+            film,
+            read_ms: 0,
+            timer: 0,
+        };
         Self {
-            sprites: RwSignal::new(sprites(&playback.scene, &playback.film.beat(playback.index).picture)),
+            sprites: RwSignal::new(playback.sprites()),
             shown: RwSignal::new(shown(&playback)),
             sentences: RwSignal::new(playback.sentences()),
             sentence: RwSignal::new(playback.sentence()),
-            move_ms: RwSignal::new(MOVE_MS.0),
+            move_ms: RwSignal::new(MOVE_MS_MIN),
             is_paused: RwSignal::new(false),
             has_ended: RwSignal::new(true),
             playback: StoredValue::new(playback),
@@ -135,13 +164,7 @@ impl Player {
 
     /// How long the tour shows the scene's last picture, in milliseconds. A protection at work gets the longest look.
     pub fn tour_pause_ms(self) -> u32 {
-        self.shown.with_untracked(|shown| match (shown.subject, shown.caption.tone) {
-            (Subject::Outage, _) => 500,
-            (Subject::Recovery, _) => 700,
-            (Subject::Duplicate, Tone::Good) => 4_000,
-            (_, Tone::Good) => 2_200,
-            _ => 900,
-        })
+        self.shown.with_untracked(|shown| if shown.caption.tone == Tone::Good { 900 } else { 200 })
     }
 
     /// The rows with which the scene ends, for the next one.
@@ -153,7 +176,7 @@ impl Player {
     pub fn play(self, scene: Scene) {
         self.playback.update_value(|playback| {
             (playback.film, playback.index, playback.reached) = (Film::of(&scene), 0, 0);
-            playback.scene = scene;
+            (playback.scene, playback.read_ms) = (scene, 0);
         });
         change(self.is_paused, false);
         self.show_beat();
@@ -164,8 +187,12 @@ impl Player {
         let mut has_grown = false;
         self.playback.update_value(|playback| {
             edit(&mut playback.scene);
-            playback.film = Film::of(&playback.scene);
-            playback.index = playback.index.min(playback.film.last_index());
+            let film = Film::of(&playback.scene);
+            let index = playback.film.position_in(&film, playback.index);
+            if playback.reached == playback.index {
+                playback.reached = index;
+            }
+            (playback.film, playback.index) = (film, index);
             has_grown = playback.index < playback.film.last_index();
         });
         if has_grown && self.has_ended.get_untracked() {
@@ -189,11 +216,11 @@ impl Player {
         self.pause(true);
         let mut is_at_end = false;
         self.playback.update_value(|playback| {
-            let index = playback.film.sentence_starts().nth(sentence).unwrap_or(usize::MAX);
+            let index = playback.film.picture_of(sentence);
             playback.move_to(index);
             is_at_end = playback.index == playback.film.last_index();
         });
-        change(self.move_ms, MOVE_MS.1);
+        change(self.move_ms, MOVE_MS_MAX);
         change(self.has_ended, is_at_end);
         self.draw();
     }
@@ -214,6 +241,10 @@ impl Player {
         if index >= last {
             return change(self.has_ended, true);
         }
+        let unread_ms = self.playback.with_value(Playback::unread_ms);
+        if unread_ms > 0 {
+            return self.advance_after(unread_ms);
+        }
         // A hidden page skips to the end, so that it has no backlog to play when it is shown again.
         let next = if document().hidden() { last } else { index + 1 };
         self.playback.update_value(|playback| playback.move_to(next));
@@ -223,12 +254,18 @@ impl Player {
     /// Draws the current beat, and advances when its time is over.
     fn show_beat(self) {
         change(self.has_ended, false);
-        self.playback.update_value(|playback| playback.timer += 1);
-        let (timer, duration_ms) = self
-            .playback
-            .with_value(|playback| (playback.timer, playback.film.beat(playback.index).duration_ms));
-        change(self.move_ms, duration_ms.clamp(MOVE_MS.0, MOVE_MS.1));
+        let duration_ms = self.playback.with_value(|playback| playback.film.beat(playback.index).duration_ms);
+        change(self.move_ms, duration_ms.clamp(MOVE_MS_MIN, MOVE_MS_MAX));
         self.draw();
+        self.advance_after(duration_ms);
+    }
+
+    fn advance_after(self, duration_ms: u32) {
+        self.playback.update_value(|playback| {
+            playback.timer += 1;
+            playback.read_ms = playback.read_ms.saturating_add(duration_ms);
+        });
+        let timer = self.playback.with_value(|playback| playback.timer);
         let advance = move || {
             if self.playback.try_with_value(|playback| playback.timer) == Some(timer) {
                 self.advance();
@@ -238,9 +275,7 @@ impl Player {
     }
 
     fn draw(self) {
-        let (sprites, shown) = self.playback.with_value(|playback| {
-            (sprites(&playback.scene, &playback.film.beat(playback.index).picture), shown(playback))
-        });
+        let (sprites, shown) = self.playback.with_value(|playback| (playback.sprites(), shown(playback)));
         change(self.sprites, sprites);
         change(self.shown, shown);
         change(self.sentences, self.playback.with_value(Playback::sentences));

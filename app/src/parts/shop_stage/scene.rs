@@ -1,67 +1,50 @@
 //! Defines a scene: the traces that the stage plays for one trigger, or for one background order.
 
-use lab::shop::{
-    Action, Link, Process, Protection, Protections, StepKind, StockRow, Trace, TraceFrame, TraceStep,
-};
+use lab::shop::{Action, Ordering, Protection, Protections, StepKind, Trace, TraceFrame, TraceStep};
 
-use super::picture::Tables;
-use crate::words::dashboard::stage as words;
+use super::layout::{CONSUMERS, Focus, Plan};
+use super::overview;
+use super::picture::{Picture, Request, StockLine, Tables};
+use super::scenes;
+use super::script::{Script, Shot, Subject};
+use super::sprite::Sprite;
 
-/// The most orders of a burst or a sale that are drawn.
-pub const ORDERS_MAX: usize = 6;
-/// The same for an outage. The outbox has room for the events of three orders.
-const OUTAGE_ORDERS_MAX: usize = 3;
-/// The same for an outage in the tour, which has little time.
-const BRIEF_ORDERS_MAX: usize = 2;
-
-/// What a scene is about.
-#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
-pub enum Subject {
-    #[default]
-    Background,
-    /// A burst or a flash sale.
-    Race,
-    Outage,
-    Recovery,
-    Duplicate,
-    Reorder,
-    SlowConsumer,
-    Rebalance,
-    Poison,
-    Redrive,
-    Manual,
-    Other,
+/// What the tables and the audit say about all orders of a trigger, drawn or not.
+#[derive(Debug, Clone, Default)]
+pub struct Findings {
+    /// The orders that were placed or refused.
+    pub orders: u64,
+    /// The product's row at the end.
+    pub stock: Option<StockLine>,
+    /// The anomalies, in a sentence.
+    pub damage: Option<String>,
+    /// The protections that were switched while the orders were on their way.
+    pub switched: Vec<Protection>,
 }
 
 /// Everything that a [`Film`](super::film::Film) is made of.
-#[derive(Debug, Clone, PartialEq)]
+#[derive(Debug, Clone)]
 pub struct Scene {
     /// The number of its trigger.
     pub action: Option<u64>,
-    pub subject: Subject,
-    pub opening: String,
-    /// The protection that decides how it ends.
-    pub guard: Option<Protection>,
+    pub script: Script,
     pub protections: Protections,
+    pub replicas: u64,
+    /// The broker's partitions when the scene begins.
+    pub partitions: u8,
     /// Whether the broker has partitions even without a key, as Kafka does.
     pub is_always_partitioned: bool,
+    pub is_broker_cut: bool,
     pub traces: Vec<Trace>,
-    /// The number of its trigger's orders, drawn or not.
-    pub order_count: u64,
-    /// A product and its row at the end, as read from the table. Orders that are not drawn may have changed it.
-    pub last_stock: Option<(String, StockRow)>,
-    /// Whether that row has lost an update.
-    pub has_lost_update: bool,
-    /// What the audit has found among all its orders, drawn or not, in a sentence.
-    pub damage: Option<String>,
-    /// The protections that were switched while its orders were on their way.
-    pub switched: Vec<Protection>,
+    pub findings: Findings,
     /// The steps up to this journal entry were played in the scene that this one continues.
     pub played_seq: u64,
-    /// Whether it is part of the tour. It then skips its lead-in, and has one sentence.
+    /// Whether the scene is part of the tour. It then skips its lead-in, and tells only its opening and its outcome.
     pub is_brief: bool,
     /// The rows that earlier scenes have left.
     pub earlier: Tables,
+    /// An order of an earlier scene whose events still wait in the outbox.
+    pub unsent: Option<Trace>,
 }
 
 impl Scene {
@@ -69,45 +52,55 @@ impl Scene {
     pub fn idle(protections: Protections) -> Self {
         Self {
             action: None,
-            subject: Subject::Background,
-            opening: words::IDLE.to_owned(),
-            guard: None,
+            script: scenes::idle(),
             protections,
+            replicas: 1,
+            partitions: CONSUMERS,
             is_always_partitioned: false,
+            is_broker_cut: false,
             traces: Vec::new(),
-            order_count: 0,
-            last_stock: None,
-            has_lost_update: false,
-            damage: None,
-            switched: Vec::new(),
+            findings: Findings::default(),
             played_seq: 0,
             is_brief: false,
             earlier: Tables::default(),
+            unsent: None,
         }
     }
 
     /// The scene of a background order.
     pub fn background(trace: Trace, protections: Protections) -> Self {
-        Self { opening: words::background(trace.order_id), traces: vec![trace], ..Self::idle(protections) }
+        Self { script: scenes::background(trace.order_id), traces: vec![trace], ..Self::idle(protections) }
     }
 
-    /// The scene of an action, still without traces.
-    pub fn of(action: u64, sent: &Action, protections: Protections) -> Self {
-        let (subject, guard) = subject_and_guard(sent);
-        let order_count = match sent {
-            Action::Burst { clients } => clients.unwrap_or(lab::shop::BURST_CLIENTS_DEFAULT),
-            _ => 0,
-        };
-        let opening = words::opening(sent, protections);
-        Self { action: Some(action), subject, opening, guard, order_count, ..Self::idle(protections) }
+    /// The scene of a trigger, still without traces.
+    pub fn of(action: u64, trigger: &Action, protections: Protections) -> Self {
+        Self { action: Some(action), script: scenes::of(trigger), ..Self::idle(protections) }
     }
 
-    /// Whether it goes on with the chips of the scene before, as the end of an outage does.
-    pub fn continues(&self, before: &Self) -> bool {
-        matches!(
-            (before.subject, self.subject),
-            (Subject::Outage, Subject::Recovery) | (Subject::Poison, Subject::Redrive)
-        )
+    pub const fn subject(&self) -> Subject {
+        self.script.subject
+    }
+
+    /// The number of the trigger's orders, drawn or not.
+    pub fn order_count(&self) -> u64 {
+        self.script.orders.max(self.findings.orders)
+    }
+
+    /// Whether every order of the trigger is in a picture, and has its answer there.
+    pub fn is_answered(&self, picture: &Picture) -> bool {
+        picture.requests.len() as u64 >= self.order_count() && picture.requests.iter().all(Request::has_ended)
+    }
+
+    /// Takes over the chips of the scene before that still matter: those that an outage or a poison message holds up.
+    pub fn follow(&mut self, before: &Self) {
+        let mut orders = before.unsent.iter().chain(&before.traces).cloned();
+        let was_cut = before.is_broker_cut || before.subject() == Subject::Outage;
+        match self.subject() {
+            Subject::Recovery if was_cut => self.resume(orders.take(self.script.drawn_max).collect()),
+            Subject::Redrive if before.subject() == Subject::Poison => self.resume(before.traces.clone()),
+            _ if was_cut && self.is_broker_cut => self.unsent = orders.find(has_unsent_events),
+            _ => {}
+        }
     }
 
     /// Starts with these traces, as if their steps had been played.
@@ -119,13 +112,11 @@ impl Scene {
 
     /// Adds a frame's steps, unless the scene has no room for its order or has missed its earlier steps.
     pub fn add(&mut self, frame: TraceFrame) {
-        let orders_max = match self.subject {
-            Subject::Outage | Subject::Recovery if self.is_brief => BRIEF_ORDERS_MAX,
-            Subject::Outage | Subject::Recovery => OUTAGE_ORDERS_MAX,
-            Subject::Manual => lab::shop::HELD_ORDERS_MAX,
-            _ => ORDERS_MAX,
+        let has_room = if self.is_close_up() {
+            (self.traces.len() as u64) < *lab::shop::BURST_CLIENTS.end()
+        } else {
+            self.traces.len() < self.script.drawn_max
         };
-        let has_room = self.traces.len() < orders_max;
         match self.traces.iter_mut().find(|known| known.order_id == frame.trace.order_id) {
             Some(known) if frame.from == 0 => *known = frame.trace,
             Some(known) if frame.from == known.steps.len() => known.steps.extend(frame.trace.steps),
@@ -134,40 +125,76 @@ impl Scene {
         }
     }
 
-    /// The steps of all orders, in the order of the journal.
-    pub fn steps(&self) -> Vec<(u64, &TraceStep)> {
-        let mut steps: Vec<_> = self.traces.iter().flat_map(steps_of).collect();
-        steps.sort_by_key(|(_, step)| step.seq);
+    /// The steps that are drawn, in the order of the journal. A close-up leaves out the events that only pass by.
+    pub fn steps(&self) -> Vec<OrderStep<'_>> {
+        let mut steps = Vec::new();
+        for trace in &self.traces {
+            steps.extend(trace.steps.iter().map(|step| OrderStep { order: trace.order_id, step }));
+        }
+        if self.is_close_up() {
+            steps.retain(|OrderStep { step, .. }| {
+                step.version.is_none() || step.stock.is_some() || step.cancelled
+            });
+        }
+        steps.sort_by_key(|played| played.step.seq);
         steps
+    }
+
+    pub fn all_steps(&self) -> impl Iterator<Item = &TraceStep> {
+        self.traces.iter().flat_map(|trace| &trace.steps)
+    }
+
+    pub fn is_close_up(&self) -> bool {
+        matches!((self.script.shot)(self), Shot::CloseUp(_))
+    }
+
+    /// The arrangement of the shop's parts in one of the scene's pictures.
+    pub fn plan(&self, picture: &Picture) -> Plan {
+        let is_buffered = self.all_steps().any(|step| step.kind == StepKind::Buffered);
+        let focus = match (self.script.shot)(self) {
+            Shot::CloseUp(_) => Focus::Service,
+            Shot::Whole if !is_buffered => Focus::Whole,
+            Shot::Whole | Shot::Delivery => Focus::Delivery,
+        };
+        let added = self.all_steps().find(|step| step.kind == StepKind::PartitionAdded);
+        let at_first = added.and_then(|step| step.partition).unwrap_or(self.partitions);
+        let used = picture.events.iter().map(|chip| chip.partition).chain(picture.new_partition).max();
+        Plan {
+            focus,
+            partitions: at_first.max(used.unwrap_or(0).saturating_add(1)),
+            has_buffer: focus == Focus::Delivery
+                && (is_buffered || self.protections.ordering == Ordering::Buffer),
+        }
+    }
+
+    /// Draws one of the scene's pictures.
+    pub fn sprites(&self, picture: &Picture) -> Vec<Sprite> {
+        let mut sprites = match (self.script.shot)(self) {
+            Shot::CloseUp(draw) => draw(self, picture),
+            Shot::Whole | Shot::Delivery => overview::draw(self, picture),
+        };
+        sprites.extend((self.script.marks)(self, picture));
+        sprites
     }
 }
 
-fn steps_of(trace: &Trace) -> impl Iterator<Item = (u64, &TraceStep)> {
-    trace.steps.iter().map(|step| (trace.order_id, step))
+/// A step, with the order that took it.
+#[derive(Debug, Clone, Copy)]
+pub struct OrderStep<'a> {
+    pub order: u64,
+    pub step: &'a TraceStep,
+}
+
+fn count(trace: &Trace, is_meant: fn(&TraceStep) -> bool) -> usize {
+    trace.steps.iter().filter(|step| is_meant(step)).count()
 }
 
 /// Whether an order has events that wait for the user.
 pub fn has_held_events(trace: &Trace) -> bool {
-    let count = |kind| trace.steps.iter().filter(|step| step.kind == kind).count();
-    count(StepKind::Held) + count(StepKind::Duplicated)
-        > trace.steps.iter().filter(|step| step.was_held).count()
+    count(trace, |step| matches!(step.kind, StepKind::Held | StepKind::Duplicated))
+        > count(trace, |step| step.was_held)
 }
 
-const fn subject_and_guard(trigger: &Action) -> (Subject, Option<Protection>) {
-    match trigger {
-        Action::Burst { .. } | Action::FlashSale { .. } => (Subject::Race, Some(Protection::Stock)),
-        Action::LoseResponse {} => (Subject::Other, Some(Protection::Requests)),
-        Action::Crash { target: Process::Service } => (Subject::Other, Some(Protection::Publishing)),
-        Action::Crash { .. } => (Subject::Other, Some(Protection::Dedup)),
-        Action::Cut { target: Link::Broker } => (Subject::Outage, Some(Protection::Publishing)),
-        Action::Restore { target: Link::Broker } => (Subject::Recovery, Some(Protection::Publishing)),
-        Action::Duplicate {} => (Subject::Duplicate, Some(Protection::Dedup)),
-        Action::Reorder {} => (Subject::Reorder, Some(Protection::Ordering)),
-        Action::SlowConsumer {} => (Subject::SlowConsumer, Some(Protection::Routing)),
-        Action::Rebalance {} => (Subject::Rebalance, Some(Protection::Dedup)),
-        Action::Hold {} | Action::Deliver { .. } | Action::Release {} => (Subject::Manual, None),
-        Action::Poison {} => (Subject::Poison, None),
-        Action::Redrive {} => (Subject::Redrive, None),
-        _ => (Subject::Other, None),
-    }
+fn has_unsent_events(trace: &Trace) -> bool {
+    count(trace, |step| step.in_outbox) > count(trace, |step| step.kind == StepKind::Published)
 }

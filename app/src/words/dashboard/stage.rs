@@ -1,13 +1,16 @@
 //! Holds the texts of the stage: its labels, and the sentence for each moment of a scene.
 
-use lab::shop::{
-    Action, BURST_CLIENTS_DEFAULT, Link, Process, Protection, Protections, Publishing, StepKind, TraceStep,
-};
+pub mod events;
+pub mod openings;
+pub mod requests;
+
+use std::fmt;
+
+use lab::shop::{Ordering, Process, Protection, Protections, StepKind, Stock, TraceStep};
 
 use super::{flow, number, texts};
 
 texts! {
-    IDLE = "Press a trigger, or start the tour.";
     SLOWED = "real steps, slowed down";
     PAUSE = "Pause";
     PLAY = "Play";
@@ -15,7 +18,7 @@ texts! {
     STEPS = "Steps and SQL";
     TOUR = "Tour";
     END_TOUR = "End tour";
-    TOUR_HELP = "Plays four faults in about 30 seconds, each without its protection and then with it.";
+    TOUR_HELP = "Plays four faults in under a minute, each without its protection and then with it.";
 
     TABLES = "Tables";
     RELAY = "relay";
@@ -32,7 +35,8 @@ texts! {
     DRAINS = "outbox drains";
     CONFLICT = "conflict";
     OVERWRITES = "overwrites";
-    WAITS = "waits for lock";
+    WAITS = "waits";
+    WAITS_FOR_LOCK = "waits for lock";
     SOLD_OUT = "sold out";
     FAILED = "failed";
     RESPONSE_LOST = "response lost";
@@ -51,6 +55,30 @@ texts! {
     REPEAT_IGNORED = "ignored";
     LOST_UPDATE = "update lost";
 
+    NEW = "new";
+    BUFFER = "buffer";
+    BUFFER_GATE = "next version only";
+    MUTEX = "mutex";
+    LOCK_SERVICE = "lock service";
+    LEASE_HELD = "held";
+    LEASE_EXPIRED = "expired";
+    LEASE_RELEASED = "released";
+    PAUSED = "paused";
+    WOKE_UP = "woke up late";
+    RETRIES = "retries";
+    FENCE = "fence";
+    NO_FENCE = "no fence";
+    REJECTED = "rejected";
+    PAYMENT = "payment (simulated)";
+    DECLINED = "declined";
+    TAKES_UNIT = "1. takes a unit, and commits";
+    UNDO = "2. undo: gives the unit back";
+    NO_UNDO = "no undo: the unit stays taken";
+    STRANDED = "1 unit stranded";
+    RETURNED_TWICE = "returned twice";
+    IN_OUTBOX = "in the outbox";
+    ON_ITS_WAY = "on its way";
+
     HOLD = "Hold messages";
     HOLD_HELP = "Places an order and stops its three events, so that you can deliver them in any order, or twice.";
     HELD = "Held: drag to a consumer, or press";
@@ -58,7 +86,6 @@ texts! {
     RELEASE = "Release all";
     STANDS_FOR = "A partition never reorders its log. Your delivery stands for a retry, a redrive or a second consumer.";
     STILL_HELD = "Events are still held. They come back after this scene.";
-    SWITCHED = "The switch is set. Deliver the next event.";
     NO_STEPS = "The steps of this order are no longer kept.";
 }
 
@@ -83,8 +110,8 @@ fn quoted(version: u8) -> String {
     format!("\u{201c}{}\u{201d}", status(version))
 }
 
-/// Whether a sentence reports damage, a protection at work, or neither.
-#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
+/// Whether a sentence reports a protection at work, damage, or neither. The later tones are the graver ones.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Tone {
     #[default]
     Plain,
@@ -92,219 +119,72 @@ pub enum Tone {
     Bad,
 }
 
-/// Something in a scene that deserves a sentence.
+impl Tone {
+    fn says(self, label: &str, text: impl Into<String>) -> Caption {
+        Caption { label: label.to_owned(), text: text.into(), tone: self, is_running: false }
+    }
+}
+
+/// A sentence above the stage.
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
+pub struct Caption {
+    /// The entry in the list of a scene's sentences. Sentences of one kind have the same label.
+    pub label: String,
+    pub text: String,
+    pub tone: Tone,
+    /// Whether the sentence is about many steps, so that the chips go on while it is read.
+    pub is_running: bool,
+}
+
+impl Caption {
+    fn running(self) -> Self {
+        Self { is_running: true, ..self }
+    }
+}
+
+/// Names an event, in a sentence or on a chip.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum Moment {
-    /// The other order has read the same version.
-    SameRead {
-        other: u64,
-    },
-    Conflict,
-    Retry,
-    Retried,
-    Waits,
-    TookTurn,
-    Atomic,
-    LostUpdate {
-        other: u64,
-    },
-    SoldOut,
-    ResponseLost,
-    Replayed {
-        first: u64,
-    },
-    SecondOrder {
-        first: u64,
-    },
-    Kept,
-    Draining,
-    LostInOutage,
-    LostInCrash,
-    ArrivedAfterAll,
-    SafeInCrash,
-    RelayCrash,
-    ConsumerCrash,
-    Doubled,
-    Delayed,
-    Stalls,
-    TakesOver,
-    WakesUp,
-    GivenBack,
-    Overtakes,
-    InOrder,
-    Dropped,
-    ShippedTwice,
-    Ignored,
-    RepeatIgnored,
-    WentBack {
-        from: u8,
-    },
-    Unreadable,
-    DeadLetter,
-    Redriven,
-    Applied,
+pub struct EventName {
+    pub order: u64,
+    pub version: u8,
+    pub is_cancelled: bool,
 }
 
-impl Moment {
-    /// A moment that is not plain is the outcome of its scene.
-    pub const fn tone(self) -> Tone {
-        match self {
-            Self::LostUpdate { .. }
-            | Self::SecondOrder { .. }
-            | Self::LostInOutage
-            | Self::LostInCrash
-            | Self::ShippedTwice
-            | Self::WentBack { .. } => Tone::Bad,
-            Self::Retried
-            | Self::TookTurn
-            | Self::Atomic
-            | Self::Replayed { .. }
-            | Self::Kept
-            | Self::Draining
-            | Self::SafeInCrash
-            | Self::InOrder
-            | Self::Dropped
-            | Self::Ignored
-            | Self::RepeatIgnored
-            | Self::Redriven => Tone::Good,
-            _ => Tone::Plain,
-        }
+impl EventName {
+    /// The event of a step.
+    pub fn of(order: u64, step: &TraceStep) -> Self {
+        Self { order, version: step.version.unwrap_or(1), is_cancelled: step.cancelled }
     }
 
-    /// The sentence, for the order and the version of the step that caused the moment.
-    pub fn sentence(self, order: u64, version: u8) -> String {
-        let event = format!("{} of order {order}", quoted(version));
-        match self {
-            Self::SameRead { other } => {
-                format!("Orders {other} and {order} read the same version of the stock row.")
-            }
-            Self::Conflict => {
-                format!("Conflict: the database refuses the write of order {order}, which is out of date.")
-            }
-            Self::Retry => format!("Order {order} rolls back, waits, and retries."),
-            Self::Retried => {
-                format!("Order {order} hits a conflict, retries with a fresh read, and commits.")
-            }
-            Self::Waits => format!("Order {order} waits for the lock on the stock."),
-            Self::TookTurn => {
-                format!("Order {order} waited for the lock, so it read the new stock before it wrote.")
-            }
-            Self::Atomic => {
-                "Each order takes its unit in one UPDATE, so no read can go out of date.".to_owned()
-            }
-            Self::LostUpdate { other } => format!(
-                "Lost update: order {order} overwrites the write of order {other}, which it never read."
-            ),
-            Self::SoldOut => format!("No unit is left, so order {order} is refused."),
-            Self::ResponseLost => {
-                format!("The response to order {order} is lost. The customer sends the request again.")
-            }
-            Self::Replayed { first } => {
-                format!("The idempotency key matches, so the retry gets order {first} again.")
-            }
-            Self::SecondOrder { first } => {
-                format!("The retry places order {order}, although order {first} exists.")
-            }
-            Self::Kept => {
-                "The broker is cut off. Orders still commit, and their events wait in the outbox.".to_owned()
-            }
-            Self::Draining => {
-                "The broker is back. The relay drains the outbox, oldest event first.".to_owned()
-            }
-            Self::LostInOutage => {
-                format!("The broker is cut off. Order {order} commits, but its events are lost.")
-            }
-            Self::LostInCrash => {
-                format!("The service crashes between its commit and its publish: {event} is lost.")
-            }
-            Self::SafeInCrash => format!("The service crashes after its commit, but the outbox has {event}."),
-            Self::RelayCrash => {
-                format!("The relay crashes before it marks {event} as sent, so it sends it again.")
-            }
-            Self::ConsumerCrash => {
-                format!("The consumer crashes before its ack, so the broker sends {event} again.")
-            }
-            Self::ArrivedAfterAll => {
-                format!("The broker did not confirm {event}, but had stored it: it arrives after all.")
-            }
-            Self::Doubled => format!("The network duplicates {event}."),
-            Self::Delayed => format!("{event} is delayed on its way."),
-            Self::Stalls => format!("A consumer stalls while it holds {event}."),
-            Self::TakesOver => format!("The stalled consumer has timed out. Another one gets {event}."),
-            Self::WakesUp => format!("The stalled consumer wakes up, and goes on with {event}."),
-            Self::GivenBack => {
-                format!("The consumer gives {event} back after handling it, so it comes again.")
-            }
-            Self::Overtakes => format!("{event} overtakes \u{201c}paid\u{201d}."),
-            Self::InOrder => format!("{event} waited for the slow consumer, so the events kept their order."),
-            Self::Dropped => format!("{event} comes a second time. The inbox knows its id, and drops it."),
-            Self::ShippedTwice => format!("{event} comes a second time, and the order ships twice."),
-            Self::Ignored => format!("{event} comes late. The version check keeps it out of the view."),
-            Self::RepeatIgnored => {
-                format!("{event} comes a second time. The version check keeps it out of the view.")
-            }
-            Self::WentBack { from } => {
-                format!("{event} comes late, and overwrites {} in the view.", quoted(from))
-            }
-            Self::Unreadable => format!("The consumer cannot read {event}, and gives it back."),
-            Self::DeadLetter => format!("{event} fails in every delivery, and becomes a dead letter."),
-            Self::Redriven => format!("{event} is delivered again, and can be read now."),
-            Self::Applied => format!("{event} is applied: the view says {}.", status(version)),
-        }
+    const fn status(self) -> &'static str {
+        if self.is_cancelled { "cancelled" } else { status(self.version) }
+    }
+
+    fn quoted(self) -> String {
+        format!("\u{201c}{}\u{201d}", self.status())
+    }
+
+    /// The label of the event's chip.
+    pub fn chip(self, shows_version: bool) -> String {
+        let label = format!("#{} {}", self.order, self.status());
+        if shows_version { format!("{label}, v{}", self.version) } else { label }
     }
 }
 
-/// The sentence with which an action's scene begins.
-pub fn opening(trigger: &Action, protections: Protections) -> String {
-    let sentence = match trigger {
-        Action::Burst { clients } => {
-            return format!(
-                "{} customers order one product at once.",
-                clients.unwrap_or(BURST_CLIENTS_DEFAULT)
-            );
-        }
-        Action::LoseResponse {} => "A customer orders, and the response is about to be lost.",
-        Action::Crash { target: Process::Service } => {
-            "An order is placed, and the service is about to crash."
-        }
-        Action::Crash { target: Process::Relay } => "An order is placed, and the relay is about to crash.",
-        Action::Crash { target: Process::Consumer } => {
-            "An order is placed, and its consumer is about to crash."
-        }
-        Action::Cut { target: Link::Broker } => "The broker is cut off.",
-        Action::Cut { target: Link::Database } => "The database is cut off, so orders fail and events wait.",
-        Action::Restore { target: Link::Broker } if protections.publishing != Publishing::Outbox => {
-            "The broker is back, but nothing remembers the events that were lost."
-        }
-        Action::Restore { target: Link::Broker } => "The broker is back.",
-        Action::Restore { target: Link::Database } => "The database is back, and the work in flight goes on.",
-        Action::Duplicate {} => "An order is placed, and its last event is about to come twice.",
-        Action::Reorder {} => "An order is placed, and two of its events are about to swap.",
-        Action::SlowConsumer {} => "An order is placed, and its consumer is about to stall.",
-        Action::Poison {} => "An order is placed, and its last event will be unreadable.",
-        Action::Redrive {} => "The dead letters are published again.",
-        Action::Restock { .. } => "Units are added to the stock.",
-        Action::FlashSale { .. } => "Flash sale: every press of Buy is an order for the same stock row.",
-        Action::EndSale {} => "The flash sale has ended.",
-        Action::Rebalance {} => "An order is placed, and its consumer is about to stall for too long.",
-        Action::Release {} => "The held events are released, and go to the consumers in order.",
-        Action::Hold {} | Action::Deliver { .. } => {
-            "You are the network. Deliver \u{201c}placed\u{201d}, and then \u{201c}shipped\u{201d} before \u{201c}paid\u{201d}."
-        }
-        _ => IDLE,
-    };
-    sentence.to_owned()
-}
-
-/// The sentence for an order of the background traffic.
-pub fn background(order: u64) -> String {
-    format!("Order {order} takes a unit of stock, and its three events travel to the tables.")
+impl fmt::Display for EventName {
+    fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(formatter, "{} of order {}", self.quoted(), self.order)
+    }
 }
 
 /// Names the protection that a scene is about, and its position.
-pub fn protection(protection: Protection, all: Protections) -> String {
+pub fn protection(protection: Protection, all: Protections, replicas: u64) -> String {
     match protection {
+        Protection::Stock if all.stock == Stock::Mutex => {
+            format!("Mutex, {}", super::many(replicas, "replica", "replicas"))
+        }
         Protection::Stock => flow::stock_name(all.stock).to_owned(),
+        Protection::Ordering if all.ordering == Ordering::Buffer => "Buffer on".to_owned(),
         _ => {
             format!("{} {}", flow::switch_name(protection), if all.is_on(protection) { "on" } else { "off" })
         }
@@ -326,14 +206,112 @@ pub fn number_of(order: u64) -> String {
     format!("#{order}")
 }
 
-/// The label of an event's chip.
-pub fn event(order: u64, version: u8) -> String {
-    format!("#{order} {}", status(version))
+/// The name of a held chip for screen readers.
+pub fn deliver(chip: &str) -> String {
+    format!("Deliver {chip}")
 }
 
-/// The name of a held chip for screen readers.
-pub fn deliver(order: u64, version: u8) -> String {
-    format!("Deliver {}", event(order, version))
+/// Stands for the chips that have no room; empty if there are none.
+pub fn more(count: u64) -> String {
+    if count == 0 { String::new() } else { format!("+{} more", number(count as f64)) }
+}
+
+/// An order's number with its product.
+pub fn order_for(order: u64, product: &str) -> String {
+    format!("#{order} {product}")
+}
+
+/// One of several stock rows.
+pub fn stock_line(product: &str, amount: i64) -> String {
+    format!("{product}: {}", left(amount))
+}
+
+/// The stock before a scene, and the units that its orders have taken.
+pub fn sold(first_amount: i64, sold: usize) -> String {
+    format!("had {first_amount}, sold {sold}")
+}
+
+/// The requests that found no unit.
+pub fn refused(count: usize) -> String {
+    format!("{count} refused: sold out")
+}
+
+/// The amounts that a stock row has had.
+pub fn amounts(amounts: &[i64]) -> String {
+    amounts.iter().map(i64::to_string).collect::<Vec<_>>().join(" \u{2192} ")
+}
+
+/// The amount that a request has read.
+pub fn read_amount(amount: i64) -> String {
+    format!("read {amount}")
+}
+
+/// The amount that a request has committed.
+pub fn wrote(amount: i64) -> String {
+    format!("wrote {amount}")
+}
+
+/// The title of a replica; `index` counts from 0.
+pub fn replica(index: u8) -> String {
+    format!("replica {}", u32::from(index) + 1)
+}
+
+/// The title of a writer; `index` counts from 0.
+pub fn writer(index: u8) -> String {
+    format!("writer {}", u32::from(index) + 1)
+}
+
+/// A writer, with the number of the scene's orders that it has finished.
+pub fn writer_done(index: u8, done: usize) -> String {
+    format!("{}: {done} done", writer(index))
+}
+
+/// The products of a writer's queue.
+pub fn queue_for(products: &[&str]) -> String {
+    format!(
+        "queue for {}",
+        if products.is_empty() { "other products".to_owned() } else { products.join(", ") }
+    )
+}
+
+/// The length of a queue.
+pub fn waiting(count: usize) -> String {
+    format!("{count} waiting")
+}
+
+/// The length that a queue has had.
+pub fn longest_queue(count: u32) -> String {
+    format!("up to {count} waited here")
+}
+
+/// The orders that a request found at its writer.
+pub fn waited_behind(ahead: u32) -> String {
+    if ahead == 0 { "did not wait".to_owned() } else { format!("waited behind {ahead}") }
+}
+
+/// A lease in the lock service.
+pub fn lease(token: i64, state: &str) -> String {
+    format!("token {token}: {state}")
+}
+
+/// The chip of a lease's holder.
+pub fn holder(order: u64, token: i64) -> String {
+    format!("#{order} token {token}")
+}
+
+/// The fence, once a holder has raised it.
+pub fn fence(token: i64) -> String {
+    format!("fence: token {token}")
+}
+
+/// The gap before an event in the buffer.
+pub fn missing(version: u8) -> String {
+    format!("v{version} is missing")
+}
+
+/// A version that has reached the view.
+pub fn version_applied(version: u8) -> String {
+    format!("v{version} applied")
 }
 
 /// The stock version that a request has read.
@@ -408,7 +386,7 @@ pub fn order(order: u64) -> String {
 
 /// One line in the list of an order's steps.
 pub fn step(step: &TraceStep) -> String {
-    let event = quoted(step.version.unwrap_or(1));
+    let event = EventName::of(0, step).quoted();
     let (partition, consumer) = (step.partition.unwrap_or(0), step.consumer.unwrap_or(0) + 1);
     match step.kind {
         StepKind::Requested => {
@@ -419,7 +397,20 @@ pub fn step(step: &TraceStep) -> String {
             .stock
             .map(|row| format!("It reads the stock: {}, {}.", left(row.amount), version(row.version)))
             .unwrap_or_default(),
-        StepKind::Conflict => "Conflict: its write is refused.".to_owned(),
+        StepKind::Conflict => "Conflict: its write changes no row.".to_owned(),
+        StepKind::Locked => match step.token {
+            Some(token) => format!("It gets the lock, with token {token}."),
+            None => format!("It gets the mutex of {}.", replica(step.replica.unwrap_or(0))),
+        },
+        StepKind::Paused => "It pauses.".to_owned(),
+        StepKind::Resumed => format!("It goes on after {} ms.", step.wait_ms.unwrap_or(0)),
+        StepKind::Queued => format!("It joins the queue of {}.", writer(step.writer.unwrap_or(0))),
+        StepKind::Declined => "Its payment is declined.".to_owned(),
+        StepKind::Compensated => format!("Consumer {consumer} applies {event}, and returns the unit."),
+        StepKind::PartitionAdded => {
+            format!("Partition {partition} is added, and the order's key moves to it.")
+        }
+        StepKind::Buffered => format!("{event} comes early, and goes into the buffer."),
         StepKind::Retry => format!("It retries after {} ms.", step.wait_ms.unwrap_or(0)),
         StepKind::Committed if step.in_outbox => {
             format!("The order commits as {event}, with its outbox row.")

@@ -4,9 +4,7 @@ use lab::shop::{Action, Link, Protections, Trace};
 use serde_json::{Value, json};
 
 use super::*;
-use crate::parts::shop_stage::layout::Layout;
-use crate::parts::shop_stage::picture::Place;
-use crate::parts::shop_stage::sprites::sprites;
+use crate::parts::shop_stage::layout::SIZE;
 
 /// Builds a scene from steps in the journal's order, each with its `order`.
 fn scene(action: Action, steps: impl IntoIterator<Item = Value>) -> Scene {
@@ -69,11 +67,15 @@ fn burst(orders: u64) -> Scene {
 
 /// The places of one copy of an event, without repeats.
 fn journey(film: &Film, version: u8, copy: usize) -> Vec<Place> {
-    let chips = film.0.iter().flat_map(|beat| &beat.picture.events);
+    let chips = film.beats.iter().flat_map(|beat| &beat.picture.events);
     let mut places: Vec<Place> =
         chips.filter(|chip| (chip.version, chip.copy) == (version, copy)).map(|chip| chip.place).collect();
     places.dedup();
     places
+}
+
+fn tone(film: &Film) -> Tone {
+    film.caption(usize::MAX).tone
 }
 
 fn end(film: &Film) -> &Beat {
@@ -91,7 +93,7 @@ fn the_inbox_throws_the_twin_out() {
         journey(&film, 3, 1),
         [Place::Partition(2), Place::Consumer(2), Place::AtInbox(2), Place::Dropped(2)]
     );
-    assert_eq!((end(&film).picture.tables.shipments.len(), end(&film).caption.tone), (1, Tone::Good));
+    assert_eq!((end(&film).picture.tables.shipments.len(), tone(&film)), (1, Tone::Good));
 }
 
 #[test]
@@ -99,11 +101,11 @@ fn rows_turn_wrong_only_when_the_twin_has_arrived() {
     let scene = duplicate(applied(3, 3, Some(9)));
     let film = Film::of(&scene);
     let wrong = |beat: &Beat| {
-        sprites(&scene, &beat.picture).iter().filter(|sprite| sprite.class.contains("is-wrong")).count()
+        scene.sprites(&beat.picture).iter().filter(|sprite| sprite.class.contains("is-wrong")).count()
     };
-    let (last, earlier) = film.0.split_last().expect("a beat");
-    assert_eq!((wrong(last), last.caption.tone), (2, Tone::Bad));
-    assert!(earlier.iter().all(|beat| wrong(beat) == 0 && beat.caption.tone == Tone::Plain));
+    let (last, earlier) = film.beats.split_last().expect("a beat");
+    assert_eq!((wrong(last), tone(&film)), (2, Tone::Bad));
+    assert!(earlier.iter().all(|beat| wrong(beat) == 0 && film.sentences[beat.sentence].tone == Tone::Plain));
 }
 
 #[test]
@@ -122,7 +124,8 @@ fn a_late_event_stops_at_the_version_check_or_spoils_the_view() {
 #[test]
 fn the_loser_of_a_conflict_reaches_the_row_and_comes_again() {
     let film = Film::of(&burst(2));
-    let states = film.0.iter().filter_map(|beat| beat.picture.request(2)).map(|it| (it.last, it.is_writing));
+    let states =
+        film.beats.iter().filter_map(|beat| beat.picture.request(2)).map(|it| (it.last, it.is_writing));
     let mut states: Vec<_> = states.collect();
     states.dedup();
     let (read, writing) = ((StepKind::Read, false), (StepKind::Read, true));
@@ -157,7 +160,7 @@ fn the_outbox_drains_one_event_at_a_time_and_oldest_first() {
             .map(|chip| chip.version)
             .collect()
     };
-    let mut levels: Vec<_> = Film::of(&scene).0.iter().map(unsent).collect();
+    let mut levels: Vec<_> = Film::of(&scene).beats.iter().map(unsent).collect();
     levels.dedup();
     assert_eq!(levels, [vec![1, 2, 3], vec![2, 3], vec![3], vec![]]);
 }
@@ -177,23 +180,73 @@ fn a_kept_event_stays_held_as_a_twin() {
 }
 
 #[test]
-fn scenes_take_three_to_eight_seconds_and_stay_on_the_stage() {
+fn each_sentence_can_be_read_and_each_sprite_stays_on_the_stage() {
     for scene in [burst(2), burst(6), duplicate(step("duplicate-dropped", 3)), reorder(applied(3, 2, None))] {
         let film = Film::of(&scene);
-        let total_ms: u32 = film.0.iter().map(|beat| beat.duration_ms).sum();
-        assert!((2_990..=8_000).contains(&total_ms), "{total_ms} ms for {}", scene.opening);
-        for sprite in film.0.iter().flat_map(|beat| sprites(&scene, &beat.picture)) {
-            for ((x, y), (width, height)) in sprite.at.into_iter().zip(Layout::BOTH.map(Layout::size)) {
-                assert!((0..=width).contains(&x) && (0..=height).contains(&y), "{sprite:?}");
+        assert!(film.sentences.len() >= 3);
+        for sentence in 1..film.sentences.len() {
+            let beat = film.beat(film.picture_of(sentence));
+            assert!(beat.sentence == sentence && beat.duration_ms >= SENTENCE_MS_MIN, "{beat:?}");
+        }
+        assert!(film.beats.iter().map(|beat| beat.duration_ms).sum::<u32>() <= 15_000);
+        for sprite in film.beats.iter().flat_map(|beat| scene.sprites(&beat.picture)) {
+            for (at, size) in [(sprite.at.wide, SIZE.wide), (sprite.at.narrow, SIZE.narrow)] {
+                assert!((0..=size.x).contains(&at.x) && (0..=size.y).contains(&at.y), "{sprite:?}");
             }
         }
     }
 }
 
 #[test]
+fn the_tour_tells_an_outcome_only_when_it_is_drawn() {
+    let film = Film::of(&Scene { is_brief: true, ..duplicate(applied(3, 3, Some(9))) });
+    for beat in &film.beats {
+        assert_eq!(film.sentences[beat.sentence].tone == Tone::Bad, beat.picture.tables.shipments.len() == 2);
+    }
+}
+
+#[test]
+fn orders_for_two_products_each_have_their_stock_row() {
+    let steps = [(1, "lamp"), (2, "mug")].into_iter().flat_map(|(order, product)| {
+        let stock = json!({ "amount": 9, "version": 1 });
+        [
+            json!({ "order": order, "kind": "requested", "product": product }),
+            json!({ "order": order, "kind": "committed", "version": 1, "stock": stock }),
+        ]
+    });
+    let scene = scene(Action::Cut { target: Link::Broker }, steps);
+    let sprites = scene.sprites(&end(&Film::of(&scene)).picture);
+    let rows = sprites.iter().filter(|sprite| sprite.class == "shop-stock-line");
+    assert_eq!(rows.map(|sprite| &sprite.text).collect::<Vec<_>>(), ["lamp: 9 left", "mug: 9 left"]);
+}
+
+#[test]
+fn unsent_events_stay_in_the_outbox_until_the_broker_is_back() {
+    let mut before =
+        scene(Action::Cut { target: Link::Broker }, [1, 2, 3].map(|version| step("committed", version)));
+    for trigger in [Action::Duplicate {}, Action::Reorder {}, Action::Restore { target: Link::Broker }] {
+        let mut next = Scene { is_broker_cut: true, ..Scene::of(2, &trigger, Protections::ON) };
+        next.follow(&before);
+        assert_eq!(Film::of(&next).beat(0).picture.count(Place::Outbox), 3, "{trigger:?}");
+        before = next;
+    }
+}
+
+#[test]
+fn a_sentence_that_new_steps_displace_is_not_skipped() {
+    let mut whole = duplicate(step("duplicate-dropped", 3));
+    whole.findings.damage = Some("1 lost event".to_owned());
+    let mut part = whole.clone();
+    part.traces[0].steps.truncate(2);
+    let (old, new) = (Film::of(&part), Film::of(&whole));
+    assert_eq!(new.beat(old.position_in(&new, old.last_index())).sentence, 0);
+}
+
+#[test]
 fn later_steps_do_not_change_the_pictures_before_them() {
     let whole = reorder(step("late-ignored", 2));
-    let pictures = |scene: &Scene| Film::of(scene).0.into_iter().map(|beat| beat.picture).collect::<Vec<_>>();
+    let pictures =
+        |scene: &Scene| Film::of(scene).beats.into_iter().map(|beat| beat.picture).collect::<Vec<_>>();
     for count in 0..whole.traces[0].steps.len() {
         let mut part = whole.clone();
         part.traces[0].steps.truncate(count);
@@ -207,13 +260,14 @@ fn later_steps_do_not_change_the_pictures_before_them() {
 #[test]
 fn a_retry_without_a_conflict_is_not_told_as_one() {
     let steps = [json!({ "kind": "requested" }), json!({ "kind": "retry" }), step("committed", 1)];
-    assert_eq!(end(&Film::of(&scene(Action::Burst { clients: None }, steps))).caption.tone, Tone::Plain);
+    assert_eq!(tone(&Film::of(&scene(Action::Burst { clients: None }, steps))), Tone::Plain);
 }
 
 #[test]
 fn damage_among_orders_that_are_not_drawn_has_the_last_word() {
-    let scene = Scene { damage: Some("7 lost updates".to_owned()), ..burst(2) };
-    assert_eq!(end(&Film::of(&scene)).caption.tone, Tone::Bad);
+    let mut scene = burst(2);
+    scene.findings.damage = Some("7 lost updates".to_owned());
+    assert_eq!(tone(&Film::of(&scene)), Tone::Bad);
 }
 
 #[test]
@@ -225,7 +279,7 @@ fn an_unconfirmed_event_that_arrives_is_not_lost() {
         applied(0, 3, Some(8)),
     ];
     let film = Film::of(&scene(Action::Duplicate {}, steps));
-    assert_eq!((journey(&film, 3, 0).pop(), end(&film).caption.tone), (Some(Place::Applied), Tone::Plain));
+    assert_eq!((journey(&film, 3, 0).pop(), tone(&film)), (Some(Place::Applied), Tone::Plain));
 }
 
 #[test]

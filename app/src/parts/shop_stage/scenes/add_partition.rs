@@ -1,0 +1,62 @@
+//! Shows a new partition, to which an order's key moves while one of its events waits in the old one.
+
+use lab::shop::{Protection, StepKind};
+
+use crate::parts::shop_stage::layout::{Part, Spot};
+use crate::parts::shop_stage::moments::overtaking;
+use crate::parts::shop_stage::picture::{EventChip, LAST_VERSION, Picture, Place};
+use crate::parts::shop_stage::scene::Scene;
+use crate::parts::shop_stage::script::{Cue, Script, Shot};
+use crate::parts::shop_stage::sprite::Sprite;
+use crate::words::dashboard::stage::{self as words, Caption, Tone, events, openings};
+
+pub fn script() -> Script {
+    Script {
+        guard: Some(Protection::Ordering),
+        tell,
+        shot: |_| Shot::Delivery,
+        marks,
+        ..Script::new(openings::add_partition())
+    }
+}
+
+/// The event that waits in the old partition.
+fn waiting(picture: &Picture) -> Option<&EventChip> {
+    picture
+        .events
+        .iter()
+        .find(|chip| chip.version == LAST_VERSION - 1 && matches!(chip.place, Place::Partition(_)))
+}
+
+fn tell(cue: &Cue<'_>) -> Option<Caption> {
+    let waiting = waiting(cue.after)?;
+    match cue.step.kind {
+        StepKind::Published if cue.step.version == Some(waiting.version) => {
+            Some(events::behind(cue.event(), waiting.partition))
+        }
+        StepKind::Published if cue.step.partition == cue.after.new_partition => {
+            Some(events::key_moved(cue.event(), cue.step.partition?))
+        }
+        _ => overtaking(cue),
+    }
+}
+
+/// Frames the new partition, and leaves a note in each partition on the event that went through it.
+fn marks(scene: &Scene, picture: &Picture) -> Vec<Sprite> {
+    let (plan, mut sprites) = (scene.plan(picture), Vec::new());
+    if let Some(partition) = picture.new_partition {
+        sprites.push(Sprite::boxed("is-new", words::NEW, plan.area(Part::Lane(Some(partition)))));
+    }
+    for chip in picture.events.iter().filter(|chip| chip.version > 1) {
+        let at = |ahead| plan.point(Spot::Lane(Some(chip.partition), ahead));
+        if waiting(picture) == Some(chip) {
+            sprites.push(Sprite::mark(Tone::Plain, words::WAITS, at(1)));
+        } else if !matches!(
+            chip.place,
+            Place::Sending | Place::Outbox | Place::AtRelay | Place::Lost | Place::Partition(_)
+        ) {
+            sprites.push(Sprite::new("shop-chip is-ghost", &chip.name().chip(false), at(0)));
+        }
+    }
+    sprites
+}

@@ -1,0 +1,99 @@
+//! Shows many orders for one stock row: a burst, or a flash sale.
+
+use lab::shop::{Protection, StepKind, Stock};
+
+use crate::parts::shop_stage::close_up::{replicas, writers};
+use crate::parts::shop_stage::picture::{Picture, Request};
+use crate::parts::shop_stage::scene::Scene;
+use crate::parts::shop_stage::script::{Cue, Script, Shot, Subject};
+use crate::words::dashboard::stage::{Caption, openings, requests};
+
+pub fn script(clients: u64) -> Script {
+    Script { opening: openings::burst(clients), tell, ending, shot, orders: clients, ..flash_sale() }
+}
+
+pub fn flash_sale() -> Script {
+    Script {
+        subject: Subject::Race,
+        guard: Some(Protection::Stock),
+        tell: tell_race,
+        ..Script::new(openings::flash_sale())
+    }
+}
+
+fn shot(scene: &Scene) -> Shot {
+    match scene.protections.stock {
+        // The orders after a switch take no mutex, or pass no writer.
+        _ if scene.findings.switched.contains(&Protection::Stock) => Shot::Whole,
+        Stock::Mutex => Shot::CloseUp(replicas::draw),
+        Stock::SingleWriter => Shot::CloseUp(writers::draw),
+        _ => Shot::Whole,
+    }
+}
+
+fn tell(cue: &Cue<'_>) -> Option<Caption> {
+    match cue.scene.protections.stock {
+        _ if !cue.scene.is_close_up() => tell_race(cue),
+        Stock::Mutex => tell_mutex(cue),
+        _ => (cue.step.kind == StepKind::Committed)
+            .then_some(requests::routed(cue.after.request(cue.order)?.writer?)),
+    }
+}
+
+/// Another request that has read the row which this step reads, and has not written yet.
+fn rival<'a>(cue: &Cue<'a>) -> Option<&'a Request> {
+    cue.before.requests.iter().find(|other| other.last == StepKind::Read && other.read == cue.step.stock)
+}
+
+fn tell_race(cue: &Cue<'_>) -> Option<Caption> {
+    match (cue.step.kind, cue.scene.protections.stock) {
+        (StepKind::Read, _) => Some(requests::same_read(rival(cue)?.order, cue.order)),
+        (StepKind::Committed, Stock::AtomicUpdate) => Some(requests::atomic()),
+        _ => tell_contention(cue),
+    }
+}
+
+/// Tells how a protection of the stock deals with a request that meets another.
+pub fn tell_contention(cue: &Cue<'_>) -> Option<Caption> {
+    let (order, request, stock) = (cue.order, cue.after.request(cue.order)?, cue.scene.protections.stock);
+    let is_safe_write = cue.step.stock.is_some() && !request.has_overwritten;
+    match cue.step.kind {
+        StepKind::Waited => Some(requests::waits(order)),
+        StepKind::Conflict if stock == Stock::Optimistic => {
+            Some(requests::conflict(order, request.read?.version))
+        }
+        StepKind::Committed if is_safe_write && request.has_conflicted => Some(requests::retried(order)),
+        StepKind::Committed if is_safe_write && request.has_waited && request.read.is_some() => {
+            Some(requests::took_turn(order))
+        }
+        _ => None,
+    }
+}
+
+fn tell_mutex(cue: &Cue<'_>) -> Option<Caption> {
+    let (request, amount) = (cue.after.request(cue.order)?, cue.step.stock?.amount);
+    let is_alone = replicas::count(cue.scene) == 1;
+    match cue.step.kind {
+        StepKind::Read if is_alone => {
+            (request.has_waited && cue.before.sold() == 1).then(|| requests::mutex_turn(cue.order, amount))
+        }
+        StepKind::Read => Some(requests::two_mutexes(rival(cue)?.order, cue.order, amount)),
+        StepKind::Committed if is_alone => (cue.before.sold() > 1).then(requests::one_at_a_time),
+        StepKind::Committed if cue.before.stock()?.has_lost_update => Some(requests::side_by_side()),
+        StepKind::Committed => {
+            let other = cue.after.request(cue.step.overwrote?)?;
+            (other.wrote?.amount == amount).then(|| requests::same_write(other.order, cue.order, amount))
+        }
+        _ => None,
+    }
+}
+
+fn ending(scene: &Scene, picture: &Picture) -> Option<Caption> {
+    let stock = picture.stock().filter(|_| scene.is_close_up() && scene.is_answered(picture))?;
+    let (sold, fall) = (picture.sold(), stock.first_amount - stock.row.amount);
+    match scene.protections.stock {
+        Stock::Mutex if stock.has_lost_update => Some(requests::mutexes_failed(sold, fall)),
+        Stock::Mutex => (replicas::count(scene) == 1).then(|| requests::mutex_held(sold, fall)),
+        _ => Some(requests::writer_held(sold, fall)),
+    }
+}

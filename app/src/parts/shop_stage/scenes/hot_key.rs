@@ -1,0 +1,44 @@
+//! Shows the cost of a single writer: one product fills its queue, and its other products wait too.
+
+use lab::shop::{HOT_KEY_ORDERS, Protection, StepKind, WRITERS};
+
+use crate::parts::shop_stage::close_up::writers;
+use crate::parts::shop_stage::picture::{Picture, Request};
+use crate::parts::shop_stage::scene::Scene;
+use crate::parts::shop_stage::script::{Cue, Script, Shot};
+use crate::words::dashboard::stage::{Caption, openings, requests};
+
+pub fn script() -> Script {
+    Script {
+        guard: Some(Protection::Stock),
+        tell,
+        ending,
+        shot: |_| Shot::CloseUp(writers::draw),
+        orders: HOT_KEY_ORDERS + u64::from(WRITERS),
+        ..Script::new(openings::hot_key(HOT_KEY_ORDERS))
+    }
+}
+
+/// The request for another product that shares the hot product's writer.
+fn bystander(picture: &Picture) -> Option<&Request> {
+    let hot = picture.requests.first()?;
+    picture.requests.iter().find(|other| other.writer == hot.writer && other.product != hot.product)
+}
+
+fn tell(cue: &Cue<'_>) -> Option<Caption> {
+    let (hot, bystander) = (cue.after.requests.first()?, bystander(cue.after)?);
+    let are_others_done =
+        cue.after.requests.iter().all(|other| other.writer == hot.writer || other.has_ended());
+    if cue.step.kind == StepKind::Queued && cue.order == bystander.order {
+        Some(requests::hot_writer(&hot.product, hot.writer?))
+    } else if cue.step.kind == StepKind::Committed && are_others_done && bystander.last == StepKind::Queued {
+        Some(requests::shares_writer(bystander.order, &bystander.product))
+    } else {
+        None
+    }
+}
+
+fn ending(scene: &Scene, picture: &Picture) -> Option<Caption> {
+    let bystander = bystander(picture).filter(|_| scene.is_answered(picture))?;
+    Some(requests::hot_key_cost(&bystander.product, bystander.ahead))
+}

@@ -1,0 +1,41 @@
+//! Shows the holder of a lock that pauses for longer than its lease, and then writes.
+
+use lab::shop::{Protection, StepKind};
+
+use crate::parts::shop_stage::close_up::lock_service;
+use crate::parts::shop_stage::picture::Picture;
+use crate::parts::shop_stage::scene::Scene;
+use crate::parts::shop_stage::script::{Cue, Script, Shot};
+use crate::words::dashboard::stage::{Caption, openings, requests};
+
+pub fn script() -> Script {
+    Script {
+        guard: Some(Protection::Stock),
+        tell,
+        ending,
+        shot: |_| Shot::CloseUp(lock_service::draw),
+        ..Script::new(openings::pause_holder())
+    }
+}
+
+fn tell(cue: &Cue<'_>) -> Option<Caption> {
+    let (order, step) = (cue.order, cue.step);
+    let expired = cue.after.leases.iter().find(|lease| lease.has_expired);
+    match step.kind {
+        StepKind::Paused => Some(requests::paused(order, cue.after.request(order)?.read?.amount)),
+        StepKind::Locked => Some(requests::lease_expired(expired?.holder.order, order)),
+        StepKind::Conflict => Some(requests::fenced(order, step.token?, step.fence?)),
+        StepKind::Committed => Some(requests::unfenced(order, step.overwrote?)),
+        _ => None,
+    }
+}
+
+fn ending(scene: &Scene, picture: &Picture) -> Option<Caption> {
+    let stock = picture.stock().filter(|_| scene.is_answered(picture))?;
+    let holder = picture.request(picture.leases.iter().find(|lease| lease.has_expired)?.holder.order)?;
+    let (sold, fall) = (picture.sold(), stock.first_amount - stock.row.amount);
+    if stock.has_lost_update {
+        return Some(requests::lock_failed(sold, fall));
+    }
+    holder.has_conflicted.then(|| requests::fence_held(holder.order, sold, fall))
+}

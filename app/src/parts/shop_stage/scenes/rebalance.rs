@@ -1,0 +1,28 @@
+//! Shows a consumer that stalls until another one takes its partition over.
+
+use lab::shop::{Protection, StepKind};
+
+use crate::parts::shop_stage::overview::stall_mark;
+use crate::parts::shop_stage::picture::{LAST_VERSION, Place};
+use crate::parts::shop_stage::script::{Cue, Script};
+use crate::words::dashboard::stage::{Caption, events, openings};
+
+pub fn script() -> Script {
+    Script {
+        guard: Some(Protection::Dedup),
+        tell,
+        marks: |scene, picture| stall_mark(scene, picture, LAST_VERSION),
+        ..Script::new(openings::rebalance())
+    }
+}
+
+fn tell(cue: &Cue<'_>) -> Option<Caption> {
+    let event = Some(cue.event()).filter(|event| event.version == LAST_VERSION)?;
+    let is_at_consumer = cue.before.has(cue.order, LAST_VERSION, |place| matches!(place, Place::Consumer(_)));
+    match cue.step.kind {
+        StepKind::Delivered if is_at_consumer => Some(events::taken_over(event)),
+        StepKind::Delivered => Some(events::stalls(event)),
+        StepKind::Stalled => Some(events::wakes_up(event)),
+        _ => None,
+    }
+}
