@@ -6,7 +6,7 @@ use std::sync::atomic::AtomicUsize;
 
 use axum::http::HeaderMap;
 use engine::Lab;
-use engine::system::Systems;
+use engine::shop::Systems;
 use tokio::sync::Semaphore;
 use tokio_util::sync::CancellationToken;
 

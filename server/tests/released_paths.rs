@@ -2,7 +2,7 @@
 //!
 //! If an import fails, add a `#[doc(hidden)]` re-export at that path. Never edit the lists to follow a rename.
 
-#![expect(unused_imports, reason = "the imports are the test")]
+#![expect(unused_imports, deprecated, reason = "the imports are the test")]
 
 #[rustfmt::skip]
 #[path = "released/paths/app.rs"]

@@ -125,7 +125,7 @@ fn only_adapters_use_drivers() {
         "server/engine/src/backends/locks/",
         "server/engine/src/journal",
         "server/engine/src/lib.rs",
-        "server/engine/src/system",
+        "server/engine/src/shop",
     ];
     let drivers = ["sqlx::", "rusqlite::", "async_nats::", "openraft::", "zookeeper_client::"];
     let violations = banned_uses("server/engine/src", &drivers);

@@ -10,8 +10,8 @@ const MODULES_MAX: usize = 12;
 const LAB: [&str; 9] = ["compat", "shop", "teaching", "search", "story", "view", "checks", "journal", "spec"];
 
 /// The layers of `engine`, top first.
-const ENGINE: [&str; 9] =
-    ["search", "system", "runs", "content", "strategies", "bench", "schedule", "backends", "journal"];
+const ENGINE: [&str; 10] =
+    ["compat", "search", "shop", "runs", "content", "strategies", "bench", "schedule", "backends", "journal"];
 
 /// The layers of `server`, top first.
 const SERVER: [&str; 10] =

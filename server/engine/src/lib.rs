@@ -5,7 +5,7 @@
 //! | layer | job |
 //! |---|---|
 //! | [`search`] | many runs for one answer |
-//! | [`runs`], [`system`] | admit and execute a run, and the dashboard's shop |
+//! | [`runs`], [`shop`] | admit and execute a run, and the dashboard's shop |
 //! | [`content`] | scenarios, lessons, challenges, the catalog |
 //! | [`strategies`] | the code under test, one file each |
 //! | [`mod@bench`] | the steps that an actor can take |
@@ -44,18 +44,20 @@
 
 pub mod backends;
 pub mod bench;
+mod compat;
 pub mod content;
 pub mod journal;
 pub mod runs;
 pub mod schedule;
 pub mod search;
+pub mod shop;
 pub mod strategies;
-pub mod system;
 
 use std::path::PathBuf;
 
 use lab::spec::FieldError;
 
+pub use compat::system;
 pub use journal::{Feed, FeedError, Lines, PINNED_BYTES_MAX};
 pub use runs::runner::header::actors;
 pub use runs::{DeleteResult, LOCK_FILE, Lab, Priority};

@@ -11,10 +11,10 @@ use lab::event::Entry;
 use lab::explore::Reduced;
 use lab::hand::{ManualMove, Offer};
 use lab::matrix::Matrix;
+use lab::shop;
 use lab::spec::Spec;
 use lab::story::Story;
 use lab::sweep::Sweep;
-use lab::system;
 use lab::wire::{Followed, Frame, Problem, RunSummary};
 use schemars::generate::{SchemaGenerator, SchemaSettings};
 use serde_json::{Map, Value, json};
@@ -168,7 +168,7 @@ fn system_parameters(call: &Call) -> impl Iterator<Item = Value> {
             "The system's id, or `teacher` for the teacher's newest system.",
             json!({ "type": "string" }),
         ),
-        in_path("name", "The table.", json!({ "type": "string", "enum": system::TABLES })),
+        in_path("name", "The table.", json!({ "type": "string", "enum": shop::TABLES })),
         in_path("n", "The id of the anomaly's notice.", json!({ "type": "integer", "minimum": 1 })),
         in_path(
             "action",
@@ -284,31 +284,24 @@ fn schemas() -> Map<String, Value> {
     generator.subschema_for::<Spec>();
     generator.subschema_for::<Story>();
     generator.subschema_for::<Sweep>();
-    generator.subschema_for::<system::Accepted>();
-    generator.subschema_for::<system::Action>();
-    generator.subschema_for::<system::ActionResult>();
-    generator.subschema_for::<system::Evidence>();
-    generator.subschema_for::<system::Frame>();
-    generator.subschema_for::<system::FrameDetails>();
-    generator.subschema_for::<system::BrokerState>();
-    generator.subschema_for::<system::GroupAction>();
-    generator.subschema_for::<system::Held>();
-    generator.subschema_for::<system::ManualAction>();
-    generator.subschema_for::<system::MarkedRows>();
-    generator.subschema_for::<system::OrderPlaced>();
-    generator.subschema_for::<system::OrderRequest>();
-    generator.subschema_for::<system::Patch>();
-    generator.subschema_for::<system::Rows>();
-    generator.subschema_for::<system::Settings>();
-    generator.subschema_for::<system::Status>();
-    generator.subschema_for::<system::Trace>();
-    generator.subschema_for::<system::TraceFrame>();
+    generator.subschema_for::<shop::Accepted>();
+    generator.subschema_for::<shop::Action>();
+    generator.subschema_for::<shop::ActionResult>();
+    generator.subschema_for::<shop::Evidence>();
+    generator.subschema_for::<shop::Frame>();
+    generator.subschema_for::<shop::FrameDetails>();
+    generator.subschema_for::<shop::BrokerState>();
+    generator.subschema_for::<shop::Held>();
+    generator.subschema_for::<shop::MarkedRows>();
+    generator.subschema_for::<shop::OrderPlaced>();
+    generator.subschema_for::<shop::OrderRequest>();
+    generator.subschema_for::<shop::Patch>();
+    generator.subschema_for::<shop::Rows>();
+    generator.subschema_for::<shop::Settings>();
+    generator.subschema_for::<shop::Status>();
+    generator.subschema_for::<shop::Trace>();
+    generator.subschema_for::<shop::TraceFrame>();
     let mut schemas = generator.take_definitions(true);
-    for name in ["SystemManualAction", "SystemGroupAction"] {
-        if let Some((more, actions)) = schemas.remove(name).zip(schemas.get_mut("SystemAction")) {
-            super::systems::add_variants(actions, &more);
-        }
-    }
     let draft = spec_schema::spec(&schemas);
     schemas.extend(draft.map(|draft| ("SpecDraft".to_owned(), draft)));
     schemas.extend(scripts::schemas());

@@ -12,9 +12,9 @@ use axum::http::request::Parts;
 use axum::http::{HeaderMap, HeaderName, HeaderValue, StatusCode, header};
 use axum::response::{IntoResponse, Response};
 use engine::Priority;
-use engine::system::System;
-use lab::system::{
-    Accepted, Action, ActionResult, AnyAction, BrokerState, Evidence, Held, MarkedRows, OrderRequest, Patch,
+use engine::shop::System;
+use lab::shop::{
+    Accepted, Action, ActionResult, BrokerState, Evidence, Held, MarkedRows, OrderRequest, Patch,
     RESULTS_KEPT, RowFilter, Settings, Status, TABLE_ROWS_MAX, TRACED_TRIGGERS, Trace, Traffic,
 };
 
@@ -26,7 +26,6 @@ use crate::class::follow;
 use crate::http::problem::{ApiError, SystemProblem};
 use crate::state::AppState;
 
-pub(super) use self::body::add_variants;
 pub use self::calls::{ACT, CHANGE, CREATE, EVIDENCE, FEED, ORDER, RESULT, SHOW, STOP, TABLE};
 pub(super) use self::calls::{BROKER, HELD, TRACE};
 
@@ -106,7 +105,7 @@ async fn create(
     let systems = state.systems.clone();
     // In a task, so that the system counts for its owner even if the client disconnects.
     let starting = tokio::spawn(async move {
-        systems.create(settings, rank).await.inspect(|system| place.confirm(system.id()))
+        systems.start(settings, rank).await.inspect(|system| place.confirm(system.id()))
     });
     let system =
         starting.await.map_err(|error| ApiError::Broken(format!("a system did not start: {error}")))??;
@@ -121,7 +120,7 @@ async fn create(
         share.remember(system.id(), &token);
     }
     session.give(&mut headers);
-    Ok((StatusCode::CREATED, headers, Json(system.status())).into_response())
+    Ok((StatusCode::CREATED, headers, Json(system.report())).into_response())
 }
 
 fn owner_header(is_owner: bool) -> HeaderMap {
@@ -135,7 +134,7 @@ async fn show(
     Found(system): Found,
     shown: HeaderMap,
 ) -> (HeaderMap, Json<Status>) {
-    (owner_header(owns(&state, &system, &shown)), Json(system.status()))
+    (owner_header(owns(&state, &system, &shown)), Json(system.report()))
 }
 
 /// `PATCH /systems/{id}`.
@@ -148,11 +147,11 @@ async fn change(
     let patch: Patch = body::read(request, &body::PATCH).await?;
     if let Some(rate) = patch.traffic.orders_per_s
         && !follow::leads(&state, &shown)
-        && rate > system.status().traffic.orders_per_s
+        && rate > system.report().traffic.orders_per_s
     {
         state.owners.check_traffic(&state.systems, Some(system.id()), rate)?;
     }
-    let status = system.patch(patch).await?;
+    let status = system.change(patch).await?;
     follow::lead_to_system(&state, &shown, &status.id);
     Ok(Json(status))
 }
@@ -164,14 +163,9 @@ async fn act(
     shown: HeaderMap,
     request: Request,
 ) -> Result<(StatusCode, Json<Accepted>), ApiError> {
-    let action: AnyAction = body::read(request, &body::ACTION).await?;
-    let is_sale = matches!(action, AnyAction::Trigger(Action::FlashSale { .. }));
-    let accepted = match action {
-        AnyAction::Trigger(trigger) => system.start_action(trigger).await?,
-        AnyAction::Manual(manual) => system.act_manually(manual).await?,
-        AnyAction::Group(action) => system.act_on_group(action).await?,
-        other => return Err(ApiError::Broken(format!("the action {} has no handler", other.kind()))),
-    };
+    let action: Action = body::read(request, &body::ACTION).await?;
+    let is_sale = matches!(action, Action::FlashSale { .. });
+    let accepted = system.trigger(action).await?;
     if is_sale && state.is_teacher(&shown) {
         state.room.set_activity(Activity::buy());
     }
@@ -184,7 +178,7 @@ async fn result(
     Found(system): Found,
     Path((_, action)): Path<(String, String)>,
 ) -> Result<Json<ActionResult>, ApiError> {
-    action.parse().ok().and_then(|action| system.result(action)).map(Json).ok_or_else(|| {
+    action.parse().ok().and_then(|action| system.action_result(action)).map(Json).ok_or_else(|| {
         let (id, action) = (system.id(), clip(&action));
         ApiError::NoSuchPath(format!(
             "{SYSTEMS}/{id}/actions/{action}: action {action} is not among the last {RESULTS_KEPT} since the start \
@@ -262,7 +256,7 @@ async fn table(
     filter.product = query.text("product");
     filter.is_wrong = query.name("wrong", WRONG_ONLY) == "true";
     query.end()?;
-    Ok(Json(system.filtered_table(&name, &filter, before, limit).await?))
+    Ok(Json(system.page(&name, &filter, before, limit).await?))
 }
 
 /// `GET /systems/{id}/anomalies/{n}`.
@@ -270,7 +264,7 @@ async fn evidence(
     Found(system): Found,
     Path((_, number)): Path<(String, String)>,
 ) -> Result<Json<Evidence>, ApiError> {
-    let found = number.parse().ok().and_then(|number| system.evidence(number));
+    let found = number.parse().ok().and_then(|number| system.anomaly(number));
     Ok(Json(found.ok_or_else(|| SystemProblem::NoSuchAnomaly(clip(&number)))?))
 }
 

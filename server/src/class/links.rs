@@ -6,8 +6,8 @@ use axum::http::Uri;
 use lab::catalog::{Catalog, EngineCard};
 use lab::lesson::LessonPart;
 use lab::query::workbench_address;
+use lab::shop::{ORDERS_PER_S, Protection, Protections, ProtectionsPatch, SHOP_BROKER_PORT};
 use lab::spec::Spec;
-use lab::system::{ORDERS_PER_S, Protection, Protections, ProtectionsPatch, SHOP_BROKER_PORT};
 
 use crate::support::text::clip;
 

@@ -10,7 +10,7 @@ use axum::extract::State;
 use axum::http::{HeaderMap, header};
 use axum::response::{Html, Redirect};
 use axum::routing::{get, post};
-use engine::system::System;
+use engine::shop::System;
 use engine::{DeleteResult, Lab};
 use futures::future::join_all;
 use leptos::prelude::*;

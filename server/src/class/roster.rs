@@ -10,7 +10,7 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, Instant, SystemTime};
 
 use axum::http::HeaderMap;
-use lab::system::CUSTOMER_CHARS_MAX;
+use lab::shop::CUSTOMER_CHARS_MAX;
 use schemars::JsonSchema;
 use serde::Serialize;
 use tokio::sync::watch;

@@ -5,7 +5,7 @@ use axum::extract::{Form, State};
 use axum::http::{HeaderMap, StatusCode};
 use axum::response::{IntoResponse, Redirect, Response};
 use axum::routing::get;
-use lab::system::CUSTOMER_CHARS_MAX;
+use lab::shop::CUSTOMER_CHARS_MAX;
 use leptos::prelude::*;
 use serde::Deserialize;
 

@@ -1,6 +1,6 @@
 //! Parses `--engine NAME=URL`.
 
-use lab::system::{KAFKA, RABBITMQ};
+use lab::shop::{KAFKA, RABBITMQ};
 
 use super::exit::Failure;
 #[doc(hidden)]

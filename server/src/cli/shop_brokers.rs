@@ -5,11 +5,11 @@ mod temporary;
 use std::time::Duration;
 
 use engine::broker::shop_brokers::ShopBrokers;
-use engine::system::{System, Systems};
+use engine::shop::{System, Systems};
 use engine::{Config, Lab, Priority};
 use futures::future::join_all;
 use lab::catalog::EngineCard;
-use lab::system::{KAFKA, OrderRequest, RABBITMQ, SHOP_BROKER_PORT, Settings};
+use lab::shop::{KAFKA, OrderRequest, RABBITMQ, SHOP_BROKER_PORT, Settings};
 use tokio::time::{sleep, timeout};
 
 use self::temporary::Server;
@@ -117,7 +117,7 @@ async fn try_shop(name: &str, brokers: ShopBrokers) -> Result<(), Failure> {
     let lab = Lab::open_with_brokers(config, brokers).await?;
     let (systems, mut settings) = (Systems::new(lab.clone()), Settings::default());
     (settings.engine.broker, settings.traffic.orders_per_s) = (name.to_owned(), Some(0));
-    let shipped = match systems.create(settings, Priority::InTurn).await {
+    let shipped = match systems.start(settings, Priority::InTurn).await {
         Ok(system) => ship_one_order(&system).await,
         Err(error) => Err(error.to_string()),
     };
@@ -130,7 +130,7 @@ async fn ship_one_order(system: &System) -> Result<(), String> {
     system.order(OrderRequest::default(), None).await.map_err(|error| error.to_string())?;
     let settled = async {
         loop {
-            let status = system.status();
+            let status = system.report();
             match status.down.unreachable.into_values().next() {
                 Some(cause) => return Err(cause),
                 None if status.idle => return Ok(()),

@@ -9,8 +9,8 @@ use lab::catalog::Catalog;
 use lab::challenge::Challenge;
 use lab::event::Entry;
 use lab::schedule::Schedule;
+use lab::shop::TourRecording;
 use lab::spec::{Pace, Spec};
-use lab::system::TourRecording;
 use tokio::sync::OnceCell;
 
 /// How long the home page waits for the tour's recording. It is then served without it.
@@ -70,7 +70,7 @@ impl Samples {
         // In a task, so that a visitor who leaves does not leave the recording's shops running.
         let recording = tokio::spawn(async move {
             let record = || async {
-                engine::system::record_tour(lab).await.unwrap_or_else(|error| {
+                engine::shop::record_tour(lab).await.unwrap_or_else(|error| {
                     tracing::warn!(%error, "the home page has no tour");
                     TourRecording::default()
                 })

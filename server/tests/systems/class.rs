@@ -1,9 +1,9 @@
 //! Systems on a shared server: ownership, limits for guests, following screens, Buy and talks.
 
-use engine::system::SYSTEMS_MAX;
+use engine::shop::SYSTEMS_MAX;
 use futures::future::join_all;
 use lab::catalog::Catalog;
-use lab::system::{Frame, Status};
+use lab::shop::{Frame, Status};
 use lab::wire::Followed;
 use server::api::systems::owners::{GUEST_ORDERS_PER_S_MAX, GUEST_SYSTEMS_MAX};
 use server::class::talk::{Stop, Talk};

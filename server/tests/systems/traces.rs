@@ -1,7 +1,7 @@
 //! The routes and the feed messages of traces and held events.
 
 use futures::StreamExt;
-use lab::system::{ActionResult, Held, ManualAction, StepKind, Trace, TraceFrame};
+use lab::shop::{Action, ActionResult, Held, StepKind, Trace, TraceFrame};
 use serde_json::{Value, json};
 use tokio::time::timeout;
 use tokio_tungstenite::connect_async;
@@ -88,7 +88,7 @@ async fn held_events_are_listed_delivered_and_named_in_problems() {
     let answer = expect(200, caller.call("GET", &format!("{actions}/{action}"), "").await);
     assert_eq!(answer.json::<Value>()["trigger"], json!({ "kind": "hold" }));
     let result: ActionResult = answer.json();
-    assert_eq!((result.sent, result.ongoing), (ManualAction::Hold {}.into(), true));
+    assert_eq!((result.trigger, result.ongoing), (Action::Hold {}, true));
 
     // A page that opens later learns what is held.
     let mut late = watch_traces(&server, &id).await;

@@ -3,8 +3,8 @@
 use std::sync::Arc;
 use std::time::Duration;
 
+use lab::shop::{KAFKA, RABBITMQ};
 use lab::spec::Engines;
-use lab::system::{KAFKA, RABBITMQ};
 
 use super::Lab;
 use crate::StartError;

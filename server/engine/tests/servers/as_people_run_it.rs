@@ -2,10 +2,10 @@
 
 use std::collections::BTreeSet;
 
+use engine::shop::{System, SystemError};
 use engine::store::postgres::Database;
-use engine::system::{System, SystemError};
+use lab::shop::{Action, OrderRequest};
 use lab::spec::InjectedFault;
-use lab::system::{Action, OrderRequest};
 use serde_json::{Value, json};
 
 use crate::harness::{eventually, interruption, is_full_tier, run_holding, spec};

@@ -3,10 +3,10 @@
 //! The server requires TLS and a password, and has the default of 100 connections. Our login is no superuser. The other
 //! application uses the same login, so no privilege check protects it from us.
 
+use engine::shop::{System, Systems};
 use engine::store::postgres::resolve_url;
-use engine::system::{System, Systems};
 use engine::{Lab, Priority};
-use lab::system::Status;
+use lab::shop::Status;
 use serde_json::{Value, json};
 use sqlx::{AssertSqlSafe, Connection, PgConnection};
 use tempfile::TempDir;
@@ -96,9 +96,9 @@ impl Profile {
     }
 
     /// Starts a system on PostgreSQL, without background traffic.
-    pub async fn try_system(&self) -> Result<System, engine::system::SystemError> {
+    pub async fn try_system(&self) -> Result<System, engine::shop::SystemError> {
         let settings = json!({ "engine": { "store": "postgres" }, "traffic": { "orders_per_s": 0 } });
-        self.systems.create(serde_json::from_value(settings).expect("settings"), Priority::InTurn).await
+        self.systems.start(serde_json::from_value(settings).expect("settings"), Priority::InTurn).await
     }
 }
 
@@ -107,14 +107,14 @@ async fn connect_admin(server: &Server) -> PgConnection {
 }
 
 pub async fn trigger(system: &System, action: Value) {
-    let accepted = system.act(serde_json::from_value(action.clone()).expect("an action")).await;
+    let accepted = system.trigger(serde_json::from_value(action.clone()).expect("an action")).await;
     accepted.unwrap_or_else(|error| panic!("{action}: {error}"));
 }
 
 /// Waits until the system is connected and has no work left.
 pub async fn settled(system: &System) -> Status {
     let is_settled = |status: &Status| status.idle && status.down.unreachable.is_empty();
-    eventually("the system is idle", async || Some(system.status()).filter(is_settled)).await
+    eventually("the system is idle", async || Some(system.report()).filter(is_settled)).await
 }
 
 /// Returns the name of a system's schema.

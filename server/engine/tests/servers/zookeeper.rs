@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use engine::locks::LockService;
 use engine::locks::zookeeper::ZooKeeper;
-use engine::system::Systems;
+use engine::shop::Systems;
 use engine::{Config, Lab, Priority};
 use uuid::Uuid;
 use zookeeper_client::{Acls, Client, CreateMode};
@@ -44,7 +44,7 @@ async fn a_lost_owner_node_is_restored() {
     let config = Config { data: folder.path().to_owned(), zookeeper: Some(cluster), ..Config::default() };
     let systems = Systems::new(Lab::open(config).await.expect("the lab opens"));
     let settings = serde_json::from_str(r#"{ "engine": { "locks": "zookeeper" } }"#).expect("settings");
-    let system = systems.create(settings, Priority::InTurn).await.expect("a system");
+    let system = systems.start(settings, Priority::InTurn).await.expect("a system");
     let owner = format!("/interleave/{}/.owner", system.id());
     observer.delete(&owner, None).await.expect("the node exists");
     eventually("the node is back", async || observer.check_stat(&owner).await.expect("it answers")).await;

@@ -1,7 +1,7 @@
 //! Tests that an error of PostgreSQL around an order's commit neither loses nor repeats the order.
 
-use engine::system::{Limits, SystemError};
-use lab::system::OrderRequest;
+use engine::shop::{Limits, SystemError};
+use lab::shop::OrderRequest;
 use serde_json::json;
 use sqlx::Connection;
 

@@ -5,10 +5,10 @@ use std::ops::Deref;
 use std::time::Duration;
 
 use engine::broker::shop_brokers::ShopBrokers;
-use engine::system::{Limits, System, Systems};
+use engine::shop::{Limits, System, Systems};
 use engine::{Config, Lab, Priority};
 use lab::event::Value;
-use lab::system::{AnyAction, Evidence, Frame, KAFKA, Notice, NoticeKind, RABBITMQ, Status};
+use lab::shop::{Evidence, Frame, KAFKA, Notice, NoticeKind, RABBITMQ, Status};
 use serde_json::{Value as Json, json};
 use tempfile::TempDir;
 
@@ -81,11 +81,11 @@ impl Server {
         let mut all = json!({ "traffic": { "orders_per_s": 0 } });
         all.as_object_mut().expect("an object").extend(settings.as_object().expect("an object").clone());
         let settings = serde_json::from_value(all).expect("settings");
-        Shop(self.systems.create(settings, Priority::InTurn).await.expect("a system"))
+        Shop(self.systems.start(settings, Priority::InTurn).await.expect("a system"))
     }
 }
 
-pub struct Shop(System);
+pub struct Shop(pub System);
 
 impl Deref for Shop {
     type Target = System;
@@ -104,23 +104,18 @@ pub fn number(row: &Row, column: &str) -> u64 {
 
 impl Shop {
     pub async fn trigger(&self, action: Json) {
-        let accepted = match serde_json::from_value(action.clone()).expect("an action") {
-            AnyAction::Trigger(trigger) => self.start_action(trigger).await,
-            AnyAction::Group(action) => self.act_on_group(action).await,
-            AnyAction::Manual(action) => self.act_manually(action).await,
-            other => panic!("{other:?}"),
-        };
+        let accepted = self.0.trigger(serde_json::from_value(action.clone()).expect("an action")).await;
         accepted.unwrap_or_else(|error| panic!("{action}: {error}"));
     }
 
     pub async fn change(&self, patch: Json) {
-        self.patch(serde_json::from_value(patch).expect("a patch")).await.expect("it is switched");
+        self.0.change(serde_json::from_value(patch).expect("a patch")).await.expect("it is switched");
     }
 
     pub async fn until(&self, what: &str, holds: impl Fn(&Status) -> bool) -> Status {
         let began = tokio::time::Instant::now();
         loop {
-            let status = self.status();
+            let status = self.report();
             if holds(&status) {
                 return status;
             }
@@ -192,7 +187,7 @@ impl Shop {
     /// The evidence of every anomaly in the feed.
     pub async fn all_evidence(&self) -> Vec<Evidence> {
         let anomalies = self.notices().await.into_iter().filter(|notice| notice.kind == NoticeKind::Anomaly);
-        anomalies.map(|notice| self.evidence(notice.id).expect("its evidence")).collect()
+        anomalies.map(|notice| self.anomaly(notice.id).expect("its evidence")).collect()
     }
 }
 

@@ -3,8 +3,8 @@
 use std::process::{Child, Command, Stdio};
 use std::time::Duration;
 
-use engine::system::SystemError;
-use lab::system::{Action, NoticeKind, OrderRequest, State};
+use engine::shop::SystemError;
+use lab::shop::{Action, NoticeKind, OrderRequest, State};
 use serde_json::json;
 use tempfile::TempDir;
 
@@ -91,7 +91,7 @@ async fn a_reset_recovers_from_a_lost_store() {
     let shop = server.shop(json!({ "engine": { "broker": "nats" } })).await;
     drop(nats);
     shop.until("an outage", |it| it.state == State::Degraded).await;
-    assert!(matches!(shop.act(Action::Reset {}).await, Err(SystemError::Unavailable(_))));
+    assert!(matches!(shop.0.trigger(Action::Reset {}).await, Err(SystemError::Unavailable(_))));
 
     let _nats = NatsServer::start(url.rsplit(':').next().expect("a port")).await;
     shop.until("advice to reset", |it| it.down.unreachable.values().any(|why| why.contains("reset"))).await;

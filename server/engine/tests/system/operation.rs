@@ -3,10 +3,10 @@
 use std::time::Duration;
 
 use engine::Priority;
-use engine::system::{Limits, ORDERS_IN_FLIGHT_MAX, SystemError};
+use engine::shop::{Limits, ORDERS_IN_FLIGHT_MAX, SystemError};
 use futures::future::join_all;
 use lab::event::Value;
-use lab::system::{Frame, OrderRequest, Settings, State};
+use lab::shop::{Frame, OrderRequest, Settings, State};
 use serde_json::json;
 use sqlx::Connection;
 
@@ -42,7 +42,7 @@ async fn an_unprotected_flash_sale_oversells() {
         shop.change(json!({ "protections": { "stock": stock } })).await;
         let check_ms = if stock == "none" { 1_000 } else { 50 };
         shop.trigger(json!({ "kind": "flash-sale", "countdown_s": 0, "payment_check_ms": check_ms })).await;
-        let product = shop.status().sale.expect("a sale").product;
+        let product = shop.report().sale.expect("a sale").product;
         let buy = |guest: usize| shop.order(request(&product, &format!("guest {guest}")), None);
         let responses = join_all((0..7).map(buy)).await;
         let sold_out = responses.iter().filter(|it| matches!(it, Err(SystemError::SoldOut(_)))).count();
@@ -51,7 +51,7 @@ async fn an_unprotected_flash_sale_oversells() {
         assert_eq!(status.sample.anomalies.oversold, 2);
     }
     shop.trigger(json!({ "kind": "flash-sale", "countdown_s": 60 })).await;
-    let early = shop.order(request(&shop.status().sale.expect("a sale").product, ""), None).await;
+    let early = shop.order(request(&shop.report().sale.expect("a sale").product, ""), None).await;
     assert!(matches!(early, Err(SystemError::SoldOut(_))), "{early:?}");
     shop.stop().await;
 }
@@ -210,13 +210,13 @@ async fn a_system_survives_lost_connections() {
     let shop =
         server.shop(json!({ "engine": { "store": "postgres" }, "traffic": { "orders_per_s": 50 } })).await;
     let more_orders = async || {
-        let orders = shop.status().sample.counters.orders;
+        let orders = shop.report().sample.counters.orders;
         shop.until("more orders", |it| it.state == State::Running && it.sample.counters.orders > orders + 10)
             .await;
     };
     more_orders().await;
     shop.trigger(json!({ "kind": "cut", "target": "database" })).await;
-    assert_eq!(shop.status().state, State::Degraded);
+    assert_eq!(shop.report().state, State::Degraded);
     assert!(matches!(shop.order(OrderRequest::default(), None).await, Err(SystemError::Unavailable(_))));
     shop.trigger(json!({ "kind": "restore", "target": "database" })).await;
     more_orders().await;
@@ -247,13 +247,13 @@ async fn limits_refuse_work_and_stop_nothing() {
         Server::start(Limits { systems: 3, orders_in_flight: 2, outbox_depth: 2, ..Limits::default() }).await;
     let shop = server.shop(json!({ "traffic": { "orders_per_s": 0, "payment_check_ms": 300 } })).await;
     let other = server.shop(json!({ "traffic": { "orders_per_s": 1 } })).await;
-    let create = |rank| server.systems.create(Settings::default(), rank);
+    let create = |rank| server.systems.start(Settings::default(), rank);
     assert!(matches!(create(Priority::InTurn).await, Err(SystemError::Limit(_))));
     create(Priority::First).await.expect("the teacher's place");
     assert!(matches!(create(Priority::First).await, Err(SystemError::Limit(_))));
     let too_much = serde_json::from_value(json!({ "traffic": { "orders_per_s": 1_990 } })).expect("a patch");
-    assert!(matches!(other.patch(too_much).await, Err(SystemError::Limit(_))));
-    assert_eq!(other.status().traffic.orders_per_s, 1);
+    assert!(matches!(other.0.change(too_much).await, Err(SystemError::Limit(_))));
+    assert_eq!(other.report().traffic.orders_per_s, 1);
 
     let responses = join_all((0..3).map(|_| shop.order(OrderRequest::default(), None))).await;
     assert_eq!(responses.iter().filter(|it| matches!(it, Err(SystemError::Busy(_)))).count(), 1);
@@ -275,6 +275,6 @@ async fn only_an_unwatched_system_stops() {
     let unwatched = server.shop(json!({})).await;
     unwatched.until("stopped", |it| it.state == State::Stopped).await;
     assert!(matches!(unwatched.order(OrderRequest::default(), None).await, Err(SystemError::Stopped)));
-    assert_eq!(watched.status().state, State::Running);
+    assert_eq!(watched.report().state, State::Running);
     watched.stop().await;
 }

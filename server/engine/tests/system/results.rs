@@ -2,9 +2,9 @@
 
 use std::time::Duration;
 
-use engine::system::Limits;
+use engine::shop::Limits;
 use lab::event::Value;
-use lab::system::{
+use lab::shop::{
     ActionResult, Anomalies, AnomalyKind, DEAD_LETTERS, FrameDetails, Protection, Protections, RESULTS_KEPT,
     RowFilter, TABLES, order_of_row,
 };
@@ -23,13 +23,13 @@ async fn busy_shop(server: &Server, store: &str) -> Shop {
 impl Shop {
     async fn press(&self, trigger: &Json) -> u64 {
         let trigger = serde_json::from_value(trigger.clone()).expect("an action");
-        self.start_action(trigger).await.expect("it is accepted").action
+        self.0.trigger(trigger).await.expect("it is accepted").action
     }
 
     async fn result_when(&self, action: u64, holds: impl Fn(&ActionResult) -> bool) -> ActionResult {
         let began = tokio::time::Instant::now();
         loop {
-            let result = self.result(action).expect("a result");
+            let result = self.action_result(action).expect("a result");
             if holds(&result) {
                 return result;
             }
@@ -104,7 +104,7 @@ async fn each_trigger_breaks_only_without_its_protection(store: &str) {
         shop.set(guards, Protections::OFF).await;
         let off = shop.play(&trigger).await;
         assert!(off.anomalies.of(kind) > 0 && !off.protections.is_on(guards[0]), "{off:#?}");
-        let evidence = shop.evidence(off.evidence[0]).expect("its evidence");
+        let evidence = shop.anomaly(off.evidence[0]).expect("its evidence");
         assert!(evidence.orders.iter().any(|order| off.orders.contains(order)), "{evidence:#?}");
         shop.set(guards, Protections::ON).await;
         let on = shop.play(&trigger).await;
@@ -148,7 +148,7 @@ async fn a_redrive_ships_the_poisoned_order() {
     let redrive = shop.play(&json!({ "kind": "redrive" })).await;
     assert_eq!((redrive.rows[DEAD_LETTERS].len(), redrive.rows["shipments"].len()), (0, 1));
     assert_eq!(redrive.orders, poison.orders);
-    assert_eq!(shop.result(poison.action), Some(poison), "a settled result stays as it is");
+    assert_eq!(shop.action_result(poison.action), Some(poison), "a settled result stays as it is");
     shop.stop().await;
 }
 
@@ -176,7 +176,7 @@ async fn a_database_outage_counts_failed_orders() {
     shop.press(&json!({ "kind": "restore", "target": "database" })).await;
     let cut = shop.checked(cut).await;
     assert_eq!(cut.anomalies.total(), 0);
-    assert!(shop.status().sample.counters.refused >= cut.counters.refused);
+    assert!(shop.report().sample.counters.refused >= cut.counters.refused);
     shop.stop().await;
 }
 
@@ -186,7 +186,7 @@ async fn a_switch_during_an_outage_is_recorded() {
     let shop = server.shop(json!({})).await;
     let cut = shop.press(&json!({ "kind": "cut", "target": "broker" })).await;
     shop.set(&[Protection::Publishing], Protections::OFF).await;
-    let result = shop.result(cut).expect("a result");
+    let result = shop.action_result(cut).expect("a result");
     assert_eq!((result.protections, result.switched), (Protections::ON, vec![Protection::Publishing]));
     shop.stop().await;
 }
@@ -199,10 +199,10 @@ async fn only_the_last_results_are_kept_until_a_reset() {
     for _ in 0..=RESULTS_KEPT {
         actions.push(shop.press(&json!({ "kind": "redrive" })).await);
     }
-    assert!(shop.result(actions[0]).is_none());
-    assert!(actions[1..].iter().all(|action| shop.result(*action).is_some()));
+    assert!(shop.action_result(actions[0]).is_none());
+    assert!(actions[1..].iter().all(|action| shop.action_result(*action).is_some()));
     assert_eq!(shop.play(&json!({ "kind": "reset" })).await.kind, "reset");
-    assert!(actions.iter().all(|action| shop.result(*action).is_none()));
+    assert!(actions.iter().all(|action| shop.action_result(*action).is_none()));
     shop.stop().await;
 }
 
@@ -213,7 +213,7 @@ async fn a_result_outlasts_its_pruned_orders() {
     let action = shop.press(&json!({ "kind": "duplicate" })).await;
     shop.idle().await;
     assert!(shop.rows("shipments").await.is_empty());
-    let result = shop.result(action).expect("a result");
+    let result = shop.action_result(action).expect("a result");
     assert_eq!(
         (result.settled, result.anomalies.double_shipments, result.rows["shipments"].len()),
         (true, 1, 2)
@@ -229,7 +229,7 @@ async fn the_audit_splits_at_the_fix_and_lists_a_product_once() {
         shop.play(&json!({ "kind": kind })).await;
     }
     let before = shop.audited().await.sample;
-    let kinds: Vec<_> = shop.audit().findings.iter().map(|finding| finding.kind).collect();
+    let kinds: Vec<_> = shop.audit_summary().findings.iter().map(|finding| finding.kind).collect();
     assert_eq!(kinds, [AnomalyKind::DoubleShipments, AnomalyKind::LostUpdates]);
     shop.set(&[Protection::Stock], Protections::ON).await;
     for kind in ["burst", "duplicate"] {
@@ -239,10 +239,9 @@ async fn the_audit_splits_at_the_fix_and_lists_a_product_once() {
     let snapshot = shop.watch().next().await.expect("a snapshot");
     let details: FrameDetails = serde_json::from_str(&snapshot).expect("its details");
     let audit = details.audit.expect("the audit");
-    assert_eq!(
-        (audit.earlier, audit.new),
-        (before.anomalies, Anomalies { double_shipments: 1, ..Anomalies::default() })
-    );
+    let mut expected = Anomalies::default();
+    expected.double_shipments = 1;
+    assert_eq!((audit.earlier, audit.new), (before.anomalies, expected));
     assert_eq!(audit.fix.expect("a fix").orders_before, before.counters.orders);
     assert_eq!(audit.findings.iter().map(|it| it.is_new).collect::<Vec<_>>(), [true, false, false]);
     assert_eq!(details.results.iter().map(|it| it.orders.len()).collect::<Vec<_>>(), [2, 2, 1, 2, 1]);
@@ -264,7 +263,7 @@ async fn filters_select_the_same_rows_as_a_scan() {
         for table in TABLES {
             let all = shop.rows(table).await;
             let check = async |filter: RowFilter, matches: &dyn Fn(&Row) -> bool| {
-                let found = shop.filtered_table(table, &filter, None, 1_000).await.expect("a page");
+                let found = shop.page(table, &filter, None, 1_000).await.expect("a page");
                 let expected: Vec<Row> = all.iter().filter(|row| matches(row)).cloned().collect();
                 assert_eq!(found.page.rows, expected, "{filter:?} in {table} on {store}");
             };
@@ -297,7 +296,7 @@ async fn a_restock_does_not_undo_an_oversell() {
     for amount in [2, 100] {
         let action = shop.press(&json!({ "kind": "restock", "amount": amount })).await;
         shop.result_when(action, |it| !it.is_open()).await;
-        assert_eq!((shop.idle().await.sample.anomalies.oversold, shop.audit().new.oversold), (6, 6));
+        assert_eq!((shop.idle().await.sample.anomalies.oversold, shop.audit_summary().new.oversold), (6, 6));
     }
     shop.stop().await;
 }

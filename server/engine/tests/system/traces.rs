@@ -1,8 +1,8 @@
 //! Compares the traces of orders, and the effects of held events, with the tables.
 
-use engine::system::{Limits, SystemError};
-use lab::system::{
-    HELD_ORDERS_MAX, ManualAction, Protections, ProtectionsPatch, StepKind, TRACED_TRIGGERS, Trace, TraceStep,
+use engine::shop::{Limits, SystemError};
+use lab::shop::{
+    Action, HELD_ORDERS_MAX, Protections, ProtectionsPatch, StepKind, TRACED_TRIGGERS, Trace, TraceStep,
 };
 use serde_json::{Value as Json, json};
 
@@ -47,15 +47,13 @@ impl Shop {
 
     /// Holds an order, and returns the numbers of its result and of the order.
     async fn hold(&self) -> (u64, u64) {
-        let action = self.act_manually(ManualAction::Hold {}).await.expect("it is held").action;
+        let action = self.0.trigger(Action::Hold {}).await.expect("it is held").action;
         self.idle().await;
-        (action, self.result(action).expect("a result").orders[0])
+        (action, self.action_result(action).expect("a result").orders[0])
     }
 
     async fn deliver(&self, order: u64, version: u64, keep: bool) -> Result<(), SystemError> {
-        self.act_manually(ManualAction::Deliver { event: format!("order-{order}.{version}"), keep })
-            .await
-            .map(drop)
+        self.0.trigger(Action::Deliver { event: format!("order-{order}.{version}"), keep }).await.map(drop)
     }
 }
 
@@ -112,14 +110,14 @@ async fn orders_that_join_an_outage_are_traced_from_their_start() {
     let server = Server::start(Limits::default()).await;
     let shop = server.shop(json!({ "traffic": { "orders_per_s": 50 } })).await;
     shop.until("background orders", |status| status.sample.counters.orders > 5).await;
-    let cut = shop
-        .start_action(serde_json::from_value(json!({ "kind": "cut", "target": "broker" })).expect("a cut"));
+    let cut =
+        shop.0.trigger(serde_json::from_value(json!({ "kind": "cut", "target": "broker" })).expect("a cut"));
     let cut = cut.await.expect("it is accepted").action;
     shop.until("a backlog", |status| status.sample.gauges.outbox_depth > 40).await;
     shop.change(json!({ "traffic": { "orders_per_s": 0 } })).await;
     shop.trigger(json!({ "kind": "restore", "target": "broker" })).await;
     shop.idle().await;
-    let orders = shop.result(cut).expect("a result").orders;
+    let orders = shop.action_result(cut).expect("a result").orders;
     let traces: Vec<Trace> = orders.iter().map(|order| shop.trace(*order).expect("a trace")).collect();
     let counts = [StepKind::Requested, StepKind::Committed, StepKind::Applied]
         .map(|kind| of_kind(&traces, kind).len());
@@ -146,12 +144,12 @@ async fn held_events_meet_the_real_consumers_in_any_order() {
             shop.deliver(order, version, keep).await.expect("it is handled");
             assert_eq!(number(&shop.rows("order_view").await[0], "version"), version);
         }
-        assert!(shop.result(action).expect("a result").ongoing);
+        assert!(shop.action_result(action).expect("a result").ongoing);
         shop.deliver(order, 2, false).await.expect("it is handled");
         let found = shop.audited().await.sample.anomalies;
         let expected = u64::from(protections == Protections::OFF);
         assert_eq!([found.stale_views, found.double_shipments], [expected; 2], "{engines:?}");
-        let result = shop.result(action).expect("a result");
+        let result = shop.action_result(action).expect("a result");
         assert_eq!((result.is_open(), result.anomalies, result.kind.as_str()), (false, found, "hold"));
         shop.assert_rows_match(&[shop.trace(order).expect("a trace")]).await;
     }
@@ -164,13 +162,13 @@ async fn other_orders_pass_held_ones_and_a_release_keeps_the_order() {
     for _ in 0..HELD_ORDERS_MAX {
         shop.hold().await;
     }
-    assert!(matches!(shop.act_manually(ManualAction::Hold {}).await, Err(SystemError::NotNow(_))));
+    assert!(matches!(shop.0.trigger(Action::Hold {}).await, Err(SystemError::NotNow(_))));
     shop.change(json!({ "protections": { "routing": "partition-by-key" } })).await;
     shop.order(Default::default(), None).await.expect("it is placed");
     shop.idle().await;
     assert_eq!((shop.rows("shipments").await.len(), shop.held().events.len()), (1, 3 * HELD_ORDERS_MAX));
 
-    shop.act_manually(ManualAction::Release {}).await.expect("they are released");
+    shop.0.trigger(Action::Release {}).await.expect("they are released");
     assert_eq!(shop.audited().await.sample.anomalies.total(), 0);
     assert_eq!((shop.rows("shipments").await.len(), shop.held().events.len()), (HELD_ORDERS_MAX + 1, 0));
 }

@@ -2,7 +2,7 @@
 
 use lab::dice::NamedRng;
 use lab::event::Event;
-use lab::system::{AnomalyKind, Counters, Protection, Protections, Status};
+use lab::shop::{AnomalyKind, Counters, Protection, Protections, Status};
 use serde_json::{Value as Json, json};
 
 use crate::harness::{Server, Shop};
@@ -35,7 +35,7 @@ async fn off_then_on(on: &str, case: Case) {
     let shop = server.shop(json!({ "engine": engines(on) })).await;
     switch(&shop, case.protection, Protections::OFF).await;
     shop.trigger(case.action.clone()).await;
-    assert!(!shop.status().idle || shop.status().sample.anomalies.total() > 0);
+    assert!(!shop.report().idle || shop.report().sample.anomalies.total() > 0);
     let off = shop.audited().await.sample;
     assert!(off.anomalies.of(case.anomaly) > 0, "{off:#?}");
     assert_eq!(off.anomalies.total() - off.anomalies.oversold, off.anomalies.of(case.anomaly), "{off:#?}");
@@ -239,7 +239,7 @@ async fn protections_survive_random_triggers(on: &str) {
                 }
                 _ => shop.trigger(actions[draw("action", actions.len())].clone()).await,
             }
-            let orders = shop.status().sample.counters.orders;
+            let orders = shop.report().sample.counters.orders;
             let now = shop.until("one more order", |it| it.sample.counters.orders > orders).await;
             assert_eq!(now.sample.anomalies.total(), 0, "seed {seed}, step {step}: {now:#?}");
         }

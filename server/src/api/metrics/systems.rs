@@ -1,7 +1,7 @@
 //! Writes the counters, gauges and anomalies of the dashboard's systems, labelled with each system's id.
 
-use engine::system::{System, Systems};
-use lab::system::{AnomalyKind, Sample, Status};
+use engine::shop::{System, Systems};
+use lab::shop::{AnomalyKind, Sample, Status};
 
 use super::Families;
 
@@ -39,7 +39,7 @@ const GAUGES: [Family; 6] = [
 const ANOMALIES: &str = "interleave_system_anomalies";
 
 pub(super) fn write(systems: &Systems, text: &mut Families) {
-    let all: Vec<Status> = systems.all().iter().map(System::status).collect();
+    let all: Vec<Status> = systems.all().iter().map(System::report).collect();
     text.unlabelled("interleave_systems", "gauge", "Systems that run.", all.len() as u64);
     for (kind, families) in [("counter", &COUNTERS[..]), ("gauge", &GAUGES[..])] {
         for (name, help, value) in families {

@@ -5,8 +5,8 @@
 use std::sync::LazyLock;
 
 use axum::extract::Request;
+use lab::shop::{Action, OrderRequest, Patch, Settings};
 use lab::spec::{FieldError, FieldErrors};
-use lab::system::{Action, GroupAction, ManualAction, OrderRequest, Patch, Settings};
 use schemars::JsonSchema;
 use schemars::generate::SchemaSettings;
 use serde::de::DeserializeOwned;
@@ -24,24 +24,12 @@ const TAG: &str = "kind";
 
 pub(super) static SETTINGS: LazyLock<Value> = LazyLock::new(schema::<Settings>);
 pub(super) static PATCH: LazyLock<Value> = LazyLock::new(schema::<Patch>);
-pub(super) static ACTION: LazyLock<Value> = LazyLock::new(|| {
-    let mut actions = schema::<Action>();
-    add_variants(&mut actions, &schema::<ManualAction>());
-    add_variants(&mut actions, &schema::<GroupAction>());
-    actions
-});
+pub(super) static ACTION: LazyLock<Value> = LazyLock::new(schema::<Action>);
 pub(super) static ORDER: LazyLock<Value> = LazyLock::new(schema::<OrderRequest>);
 
 fn schema<T: JsonSchema>() -> Value {
     let settings = SchemaSettings::draft2020_12().with(|settings| settings.inline_subschemas = true);
     settings.into_generator().into_root_schema_for::<T>().into()
-}
-
-/// Adds the variants of one tagged enum's schema to another's.
-pub(in crate::api) fn add_variants(schema: &mut Value, more: &Value) {
-    if let Some(variants) = schema["oneOf"].as_array_mut() {
-        variants.extend(items(&more["oneOf"]).cloned());
-    }
 }
 
 /// Reads a body that is declared as JSON. An empty body counts as `{}`.

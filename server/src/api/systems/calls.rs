@@ -2,8 +2,8 @@
 
 use axum::http::Method;
 use axum::routing::{delete, get, patch, post};
-use engine::system::{ORDERS_IN_FLIGHT_MAX, OUTBOX_DEPTH_MAX, SYSTEMS_MAX, UNWATCHED_MAX};
-use lab::system::{
+use engine::shop::{ORDERS_IN_FLIGHT_MAX, OUTBOX_DEPTH_MAX, SYSTEMS_MAX, UNWATCHED_MAX};
+use lab::shop::{
     CUSTOMER_CHARS_MAX, HELD_ORDERS_MAX, IDEMPOTENCY_KEY_BYTES_MAX, ORDERS_PER_S, RESULT_ORDERS_MAX,
     RESULTS_KEPT, TABLE_ROWS_MAX, TRACED_TRIGGERS,
 };

@@ -18,17 +18,18 @@ pub(super) const PLACED: &str = r#"{ "id": 412, "product": "console" }"#;
 pub(super) const STATUS: &str = r#"{
   "id": "01997d3e-8f00-7000-8000-000000000002", "state": "running", "idle": false, "at_ms": 20600,
   "protections": { "stock": "optimistic", "requests": "idempotency-key", "publishing": "outbox",
-    "routing": "partition-by-key", "dedup": "none", "ordering": "version-check" },
-  "traffic": { "orders_per_s": 20, "payment_check_ms": 5, "relay_limit_per_s": null },
+    "routing": "partition-by-key", "dedup": "none", "ordering": "version-check", "compensation": "saga" },
+  "traffic": { "orders_per_s": 20, "payment_check_ms": 5, "relay_limit_per_s": null, "replicas": 1 },
   "engine": { "store": "sqlite", "broker": "embedded", "locks": "lease-table" },
   "versions": { "store": "SQLite 3.51.3", "broker": "embedded broker", "locks": "lease table" },
   "down": { "cut": [], "unreachable": {}, "crashed": [], "stalled": [] }, "sale": null,
   "counters": { "orders": 412, "published": 1233, "conflicts": 3, "retries": 3, "lock_waits": 0, "requests_replayed": 0,
-    "duplicates_dropped": 0, "stale_events_ignored": 0, "handled": 1233, "refused": 0 },
+    "duplicates_dropped": 0, "stale_events_ignored": 0, "handled": 1233, "refused": 0, "writes_fenced": 0,
+    "compensations": 0, "events_buffered": 0 },
   "gauges": { "outbox_depth": 3, "outbox_oldest_ms": 12, "consumer_lag": 1, "dead_letters": 0,
-    "partition_lag": [0, 1, 0, 0], "relay_limit_per_s": 180 },
+    "partition_lag": [0, 1, 0, 0], "relay_limit_per_s": 180, "buffer_depth": 0, "writer_backlog": [0, 0, 0, 0] },
   "anomalies": { "lost_updates": 0, "oversold": 0, "duplicate_orders": 0, "lost_events": 0, "double_shipments": 1,
-    "stale_views": 0 },
+    "stale_views": 0, "stranded_units": 0, "double_compensations": 0 },
   "latency": { "p50_us": 6800, "p95_us": 9100 }
 }"#;
 
@@ -41,12 +42,13 @@ pub(super) const ROWS: &str = r#"{
 pub(super) const RESULT: &str = r#"{
   "action": 6, "kind": "duplicate", "trigger": { "kind": "duplicate" }, "settled": true, "ongoing": false,
   "protections": { "stock": "optimistic", "requests": "idempotency-key", "publishing": "outbox",
-    "routing": "partition-by-key", "dedup": "none", "ordering": "version-check" },
-  "switched": [], "orders": [398], "truncated": false,
+    "routing": "partition-by-key", "dedup": "none", "ordering": "version-check", "compensation": "saga" },
+  "replicas": 1, "slowest_ms": { "lamp": 7 }, "switched": [], "orders": [398], "truncated": false,
   "anomalies": { "lost_updates": 0, "oversold": 0, "duplicate_orders": 0, "lost_events": 0, "double_shipments": 1,
-    "stale_views": 0 },
+    "stale_views": 0, "stranded_units": 0, "double_compensations": 0 },
   "counters": { "orders": 1, "published": 3, "conflicts": 0, "retries": 0, "lock_waits": 0, "requests_replayed": 0,
-    "duplicates_dropped": 0, "stale_events_ignored": 0, "handled": 4, "refused": 0 },
+    "duplicates_dropped": 0, "stale_events_ignored": 0, "handled": 4, "refused": 0, "writes_fenced": 0,
+    "compensations": 0, "events_buffered": 0 },
   "rows": { "shipments": [{ "id": 392, "order_id": 398, "event": "order-398.3" },
     { "id": 393, "order_id": 398, "event": "order-398.3" }] },
   "wrong": { "shipments": [{ "index": 0, "kind": "double_shipments" }, { "index": 1, "kind": "double_shipments" }] },
@@ -81,7 +83,7 @@ pub(super) const FRAME: &str = r#"{
 
 #[cfg(test)]
 mod tests {
-    use lab::system::{
+    use lab::shop::{
         Action, ActionResult, Evidence, Frame, Held, MarkedRows, OrderPlaced, OrderRequest, Patch, Settings,
         Status, Trace,
     };
@@ -100,7 +102,7 @@ mod tests {
         from_str::<MarkedRows>(ROWS).expect("rows");
         from_str::<ActionResult>(RESULT).expect("a result");
         from_str::<Trace>(TRACE).expect("a trace");
-        from_str::<lab::system::BrokerState>(BROKER).expect("a broker's state");
+        from_str::<lab::shop::BrokerState>(BROKER).expect("a broker's state");
         from_str::<Held>(HELD).expect("held events");
         from_str::<Evidence>(EVIDENCE).expect("evidence");
         from_str::<Frame>(FRAME).expect("a frame");

@@ -7,8 +7,8 @@ use axum::extract::ws::rejection::WebSocketUpgradeRejection;
 use axum::extract::ws::{WebSocketUpgrade, close_code};
 use axum::http::HeaderMap;
 use axum::response::Response;
-use engine::system::Watcher;
-use lab::system::Frame;
+use engine::shop::Watcher;
+use lab::shop::Frame;
 use tokio_util::sync::CancellationToken;
 
 use super::{Found, WITH_TRACES};

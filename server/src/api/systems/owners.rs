@@ -3,7 +3,7 @@
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 use axum::http::HeaderMap;
-use engine::system::{System, Systems};
+use engine::shop::{System, Systems};
 use uuid::Uuid;
 
 use crate::api::token::Session;
@@ -131,7 +131,7 @@ impl Owners {
                     .any(|(owner, id)| matches!(owner, Owner::Guest(_)) && id == system.id())
         };
         let all = systems.all();
-        let others = all.iter().filter(is_other_guests).map(|system| system.status().traffic.orders_per_s);
+        let others = all.iter().filter(is_other_guests).map(|system| system.report().traffic.orders_per_s);
         let left = GUESTS_ORDERS_PER_S_MAX.saturating_sub(others.sum());
         if rate > left {
             return Err(SystemProblem::Limit(format!(

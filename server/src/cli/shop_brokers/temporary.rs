@@ -6,7 +6,7 @@
 use std::process::Stdio;
 use std::time::Duration;
 
-use lab::system::KAFKA;
+use lab::shop::KAFKA;
 use tokio::io::{AsyncBufReadExt, AsyncReadExt, BufReader};
 use tokio::process::{Child, Command};
 use tokio::time::timeout;

@@ -2,9 +2,9 @@
 
 use axum::http::StatusCode;
 use engine::StartError;
-use engine::system::{SYSTEMS_MAX, SystemError};
+use engine::shop::{SYSTEMS_MAX, SystemError};
+use lab::shop::TABLES;
 use lab::spec::{FieldError, FieldErrors};
-use lab::system::TABLES;
 
 use super::ApiError;
 

@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use futures::future::{BoxFuture, join_all};
 use lab::catalog::EngineCard;
-use lab::system::{KAFKA, RABBITMQ, SHOP_BROKER_PORT};
+use lab::shop::{KAFKA, RABBITMQ, SHOP_BROKER_PORT};
 use tokio::sync::Notify;
 use uuid::Uuid;
 

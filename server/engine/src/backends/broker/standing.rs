@@ -8,7 +8,7 @@ use std::time::Duration;
 
 use futures::future::BoxFuture;
 use lab::event::Message;
-use lab::system::BrokerState;
+use lab::shop::BrokerState;
 
 use super::{DeadLetter, Delivery, MessagePosition};
 use crate::backends::store::BackendError;

@@ -7,7 +7,7 @@ use std::time::{Duration, Instant};
 
 use futures::future::{BoxFuture, join, ready};
 use lab::event::Message;
-use lab::system::{BrokerState, Lane};
+use lab::shop::{BrokerState, Lane};
 use lapin::Confirmation;
 use lapin::options::{BasicAckOptions, BasicNackOptions, BasicPublishOptions, BasicRejectOptions};
 use tokio::sync::{Notify, OwnedSemaphorePermit};

@@ -6,7 +6,7 @@ use std::time::{Duration, Instant};
 
 use futures::future::{BoxFuture, ready};
 use lab::event::Message;
-use lab::system::BrokerState;
+use lab::shop::BrokerState;
 use tokio::sync::Notify;
 
 use super::{Abilities, Ack, Owners, Topic, delivery, one_more};

@@ -5,7 +5,7 @@
 
 use std::time::{Duration, Instant};
 
-use lab::system::{BrokerState, Lane};
+use lab::shop::{BrokerState, Lane};
 
 use super::Ack;
 use crate::backends::broker::{Delivery, MessagePosition};

@@ -1,0 +1,244 @@
+//! Runs the dashboard's standing shops, which take orders and triggers until they are stopped.
+//!
+//! A shop uses the labs' adapters and bench steps. Its entries feed counters, evidence and traces and are then dropped, and
+//! its anomalies come from an audit of its tables.
+
+mod audit;
+mod consumer;
+mod evidence;
+mod feed;
+mod health;
+mod held;
+mod instance;
+mod ledger;
+mod meter;
+mod network;
+mod orders;
+mod pages;
+mod placement;
+mod products;
+mod progress;
+mod protections;
+mod results;
+mod schema;
+mod state;
+mod stock_audit;
+mod switches;
+mod tables;
+mod tour;
+mod tracer;
+mod traffic;
+mod triggers;
+mod validation;
+mod workers;
+
+use std::collections::BTreeMap;
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::time::Duration;
+
+use futures::future::join_all;
+use lab::shop::{ORDERS_PER_S, Settings, Traffic};
+use lab::spec::FieldError;
+use uuid::Uuid;
+
+use crate::StartError;
+use crate::runs::{Lab, Priority};
+pub use feed::Watcher;
+pub use instance::System;
+pub use tour::record_tour;
+
+/// The most systems on one server. One place is reserved for the teacher.
+pub const SYSTEMS_MAX: usize = 64;
+/// The most orders of one system that wait for their response.
+pub const ORDERS_IN_FLIGHT_MAX: usize = 192;
+/// Beyond this many unsent outbox rows, orders are refused.
+pub const OUTBOX_DEPTH_MAX: u64 = 100_000;
+/// Settled orders beyond this many are pruned.
+pub const ORDERS_KEPT: usize = 50_000;
+/// The number of partitions, and of consumers.
+pub const PARTITIONS: u64 = 4;
+/// A system without a watcher or a request for this long is stopped.
+pub const UNWATCHED_MAX: Duration = Duration::from_mins(10);
+
+/// The limits that tests lower.
+#[derive(Debug, Clone, Copy)]
+pub struct Limits {
+    /// See [`SYSTEMS_MAX`].
+    pub systems: usize,
+    /// See [`ORDERS_IN_FLIGHT_MAX`].
+    pub orders_in_flight: usize,
+    /// See [`OUTBOX_DEPTH_MAX`].
+    pub outbox_depth: u64,
+    /// See [`ORDERS_KEPT`].
+    pub orders_kept: usize,
+    /// See [`UNWATCHED_MAX`].
+    pub unwatched: Duration,
+}
+
+impl Default for Limits {
+    fn default() -> Self {
+        Self {
+            systems: SYSTEMS_MAX,
+            orders_in_flight: ORDERS_IN_FLIGHT_MAX,
+            outbox_depth: OUTBOX_DEPTH_MAX,
+            orders_kept: ORDERS_KEPT,
+            unwatched: UNWATCHED_MAX,
+        }
+    }
+}
+
+/// Why a call to a system was refused. The system runs on.
+#[derive(Debug, thiserror::Error)]
+pub enum SystemError {
+    /// A value is unknown or out of range.
+    #[error("{}", .0.message)]
+    Invalid(FieldError),
+    /// An engine is missing or does not answer.
+    #[error(transparent)]
+    Start(#[from] StartError),
+    /// The server has as many systems, as much traffic or as many connections as it may.
+    #[error("{0}")]
+    Limit(String),
+    /// A queue of the system is full.
+    #[error("{0}")]
+    Busy(String),
+    /// There is no table of that name.
+    #[error("{0}")]
+    NoSuchTable(String),
+    /// No unit is left, or the product is not on sale.
+    #[error("{0}")]
+    SoldOut(String),
+    /// Every attempt met a conflict.
+    #[error("{0}")]
+    OutOfRetries(String),
+    /// The idempotency key was used for a different request.
+    #[error("{0}")]
+    KeyReused(String),
+    /// The trigger has no meaning with these settings.
+    #[error("{0}")]
+    NotNow(String),
+    /// An engine is down.
+    #[error("{0}")]
+    Unavailable(String),
+    /// The system was stopped.
+    #[error("The system was stopped; create a new one.")]
+    Stopped,
+}
+
+/// All systems of a server; cheap to clone.
+#[derive(Clone)]
+pub struct Systems(Arc<Registry>);
+
+struct Registry {
+    lab: Lab,
+    limits: Limits,
+    places: Mutex<BTreeMap<String, Slot>>,
+}
+
+/// One system's share of the server.
+struct Slot {
+    rank: Priority,
+    orders_per_s: u64,
+    /// `None` while it starts.
+    system: Option<System>,
+}
+
+impl Systems {
+    /// Creates an empty registry, whose systems will run on this lab's engines.
+    pub fn new(lab: Lab) -> Self {
+        Self::with_limits(lab, Limits::default())
+    }
+
+    /// The same with other limits.
+    pub fn with_limits(lab: Lab, limits: Limits) -> Self {
+        Self(Arc::new(Registry { lab, limits, places: Mutex::default() }))
+    }
+
+    /// Starts a system. [`Priority::First`] may take the teacher's place.
+    ///
+    /// # Errors
+    /// When a setting is invalid, a limit is reached, or an engine is missing or does not answer.
+    pub async fn start(&self, settings: Settings, rank: Priority) -> Result<System, SystemError> {
+        validation::settings(&settings)?;
+        let (id, registry) = (Uuid::now_v7().to_string(), self.0.clone());
+        registry.reserve(&id, rank, Traffic::DEFAULT.with(settings.traffic).orders_per_s)?;
+        // In a task, so that a caller who hangs up leaves no half-started system.
+        detached(async move {
+            let started = System::start(id.clone(), settings, &registry).await;
+            match (&started, registry.places().entry(id)) {
+                (Ok(system), place) => drop(place.and_modify(|place| place.system = Some(system.clone()))),
+                (Err(_), std::collections::btree_map::Entry::Occupied(place)) => drop(place.remove()),
+                (Err(_), _) => {}
+            }
+            started
+        })
+        .await
+    }
+
+    /// The running system with this id. The call counts as a request and keeps it running.
+    pub fn get(&self, id: &str) -> Option<System> {
+        self.0.places().get(id)?.system.clone().inspect(System::touch)
+    }
+
+    /// All running systems, oldest first.
+    pub fn all(&self) -> Vec<System> {
+        self.0.places().values().filter_map(|place| place.system.clone()).collect()
+    }
+
+    /// Stops all systems and drops their tables.
+    pub async fn close(&self) {
+        join_all(self.all().iter().map(|system| system.stop_because("The server is stopping."))).await;
+    }
+}
+
+impl Registry {
+    fn places(&self) -> MutexGuard<'_, BTreeMap<String, Slot>> {
+        locked(&self.places)
+    }
+
+    fn reserve(&self, id: &str, rank: Priority, orders_per_s: u64) -> Result<(), SystemError> {
+        let (mut places, most) = (self.places(), self.limits.systems);
+        let is_reserved =
+            rank != Priority::First && places.values().all(|place| place.rank != Priority::First);
+        if places.len() + usize::from(is_reserved) >= most {
+            return Err(SystemError::Limit(format!(
+                "This server runs at most {most} systems, and one place is reserved for the teacher. \
+                 Delete a system, or wait until one stops."
+            )));
+        }
+        check_traffic(&places, id, orders_per_s)?;
+        places.insert(id.to_owned(), Slot { rank, orders_per_s, system: None });
+        Ok(())
+    }
+
+    /// Changes a system's share of the background traffic.
+    fn set_traffic(&self, id: &str, orders_per_s: u64) -> Result<(), SystemError> {
+        let mut places = self.places();
+        check_traffic(&places, id, orders_per_s)?;
+        places.get_mut(id).map(|place| place.orders_per_s = orders_per_s).ok_or(SystemError::Stopped)
+    }
+}
+
+fn check_traffic(places: &BTreeMap<String, Slot>, id: &str, wanted: u64) -> Result<(), SystemError> {
+    let others: u64 = places.iter().filter(|(other, _)| *other != id).map(|(_, it)| it.orders_per_s).sum();
+    let most = *ORDERS_PER_S.end();
+    if others + wanted <= most {
+        return Ok(());
+    }
+    Err(SystemError::Limit(format!(
+        "All systems together may place {most} background orders a second. The others place {others}, so this one \
+         can have at most {}.",
+        most.saturating_sub(others)
+    )))
+}
+
+/// Runs work to its end even if the caller stops waiting for it.
+async fn detached<T: Send + 'static>(
+    work: impl Future<Output = Result<T, SystemError>> + Send + 'static,
+) -> Result<T, SystemError> {
+    tokio::spawn(work).await.map_err(|error| StartError::Broken(error.to_string()))?
+}
+
+fn locked<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
+    mutex.lock().unwrap_or_else(PoisonError::into_inner)
+}

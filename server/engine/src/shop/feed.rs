@@ -1,0 +1,265 @@
+//! Keeps a system's recent samples, notices and evidence, and sends them to its watchers.
+
+use std::collections::{BTreeMap, VecDeque};
+use std::sync::{Arc, Mutex};
+use std::time::Instant;
+
+use lab::shop::{
+    AuditSummary, Evidence, Frame, FrameDetails, Notice, NoticeKind, Sample, Status, TraceFrame,
+};
+use serde::Serialize;
+use tokio::sync::Notify;
+use tokio::sync::broadcast::{self, error::RecvError};
+
+use super::{System, locked};
+
+/// How far back samples reach.
+const HISTORY_MS: u64 = 5 * 60 * 1_000;
+/// A snapshot has every stored sample of this last stretch, and one a second before it.
+const DETAILED_MS: u64 = 60 * 1_000;
+/// Samples closer together than this are sent but not stored.
+const STORED_EVERY_MS: u64 = 180;
+/// The newest notices of each kind that are kept; the same for the evidence of anomalies.
+const NOTICES_MAX: usize = 100;
+/// A watcher that is this many frames behind gets a new snapshot.
+const FRAMES_BEHIND_MAX: usize = 256;
+
+/// A system's recent samples, notices and evidence, and the channel to its watchers.
+pub(super) struct Feed {
+    started: Instant,
+    history: Mutex<History>,
+    /// Asks for the next sample to be sent early.
+    pub changed: Notify,
+    /// Each watcher of traces holds a clone.
+    trace_watchers: Arc<()>,
+}
+
+/// One message of the feed, as JSON.
+#[derive(Clone)]
+struct Message {
+    json: Arc<str>,
+    is_trace: bool,
+}
+
+struct History {
+    /// `None` once the system has stopped.
+    frames: Option<broadcast::Sender<Message>>,
+    /// The last frame of a system that has stopped.
+    last_frame: Option<Arc<str>>,
+    samples: VecDeque<Sample>,
+    notices: BTreeMap<NoticeKind, VecDeque<Notice>>,
+    evidence: VecDeque<Evidence>,
+    last_notice: u64,
+    /// The audit's summary in the last sample that had one.
+    audit: Option<AuditSummary>,
+}
+
+/// A snapshot or a sample with its further fields.
+#[derive(Serialize)]
+struct Detailed {
+    #[serde(flatten)]
+    frame: Frame,
+    #[serde(flatten)]
+    details: FrameDetails,
+}
+
+fn json(frame: &impl Serialize) -> Arc<str> {
+    serde_json::to_string(frame).unwrap_or_default().into()
+}
+
+fn push_bounded<T>(queue: &mut VecDeque<T>, item: T) {
+    if queue.len() >= NOTICES_MAX {
+        queue.pop_front();
+    }
+    queue.push_back(item);
+}
+
+impl History {
+    fn send<F: Serialize>(&self, frame: impl FnOnce() -> F) {
+        self.broadcast(|| Message { json: json(&frame()), is_trace: false });
+    }
+
+    fn broadcast(&self, message: impl FnOnce() -> Message) {
+        if let Some(frames) = self.frames.as_ref().filter(|frames| frames.receiver_count() > 0) {
+            // It fails only if the last watcher has just left.
+            let _ = frames.send(message());
+        }
+    }
+
+    fn notice(&mut self, at_ms: u64, kind: NoticeKind, name: &str, text: String) -> u64 {
+        self.last_notice += 1;
+        let notice = Notice { id: self.last_notice, at_ms, kind, name: name.to_owned(), text };
+        self.send(|| Frame::Event(notice.clone()));
+        push_bounded(self.notices.entry(kind).or_default(), notice);
+        self.last_notice
+    }
+
+    fn snapshot(&self, (status, details): (Status, FrameDetails)) -> Detailed {
+        let detailed_from = status.sample.at_ms.saturating_sub(DETAILED_MS);
+        let mut samples: Vec<Sample> = self.samples.iter().cloned().collect();
+        samples.dedup_by(|next, kept| next.at_ms < detailed_from && next.at_ms / 1_000 == kept.at_ms / 1_000);
+        let mut events: Vec<Notice> = self.notices.values().flatten().cloned().collect();
+        events.sort_by_key(|notice| notice.id);
+        Detailed { frame: Frame::Snapshot { status: Box::new(status), samples, events }, details }
+    }
+}
+
+impl Feed {
+    pub fn new() -> Self {
+        let history = History {
+            frames: Some(broadcast::Sender::new(FRAMES_BEHIND_MAX)),
+            last_frame: None,
+            samples: VecDeque::new(),
+            notices: BTreeMap::new(),
+            evidence: VecDeque::new(),
+            last_notice: 0,
+            audit: None,
+        };
+        Self {
+            started: Instant::now(),
+            history: Mutex::new(history),
+            changed: Notify::new(),
+            trace_watchers: Arc::default(),
+        }
+    }
+
+    /// Has the next sample sent early.
+    pub fn wake(&self) {
+        self.changed.notify_one();
+    }
+
+    /// Milliseconds since the system was created.
+    pub fn now_ms(&self) -> u64 {
+        u64::try_from(self.started.elapsed().as_millis()).unwrap_or(u64::MAX)
+    }
+
+    pub fn has_watchers(&self) -> bool {
+        locked(&self.history).frames.as_ref().is_some_and(|frames| frames.receiver_count() > 0)
+    }
+
+    pub fn has_trace_watchers(&self) -> bool {
+        Arc::strong_count(&self.trace_watchers) > 1
+    }
+
+    /// Sends steps to the watchers of traces. They are not kept, so a watcher who joins later gets no backlog.
+    pub fn send_traces(&self, frames: &[TraceFrame]) {
+        if self.has_trace_watchers() {
+            for frame in frames {
+                let message = Message { json: json(frame), is_trace: true };
+                locked(&self.history).broadcast(|| message);
+            }
+        }
+    }
+
+    /// Publishes the current status. It is read under the feed's lock, so that samples never go back.
+    pub fn sample(&self, status: impl FnOnce() -> (Status, FrameDetails)) {
+        let mut history = locked(&self.history);
+        let (status, mut details) = status();
+        if details.audit == history.audit {
+            details.audit = None;
+        } else {
+            history.audit.clone_from(&details.audit);
+        }
+        let at_ms = status.sample.at_ms;
+        if history.samples.back().is_none_or(|last| at_ms >= last.at_ms + STORED_EVERY_MS) {
+            history.samples.push_back(status.sample.clone());
+        }
+        while history.samples.pop_front_if(|first| first.at_ms + HISTORY_MS < at_ms).is_some() {}
+        history.send(|| Detailed { frame: Frame::Sample(Box::new(status)), details });
+    }
+
+    pub fn notice(&self, kind: NoticeKind, name: &str, text: String) {
+        self.notice_with_id(kind, name, text);
+    }
+
+    /// The same for a caller that needs the notice's id.
+    pub fn notice_with_id(&self, kind: NoticeKind, name: &str, text: String) -> u64 {
+        locked(&self.history).notice(self.now_ms(), kind, name, text)
+    }
+
+    /// Announces an anomaly, and keeps its evidence under the notice's id, which it returns.
+    pub fn anomaly(&self, mut evidence: Evidence) -> u64 {
+        let mut history = locked(&self.history);
+        let id =
+            history.notice(self.now_ms(), NoticeKind::Anomaly, evidence.kind.name(), evidence.text.clone());
+        evidence.id = id;
+        push_bounded(&mut history.evidence, evidence);
+        id
+    }
+
+    pub fn evidence(&self, id: u64) -> Option<Evidence> {
+        locked(&self.history).evidence.iter().find(|evidence| evidence.id == id).cloned()
+    }
+
+    /// Clears the history, after a reset.
+    pub fn restart(&self, status: impl FnOnce() -> (Status, FrameDetails)) {
+        let mut history = locked(&self.history);
+        history.samples.clear();
+        history.notices.clear();
+        history.evidence.clear();
+        history.audit = None;
+        history.send(|| history.snapshot(status()));
+    }
+
+    /// Sends the last frame.
+    pub fn end(&self, reason: &str) {
+        let mut history = locked(&self.history);
+        let frame = Frame::Stopped { reason: reason.to_owned() };
+        history.last_frame = Some(json(&frame));
+        history.send(|| frame);
+        history.frames = None;
+    }
+
+    /// The first frame for a watcher, and a receiver of all that follow it.
+    fn join(
+        &self,
+        status: impl FnOnce() -> (Status, FrameDetails),
+    ) -> (Arc<str>, Option<broadcast::Receiver<Message>>) {
+        let mut history = locked(&self.history);
+        // The snapshot may have a summary that no sample had, so the next sample must send its own.
+        history.audit = None;
+        if let Some(last_frame) = &history.last_frame {
+            return (last_frame.clone(), None);
+        }
+        let (snapshot, frames) =
+            (history.snapshot(status()), history.frames.as_ref().map(|it| it.subscribe()));
+        drop(history);
+        (json(&snapshot), frames)
+    }
+}
+
+/// One client of a system's feed. The system runs on while it has a watcher.
+pub struct Watcher {
+    system: System,
+    first: Option<Arc<str>>,
+    frames: Option<broadcast::Receiver<Message>>,
+    /// `None` if it does not want traces.
+    trace_watcher: Option<Arc<()>>,
+}
+
+impl Watcher {
+    pub(super) fn new(system: System, wants_traces: bool) -> Self {
+        let trace_watcher = wants_traces.then(|| system.feed().trace_watchers.clone());
+        let (first, frames) = system.feed().join(|| system.snapshot());
+        if wants_traces {
+            system.resend_ongoing_traces();
+        }
+        Self { system, first: Some(first), frames, trace_watcher }
+    }
+
+    /// The next [`Frame`] as JSON, a snapshot first; `None` after the system has stopped. It is cancel-safe.
+    ///
+    /// A watcher of traces also gets [`TraceFrame`]s.
+    pub async fn next(&mut self) -> Option<Arc<str>> {
+        let wants_traces = self.trace_watcher.is_some();
+        while self.first.is_none() {
+            match self.frames.as_mut()?.recv().await {
+                Ok(Message { is_trace: true, .. }) if !wants_traces => {}
+                Ok(Message { json, .. }) => return Some(json),
+                Err(RecvError::Closed) => return None,
+                Err(RecvError::Lagged(_)) => *self = Self::new(self.system.clone(), wants_traces),
+            }
+        }
+        self.first.take()
+    }
+}

@@ -1,0 +1,100 @@
+//! Tracks which links, engines and processes of a shop are down.
+
+use std::sync::{Arc, Mutex};
+use std::time::Duration;
+
+use lab::shop::{Down, Link, NoticeKind, Process};
+
+use super::feed::Feed;
+use super::{SystemError, locked};
+
+/// The name of the lock service among the engines that do not answer.
+pub(super) const LOCKS: &str = "locks";
+/// How long a crashed process takes to restart: long enough to be seen.
+const RESTART: Duration = Duration::from_secs(1);
+
+pub(super) struct Health {
+    down: Mutex<Down>,
+    feed: Arc<Feed>,
+}
+
+impl Health {
+    pub fn new(feed: Arc<Feed>) -> Self {
+        Self { down: Mutex::default(), feed }
+    }
+
+    pub fn down(&self) -> Down {
+        locked(&self.down).clone()
+    }
+
+    pub fn is_cut(&self, link: Link) -> bool {
+        locked(&self.down).cut.contains(&link)
+    }
+
+    pub fn set_cut(&self, link: Link, is_cut: bool) {
+        let mut down = locked(&self.down);
+        down.cut.retain(|other| *other != link);
+        down.cut.extend(is_cut.then_some(link));
+    }
+
+    /// Refuses work that needs the database while that is known to be down.
+    pub fn check_database(&self) -> Result<(), SystemError> {
+        let down = locked(&self.down);
+        if down.cut.contains(&Link::Database) {
+            return Err(SystemError::Unavailable(
+                "The link to the database is cut; restore it first.".into(),
+            ));
+        }
+        match down.unreachable.get(Link::Database.name()) {
+            Some(error) => Err(SystemError::Unavailable(format!("The database does not answer: {error}"))),
+            None => Ok(()),
+        }
+    }
+
+    /// Refuses work that needs both the broker and the database while one is down.
+    pub fn check_links(&self) -> Result<(), SystemError> {
+        if self.is_cut(Link::Broker) {
+            return Err(SystemError::NotNow("The link to the broker is cut; restore it first.".into()));
+        }
+        self.check_database()
+    }
+
+    /// Records whether an engine answered, and announces a change.
+    pub fn report(&self, engine: &str, error: Option<String>) {
+        let mut down = locked(&self.down);
+        let shown = if engine == LOCKS { "lock service" } else { engine };
+        let change = match error {
+            Some(error) => {
+                let text = format!("The {shown} is down: {error}");
+                down.unreachable.insert(engine.to_owned(), error).is_none().then_some(text)
+            }
+            None => down.unreachable.remove(engine).map(|_| format!("The {shown} is back.")),
+        };
+        drop(down);
+        if let Some(text) = change {
+            self.feed.notice(NoticeKind::Fault, engine, text);
+        }
+    }
+
+    /// Stops reporting an engine that is no longer in use.
+    pub fn forget(&self, engine: &str) {
+        locked(&self.down).unreachable.remove(engine);
+    }
+
+    /// Shows a process as crashed, and returns when it has restarted.
+    pub async fn restart(&self, process: Process, text: String) {
+        locked(&self.down).crashed.push(process);
+        self.feed.notice(NoticeKind::Fault, "crash", text);
+        tokio::time::sleep(RESTART).await;
+        let mut down = locked(&self.down);
+        if let Some(index) = down.crashed.iter().position(|other| *other == process) {
+            down.crashed.remove(index);
+        }
+    }
+
+    pub fn set_stalled(&self, consumer: u64, is_stalled: bool) {
+        let mut down = locked(&self.down);
+        down.stalled.retain(|other| *other != consumer);
+        down.stalled.extend(is_stalled.then_some(consumer));
+    }
+}

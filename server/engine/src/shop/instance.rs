@@ -1,0 +1,445 @@
+//! Provides the handle of one running system: its status, settings, triggers, orders and end.
+
+use std::sync::atomic::{AtomicU64, Ordering};
+use std::sync::{Arc, Mutex, Weak};
+use std::time::Duration;
+
+use lab::shop::{
+    Accepted, Action, ActionResult, AuditSummary, BrokerState, EngineNames, Engines, Evidence, FrameDetails,
+    Held, Link, MarkedRows, NoticeKind, OrderPlaced, OrderRequest, Patch, Protection, Protections, RowFilter,
+    Rows, Settings, State, Status, Trace, Traffic,
+};
+use tokio::time::timeout;
+use tokio_util::sync::CancellationToken;
+
+use super::feed::{Feed, Watcher};
+use super::health::LOCKS;
+use super::protections::outbox;
+use super::schema::query;
+use super::state::{CONNECTIONS, LEASE_MS, Resources, Shop};
+use super::switches::{self, Switches};
+use super::tables::unavailable;
+use super::{Registry, SystemError, detached, locked, triggers, validation};
+use crate::StartError;
+
+/// The time between two samples.
+const SAMPLE_EVERY: Duration = Duration::from_millis(200);
+/// The same right after a trigger or a switch, so that its effect shows at once.
+const EAGER_SAMPLE_EVERY: Duration = Duration::from_millis(50);
+/// For how long samples are that frequent, in milliseconds.
+const EAGER_MS: u64 = 500;
+/// How long a caller waits for an order's response.
+const RESPONSE_WAIT_MAX: Duration = Duration::from_secs(30);
+/// An overloaded system waits this long before it refuses an order. Clients that retry at once would otherwise take
+/// the processor from the orders that it has accepted.
+const BUSY_DELAY: Duration = Duration::from_secs(1);
+/// How long the engines may take to remove a system.
+const TEAR_DOWN_MAX: Duration = Duration::from_secs(10);
+
+/// One standing shop; cheap to clone.
+#[derive(Clone)]
+pub struct System(Arc<Inner>);
+
+struct Inner {
+    id: String,
+    registry: Weak<Registry>,
+    engine: Engines,
+    versions: EngineNames,
+    switches: Arc<Switches>,
+    feed: Arc<Feed>,
+    shop: Mutex<Arc<Shop>>,
+    /// Locked by one switch, reset or stop at a time; `None` once the system has stopped.
+    resources: tokio::sync::Mutex<Option<Resources>>,
+    last_used_ms: AtomicU64,
+    eager_until_ms: AtomicU64,
+    stopped: CancellationToken,
+}
+
+impl System {
+    pub(super) async fn start(
+        id: String,
+        settings: Settings,
+        registry: &Arc<Registry>,
+    ) -> Result<Self, SystemError> {
+        let Engines { store, broker, locks } = settings.engine.clone();
+        let engine_names = lab::spec::Engines { store, broker, locks };
+        let lease = Duration::from_millis(LEASE_MS);
+        let engines = registry.lab.standing_engines(&id, &engine_names, CONNECTIONS, lease).await;
+        let engines = engines.map_err(|error| match error {
+            StartError::Full(sentence) => SystemError::Limit(sentence),
+            other => other.into(),
+        })?;
+        let (protections, traffic) =
+            (Protections::ON.with(settings.protections), Traffic::DEFAULT.with(settings.traffic));
+        let (switches, feed) = (Arc::new(Switches::new(protections, traffic)), Arc::new(Feed::new()));
+        let resources = Resources {
+            system_id: id.clone(),
+            shops: AtomicU64::new(0),
+            engines,
+            engine_names,
+            switches: switches.clone(),
+            feed: feed.clone(),
+            limits: registry.limits,
+        };
+        let shop = match Shop::open(&resources).await {
+            Ok(shop) => shop,
+            Err(error) => {
+                resources.engines.tear_down().await;
+                return Err(error);
+            }
+        };
+        let locks = match resources.engine_names.locks.as_str() {
+            lab::spec::RAFT => "Raft, three nodes in this process",
+            lab::spec::ZOOKEEPER => "ZooKeeper",
+            _ => "lease table",
+        };
+        let (store, broker) = (resources.engines.ground.version(), shop.network.topic.version());
+        let system = Self(Arc::new(Inner {
+            id,
+            registry: Arc::downgrade(registry),
+            engine: settings.engine,
+            versions: EngineNames { store, broker, locks: locks.to_owned() },
+            switches,
+            feed,
+            shop: Mutex::new(shop),
+            resources: Some(resources).into(),
+            last_used_ms: AtomicU64::new(0),
+            eager_until_ms: AtomicU64::new(0),
+            stopped: CancellationToken::new(),
+        }));
+        tokio::spawn(system.clone().keep_sampling(registry.limits.unwatched));
+        Ok(system)
+    }
+
+    /// Returns the system's id.
+    pub fn id(&self) -> &str {
+        &self.0.id
+    }
+
+    /// Returns the system's current status.
+    pub fn report(&self) -> Status {
+        let (inner, shop) = (&self.0, self.shop());
+        // In this order, an idle system's counters are never older than its audit.
+        let findings = shop.findings().clone();
+        let (counters, latency) = {
+            let meter = locked(&shop.meter);
+            (meter.counters, meter.latency(shop.recorder.elapsed_us()))
+        };
+        let (idle, down) = (findings.idle_at == Some(shop.progress.revision()), shop.health.down());
+        let state = match () {
+            () if inner.stopped.is_cancelled() => State::Stopped,
+            () if down.cut.is_empty() && down.unreachable.is_empty() => State::Running,
+            () => State::Degraded,
+        };
+        let mut status = Status::new(inner.id.clone());
+        status.state = state;
+        status.idle = idle;
+        status.protections = inner.switches.protections();
+        status.traffic = inner.switches.traffic();
+        status.engine = inner.engine.clone();
+        status.versions = inner.versions.clone();
+        status.down = down;
+        status.sale = locked(&shop.products.sale).clone();
+        let sample = &mut status.sample;
+        sample.at_ms = inner.feed.now_ms();
+        sample.counters = counters;
+        sample.counters.orders = findings.orders;
+        sample.gauges = findings.gauges;
+        sample.gauges.relay_limit_per_s = outbox::relay_limit(status.traffic, findings.orders_per_s);
+        sample.anomalies = findings.anomalies;
+        sample.latency = latency;
+        status
+    }
+
+    /// Changes protections and traffic. Returns once the operations in flight at the switched stages have ended.
+    ///
+    /// # Errors
+    /// When a value is out of range, the server's traffic limit is reached, or an engine is down.
+    pub async fn change(&self, patch: Patch) -> Result<Status, SystemError> {
+        validation::traffic(patch.traffic)?;
+        let system = self.clone();
+        detached(async move { system.apply(patch).await.map(|()| system.changed()) }).await
+    }
+
+    async fn apply(&self, patch: Patch) -> Result<(), SystemError> {
+        let resources = self.0.resources.lock().await;
+        let registry = resources.as_ref().and(self.0.registry.upgrade()).ok_or(SystemError::Stopped)?;
+        let (switches, shop) = (&self.0.switches, self.shop());
+        let (old, before) = (switches.traffic(), switches.protections());
+        let (traffic, protections) = (old.with(patch.traffic), before.with(patch.protections));
+        // Both the old and the new rate stay within the server's limit until the switch has succeeded.
+        registry.set_traffic(self.id(), traffic.orders_per_s.max(old.orders_per_s))?;
+        let switched = switches.switch(protections, &*shop.network.topic).await;
+        if switched.is_ok() {
+            switches.set_traffic(traffic);
+        }
+        registry.set_traffic(self.id(), switches.traffic().orders_per_s)?;
+        let switched = switched?;
+        if !switched.is_empty() {
+            shop.results.switch(protections, &switched);
+        }
+        let is_fix = |it: &Protection| protections.is_on(*it) && !before.is_on(*it);
+        let fixes: Vec<Protection> = switched.iter().copied().filter(is_fix).collect();
+        if !fixes.is_empty() {
+            shop.split_audit(fixes).await;
+        }
+        for protection in switched {
+            if protection == Protection::Stock {
+                shop.health.forget(LOCKS);
+            }
+            self.0.feed.notice(
+                NoticeKind::Switch,
+                protection.name(),
+                switches::announcement(protections, protection),
+            );
+        }
+        Ok(())
+    }
+
+    /// Starts a trigger, and returns the number of its [result](System::action_result); a delivery returns that of its hold.
+    /// The system is not idle again before its effects have settled.
+    ///
+    /// # Errors
+    /// When a value is out of range, the trigger has no meaning now, or the database is down.
+    pub async fn trigger(&self, action: Action) -> Result<Accepted, SystemError> {
+        let number = if action == (Action::Reset {}) {
+            let system = self.clone();
+            detached(async move { system.reset().await }).await?
+        } else {
+            // The first steps are sent while the trigger's first order is still being placed.
+            self.changed();
+            triggers::start(&self.running_shop().await?, action).await?
+        };
+        Ok(Accepted::new(number, self.changed()))
+    }
+
+    /// Orders one unit. A repeated `key` gets the first response while the `requests` protection is on.
+    ///
+    /// # Errors
+    /// When the request is invalid, the product is sold out, the queue is full, or the database is down.
+    pub async fn order(
+        &self,
+        request: OrderRequest,
+        key: Option<String>,
+    ) -> Result<OrderPlaced, SystemError> {
+        validation::order(&request, key.as_deref())?;
+        let shop = self.running_shop().await?;
+        let queued = shop.enqueue();
+        if matches!(queued, Err(SystemError::Busy(_))) {
+            tokio::time::sleep(BUSY_DELAY).await;
+        }
+        let queued = queued?;
+        let placing = shop.clone().spawn(async move {
+            let _queued = queued;
+            shop.order(&shop.request(request, key).await?).await
+        });
+        let unavailable = |sentence: &str| Err(SystemError::Unavailable(sentence.to_owned()));
+        match timeout(RESPONSE_WAIT_MAX, placing).await {
+            Ok(Ok(Some(response))) => response,
+            Ok(_) => unavailable("The system was reset or stopped during this order."),
+            Err(_) => {
+                unavailable("The order has no response yet and may still be placed; retry with the same key.")
+            }
+        }
+    }
+
+    /// At most `limit` rows of a table, newest first; `before` is the `next` of the page before.
+    ///
+    /// # Errors
+    /// When there is no such table, or the database is down.
+    pub async fn table(&self, name: &str, before: Option<u64>, limit: u64) -> Result<Rows, SystemError> {
+        Ok(self.page(name, &RowFilter::default(), before, limit).await?.page)
+    }
+
+    /// The same for the rows that match a filter, with the wrong ones marked.
+    ///
+    /// # Errors
+    /// As [`System::table`].
+    pub async fn page(
+        &self,
+        name: &str,
+        filter: &RowFilter,
+        before: Option<u64>,
+        limit: u64,
+    ) -> Result<MarkedRows, SystemError> {
+        self.running_shop().await?.page(name, filter, before, limit).await
+    }
+
+    /// The result of a trigger, while it is among the newest since the last reset.
+    pub fn action_result(&self, action: u64) -> Option<ActionResult> {
+        let shop = self.shop();
+        shop.results.get(action, &shop.progress)
+    }
+
+    /// The audit's findings, and its totals split at the last fix.
+    pub fn audit_summary(&self) -> AuditSummary {
+        locked(&self.shop().ledger).summary()
+    }
+
+    /// The evidence of the anomaly whose notice has this id, while it is among the newest or belongs to a result.
+    pub fn anomaly(&self, id: u64) -> Option<Evidence> {
+        self.0.feed.evidence(id).or_else(|| self.shop().results.evidence(id))
+    }
+
+    /// Joins the feed.
+    pub fn watch(&self) -> Watcher {
+        Watcher::new(self.clone(), false)
+    }
+
+    /// Joins the feed, and also gets the steps of the orders that the stage draws.
+    pub fn watch_with_traces(&self) -> Watcher {
+        Watcher::new(self.clone(), true)
+    }
+
+    /// The steps of an order, if it belongs to one of the newest triggers or was traced for the feed.
+    pub fn trace(&self, order: u64) -> Option<Trace> {
+        self.shop().current_tracer().trace(order)
+    }
+
+    /// The events that wait for the user to deliver them.
+    pub fn held(&self) -> Held {
+        let mut held = Held::default();
+        held.events = locked(&self.shop().network.held).list();
+        held
+    }
+
+    /// The broker's partitions or queues, with their owners.
+    pub fn broker(&self) -> BrokerState {
+        self.shop().network.topic.broker_state()
+    }
+
+    pub(super) fn resend_ongoing_traces(&self) {
+        let shop = self.shop();
+        shop.current_tracer().resend(|action| shop.results.is_ongoing(action));
+    }
+
+    /// Stops the system and drops its tables.
+    pub async fn stop(&self) {
+        self.stop_because("The system was deleted.").await;
+    }
+
+    pub(super) async fn stop_because(&self, reason: &str) {
+        if let Some(registry) = self.0.registry.upgrade() {
+            registry.places().remove(self.id());
+        }
+        self.0.stopped.cancel();
+        self.0.feed.end(reason);
+        let system = self.clone();
+        let removed = detached(async move {
+            // First, so that a switch that waits for operations in flight lets go of the resources.
+            let _ = timeout(TEAR_DOWN_MAX, system.shop().close()).await;
+            if let Some(resources) = system.0.resources.lock().await.take() {
+                // A reset may have opened another shop meanwhile.
+                let removal = async {
+                    system.shop().close().await;
+                    resources.engines.tear_down().await;
+                };
+                let _ = timeout(TEAR_DOWN_MAX, removal).await;
+            }
+            Ok(())
+        });
+        let _ = removed.await;
+    }
+
+    /// The content of a feed's snapshot.
+    pub(super) fn snapshot(&self) -> (Status, FrameDetails) {
+        self.with_details(self.shop().results.newest())
+    }
+
+    fn with_details(&self, results: Vec<ActionResult>) -> (Status, FrameDetails) {
+        let mut details = FrameDetails::default();
+        (details.results, details.audit) = (results, Some(self.audit_summary()));
+        details.broker = Some(self.broker());
+        let status = self.report();
+        details.tickets_left = status.sale.as_ref().and_then(|sale| self.shop().products.tickets_left(sale));
+        (status, details)
+    }
+
+    pub(super) fn feed(&self) -> &Feed {
+        &self.0.feed
+    }
+
+    /// Counts a request, which keeps the system running.
+    pub(super) fn touch(&self) {
+        self.0.last_used_ms.store(self.0.feed.now_ms(), Ordering::Relaxed);
+    }
+
+    fn shop(&self) -> Arc<Shop> {
+        locked(&self.0.shop).clone()
+    }
+
+    /// The shop, after any reset in progress.
+    async fn running_shop(&self) -> Result<Arc<Shop>, SystemError> {
+        if self.shop().is_closed() {
+            drop(self.0.resources.lock().await);
+        }
+        if self.0.stopped.is_cancelled() { Err(SystemError::Stopped) } else { Ok(self.shop()) }
+    }
+
+    async fn reset(&self) -> Result<u64, SystemError> {
+        let guard = self.0.resources.lock().await;
+        let (resources, old) = (guard.as_ref().ok_or(SystemError::Stopped)?, self.shop());
+        // The old shop runs on if an engine is down.
+        triggers::outage::restore(&old, None, Link::Database);
+        old.inspector.run(query("select 'up' as state", [])).await.map_err(unavailable)?;
+        // The server is asked, and not the topic, which NATS may have lost with its store.
+        if let Some(nats) = &resources.engines.nats {
+            nats.check_jetstream().await.map_err(|error| SystemError::Unavailable(error.into_sentence()))?;
+        }
+        if let Some(server) = &resources.engines.topic_server {
+            server.check().await.map_err(|error| SystemError::Unavailable(error.into_sentence()))?;
+        }
+        old.close().await;
+        match Shop::open(resources).await {
+            Ok(shop) => {
+                *locked(&self.0.shop) = shop.clone();
+                let _work = shop.progress.work();
+                self.0.feed.restart(|| self.snapshot());
+                let number = triggers::begin_result(&shop, &Action::Reset {}, "Reset".into());
+                shop.results.finish(number, None);
+                Ok(number)
+            }
+            Err(error) => {
+                drop(guard);
+                self.stop_because(&format!("The reset failed. {error}")).await;
+                Err(error)
+            }
+        }
+    }
+
+    /// Has the next samples sent sooner, and returns the status.
+    fn changed(&self) -> Status {
+        self.0.eager_until_ms.store(self.0.feed.now_ms() + EAGER_MS, Ordering::Relaxed);
+        self.0.feed.wake();
+        self.report()
+    }
+
+    /// Publishes samples until the system stops, and stops it when it is not used.
+    async fn keep_sampling(self, unwatched_max: Duration) {
+        let inner = &self.0;
+        while !inner.stopped.is_cancelled() {
+            let began = tokio::time::Instant::now();
+            // Before the sample, so that a result does not overtake its steps.
+            let traces = self.shop().current_tracer().take_unsent();
+            inner.feed.send_traces(&traces);
+            inner.feed.sample(|| {
+                let shop = self.shop();
+                self.with_details(shop.results.take_unsent(&shop.progress))
+            });
+            if inner.feed.has_watchers() {
+                self.touch();
+            }
+            let unused_ms = inner.feed.now_ms().saturating_sub(inner.last_used_ms.load(Ordering::Relaxed));
+            if Duration::from_millis(unused_ms) >= unwatched_max {
+                let minutes = unwatched_max.as_secs() / 60;
+                return self
+                    .stop_because(&format!("The system had no watcher and no request for {minutes} minutes."))
+                    .await;
+            }
+            tokio::time::sleep_until(began + EAGER_SAMPLE_EVERY).await;
+            if inner.feed.now_ms() >= inner.eager_until_ms.load(Ordering::Relaxed) {
+                let _ = tokio::time::timeout_at(began + SAMPLE_EVERY, inner.feed.changed.notified()).await;
+            }
+        }
+    }
+}

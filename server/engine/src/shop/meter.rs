@@ -1,0 +1,148 @@
+//! Counts conflicts, retries, dropped duplicates and latency from a shop's journal entries.
+
+use std::collections::{BTreeSet, HashMap, HashSet, VecDeque};
+
+use lab::event::{Effect, Entry, Event, Outcome, Text};
+use lab::names::{INBOX, VIEW};
+use lab::shop::{Counters, Latency, NoticeKind};
+
+use super::schema::order_of;
+
+/// Latency is taken over the orders of this last stretch, in microseconds.
+const LATENCY_WINDOW_US: u64 = 5_000_000;
+/// It is taken over at most this many orders.
+const LATENCIES_MAX: usize = 1_024;
+/// Two notices about one counter are at least this far apart, in microseconds.
+const NOTICES_APART_US: u64 = 400_000;
+/// This many events that reached the view are remembered, to tell a duplicate from a late event.
+const APPLIED_MAX: usize = 8_192;
+
+/// A notice's kind, name and sentence.
+pub(super) type NoticeDraft = (NoticeKind, &'static str, String);
+
+#[derive(Clone, Default)]
+pub(super) struct Meter {
+    pub counters: Counters,
+    /// When each recent order was answered, and how long it took.
+    latencies: VecDeque<(u64, u64)>,
+    /// Requests that are asking for a lease again; their wait counts once.
+    waiting: HashSet<Text>,
+    /// The newest events that reached the view, by order and id.
+    applied: BTreeSet<(u64, Text)>,
+    last_notice_us: HashMap<&'static str, u64>,
+}
+
+impl Meter {
+    /// Counts an entry, and returns a notice if it deserves one.
+    pub fn see(&mut self, entry: &Entry) -> Option<NoticeDraft> {
+        let name = self.count(entry)?;
+        let order = order_of(entry.operation.as_ref()?)?;
+        if self.last_notice_us.get(name).is_some_and(|last| entry.at_us < last + NOTICES_APART_US) {
+            return None;
+        }
+        self.last_notice_us.insert(name, entry.at_us);
+        let (kind, text) = match &entry.event {
+            Event::Conflict { row, .. } => (
+                NoticeKind::Prevented,
+                format!("Version conflict on {}: an attempt of order {order} was rolled back.", row.key),
+            ),
+            Event::Fenced { row, .. } => (
+                NoticeKind::Prevented,
+                format!("The fence on {} refused the write of order {order}.", row.key),
+            ),
+            Event::Blocked { lock, .. } => {
+                (NoticeKind::Prevented, format!("Order {order} waited for {lock}."))
+            }
+            Event::LeaseRefused { lease, .. } => {
+                (NoticeKind::Prevented, format!("Order {order} waited for the lease on {lease}."))
+            }
+            Event::CallAnswered { body, .. } => {
+                let first = body.get("order")?;
+                (
+                    NoticeKind::Prevented,
+                    format!("The idempotency key matched: the retry got order {first} again."),
+                )
+            }
+            Event::Stored { row, .. } if row.table == INBOX => {
+                (NoticeKind::Prevented, format!("The inbox dropped a duplicate event of order {order}."))
+            }
+            Event::Stored { .. } => (
+                NoticeKind::Prevented,
+                format!("The version check kept a late event out of the view of order {order}."),
+            ),
+            Event::DeadLettered(letter) => {
+                let times = letter.deliveries;
+                (
+                    NoticeKind::Fault,
+                    format!("An event of order {order} failed {times} times and is a dead letter."),
+                )
+            }
+            _ => return None,
+        };
+        Some((kind, name, text))
+    }
+
+    /// Raises the counter that the entry belongs to. Returns its name if it is worth a notice.
+    pub fn count(&mut self, entry: &Entry) -> Option<&'static str> {
+        let (counters, operation) = (&mut self.counters, entry.operation.clone().unwrap_or_default());
+        let (counter, name) = match &entry.event {
+            Event::Published { .. } => (&mut counters.published, None),
+            Event::Acked { .. } => (&mut counters.handled, None),
+            Event::RetryPlanned { .. } => (&mut counters.retries, None),
+            Event::EngineRefused { .. } => (&mut counters.conflicts, None),
+            Event::Conflict { .. } | Event::Fenced { .. } => (&mut counters.conflicts, Some("conflicts")),
+            // On SQLite every writer waits for the one lock; only a buyer's wait says something about a protection.
+            Event::Blocked { .. } => {
+                let is_for_stock =
+                    entry.step.as_ref().is_some_and(|it| it.starts_with("begin") || it.starts_with("read"));
+                (&mut counters.lock_waits, is_for_stock.then_some("lock_waits"))
+            }
+            Event::LeaseRefused { .. } if self.waiting.insert(operation.clone()) => {
+                (&mut counters.lock_waits, Some("lock_waits"))
+            }
+            Event::CallAnswered { replayed: true, .. } => {
+                (&mut counters.requests_replayed, Some("requests_replayed"))
+            }
+            Event::Stored { row, effect: Effect::Unchanged, .. } if row.table == INBOX => {
+                (&mut counters.duplicates_dropped, Some("duplicates_dropped"))
+            }
+            Event::Stored { row, effect, .. } if row.table == VIEW => {
+                let is_first_delivery = self.applied.insert((order_of(&operation)?, operation));
+                if self.applied.len() > APPLIED_MAX {
+                    self.applied.pop_first();
+                }
+                if !is_first_delivery || *effect != Effect::Unchanged {
+                    return None;
+                }
+                (&mut counters.stale_events_ignored, Some("stale_events_ignored"))
+            }
+            Event::DeadLettered(_) => return Some("dead_letters"),
+            Event::OperationEnded { outcome } => {
+                self.waiting.remove(&operation);
+                self.end_request(entry, outcome);
+                return None;
+            }
+            _ => return None,
+        };
+        *counter += 1;
+        name
+    }
+
+    fn end_request(&mut self, entry: &Entry, outcome: &Outcome) {
+        self.counters.refused += u64::from(*outcome != Outcome::Done);
+        if self.latencies.len() >= LATENCIES_MAX {
+            self.latencies.pop_front();
+        }
+        self.latencies
+            .extend(entry.began_us.map(|began_us| (entry.at_us, entry.at_us.saturating_sub(began_us))));
+    }
+
+    pub fn latency(&self, now_us: u64) -> Latency {
+        let recent = self.latencies.iter().filter(|(at_us, _)| at_us + LATENCY_WINDOW_US >= now_us);
+        let mut recent: Vec<u64> = recent.map(|(_, took_us)| *took_us).collect();
+        recent.sort_unstable();
+        let rank = |percent: usize| (recent.len() * percent).div_ceil(100).saturating_sub(1);
+        let percentile = |percent| recent.get(rank(percent)).copied().unwrap_or(0);
+        Latency { p50_us: percentile(50), p95_us: percentile(95) }
+    }
+}

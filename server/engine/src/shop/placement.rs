@@ -1,0 +1,165 @@
+//! Runs an order's first transaction, with its idempotency key and its retries.
+
+mod stock;
+
+use std::time::Duration;
+
+use lab::event::{Effect, Event, Value};
+use lab::names::ORDERS;
+use lab::retry::{Policy, Retry};
+use lab::shop::{OrderPlaced, Protections, Publishing};
+
+use super::orders::{Request, actor};
+use super::protections::{idempotency_key, outbox};
+use super::schema::{locking, order_name, query, row, status, stored, text};
+use super::state::Shop;
+use super::switches::Pinned;
+use super::workers::{Worker, recover};
+use super::{SystemError, protections};
+use crate::backends::store::StatementResult;
+use crate::bench::{Bench, Halt, integer};
+
+pub(super) use stock::{Overlap, Write};
+
+/// Enough attempts for every client of a burst to get a unit or to find none left.
+const RETRY: Retry = Retry { policy: Policy::ExponentialJitter, attempts_max: 12, base_ms: 5 };
+/// The longest wait before a retry.
+const RETRY_WAIT_MAX: Duration = Duration::from_millis(200);
+
+/// The outcome of one attempt. No transaction is open afterwards.
+pub(super) enum Attempt {
+    Placed,
+    /// Another request has the idempotency key.
+    KeyTaken,
+    SoldOut,
+    Conflict,
+    Failed(SystemError),
+}
+
+/// One request on its way to an order.
+pub(super) struct Placement<'a> {
+    pub shop: &'a Shop,
+    pub request: &'a Request,
+    /// The protections of the current attempt.
+    pub protections: Protections,
+    /// `None` between attempts, when a switch may take effect.
+    pinned: Option<Pinned>,
+    pub id: u64,
+    attempt: u64,
+    /// Borrowed for statements, and given back during waits outside a transaction or a lease.
+    worker: Option<Worker>,
+}
+
+impl<'a> Placement<'a> {
+    /// Waits until the first attempt may begin.
+    pub async fn start(shop: &'a Shop, request: &'a Request, id: u64) -> Self {
+        let (pinned, worker) = shop.start_operation().await;
+        let protections = pinned.protections;
+        Self { shop, request, protections, pinned: Some(pinned), id, attempt: 1, worker: Some(worker) }
+    }
+
+    pub async fn bench(&mut self) -> &mut Bench {
+        let mut worker = match self.worker.take() {
+            Some(worker) => worker,
+            None => self.shop.pool.borrow().await,
+        };
+        worker.work_as(actor(self.id), order_name(self.id), self.attempt);
+        self.worker.insert(worker)
+    }
+
+    /// Gives the connection back to the pool for the time of a wait.
+    pub fn return_connection(&mut self) {
+        self.worker = None;
+    }
+
+    pub async fn run(&mut self) -> Result<OrderPlaced, SystemError> {
+        let product = self.request.product.row.key.to_string();
+        if let Some(response) = idempotency_key::stored_response(self).await {
+            return response;
+        }
+        if let Some(sentence) = self.request.not_on_sale {
+            return Err(SystemError::SoldOut(sentence.into()));
+        }
+        loop {
+            let refusal = match self.try_once().await {
+                Attempt::Placed => return Ok(OrderPlaced { id: self.id, product, replayed: false }),
+                Attempt::Failed(error) => return Err(error),
+                Attempt::Conflict if self.back_off().await => continue,
+                Attempt::SoldOut => SystemError::SoldOut(format!("{product} is sold out.")),
+                Attempt::Conflict | Attempt::KeyTaken => SystemError::OutOfRetries(format!(
+                    "The order for {product} failed in each of {} attempts; try again.",
+                    self.attempt
+                )),
+            };
+            // A concurrent request with the same key may have taken the last unit.
+            return idempotency_key::stored_response(self).await.unwrap_or(Err(refusal));
+        }
+    }
+
+    async fn try_once(&mut self) -> Attempt {
+        let halt = match protections::buy(self).await {
+            Ok(attempt) => return attempt,
+            Err(halt) => halt,
+        };
+        recover(self.bench().await, &halt).await;
+        // Only the table knows whether the order committed: a commit's answer can be lost.
+        let exists = query("select id from orders where id = $1", [integer(self.id)]);
+        let found = self.look_up(row(ORDERS, order_name(self.id)), exists).await;
+        if found.records.is_empty() { Attempt::Conflict } else { Attempt::Placed }
+    }
+
+    /// Waits before the next attempt; false when there is none.
+    async fn back_off(&mut self) -> bool {
+        let name = ["retry", &order_name(self.id), &self.attempt.to_string()];
+        let Some(wait_us) = RETRY.wait_us(self.attempt, &self.shop.dice, &name) else { return false };
+        let wait = Duration::from_micros(wait_us).min(RETRY_WAIT_MAX);
+        self.attempt += 1;
+        (self.worker, self.pinned) = (None, None);
+        let wait_us = u64::try_from(wait.as_micros()).unwrap_or(u64::MAX);
+        self.shop.note(self.id, None, Event::RetryPlanned { next_attempt: self.attempt, wait_us }).await;
+        tokio::time::sleep(wait).await;
+        *self = Self { attempt: self.attempt, ..Self::start(self.shop, self.request, self.id).await };
+        true
+    }
+
+    /// Reads outside a transaction, across any outage.
+    pub async fn look_up(
+        &mut self,
+        row: lab::event::RowRef,
+        select: crate::backends::store::Custom,
+    ) -> StatementResult {
+        let bench = self.bench().await;
+        let looked = |answer: &StatementResult| Event::Looked {
+            row: row.clone(),
+            found: answer.records.first().map(|it| it.fields.clone()),
+        };
+        loop {
+            match bench.run_sql("look", select.clone(), looked).await {
+                Ok(answer) => return answer,
+                Err(halt) => recover(bench, &halt).await,
+            }
+        }
+    }
+
+    /// Commits the order if the stock write succeeded, and rolls everything back otherwise.
+    pub async fn end(&mut self, attempt: Attempt) -> Result<Attempt, Halt> {
+        let (shop, request, id, publishing) = (self.shop, self.request, self.id, self.protections.publishing);
+        let bench = self.bench().await;
+        if !matches!(attempt, Attempt::Placed) {
+            return bench.rollback().await.map(|()| attempt);
+        }
+        let row = row(ORDERS, order_name(id));
+        let optional = |value: &Option<String>| value.as_deref().map_or(Value::Null, text);
+        let (customer, key) = (optional(&request.body.customer), optional(&request.key));
+        let insert = "insert into orders (id, product, customer, request_key, status, version) \
+                      values ($1, $2, $3, $4, $5, 1) returning *";
+        let values = [integer(id), text(&request.product.row.key), customer, key, text(status(1))];
+        bench
+            .run_sql("order", locking(&row, insert, values), |answer| stored(row, Effect::Inserted, answer))
+            .await?;
+        if publishing == Publishing::Outbox {
+            outbox::write(shop, bench, id, 1).await?;
+        }
+        bench.commit().await.map(|()| attempt)
+    }
+}

@@ -1,0 +1,158 @@
+//! Provides the reads, waits and writes from which the stock's protections are built.
+
+use std::sync::atomic::AtomicBool;
+use std::sync::atomic::Ordering;
+use std::time::Duration;
+
+use lab::event::{Basis, Counter, Effect, Event, Value};
+use tokio::sync::Barrier;
+use tokio::time::{sleep, timeout};
+
+use super::{Attempt, Placement};
+use crate::backends::store::{Custom, StatementResult};
+use crate::bench::{Halt, Isolation};
+use crate::shop::protections::idempotency_key;
+use crate::shop::schema::{counter, locking, order_name, query, text};
+
+/// How long a client of a burst waits for the others.
+const OVERLAP_WAIT_MAX: Duration = Duration::from_secs(5);
+/// How often the first lock holder of a burst checks whether another client waits.
+const OVERLAP_LOOK_EVERY: Duration = Duration::from_millis(5);
+const READ: &str = "select amount, version, last_op from stock where product = $1";
+
+/// Makes the orders of a burst overlap, however busy the machine is.
+pub struct Overlap {
+    all_have_read: Barrier,
+    has_held_lock: AtomicBool,
+    lock_waits_before: u64,
+}
+
+impl Overlap {
+    pub fn new(clients: usize, lock_waits_before: u64) -> Self {
+        Self {
+            all_have_read: Barrier::new(clients),
+            has_held_lock: AtomicBool::new(false),
+            lock_waits_before,
+        }
+    }
+}
+
+/// The new amount of a stock write, and its condition.
+#[derive(Clone, Copy)]
+pub enum Write {
+    /// The amount that was read, less one.
+    Blind {
+        amount: i64,
+    },
+    IfVersion {
+        amount: i64,
+        version: i64,
+    },
+    IfFence {
+        amount: i64,
+        token: i64,
+    },
+    /// One less than the row holds, if it holds any.
+    Decrement,
+}
+
+impl Placement<'_> {
+    /// Reads the row, if it has a unit, outside a transaction. Inside one, SQLite's write lock would serialise the buyers.
+    pub async fn read_without_lock(&mut self) -> Result<Option<Counter>, Halt> {
+        let seen = self.read(false).await?;
+        self.worker = None;
+        if let Some(overlap) = self.request.overlap.as_ref().filter(|_| self.attempt == 1) {
+            let _ = timeout(OVERLAP_WAIT_MAX, overlap.all_have_read.wait()).await;
+        }
+        Ok(seen.filter(|seen| seen.amount > 0))
+    }
+
+    /// Commits the key, the stock write, the order and its outbox row together.
+    pub async fn transaction(&mut self, write: Write) -> Result<Attempt, Halt> {
+        let attempt = if idempotency_key::begin(self, Isolation::Standard).await? {
+            self.write(write).await?
+        } else {
+            Attempt::KeyTaken
+        };
+        self.end(attempt).await
+    }
+
+    pub async fn read(&mut self, for_update: bool) -> Result<Option<Counter>, Halt> {
+        let row = self.request.product.row.clone();
+        // SQLite has no row locks: BEGIN IMMEDIATE has locked the whole database.
+        let select = if for_update && self.shop.is_postgres {
+            locking(&row, format!("{READ} for update"), [text(&row.key)])
+        } else {
+            query(READ, [text(&row.key)])
+        };
+        let read =
+            |answer: &StatementResult| Event::Read { row, found: counter(answer), locking: for_update };
+        Ok(counter(&self.bench().await.run_sql("read", select, read).await?))
+    }
+
+    pub async fn write(&mut self, write: Write) -> Result<Attempt, Halt> {
+        let row = self.request.product.row.clone();
+        let (amount, condition, numbers) = match write {
+            Write::Blind { amount } => ("$3", "", vec![amount]),
+            Write::IfVersion { amount, version } => ("$3", " and version = $4", vec![amount, version]),
+            Write::IfFence { amount, token } => ("$3", " and fence = $4", vec![amount, token]),
+            Write::Decrement => ("amount - 1", " and amount > 0", Vec::new()),
+        };
+        let update = format!(
+            "update stock set amount = {amount}, version = version + 1, previous_op = last_op, last_op = $2 \
+             where product = $1{condition} returning amount, version, last_op, previous_op"
+        );
+        let mut values = vec![text(&row.key), Value::Text(order_name(self.id))];
+        values.extend(numbers.into_iter().map(Value::Integer));
+        let otherwise = matches!(write, Write::IfVersion { .. }).then(|| query(READ, [text(&row.key)]).sql);
+        let update = Custom { otherwise, ..locking(&row, update, values) };
+        let answer =
+            self.bench().await.run_sql("write", update, |answer| written(row, write, answer)).await?;
+        Ok(match write {
+            _ if answer.effect != Some(Effect::Unchanged) => Attempt::Placed,
+            Write::Decrement => Attempt::SoldOut,
+            _ => Attempt::Conflict,
+        })
+    }
+
+    /// The simulated wait between the read and the write.
+    pub async fn check_payment(&mut self) {
+        let (wait, began_us) = (self.request.payment_check, self.shop.recorder.elapsed_us());
+        if !wait.is_zero() {
+            sleep(wait).await;
+            let for_us = self.shop.recorder.elapsed_us() - began_us;
+            self.shop.note(self.id, Some(began_us), Event::Thought { for_us }).await;
+        }
+    }
+
+    /// The same while holding a lock. In a burst, the first holder keeps it until another client is seen waiting.
+    pub async fn check_payment_under_lock(&mut self) {
+        let (shop, overlap) = (self.shop, self.request.overlap.as_ref());
+        if let Some(overlap) = overlap.filter(|overlap| !overlap.has_held_lock.swap(true, Ordering::Relaxed))
+        {
+            let contended = async {
+                while shop.counters().lock_waits == overlap.lock_waits_before {
+                    sleep(OVERLAP_LOOK_EVERY).await;
+                }
+            };
+            let _ = timeout(OVERLAP_WAIT_MAX / 2, contended).await;
+        }
+        self.check_payment().await;
+    }
+}
+
+/// Turns the engine's answer to a stock write into a journal event.
+fn written(row: lab::event::RowRef, write: Write, answer: &StatementResult) -> Event {
+    let applied = answer.records.first().filter(|_| answer.effect != Some(Effect::Unchanged));
+    match (applied, counter(answer), write) {
+        (Some(record), Some(now), _) => {
+            let basis = if matches!(write, Write::Decrement) { Basis::Statement } else { Basis::EarlierRead };
+            Event::Wrote { row, overwrote: record.text("previous_op").into(), now, basis, committed: false }
+        }
+        (_, Some(found), Write::IfVersion { version, .. }) => {
+            Event::Conflict { row, expected: version, found: found.version, found_op: found.last_op }
+        }
+        (_, _, Write::IfFence { token, .. }) => Event::Fenced { row, token },
+        _ => Event::Insufficient { row, wanted: 1 },
+    }
+}

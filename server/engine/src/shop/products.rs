@@ -1,0 +1,150 @@
+//! Keeps the shop's products: adding, restocking, and the flash sale.
+
+use std::collections::BTreeMap;
+use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
+use std::sync::{Arc, Mutex};
+use std::time::Duration;
+
+use lab::event::{RowRef, Text};
+use lab::names::STOCK;
+use lab::shop::Sale;
+use tokio::sync::RwLock;
+
+use super::schema::{query, row, text};
+use super::state::Shop;
+use super::tables::unavailable;
+use super::{SystemError, locked, validation};
+use crate::bench::integer;
+
+/// The products that background traffic orders.
+pub(super) const REGULAR: [&str; 16] = [
+    "backpack", "bottle", "cable", "camera", "chair", "charger", "desk", "headset", "keyboard", "lamp",
+    "monitor", "mouse", "mug", "notebook", "speaker", "webcam",
+];
+/// Units of a regular product at the start, and in each automatic restock.
+const REGULAR_UNITS: u64 = 1_000;
+/// A regular product with fewer units is restocked when the shop picks it next.
+pub(super) const LOW_UNITS: u64 = 500;
+/// The first product of bursts.
+pub(super) const SCARCE: &str = "console";
+/// Its units: fewer than the orders of a default burst, so that an unprotected one oversells.
+pub(super) const SCARCE_UNITS: u64 = 10;
+/// The most products. Each flash sale adds one, and so does a burst after one that lost updates.
+const PRODUCTS_MAX: usize = 500;
+
+pub(super) struct Product {
+    pub row: RowRef,
+    /// Each order holds this for reading until it has committed, and a restock for writing.
+    pub orders: Arc<RwLock<()>>,
+    /// Set by the audit.
+    pub is_low: AtomicBool,
+    /// The units in its stock row at the last audit.
+    pub amount: AtomicU64,
+    pub is_ticket: bool,
+}
+
+#[derive(Default)]
+pub(super) struct Products {
+    by_name: Mutex<BTreeMap<Text, Arc<Product>>>,
+    pub sale: Mutex<Option<Sale>>,
+}
+
+impl Products {
+    pub fn get(&self, name: &str) -> Option<Arc<Product>> {
+        locked(&self.by_name).get(name).cloned()
+    }
+
+    /// The stock of a sale's product at the last audit.
+    pub fn tickets_left(&self, sale: &Sale) -> Option<u64> {
+        self.get(&sale.product).map(|product| product.amount.load(Ordering::Relaxed))
+    }
+
+    /// The product that a caller has named.
+    pub fn named(&self, name: &str) -> Result<Arc<Product>, SystemError> {
+        self.get(name).ok_or_else(|| {
+            let name = validation::echo(name);
+            let message =
+                format!("There is no product {name}; the stock table lists them, for instance {SCARCE}.");
+            validation::invalid("product", message)
+        })
+    }
+
+    pub fn all(&self) -> Vec<Arc<Product>> {
+        locked(&self.by_name).values().cloned().collect()
+    }
+
+    /// The first free name of the form `stem-N`.
+    pub fn next_name(&self, stem: &str, from: usize) -> String {
+        let names = (from..=PRODUCTS_MAX).map(|number| format!("{stem}-{number}"));
+        names.into_iter().find(|name| self.get(name).is_none()).unwrap_or_default()
+    }
+}
+
+impl Shop {
+    /// Fills the stock of a new shop.
+    pub async fn add_first_products(&self) -> Result<(), SystemError> {
+        for name in REGULAR {
+            self.add_product(name, REGULAR_UNITS, false).await?;
+        }
+        self.add_product(SCARCE, SCARCE_UNITS, false).await.map(drop)
+    }
+
+    pub async fn add_product(
+        &self,
+        name: &str,
+        units: u64,
+        is_ticket: bool,
+    ) -> Result<Arc<Product>, SystemError> {
+        if locked(&self.products.by_name).len() >= PRODUCTS_MAX {
+            return Err(SystemError::NotNow(format!(
+                "The shop has {PRODUCTS_MAX} products, the most that it may; reset it."
+            )));
+        }
+        let insert = "insert into stock (product, amount, supplied) values ($1, $2, $2) on conflict (product) do nothing";
+        self.inspector.run(query(insert, [text(name), integer(units)])).await.map_err(unavailable)?;
+        let product = Product {
+            row: row(STOCK, name),
+            orders: Arc::default(),
+            is_low: AtomicBool::new(false),
+            amount: AtomicU64::new(units),
+            is_ticket,
+        };
+        Ok(locked(&self.products.by_name).entry(name.into()).or_insert(Arc::new(product)).clone())
+    }
+
+    /// Adds units once the product's orders in flight have ended, so that no stale write replaces them.
+    pub async fn restock(&self, product: &Product, units: u64) -> Result<(), SystemError> {
+        let _no_orders = product.orders.write().await;
+        let mut audit = self.stock_audit.lock().await;
+        let before = audit.level(self, &product.row.key).await?;
+        let update = "update stock set amount = amount + $1, supplied = supplied + $1, version = version + 1, \
+                      previous_op = last_op, last_op = 'restock' where product = $2";
+        let restocked = self.inspector.run(query(update, [integer(units), text(&product.row.key)])).await;
+        product.is_low.store(false, Ordering::Relaxed);
+        restocked.map_err(unavailable)?;
+        audit.restocked(&product.row.key, before, units);
+        Ok(())
+    }
+
+    /// A regular product for an order that names none; it is restocked if it runs low.
+    pub async fn pick_product(&self) -> Result<Arc<Product>, SystemError> {
+        let draw = self.dice.below(&["product", &self.next_number().to_string()], REGULAR.len() as u64);
+        let product = self.products.named(REGULAR[usize::try_from(draw).unwrap_or(0)])?;
+        if product.is_low.swap(false, Ordering::Relaxed) {
+            self.restock(&product, REGULAR_UNITS).await?;
+        }
+        Ok(product)
+    }
+
+    /// The wait between read and write for an order of this product, or why it is not on sale now.
+    pub fn payment_check(&self, product: &Product) -> Result<Duration, &'static str> {
+        if !product.is_ticket {
+            return Ok(Duration::from_millis(self.switches.traffic().payment_check_ms));
+        }
+        match locked(&self.products.sale).as_ref().filter(|sale| sale.product == product.row.key) {
+            None => Err("That flash sale is over."),
+            Some(sale) if self.feed.now_ms() < sale.opens_at_ms => Err("The flash sale has not opened yet."),
+            Some(sale) => Ok(Duration::from_millis(sale.payment_check_ms)),
+        }
+    }
+}

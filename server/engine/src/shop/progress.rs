@@ -1,0 +1,383 @@
+//! Tracks how far each order has come, so that the audit knows which orders have settled.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::ops::RangeInclusive;
+use std::sync::{Arc, Mutex};
+
+use lab::names::{ORDERS, SHIPMENTS, VIEW};
+use lab::shop::AnomalyKind;
+
+use super::locked;
+use super::schema::STATUSES;
+
+/// A fault that a trigger has aimed at one order.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) enum TargetedFault {
+    CrashService,
+    CrashRelay,
+    CrashConsumer,
+    Duplicate,
+    Reorder,
+    Stall,
+    Rebalance,
+    Poison,
+    Hold,
+}
+
+/// The anomalies that the audit has found in one order.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
+pub(super) struct OrderFindings {
+    pub lost_events: u32,
+    pub surplus_shipments: u32,
+    pub is_stale: bool,
+}
+
+/// One order's progress through the service and the broker.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
+pub(super) struct Order {
+    aim: Option<TargetedFault>,
+    /// Whether the service has written its last version.
+    is_done: bool,
+    /// When each version's event went into the outbox, in milliseconds on the system's clock.
+    queued_ms: [Option<u32>; STATUSES.len()],
+    /// Whether each version's event has reached the broker.
+    pub reached: [bool; STATUSES.len()],
+    /// The highest version that a consumer has committed and acknowledged.
+    pub handled: u8,
+    /// By version, its messages that the broker has and no consumer has acknowledged.
+    stored: [u16; STATUSES.len()],
+    /// Its deliveries in the network or at a consumer. After a rebalance, one message has two.
+    open: u16,
+    /// Its publishes that failed and that the broker may have stored all the same.
+    in_doubt: u16,
+    /// Its dead letters and held events, which wait for the user.
+    parked: u16,
+    /// Rises with every change, so that the audit notices one during its query.
+    changes: u32,
+    pub found: OrderFindings,
+    /// Whether an earlier order has the same request key.
+    pub is_duplicate: bool,
+}
+
+/// The state of an order, as a trigger's result sees it.
+#[derive(Debug, Clone, Copy)]
+pub(super) enum OrderState {
+    /// Its first transaction has not ended.
+    Placing,
+    /// It has no row: it was refused, or it got a stored response.
+    Refused,
+    InFlight,
+    /// It waits for a redrive, or its events are held.
+    Parked,
+    Settled(Order),
+}
+
+impl OrderState {
+    pub fn is_placed(&self) -> bool {
+        !matches!(self, Self::Placing | Self::Refused)
+    }
+}
+
+impl Order {
+    pub fn is_wrong(&self) -> bool {
+        self.is_duplicate || self.found != OrderFindings::default()
+    }
+
+    /// The anomaly that its rows in a table are part of.
+    fn anomaly_in(&self, table: &str) -> Option<AnomalyKind> {
+        let has_lost_events = self.found.lost_events > 0;
+        match table {
+            ORDERS if self.is_duplicate => Some(AnomalyKind::DuplicateOrders),
+            ORDERS if has_lost_events => Some(AnomalyKind::LostEvents),
+            VIEW if self.found.is_stale => Some(AnomalyKind::StaleViews),
+            VIEW if has_lost_events && self.reached.last() == Some(&false) => Some(AnomalyKind::LostEvents),
+            SHIPMENTS if self.found.surplus_shipments > 0 => Some(AnomalyKind::DoubleShipments),
+            _ => None,
+        }
+    }
+
+    fn is_at_rest(&self) -> bool {
+        self.is_done && self.stored == [0; STATUSES.len()] && self.open == 0 && self.in_doubt == 0
+    }
+
+    fn awaits_relay(&self) -> bool {
+        self.queued_ms.iter().zip(self.reached).any(|(queued, reached)| queued.is_some() && !reached)
+    }
+
+    fn reach(&mut self, version: u64) {
+        if let Some(reached) = self.reached.get_mut(index(version)) {
+            *reached = true;
+        }
+    }
+}
+
+fn index(version: u64) -> usize {
+    usize::try_from(version).unwrap_or(0).wrapping_sub(1)
+}
+
+/// The orders that are not yet pruned, and the work in flight.
+#[derive(Debug, Default)]
+pub(super) struct Progress(Mutex<State>);
+
+#[derive(Debug, Default)]
+struct State {
+    last_id: u64,
+    orders: BTreeMap<u64, Order>,
+    /// Orders whose first transaction has not ended.
+    placing: BTreeSet<u64>,
+    unsettled: BTreeSet<u64>,
+    /// Orders whose last version is not yet written.
+    unfinished: usize,
+    /// Requests and triggers in flight.
+    work: usize,
+    /// Rises with every change of anything above.
+    revision: u64,
+}
+
+/// Keeps the system from being idle until it is dropped.
+pub(super) struct Work(Arc<Progress>);
+
+impl Drop for Work {
+    fn drop(&mut self) {
+        self.0.change(|state| state.work -= 1);
+    }
+}
+
+impl Progress {
+    fn change<T>(&self, change: impl FnOnce(&mut State) -> T) -> T {
+        let mut state = locked(&self.0);
+        state.revision += 1;
+        change(&mut state)
+    }
+
+    /// Changes an order, which then has to be audited again.
+    fn change_order(&self, id: u64, change: impl FnOnce(&mut Order)) {
+        self.change(|state| {
+            if let Some(order) = state.orders.get_mut(&id) {
+                change(order);
+                order.changes = order.changes.wrapping_add(1);
+                state.unsettled.insert(id);
+            }
+        });
+    }
+
+    pub fn work(self: &Arc<Self>) -> Work {
+        self.change(|state| state.work += 1);
+        Work(self.clone())
+    }
+
+    /// Allots the id of a new order. As with a sequence, a refused order leaves a gap.
+    pub fn begin(&self, aim: Option<TargetedFault>) -> u64 {
+        self.change(|state| {
+            state.last_id += 1;
+            state.orders.insert(state.last_id, Order { aim, ..Order::default() });
+            state.placing.insert(state.last_id);
+            state.unsettled.insert(state.last_id);
+            state.unfinished += 1;
+            state.last_id
+        })
+    }
+
+    /// The order's first transaction has ended, with or without a row.
+    pub fn end_placing(&self, id: u64, is_placed: bool) {
+        self.change(|state| {
+            state.placing.remove(&id);
+            if !is_placed {
+                state.orders.remove(&id);
+                state.unsettled.remove(&id);
+                state.unfinished -= 1;
+            }
+        });
+    }
+
+    /// The service has done all that it will for this order.
+    pub fn finish(&self, id: u64) {
+        self.change_order(id, |order| order.is_done = true);
+        self.change(|state| state.unfinished -= 1);
+    }
+
+    /// An event goes into the outbox.
+    pub fn queued(&self, id: u64, version: u64, at_ms: u64) {
+        self.change_order(id, |order| {
+            if let Some(queued) = order.queued_ms.get_mut(index(version)) {
+                *queued = Some(u32::try_from(at_ms).unwrap_or(u32::MAX));
+            }
+        });
+    }
+
+    pub fn queued_ms(&self, id: u64, version: u64) -> Option<u64> {
+        (*locked(&self.0).orders.get(&id)?.queued_ms.get(index(version))?).map(u64::from)
+    }
+
+    /// The broker has one message with this event more, or one less. A broker that has lost an ack delivers a message
+    /// that no longer counts, and its second ack then changes nothing.
+    pub fn stored(&self, id: u64, version: u64, change: i16) {
+        self.change_order(id, |order| {
+            if let Some(stored) = order.stored.get_mut(index(version)) {
+                *stored = stored.saturating_add_signed(change);
+            }
+        });
+    }
+
+    /// One more delivery of the order is on its way.
+    pub fn opened(&self, id: u64) {
+        self.change_order(id, |order| order.open = order.open.saturating_add(1));
+    }
+
+    /// The broker has stored, or delivered, this event.
+    pub fn reached(&self, id: u64, version: u64) {
+        self.change_order(id, |order| order.reach(version));
+    }
+
+    /// A delivery has ended; `handled` is its version if a consumer has handled it.
+    pub fn closed(&self, id: u64, handled: Option<u64>) {
+        self.change_order(id, |order| {
+            order.open = order.open.saturating_sub(1);
+            order.handled = order.handled.max(handled.and_then(|it| it.try_into().ok()).unwrap_or(0));
+        });
+    }
+
+    /// The order has one publish with an unknown outcome more, or one less.
+    pub fn in_doubt(&self, id: u64, change: i16) {
+        self.change_order(id, |order| order.in_doubt = order.in_doubt.saturating_add_signed(change));
+    }
+
+    pub fn is_in_doubt(&self, id: u64) -> bool {
+        locked(&self.0).orders.get(&id).is_some_and(|order| order.in_doubt > 0)
+    }
+
+    /// Whether the service took this order. Pruned orders are forgotten.
+    pub fn is_placed(&self, id: u64) -> bool {
+        locked(&self.0).orders.contains_key(&id)
+    }
+
+    /// The order has one dead letter or held event more, or one less.
+    pub fn park(&self, id: u64, change: i16) {
+        self.change_order(id, |order| order.parked = order.parked.saturating_add_signed(change));
+    }
+
+    pub fn handled(&self, id: u64) -> u64 {
+        locked(&self.0).orders.get(&id).map_or(0, |order| order.handled.into())
+    }
+
+    /// Whether this fault is aimed at the order. It is then removed, so it happens once.
+    pub fn take_fault(&self, id: u64, aim: TargetedFault) -> bool {
+        locked(&self.0).orders.get_mut(&id).is_some_and(|order| order.aim.take_if(|it| *it == aim).is_some())
+    }
+
+    /// Notes that an order repeats the request key of an earlier one.
+    pub fn mark_duplicate(&self, id: u64) {
+        if let Some(order) = locked(&self.0).orders.get_mut(&id) {
+            order.is_duplicate = true;
+        }
+    }
+
+    /// The anomaly that an order's rows in a table are part of.
+    pub fn anomaly_in(&self, table: &str, id: u64) -> Option<AnomalyKind> {
+        locked(&self.0).orders.get(&id)?.anomaly_in(table)
+    }
+
+    /// The newest orders among `ids` that have wrong rows in a table.
+    pub fn wrong_orders(&self, table: &str, ids: RangeInclusive<u64>, limit: usize) -> Vec<u64> {
+        let state = locked(&self.0);
+        let wrong = state.orders.range(ids).rev().filter(|(_, order)| order.anomaly_in(table).is_some());
+        wrong.map(|(id, _)| *id).take(limit).collect()
+    }
+
+    /// Updates the states of some orders. One that was pruned stays as it was.
+    pub fn update_states(&self, orders: &mut BTreeMap<u64, OrderState>) {
+        let state = locked(&self.0);
+        for (id, known) in orders {
+            *known = match state.orders.get(id) {
+                None if known.is_placed() => *known,
+                None => OrderState::Refused,
+                Some(_) if state.placing.contains(id) => OrderState::Placing,
+                Some(order) if !state.unsettled.contains(id) => OrderState::Settled(*order),
+                Some(order) if order.is_at_rest() && order.parked > 0 => OrderState::Parked,
+                Some(_) => OrderState::InFlight,
+            };
+        }
+    }
+
+    /// The orders on which the service, the relay or a consumer still has work to do.
+    pub fn in_flight(&self) -> Vec<u64> {
+        let state = locked(&self.0);
+        let is_busy = |id: &u64| state.orders.get(id).is_some_and(|it| !it.is_at_rest() || it.awaits_relay());
+        state.unsettled.iter().copied().filter(is_busy).collect()
+    }
+
+    /// The same for one order.
+    pub fn is_in_flight(&self, id: u64) -> bool {
+        locked(&self.0).orders.get(&id).is_some_and(|it| !it.is_at_rest() || it.awaits_relay())
+    }
+
+    /// Whether the audit has found more shipments of an order than when it was `seen`.
+    pub fn has_more_shipments(&self, id: u64, seen: &Order) -> bool {
+        let state = locked(&self.0);
+        state.orders.get(&id).is_some_and(|it| it.found.surplus_shipments > seen.found.surplus_shipments)
+    }
+
+    pub fn last_id(&self) -> u64 {
+        locked(&self.0).last_id
+    }
+
+    pub fn unfinished(&self) -> usize {
+        locked(&self.0).unfinished
+    }
+
+    pub fn revision(&self) -> u64 {
+        locked(&self.0).revision
+    }
+
+    /// Every order up to this id is either in the table or refused.
+    pub fn placed_up_to(&self) -> u64 {
+        let state = locked(&self.0);
+        state.placing.first().map_or(state.last_id, |first| first - 1)
+    }
+
+    /// At most `limit` orders that seem to have settled. Those that wait for the relay are left out while the
+    /// outbox has a backlog.
+    pub fn settling(&self, has_backlog: bool, limit: usize) -> Vec<(u64, Order)> {
+        let state = locked(&self.0);
+        let orders = state.unsettled.iter().filter_map(|id| Some((*id, *state.orders.get(id)?)));
+        let waits = |order: &Order| order.parked > 0 || has_backlog && order.awaits_relay();
+        orders.filter(|(_, order)| order.is_at_rest() && !waits(order)).take(limit).collect()
+    }
+
+    /// Stores what the audit found; false if the order has changed since `seen`.
+    pub fn settle(&self, id: u64, seen: &Order, found: OrderFindings) -> bool {
+        let mut state = locked(&self.0);
+        let Some(order) = state.orders.get_mut(&id).filter(|order| order.changes == seen.changes) else {
+            return false;
+        };
+        order.found = found;
+        state.unsettled.remove(&id)
+    }
+
+    /// Whether nothing has changed since `revision`, and only parked orders are unsettled.
+    pub fn is_quiet_since(&self, revision: u64) -> bool {
+        let state = locked(&self.0);
+        let is_parked = |id: &u64| state.orders.get(id).is_some_and(|it| it.is_at_rest() && it.parked > 0);
+        state.revision == revision && state.work == 0 && state.unsettled.iter().all(is_parked)
+    }
+
+    /// The oldest unbroken range of settled orders beyond the newest `kept`: at most `limit`, none above `up_to`.
+    pub fn surplus(&self, kept: usize, up_to: u64, limit: usize) -> Option<RangeInclusive<u64>> {
+        let state = locked(&self.0);
+        let surplus = (state.orders.len() - state.unsettled.len()).saturating_sub(kept);
+        let ids = state.orders.range(..=up_to).map(|(id, _)| *id);
+        let is_settled = |id: &u64| !state.unsettled.contains(id);
+        let mut run = ids.skip_while(|id| !is_settled(id)).take_while(is_settled).take(surplus.min(limit));
+        let first = run.next()?;
+        Some(first..=run.last().unwrap_or(first))
+    }
+
+    /// Forgets orders whose rows are gone.
+    pub fn forget(&self, ids: RangeInclusive<u64>) {
+        let mut state = locked(&self.0);
+        for id in ids {
+            state.orders.remove(&id);
+            state.unsettled.remove(&id);
+        }
+    }
+}

@@ -1,0 +1,14 @@
+//! The inbox: an event's id commits with its effects, so a second delivery finds the id and does nothing.
+
+use lab::event::Message;
+use lab::shop::Dedup;
+
+use crate::bench::{Bench, Halt};
+
+/// Whether the event is to be handled. The id is inserted in the consumer's open transaction.
+pub async fn admits(bench: &mut Bench, event: &Message, dedup: Dedup) -> Result<bool, Halt> {
+    match dedup {
+        Dedup::None => Ok(true),
+        Dedup::Inbox => bench.remember(event).await,
+    }
+}

@@ -1,0 +1,32 @@
+//! The version check: the view takes an event only if its version is higher. Without it, the last write wins.
+
+use lab::event::{Effect, Message};
+use lab::names::VIEW;
+use lab::shop::Ordering;
+
+use crate::backends::store::StatementResult;
+use crate::bench::{Bench, Halt, integer};
+use crate::shop::schema::{locking, row, stored, text};
+
+/// Writes an event into its order's row of `order_view`.
+pub async fn update_view(
+    bench: &mut Bench,
+    order: u64,
+    event: &Message,
+    ordering: Ordering,
+) -> Result<(), Halt> {
+    let check =
+        if ordering == Ordering::VersionCheck { " where order_view.version < excluded.version" } else { "" };
+    let upsert = format!(
+        "insert into order_view (order_id, status, version) values ($1, $2, $3) on conflict (order_id) do update \
+         set status = excluded.status, version = excluded.version, previous_version = order_view.version{check} \
+         returning *"
+    );
+    let row = row(VIEW, event.key.clone());
+    let upsert = locking(&row, upsert, [integer(order), text(event.text("status")), integer(event.version)]);
+    let applied = |answer: &StatementResult| {
+        let is_new = answer.records.first().is_some_and(|view| view.number("previous_version") == 0);
+        stored(row, if is_new { Effect::Inserted } else { Effect::Updated }, answer)
+    };
+    bench.run_sql("apply", upsert, applied).await.map(drop)
+}

@@ -1,0 +1,191 @@
+//! Keeps the results of recent triggers: the orders that each placed or struck, and what the audit found in them.
+
+mod reading;
+mod record;
+
+use std::collections::VecDeque;
+use std::sync::Mutex;
+
+use lab::event::Entry;
+use lab::shop::{Action, ActionResult, Evidence, Link, Protection, Protections, RESULTS_KEPT};
+
+use self::record::Record;
+use super::locked;
+use super::progress::Progress;
+use super::schema::order_of;
+
+/// A feed's snapshot has this many results.
+const SNAPSHOT_RESULTS_MAX: usize = 24;
+
+/// The results of one shop, oldest first. Its lock may be held while that of [`Progress`] is taken.
+#[derive(Default)]
+pub(super) struct Results(Mutex<VecDeque<Record>>);
+
+impl Results {
+    /// Changes one result, if it is still kept.
+    fn change(&self, action: u64, change: impl FnOnce(&mut Record)) {
+        self.change_newest(|record| record.result.action == action, change);
+    }
+
+    fn change_newest(&self, is_meant: impl Fn(&Record) -> bool, change: impl FnOnce(&mut Record)) {
+        if let Some(record) = locked(&self.0).iter_mut().rev().find(|record| is_meant(record)) {
+            change(record);
+            record.is_unsent = true;
+        }
+    }
+
+    /// Starts the result of a trigger that was accepted.
+    pub fn begin(&self, action: u64, trigger: &Action, protections: Protections) {
+        let mut records = locked(&self.0);
+        let mut record = Record::new(ActionResult::new(action, trigger.clone(), protections));
+        // A second cut of a link, or a second sale, takes over from the first.
+        let ends = |other: &Action| match (trigger, other) {
+            (Action::Cut { target }, Action::Cut { target: cut }) => target == cut,
+            (Action::FlashSale { .. } | Action::EndSale {}, Action::FlashSale { .. }) => true,
+            _ => false,
+        };
+        for other in records.iter_mut().filter(|other| other.result.ongoing && ends(&other.result.trigger)) {
+            other.end();
+        }
+        record.result.ongoing =
+            matches!(trigger, Action::Cut { .. } | Action::FlashSale { .. } | Action::Hold {});
+        records.push_back(record);
+        if records.len() > RESULTS_KEPT {
+            // An outage that lasts must go on collecting its orders.
+            let oldest = records.iter().position(|record| !record.result.ongoing).unwrap_or(0);
+            records.remove(oldest);
+        }
+    }
+
+    /// The trigger has placed all the orders that it will, or has failed.
+    pub fn finish(&self, action: u64, error: Option<String>) {
+        self.change(action, |record| {
+            record.is_running = false;
+            record.result.ongoing &= error.is_none();
+            record.result.error = error;
+        });
+    }
+
+    /// Adds orders to a trigger's result.
+    pub fn add(&self, action: u64, orders: impl IntoIterator<Item = u64>) {
+        self.change(action, |record| orders.into_iter().for_each(|order| record.add(order)));
+    }
+
+    /// Adds orders to the result of the trigger that was aimed at `target`.
+    pub fn add_beside(&self, target: u64, orders: impl IntoIterator<Item = u64>) {
+        let is_aimed =
+            |record: &Record| matches!(record.result.trigger, Action::Crash { .. }) && record.has(target);
+        self.change_newest(is_aimed, |record| orders.into_iter().for_each(|order| record.add(order)));
+    }
+
+    /// Adds an order to the broker outage, if there is one.
+    pub fn add_to_outage(&self, order: u64) {
+        self.change_newest(|record| record.is_outage_of(Link::Broker), |record| record.add(order));
+    }
+
+    /// Names the product of a sale.
+    pub fn open_sale(&self, action: u64, product: &str) {
+        self.change(action, |record| record.ticket = Some(product.to_owned()));
+    }
+
+    /// Adds an order to the sale of its product.
+    pub fn add_to_sale(&self, product: &str, order: u64) {
+        self.change_newest(|record| record.ticket.as_deref() == Some(product), |record| record.add(order));
+    }
+
+    /// Counts an order that failed in the database outage, if there is one.
+    pub fn count_failure(&self) {
+        let count = |record: &mut Record| record.meter.counters.refused += 1;
+        self.change_newest(|record| record.is_outage_of(Link::Database), count);
+    }
+
+    /// Ends an outage. The result of the trigger that ends it takes over its orders.
+    pub fn end_outage(&self, link: Link, action: Option<u64>) {
+        let mut outage = None;
+        self.change_newest(
+            |record| record.is_outage_of(link),
+            |record| {
+                record.end();
+                outage = Some(record.clone());
+            },
+        );
+        if let Some((action, outage)) = action.zip(outage) {
+            self.change(action, |record| record.take_over(outage));
+        }
+    }
+
+    /// A held event is on its way, so the result of its hold must settle again. The last one ends the hold.
+    pub fn resume_hold(&self, action: u64, was_last: bool, protections: Protections) {
+        self.change(action, |record| record.resume(was_last, protections));
+    }
+
+    pub fn is_ongoing(&self, action: u64) -> bool {
+        locked(&self.0).iter().any(|record| record.result.action == action && record.result.ongoing)
+    }
+
+    /// The orders that have joined a result since the last call, each after the number of its trigger.
+    pub fn take_joined(&self) -> Vec<(u64, u64)> {
+        let mut joined = Vec::new();
+        for record in locked(&self.0).iter_mut() {
+            joined.extend(record.joined.drain(..).map(|order| (record.result.action, order)));
+        }
+        joined
+    }
+
+    /// Notes a switch in the results that have not settled.
+    pub fn switch(&self, now: Protections, changed: &[Protection]) {
+        for record in locked(&self.0).iter_mut().filter(|record| record.result.is_open()) {
+            record.switch(now, changed);
+        }
+    }
+
+    /// Counts journal entries for the results of their orders.
+    pub fn count(&self, entries: &[Entry]) {
+        for record in locked(&self.0).iter_mut().filter(|record| record.result.is_open()) {
+            for entry in entries {
+                if entry.operation.as_deref().and_then(order_of).is_some_and(|order| record.has(order)) {
+                    record.meter.count(entry);
+                }
+            }
+        }
+    }
+
+    /// Gives an anomaly's evidence to the open results of its orders. It then lasts as long as they do.
+    pub fn keep_evidence(&self, evidence: &Evidence) {
+        for record in locked(&self.0).iter_mut().filter(|record| record.result.is_open()) {
+            let is_first = record.evidence.iter().all(|kept| kept.kind != evidence.kind);
+            if is_first && evidence.orders.iter().any(|order| record.has(*order)) {
+                record.evidence.push(evidence.clone());
+                record.is_unsent = true;
+            }
+        }
+    }
+
+    pub fn evidence(&self, id: u64) -> Option<Evidence> {
+        locked(&self.0).iter().flat_map(|record| &record.evidence).find(|evidence| evidence.id == id).cloned()
+    }
+
+    /// The complete result of one trigger.
+    pub fn get(&self, action: u64, progress: &Progress) -> Option<ActionResult> {
+        let mut records = locked(&self.0);
+        let record = records.iter_mut().find(|record| record.result.action == action)?;
+        record.follow(progress);
+        Some(record.result.clone())
+    }
+
+    /// The short form of the newest results, for a snapshot.
+    pub fn newest(&self) -> Vec<ActionResult> {
+        let records = locked(&self.0);
+        records.iter().skip(records.len().saturating_sub(SNAPSHOT_RESULTS_MAX)).map(Record::brief).collect()
+    }
+
+    /// The short form of the results that have changed since the last call, for a sample.
+    pub fn take_unsent(&self, progress: &Progress) -> Vec<ActionResult> {
+        let mut records = locked(&self.0);
+        let take = |record: &mut Record| {
+            record.follow(progress);
+            std::mem::take(&mut record.is_unsent).then(|| record.brief())
+        };
+        records.iter_mut().filter_map(take).collect()
+    }
+}

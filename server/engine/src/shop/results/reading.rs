@@ -1,0 +1,125 @@
+//! Reads the rows of a trigger's orders into its result, and declares it settled.
+
+use std::time::{Duration, Instant};
+
+use lab::names::STOCK;
+use lab::shop::{ActionResult, AnomalyKind, MarkedRows, RowFilter, TABLE_ROWS_MAX, TABLES, WrongRow};
+
+use super::record::Record;
+use crate::shop::meter::Meter;
+use crate::shop::progress::OrderState;
+use crate::shop::state::Shop;
+use crate::shop::stock_audit::Level;
+use crate::shop::{SystemError, locked};
+
+/// A result has the rows of this many orders: all those of the largest burst.
+const ORDERS_READ_MAX: usize = 64;
+/// The rows of an outage or a sale are read this often while its orders have not settled.
+const ONGOING_READ_EVERY: Duration = Duration::from_millis(500);
+
+/// A result whose rows are to be read now.
+struct Due {
+    action: u64,
+    examples: Vec<u64>,
+    ticket: Option<String>,
+    /// Its extent, if all orders were judged.
+    settled_as: Option<Extent>,
+}
+
+/// A result's number of orders, whether it is ongoing, and its number of resumptions.
+type Extent = (usize, bool, u64);
+
+impl Record {
+    fn extent(&self) -> Extent {
+        (self.orders.len(), self.result.ongoing, self.resumptions)
+    }
+
+    fn due(&self, counted_up_to: u64) -> Option<Due> {
+        let is_judged = |(id, state): (&u64, &OrderState)| match state {
+            OrderState::Placing | OrderState::InFlight => false,
+            OrderState::Refused => true,
+            // Until an order is counted, it is not known whether it repeats a request key.
+            OrderState::Parked | OrderState::Settled(_) => *id <= counted_up_to,
+        };
+        let is_settled = !self.is_running && self.orders.iter().all(is_judged);
+        let is_due = is_settled || self.result.ongoing && self.rows_read.elapsed() >= ONGOING_READ_EVERY;
+        (is_due && !self.result.settled).then(|| Due {
+            action: self.result.action,
+            examples: self.examples(ORDERS_READ_MAX),
+            ticket: self.ticket.clone(),
+            settled_as: is_settled.then_some(self.extent()),
+        })
+    }
+}
+
+/// Stores a page in a result, oldest row first.
+fn store(result: &mut ActionResult, table: &str, marked: MarkedRows) {
+    let (mut rows, mut wrong) = (marked.page.rows, marked.wrong);
+    rows.reverse();
+    wrong.reverse();
+    wrong.iter_mut().for_each(|mark| mark.index = rows.len() - 1 - mark.index);
+    result.rows.insert(table.to_owned(), rows);
+    result.wrong.insert(table.to_owned(), wrong);
+}
+
+impl Shop {
+    /// Completes the results whose orders the audit has judged. It must run before those orders are pruned.
+    pub(in crate::shop) async fn complete_results(&self, counted_up_to: u64) -> Result<(), SystemError> {
+        let due = |record: &mut Record| {
+            record.follow(&self.progress);
+            record.due(counted_up_to)
+        };
+        let due: Vec<Due> = locked(&self.results.0).iter_mut().filter_map(due).collect();
+        for Due { action, examples, ticket, settled_as } in due {
+            if let Some(ticket) = &ticket {
+                self.record_stock(action, Some(ticket), Some(Level::default())).await?;
+            }
+            let mut pages = Vec::new();
+            for table in TABLES {
+                if ![STOCK, lab::shop::BUFFER, lab::shop::COMPENSATIONS].contains(table) {
+                    pages.push((*table, self.rows_of_orders(table, &examples).await?));
+                }
+            }
+            self.wait_for_journal().await;
+            self.results.change(action, |record| {
+                record.follow(&self.progress);
+                pages.into_iter().for_each(|(table, page)| store(&mut record.result, table, page));
+                record.rows_read = Instant::now();
+                record.result.settled = settled_as == Some(record.extent());
+                if !record.result.is_open() {
+                    record.meter = Meter::default();
+                }
+            });
+            self.feed.wake();
+        }
+        Ok(())
+    }
+
+    /// Stores the stock of one product, or of all, in a result. With the level from `before` the trigger, it also
+    /// stores the rise of the product's anomalies.
+    pub(in crate::shop) async fn record_stock(
+        &self,
+        action: u64,
+        product: Option<&str>,
+        before: Option<Level>,
+    ) -> Result<(), SystemError> {
+        let filter = product.map(RowFilter::of_product).unwrap_or_default();
+        let mut page = self.page(STOCK, &filter, None, TABLE_ROWS_MAX).await?;
+        let mut rise = (0, 0);
+        if let Some((product, before)) = product.zip(before) {
+            let now = self.stock_level(product).await?;
+            rise = (
+                now.lost_updates().saturating_sub(before.lost_updates()),
+                now.oversold().saturating_sub(before.oversold()),
+            );
+            // The audit may not have seen this level yet.
+            let is_wrong = now.lost_updates() > 0 && !page.page.rows.is_empty();
+            page.wrong = Vec::from_iter(is_wrong.then(|| WrongRow::new(0, AnomalyKind::LostUpdates)));
+        }
+        self.results.change(action, |record| {
+            (record.result.anomalies.lost_updates, record.result.anomalies.oversold) = rise;
+            store(&mut record.result, STOCK, page);
+        });
+        Ok(())
+    }
+}

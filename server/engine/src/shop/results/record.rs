@@ -1,0 +1,185 @@
+//! Follows the orders of one trigger until the audit has judged them.
+
+use std::collections::BTreeMap;
+use std::time::Instant;
+
+use lab::shop::{
+    Action, ActionResult, Anomalies, Evidence, Link, Protection, Protections, RESULT_ORDERS_MAX, WrongRow,
+    order_of_row,
+};
+
+use crate::shop::meter::Meter;
+use crate::shop::progress::{OrderState, Progress};
+
+/// One trigger's result, and the state that is needed to complete it.
+#[derive(Clone)]
+pub(super) struct Record {
+    pub result: ActionResult,
+    pub orders: BTreeMap<u64, OrderState>,
+    /// The orders that the tracer does not know of yet.
+    pub joined: Vec<u64>,
+    /// How often a held event was delivered.
+    pub resumptions: u64,
+    pub meter: Meter,
+    pub evidence: Vec<Evidence>,
+    /// The product of a flash sale.
+    pub ticket: Option<String>,
+    /// Whether the trigger may still place orders.
+    pub is_running: bool,
+    /// Whether the feed has not yet sent the latest change.
+    pub is_unsent: bool,
+    pub rows_read: Instant,
+}
+
+impl Record {
+    pub fn new(result: ActionResult) -> Self {
+        Self {
+            result,
+            orders: BTreeMap::new(),
+            joined: Vec::new(),
+            resumptions: 0,
+            meter: Meter::default(),
+            evidence: Vec::new(),
+            ticket: None,
+            is_running: true,
+            is_unsent: true,
+            rows_read: Instant::now(),
+        }
+    }
+
+    pub fn has(&self, order: u64) -> bool {
+        self.orders.contains_key(&order)
+    }
+
+    pub fn is_outage_of(&self, target: Link) -> bool {
+        self.result.ongoing && self.result.trigger == Action::Cut { target }
+    }
+
+    pub fn add(&mut self, order: u64) {
+        if self.has(order) {
+            return;
+        }
+        if self.orders.len() >= RESULT_ORDERS_MAX {
+            self.result.truncated = true;
+            return;
+        }
+        self.orders.insert(order, OrderState::Placing);
+        self.joined.push(order);
+        self.result.settled = false;
+    }
+
+    /// Ends its outage or its sale. The audit then reads its rows once more.
+    pub fn end(&mut self) {
+        (self.result.ongoing, self.result.settled, self.is_unsent) = (false, false, true);
+    }
+
+    /// A held event is delivered with these switches. A consumer's protection counts as on only if it always was.
+    pub fn resume(&mut self, was_last: bool, now: Protections) {
+        let result = &mut self.result;
+        if !now.is_on(Protection::Dedup) {
+            result.protections.dedup = now.dedup;
+        }
+        if !now.is_on(Protection::Ordering) {
+            result.protections.ordering = now.ordering;
+        }
+        result.settled = false;
+        result.ongoing &= !was_last;
+        self.resumptions += 1;
+    }
+
+    /// Continues with the orders of an outage.
+    pub fn take_over(&mut self, outage: Self) {
+        let ActionResult { protections, switched, truncated, .. } = outage.result;
+        (self.result.protections, self.result.switched, self.result.truncated) =
+            (protections, switched, truncated);
+        (self.orders, self.meter, self.evidence) = (outage.orders, outage.meter, outage.evidence);
+        self.joined = self.orders.keys().copied().collect();
+    }
+
+    pub fn switch(&mut self, now: Protections, changed: &[Protection]) {
+        // A burst or a slow consumer may wait for the one before it, a sale for its first order, and a hold for its
+        // first delivery.
+        let is_untouched_hold = self.result.trigger == Action::Hold {} && self.resumptions == 0;
+        if is_untouched_hold || self.orders.is_empty() && !matches!(self.result.trigger, Action::Cut { .. }) {
+            self.result.protections = now;
+        } else {
+            self.result.switched.extend(changed);
+            self.result.switched.sort_unstable();
+            self.result.switched.dedup();
+        }
+        self.is_unsent = true;
+    }
+
+    /// Brings the orders, the anomalies and the counters up to date, unless the result is final.
+    pub fn follow(&mut self, progress: &Progress) {
+        if !self.result.is_open() {
+            if !self.has_shipped_again(progress) {
+                return;
+            }
+            (self.result.settled, self.meter.counters) = (false, self.result.counters);
+        }
+        progress.update_states(&mut self.orders);
+        let mut anomalies = Anomalies::default();
+        anomalies.lost_updates = self.result.anomalies.lost_updates;
+        anomalies.oversold = self.result.anomalies.oversold;
+        for state in self.orders.values() {
+            if let OrderState::Settled(order) = state {
+                anomalies.duplicate_orders += u64::from(order.is_duplicate);
+                anomalies.lost_events += u64::from(order.found.lost_events);
+                anomalies.double_shipments += u64::from(order.found.surplus_shipments);
+                anomalies.stale_views += u64::from(order.found.is_stale);
+            }
+        }
+        let placed = self.orders.iter().filter(|(_, state)| state.is_placed());
+        let result = &mut self.result;
+        result.orders = placed.map(|(id, _)| *id).collect();
+        let mut counters = self.meter.counters;
+        counters.orders = result.orders.len() as u64;
+        self.is_unsent |= (anomalies, counters) != (result.anomalies, result.counters);
+        (result.anomalies, result.counters) = (anomalies, counters);
+        result.evidence = self.evidence.iter().map(|evidence| evidence.id).collect();
+    }
+
+    /// A real broker can lose an acknowledgement, and deliver an event again after the result has settled.
+    fn has_shipped_again(&self, progress: &Progress) -> bool {
+        let is_outdated = |(id, state): (&u64, &OrderState)| match state {
+            OrderState::Settled(order) => progress.has_more_shipments(*id, order),
+            _ => false,
+        };
+        !self.result.protections.is_on(Protection::Dedup) && self.orders.iter().any(is_outdated)
+    }
+
+    /// At most `limit` of its orders: the wrong ones, then the oldest.
+    pub fn examples(&self, limit: usize) -> Vec<u64> {
+        let mut orders = self.result.orders.clone();
+        let is_wrong =
+            |id: &u64| matches!(self.orders.get(id), Some(OrderState::Settled(it)) if it.is_wrong());
+        orders.sort_by_key(|id| !is_wrong(id));
+        orders.truncate(limit);
+        orders.sort_unstable();
+        orders
+    }
+
+    /// The result with only the orders and rows that a card shows.
+    pub fn brief(&self) -> ActionResult {
+        let is_about_several = matches!(
+            self.result.trigger,
+            Action::Burst { .. } | Action::FlashSale { .. } | Action::LoseResponse {}
+        );
+        let orders = self.examples(if is_about_several { 2 } else { 1 });
+        let mut brief = ActionResult::clone(&self.result);
+        brief.wrong.clear();
+        for (table, rows) in &mut brief.rows {
+            for (index, row) in std::mem::take(rows).into_iter().enumerate() {
+                if order_of_row(table, &row).is_none_or(|order| orders.contains(&order)) {
+                    if let Some(kind) = self.result.mark(table, index) {
+                        brief.wrong.entry(table.clone()).or_default().push(WrongRow::new(rows.len(), kind));
+                    }
+                    rows.push(row);
+                }
+            }
+        }
+        brief.orders = orders;
+        brief
+    }
+}

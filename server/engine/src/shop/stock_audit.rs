@@ -1,0 +1,250 @@
+//! Audits the `stock` table against the `orders` table for lost updates and overselling.
+
+use std::collections::HashMap;
+use std::sync::atomic::Ordering;
+
+use lab::event::Record;
+use lab::shop::{Anomalies, AnomalyKind, Finding};
+
+use super::products::LOW_UNITS;
+use super::schema::{count, query, text};
+use super::state::Shop;
+use super::tables::unavailable;
+use super::{SystemError, locked};
+use crate::backends::store::BackendError;
+use crate::bench::integer;
+
+/// A finding waits for this many audits at most until the product has no order in flight.
+const POSTPONED_MAX: u32 = 10;
+/// The most ticket holders that are listed.
+const HOLDERS_MAX: usize = 200;
+
+/// One product's row, and the number of its orders in the same snapshot.
+#[derive(Debug, Clone, Copy, Default)]
+pub(super) struct Level {
+    pub amount: u64,
+    supplied: u64,
+    orders: u64,
+    /// Oversold units that a later restock has covered.
+    covered: u64,
+}
+
+impl Level {
+    fn of(record: &Record, account: &Account) -> Self {
+        let (amount, supplied) = (count(record, "amount"), count(record, "supplied"));
+        Self {
+            amount,
+            supplied,
+            orders: account.counted_orders + count(record, "recent"),
+            covered: account.covered,
+        }
+    }
+
+    pub fn lost_updates(self) -> u64 {
+        (self.orders + self.amount).saturating_sub(self.supplied)
+    }
+
+    /// The units that were sold although they did not exist. A restock does not undo that.
+    pub fn oversold(self) -> u64 {
+        self.shortfall() + self.covered
+    }
+
+    fn shortfall(self) -> u64 {
+        self.orders.saturating_sub(self.supplied)
+    }
+}
+
+/// The audit's totals for each product. They outlast the pruning of orders.
+#[derive(Default)]
+pub(super) struct StockAudit {
+    /// Orders up to this id are in the totals.
+    pub counted_up_to: u64,
+    products: HashMap<String, Account>,
+}
+
+#[derive(Default)]
+struct Account {
+    counted_orders: u64,
+    /// The customers of a ticket's counted orders, at most [`HOLDERS_MAX`].
+    counted_holders: Vec<String>,
+    /// See [`Level::covered`].
+    covered: u64,
+    /// The level at the last audit.
+    level: Level,
+    /// The lost updates and oversold units in the system's totals.
+    totals: (u64, u64),
+    /// The highest totals that were announced. Lost updates can fall again, by a later stale write.
+    announced: (u64, u64),
+    /// The same two totals at the last fix.
+    before_fix: (u64, u64),
+    postponed: u32,
+}
+
+impl StockAudit {
+    /// Adds a row of `orders` to its product's totals.
+    pub fn count_order(&mut self, shop: &Shop, order: &Record) {
+        let product = order.text("product");
+        let account = self.products.entry(product.to_owned()).or_default();
+        account.counted_orders += 1;
+        let is_ticket = shop.products.get(product).is_some_and(|it| it.is_ticket);
+        if is_ticket && account.counted_holders.len() < HOLDERS_MAX {
+            account.counted_holders.push(order.text("customer").to_owned());
+        }
+    }
+
+    /// Whether a finding waits for orders in flight.
+    pub fn is_pending(&self) -> bool {
+        self.products.values().any(|account| account.postponed > 0)
+    }
+
+    /// The products that have lost updates.
+    pub fn wrong_products(&self) -> Vec<String> {
+        self.products
+            .iter()
+            .filter(|(_, account)| account.totals.0 > 0)
+            .map(|(name, _)| name.clone())
+            .collect()
+    }
+
+    /// Takes the current levels as those from before a fix, and returns the number of all orders. While the database
+    /// is down, the levels of the last audit stand in.
+    pub async fn split(&mut self, shop: &Shop) -> u64 {
+        let is_up = shop.health.check_database().is_ok();
+        let rows = if is_up { self.read(shop).await.unwrap_or_default() } else { Vec::new() };
+        let mut orders = 0;
+        for (name, account) in &mut self.products {
+            let record = rows.iter().find(|record| record.text("product") == name);
+            let level = record.map_or(account.level, |record| Level::of(record, account));
+            account.before_fix = (level.lost_updates(), level.oversold());
+            orders += level.orders;
+        }
+        orders
+    }
+
+    /// Reads each product's row, with its orders that are not yet counted.
+    async fn read(&self, shop: &Shop) -> Result<Vec<Record>, BackendError> {
+        // One statement sees one snapshot, and an order commits together with its stock write. The upper
+        // bound makes the planner use the index.
+        let select = "select s.product, s.amount, s.supplied, coalesce(o.recent, 0) as recent from stock s left join \
+                      (select product, count(*) as recent from orders where id > $1 and id <= $2 group by product) o \
+                      on o.product = s.product";
+        shop.inspector.run(query(select, [integer(self.counted_up_to), integer(u64::MAX)])).await
+    }
+
+    /// Writes the totals of lost updates and oversold units, and returns the number of all orders.
+    pub async fn run(&mut self, shop: &Shop, totals: &mut Anomalies) -> Result<u64, BackendError> {
+        let rows = self.read(shop).await?;
+        shop.wait_for_journal().await;
+        let mut orders = 0;
+        for record in &rows {
+            let name = record.text("product");
+            let account = self.products.entry(name.to_owned()).or_default();
+            let level = Level::of(record, account);
+            orders += level.orders;
+            let Some(product) = shop.products.get(name) else { continue };
+            product.is_low.store(level.amount < LOW_UNITS, Ordering::Relaxed);
+            product.amount.store(level.amount, Ordering::Relaxed);
+            let has_grown =
+                level.lost_updates() > account.announced.0 || level.oversold() > account.announced.1;
+            // One more audit after the last order has ended, so that a burst is announced once, with its final numbers.
+            let is_final = level.orders == account.level.orders && product.orders.try_write().is_ok();
+            account.level = level;
+            if has_grown && !is_final && account.postponed < POSTPONED_MAX {
+                account.postponed += 1;
+                continue;
+            }
+            account.postponed = 0;
+            account.announce(shop, name);
+            account.totals = (level.lost_updates(), level.oversold());
+        }
+        totals.lost_updates = self.products.values().map(|account| account.totals.0).sum();
+        totals.oversold = self.products.values().map(|account| account.totals.1).sum();
+        self.split_totals(shop, totals);
+        self.list_holders(shop).await?;
+        Ok(orders)
+    }
+
+    fn split_totals(&self, shop: &Shop, totals: &Anomalies) {
+        let lost = self.products.values().map(|it| it.totals.0.min(it.before_fix.0)).sum();
+        let oversold = self.products.values().map(|it| it.totals.1.min(it.before_fix.1)).sum();
+        let mut ledger = locked(&shop.ledger);
+        (ledger.earlier.lost_updates, ledger.earlier.oversold) = (lost, oversold);
+        (ledger.new.lost_updates, ledger.new.oversold) =
+            (totals.lost_updates - lost, totals.oversold - oversold);
+    }
+
+    async fn list_holders(&self, shop: &Shop) -> Result<(), BackendError> {
+        let Some(sale) = locked(&shop.products.sale).clone() else { return Ok(()) };
+        let Some(account) = self.products.get(&sale.product) else { return Ok(()) };
+        let sold = account.level.orders;
+        if sold == sale.sold {
+            return Ok(());
+        }
+        let select = "select coalesce(customer, '') as customer from orders where product = $1 and id > $2 \
+                      order by id limit $3";
+        let values =
+            [text(&sale.product), integer(self.counted_up_to), integer(sold - account.counted_orders)];
+        let rows = shop.inspector.run(query(select, values)).await?;
+        let recent = rows.iter().map(|row| row.text("customer").to_owned());
+        if let Some(current) = locked(&shop.products.sale).as_mut().filter(|it| it.product == sale.product) {
+            current.sold = sold;
+            current.holders =
+                account.counted_holders.iter().cloned().chain(recent).take(HOLDERS_MAX).collect();
+        }
+        Ok(())
+    }
+}
+
+impl Account {
+    fn announce(&mut self, shop: &Shop, product: &str) {
+        let level @ Level { amount, supplied, orders, .. } = self.level;
+        let (lost, oversold) = (level.lost_updates(), level.oversold());
+        let updates = if lost == 1 { "update" } else { "updates" };
+        let taken = supplied.saturating_sub(amount);
+        let lost_text =
+            format!("{lost} {updates} lost on {product}: {orders} sold, but the stock fell by {taken}.");
+        let publish = |kind, text| {
+            let evidence = shop.trails().of_stock(kind, product, text);
+            shop.publish_anomaly(evidence)
+        };
+        let of_lost = (lost > self.announced.0).then(|| publish(AnomalyKind::LostUpdates, lost_text.clone()));
+        let of_oversold = (oversold > self.announced.1).then(|| {
+            publish(
+                AnomalyKind::Oversold,
+                format!("{product} is oversold: {orders} sold, {supplied} supplied."),
+            )
+        });
+        if let Some(id) = of_lost.or(of_oversold) {
+            let text = if oversold > 0 { format!("{lost_text} Oversold: {oversold}.") } else { lost_text };
+            let is_new = lost > self.before_fix.0 || oversold > self.before_fix.1;
+            locked(&shop.ledger)
+                .list(Finding::new(id, AnomalyKind::LostUpdates, text, is_new), Some(product));
+        }
+        self.announced = (self.announced.0.max(lost), self.announced.1.max(oversold));
+    }
+}
+
+impl StockAudit {
+    /// One product's level now, including its pruned orders. Only counted orders are pruned, and none is counted while
+    /// the audit is borrowed.
+    pub async fn level(&mut self, shop: &Shop, product: &str) -> Result<Level, SystemError> {
+        let select = "select amount, supplied, (select count(*) from orders where product = $1 and id > $2) as recent \
+                      from stock where product = $1";
+        let select = query(select, [text(product), integer(self.counted_up_to)]);
+        let rows = shop.inspector.run(select).await.map_err(unavailable)?;
+        let account = self.products.entry(product.to_owned()).or_default();
+        Ok(rows.first().map(|record| Level::of(record, account)).unwrap_or_default())
+    }
+
+    /// Notes that units were added to a product that was at the level `before`.
+    pub fn restocked(&mut self, product: &str, before: Level, units: u64) {
+        self.products.entry(product.to_owned()).or_default().covered += before.shortfall().min(units);
+    }
+}
+
+impl Shop {
+    /// One product's level now.
+    pub async fn stock_level(&self, product: &str) -> Result<Level, SystemError> {
+        self.stock_audit.lock().await.level(self, product).await
+    }
+}

@@ -1,0 +1,121 @@
+//! Holds a system's protections and traffic settings, and changes a protection only between operations.
+
+use std::sync::{Arc, Mutex};
+use std::time::Duration;
+
+use lab::shop::{Protection, Protections, Routing, Traffic};
+use tokio::sync::{OwnedRwLockReadGuard, RwLock, watch};
+use tokio::time::timeout;
+
+use super::{SystemError, locked};
+use crate::backends::broker::standing::Topic;
+
+/// How long a switch waits for the operations in flight. Under one lock, the service's connections may each have to
+/// sit out the longest payment check in turn.
+const SWITCH_WAIT_MAX: Duration = Duration::from_secs(20);
+
+pub(super) struct Switches {
+    settings: Mutex<(Protections, Traffic)>,
+    /// Each operation of the order service holds this for reading, and a switch for writing.
+    service: Arc<RwLock<()>>,
+    /// The same for the consumers.
+    consumers: Arc<RwLock<()>>,
+    /// Whether a switch waits for the order service.
+    is_service_awaited: watch::Sender<bool>,
+}
+
+/// The protections of one operation. Those of its stage cannot be switched while it exists.
+pub(super) struct Pinned {
+    pub protections: Protections,
+    _stage: OwnedRwLockReadGuard<()>,
+}
+
+impl Switches {
+    pub fn new(protections: Protections, traffic: Traffic) -> Self {
+        Self {
+            settings: Mutex::new((protections, traffic)),
+            service: Arc::default(),
+            consumers: Arc::default(),
+            is_service_awaited: watch::Sender::new(false),
+        }
+    }
+
+    pub fn protections(&self) -> Protections {
+        locked(&self.settings).0
+    }
+
+    pub fn traffic(&self) -> Traffic {
+        locked(&self.settings).1
+    }
+
+    pub fn set_traffic(&self, traffic: Traffic) {
+        locked(&self.settings).1 = traffic;
+    }
+
+    pub async fn pin_service(&self) -> Pinned {
+        self.pin(&self.service).await
+    }
+
+    /// Returns when a switch waits for the order service's pins.
+    pub async fn until_service_switch_waits(&self) {
+        let _ = self.is_service_awaited.subscribe().wait_for(|is_awaited| *is_awaited).await.map(drop);
+    }
+
+    pub async fn pin_consumers(&self) -> Pinned {
+        self.pin(&self.consumers).await
+    }
+
+    async fn pin(&self, stage: &Arc<RwLock<()>>) -> Pinned {
+        let stage = stage.clone().read_owned().await;
+        Pinned { protections: self.protections(), _stage: stage }
+    }
+
+    /// Switches once the operations in flight at the stages concerned have ended. Returns what changed.
+    pub async fn switch(&self, new: Protections, topic: &dyn Topic) -> Result<Vec<Protection>, SystemError> {
+        let old = self.protections();
+        let changed: Vec<_> =
+            Protection::ALL.iter().copied().filter(|it| old.value(*it) != new.value(*it)).collect();
+        let is_of_service =
+            |it: &Protection| matches!(it, Protection::Stock | Protection::Requests | Protection::Publishing);
+        let drained = async {
+            let service =
+                if changed.iter().any(is_of_service) { Some(self.service.write().await) } else { None };
+            let consumers =
+                if changed.iter().all(is_of_service) { None } else { Some(self.consumers.write().await) };
+            (service, consumers)
+        };
+        self.is_service_awaited.send_replace(changed.iter().any(is_of_service));
+        let stages = timeout(SWITCH_WAIT_MAX, drained).await;
+        self.is_service_awaited.send_replace(false);
+        let _stages = stages.map_err(|_| {
+            SystemError::Unavailable(format!(
+                "Nothing was switched: the operations in flight did not end within {} s. An engine may be down \
+                 or slow; try again.",
+                SWITCH_WAIT_MAX.as_secs()
+            ))
+        })?;
+        if old.routing != new.routing {
+            let shared = topic.share(new.routing == Routing::SharedQueue).await;
+            shared.map_err(|error| SystemError::Unavailable(error.into_sentence()))?;
+        }
+        locked(&self.settings).0 = new;
+        Ok(changed)
+    }
+}
+
+/// The sentence that announces a switch.
+pub(super) fn announcement(protections: Protections, switched: Protection) -> String {
+    let name = match switched {
+        Protection::Stock if protections.is_on(switched) => {
+            return format!("Stock protection on: {}", protections.value(switched).replace('-', " "));
+        }
+        Protection::Stock => "Stock protection",
+        Protection::Requests => "Idempotency key",
+        Protection::Publishing => "Outbox",
+        Protection::Routing => "Partition by key",
+        Protection::Dedup => "Inbox",
+        Protection::Ordering => "Version check",
+        _ => switched.name(),
+    };
+    format!("{name} {}", if protections.is_on(switched) { "on" } else { "off" })
+}

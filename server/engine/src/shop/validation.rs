@@ -1,0 +1,70 @@
+//! Checks the settings and orders that callers send.
+
+use std::ops::RangeInclusive;
+
+use lab::shop::{
+    CUSTOMER_CHARS_MAX, IDEMPOTENCY_KEY_BYTES_MAX, KAFKA, ORDERS_PER_S, OrderRequest, PAYMENT_CHECK_MS,
+    RABBITMQ, RELAY_LIMIT_PER_S, Settings, TrafficPatch,
+};
+use lab::spec::{FieldError, LEASE_TABLE, RAFT, ZOOKEEPER};
+
+use super::SystemError;
+
+/// An error repeats at most this many characters of a caller's text.
+const ECHO_CHARS_MAX: usize = 40;
+
+pub(super) fn settings(settings: &Settings) -> Result<(), SystemError> {
+    traffic(settings.traffic)?;
+    one_of("engine.store", &settings.engine.store, &["sqlite", "postgres"])?;
+    one_of("engine.broker", &settings.engine.broker, &["embedded", "nats", KAFKA, RABBITMQ])?;
+    one_of("engine.locks", &settings.engine.locks, &[LEASE_TABLE, RAFT, ZOOKEEPER])
+}
+
+pub(super) fn traffic(traffic: TrafficPatch) -> Result<(), SystemError> {
+    within("traffic.orders_per_s", traffic.orders_per_s, ORDERS_PER_S)?;
+    within("traffic.payment_check_ms", traffic.payment_check_ms, PAYMENT_CHECK_MS)?;
+    within("traffic.relay_limit_per_s", traffic.relay_limit_per_s.flatten(), RELAY_LIMIT_PER_S)
+}
+
+pub(super) fn order(request: &OrderRequest, key: Option<&str>) -> Result<(), SystemError> {
+    let customer = request.customer.as_deref().unwrap_or_default();
+    let length = customer.chars().count();
+    if length > CUSTOMER_CHARS_MAX {
+        let message = format!("customer has {length} characters; it may have at most {CUSTOMER_CHARS_MAX}.");
+        return Err(invalid("customer", message));
+    }
+    if customer.contains(char::is_control) {
+        return Err(invalid("customer", "customer must not contain control characters.".into()));
+    }
+    let is_bad =
+        |key: &str| key.is_empty() || key.len() > IDEMPOTENCY_KEY_BYTES_MAX || key.contains(char::is_control);
+    if key.is_some_and(is_bad) {
+        let message = format!(
+            "Idempotency-Key must be 1 to {IDEMPOTENCY_KEY_BYTES_MAX} bytes without control characters."
+        );
+        return Err(invalid("Idempotency-Key", message));
+    }
+    Ok(())
+}
+
+/// A caller's text, shortened and quoted for an error.
+pub(super) fn echo(text: &str) -> String {
+    format!("{:?}", text.chars().take(ECHO_CHARS_MAX).collect::<String>())
+}
+
+pub(super) fn invalid(field: &str, message: String) -> SystemError {
+    SystemError::Invalid(FieldError { field: field.into(), message })
+}
+
+pub(super) fn within(field: &str, value: Option<u64>, range: RangeInclusive<u64>) -> Result<(), SystemError> {
+    let Some(value) = value.filter(|value| !range.contains(value)) else { return Ok(()) };
+    let (min, max) = range.into_inner();
+    Err(invalid(field, format!("{field} is {value}; it must be a whole number from {min} to {max}.")))
+}
+
+fn one_of(field: &str, value: &str, names: &[&str]) -> Result<(), SystemError> {
+    if names.contains(&value) {
+        return Ok(());
+    }
+    Err(invalid(field, format!("{field} is {}; it must be one of {}.", echo(value), names.join(", "))))
+}
