@@ -4,6 +4,7 @@
 //! its anomalies come from an audit of its tables.
 
 mod audit;
+mod breakpoints;
 mod consumer;
 mod evidence;
 mod feed;
@@ -11,6 +12,7 @@ mod health;
 mod held;
 mod instance;
 mod ledger;
+mod marks;
 mod meter;
 mod network;
 mod orders;
@@ -55,7 +57,7 @@ pub const ORDERS_IN_FLIGHT_MAX: usize = 192;
 pub const OUTBOX_DEPTH_MAX: u64 = 100_000;
 /// Settled orders beyond this many are pruned.
 pub const ORDERS_KEPT: usize = 50_000;
-/// The number of partitions, and of consumers.
+/// The number of consumers, and of partitions until one is added.
 pub const PARTITIONS: u64 = 4;
 /// A system without a watcher or a request for this long is stopped.
 pub const UNWATCHED_MAX: Duration = Duration::from_mins(10);

@@ -13,6 +13,10 @@ mod nats_outages;
 mod operation;
 #[path = "system/results.rs"]
 mod results;
+#[path = "system/scale_out.rs"]
+mod scale_out;
+#[path = "system/sequences.rs"]
+mod sequences;
 #[path = "system/traces.rs"]
 mod traces;
 #[path = "system/triggers.rs"]

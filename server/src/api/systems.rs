@@ -14,8 +14,8 @@ use axum::response::{IntoResponse, Response};
 use engine::Priority;
 use engine::shop::System;
 use lab::shop::{
-    Accepted, Action, ActionResult, BrokerState, Evidence, Held, MarkedRows, OrderRequest, Patch,
-    RESULTS_KEPT, RowFilter, Settings, Status, TABLE_ROWS_MAX, TRACED_TRIGGERS, Trace, Traffic,
+    Action, ActionResult, BrokerState, Evidence, Held, MarkedRows, OrderRequest, Patch, RESULTS_KEPT,
+    RowFilter, Settings, Status, TABLE_ROWS_MAX, TRACED_TRIGGERS, Trace, Traffic,
 };
 
 use self::owners::Owner;
@@ -162,15 +162,19 @@ async fn act(
     Owned(system): Owned,
     shown: HeaderMap,
     request: Request,
-) -> Result<(StatusCode, Json<Accepted>), ApiError> {
+) -> Result<Response, ApiError> {
     let action: Action = body::read(request, &body::ACTION).await?;
+    let status = system.report();
+    if let Some(need) = action.needs(status.protections, &status.engine) {
+        return Ok(SystemProblem::needs(need));
+    }
     let is_sale = matches!(action, Action::FlashSale { .. });
     let accepted = system.trigger(action).await?;
     if is_sale && state.is_teacher(&shown) {
         state.room.set_activity(Activity::buy());
     }
     follow::lead_to_system(&state, &shown, system.id());
-    Ok((StatusCode::ACCEPTED, Json(accepted)))
+    Ok((StatusCode::ACCEPTED, Json(accepted)).into_response())
 }
 
 /// `GET /systems/{id}/actions/{action}`.

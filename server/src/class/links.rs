@@ -6,7 +6,7 @@ use axum::http::Uri;
 use lab::catalog::{Catalog, EngineCard};
 use lab::lesson::LessonPart;
 use lab::query::workbench_address;
-use lab::shop::{ORDERS_PER_S, Protection, Protections, ProtectionsPatch, SHOP_BROKER_PORT};
+use lab::shop::{ORDERS_PER_S, Protection, Protections, ProtectionsPatch, REPLICAS, SHOP_BROKER_PORT};
 use lab::spec::Spec;
 
 use crate::support::text::clip;
@@ -136,6 +136,10 @@ fn check_dashboard(link: &str, catalog: &Catalog) -> Result<(), String> {
         } else if key == "orders_per_s" {
             if !value.parse::<u64>().is_ok_and(|rate| ORDERS_PER_S.contains(&rate)) {
                 return wrong(format!("a whole number from 0 to {}", ORDERS_PER_S.end()));
+            }
+        } else if key == "replicas" {
+            if !value.parse::<u64>().is_ok_and(|replicas| REPLICAS.contains(&replicas)) {
+                return wrong(format!("a whole number from 1 to {}", REPLICAS.end()));
             }
         } else if ["store", "broker", "locks"].contains(&key.as_str()) {
             let shop_brokers = catalog.engines_of(SHOP_BROKER_PORT).filter(|_| key == "broker");

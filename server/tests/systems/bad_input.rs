@@ -3,6 +3,7 @@
 use futures::StreamExt;
 use futures::stream::FuturesUnordered;
 use lab::shop::{Action, Protections, State};
+use serde_json::{Value, json};
 
 use super::caller::{Caller, QUIET, expect, refused};
 use super::client::{Server, TestResponse};
@@ -97,12 +98,29 @@ async fn every_trigger_kind_is_accepted() {
     let caller = Caller::of(&server);
     let id = caller.create(QUIET).await;
     for kind in Action::KINDS {
-        let target = match *kind {
+        let fields = match *kind {
             "crash" => r#","target":"consumer""#,
             "cut" | "restore" => r#","target":"broker""#,
             _ => "",
         };
-        caller.act(&id, &format!(r#"{{"kind":"{kind}"{target}}}"#)).await;
+        let mut body = format!(r#"{{"kind":"{kind}"{fields}}}"#);
+        if *kind == "deliver" {
+            caller.idle(&id).await;
+            let held: Value = serde_json::from_str(&caller.call("GET", &format!("{id}/held"), "").await.body)
+                .expect("JSON");
+            body = json!({ "kind": kind, "event": held["events"][0]["event"] }).to_string();
+        }
+        if ["pause-holder", "hot-key"].contains(kind) {
+            // A reset ends the pause, for which the switch would wait.
+            caller.act(&id, r#"{"kind":"reset"}"#).await;
+            let refusal = caller.call("POST", &format!("{id}/actions"), &body).await;
+            assert!(refused(409, "not-possible", &refusal).contains("stock"));
+            let need: Value = serde_json::from_str(&refusal.body).expect("JSON");
+            let patch =
+                json!({ "protections": { need["setting"].as_str().expect("a name"): need["value"] } });
+            expect(200, caller.call("PATCH", &id, &patch.to_string()).await);
+        }
+        caller.act(&id, &body).await;
     }
 }
 

@@ -114,6 +114,11 @@ impl Tools {
         self.operation.attempt = attempt;
     }
 
+    /// Records the next steps under another operation of the same actor.
+    pub(crate) fn work_on(&mut self, operation: Text) {
+        self.operation.id = operation;
+    }
+
     /// Runs a statement as one step. `describe` makes the entry's event from the engine's answer.
     pub(crate) async fn run_sql(
         &mut self,
@@ -143,6 +148,25 @@ impl Tools {
         end.await;
         let for_us = self.turn.live_us().zip(began_us).map_or(0, |(now_us, began_us)| now_us - began_us);
         Ok(self.turn.note(Draft { began_us, ..self.draft(Event::Paused { for_us }) }).await.map(drop)?)
+    }
+
+    /// Pauses the holder of a lease. Its heartbeats stop, and `end` is awaited once a lock service has revoked the lease.
+    pub(crate) async fn pause_with_lease(&mut self, end: impl Future<Output = ()>) -> Result<(), Halt> {
+        let mut client = self.leases.client.take();
+        let silence = async {
+            if let Some(client) = &mut client
+                && let Err(error) = client.stand_still().await
+            {
+                tracing::debug!(%error, "the lock service was not seen to revoke a lease");
+            }
+            end.await;
+        };
+        let paused = self.pause_until(silence).await;
+        if let Some(client) = &mut client {
+            client.go_on();
+        }
+        self.leases.client = client;
+        paused
     }
 
     /// Kills the actor's process before the step with this label, and starts a new one.

@@ -5,12 +5,12 @@ use std::time::{Duration, Instant};
 
 use lab::event::Record;
 use lab::names::WAITS;
-use lab::shop::{Anomalies, Evidence, Finding, Gauges, Link, NoticeKind};
+use lab::shop::{Anomalies, AnomalyKind, Evidence, Finding, Gauges, Link, NoticeKind, Protection};
 use tokio::time::sleep;
 
 use super::evidence::EvidenceLog;
 use super::progress::{Order, OrderFindings};
-use super::schema::{LAST_VERSION, count, order_of, query, status};
+use super::schema::{CANCELLED, LAST_VERSION, count, order_of, query, status};
 use super::state::Shop;
 use super::stock_audit::StockAudit;
 use super::{PARTITIONS, locked};
@@ -34,6 +34,7 @@ const RATE_WINDOW: Duration = Duration::from_secs(1);
 #[derive(Debug, Clone, Default)]
 pub(super) struct Findings {
     pub orders: u64,
+    pub compensations: u64,
     pub gauges: Gauges,
     pub anomalies: Anomalies,
     /// The measured order rate. It does not fall while the outbox has a backlog.
@@ -104,10 +105,12 @@ impl Audit {
     async fn read_tables(&mut self) -> Result<(), BackendError> {
         self.announced = 0;
         self.read_outbox().await?;
+        self.read_buffer().await?;
         let shop = self.shop.clone();
         let mut stock = shop.stock_audit.lock().await;
         self.count_new_orders(&mut stock).await?;
         self.findings.orders = stock.run(&shop, &mut self.findings.anomalies).await?;
+        self.findings.compensations = stock.returned();
         let counted_up_to = stock.counted_up_to;
         drop(stock);
         self.settle_orders().await?;
@@ -129,6 +132,12 @@ impl Audit {
             rows.first().and_then(queued_ms).map(|at_ms| self.shop.feed.now_ms().saturating_sub(at_ms));
         self.findings.gauges.outbox_depth = rows.first().map_or(0, |row| count(row, "depth"));
         self.findings.gauges.outbox_oldest_ms = oldest_ms.unwrap_or(0);
+        Ok(())
+    }
+
+    async fn read_buffer(&mut self) -> Result<(), BackendError> {
+        let rows = self.shop.inspector.run(query("select count(*) as depth from buffer", [])).await?;
+        self.findings.gauges.buffer_depth = rows.first().map_or(0, |row| count(row, "depth"));
         Ok(())
     }
 
@@ -168,8 +177,10 @@ impl Audit {
         let shop = self.shop.clone();
         let settling = shop.progress.settling(self.findings.gauges.outbox_depth > 0, ORDERS_MAX);
         let select = format!(
-            "select o.id, o.version, coalesce(v.version, 0) as shown, \
+            "select o.id, o.version, o.status, o.product, coalesce(v.version, 0) as shown, \
              (select count(*) from shipments s where s.order_id = o.id) as shipments, \
+             (select count(*) from compensations c where c.order_id = o.id) as compensations, \
+             (select count(*) from buffer w where w.order_id = o.id) as buffered, \
              (select count(case when b.state = '{WAITS}' then 1 end) from outbox b \
               where b.id in ('order-' || o.id || '.1', 'order-' || o.id || '.2', 'order-' || o.id || '.3')) as unsent \
              from orders o left join order_view v on v.order_id = o.id where o.id >= $1 and o.id <= $2"
@@ -194,20 +205,24 @@ impl Audit {
         let lost: Vec<u64> =
             committed.filter_map(|(version, reached)| (!reached).then_some(version)).collect();
         let (handled, before) = (u64::from(seen.handled), seen.found);
+        let (is_cancelled, compensations) = (row.text("status") == CANCELLED, count(row, "compensations"));
+        let status = |version| if is_cancelled && version > 1 { CANCELLED } else { status(version) };
         let found = OrderFindings {
             lost_events: u32::try_from(lost.len()).unwrap_or(u32::MAX),
             surplus_shipments: u32::try_from(shipments.saturating_sub(1)).unwrap_or(u32::MAX),
-            is_stale: shown < handled,
+            // A buffered event was acknowledged, but is not meant to be in the view yet.
+            is_stale: shown < handled && count(row, "buffered") == 0,
+            is_stranded: is_cancelled && compensations == 0,
+            surplus_compensations: u32::try_from(compensations.saturating_sub(1)).unwrap_or(u32::MAX),
         };
         if !self.shop.progress.settle(id, seen, found) {
             return;
         }
         // A late redelivery has an order audited again, so its earlier findings are replaced.
-        let replace = |total: &mut u64, old: u32, new: u32| *total = *total + u64::from(new) - u64::from(old);
         for totals in [&mut self.findings.anomalies, locked(&self.shop.ledger).totals_of(id)] {
-            replace(&mut totals.lost_events, before.lost_events, found.lost_events);
-            replace(&mut totals.double_shipments, before.surplus_shipments, found.surplus_shipments);
-            replace(&mut totals.stale_views, before.is_stale.into(), found.is_stale.into());
+            for ((kind, old), (_, new)) in before.counts().into_iter().zip(found.counts()) {
+                *totals.of_mut(kind) = totals.of(kind) + new - old;
+            }
         }
         if found.lost_events > before.lost_events {
             let names: Vec<&str> = lost.iter().map(|version| status(*version)).collect();
@@ -225,6 +240,20 @@ impl Audit {
             let text =
                 format!("The view of order {id} went back from {} to {}.", status(handled), status(shown));
             self.announce(|trails| trails.of_stale_view(id, shown, handled, text));
+        }
+        let product = row.text("product");
+        if found.is_stranded && !before.is_stranded {
+            let text = format!("Order {id} is cancelled, but its unit of {product} was not returned.");
+            // With the saga, only a lost event strands a unit.
+            let is_for_lost_event = self.shop.progress.has_saga(id) && !lost.is_empty();
+            let missing = if is_for_lost_event { Protection::Publishing } else { Protection::Compensation };
+            self.announce(|trails| trails.of_cancellation(AnomalyKind::StrandedUnits, missing, id, text));
+        }
+        if found.surplus_compensations > before.surplus_compensations {
+            let text = format!("Order {id} took one unit of {product}, and {compensations} were returned.");
+            self.announce(|trails| {
+                trails.of_cancellation(AnomalyKind::DoubleCompensations, Protection::Dedup, id, text)
+            });
         }
         self.shop.trails().settle(id);
     }
@@ -253,6 +282,8 @@ impl Audit {
             ("inbox", events),
             ("outbox", events),
             ("shipments", by_order),
+            ("buffer", by_order),
+            ("compensations", by_order),
             ("order_view", by_order),
             ("requests", by_order),
             ("orders", by_id),

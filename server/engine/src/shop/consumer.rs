@@ -1,15 +1,16 @@
-//! Handles events: keeps `order_view` at the latest version, and creates a shipment for an order's last event.
+//! Handles events: keeps `order_view` at the latest version, ships an order, and compensates a cancelled one.
 
 use std::sync::Arc;
 
 use lab::event::{Effect, Event, Message, UNREADABLE};
 use lab::names::SHIPMENTS;
-use lab::shop::{NoticeKind, Process};
+use lab::shop::{NoticeKind, Ordering, Process};
 use tokio::time::sleep;
 
+use super::breakpoints::Point;
 use super::network::POISON;
 use super::progress::TargetedFault;
-use super::protections::{inbox, version_check};
+use super::protections::{buffer, inbox, saga, version_check};
 use super::schema::{LAST_VERSION, locking, order_of, row, stored, text};
 use super::state::Shop;
 use super::triggers::{rebalance, slow_consumer};
@@ -18,10 +19,20 @@ use crate::backends::broker::Broker;
 use crate::backends::store::StatementResult;
 use crate::bench::{Bench, Delivery, Halt, Isolation, integer};
 
+/// The place from which a consumer has an event.
+#[derive(Clone, Copy)]
+pub(super) enum Source {
+    Broker,
+    Buffer { id: u64 },
+}
+
 impl Shop {
     pub async fn consume(self: Arc<Self>, mut bench: Bench, consumer: u64) {
         loop {
-            self.network.wait(consumer).await;
+            tokio::select! {
+                () = self.network.wait(consumer) => {}
+                _work = self.buffer_flush.requested() => buffer::apply_all(&self, &mut bench).await,
+            }
             match bench.take_message(consumer).await {
                 Ok(Some(delivery)) => self.process(&mut bench, consumer, &delivery).await,
                 Ok(None) => {}
@@ -61,6 +72,7 @@ impl Shop {
         if !self.network.repeat(delivery).await {
             self.acknowledge(bench, consumer, order, delivery).await;
         }
+        self.breakpoints.pass(order, Point::AfterAck(event.version)).await;
     }
 
     pub async fn acknowledge(&self, bench: &mut Bench, consumer: u64, order: u64, delivery: &Delivery) {
@@ -75,20 +87,65 @@ impl Shop {
         }
     }
 
+    /// Handles a delivered event, and the buffered ones that have waited for it.
     pub async fn handle_to_end(&self, bench: &mut Bench, order: u64, event: &Message) {
-        while let Err(halt) = self.handle(bench, order, event).await {
+        self.handle_from(bench, order, event, Source::Broker).await;
+        if self.switches.protections().ordering == Ordering::Buffer {
+            buffer::apply_due(self, bench, order, event).await;
+        }
+    }
+
+    /// Handles one event, across any outage.
+    pub async fn handle_from(&self, bench: &mut Bench, order: u64, event: &Message, source: Source) {
+        while let Err(halt) = self.try_to_handle(bench, order, event, source).await {
             recover(bench, &halt).await;
         }
     }
 
-    /// One transaction. The inbox guards the view and the shipment; the version check guards the view alone.
-    async fn handle(&self, bench: &mut Bench, order: u64, event: &Message) -> Result<(), Halt> {
+    async fn try_to_handle(
+        &self,
+        bench: &mut Bench,
+        order: u64,
+        event: &Message,
+        source: Source,
+    ) -> Result<(), Halt> {
+        let undo = saga::prepare(self, bench, order, event).await?;
+        let committed = self.commit_effects(bench, order, event, source, undo.as_ref()).await;
+        if let Some(undo) = undo {
+            undo.finish(self, bench, committed.is_ok()).await;
+        }
+        committed
+    }
+
+    /// One transaction. The inbox and the buffer guard all effects; the version check guards the view alone.
+    async fn commit_effects(
+        &self,
+        bench: &mut Bench,
+        order: u64,
+        event: &Message,
+        source: Source,
+        undo: Option<&saga::Undo>,
+    ) -> Result<(), Halt> {
         let pinned = self.switches.pin_consumers().await;
+        let ordering = match source {
+            Source::Broker => pinned.protections.ordering,
+            Source::Buffer { .. } => Ordering::Buffer,
+        };
         bench.begin(Isolation::Standard).await?;
-        if inbox::admits(bench, event, pinned.protections.dedup).await? {
-            version_check::update_view(bench, order, event, pinned.protections.ordering).await?;
+        let is_due = match source {
+            Source::Buffer { id } => buffer::take(bench, id, event).await?,
+            Source::Broker => {
+                inbox::admits(bench, event, pinned.protections.dedup).await?
+                    && !(ordering == Ordering::Buffer && buffer::keep_if_early(bench, order, event).await?)
+            }
+        };
+        if is_due {
+            version_check::update_view(bench, order, event, ordering).await?;
             if event.version == LAST_VERSION {
                 ship(bench, order, event).await?;
+            }
+            if let Some(undo) = undo {
+                undo.return_unit(bench, order, event).await?;
             }
         }
         bench.commit().await

@@ -38,8 +38,8 @@ impl EvidenceLog {
         let outcome =
             if let Event::OperationEnded { outcome } = &entry.event { Some(outcome.clone()) } else { None };
         let trail = self.by_order.entry(order).or_default();
-        // A long outage repeats failed tries; only the first is kept.
-        let is_repeat = matches!(entry.event, Event::Unreachable { .. })
+        // A long outage, or a long wait for a lease, repeats failed tries; only the first is kept.
+        let is_repeat = matches!(entry.event, Event::Unreachable { .. } | Event::LeaseRefused { .. })
             && trail
                 .last()
                 .is_some_and(|last| last.event == entry.event && last.operation == entry.operation);
@@ -138,6 +138,18 @@ impl EvidenceLog {
         evidence(AnomalyKind::DoubleShipments, text, vec![Protection::Dedup], vec![order], entries)
     }
 
+    /// The evidence for a cancelled order whose unit was not returned exactly once.
+    pub fn of_cancellation(
+        &self,
+        kind: AnomalyKind,
+        missing: Protection,
+        order: u64,
+        text: String,
+    ) -> Evidence {
+        let entries = self.of(order, &[order_name(order), event_id(order, 2)]).cloned().collect();
+        evidence(kind, text, vec![missing], vec![order], entries)
+    }
+
     pub fn of_stale_view(&self, order: u64, shown: u64, handled: u64, text: String) -> Evidence {
         let entries = self.deliveries(order, &[shown, handled]);
         let mut protections = vec![Protection::Ordering];
@@ -146,19 +158,24 @@ impl EvidenceLog {
     }
 }
 
-/// Whether two events were published once each and in order, and went to different consumers without a delay in
-/// the network. Only then would partitioning have kept their order.
+/// Whether two events were published once each, in order and to one partition,
+/// and went to different consumers without a delay in the network.
+/// Only then would partitioning have kept their order.
 fn is_race_of_consumers(entries: &[Entry]) -> bool {
     let (mut published, mut consumers) = (Vec::new(), Vec::new());
     for entry in entries {
         match &entry.event {
-            Event::Published { message, .. } => published.push(message.version),
+            Event::Published { message, partition, .. } => published.push((message.version, partition)),
             Event::Delivered { .. } => consumers.push(&entry.actor),
             Event::Tray(fault) if fault.act == InFlightActionKind::Hold => return false,
             _ => {}
         }
     }
-    matches!((&published[..], &consumers[..]), ([first, second], [one, other]) if first < second && one != other)
+    let ([(first, partition), (second, next_partition)], [one, other]) = (&published[..], &consumers[..])
+    else {
+        return false;
+    };
+    first < second && partition == next_partition && one != other
 }
 
 /// Renumbers the entries and their steps, and starts their clock at 0, so that they read as a run of their own.

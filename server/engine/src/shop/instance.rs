@@ -7,7 +7,7 @@ use std::time::Duration;
 use lab::shop::{
     Accepted, Action, ActionResult, AuditSummary, BrokerState, EngineNames, Engines, Evidence, FrameDetails,
     Held, Link, MarkedRows, NoticeKind, OrderPlaced, OrderRequest, Patch, Protection, Protections, RowFilter,
-    Rows, Settings, State, Status, Trace, Traffic,
+    Rows, Settings, State, Status, Stock, Trace, Traffic,
 };
 use tokio::time::timeout;
 use tokio_util::sync::CancellationToken;
@@ -146,6 +146,8 @@ impl System {
         sample.counters.orders = findings.orders;
         sample.gauges = findings.gauges;
         sample.gauges.relay_limit_per_s = outbox::relay_limit(status.traffic, findings.orders_per_s);
+        sample.counters.compensations = findings.compensations;
+        sample.gauges.writer_backlog = shop.writers.backlogs();
         sample.anomalies = findings.anomalies;
         sample.latency = latency;
         status
@@ -169,17 +171,24 @@ impl System {
         let (traffic, protections) = (old.with(patch.traffic), before.with(patch.protections));
         // Both the old and the new rate stay within the server's limit until the switch has succeeded.
         registry.set_traffic(self.id(), traffic.orders_per_s.max(old.orders_per_s))?;
-        let switched = switches.switch(protections, &*shop.network.topic).await;
-        if switched.is_ok() {
-            switches.set_traffic(traffic);
-        }
+        let switched = switches.switch(protections, traffic, &*shop.network.topic).await;
         registry.set_traffic(self.id(), switches.traffic().orders_per_s)?;
         let switched = switched?;
-        if !switched.is_empty() {
-            shop.results.switch(protections, &switched);
+        if before.ordering == lab::shop::Ordering::Buffer && protections.ordering != before.ordering {
+            shop.buffer_flush.request(shop.progress.work());
         }
-        let is_fix = |it: &Protection| protections.is_on(*it) && !before.is_on(*it);
-        let fixes: Vec<Protection> = switched.iter().copied().filter(is_fix).collect();
+        let mut affected = switched.clone();
+        if traffic.replicas != old.replicas {
+            self.0.feed.notice(NoticeKind::Switch, "replicas", format!("Replicas: {}", traffic.replicas));
+            affected.extend((protections.stock == Stock::Mutex).then_some(Protection::Stock));
+        }
+        if !affected.is_empty() {
+            shop.results.switch(protections, traffic.replicas, &affected);
+        }
+        let is_fix = |it: &Protection| {
+            protections.is_safe(*it, traffic.replicas) && !before.is_safe(*it, old.replicas)
+        };
+        let fixes: Vec<Protection> = Protection::ALL.iter().copied().filter(is_fix).collect();
         if !fixes.is_empty() {
             shop.split_audit(fixes).await;
         }

@@ -4,8 +4,9 @@ use std::collections::{BTreeSet, HashMap, HashSet, VecDeque};
 
 use lab::event::{Effect, Entry, Event, Outcome, Text};
 use lab::names::{INBOX, VIEW};
-use lab::shop::{Counters, Latency, NoticeKind};
+use lab::shop::{BUFFER, COMPENSATIONS, Counters, Latency, NoticeKind};
 
+use super::marks::Mark;
 use super::schema::order_of;
 
 /// Latency is taken over the orders of this last stretch, in microseconds.
@@ -66,6 +67,12 @@ impl Meter {
             Event::Stored { row, .. } if row.table == INBOX => {
                 (NoticeKind::Prevented, format!("The inbox dropped a duplicate event of order {order}."))
             }
+            Event::Stored { row, .. } if row.table == BUFFER => {
+                (NoticeKind::Prevented, format!("An early event of order {order} waits in the buffer."))
+            }
+            Event::Stored { row, .. } if row.table == COMPENSATIONS => {
+                (NoticeKind::Prevented, format!("A compensation returned the unit of order {order}."))
+            }
             Event::Stored { .. } => (
                 NoticeKind::Prevented,
                 format!("The version check kept a late event out of the view of order {order}."),
@@ -87,10 +94,26 @@ impl Meter {
         let (counters, operation) = (&mut self.counters, entry.operation.clone().unwrap_or_default());
         let (counter, name) = match &entry.event {
             Event::Published { .. } => (&mut counters.published, None),
-            Event::Acked { .. } => (&mut counters.handled, None),
+            Event::Acked { .. } => {
+                self.waiting.remove(&operation);
+                (&mut counters.handled, None)
+            }
             Event::RetryPlanned { .. } => (&mut counters.retries, None),
             Event::EngineRefused { .. } => (&mut counters.conflicts, None),
-            Event::Conflict { .. } | Event::Fenced { .. } => (&mut counters.conflicts, Some("conflicts")),
+            Event::Fenced { .. } => {
+                counters.conflicts += 1;
+                (&mut counters.writes_fenced, Some("writes_fenced"))
+            }
+            Event::Note { .. } if matches!(Mark::of(entry), Some(Mark::MutexAwaited { .. })) => {
+                (&mut counters.lock_waits, None)
+            }
+            Event::Stored { row, effect: Effect::Inserted, .. } if row.table == BUFFER => {
+                (&mut counters.events_buffered, Some("events_buffered"))
+            }
+            Event::Stored { row, .. } if row.table == COMPENSATIONS => {
+                (&mut counters.compensations, Some("compensations"))
+            }
+            Event::Conflict { .. } => (&mut counters.conflicts, Some("conflicts")),
             // On SQLite every writer waits for the one lock; only a buyer's wait says something about a protection.
             Event::Blocked { .. } => {
                 let is_for_stock =

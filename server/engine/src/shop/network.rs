@@ -4,7 +4,7 @@
 
 use std::collections::{BTreeSet, HashMap};
 use std::pin::pin;
-use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::sync::{Arc, Mutex};
 use std::time::{Duration, Instant};
 
@@ -15,13 +15,13 @@ use tokio::sync::{Notify, oneshot};
 use tokio::time::sleep;
 
 use super::held::HeldEvents;
-use super::locked;
 use super::progress::{Progress, TargetedFault};
 use super::schema::{LAST_VERSION, order_of};
 use super::workers::RECONNECT_EVERY;
+use super::{PARTITIONS, locked};
 use crate::backends::broker::standing::{Ack, DELIVERIES_MAX, Topic};
 use crate::backends::broker::{
-    Availability, Broker, DeadLetter, Delivery, MessagePosition, PollResult, PublishError,
+    Availability, Broker, DeadLetter, Delivery, MessagePosition, PollResult, PublishError, Topology,
 };
 use crate::backends::store::BackendError;
 use crate::bench::wait_for_send_entry;
@@ -49,6 +49,8 @@ pub(super) struct ShopNetwork {
     progress: Arc<Progress>,
     recorder: Recorder,
     is_cut: AtomicBool,
+    /// The partitions over which publishers spread the keys. They learn of a new one after the broker has added it.
+    partitions: AtomicU64,
     /// Signals a new entry in [`State::in_doubt`].
     doubt_added: Notify,
     /// The same for [`State::set_aside`].
@@ -86,6 +88,11 @@ fn order(message: &Message) -> u64 {
     order_of(&message.key).unwrap_or(0)
 }
 
+/// The partition of a key in a topic with this many.
+pub(super) fn partition_of(key: &str, partitions: u64) -> u64 {
+    Topology::Partitioned { partitions, consumers: PARTITIONS, second_hop: false }.partition(key, 0)
+}
+
 /// Tells two deliveries of one message apart.
 const fn identity(delivery: &Delivery) -> (MessagePosition, u64, u64) {
     (delivery.place, delivery.number, delivery.generation)
@@ -105,6 +112,7 @@ impl ShopNetwork {
             progress,
             recorder,
             is_cut: AtomicBool::new(false),
+            partitions: AtomicU64::new(PARTITIONS),
             doubt_added: Notify::new(),
             delivery_set_aside: Notify::new(),
             state: Mutex::default(),
@@ -116,6 +124,11 @@ impl ShopNetwork {
         self.is_cut.store(is_cut, Ordering::SeqCst);
         self.topic.set_cut(is_cut);
         self.arrivals.notify_waiters();
+    }
+
+    /// Tells the publishers how many partitions the topic has.
+    pub fn set_partitions(&self, partitions: u64) {
+        self.partitions.store(partitions, Ordering::SeqCst);
     }
 
     pub fn dead_letter_count(&self) -> u64 {
@@ -159,7 +172,10 @@ impl ShopNetwork {
     }
 
     fn due_extra(&self, state: &State, consumer: u64) -> Option<usize> {
-        state.extras.iter().position(|extra| extra.delivery.place.partition == consumer && self.is_due(extra))
+        state
+            .extras
+            .iter()
+            .position(|extra| extra.delivery.place.partition % PARTITIONS == consumer && self.is_due(extra))
     }
 
     fn is_due(&self, ExtraDelivery { delivery, until }: &ExtraDelivery) -> bool {
@@ -410,14 +426,15 @@ impl Broker for ShopNetwork {
     fn publish<'a>(
         &'a self,
         message: &'a Message,
-        partition: u64,
+        _: u64,
         _: u64,
         _: u64,
     ) -> BoxFuture<'a, Result<MessagePosition, PublishError>> {
         Box::pin(async move {
             let mut message = message.clone();
-            let can_strike = message.version == LAST_VERSION && !self.is_cut.load(Ordering::SeqCst);
-            if can_strike && self.progress.take_fault(order(&message), TargetedFault::Poison) {
+            let partition = partition_of(&message.key, self.partitions.load(Ordering::SeqCst));
+            let poison = TargetedFault::Poison { version: message.version };
+            if !self.is_cut.load(Ordering::SeqCst) && self.progress.take_fault(order(&message), poison) {
                 message.body.insert(POISON.into(), Value::Integer(1));
             }
             self.append(&message, partition).await.map_err(|_| PublishError::Unreachable)

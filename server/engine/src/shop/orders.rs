@@ -1,20 +1,24 @@
-//! Takes an order from its request to its last version: placed, paid, shipped.
+//! Takes an order from its request to its last version: placed, paid and shipped, or placed and cancelled.
 
 use std::sync::Arc;
 use std::time::Duration;
 
 use lab::event::{Effect, Event, Message, Outcome, Reason, Text};
 use lab::names::ORDERS;
-use lab::shop::{OrderPlaced, OrderRequest, Process, Publishing};
+use lab::shop::{Compensation, OrderPlaced, OrderRequest, Process, Publishing};
 use smol_str::format_smolstr;
 use tokio::sync::OwnedSemaphorePermit;
 use tokio::time::sleep;
 
+use super::breakpoints::Point;
+use super::marks::Mark;
 use super::placement::{Overlap, Placement};
 use super::products::Product;
 use super::progress::{TargetedFault, Work};
 use super::protections::outbox;
-use super::schema::{LAST_VERSION, event_id, locking, order_name, row, status, stored, text};
+use super::schema::{
+    CANCELLED, LAST_VERSION, STATUSES, event_id, locking, order_name, row, status, stored, text,
+};
 use super::state::Shop;
 use super::switches::Pinned;
 use super::triggers::hold;
@@ -45,6 +49,10 @@ pub(super) struct Request {
     pub overlap: Option<Arc<Overlap>>,
     /// The trigger that sends it.
     pub action: Option<u64>,
+    /// The order's id, if the trigger has allotted it to set a breakpoint.
+    pub id: Option<u64>,
+    /// The client's number in a burst. Clients go to the replicas in turn, and other orders by their ids.
+    pub client: Option<u64>,
 }
 
 /// A place in the order service's queue.
@@ -58,8 +66,8 @@ pub(super) fn actor(order: u64) -> Text {
 }
 
 /// The event of an order's version.
-pub(super) fn event(order: u64, version: u64) -> Message {
-    let body = fields([("status", text(status(version)))]);
+pub(super) fn event(order: u64, version: u64, status: &str) -> Message {
+    let body = fields([("status", text(status))]);
     Message { id: event_id(order, version), key: order_name(order), version, body }
 }
 
@@ -99,7 +107,18 @@ impl Shop {
         };
         let check = self.payment_check(&product);
         let (payment_check, not_on_sale) = (check.unwrap_or_default(), check.err());
-        Ok(Request { body, key, product, payment_check, not_on_sale, aim: None, overlap: None, action: None })
+        Ok(Request {
+            body,
+            key,
+            product,
+            payment_check,
+            not_on_sale,
+            aim: None,
+            overlap: None,
+            action: None,
+            id: None,
+            client: None,
+        })
     }
 
     /// Waits for a connection, and pins the protections for one operation on it. An operation that still waits lets a
@@ -129,7 +148,7 @@ impl Shop {
         request: &Request,
         began_us: u64,
     ) -> Result<OrderPlaced, SystemError> {
-        let id = self.progress.begin(request.aim);
+        let id = request.id.unwrap_or_else(|| self.progress.begin(request.aim));
         let row = request.product.row.clone();
         if let Some(action) = request.action {
             locked(&self.network.held).assign(action, id);
@@ -138,17 +157,13 @@ impl Shop {
             self.results.add_to_sale(&row.key, id);
         }
         self.note(id, None, Event::OperationBegan { row, quantity: 1, to: None }).await;
-        let mut placement = Placement::start(self, request, id).await;
-        let result = placement.run().await;
-        let is_placed = result.as_ref().is_ok_and(|placed| !placed.replayed);
-        self.progress.end_placing(id, is_placed);
-        if is_placed {
-            let publishing = placement.protections.publishing;
-            self.announce(placement.bench().await, id, 1, publishing).await;
-            let pause = if request.aim.is_some() { NEXT_VERSION_AIMED } else { NEXT_VERSION };
-            self.spawn(self.clone().advance(id, pause));
-        }
-        drop(placement);
+        let result = match self.admit(request) {
+            Ok(()) => self.commit_order(request, id).await,
+            Err(refusal) => {
+                self.progress.end_placing(id, false);
+                Err(refusal)
+            }
+        };
         let outcome = match &result {
             Ok(_) => Outcome::Done,
             Err(SystemError::SoldOut(_)) => Outcome::Refused(Reason::SoldOut),
@@ -156,6 +171,33 @@ impl Shop {
             Err(_) => Outcome::Refused(Reason::EngineRefused),
         };
         self.note(id, Some(began_us), Event::OperationEnded { outcome }).await;
+        result
+    }
+
+    /// Refuses a request before its first attempt.
+    fn admit(&self, request: &Request) -> Result<(), SystemError> {
+        if request.aim == Some(TargetedFault::Outage) {
+            self.health.check_database()?;
+        }
+        self.writers.check_room(&request.product.row.key)
+    }
+
+    async fn commit_order(self: &Arc<Self>, request: &Request, id: u64) -> Result<OrderPlaced, SystemError> {
+        let mut placement = Placement::start(self, request, id).await;
+        let result = placement.run().await;
+        let is_placed = result.as_ref().is_ok_and(|placed| !placed.replayed);
+        if request.aim == Some(TargetedFault::DeclinePayment)
+            && placement.protections.compensation == Compensation::Saga
+        {
+            self.progress.begin_saga(id);
+        }
+        self.progress.end_placing(id, is_placed);
+        if is_placed {
+            let publishing = placement.protections.publishing;
+            self.announce(placement.bench().await, id, &event(id, 1, status(1)), publishing).await;
+            let pause = if request.aim.is_some() { NEXT_VERSION_AIMED } else { NEXT_VERSION };
+            self.spawn(self.clone().advance(id, pause));
+        }
         result
     }
 
@@ -167,31 +209,38 @@ impl Shop {
     }
 
     /// Passes a committed event on: wakes the relay, or publishes once.
-    async fn announce(&self, bench: &mut Bench, order: u64, version: u64, publishing: Publishing) {
+    async fn announce(&self, bench: &mut Bench, order: u64, event: &Message, publishing: Publishing) {
         self.results.add_to_outage(order);
         if publishing == Publishing::Outbox {
             return self.outbox_written.notify_one();
         }
-        bench.work_as(actor(order), event_id(order, version), 1);
+        bench.work_as(actor(order), event.id.clone(), 1);
         // Nothing remembers an event whose publish fails. That is the flaw of a dual write.
-        if !matches!(bench.publish(&event(order, version)).await, Ok(true)) {
-            hold::give_up_holding(self, order, version);
+        if !matches!(bench.publish(event).await, Ok(true)) {
+            hold::give_up_holding(self, order, event.version);
         }
         // The outage may have begun during the publish.
         self.results.add_to_outage(order);
     }
 
     async fn advance(self: Arc<Self>, order: u64, pause: Duration) {
-        for version in 2..=LAST_VERSION {
+        let is_declined = self.progress.take_fault(order, TargetedFault::DeclinePayment);
+        let statuses = if is_declined { &[CANCELLED] } else { &STATUSES[1..] };
+        for (version, status) in (2..).zip(statuses) {
             sleep(pause).await;
+            self.breakpoints.pass(order, Point::BeforeVersion(version)).await;
+            let event = event(order, version, status);
             let (pinned, mut bench) = self.start_operation().await;
+            if is_declined {
+                Mark::PaymentDeclined.record(&self, order).await;
+            }
             let publishing = pinned.protections.publishing;
             bench.work_as(actor(order), event_id(order, version), 1);
-            while let Err(halt) = self.write_version(&mut bench, order, version, publishing).await {
+            while let Err(halt) = self.write_version(&mut bench, order, &event, publishing).await {
                 recover(&mut bench, &halt).await;
             }
             if version < LAST_VERSION || !self.progress.take_fault(order, TargetedFault::CrashService) {
-                self.announce(&mut bench, order, version, publishing).await;
+                self.announce(&mut bench, order, &event, publishing).await;
                 continue;
             }
             if let Err(halt) = bench.crash_before("publish").await {
@@ -209,16 +258,17 @@ impl Shop {
         &self,
         bench: &mut Bench,
         order: u64,
-        version: u64,
+        event: &Message,
         publishing: Publishing,
     ) -> Result<(), Halt> {
         let row = row(ORDERS, order_name(order));
         let update = "update orders set status = $1, version = $2 where id = $3 and version < $2 returning *";
-        let update = locking(&row, update, [text(status(version)), integer(version), integer(order)]);
+        let update =
+            locking(&row, update, [text(event.text("status")), integer(event.version), integer(order)]);
         bench.begin(Isolation::Standard).await?;
         let written = bench.run_sql("change", update, |answer| stored(row, Effect::Updated, answer)).await?;
         if publishing == Publishing::Outbox && !written.records.is_empty() {
-            outbox::write(self, bench, order, version).await?;
+            outbox::write(self, bench, order, event).await?;
         }
         bench.commit().await
     }

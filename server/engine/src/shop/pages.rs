@@ -3,8 +3,8 @@
 use lab::event::{Record, Value};
 use lab::names::{INBOX, ORDERS, OUTBOX, STOCK};
 use lab::shop::{
-    AnomalyKind, DEAD_LETTERS, MarkedRows, RowFilter, TABLE_ROWS_MAX, TABLES, TableRow, WrongRow,
-    order_of_row,
+    AnomalyKind, BUFFER, COMPENSATIONS, DEAD_LETTERS, MarkedRows, RowFilter, TABLE_ROWS_MAX, TABLES,
+    TableRow, WrongRow, order_of_row,
 };
 
 use super::schema::{LAST_VERSION, count, event_id, order_of, query, text};
@@ -190,7 +190,7 @@ fn condition(table: &str, selection: &Selection<'_>, values: &mut Vec<Value>) ->
 /// The column by which a table is paged, and the columns that are shown.
 fn shape(table: &str) -> Option<(&'static str, &'static [&'static str])> {
     Some(match table {
-        "stock" => ("place", &["product", "amount", "supplied", "version", "fence"]),
+        "stock" => ("place", &["product", "amount", "supplied", "version", "fence", "returned"]),
         "orders" => ("id", &["id", "product", "customer", "request_key", "status", "version"]),
         "requests" => ("order_id", &["id", "order_id", "request"]),
         "outbox" => {
@@ -199,6 +199,8 @@ fn shape(table: &str) -> Option<(&'static str, &'static [&'static str])> {
         "inbox" => ("place", &["id", "handled_by", "handled_us"]),
         "order_view" => ("order_id", &["order_id", "status", "version"]),
         "shipments" => ("id", &["id", "order_id", "event"]),
+        BUFFER => ("id", &["id", "order_id", "event", "version", "status"]),
+        COMPENSATIONS => ("id", &["id", "order_id", "product", "event"]),
         DEAD_LETTERS => ("order_id", &["id", "order_id", "status", "partition", "deliveries", "reason"]),
         _ => return None,
     })

@@ -9,9 +9,9 @@ use lab::names::ORDERS;
 use lab::retry::{Policy, Retry};
 use lab::shop::{OrderPlaced, Protections, Publishing};
 
-use super::orders::{Request, actor};
-use super::protections::{idempotency_key, outbox};
-use super::schema::{locking, order_name, query, row, status, stored, text};
+use super::orders::{Request, actor, event};
+use super::protections::{Permit, idempotency_key, outbox};
+use super::schema::{locking, looked, order_name, query, row, status, stored, text};
 use super::state::Shop;
 use super::switches::Pinned;
 use super::workers::{Worker, recover};
@@ -44,6 +44,8 @@ pub(super) struct Placement<'a> {
     pub protections: Protections,
     /// `None` between attempts, when a switch may take effect.
     pinned: Option<Pinned>,
+    /// `None` between attempts, and after the last.
+    permit: Option<Permit>,
     pub id: u64,
     attempt: u64,
     /// Borrowed for statements, and given back during waits outside a transaction or a lease.
@@ -53,9 +55,22 @@ pub(super) struct Placement<'a> {
 impl<'a> Placement<'a> {
     /// Waits until the first attempt may begin.
     pub async fn start(shop: &'a Shop, request: &'a Request, id: u64) -> Self {
-        let (pinned, worker) = shop.start_operation().await;
-        let protections = pinned.protections;
-        Self { shop, request, protections, pinned: Some(pinned), id, attempt: 1, worker: Some(worker) }
+        loop {
+            let permit = Permit::wait(shop, &request.product, request.client.unwrap_or(id), Some(id)).await;
+            let (pinned, worker) = shop.start_operation().await;
+            if permit.is_valid(&pinned) {
+                return Self {
+                    shop,
+                    request,
+                    protections: pinned.protections,
+                    pinned: Some(pinned),
+                    permit: Some(permit),
+                    id,
+                    attempt: 1,
+                    worker: Some(worker),
+                };
+            }
+        }
     }
 
     pub async fn bench(&mut self) -> &mut Bench {
@@ -73,6 +88,12 @@ impl<'a> Placement<'a> {
     }
 
     pub async fn run(&mut self) -> Result<OrderPlaced, SystemError> {
+        let response = self.respond().await;
+        self.permit = None;
+        response
+    }
+
+    async fn respond(&mut self) -> Result<OrderPlaced, SystemError> {
         let product = self.request.product.row.key.to_string();
         if let Some(response) = idempotency_key::stored_response(self).await {
             return response;
@@ -114,7 +135,7 @@ impl<'a> Placement<'a> {
         let Some(wait_us) = RETRY.wait_us(self.attempt, &self.shop.dice, &name) else { return false };
         let wait = Duration::from_micros(wait_us).min(RETRY_WAIT_MAX);
         self.attempt += 1;
-        (self.worker, self.pinned) = (None, None);
+        (self.worker, self.pinned, self.permit) = (None, None, None);
         let wait_us = u64::try_from(wait.as_micros()).unwrap_or(u64::MAX);
         self.shop.note(self.id, None, Event::RetryPlanned { next_attempt: self.attempt, wait_us }).await;
         tokio::time::sleep(wait).await;
@@ -129,12 +150,8 @@ impl<'a> Placement<'a> {
         select: crate::backends::store::Custom,
     ) -> StatementResult {
         let bench = self.bench().await;
-        let looked = |answer: &StatementResult| Event::Looked {
-            row: row.clone(),
-            found: answer.records.first().map(|it| it.fields.clone()),
-        };
         loop {
-            match bench.run_sql("look", select.clone(), looked).await {
+            match bench.run_sql("look", select.clone(), |answer| looked(row.clone(), answer)).await {
                 Ok(answer) => return answer,
                 Err(halt) => recover(bench, &halt).await,
             }
@@ -158,7 +175,7 @@ impl<'a> Placement<'a> {
             .run_sql("order", locking(&row, insert, values), |answer| stored(row, Effect::Inserted, answer))
             .await?;
         if publishing == Publishing::Outbox {
-            outbox::write(shop, bench, id, 1).await?;
+            outbox::write(shop, bench, id, &event(id, 1, status(1))).await?;
         }
         bench.commit().await.map(|()| attempt)
     }

@@ -10,6 +10,7 @@ use lab::names::STOCK;
 use lab::shop::Sale;
 use tokio::sync::RwLock;
 
+use super::protections::mutex::Mutexes;
 use super::schema::{query, row, text};
 use super::state::Shop;
 use super::tables::unavailable;
@@ -41,6 +42,7 @@ pub(super) struct Product {
     /// The units in its stock row at the last audit.
     pub amount: AtomicU64,
     pub is_ticket: bool,
+    pub mutexes: Mutexes,
 }
 
 #[derive(Default)]
@@ -107,6 +109,7 @@ impl Shop {
             orders: Arc::default(),
             is_low: AtomicBool::new(false),
             amount: AtomicU64::new(units),
+            mutexes: Mutexes::default(),
             is_ticket,
         };
         Ok(locked(&self.products.by_name).entry(name.into()).or_insert(Arc::new(product)).clone())
@@ -126,10 +129,15 @@ impl Shop {
         Ok(())
     }
 
-    /// A regular product for an order that names none; it is restocked if it runs low.
+    /// A regular product for an order that names none.
     pub async fn pick_product(&self) -> Result<Arc<Product>, SystemError> {
         let draw = self.dice.below(&["product", &self.next_number().to_string()], REGULAR.len() as u64);
-        let product = self.products.named(REGULAR[usize::try_from(draw).unwrap_or(0)])?;
+        self.regular_product(REGULAR[usize::try_from(draw).unwrap_or(0)]).await
+    }
+
+    /// One of the regular products, restocked if it runs low.
+    pub async fn regular_product(&self, name: &str) -> Result<Arc<Product>, SystemError> {
+        let product = self.products.named(name)?;
         if product.is_low.swap(false, Ordering::Relaxed) {
             self.restock(&product, REGULAR_UNITS).await?;
         }

@@ -5,10 +5,13 @@ use std::ops::RangeInclusive;
 use std::sync::{Arc, Mutex};
 
 use lab::names::{ORDERS, SHIPMENTS, VIEW};
-use lab::shop::AnomalyKind;
+use lab::shop::{AnomalyKind, COMPENSATIONS};
 
 use super::locked;
 use super::schema::STATUSES;
+
+/// The most ids that are skipped in search of one that a trigger can use.
+const SKIPPED_IDS_MAX: u64 = 1_000;
 
 /// A fault that a trigger has aimed at one order.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -20,8 +23,13 @@ pub(super) enum TargetedFault {
     Reorder,
     Stall,
     Rebalance,
-    Poison,
+    Poison {
+        version: u64,
+    },
     Hold,
+    DeclinePayment,
+    /// The request arrives while the database is cut off.
+    Outage,
 }
 
 /// The anomalies that the audit has found in one order.
@@ -30,6 +38,21 @@ pub(super) struct OrderFindings {
     pub lost_events: u32,
     pub surplus_shipments: u32,
     pub is_stale: bool,
+    pub is_stranded: bool,
+    pub surplus_compensations: u32,
+}
+
+impl OrderFindings {
+    /// The number of anomalies of each kind.
+    pub fn counts(self) -> [(AnomalyKind, u64); 5] {
+        [
+            (AnomalyKind::LostEvents, self.lost_events.into()),
+            (AnomalyKind::DoubleShipments, self.surplus_shipments.into()),
+            (AnomalyKind::StaleViews, self.is_stale.into()),
+            (AnomalyKind::StrandedUnits, self.is_stranded.into()),
+            (AnomalyKind::DoubleCompensations, self.surplus_compensations.into()),
+        ]
+    }
 }
 
 /// One order's progress through the service and the broker.
@@ -38,6 +61,8 @@ pub(super) struct Order {
     aim: Option<TargetedFault>,
     /// Whether the service has written its last version.
     is_done: bool,
+    /// Whether the order will be cancelled, and took its unit while the saga was on.
+    has_saga: bool,
     /// When each version's event went into the outbox, in milliseconds on the system's clock.
     queued_ms: [Option<u32>; STATUSES.len()],
     /// Whether each version's event has reached the broker.
@@ -88,6 +113,8 @@ impl Order {
         let has_lost_events = self.found.lost_events > 0;
         match table {
             ORDERS if self.is_duplicate => Some(AnomalyKind::DuplicateOrders),
+            ORDERS if self.found.is_stranded => Some(AnomalyKind::StrandedUnits),
+            COMPENSATIONS if self.found.surplus_compensations > 0 => Some(AnomalyKind::DoubleCompensations),
             ORDERS if has_lost_events => Some(AnomalyKind::LostEvents),
             VIEW if self.found.is_stale => Some(AnomalyKind::StaleViews),
             VIEW if has_lost_events && self.reached.last() == Some(&false) => Some(AnomalyKind::LostEvents),
@@ -168,8 +195,14 @@ impl Progress {
 
     /// Allots the id of a new order. As with a sequence, a refused order leaves a gap.
     pub fn begin(&self, aim: Option<TargetedFault>) -> u64 {
+        self.begin_where(aim, |_| true)
+    }
+
+    /// Allots the next id that a trigger can use, and skips those before it.
+    pub fn begin_where(&self, aim: Option<TargetedFault>, is_usable: impl Fn(u64) -> bool) -> u64 {
         self.change(|state| {
-            state.last_id += 1;
+            let next = state.last_id + 1;
+            state.last_id = (next..next + SKIPPED_IDS_MAX).find(|id| is_usable(*id)).unwrap_or(next);
             state.orders.insert(state.last_id, Order { aim, ..Order::default() });
             state.placing.insert(state.last_id);
             state.unsettled.insert(state.last_id);
@@ -240,6 +273,19 @@ impl Progress {
     /// The order has one publish with an unknown outcome more, or one less.
     pub fn in_doubt(&self, id: u64, change: i16) {
         self.change_order(id, |order| order.in_doubt = order.in_doubt.saturating_add_signed(change));
+    }
+
+    pub fn begin_saga(&self, id: u64) {
+        self.change_order(id, |order| order.has_saga = true);
+    }
+
+    pub fn has_saga(&self, id: u64) -> bool {
+        locked(&self.0).orders.get(&id).is_some_and(|order| order.has_saga)
+    }
+
+    /// Whether the broker has stored this event.
+    pub fn has_reached(&self, id: u64, version: u64) -> bool {
+        locked(&self.0).orders.get(&id).is_some_and(|order| order.reached.get(index(version)) == Some(&true))
     }
 
     pub fn is_in_doubt(&self, id: u64) -> bool {

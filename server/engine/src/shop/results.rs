@@ -35,9 +35,10 @@ impl Results {
     }
 
     /// Starts the result of a trigger that was accepted.
-    pub fn begin(&self, action: u64, trigger: &Action, protections: Protections) {
+    pub fn begin(&self, action: u64, trigger: &Action, protections: Protections, replicas: u64) {
         let mut records = locked(&self.0);
         let mut record = Record::new(ActionResult::new(action, trigger.clone(), protections));
+        record.result.replicas = replicas;
         // A second cut of a link, or a second sale, takes over from the first.
         let ends = |other: &Action| match (trigger, other) {
             (Action::Cut { target }, Action::Cut { target: cut }) => target == cut,
@@ -88,6 +89,11 @@ impl Results {
         self.change(action, |record| record.ticket = Some(product.to_owned()));
     }
 
+    /// Has a result show a product's stock row, as it is when the result settles.
+    pub fn show_stock(&self, action: u64, product: &str) {
+        self.change(action, |record| record.shown_product = Some(product.to_owned()));
+    }
+
     /// Adds an order to the sale of its product.
     pub fn add_to_sale(&self, product: &str, order: u64) {
         self.change_newest(|record| record.ticket.as_deref() == Some(product), |record| record.add(order));
@@ -133,9 +139,9 @@ impl Results {
     }
 
     /// Notes a switch in the results that have not settled.
-    pub fn switch(&self, now: Protections, changed: &[Protection]) {
+    pub fn switch(&self, now: Protections, replicas: u64, changed: &[Protection]) {
         for record in locked(&self.0).iter_mut().filter(|record| record.result.is_open()) {
-            record.switch(now, changed);
+            record.switch(now, replicas, changed);
         }
     }
 
@@ -143,8 +149,10 @@ impl Results {
     pub fn count(&self, entries: &[Entry]) {
         for record in locked(&self.0).iter_mut().filter(|record| record.result.is_open()) {
             for entry in entries {
-                if entry.operation.as_deref().and_then(order_of).is_some_and(|order| record.has(order)) {
-                    record.meter.count(entry);
+                if let Some(order) = entry.operation.as_deref().and_then(order_of)
+                    && record.has(order)
+                {
+                    record.count(order, entry);
                 }
             }
         }

@@ -2,6 +2,7 @@
 
 use lab::event::{Counter, Effect, Event, Record, RowRef, Sql, Text, Value};
 use lab::names::{INBOX, ORDERS, OUTBOX, PARKED, SHIPMENTS, STOCK, VIEW, WAITS};
+use lab::shop::{BUFFER, COMPENSATIONS};
 use smol_str::format_smolstr;
 
 use crate::backends::store::{Custom, Layout, StatementResult, Table};
@@ -11,6 +12,8 @@ use crate::bench::{INBOX_TABLE, LEASE_TABLE, OUTBOX_TABLE};
 pub(super) const REQUESTS: &str = "requests";
 /// An order's status at each of its versions.
 pub(super) const STATUSES: [&str; 3] = ["placed", "paid", "shipped"];
+/// The status of an order whose payment was declined. It takes the place of "paid", and no version follows.
+pub(super) const CANCELLED: &str = "cancelled";
 /// The version whose event creates the shipment.
 pub(super) const LAST_VERSION: u64 = 3;
 
@@ -24,7 +27,8 @@ pub(super) fn layout() -> Layout {
 
 /// Drops every table, for a reset.
 pub(super) fn drop_all() -> impl Iterator<Item = String> {
-    let tables = [STOCK, ORDERS, REQUESTS, OUTBOX, INBOX, VIEW, SHIPMENTS, LEASE_TABLE.name];
+    let tables =
+        [STOCK, ORDERS, REQUESTS, OUTBOX, INBOX, VIEW, SHIPMENTS, BUFFER, COMPENSATIONS, LEASE_TABLE.name];
     tables.into_iter().map(|table| format!("drop table if exists {table}"))
 }
 
@@ -39,7 +43,8 @@ pub(super) fn create(is_postgres: bool) -> Vec<String> {
         format!(
             "create table stock (place {serial}, product text not null unique, amount {number} not null, \
              supplied {number} not null, version {number} not null default 0, fence {number} not null default 0, \
-             last_op text not null default 'setup', previous_op text not null default '')"
+             returned {number} not null default 0, last_op text not null default 'setup', \
+             previous_op text not null default '')"
         ),
         format!(
             "create table orders (id {number} primary key, product text not null, customer text, \
@@ -53,6 +58,16 @@ pub(super) fn create(is_postgres: bool) -> Vec<String> {
              version {number} not null, previous_version {number} not null default 0)"
         ),
         format!("create table shipments (id {serial}, order_id {number} not null, event text not null)"),
+        format!(
+            "create table buffer (id {serial}, order_id {number} not null, event text not null, \
+             version {number} not null, status text not null, missing {number} not null)"
+        ),
+        format!(
+            "create table compensations (id {serial}, order_id {number} not null, product text not null, \
+             event text not null)"
+        ),
+        "create index buffer_by_order on buffer (order_id)".to_owned(),
+        "create index compensations_by_order on compensations (order_id)".to_owned(),
         "create index orders_by_key on orders (request_key)".to_owned(),
         "create index requests_by_order on requests (order_id)".to_owned(),
         "create index shipments_by_order on shipments (order_id)".to_owned(),
@@ -130,4 +145,9 @@ pub(super) fn stored(row: RowRef, effect: Effect, answer: &StatementResult) -> E
         None => (Effect::Unchanged, lab::event::Fields::new()),
     };
     Event::Stored { row, effect, now, committed: false }
+}
+
+/// The event for a read of one row.
+pub(super) fn looked(row: RowRef, answer: &StatementResult) -> Event {
+    Event::Looked { row, found: answer.records.first().map(|record| record.fields.clone()) }
 }

@@ -16,6 +16,7 @@ use tokio_util::task::TaskTracker;
 use uuid::Uuid;
 
 use super::audit::{self, Findings};
+use super::breakpoints::Breakpoints;
 use super::evidence::EvidenceLog;
 use super::feed::Feed;
 use super::health::Health;
@@ -24,7 +25,9 @@ use super::meter::Meter;
 use super::network::ShopNetwork;
 use super::products::Products;
 use super::progress::Progress;
+use super::protections::buffer::Flush;
 use super::protections::outbox;
+use super::protections::single_writer::Writers;
 use super::results::Results;
 use super::schema::{self, query};
 use super::stock_audit::StockAudit;
@@ -92,6 +95,9 @@ pub(super) struct Shop {
     /// Places for orders that wait for their response.
     pub queue: Arc<Semaphore>,
     pub turns: Turns,
+    pub breakpoints: Breakpoints,
+    pub writers: Writers,
+    pub buffer_flush: Flush,
     trails: Mutex<EvidenceLog>,
     /// The last entry that the meter, the tracer and the evidence log have seen.
     journal_read: watch::Sender<u64>,
@@ -150,6 +156,9 @@ impl Shop {
             outbox_written: Notify::new(),
             queue: Arc::new(Semaphore::new(resources.limits.orders_in_flight)),
             turns: Turns::new(),
+            breakpoints: Breakpoints::default(),
+            writers: Writers::default(),
+            buffer_flush: Flush::default(),
             trails: Mutex::default(),
             journal_read: watch::Sender::new(0),
             key_prefix: u16::try_from(unique & 0xffff).unwrap_or(0),

@@ -24,6 +24,8 @@ const HOLDERS_MAX: usize = 200;
 pub(super) struct Level {
     pub amount: u64,
     supplied: u64,
+    /// The units that compensations have given back.
+    returned: u64,
     orders: u64,
     /// Oversold units that a later restock has covered.
     covered: u64,
@@ -35,13 +37,14 @@ impl Level {
         Self {
             amount,
             supplied,
+            returned: count(record, "returned"),
             orders: account.counted_orders + count(record, "recent"),
             covered: account.covered,
         }
     }
 
     pub fn lost_updates(self) -> u64 {
-        (self.orders + self.amount).saturating_sub(self.supplied)
+        (self.orders + self.amount).saturating_sub(self.supplied + self.returned)
     }
 
     /// The units that were sold although they did not exist. A restock does not undo that.
@@ -50,7 +53,7 @@ impl Level {
     }
 
     fn shortfall(self) -> u64 {
-        self.orders.saturating_sub(self.supplied)
+        self.orders.saturating_sub(self.supplied + self.returned)
     }
 }
 
@@ -92,6 +95,11 @@ impl StockAudit {
         }
     }
 
+    /// The units that compensations had returned at the last audit.
+    pub fn returned(&self) -> u64 {
+        self.products.values().map(|account| account.level.returned).sum()
+    }
+
     /// Whether a finding waits for orders in flight.
     pub fn is_pending(&self) -> bool {
         self.products.values().any(|account| account.postponed > 0)
@@ -125,7 +133,8 @@ impl StockAudit {
     async fn read(&self, shop: &Shop) -> Result<Vec<Record>, BackendError> {
         // One statement sees one snapshot, and an order commits together with its stock write. The upper
         // bound makes the planner use the index.
-        let select = "select s.product, s.amount, s.supplied, coalesce(o.recent, 0) as recent from stock s left join \
+        let select = "select s.product, s.amount, s.supplied, s.returned, coalesce(o.recent, 0) as recent \
+                      from stock s left join \
                       (select product, count(*) as recent from orders where id > $1 and id <= $2 group by product) o \
                       on o.product = s.product";
         shop.inspector.run(query(select, [integer(self.counted_up_to), integer(u64::MAX)])).await
@@ -197,7 +206,8 @@ impl StockAudit {
 
 impl Account {
     fn announce(&mut self, shop: &Shop, product: &str) {
-        let level @ Level { amount, supplied, orders, .. } = self.level;
+        let level @ Level { amount, supplied, orders, returned, .. } = self.level;
+        let orders = orders.saturating_sub(returned);
         let (lost, oversold) = (level.lost_updates(), level.oversold());
         let updates = if lost == 1 { "update" } else { "updates" };
         let taken = supplied.saturating_sub(amount);
@@ -228,7 +238,8 @@ impl StockAudit {
     /// One product's level now, including its pruned orders. Only counted orders are pruned, and none is counted while
     /// the audit is borrowed.
     pub async fn level(&mut self, shop: &Shop, product: &str) -> Result<Level, SystemError> {
-        let select = "select amount, supplied, (select count(*) from orders where product = $1 and id > $2) as recent \
+        let select = "select amount, supplied, returned, \
+                      (select count(*) from orders where product = $1 and id > $2) as recent \
                       from stock where product = $1";
         let select = query(select, [text(product), integer(self.counted_up_to)]);
         let rows = shop.inspector.run(select).await.map_err(unavailable)?;

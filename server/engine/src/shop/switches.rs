@@ -3,7 +3,7 @@
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
-use lab::shop::{Protection, Protections, Routing, Traffic};
+use lab::shop::{Ordering, Protection, Protections, Routing, Traffic};
 use tokio::sync::{OwnedRwLockReadGuard, RwLock, watch};
 use tokio::time::timeout;
 
@@ -27,6 +27,7 @@ pub(super) struct Switches {
 /// The protections of one operation. Those of its stage cannot be switched while it exists.
 pub(super) struct Pinned {
     pub protections: Protections,
+    pub replicas: u64,
     _stage: OwnedRwLockReadGuard<()>,
 }
 
@@ -48,10 +49,6 @@ impl Switches {
         locked(&self.settings).1
     }
 
-    pub fn set_traffic(&self, traffic: Traffic) {
-        locked(&self.settings).1 = traffic;
-    }
-
     pub async fn pin_service(&self) -> Pinned {
         self.pin(&self.service).await
     }
@@ -67,24 +64,30 @@ impl Switches {
 
     async fn pin(&self, stage: &Arc<RwLock<()>>) -> Pinned {
         let stage = stage.clone().read_owned().await;
-        Pinned { protections: self.protections(), _stage: stage }
+        let (protections, traffic) = *locked(&self.settings);
+        Pinned { protections, replicas: traffic.replicas, _stage: stage }
     }
 
     /// Switches once the operations in flight at the stages concerned have ended. Returns what changed.
-    pub async fn switch(&self, new: Protections, topic: &dyn Topic) -> Result<Vec<Protection>, SystemError> {
+    pub async fn switch(
+        &self,
+        new: Protections,
+        traffic: Traffic,
+        topic: &dyn Topic,
+    ) -> Result<Vec<Protection>, SystemError> {
         let old = self.protections();
         let changed: Vec<_> =
             Protection::ALL.iter().copied().filter(|it| old.value(*it) != new.value(*it)).collect();
         let is_of_service =
             |it: &Protection| matches!(it, Protection::Stock | Protection::Requests | Protection::Publishing);
+        let stops_service = changed.iter().any(is_of_service) || traffic.replicas != self.traffic().replicas;
         let drained = async {
-            let service =
-                if changed.iter().any(is_of_service) { Some(self.service.write().await) } else { None };
+            let service = if stops_service { Some(self.service.write().await) } else { None };
             let consumers =
                 if changed.iter().all(is_of_service) { None } else { Some(self.consumers.write().await) };
             (service, consumers)
         };
-        self.is_service_awaited.send_replace(changed.iter().any(is_of_service));
+        self.is_service_awaited.send_replace(stops_service);
         let stages = timeout(SWITCH_WAIT_MAX, drained).await;
         self.is_service_awaited.send_replace(false);
         let _stages = stages.map_err(|_| {
@@ -98,7 +101,7 @@ impl Switches {
             let shared = topic.share(new.routing == Routing::SharedQueue).await;
             shared.map_err(|error| SystemError::Unavailable(error.into_sentence()))?;
         }
-        locked(&self.settings).0 = new;
+        *locked(&self.settings) = (new, traffic);
         Ok(changed)
     }
 }
@@ -114,6 +117,8 @@ pub(super) fn announcement(protections: Protections, switched: Protection) -> St
         Protection::Publishing => "Outbox",
         Protection::Routing => "Partition by key",
         Protection::Dedup => "Inbox",
+        Protection::Compensation => "Compensation",
+        Protection::Ordering if protections.ordering == Ordering::Buffer => "Buffer",
         Protection::Ordering => "Version check",
         _ => switched.name(),
     };

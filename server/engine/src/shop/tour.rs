@@ -3,6 +3,8 @@
 use std::time::Duration;
 
 use futures::future::try_join_all;
+use lab::event::Value;
+use lab::names::ORDERS;
 use lab::shop::{
     Action, ActionResult, Link, OrderRequest, Settings, StepKind, TOUR, TourRecording, TourStop, Trace,
 };
@@ -41,7 +43,11 @@ async fn record_stops(systems: &Systems, stops: &[TourStop]) -> Result<Vec<Vec<T
         system.change(stop.protections.into()).await?;
         let action = system.trigger(stop.trigger.clone()).await?.action;
         if stop.adds_order {
-            system.order(OrderRequest::default(), None).await?;
+            // The same product, so that one stock row accounts for both orders.
+            let first =
+                system.table(ORDERS, None, 1).await?.rows.pop().and_then(|mut order| order.remove("product"));
+            let product = if let Some(Value::Text(name)) = first { Some(name.into()) } else { None };
+            system.order(OrderRequest { product, customer: None }, None).await?;
         }
         recorded.push(loop {
             let result = system.action_result(action).ok_or(SystemError::Stopped)?;

@@ -41,6 +41,9 @@ struct TracedTrigger {
     outage_seq: Option<u64>,
     orders: Vec<u64>,
     drawn: usize,
+    drawn_max: usize,
+    /// In an outage of the database, the orders in flight only wait, so the failed requests are drawn instead.
+    draws_failures: bool,
     has_commit: bool,
     has_clash: bool,
 }
@@ -72,9 +75,18 @@ impl Tracer {
             outage_seq,
             orders: Vec::new(),
             drawn: 0,
+            drawn_max: DRAWN_MAX,
+            draws_failures: *sent == Action::Cut { target: Link::Database },
             has_commit: false,
             has_clash: false,
         });
+    }
+
+    /// Has the feed send all orders of a trigger, for a scene that shows a queue of them.
+    pub fn draw_all(&mut self, action: u64) {
+        if let Some(trigger) = self.triggers.iter_mut().find(|trigger| trigger.action == action) {
+            trigger.drawn_max = WITH_SQL_MAX;
+        }
     }
 
     /// Forgets the triggers beyond the newest, except those for which `is_ongoing` holds.
@@ -116,9 +128,11 @@ impl Tracer {
         }
         traced.action = traced.action.max(Some(action));
         let first_seq = traced.steps.done.first().map(|step| step.seq);
-        if trigger.outage_seq.zip(first_seq).is_some_and(|(outage, first)| first <= outage) {
+        let is_before_outage =
+            trigger.outage_seq.zip(first_seq).is_some_and(|(outage, first)| first <= outage);
+        if is_before_outage || trigger.draws_failures != traced.steps.has(StepKind::Failed, None) {
             traced.sent = None;
-        } else if trigger.drawn < DRAWN_MAX || traced.sent.is_some() {
+        } else if trigger.drawn < trigger.drawn_max || traced.sent.is_some() {
             trigger.drawn += 1;
             traced.sent = Some(0);
             self.unsent.push(order);
@@ -145,7 +159,9 @@ impl Tracer {
         let trigger = self.triggers.iter_mut().find(|trigger| Some(trigger.action) == traced.action);
         if let Some(trigger) = trigger.filter(|trigger| trigger.outage_seq.is_none()) {
             // Without the first commit, the conflicts of the others would have no visible cause.
-            if is_placed && !trigger.has_commit || is_clash && !trigger.has_clash {
+            let is_first = is_placed && !trigger.has_commit || is_clash && !trigger.has_clash;
+            let is_drawn = if trigger.draws_failures { step.kind == StepKind::Failed } else { is_first };
+            if is_drawn {
                 traced.sent.get_or_insert(0);
             }
             trigger.has_commit |= is_placed;
@@ -207,7 +223,7 @@ impl Tracer {
 
     fn next_frame(&mut self, order: u64) -> Option<TraceFrame> {
         let traced = self.orders.get_mut(&order)?;
-        let sent = traced.sent.replace(traced.steps.done.len())?;
+        let sent = std::mem::replace(traced.sent.as_mut()?, traced.steps.done.len());
         // A held order is sent whole, so that a page that was opened later can deliver its events.
         let from = if traced.steps.is_manual { 0 } else { sent };
         let steps: Vec<TraceStep> = traced.steps.done[from..].iter().cloned().map(without_sql).collect();

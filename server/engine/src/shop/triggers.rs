@@ -1,11 +1,15 @@
 //! Lists the triggers, and runs them. Each has a file, places the orders that it needs, and aims its fault at one.
 
+mod add_partition;
 mod burst;
 mod crash;
+mod decline_payment;
 mod duplicate;
 pub(super) mod hold;
+mod hot_key;
 mod lose_response;
 pub(super) mod outage;
+mod pause_holder;
 mod poison;
 pub(super) mod rebalance;
 mod redrive;
@@ -18,7 +22,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use futures::future::BoxFuture;
-use lab::shop::{Action, NoticeKind};
+use lab::shop::{Action, NoticeKind, OrderRequest};
 use tokio::sync::Mutex;
 use tokio::sync::Semaphore;
 use tokio::time::{Instant, timeout};
@@ -48,6 +52,10 @@ fn trigger_of(action: Action) -> Option<Box<dyn Trigger>> {
         Action::Rebalance {} => Box::new(rebalance::Rebalance),
         Action::Poison {} => Box::new(poison::Poison),
         Action::Redrive {} => Box::new(redrive::Redrive),
+        Action::PauseHolder {} => Box::new(pause_holder::PauseHolder),
+        Action::DeclinePayment {} => Box::new(decline_payment::DeclinePayment),
+        Action::HotKey {} => Box::new(hot_key::HotKey),
+        Action::AddPartition {} => Box::new(add_partition::AddPartition),
         Action::Restock { amount, product } => Box::new(restock::Restock { amount, product }),
         Action::FlashSale { tickets, countdown_s, payment_check_ms } => {
             Box::new(sale::FlashSale { tickets, countdown_s, payment_check_ms })
@@ -87,7 +95,9 @@ pub(super) struct Turns {
     scarce_product: Mutex<String>,
     /// The earliest start of the next slow consumer.
     next_stall: Mutex<Instant>,
+    /// Locked while a consumer is held back until another has handled an event.
     rebalance: Mutex<()>,
+    hot_key: Mutex<()>,
     redrive: Mutex<()>,
 }
 
@@ -98,6 +108,7 @@ impl Turns {
             scarce_product: SCARCE.to_owned().into(),
             next_stall: Instant::now().into(),
             rebalance: Mutex::default(),
+            hot_key: Mutex::default(),
             redrive: Mutex::default(),
         }
     }
@@ -147,7 +158,7 @@ fn check_settings(shop: &Shop, action: &Action) -> Result<(), SystemError> {
 /// Announces a trigger and starts its result. Returns the number of both.
 pub(super) fn begin_result(shop: &Shop, action: &Action, text: String) -> u64 {
     let number = shop.feed.notice_with_id(NoticeKind::Trigger, action.kind(), text);
-    shop.results.begin(number, action, shop.switches.protections());
+    shop.results.begin(number, action, shop.switches.protections(), shop.switches.traffic().replicas);
     let mut tracer = locked(&shop.tracer);
     tracer.begin(number, action, shop.recorder.last_seq());
     tracer.prune(|action| shop.results.is_ongoing(action));
@@ -158,4 +169,10 @@ pub(super) fn begin_result(shop: &Shop, action: &Action, text: String) -> u64 {
 /// Places one order with a fault aimed at it.
 async fn aim(shop: &Arc<Shop>, number: u64, aim: Option<TargetedFault>) -> Result<(), SystemError> {
     shop.order(&Request { aim, action: Some(number), ..shop.own_request().await? }).await.map(drop)
+}
+
+/// A trigger's request for one product, with a key of its own.
+async fn request_for(shop: &Shop, number: u64, product: &str) -> Result<Request, SystemError> {
+    let body = OrderRequest { product: Some(product.to_owned()), customer: None };
+    Ok(Request { action: Some(number), ..shop.request(body, Some(shop.new_key())).await? })
 }

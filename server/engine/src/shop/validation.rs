@@ -4,7 +4,7 @@ use std::ops::RangeInclusive;
 
 use lab::shop::{
     CUSTOMER_CHARS_MAX, IDEMPOTENCY_KEY_BYTES_MAX, KAFKA, ORDERS_PER_S, OrderRequest, PAYMENT_CHECK_MS,
-    RABBITMQ, RELAY_LIMIT_PER_S, Settings, TrafficPatch,
+    RABBITMQ, RELAY_LIMIT_PER_S, REPLICAS, Settings, TrafficPatch,
 };
 use lab::spec::{FieldError, LEASE_TABLE, RAFT, ZOOKEEPER};
 
@@ -22,6 +22,7 @@ pub(super) fn settings(settings: &Settings) -> Result<(), SystemError> {
 
 pub(super) fn traffic(traffic: TrafficPatch) -> Result<(), SystemError> {
     within("traffic.orders_per_s", traffic.orders_per_s, ORDERS_PER_S)?;
+    within("traffic.replicas", traffic.replicas, REPLICAS)?;
     within("traffic.payment_check_ms", traffic.payment_check_ms, PAYMENT_CHECK_MS)?;
     within("traffic.relay_limit_per_s", traffic.relay_limit_per_s.flatten(), RELAY_LIMIT_PER_S)
 }

@@ -15,6 +15,7 @@ async fn execute(shop: &Shop, sql: &str) {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs PostgreSQL: ./dev test"]
 async fn an_order_ships_if_its_lease_release_fails() {
     let server = Server::start(Limits::default()).await;
     for failure in [
@@ -40,6 +41,7 @@ async fn an_order_ships_if_its_lease_release_fails() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs PostgreSQL: ./dev test"]
 async fn the_audit_reports_an_abandoned_order() {
     let server = Server::start(Limits::default()).await;
     let shop = server.shop(json!({ "engine": { "store": "postgres" } })).await;

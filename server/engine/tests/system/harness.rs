@@ -8,7 +8,7 @@ use engine::broker::shop_brokers::ShopBrokers;
 use engine::shop::{Limits, System, Systems};
 use engine::{Config, Lab, Priority};
 use lab::event::Value;
-use lab::shop::{Evidence, Frame, KAFKA, Notice, NoticeKind, RABBITMQ, Status};
+use lab::shop::{Anomalies, Evidence, Frame, KAFKA, Notice, NoticeKind, RABBITMQ, Status};
 use serde_json::{Value as Json, json};
 use tempfile::TempDir;
 
@@ -143,13 +143,26 @@ impl Shop {
 
     /// Waits until it is idle, and checks its totals against its tables.
     pub async fn audited(&self) -> Status {
+        let (status, least) = self.recounted().await;
+        let found = status.sample.anomalies;
+        assert_eq!([found.oversold, found.stale_views], [least.oversold, least.stale_views], "{status:#?}");
+        status
+    }
+
+    /// The same after any history. A restock hides oversold units from the tables, and a lost event a stale view, so
+    /// for those two the recount, which is returned too, is a lower bound.
+    pub async fn recounted(&self) -> (Status, Anomalies) {
         let status = self.idle().await;
         let (orders, shipments) = (self.rows("orders").await, self.rows("shipments").await);
+        let compensations = self.rows("compensations").await;
         let (mut lost, mut oversold) = (0, 0);
         for product in self.rows("stock").await {
-            let sold = orders.iter().filter(|order| order["product"] == product["product"]).count() as u64;
-            lost += sold + number(&product, "amount") - number(&product, "supplied");
-            oversold += sold.saturating_sub(number(&product, "supplied"));
+            let count =
+                |rows: &[Row]| rows.iter().filter(|row| row["product"] == product["product"]).count() as u64;
+            let supplied = number(&product, "supplied") + count(&compensations);
+            let sold = count(&orders);
+            lost += sold + number(&product, "amount") - supplied;
+            oversold += sold.saturating_sub(supplied);
         }
         let views = self.rows("order_view").await;
         let is_shipped = |view: &&Row| shipments.iter().any(|it| it["order_id"] == view["order_id"]);
@@ -157,22 +170,36 @@ impl Shop {
             views.iter().filter(is_shipped).filter(|view| number(view, "version") < 3).count() as u64;
         let found = status.sample.anomalies;
         assert_eq!(
-            [
-                found.lost_updates,
-                found.oversold,
-                found.duplicate_orders,
-                found.double_shipments,
-                found.stale_views
-            ],
-            [lost, oversold, surplus(&orders, "request_key"), surplus(&shipments, "order_id"), behind],
+            [found.lost_updates, found.duplicate_orders, found.double_shipments],
+            [lost, surplus(&orders, "request_key"), surplus(&shipments, "order_id")],
             "{status:#?}"
         );
+        assert!(found.oversold >= oversold && found.stale_views >= behind, "{status:#?}");
         assert_eq!(status.sample.counters.orders, orders.len() as u64);
+        let cancelled: Vec<&Row> =
+            orders.iter().filter(|order| order["status"] == Value::Text("cancelled".into())).collect();
+        let stranded =
+            cancelled.iter().filter(|order| compensations.iter().all(|row| row["order_id"] != order["id"]));
+        assert_eq!(
+            [found.stranded_units, found.double_compensations, status.sample.counters.compensations],
+            [stranded.count() as u64, surplus(&compensations, "order_id"), compensations.len() as u64],
+            "{status:#?}"
+        );
+        assert_eq!(status.sample.gauges.buffer_depth, self.rows("buffer").await.len() as u64);
         if found.lost_events + status.sample.gauges.dead_letters == 0 {
             assert_eq!(views.len(), orders.len(), "every order has a view");
-            assert_eq!(shipments.len() as u64, orders.len() as u64 + found.double_shipments);
+            assert_eq!(
+                shipments.len() as u64,
+                (orders.len() - cancelled.len()) as u64 + found.double_shipments
+            );
+            let outdated =
+                views.iter().zip(&orders).filter(|(view, order)| view["version"] != order["version"]);
+            assert_eq!(found.stale_views, outdated.count() as u64);
         }
-        status
+        let mut least = found;
+        least.oversold = oversold;
+        least.stale_views = behind;
+        (status, least)
     }
 
     /// The notices in the feed's snapshot.

@@ -61,10 +61,8 @@ impl Drop for NatsServer {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "slow: ./dev test full rust"]
 async fn a_publish_that_timed_out_is_not_called_lost() {
-    if std::env::var("INTERLEAVE_TEST_TIER").as_deref() != Ok("full") {
-        return;
-    }
     let nats = NatsServer::start(ANY_PORT).await;
     let server = Server::on_nats(nats.url.clone()).await;
     let protections = json!({ "publishing": "after-commit" });
@@ -85,6 +83,7 @@ async fn a_publish_that_timed_out_is_not_called_lost() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs NATS: ./dev test more"]
 async fn a_reset_recovers_from_a_lost_store() {
     let nats = NatsServer::start(ANY_PORT).await;
     let (server, url) = (Server::on_nats(nats.url.clone()).await, nats.url.clone());

@@ -17,6 +17,7 @@ fn request(product: &str, customer: &str) -> OrderRequest {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs PostgreSQL: ./dev test"]
 async fn one_key_places_one_order() {
     let server = Server::start(Limits::default()).await;
     for store in ["sqlite", "postgres"] {
@@ -57,6 +58,7 @@ async fn an_unprotected_flash_sale_oversells() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs PostgreSQL: ./dev test"]
 async fn pruning_keeps_the_newest_orders_and_the_totals() {
     let server = Server::start(Limits { orders_kept: 5, ..Limits::default() }).await;
     for store in ["sqlite", "postgres"] {
@@ -93,6 +95,7 @@ async fn prune_earlier_orders(shop: &Shop) {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs PostgreSQL: ./dev test"]
 async fn a_burst_counts_pruned_orders() {
     let server = Server::start(Limits { orders_kept: 2, ..Limits::default() }).await;
     for store in ["sqlite", "postgres"] {
@@ -171,6 +174,7 @@ async fn a_long_queue_causes_no_retry_storm() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs NATS: ./dev test more"]
 async fn a_reset_keeps_settings_and_watchers() {
     let server = Server::start(Limits::default()).await;
     for engine in [json!({}), json!({ "store": "postgres", "broker": "nats" })] {
@@ -199,6 +203,7 @@ async fn a_reset_keeps_settings_and_watchers() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs PostgreSQL: ./dev test"]
 async fn a_system_survives_lost_connections() {
     // A database of its own: the other tests' labs would sweep a schema that is without its owner for a moment.
     let name = format!("recovery_{}", uuid::Uuid::now_v7().simple());

@@ -21,12 +21,12 @@ async fn busy_shop(server: &Server, store: &str) -> Shop {
 }
 
 impl Shop {
-    async fn press(&self, trigger: &Json) -> u64 {
+    pub async fn press(&self, trigger: &Json) -> u64 {
         let trigger = serde_json::from_value(trigger.clone()).expect("an action");
         self.0.trigger(trigger).await.expect("it is accepted").action
     }
 
-    async fn result_when(&self, action: u64, holds: impl Fn(&ActionResult) -> bool) -> ActionResult {
+    pub async fn result_when(&self, action: u64, holds: impl Fn(&ActionResult) -> bool) -> ActionResult {
         let began = tokio::time::Instant::now();
         loop {
             let result = self.action_result(action).expect("a result");
@@ -135,6 +135,7 @@ async fn results_match_the_tables_on_sqlite() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "slow: ./dev test full rust"]
 async fn results_match_the_tables_on_postgres_and_nats() {
     each_trigger_breaks_only_without_its_protection("postgres").await;
 }
@@ -168,6 +169,7 @@ async fn a_sale_and_a_restock_show_their_stock() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs NATS: ./dev test more"]
 async fn a_database_outage_counts_failed_orders() {
     let server = Server::start(Limits::default()).await;
     let shop = busy_shop(&server, "postgres").await;
@@ -249,6 +251,7 @@ async fn the_audit_splits_at_the_fix_and_lists_a_product_once() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs PostgreSQL: ./dev test"]
 async fn filters_select_the_same_rows_as_a_scan() {
     let server = Server::start(Limits::default()).await;
     for store in ["sqlite", "postgres"] {

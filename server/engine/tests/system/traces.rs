@@ -58,6 +58,7 @@ impl Shop {
 }
 
 #[tokio::test]
+#[ignore = "needs NATS: ./dev test more"]
 async fn protected_triggers_have_their_steps() {
     let server = Server::start(Limits::default()).await;
     for engines in ENGINES {
@@ -83,6 +84,7 @@ async fn protected_triggers_have_their_steps() {
 }
 
 #[tokio::test]
+#[ignore = "needs NATS: ./dev test more"]
 async fn unprotected_triggers_show_the_damage_that_the_tables_have() {
     let server = Server::start(Limits::default()).await;
     for engines in ENGINES {
@@ -131,6 +133,7 @@ async fn orders_that_join_an_outage_are_traced_from_their_start() {
 }
 
 #[tokio::test]
+#[ignore = "needs NATS: ./dev test more"]
 async fn held_events_meet_the_real_consumers_in_any_order() {
     let server = Server::start(Limits::default()).await;
     for (engines, protections) in

@@ -1,13 +1,14 @@
 //! Fires every trigger with its protection off and on, on each combination of engines.
 
-use lab::dice::NamedRng;
 use lab::event::Event;
 use lab::shop::{AnomalyKind, Counters, Protection, Protections, Status};
 use serde_json::{Value as Json, json};
 
 use crate::harness::{Server, Shop};
+use crate::scale_out::*;
+use crate::sequences::*;
 
-fn engines(name: &str) -> Json {
+pub fn engines(name: &str) -> Json {
     match name {
         "embedded" => json!({}),
         "kafka" | "rabbitmq" => json!({ "broker": name }),
@@ -211,81 +212,63 @@ async fn a_poison_message_waits_for_a_redrive(on: &str) {
     shop.stop().await;
 }
 
-async fn protections_survive_random_triggers(on: &str) {
-    let is_full = std::env::var("INTERLEAVE_TEST_TIER").is_ok_and(|tier| tier == "full");
-    let crash = |target: &str| json!({ "kind": "crash", "target": target });
-    let mut actions = vec![crash("service"), crash("relay"), crash("consumer")];
-    let kinds = ["burst", "lose-response", "duplicate", "reorder", "slow-consumer", "poison", "restock"];
-    actions.extend(kinds.map(|kind| json!({ "kind": kind })));
-    let links = if on == "servers" { &["broker", "database"][..] } else { &["broker"] };
-    for seed in 0..if is_full && ["embedded", "servers"].contains(&on) { 5 } else { 1 } {
-        let (server, dice) = (Server::for_engines(on).await, NamedRng::new(seed));
-        let shop = server.shop(json!({ "engine": engines(on), "traffic": { "orders_per_s": 20 } })).await;
-        for step in 0..30 {
-            let draw =
-                |name: &str, below: usize| dice.below(&[name, &step.to_string()], below as u64) as usize;
-            match draw("what", 6) {
-                0 => {
-                    let stock =
-                        ["optimistic", "row-lock", "atomic-update", "distributed-lock"][draw("stock", 4)];
-                    let routing = ["partition-by-key", "shared-queue"][draw("routing", 2)];
-                    shop.change(json!({ "protections": { "stock": stock, "routing": routing } })).await;
-                }
-                1 => {
-                    let target = links[draw("link", links.len())];
-                    shop.trigger(json!({ "kind": "cut", "target": target })).await;
-                    shop.trigger(json!({ "kind": "restore", "target": target })).await;
-                    shop.until("up again", |it| it.down.unreachable.is_empty()).await;
-                }
-                _ => shop.trigger(actions[draw("action", actions.len())].clone()).await,
-            }
-            let orders = shop.report().sample.counters.orders;
-            let now = shop.until("one more order", |it| it.sample.counters.orders > orders).await;
-            assert_eq!(now.sample.anomalies.total(), 0, "seed {seed}, step {step}: {now:#?}");
-        }
-        shop.change(json!({ "traffic": { "orders_per_s": 0 } })).await;
-        shop.idle().await;
-        shop.trigger(json!({ "kind": "redrive" })).await;
-        let end = shop.audited().await.sample;
-        assert_eq!((end.anomalies.total(), end.gauges.dead_letters), (0, 0), "seed {seed}: {end:#?}");
-        shop.stop().await;
-    }
-}
-
 /// Makes two tests of each function: on SQLite with the embedded broker, and on PostgreSQL, NATS and ZooKeeper.
 /// `./dev test brokers` builds with the feature `kafka`, which adds two more.
 macro_rules! on_all_engines {
-    ($($name:ident),+ $(,)?) => {
+    (quick: $($quick:ident),+; slow_on_servers: $($medium:ident),+; slow: $($slow:ident),+;) => {
         mod embedded {
-            $(#[tokio::test(flavor = "multi_thread")] async fn $name() { super::$name("embedded").await })+
+            tests!("embedded": $($quick)+ $($medium)+);
+            tests!("embedded": $(#[ignore = "slow: ./dev test full rust"] $slow)+);
         }
         mod servers {
-            $(#[tokio::test(flavor = "multi_thread")] async fn $name() { super::$name("servers").await })+
+            tests!("servers": $(#[ignore = "needs ZooKeeper: ./dev test more"] $quick)+);
+            tests!("servers": $(#[ignore = "slow: ./dev test full rust"] $medium)+);
+            tests!("servers": $(#[ignore = "slow: ./dev test full rust"] $slow)+);
         }
         #[cfg(feature = "kafka")]
         mod kafka {
-            $(#[tokio::test(flavor = "multi_thread")] async fn $name() { super::$name("kafka").await })+
+            tests!("kafka": $($quick)+ $($medium)+ $($slow)+);
         }
         #[cfg(feature = "kafka")]
         mod rabbitmq {
-            $(#[tokio::test(flavor = "multi_thread")] async fn $name() { super::$name("rabbitmq").await })+
+            tests!("rabbitmq": $($quick)+ $($medium)+ $($slow)+);
         }
     };
 }
 
+/// Makes a test of each function, on one set of engines.
+macro_rules! tests {
+    ($on:literal: $($(#[$mark:meta])? $name:ident)+) => {
+        $(#[tokio::test(flavor = "multi_thread")] $(#[$mark])? async fn $name() { super::$name($on).await })+
+    };
+}
+
 on_all_engines!(
-    an_unprotected_burst_loses_updates,
-    a_retry_without_a_key_orders_twice,
-    a_crash_without_outbox_loses_an_event,
-    a_duplicate_ships_twice_without_the_inbox,
-    a_relay_crash_ships_twice_without_the_inbox,
-    a_consumer_crash_ships_twice_without_the_inbox,
-    a_rebalance_ships_twice_without_the_inbox,
-    held_events_are_delivered_in_any_order,
-    an_unchecked_reorder_leaves_a_stale_view,
-    each_stock_protection_prevents_oversell,
-    a_broker_outage_loses_events_or_fills_the_outbox,
-    a_slow_consumer_reorders_a_shared_queue,
-    a_poison_message_waits_for_a_redrive,
-    protections_survive_random_triggers,
+    quick:
+        an_unprotected_burst_loses_updates,
+        a_retry_without_a_key_orders_twice,
+        a_crash_without_outbox_loses_an_event,
+        a_duplicate_ships_twice_without_the_inbox,
+        a_relay_crash_ships_twice_without_the_inbox,
+        a_consumer_crash_ships_twice_without_the_inbox,
+        an_unchecked_reorder_leaves_a_stale_view,
+        a_broker_outage_loses_events_or_fills_the_outbox,
+        a_slow_consumer_reorders_a_shared_queue,
+        a_poison_message_waits_for_a_redrive,
+        a_mutex_fails_on_two_replicas,
+        only_a_fence_stops_a_paused_holder,
+        a_declined_payment_strands_a_unit_without_the_saga,
+        a_compensation_needs_the_outbox_and_the_inbox,
+        a_compensation_is_safe_beside_every_protection,
+        a_hot_key_delays_its_writers_other_products,
+        an_added_partition_reorders_a_moved_key,
+        the_buffer_applies_every_version_or_waits;
+    slow_on_servers:
+        a_rebalance_ships_twice_without_the_inbox,
+        each_stock_protection_prevents_oversell,
+        protections_survive_random_triggers;
+    slow:
+        held_events_are_delivered_in_any_order,
+        a_full_writer_refuses_and_a_switch_loses_none,
+        the_audit_agrees_with_the_tables_after_random_switches;
 );

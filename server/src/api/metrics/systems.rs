@@ -8,7 +8,7 @@ use super::Families;
 /// A family's name after `interleave_system_`, its help text, and its value.
 type Family = (&'static str, &'static str, fn(&Sample) -> u64);
 
-const COUNTERS: [Family; 10] = [
+const COUNTERS: [Family; 13] = [
     ("orders_total", "Orders committed.", |now| now.counters.orders),
     ("refused_total", "Orders refused: sold out, or out of retries.", |now| now.counters.refused),
     ("published_total", "Events that the broker accepted.", |now| now.counters.published),
@@ -17,7 +17,7 @@ const COUNTERS: [Family; 10] = [
         now.counters.conflicts
     }),
     ("retries_total", "Attempts after the first.", |now| now.counters.retries),
-    ("lock_waits_total", "Waits for a lease or a database lock.", |now| now.counters.lock_waits),
+    ("lock_waits_total", "Waits for a lease, a mutex or a database lock.", |now| now.counters.lock_waits),
     ("requests_replayed_total", "Requests that got the stored response.", |now| {
         now.counters.requests_replayed
     }),
@@ -25,13 +25,22 @@ const COUNTERS: [Family; 10] = [
     ("stale_events_ignored_total", "Events that the version check ignored.", |now| {
         now.counters.stale_events_ignored
     }),
+    ("writes_fenced_total", "Writes that a fence rejected.", |now| now.counters.writes_fenced),
+    ("compensations_total", "Units that a compensation returned.", |now| now.counters.compensations),
+    ("events_buffered_total", "Early events that were put into the buffer.", |now| {
+        now.counters.events_buffered
+    }),
 ];
 
-const GAUGES: [Family; 6] = [
+const GAUGES: [Family; 8] = [
     ("outbox_depth", "Unsent rows in the outbox.", |now| now.gauges.outbox_depth),
     ("outbox_oldest_ms", "The age of the oldest unsent row.", |now| now.gauges.outbox_oldest_ms),
     ("consumer_lag", "Messages in the broker that are not acknowledged.", |now| now.gauges.consumer_lag),
     ("dead_letters", "Messages that wait for a redrive.", |now| now.gauges.dead_letters),
+    ("buffer_depth", "Events that wait in the buffer.", |now| now.gauges.buffer_depth),
+    ("writer_backlog", "Orders at the busiest writer.", |now| {
+        now.gauges.writer_backlog.iter().copied().max().unwrap_or(0)
+    }),
     ("latency_p50_us", "The median order latency over five seconds.", |now| now.latency.p50_us),
     ("latency_p95_us", "The p95 order latency over five seconds.", |now| now.latency.p95_us),
 ];

@@ -159,7 +159,8 @@ pub const ACT: Call = Call {
     path: "/api/v1/systems/{id}/actions",
     summary: "Trigger a race, a fault, a flash sale or a reset",
     text: "`kind` is one of burst, lose-response, crash, cut, restore, duplicate, reorder, slow-consumer, rebalance, poison, \
-           redrive, restock, flash-sale, end-sale and reset. A trigger places the orders that it needs. With hold, deliver and \
+           redrive, pause-holder, decline-payment, hot-key, add-partition, restock, flash-sale, end-sale and reset. A trigger \
+           places the orders that it needs. If it needs another setting, not-possible has `setting` and `value`. With hold, deliver and \
            release you deliver an order's events yourself; deliver returns when its event has been handled.",
     query: &[],
     body: Some(json("SystemAction", Some(examples::ACTION))),
@@ -181,11 +182,14 @@ pub const ACT: Call = Call {
         "system-busy",
         "system-unavailable",
     ],
-    limits: &[Limit {
-        name: "orders whose events are held",
-        max: HELD_ORDERS_MAX as u64,
-        text: "More are refused: not-possible.",
-    }],
+    limits: &[
+        Limit {
+            name: "orders whose events are held",
+            max: HELD_ORDERS_MAX as u64,
+            text: "More are refused: not-possible.",
+        },
+        Limit { name: "partitions", max: lab::shop::PARTITIONS_MAX, text: "More are refused: not-possible." },
+    ],
     handler: || post(act),
 };
 

@@ -1,12 +1,13 @@
 //! The errors of the calls on the dashboard's systems.
 
-use axum::http::StatusCode;
+use axum::http::{StatusCode, header};
+use axum::response::{IntoResponse, Response};
 use engine::StartError;
 use engine::shop::{SYSTEMS_MAX, SystemError};
-use lab::shop::TABLES;
+use lab::shop::{Need, TABLES};
 use lab::spec::{FieldError, FieldErrors};
 
-use super::ApiError;
+use super::{ApiError, PROBLEM_JSON};
 
 /// Seconds after which a caller may try again when a limit on systems or traffic is reached.
 const LIMIT_RETRY_S: u64 = 5;
@@ -68,6 +69,14 @@ impl SystemProblem {
     /// One wrong field or header.
     pub fn bad_field(field: &str, message: String) -> Self {
         Self::BadBody(FieldErrors(vec![FieldError { field: field.into(), message }]))
+    }
+
+    /// The response `not-possible`, with extension members that name the setting which a trigger needs.
+    pub(crate) fn needs(need: Need) -> Response {
+        let mut body = serde_json::json!(ApiError::from(Self::NotPossible(need.reason.into())).problem());
+        body["setting"] = need.setting.into();
+        body["value"] = need.value.into();
+        (StatusCode::CONFLICT, [(header::CONTENT_TYPE, PROBLEM_JSON)], body.to_string()).into_response()
     }
 
     /// Status, stable name and title.

@@ -83,7 +83,7 @@ async fn an_unconfirmed_event_is_neither_lost_nor_slow() {
     let mut resolving = pin!(network.clone().resolve_doubts());
     let id = progress.begin(None);
     progress.end_placing(id, true);
-    assert!(network.append(&event(id, 1), 0).await.is_err());
+    assert!(network.append(&event(id, 1, "placed"), 0).await.is_err());
     progress.finish(id);
     assert!((&mut resolving).now_or_never().is_none());
     assert_eq!(progress.settling(false, 1), [], "the audit must not judge the order yet");

@@ -5,25 +5,32 @@ use std::sync::atomic::Ordering;
 use std::time::Duration;
 
 use lab::event::{Basis, Counter, Effect, Event, Value};
-use tokio::sync::Barrier;
+use tokio::sync::{Barrier, watch};
 use tokio::time::{sleep, timeout};
 
 use super::{Attempt, Placement};
 use crate::backends::store::{Custom, StatementResult};
 use crate::bench::{Halt, Isolation};
+use crate::shop::breakpoints::Point;
+use crate::shop::marks::Mark;
 use crate::shop::protections::idempotency_key;
 use crate::shop::schema::{counter, locking, order_name, query, text};
+use crate::shop::state::LEASE_MS;
 
 /// How long a client of a burst waits for the others.
 const OVERLAP_WAIT_MAX: Duration = Duration::from_secs(5);
 /// How often the first lock holder of a burst checks whether another client waits.
 const OVERLAP_LOOK_EVERY: Duration = Duration::from_millis(5);
+/// A paused holder goes on after this, even if no other order has taken its lock. A switch waits longer.
+const TAKEOVER_WAIT_MAX: Duration = Duration::from_secs(12);
 const READ: &str = "select amount, version, last_op from stock where product = $1";
 
 /// Makes the orders of a burst overlap, however busy the machine is.
 pub struct Overlap {
     all_have_read: Barrier,
     has_held_lock: AtomicBool,
+    /// The clients that have read the stock under a mutex.
+    readers: watch::Sender<u64>,
     lock_waits_before: u64,
 }
 
@@ -32,8 +39,15 @@ impl Overlap {
         Self {
             all_have_read: Barrier::new(clients),
             has_held_lock: AtomicBool::new(false),
+            readers: watch::Sender::new(0),
             lock_waits_before,
         }
+    }
+
+    /// Keeps the first holder of a mutex from writing until a second client has read, which only the other replica's can.
+    pub async fn until_both_replicas_have_read(&self) {
+        self.readers.send_modify(|readers| *readers += 1);
+        let _ = timeout(OVERLAP_WAIT_MAX, self.readers.subscribe().wait_for(|readers| *readers > 1)).await;
     }
 }
 
@@ -104,13 +118,23 @@ impl Placement<'_> {
         );
         let mut values = vec![text(&row.key), Value::Text(order_name(self.id))];
         values.extend(numbers.into_iter().map(Value::Integer));
-        let otherwise = matches!(write, Write::IfVersion { .. }).then(|| query(READ, [text(&row.key)]).sql);
+        let explanation = match write {
+            Write::IfVersion { .. } => Some(READ),
+            Write::IfFence { .. } => Some("select fence from stock where product = $1"),
+            Write::Blind { .. } | Write::Decrement => None,
+        };
+        let otherwise = explanation.map(|select| query(select, [text(&row.key)]).sql);
         let update = Custom { otherwise, ..locking(&row, update, values) };
         let answer =
             self.bench().await.run_sql("write", update, |answer| written(row, write, answer)).await?;
         Ok(match write {
             _ if answer.effect != Some(Effect::Unchanged) => Attempt::Placed,
             Write::Decrement => Attempt::SoldOut,
+            Write::IfFence { .. } => {
+                let fence = answer.records.first().map_or(0, |stock| stock.number("fence"));
+                Mark::FenceSeen { fence }.record(self.shop, self.id).await;
+                Attempt::Conflict
+            }
             _ => Attempt::Conflict,
         })
     }
@@ -125,7 +149,21 @@ impl Placement<'_> {
         }
     }
 
-    /// The same while holding a lock. In a burst, the first holder keeps it until another client is seen waiting.
+    /// The payment check of a lease's holder, before which a trigger can pause the process.
+    pub async fn check_payment_under_lease(&mut self) -> Result<(), Halt> {
+        if let Some(stop) = self.shop.breakpoints.take(self.id, Point::AfterLeasedRead) {
+            let bench = self.bench().await;
+            bench.record(Event::PauseBegan { for_us: LEASE_MS * 1_000 }).await?;
+            let released = stop.reach();
+            bench
+                .pause_with_lease(async { timeout(TAKEOVER_WAIT_MAX, released).await.unwrap_or(()) })
+                .await?;
+        }
+        self.check_payment_under_lock().await;
+        Ok(())
+    }
+
+    /// The payment check of a lock's holder. In a burst, the first holder keeps it until another client is seen waiting.
     pub async fn check_payment_under_lock(&mut self) {
         let (shop, overlap) = (self.shop, self.request.overlap.as_ref());
         if let Some(overlap) = overlap.filter(|overlap| !overlap.has_held_lock.swap(true, Ordering::Relaxed))

@@ -3,41 +3,53 @@
 use lab::event::{Event, FenceRaised, Value};
 
 use crate::backends::store::StatementResult;
-use crate::bench::{Halt, Lease};
+use crate::bench::{Bench, Halt, Lease};
 use crate::shop::SystemError;
+use crate::shop::breakpoints::Point;
 use crate::shop::health::LOCKS;
 use crate::shop::placement::{Attempt, Placement, Write};
 use crate::shop::schema::{counter, locking, text};
+use crate::shop::state::Shop;
 use crate::shop::workers::recover;
 
 pub async fn buy(order: &mut Placement<'_>) -> Result<Attempt, Halt> {
-    let (shop, request) = (order.shop, order.request);
-    let lease = match order.bench().await.acquire(&request.product.row).await {
-        Ok(Some(lease)) => lease,
-        Ok(None) => return Ok(Attempt::Conflict),
-        Err(Halt::Broken(error)) if shop.has_lock_service => {
-            shop.health.report(LOCKS, Some(error.to_string()));
-            let sentence = format!("The lock service does not answer: {error}");
-            return Ok(Attempt::Failed(SystemError::Unavailable(sentence)));
-        }
-        Err(halt) => return Err(halt),
+    let lease = match acquire(order).await? {
+        Ok(lease) => lease,
+        Err(attempt) => return Ok(attempt),
     };
-    shop.health.report(LOCKS, None);
     let attempt = behind_fence(order, lease.token()).await;
-    // Not in a transaction that failed; a lease in the table then ends by its timeout.
-    if attempt.is_ok() || shop.has_lock_service {
-        release(order, &lease).await;
-    }
+    release(order.shop, order.bench().await, &lease, attempt.is_ok()).await;
     attempt
 }
 
+/// Waits for the lease on the order's product. Without one, the inner error is the attempt's outcome.
+pub async fn acquire(order: &mut Placement<'_>) -> Result<Result<Lease, Attempt>, Halt> {
+    let (shop, request) = (order.shop, order.request);
+    shop.breakpoints.pass(order.id, Point::BeforeLease).await;
+    match order.bench().await.acquire(&request.product.row).await {
+        Ok(Some(lease)) => {
+            shop.health.report(LOCKS, None);
+            Ok(Ok(lease))
+        }
+        Ok(None) => Ok(Err(Attempt::Conflict)),
+        Err(Halt::Broken(error)) if shop.has_lock_service => {
+            shop.health.report(LOCKS, Some(error.to_string()));
+            let sentence = format!("The lock service does not answer: {error}");
+            Ok(Err(Attempt::Failed(SystemError::Unavailable(sentence))))
+        }
+        Err(halt) => Err(halt),
+    }
+}
+
 /// Releases a lease. A failure must not fail the attempt, which may have committed; the lease then expires.
-async fn release(order: &mut Placement<'_>, lease: &Lease) {
-    let has_lock_service = order.shop.has_lock_service;
-    let bench = order.bench().await;
+/// So does a lease in the table whose holder's connection is not usable.
+pub async fn release(shop: &Shop, bench: &mut Bench, lease: &Lease, is_connection_usable: bool) {
+    if !is_connection_usable && !shop.has_lock_service {
+        return;
+    }
     match bench.release(lease).await {
         Ok(()) => {}
-        Err(_) if has_lock_service => bench.close_lock_client(),
+        Err(_) if shop.has_lock_service => bench.close_lock_client(),
         Err(halt) => recover(bench, &halt).await,
     }
 }
@@ -54,7 +66,7 @@ async fn behind_fence(order: &mut Placement<'_>, token: i64) -> Result<Attempt, 
         None => Ok(Attempt::Conflict),
         Some(seen) if seen.amount < 1 => Ok(Attempt::SoldOut),
         Some(seen) => {
-            order.check_payment_under_lock().await;
+            order.check_payment_under_lease().await?;
             order.transaction(Write::IfFence { amount: seen.amount - 1, token }).await
         }
     }

@@ -5,12 +5,11 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use lab::event::Event;
+use lab::event::{Event, Message};
 use lab::shop::{Process, Traffic};
 use tokio::time::{Instant, sleep, sleep_until, timeout};
 
 use crate::bench::{Bench, Halt, Sent, event_of};
-use crate::shop::orders::event;
 use crate::shop::progress::TargetedFault;
 use crate::shop::schema::{LAST_VERSION, order_of};
 use crate::shop::state::Shop;
@@ -28,9 +27,9 @@ const BATCHES_PER_S: u64 = 20;
 const POLL_EVERY: Duration = Duration::from_millis(250);
 
 /// Puts an event into the outbox, inside the order's transaction.
-pub async fn write(shop: &Shop, bench: &mut Bench, order: u64, version: u64) -> Result<(), Halt> {
-    shop.progress.queued(order, version, shop.feed.now_ms());
-    bench.put_into_outbox(&event(order, version)).await
+pub async fn write(shop: &Shop, bench: &mut Bench, order: u64, event: &Message) -> Result<(), Halt> {
+    shop.progress.queued(order, event.version, shop.feed.now_ms());
+    bench.put_into_outbox(event).await
 }
 
 /// The relay's limit in events a second; 0 for none.

@@ -16,7 +16,7 @@ pub async fn update_view(
     ordering: Ordering,
 ) -> Result<(), Halt> {
     let check =
-        if ordering == Ordering::VersionCheck { " where order_view.version < excluded.version" } else { "" };
+        if ordering == Ordering::LastWriteWins { "" } else { " where order_view.version < excluded.version" };
     let upsert = format!(
         "insert into order_view (order_id, status, version) values ($1, $2, $3) on conflict (order_id) do update \
          set status = excluded.status, version = excluded.version, previous_version = order_view.version{check} \

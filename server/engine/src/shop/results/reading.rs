@@ -22,6 +22,7 @@ struct Due {
     action: u64,
     examples: Vec<u64>,
     ticket: Option<String>,
+    shown_product: Option<String>,
     /// Its extent, if all orders were judged.
     settled_as: Option<Extent>,
 }
@@ -47,6 +48,7 @@ impl Record {
             action: self.result.action,
             examples: self.examples(ORDERS_READ_MAX),
             ticket: self.ticket.clone(),
+            shown_product: self.shown_product.clone(),
             settled_as: is_settled.then_some(self.extent()),
         })
     }
@@ -70,13 +72,16 @@ impl Shop {
             record.due(counted_up_to)
         };
         let due: Vec<Due> = locked(&self.results.0).iter_mut().filter_map(due).collect();
-        for Due { action, examples, ticket, settled_as } in due {
+        for Due { action, examples, ticket, shown_product, settled_as } in due {
             if let Some(ticket) = &ticket {
                 self.record_stock(action, Some(ticket), Some(Level::default())).await?;
             }
+            if let Some(product) = &shown_product {
+                self.record_stock(action, Some(product), None).await?;
+            }
             let mut pages = Vec::new();
             for table in TABLES {
-                if ![STOCK, lab::shop::BUFFER, lab::shop::COMPENSATIONS].contains(table) {
+                if *table != STOCK {
                     pages.push((*table, self.rows_of_orders(table, &examples).await?));
                 }
             }

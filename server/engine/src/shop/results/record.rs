@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 use std::time::Instant;
 
+use lab::event::{Entry, Event, Text};
 use lab::shop::{
     Action, ActionResult, Anomalies, Evidence, Link, Protection, Protections, RESULT_ORDERS_MAX, WrongRow,
     order_of_row,
@@ -24,6 +25,10 @@ pub(super) struct Record {
     pub evidence: Vec<Evidence>,
     /// The product of a flash sale.
     pub ticket: Option<String>,
+    /// The product whose stock row is read with the rows of the orders.
+    pub shown_product: Option<String>,
+    /// The product of each request that has no response yet.
+    requested: BTreeMap<u64, Text>,
     /// Whether the trigger may still place orders.
     pub is_running: bool,
     /// Whether the feed has not yet sent the latest change.
@@ -41,6 +46,8 @@ impl Record {
             meter: Meter::default(),
             evidence: Vec::new(),
             ticket: None,
+            shown_product: None,
+            requested: BTreeMap::new(),
             is_running: true,
             is_unsent: true,
             rows_read: Instant::now(),
@@ -66,6 +73,19 @@ impl Record {
         self.orders.insert(order, OrderState::Placing);
         self.joined.push(order);
         self.result.settled = false;
+    }
+
+    /// Counts a journal entry of one of the result's orders.
+    pub fn count(&mut self, order: u64, entry: &Entry) {
+        self.meter.count(entry);
+        if let Event::OperationBegan { row, .. } = &entry.event {
+            self.requested.insert(order, row.key.clone());
+        } else if let (Event::OperationEnded { .. }, Some(began_us)) = (&entry.event, entry.began_us)
+            && let Some(product) = self.requested.remove(&order)
+        {
+            let slowest_ms = self.result.slowest_ms.entry(product.into()).or_default();
+            *slowest_ms = entry.at_us.saturating_sub(began_us).div_ceil(1_000).max(*slowest_ms);
+        }
     }
 
     /// Ends its outage or its sale. The audit then reads its rows once more.
@@ -96,12 +116,13 @@ impl Record {
         self.joined = self.orders.keys().copied().collect();
     }
 
-    pub fn switch(&mut self, now: Protections, changed: &[Protection]) {
+    pub fn switch(&mut self, now: Protections, replicas: u64, changed: &[Protection]) {
         // A burst or a slow consumer may wait for the one before it, a sale for its first order, and a hold for its
         // first delivery.
         let is_untouched_hold = self.result.trigger == Action::Hold {} && self.resumptions == 0;
         if is_untouched_hold || self.orders.is_empty() && !matches!(self.result.trigger, Action::Cut { .. }) {
             self.result.protections = now;
+            self.result.replicas = replicas;
         } else {
             self.result.switched.extend(changed);
             self.result.switched.sort_unstable();
@@ -125,9 +146,9 @@ impl Record {
         for state in self.orders.values() {
             if let OrderState::Settled(order) = state {
                 anomalies.duplicate_orders += u64::from(order.is_duplicate);
-                anomalies.lost_events += u64::from(order.found.lost_events);
-                anomalies.double_shipments += u64::from(order.found.surplus_shipments);
-                anomalies.stale_views += u64::from(order.found.is_stale);
+                for (kind, count) in order.found.counts() {
+                    *anomalies.of_mut(kind) += count;
+                }
             }
         }
         let placed = self.orders.iter().filter(|(_, state)| state.is_placed());
@@ -164,7 +185,10 @@ impl Record {
     pub fn brief(&self) -> ActionResult {
         let is_about_several = matches!(
             self.result.trigger,
-            Action::Burst { .. } | Action::FlashSale { .. } | Action::LoseResponse {}
+            Action::Burst { .. }
+                | Action::FlashSale { .. }
+                | Action::LoseResponse {}
+                | Action::PauseHolder {}
         );
         let orders = self.examples(if is_about_several { 2 } else { 1 });
         let mut brief = ActionResult::clone(&self.result);

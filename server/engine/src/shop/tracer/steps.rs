@@ -6,9 +6,10 @@ use std::collections::BTreeMap;
 
 use lab::event::{Basis, Counter, Effect, Entry, Event, Fields, Outcome, Reason, Sql, Text, Value};
 use lab::hand::InFlightActionKind;
-use lab::names::{INBOX, ORDERS, OUTBOX, SHIPMENTS, VIEW};
-use lab::shop::{Process, StepKind, StockRow, TraceStep, ViewChange};
+use lab::names::{INBOX, ORDERS, OUTBOX, SHIPMENTS, STOCK, VIEW};
+use lab::shop::{BUFFER, Process, StepKind, StockRow, TraceStep, ViewChange};
 
+use crate::shop::marks::Mark;
 use crate::shop::orders::SERVICE_ACTOR;
 use crate::shop::schema::order_of;
 
@@ -28,9 +29,19 @@ pub(super) struct Steps {
     pub request_key: Option<Text>,
     /// The stock version that the request read last.
     read_version: Option<i64>,
+    access: Access,
+    is_cancelled: bool,
     /// By version, the offset of the first publish. That message is the one that can be held.
     offsets: BTreeMap<Option<u8>, u64>,
     by_actor: BTreeMap<Text, Transaction>,
+}
+
+/// The mutex, lease or writer of a request's current attempt.
+#[derive(Default)]
+struct Access {
+    replica: Option<u8>,
+    token: Option<i64>,
+    writer: Option<u8>,
 }
 
 /// What an actor has done since its last step.
@@ -43,6 +54,9 @@ struct Transaction {
     overwrote: Option<u64>,
     in_outbox: bool,
     is_known_to_inbox: bool,
+    /// The version for which the event waits in the buffer.
+    missing: Option<u8>,
+    from_buffer: bool,
     /// The entry that wrote the view. Two consumers may record their commits in another order than they made them.
     view_seq: Option<u64>,
     view: Option<ViewChange>,
@@ -101,11 +115,16 @@ impl Steps {
             && self.has(step.kind, step.version);
         if !is_repeat && self.done.len() < STEPS_MAX {
             step.sql = sql;
+            step.cancelled = self.is_cancelled && step.version == Some(2);
+            Access { replica: step.replica, token: step.token, writer: step.writer } = self.access;
+            if matches!(step.kind, StepKind::Committed | StepKind::Retry) {
+                self.access = Access::default();
+            }
             self.done.push(step);
         }
     }
 
-    fn has(&self, kind: StepKind, version: Option<u8>) -> bool {
+    pub fn has(&self, kind: StepKind, version: Option<u8>) -> bool {
         self.done.iter().any(|step| step.kind == kind && step.version == version)
     }
 
@@ -147,6 +166,13 @@ impl Steps {
                 self.read_version = Some(found.version);
                 (step.kind, step.stock) = (StepKind::Read, Some(stock_row(found)));
             }
+            Event::LeaseGranted { token, .. } => {
+                (step.kind, self.access.token) = (StepKind::Locked, Some(*token))
+            }
+            Event::PauseBegan { .. } => step.kind = StepKind::Paused,
+            Event::Paused { for_us } => {
+                (step.kind, step.wait_ms) = (StepKind::Resumed, u32::try_from(for_us / 1_000).ok())
+            }
             Event::LeaseRefused { .. } => step.kind = StepKind::Waited,
             // On SQLite every writer waits for the one lock; only a wait before the read is one for the stock.
             Event::Blocked { .. } if is_request && self.read_version.is_none() => {
@@ -156,13 +182,13 @@ impl Steps {
                 }
                 step.kind = StepKind::Waited;
             }
-            Event::Conflict { .. } | Event::Fenced { .. } | Event::EngineRefused { .. } if is_request => {
+            Event::Conflict { .. } | Event::EngineRefused { .. } if is_request => {
                 step.kind = StepKind::Conflict;
             }
             Event::RetryPlanned { wait_us, .. } => {
                 (step.kind, step.wait_ms) = (StepKind::Retry, u32::try_from(wait_us.div_ceil(1_000)).ok());
             }
-            Event::Note { .. } => step.kind = StepKind::ResponseLost,
+            Event::Note { .. } => self.read_mark(Mark::of(entry)?, &mut step),
             Event::CallAnswered { body, .. } => {
                 (step.kind, step.other_order) = (StepKind::Replayed, number(body, "order"));
             }
@@ -178,6 +204,38 @@ impl Steps {
             _ => return self.of_transport(entry, version, Process::Service),
         }
         Some(step)
+    }
+
+    fn read_mark(&mut self, mark: Mark, step: &mut TraceStep) {
+        step.kind = match mark {
+            Mark::ResponseLost => StepKind::ResponseLost,
+            Mark::MutexAwaited { replica } => {
+                self.access.replica = Some(replica);
+                StepKind::Waited
+            }
+            Mark::MutexLocked { replica } => {
+                self.access.replica = Some(replica);
+                StepKind::Locked
+            }
+            Mark::Queued { writer, ahead } => {
+                self.access.writer = Some(writer);
+                step.ahead = Some(ahead);
+                StepKind::Queued
+            }
+            Mark::FenceSeen { fence } => {
+                step.fence = Some(fence);
+                StepKind::Conflict
+            }
+            Mark::PaymentDeclined => {
+                self.is_cancelled = true;
+                StepKind::Declined
+            }
+            Mark::KeyMoved { from, to } => {
+                step.from_partition = u8::try_from(from).ok();
+                step.partition = u8::try_from(to).ok();
+                StepKind::PartitionAdded
+            }
+        };
     }
 
     fn note_write(&mut self, event: &Event, transaction: &mut Transaction) {
@@ -250,29 +308,44 @@ impl Steps {
                     transaction.view_seq = Some(entry.seq);
                 } else if row.table == SHIPMENTS {
                     transaction.shipment = number(now, "id");
+                } else if row.table == STOCK {
+                    let stock = number(now, "amount").zip(number(now, "version"));
+                    transaction.stock = stock.map(|(amount, version)| StockRow::new(amount, version));
+                } else if row.table == BUFFER {
+                    transaction.missing = number(now, "missing").filter(|_| *effect == Effect::Inserted);
+                    transaction.from_buffer = *effect == Effect::Removed;
                 }
                 return None;
             }
             Event::Committed => {
                 step.seq = transaction.view_seq.unwrap_or(entry.seq);
                 (step.view, step.shipment) = (transaction.view, transaction.shipment);
-                step.kind = self.outcome(version, transaction);
+                step.stock = transaction.stock;
+                step.missing = transaction.missing;
+                step.from_buffer = transaction.from_buffer;
+                step.kind = self.outcome(version, transaction)?;
             }
             _ => return None,
         }
         Some(step)
     }
 
-    /// What a consumer's committed transaction did with its event.
-    fn outcome(&self, version: Option<u8>, transaction: &Transaction) -> StepKind {
-        if transaction.is_known_to_inbox {
+    /// What a consumer's committed transaction did with its event; `None` if another consumer took it from the buffer.
+    fn outcome(&self, version: Option<u8>, transaction: &Transaction) -> Option<StepKind> {
+        Some(if transaction.is_known_to_inbox {
             StepKind::DuplicateDropped
+        } else if transaction.missing.is_some() {
+            StepKind::Buffered
+        } else if transaction.view_seq.is_none() {
+            return None;
+        } else if transaction.stock.is_some() {
+            StepKind::Compensated
         } else if transaction.view.is_some() || transaction.shipment.is_some() {
             StepKind::Applied
         } else if self.has(StepKind::Applied, version) || self.has(StepKind::LateIgnored, version) {
             StepKind::RepeatIgnored
         } else {
             StepKind::LateIgnored
-        }
+        })
     }
 }

@@ -4,16 +4,18 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use futures::future::join_all;
-use lab::shop::{BURST_CLIENTS, BURST_CLIENTS_DEFAULT, OrderRequest, Stock};
+use lab::shop::{BURST_CLIENTS, BURST_CLIENTS_DEFAULT, Stock};
+use tokio::time::sleep;
 
-use super::{Strike, Trigger};
-use crate::shop::SystemError;
+use super::{Strike, Trigger, request_for};
 use crate::shop::orders::Request;
 use crate::shop::placement::Overlap;
 use crate::shop::products::{Product, SCARCE, SCARCE_UNITS};
 use crate::shop::state::Shop;
+use crate::shop::stock_audit::Level;
 use crate::shop::validation::within;
 use crate::shop::workers::RECONNECT_EVERY;
+use crate::shop::{SystemError, locked};
 
 /// A burst's wait between read and write is at least this, so that its overlap shows in the evidence.
 const BURST_PAYMENT_CHECK_MIN: Duration = Duration::from_millis(20);
@@ -43,28 +45,27 @@ impl Trigger for Burst {
             let product = prepare_product(shop, &mut current).await?;
             let (_no_restock, began_us) = (product.orders.read().await, shop.recorder.elapsed_us());
             let before = shop.stock_level(&current).await?;
-            let clients = usize::try_from(clients).unwrap_or(usize::MAX);
-            let overlap = Some(Arc::new(Overlap::new(clients, shop.counters().lock_waits)));
-            let body = OrderRequest { product: Some(current.clone()), customer: None };
-            let payment_check = shop.payment_check(&product).unwrap_or_default().max(BURST_PAYMENT_CHECK_MIN);
-            let request = Request {
-                body,
-                key: None,
-                product: product.clone(),
-                payment_check,
-                not_on_sale: None,
-                aim: None,
-                overlap,
-                action: Some(number),
-            };
-            let requests: Vec<_> =
-                (0..clients).map(|_| Request { key: Some(shop.new_key()), ..request.clone() }).collect();
+            let overlap = Arc::new(Overlap::new(
+                usize::try_from(clients).unwrap_or(usize::MAX),
+                shop.counters().lock_waits,
+            ));
+            let mut requests = Vec::new();
+            for client in 0..clients {
+                let request = request_for(shop, number, &current).await?;
+                let payment_check = request.payment_check.max(BURST_PAYMENT_CHECK_MIN);
+                requests.push(Request {
+                    payment_check,
+                    overlap: Some(overlap.clone()),
+                    client: Some(client),
+                    ..request
+                });
+            }
+            if matches!(shop.switches.protections().stock, Stock::Mutex | Stock::SingleWriter) {
+                locked(&shop.tracer).draw_all(number);
+            }
             // Some are refused as sold out, which the journal counts.
             join_all(requests.iter().map(|request| shop.place(request, began_us))).await;
-            // Before the next burst or restock changes the row.
-            while shop.record_stock(number, Some(current.as_str()), Some(before)).await.is_err() {
-                tokio::time::sleep(RECONNECT_EVERY).await;
-            }
+            record_rise(shop, number, &current, before).await;
             Ok(())
         })
     }
@@ -86,4 +87,11 @@ pub async fn prepare_product(shop: &Shop, current: &mut String) -> Result<Arc<Pr
         shop.restock(&product, SCARCE_UNITS - level.amount).await?;
     }
     Ok(product)
+}
+
+/// Stores a product's row and its new anomalies in a result, before the next trigger or restock changes the row.
+pub async fn record_rise(shop: &Shop, number: u64, product: &str, before: Level) {
+    while shop.record_stock(number, Some(product), Some(before)).await.is_err() {
+        sleep(RECONNECT_EVERY).await;
+    }
 }

@@ -2,9 +2,8 @@
 
 use std::sync::Arc;
 
-use lab::event::Event;
-
 use super::{Strike, Trigger};
+use crate::shop::marks::Mark;
 use crate::shop::orders::Request;
 use crate::shop::state::Shop;
 
@@ -19,8 +18,7 @@ impl Trigger for LoseResponse {
         Box::pin(async move {
             let request = Request { action: Some(number), ..shop.own_request().await? };
             let first = shop.order(&request).await?;
-            let text = "The response is lost on its way. The customer retries with the same key.".to_owned();
-            shop.note(first.id, None, Event::Note { text }).await;
+            Mark::ResponseLost.record(shop, first.id).await;
             shop.order(&request).await.map(drop)
         })
     }

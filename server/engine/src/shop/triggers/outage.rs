@@ -6,6 +6,7 @@ use lab::shop::Link;
 
 use super::{Strike, Trigger, aim};
 use crate::shop::SystemError;
+use crate::shop::progress::TargetedFault;
 use crate::shop::state::Shop;
 
 pub struct Cut {
@@ -38,6 +39,8 @@ impl Trigger for Cut {
             if let Some(cable) = &shop.cable {
                 let _ = cable.cut().await;
             }
+            // The refusal of this order is the effect that the trigger shows.
+            let _ = aim(shop, number, Some(TargetedFault::Outage)).await;
             Ok(())
         })
     }

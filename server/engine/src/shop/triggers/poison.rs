@@ -2,9 +2,12 @@
 
 use std::sync::Arc;
 
+use lab::shop::Ordering;
+
 use super::{Strike, Trigger, aim};
 use crate::shop::SystemError;
 use crate::shop::progress::TargetedFault;
+use crate::shop::schema::LAST_VERSION;
 use crate::shop::state::Shop;
 
 /// A poison message is refused while this many dead letters wait.
@@ -27,6 +30,9 @@ impl Trigger for Poison {
     }
 
     fn strike<'a>(&'a self, shop: &'a Arc<Shop>, number: u64) -> Strike<'a> {
-        Box::pin(aim(shop, number, Some(TargetedFault::Poison)))
+        // The price of the buffer shows only if another event follows the dead letter.
+        let has_buffer = shop.switches.protections().ordering == Ordering::Buffer;
+        let version = if has_buffer { LAST_VERSION - 1 } else { LAST_VERSION };
+        Box::pin(aim(shop, number, Some(TargetedFault::Poison { version })))
     }
 }

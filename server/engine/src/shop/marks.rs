@@ -1,0 +1,59 @@
+//! Records what happens only in the shop, and so has no event in the labs' journals, as a note with data.
+
+use lab::event::{Entry, Event};
+use serde::{Deserialize, Serialize};
+
+use super::orders::actor;
+use super::schema::order_name;
+use super::state::Shop;
+use crate::journal::recorder::Draft;
+
+/// The key of a mark among an entry's `raw` fields.
+const RAW_KEY: &str = "shop";
+
+/// A step of an order's request. Replicas, writers and partitions count from 0.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub(super) enum Mark {
+    ResponseLost,
+    MutexAwaited { replica: u8 },
+    MutexLocked { replica: u8 },
+    Queued { writer: u8, ahead: u32 },
+    FenceSeen { fence: i64 },
+    PaymentDeclined,
+    KeyMoved { from: u64, to: u64 },
+}
+
+impl Mark {
+    /// The mark in an entry, if it has one.
+    pub fn of(entry: &Entry) -> Option<Self> {
+        serde_json::from_str(entry.raw.get(RAW_KEY)?).ok()
+    }
+
+    pub async fn record(self, shop: &Shop, order: u64) {
+        let mut draft = Draft::of_run(0, Event::Note { text: self.sentence() });
+        draft.actor = Some(actor(order));
+        draft.operation = Some(order_name(order));
+        draft.raw.insert(RAW_KEY.into(), serde_json::to_string(&self).unwrap_or_default());
+        // The write fails only when the shop stops.
+        let _ = shop.recorder.write(draft).await;
+    }
+
+    fn sentence(self) -> String {
+        match self {
+            Self::ResponseLost => {
+                "The response is lost on its way. The customer retries with the same key.".into()
+            }
+            Self::MutexAwaited { replica } => format!("Waits for the mutex of replica {}.", replica + 1),
+            Self::MutexLocked { replica } => format!("Locks the mutex of replica {}.", replica + 1),
+            Self::Queued { writer, ahead } => {
+                format!("Joins the queue of writer {} at position {}.", writer + 1, ahead + 1)
+            }
+            Self::FenceSeen { fence } => format!("The row has seen token {fence}."),
+            Self::PaymentDeclined => "The payment is declined.".into(),
+            Self::KeyMoved { from, to } => {
+                format!("The order's key moves from partition {from} to the new partition {to}.")
+            }
+        }
+    }
+}

@@ -1,0 +1,108 @@
+//! The buffer: an event that comes early waits in a table, with all its effects, until the versions before it are applied.
+//!
+//! Each consumer looks for due events after its commit and before its ack. Of two consumers that race, the later one
+//! therefore sees both commits, and a crash leads to a redelivery and another look.
+
+use std::sync::Mutex;
+
+use lab::event::Record;
+use lab::event::{Effect, Message};
+use lab::shop::BUFFER;
+use tokio::sync::Notify;
+
+use crate::backends::store::Custom;
+use crate::bench::{Bench, Halt, integer};
+use crate::shop::consumer::Source;
+use crate::shop::locked;
+use crate::shop::orders::event;
+use crate::shop::progress::Work;
+use crate::shop::schema::{count, locking, looked, query, row, stored, text};
+use crate::shop::state::Shop;
+use crate::shop::workers::recover;
+
+/// While this many events wait, an early event skips its gap, as with the version check.
+const BUFFER_DEPTH_MAX: u64 = 1_000;
+/// The version that the view of order `$1` needs next. The view may have gone back before the buffer was switched on.
+const NEXT_VERSION: &str = "1 + coalesce((select case when v.version > v.previous_version then v.version \
+                            else v.previous_version end from order_view v where v.order_id = $1), 0)";
+
+/// Puts an event into the buffer if it is early, in the consumer's open transaction.
+pub async fn keep_if_early(bench: &mut Bench, order: u64, event: &Message) -> Result<bool, Halt> {
+    let insert = format!(
+        "insert into buffer (order_id, event, version, status, missing) select $1, $2, $3, $4, needed \
+         from (select {NEXT_VERSION} as needed) n \
+         where $3 > needed and (select count(*) from buffer) < {BUFFER_DEPTH_MAX} returning *"
+    );
+    let row = row(BUFFER, event.id.clone());
+    let values = [integer(order), text(&event.id), integer(event.version), text(event.text("status"))];
+    let insert = locking(&row, insert, values);
+    let kept = bench.run_sql("buffer", insert, |answer| stored(row, Effect::Inserted, answer)).await?;
+    Ok(!kept.records.is_empty())
+}
+
+/// Deletes a row of the buffer in the transaction that applies its event; false if another consumer has done so.
+pub async fn take(bench: &mut Bench, id: u64, event: &Message) -> Result<bool, Halt> {
+    let row = row(BUFFER, event.id.clone());
+    let delete = locking(&row, "delete from buffer where id = $1 returning *", [integer(id)]);
+    let taken = bench.run_sql("unbuffer", delete, |answer| stored(row, Effect::Removed, answer)).await?;
+    Ok(!taken.records.is_empty())
+}
+
+/// Applies an order's buffered events for as long as the next one is there.
+pub async fn apply_due(shop: &Shop, bench: &mut Bench, order: u64, handled: &Message) {
+    let select = format!(
+        "select * from buffer where order_id = $1 and version <= {NEXT_VERSION} order by version, id limit 1"
+    );
+    while let Some(due) = read(bench, &handled.key, query(select.as_str(), [integer(order)])).await.first() {
+        apply(shop, bench, due).await;
+        bench.work_on(handled.id.clone());
+    }
+}
+
+/// Applies all buffered events, each order's by version, without waiting for the missing ones.
+pub async fn apply_all(shop: &Shop, bench: &mut Bench) {
+    bench.work_on(BUFFER.into());
+    for waiting in read(bench, "all", query("select * from buffer order by order_id, version, id", [])).await
+    {
+        apply(shop, bench, &waiting).await;
+    }
+}
+
+async fn apply(shop: &Shop, bench: &mut Bench, waiting: &Record) {
+    let order = count(waiting, "order_id");
+    let event = event(order, count(waiting, "version"), waiting.text("status"));
+    bench.work_on(event.id.clone());
+    shop.progress.opened(order);
+    shop.handle_from(bench, order, &event, Source::Buffer { id: count(waiting, "id") }).await;
+    shop.progress.closed(order, None);
+}
+
+/// Reads rows of the buffer, across any outage.
+async fn read(bench: &mut Bench, key: &str, select: Custom) -> Vec<Record> {
+    loop {
+        match bench.run_sql("look", select.clone(), |answer| looked(row(BUFFER, key), answer)).await {
+            Ok(answer) => return answer.records,
+            Err(halt) => recover(bench, &halt).await,
+        }
+    }
+}
+
+/// The request to empty the buffer, which is made when the buffer is switched off.
+#[derive(Default)]
+pub struct Flush {
+    work: Mutex<Option<Work>>,
+    wake: Notify,
+}
+
+impl Flush {
+    pub fn request(&self, work: Work) {
+        *locked(&self.work) = Some(work);
+        self.wake.notify_one();
+    }
+
+    /// Waits for a request, which one consumer gets. The shop is not idle while that consumer keeps the result.
+    pub async fn requested(&self) -> Option<Work> {
+        self.wake.notified().await;
+        locked(&self.work).take()
+    }
+}

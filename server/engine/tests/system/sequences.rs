@@ -1,0 +1,123 @@
+//! Plays seeded random sequences of all triggers and switches, and compares the audit with a recount of the tables.
+
+use engine::shop::SystemError;
+use lab::dice::NamedRng;
+use lab::shop::{Action, Link, Ordering, Patch, Process, Protection, Protections, Status, Stock};
+use serde_json::json;
+
+use crate::harness::{Server, Shop};
+use crate::triggers::engines;
+
+pub async fn protections_survive_random_triggers(on: &str) {
+    for seed in seeds(on) {
+        let end = play(on, seed, true).await.sample;
+        assert_eq!((end.anomalies.total(), end.gauges.buffer_depth), (0, 0), "seed {seed}: {end:#?}");
+    }
+}
+
+pub async fn the_audit_agrees_with_the_tables_after_random_switches(on: &str) {
+    for seed in seeds(on) {
+        play(on, seed, false).await;
+    }
+}
+
+fn seeds(on: &str) -> std::ops::Range<u64> {
+    let is_full = std::env::var("INTERLEAVE_TEST_TIER").is_ok_and(|tier| tier == "full");
+    0..if is_full && ["embedded", "servers"].contains(&on) { 8 } else { 1 }
+}
+
+/// Seeded choices, one after another.
+struct Draws {
+    dice: NamedRng,
+    count: u64,
+}
+
+impl Draws {
+    fn pick<T: Clone>(&mut self, options: &[T]) -> T {
+        self.count += 1;
+        options[self.dice.below(&[&self.count.to_string()], options.len() as u64) as usize].clone()
+    }
+
+    /// New positions for all switches, and a number of replicas.
+    fn settings(&mut self, stays_safe: bool) -> Patch {
+        let (mut protections, replicas) = (Protections::ON, self.pick(&[1, 2]));
+        for protection in Protection::ALL {
+            protections = self.pick(&[protections, protections, protections.without(*protection)]);
+        }
+        protections.stock = self.pick(Stock::ALL);
+        protections.ordering = self.pick(Ordering::ALL);
+        let mut patch = Patch::from(if stays_safe { protections.all_on(replicas) } else { protections });
+        // The version check and the buffer are safe on a shared queue too.
+        patch.protections.routing = Some(protections.routing);
+        patch.traffic.replicas = Some(replicas);
+        patch
+    }
+}
+
+/// Every trigger but a reset, shuffled. Restores and deliveries follow from the shop's state.
+fn triggers(seed: u64) -> Vec<Action> {
+    let plain = Action::KINDS.iter().filter(|kind| **kind != "reset").chain(&["decline-payment"; 3]);
+    let mut all: Vec<Action> =
+        plain.filter_map(|kind| serde_json::from_value(json!({ "kind": kind })).ok()).collect();
+    all.extend(Process::ALL.iter().map(|&target| Action::Crash { target }));
+    all.extend(Link::ALL.iter().map(|&target| Action::Cut { target }));
+    let mut numbered: Vec<_> = all.into_iter().enumerate().collect();
+    numbered.sort_by_key(|(index, _)| NamedRng::new(seed).below(&["place", &index.to_string()], u64::MAX));
+    numbered.into_iter().map(|(_, action)| action).collect()
+}
+
+/// Makes the setting that a trigger needs, and starts it.
+async fn press(shop: &Shop, action: Action, stays_safe: bool) {
+    let now = shop.report();
+    if let Some(need) = action.needs(now.protections, &now.engine) {
+        let Some(patch) = need.patch() else { return };
+        let needed = now.protections.with(patch);
+        let needed = if stays_safe { needed.all_on(now.traffic.replicas) } else { needed };
+        shop.0.change(needed.into()).await.expect("it is switched");
+    }
+    match shop.0.trigger(action.clone()).await {
+        Ok(_) => {}
+        Err(SystemError::NotNow(_)) if !now.down.cut.is_empty() => {}
+        Err(error) => panic!("{action:?}: {error}"),
+    }
+}
+
+async fn play(on: &str, seed: u64, stays_safe: bool) -> Status {
+    let server = Server::for_engines(on).await;
+    let shop = server.shop(json!({ "engine": engines(on), "traffic": { "orders_per_s": 10 } })).await;
+    let mut draws = Draws { dice: NamedRng::new(seed), count: 0 };
+    for action in triggers(seed) {
+        if draws.pick(&[true, false]) {
+            shop.0.change(draws.settings(stays_safe)).await.expect("it is switched");
+        }
+        println!("seed {seed}: {action:?} with {:?}", shop.report().protections);
+        press(&shop, action, stays_safe).await;
+        for target in shop.report().down.cut {
+            if target == Link::Database || draws.pick(&[true, false]) {
+                press(&shop, Action::Restore { target }, stays_safe).await;
+            }
+        }
+        let orders = shop.report().sample.counters.orders;
+        let now = shop
+            .until("one more order", |now| {
+                now.sample.counters.orders > orders && now.down.unreachable.is_empty()
+            })
+            .await;
+        assert!(!stays_safe || now.sample.anomalies.total() == 0, "{now:#?}");
+        let held = shop.held().events;
+        if !held.is_empty() {
+            let delivery =
+                Action::Deliver { event: draws.pick(&held).event, keep: draws.pick(&[true, false]) };
+            press(&shop, delivery, stays_safe).await;
+        }
+    }
+    shop.change(json!({ "traffic": { "orders_per_s": 0 } })).await;
+    for action in [Action::Restore { target: Link::Broker }, Action::Release {}, Action::Redrive {}] {
+        press(&shop, action, stays_safe).await;
+        shop.idle().await;
+    }
+    let (end, _) = shop.recounted().await;
+    assert_eq!(end.sample.gauges.dead_letters, 0);
+    shop.stop().await;
+    end
+}
