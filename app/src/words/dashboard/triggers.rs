@@ -17,7 +17,7 @@ texts! {
     NEEDS_POSTGRES = "Needs PostgreSQL: SQLite has no connection to cut. See Settings.";
     SUGGESTION = "Suggestion";
     TRY = "Try it";
-    NEXT = "Next";
+    NEXT = "Next tip";
     DONE = "Done";
 }
 
