@@ -11,6 +11,8 @@ mod harness;
 mod nats_outages;
 #[path = "system/operation.rs"]
 mod operation;
+#[path = "system/released.rs"]
+mod released;
 #[path = "system/results.rs"]
 mod results;
 #[path = "system/scale_out.rs"]

@@ -202,7 +202,7 @@ pub async fn a_full_writer_refuses_and_a_switch_loses_none(on: &str) {
 
 pub async fn an_added_partition_reorders_a_moved_key(on: &str) {
     let server = Server::for_engines(on).await;
-    let shop = open(&server, on, json!({ "ordering": "last-write-wins" }), 10).await;
+    let shop = open(&server, on, json!({ "ordering": "last-write-wins" }), 5).await;
     let stale = shop.settled("add-partition").await;
     assert_eq!((stale.anomalies.stale_views, shop.versions(&stale)), (1, vec![1, 3, 2]));
     let partitions: Vec<_> =

@@ -121,3 +121,14 @@ async fn play(on: &str, seed: u64, stays_safe: bool) -> Status {
     shop.stop().await;
     end
 }
+
+#[test]
+fn all_on_keeps_only_a_safe_choice() {
+    let after = |stock, replicas| Protections::OFF.with_stock(stock).all_on(replicas);
+    assert_eq!(after(Stock::DistributedLock, 2), Protections::ON.with_stock(Stock::DistributedLock));
+    assert_eq!(after(Stock::UnfencedLock, 1).stock, Stock::DistributedLock);
+    assert_eq!(
+        (after(Stock::Mutex, 1).stock, after(Stock::Mutex, 2).stock),
+        (Stock::Mutex, Stock::Optimistic)
+    );
+}

@@ -2,11 +2,12 @@
 
 use engine::shop::{Limits, SystemError};
 use lab::shop::{
-    Action, HELD_ORDERS_MAX, Protections, ProtectionsPatch, StepKind, TRACED_TRIGGERS, Trace, TraceStep,
+    Action, HELD_ORDERS_MAX, Protections, ProtectionsPatch, StepKind, TRACED_TRIGGERS, Trace, TraceFrame,
+    TraceStep,
 };
 use serde_json::{Value as Json, json};
 
-use crate::harness::{Row, Server, Shop, number};
+use crate::harness::{Row, Server, Shop, WAIT_MAX, number};
 
 const ENGINES: [(&str, &str); 2] = [("sqlite", "embedded"), ("postgres", "nats")];
 
@@ -192,4 +193,27 @@ async fn a_fault_is_traced_after_the_publish_of_its_event() {
             assert_eq!(kinds, [StepKind::Committed, StepKind::Published, StepKind::Held]);
         }
     }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs PostgreSQL: ./dev test"]
+async fn a_database_outage_draws_a_failure_and_no_commit() {
+    let server = Server::start(Limits::default()).await;
+    let shop =
+        server.shop(json!({ "engine": { "store": "postgres" }, "traffic": { "orders_per_s": 20 } })).await;
+    shop.until("background orders", |now| now.sample.counters.orders > 2).await;
+    let (mut watcher, mut drawn) = (shop.watch_with_traces(), Vec::new());
+    let cut = shop.press(&json!({ "kind": "cut", "target": "database" })).await;
+    let failure = async {
+        while !drawn.contains(&StepKind::Failed) {
+            if let Ok(frame) = serde_json::from_str::<TraceFrame>(&watcher.next().await.expect("a frame"))
+                && frame.action == Some(cut)
+            {
+                drawn.extend(frame.trace.steps.iter().map(|step| step.kind));
+            }
+        }
+    };
+    tokio::time::timeout(WAIT_MAX, failure).await.expect("a failed order is drawn");
+    assert_eq!(drawn, [StepKind::Requested, StepKind::Failed]);
+    shop.stop().await;
 }
