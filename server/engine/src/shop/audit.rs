@@ -105,7 +105,6 @@ impl Audit {
     async fn read_tables(&mut self) -> Result<(), BackendError> {
         self.announced = 0;
         self.read_outbox().await?;
-        self.read_buffer().await?;
         let shop = self.shop.clone();
         let mut stock = shop.stock_audit.lock().await;
         self.count_new_orders(&mut stock).await?;
@@ -113,6 +112,10 @@ impl Audit {
         self.findings.compensations = stock.returned();
         let counted_up_to = stock.counted_up_to;
         drop(stock);
+        // The stock's audit has waited for the journal, so this counter is current.
+        if shop.counters().events_buffered > 0 {
+            self.read_buffer().await?;
+        }
         self.settle_orders().await?;
         // First, so that the totals are never behind a result that has settled.
         *locked(&shop.findings) = self.findings.clone();

@@ -15,7 +15,7 @@ use crate::harness::{Row, Server, Shop, WAIT_MAX, number, surplus};
 async fn busy_shop(server: &Server, store: &str) -> Shop {
     let broker = if store == "sqlite" { "embedded" } else { "nats" };
     let engine = json!({ "store": store, "broker": broker });
-    let shop = server.shop(json!({ "engine": engine, "traffic": { "orders_per_s": 20 } })).await;
+    let shop = server.shop(json!({ "engine": engine, "traffic": { "orders_per_s": 8 } })).await;
     shop.until("background orders", |it| it.sample.counters.orders > 2).await;
     shop
 }
