@@ -68,10 +68,16 @@ pub fn show(kind: AnomalyKind, entries: Vec<Entry>, store: String) -> AnyView {
     .into_any()
 }
 
-/// A lost update is about the stock row; lanes for the order's other tables would bury it.
+/// A lost update or a stranded unit is about the stock row; lanes for the order's other tables would bury it.
 fn is_drawn(kind: AnomalyKind, entry: &Entry) -> bool {
-    !matches!(kind, AnomalyKind::LostUpdates | AnomalyKind::Oversold)
-        || !matches!(entry.event, Event::Looked { .. } | Event::Stored { .. })
+    let (Event::Looked { row, .. } | Event::Stored { row, .. }) = &entry.event else { return true };
+    match kind {
+        AnomalyKind::LostUpdates | AnomalyKind::Oversold => false,
+        AnomalyKind::StrandedUnits | AnomalyKind::DoubleCompensations => {
+            [ORDERS, VIEW, COMPENSATIONS].contains(&row.table.as_str())
+        }
+        _ => true,
+    }
 }
 
 /// Whether an entry is of the kind that causes this anomaly. The last such entry is the culprit.

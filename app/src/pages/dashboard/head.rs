@@ -6,7 +6,7 @@ use leptos::prelude::*;
 use super::costs::Costs;
 use super::setup::{SYSTEM_KEY, Setup};
 use super::state::{Phase, Shop};
-use super::{PAGE, buy, session, settings, testids, tour};
+use super::{PAGE, buy, sale, session, settings, testids, tour};
 use crate::client::systems::TEACHER;
 use crate::parts::widgets::{self, Button};
 use crate::platform::reactive::{piece, piece_when, text};
@@ -33,7 +33,7 @@ pub fn head(shop: Shop, costs: Costs) -> AnyView {
                 {Button::new(testids::SALE_OPEN, words::sale::TITLE)
                     .class(QUIET)
                     .enabled(shop.control_flag())
-                    .on_press(move || shop.wants_sale.set(true))}
+                    .on_press(move || sale::open(shop))}
                 {Button::changing(testids::PAUSE, pause)
                     .class(QUIET)
                     .on_press(move || shop.pause(!shop.is_paused.get_untracked()))}

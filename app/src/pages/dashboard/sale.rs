@@ -6,6 +6,7 @@ use leptos::prelude::*;
 use super::state::Shop;
 use super::{buy, session, testids};
 use crate::parts::widgets::Button;
+use crate::platform::browser;
 use crate::platform::reactive::{Each, effect, flag, piece, piece_when, text};
 use crate::words::dashboard::{CLOSE, sale as words};
 
@@ -58,6 +59,12 @@ fn invitation(shop: Shop) -> AnyView {
     piece_when(is_shown, figure).into_any()
 }
 
+/// Opens the panel, and scrolls it into view.
+pub fn open(shop: Shop) {
+    shop.wants_sale.set(true);
+    browser::scroll_soon(testids::SALE, false);
+}
+
 /// Renders the flash sale, with controls for its owner and a Buy button for guests.
 pub fn panel(shop: Shop) -> AnyView {
     let payment_check_ms = move || {
@@ -86,7 +93,7 @@ pub fn panel(shop: Shop) -> AnyView {
             .on_press(move || is_revealed.set(true))
     };
     view! {
-        <section class="dash-sale panel" aria-labelledby="sale-title" data-testid=testids::SALE>
+        <section class="dash-sale panel" id=testids::SALE aria-labelledby="sale-title" data-testid=testids::SALE>
             <div class="dash-panel-head">
                 <h2 id="sale-title">{words::TITLE}</h2>
                 <p class="quiet">{text(conditions)}</p>

@@ -11,6 +11,9 @@ texts! {
     ABOUT_DEAD_LETTERS = "These events failed in every delivery. They wait in the broker for a redrive.";
 }
 
+/// The partitions are dealt out in turn to this many consumers.
+const CONSUMERS: u8 = 4;
+
 const OWN_CRASHES: &str = "Crashes of the service and the relay. They are tasks in the server, which lose their work in progress and restart.";
 const CAUSES: &str =
     "The causes of faults: a lost response, a consumer's stall or crash, and an event that cannot be read.";
@@ -120,7 +123,9 @@ pub fn handover(lane: &Lane) -> Option<String> {
         (_, None, Some(seconds)) => format!("no owner: moves in {seconds} s"),
         (_, Some(_), Some(0)) => "stalled: rebalancing".to_owned(),
         (_, Some(_), Some(seconds)) => format!("stalled: moves in {seconds} s"),
-        (partition, Some(owner), None) if owner != partition => format!("moved to {}", consumer(owner)),
+        (partition, Some(owner), None) if owner != partition % CONSUMERS => {
+            format!("moved to {}", consumer(owner))
+        }
         _ => return None,
     })
 }

@@ -117,7 +117,7 @@ pub(crate) const fn stock_help(stock: Stock) -> &'static str {
         Stock::RowLock => "A row lock makes other orders wait from the read to the commit.",
         Stock::AtomicUpdate => "An atomic update checks and lowers the stock in one statement.",
         Stock::DistributedLock => {
-            "A distributed lock comes with a fencing token, and the row rejects a write with an older one."
+            "With fencing, each holder of the lock gets a higher token, and the row rejects a write with an older one."
         }
         Stock::Mutex => {
             "A mutex makes the orders of one replica wait for each other. Another replica does not see it."

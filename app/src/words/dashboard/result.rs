@@ -110,7 +110,7 @@ pub fn switched(protection: Protection) -> String {
 pub const fn send(trigger: &Action) -> &'static str {
     match trigger {
         Action::Restore { .. } => "End the outage",
-        Action::Release {} => super::stage::RELEASE,
+        Action::Release {} => "Deliver the rest in order",
         Action::Redrive {} => "Publish the dead letters again",
         Action::Poison {} => "Poison another event",
         _ => "Repeat",
@@ -255,11 +255,10 @@ fn success(result: &ActionResult) -> String {
         (Action::DeclinePayment {}, Some(id), _) if !result.rows_of(COMPENSATIONS).is_empty() => {
             format!("Order {id} is cancelled, and its unit is back")
         }
-        (Action::HotKey {}, ..) => format!(
-            "{} with {}",
-            all_orders(result),
-            many(result.counters.conflicts, "conflict", "conflicts")
-        ),
+        (Action::HotKey {}, ..) => {
+            let slowest_ms = result.slowest_ms.values().copied().max().unwrap_or(0);
+            format!("The data is right, but an order took {}", many(slowest_ms, "ms", "ms"))
+        }
         (Action::Burst { .. } | Action::FlashSale { .. } | Action::PauseHolder {}, ..) => {
             format!("{} sold, and no update lost", result.counters.orders)
         }
@@ -297,6 +296,8 @@ fn counted(result: &ActionResult) -> impl Iterator<Item = String> {
 
 #[cfg(test)]
 mod tests {
+    use lab::shop::Protections;
+
     use super::*;
 
     #[test]
