@@ -1,6 +1,6 @@
 // Measures the dashboard's server-side targets against a running server that is not shared.
 //
-//   node server/benches/dashboard.mjs URL [press] [card] [throughput] [overload] [watchers] [feed] [tracing] [soak] [nats] [options]
+//   node server/benches/dashboard.mjs URL [press] [card] [throughput] [overload] [watchers] [feed] [tracing] [soak] [nats] [locks] [options]
 //
 //   --store sqlite --broker embedded   the engines of the systems and of the lab run
 //   --seconds 10 --rounds 3            length and number of measurements; the median counts
@@ -8,7 +8,8 @@
 //   --clients 8                        closed-loop order clients; the lab run has at most 8 customers
 //   --minutes 30 --pid PID             length of the soak, and the server process whose memory it reads with `ps`
 //
-// Without a name it runs all but the soak and `nats`, which compares --broker with NATS.
+// Without a name it runs all but the soak, `nats`, which compares --broker with NATS, and `locks`, which runs
+// --comparisons 10 comparisons of the stock's protections, and as many beside two busy loops.
 // It prints one line for each target and exits with 1 if one is missed.
 import { execFileSync } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
@@ -16,8 +17,9 @@ import { once } from 'node:events';
 import { Agent, request } from 'node:http';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { parseArgs } from 'node:util';
+import { Worker } from 'node:worker_threads';
 
-const DEFAULTS = { store: 'sqlite', broker: 'embedded', seconds: '10', rounds: '3', presses: '60', clients: '8', minutes: '30', pid: '' };
+const DEFAULTS = { store: 'sqlite', broker: 'embedded', seconds: '10', rounds: '3', presses: '60', clients: '8', minutes: '30', pid: '', comparisons: '10' };
 const { values: options, positionals } = parseArgs({
   allowPositionals: true,
   options: Object.fromEntries(Object.entries(DEFAULTS).map(([name, value]) => [name, { type: 'string', default: value }])),
@@ -353,7 +355,35 @@ async function nats() {
   report(ratio >= 0.8, `throughput against NATS: ${text} (target: at least 0.8)`);
 }
 
-const BENCHMARKS = { press, card, throughput, overload, watchers, feed, tracing, soak, nats };
+/** Runs one comparison to its end, and prints its rates. */
+async function compareLocks(system) {
+  const began = performance.now();
+  let comparison = await call('POST', `${system}/comparisons`);
+  while (!comparison.finished) {
+    await sleep(250);
+    comparison = await call('GET', `${system}/comparisons/${comparison.id}`);
+  }
+  if (comparison.error) throw new Error(comparison.error);
+  console.log(`       ${comparison.rows.map((row) => `${row.stock}/${row.products} ${row.orders_per_s}±${row.noise_per_s}`).join(', ')}`);
+  return { seconds: (performance.now() - began) / 1000, conclusion: JSON.stringify(comparison.conclusion) };
+}
+
+async function locks() {
+  let usual;
+  for (const busyLoops of [0, 2]) {
+    const loops = Array.from({ length: busyLoops }, () => new Worker('for (;;);', { eval: true }));
+    const runs = [];
+    while (runs.length < positive('comparisons')) runs.push(await withSystem({}, compareLocks));
+    await Promise.all(loops.map((loop) => loop.terminate()));
+    const times = (conclusion) => runs.filter((run) => run.conclusion === conclusion).length;
+    usual ??= runs.map((run) => run.conclusion).toSorted((a, b) => times(b) - times(a))[0];
+    const longest = Math.max(...runs.map((run) => run.seconds));
+    report(longest <= 30, `longest comparison beside ${busyLoops} busy loops: ${longest.toFixed(1)} s (target: at most 30 s)`);
+    report(times(usual) >= 0.9 * runs.length, `${times(usual)} of ${runs.length} conclude ${usual} (target: 9 of 10)`);
+  }
+}
+
+const BENCHMARKS = { press, card, throughput, overload, watchers, feed, tracing, soak, nats, locks };
 if (!URL.canParse(url ?? '') || !chosen.every((name) => Object.hasOwn(BENCHMARKS, name))) {
   fail(`Usage: node server/benches/dashboard.mjs URL [${Object.keys(BENCHMARKS).join('] [')}]`);
 }

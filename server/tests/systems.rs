@@ -11,6 +11,8 @@ mod class;
 #[expect(dead_code, reason = "its methods for runs are used by the black_box target")]
 #[path = "black_box/client.rs"]
 mod client;
+#[path = "systems/comparisons.rs"]
+mod comparisons;
 #[path = "systems/feed.rs"]
 mod feed;
 #[path = "systems/routes.rs"]

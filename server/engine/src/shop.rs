@@ -5,6 +5,7 @@
 
 mod audit;
 mod breakpoints;
+mod comparison;
 mod consumer;
 mod evidence;
 mod feed;
@@ -45,6 +46,7 @@ use uuid::Uuid;
 
 use crate::StartError;
 use crate::runs::{Lab, Priority};
+pub use comparison::COMPARISON_ROW_TIME;
 pub use feed::Watcher;
 pub use instance::System;
 pub use tour::record_tour;
@@ -135,6 +137,7 @@ struct Registry {
     lab: Lab,
     limits: Limits,
     places: Mutex<BTreeMap<String, Slot>>,
+    comparing: comparison::Admission,
 }
 
 /// One system's share of the server.
@@ -153,7 +156,12 @@ impl Systems {
 
     /// The same with other limits.
     pub fn with_limits(lab: Lab, limits: Limits) -> Self {
-        Self(Arc::new(Registry { lab, limits, places: Mutex::default() }))
+        Self(Arc::new(Registry {
+            lab,
+            limits,
+            places: Mutex::default(),
+            comparing: comparison::Admission::default(),
+        }))
     }
 
     /// Starts a system. [`Priority::First`] may take the teacher's place.
@@ -190,6 +198,7 @@ impl Systems {
     /// Stops all systems and drops their tables.
     pub async fn close(&self) {
         join_all(self.all().iter().map(|system| system.stop_because("The server is stopping."))).await;
+        drop(self.0.comparing.engines().await);
     }
 }
 

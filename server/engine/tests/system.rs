@@ -3,6 +3,8 @@
 #[cfg(feature = "kafka")]
 #[path = "system/brokers.rs"]
 mod brokers;
+#[path = "system/comparison.rs"]
+mod comparison;
 #[path = "system/database_errors.rs"]
 mod database_errors;
 #[path = "system/harness.rs"]

@@ -64,7 +64,14 @@ pub const ALL: [&Call; 47] = [
     &metrics::METRICS,
 ];
 
-const FURTHER: [&Call; 4] = [&systems::TRACE, &systems::HELD, &systems::BROKER, &exercises::QUEUE];
+const FURTHER: [&Call; 6] = [
+    &systems::TRACE,
+    &systems::HELD,
+    &systems::BROKER,
+    &systems::COMPARE,
+    &systems::COMPARISON,
+    &exercises::QUEUE,
+];
 
 /// All calls, in the order in which the documentation shows them.
 pub(crate) fn all() -> impl Iterator<Item = &'static Call> {

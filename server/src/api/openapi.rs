@@ -175,6 +175,7 @@ fn system_parameters(call: &Call) -> impl Iterator<Item = Value> {
             "The number that the trigger returned.",
             json!({ "type": "integer", "minimum": 1 }),
         ),
+        in_path("comparison", "The id of the comparison.", json!({ "type": "integer", "minimum": 1 })),
         in_path("order_id", "The id of the order.", json!({ "type": "integer", "minimum": 1 })),
         call.refusals.contains(&NOT_YOURS).then(|| header(TOKEN_HEADER.as_str(), token)),
         (call.id == systems::ORDER.id)
@@ -291,6 +292,7 @@ fn schemas() -> Map<String, Value> {
     generator.subschema_for::<shop::Frame>();
     generator.subschema_for::<shop::FrameDetails>();
     generator.subschema_for::<shop::BrokerState>();
+    generator.subschema_for::<lab::shop::comparison::Comparison>();
     generator.subschema_for::<shop::Held>();
     generator.subschema_for::<shop::MarkedRows>();
     generator.subschema_for::<shop::OrderPlaced>();

@@ -2,6 +2,7 @@
 
 mod body;
 mod calls;
+mod comparisons;
 mod examples;
 mod feed;
 pub mod owners;
@@ -28,6 +29,7 @@ use crate::state::AppState;
 
 pub use self::calls::{ACT, CHANGE, CREATE, EVIDENCE, FEED, ORDER, RESULT, SHOW, STOP, TABLE};
 pub(super) use self::calls::{BROKER, HELD, TRACE};
+pub(super) use self::comparisons::{COMPARE, COMPARISON};
 
 /// The path of all calls on systems.
 pub const SYSTEMS: &str = "/api/v1/systems";

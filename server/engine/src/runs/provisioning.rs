@@ -284,7 +284,7 @@ impl Provisioner {
         self.zookeeper.as_ref().ok_or_else(|| StartError::missing("engine.locks", ZOOKEEPER_MISSING))
     }
 
-    fn database(&self) -> Result<&Arc<Database>, StartError> {
+    pub fn database(&self) -> Result<&Arc<Database>, StartError> {
         self.postgres.as_ref().ok_or_else(|| StartError::missing(STORE, POSTGRES_MISSING))
     }
 }

@@ -17,6 +17,9 @@ use crate::backends::store::postgres::{Database, PostgresRunDatabase};
 /// How long a new system waits for connections that runs or a stopping system are using.
 const CONNECTIONS_WAIT_MAX: Duration = Duration::from_secs(2);
 
+/// The same for a comparison, which waits in the background.
+const SCRATCH_WAIT_MAX: Duration = Duration::from_secs(15);
+
 /// One system's share of the engines.
 pub(crate) struct StandingEngines {
     /// The system's own database, which starts without tables. On PostgreSQL its connections can be cut.
@@ -55,6 +58,20 @@ pub(super) async fn open_on_postgres(
     Ok(Arc::new(opened.map_err(|error| StartError::unreachable(error.into_sentence()))?))
 }
 
+/// The same for the scratch shop of a comparison.
+async fn open_scratch_on_postgres(
+    database: &Database,
+    id: &str,
+    actors: u64,
+) -> Result<Arc<dyn RunDatabase>, StartError> {
+    let reserved = tokio::time::timeout(SCRATCH_WAIT_MAX, database.reserve_for_scratch_shop(actors)).await;
+    let sentence = "Too few of PostgreSQL's connections are free for a comparison. Wait for runs to end, delete \
+                    another system, or raise max_connections.";
+    let reserved = reserved.ok().flatten().ok_or_else(|| StartError::Full(sentence.into()))?;
+    let opened = PostgresRunDatabase::open_for_system(database, id, reserved).await;
+    Ok(Arc::new(opened.map_err(|error| StartError::unreachable(error.into_sentence()))?))
+}
+
 impl Lab {
     /// Provides the named engines for a system with this many connections and leases of this length.
     pub(crate) async fn standing_engines(
@@ -77,8 +94,36 @@ impl Lab {
             return Err(StartError::missing("engine.broker", sentence));
         }
         let ground = provisioner.standing_ground(id, &names.store, connections).await?;
-        let mut engines = StandingEngines { ground, locks: None, nats, topic_server };
-        match provisioner.lock_service(id, &names.locks, lease).await {
+        self.add_locks(StandingEngines { ground, locks: None, nats, topic_server }, id, &names.locks, lease)
+            .await
+    }
+
+    /// Provides the named database and lock service for the scratch shop of a comparison, which uses no broker.
+    pub(crate) async fn scratch_engines(
+        &self,
+        id: &str,
+        names: &Engines,
+        connections: u64,
+        lease: Duration,
+    ) -> Result<StandingEngines, StartError> {
+        let provisioner = &self.inner.provisioner;
+        let ground = match names.store.as_str() {
+            "postgres" => open_scratch_on_postgres(provisioner.database()?, id, connections).await?,
+            store => provisioner.standing_ground(id, store, connections).await?,
+        };
+        let engines = StandingEngines { ground, locks: None, nats: None, topic_server: None };
+        self.add_locks(engines, id, &names.locks, lease).await
+    }
+
+    /// Adds the named lock service to the engines, or tears them down.
+    async fn add_locks(
+        &self,
+        mut engines: StandingEngines,
+        id: &str,
+        name: &str,
+        lease: Duration,
+    ) -> Result<StandingEngines, StartError> {
+        match self.inner.provisioner.lock_service(id, name, lease).await {
             Ok(locks) => engines.locks = locks,
             Err(error) => {
                 engines.tear_down().await;

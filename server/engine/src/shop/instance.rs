@@ -4,6 +4,7 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, Mutex, Weak};
 use std::time::Duration;
 
+use lab::shop::comparison::Comparison;
 use lab::shop::{
     Accepted, Action, ActionResult, AuditSummary, BrokerState, EngineNames, Engines, Evidence, FrameDetails,
     Held, Link, MarkedRows, NoticeKind, OrderPlaced, OrderRequest, Patch, Protection, Protections, RowFilter,
@@ -12,6 +13,7 @@ use lab::shop::{
 use tokio::time::timeout;
 use tokio_util::sync::CancellationToken;
 
+use super::comparison::{Comparisons, Plan};
 use super::feed::{Feed, Watcher};
 use super::health::LOCKS;
 use super::protections::outbox;
@@ -21,6 +23,7 @@ use super::switches::{self, Switches};
 use super::tables::unavailable;
 use super::{Registry, SystemError, detached, locked, triggers, validation};
 use crate::StartError;
+use crate::runs::Priority;
 
 /// The time between two samples.
 const SAMPLE_EVERY: Duration = Duration::from_millis(200);
@@ -34,7 +37,7 @@ const RESPONSE_WAIT_MAX: Duration = Duration::from_secs(30);
 /// the processor from the orders that it has accepted.
 const BUSY_DELAY: Duration = Duration::from_secs(1);
 /// How long the engines may take to remove a system.
-const TEAR_DOWN_MAX: Duration = Duration::from_secs(10);
+pub(super) const TEAR_DOWN_MAX: Duration = Duration::from_secs(10);
 
 /// One standing shop; cheap to clone.
 #[derive(Clone)]
@@ -50,6 +53,7 @@ struct Inner {
     shop: Mutex<Arc<Shop>>,
     /// Locked by one switch, reset or stop at a time; `None` once the system has stopped.
     resources: tokio::sync::Mutex<Option<Resources>>,
+    comparisons: Comparisons,
     last_used_ms: AtomicU64,
     eager_until_ms: AtomicU64,
     stopped: CancellationToken,
@@ -103,6 +107,7 @@ impl System {
             feed,
             shop: Mutex::new(shop),
             resources: Some(resources).into(),
+            comparisons: Comparisons::default(),
             last_used_ms: AtomicU64::new(0),
             eager_until_ms: AtomicU64::new(0),
             stopped: CancellationToken::new(),
@@ -288,6 +293,23 @@ impl System {
     /// The evidence of the anomaly whose notice has this id, while it is among the newest or belongs to a result.
     pub fn anomaly(&self, id: u64) -> Option<Evidence> {
         self.0.feed.evidence(id).or_else(|| self.shop().results.evidence(id))
+    }
+
+    /// Starts to compare the stock's safe protections in scratch tables, with clients that order for `row_time` in each
+    /// row. [`Priority::First`] ends a running comparison of lower rank.
+    ///
+    /// # Errors
+    /// When another comparison runs on this server.
+    pub fn compare(&self, rank: Priority, row_time: Duration) -> Result<Comparison, SystemError> {
+        let (engines, system_stopped) = (self.0.engine.clone(), self.0.stopped.clone());
+        let registry = self.0.registry.upgrade().filter(|_| !system_stopped.is_cancelled());
+        let registry = registry.ok_or(SystemError::Stopped)?;
+        self.0.comparisons.start(Plan { registry, engines, system_stopped, rank, row_time })
+    }
+
+    /// A comparison, while it is among this system's newest.
+    pub fn comparison(&self, id: u64) -> Option<Comparison> {
+        self.0.comparisons.get(id)
     }
 
     /// Joins the feed.

@@ -19,7 +19,7 @@ use super::protections::outbox;
 use super::schema::{
     CANCELLED, LAST_VERSION, STATUSES, event_id, locking, order_name, row, status, stored, text,
 };
-use super::state::Shop;
+use super::state::{Scope, Shop};
 use super::switches::Pinned;
 use super::triggers::hold;
 use super::workers::{Worker, recover};
@@ -192,7 +192,7 @@ impl Shop {
             self.progress.begin_saga(id);
         }
         self.progress.end_placing(id, is_placed);
-        if is_placed {
+        if is_placed && self.scope == Scope::Whole {
             let publishing = placement.protections.publishing;
             self.announce(placement.bench().await, id, &event(id, 1, status(1)), publishing).await;
             let pause = if request.aim.is_some() { NEXT_VERSION_AIMED } else { NEXT_VERSION };

@@ -47,7 +47,7 @@ use crate::runs::StandingEngines;
 use crate::schedule::live::LockWaitSampler;
 
 /// Connections of the order service.
-const SERVICE_CONNECTIONS: u64 = 6;
+pub(super) const SERVICE_CONNECTIONS: u64 = 6;
 /// All connections of a shop: the audit, the relay, the consumers and the service.
 pub(super) const CONNECTIONS: u64 = 2 + PARTITIONS + SERVICE_CONNECTIONS;
 /// A lease outlasts the longest payment check.
@@ -67,8 +67,25 @@ pub(super) struct Resources {
     pub limits: Limits,
 }
 
+/// How much of a shop runs.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Scope {
+    Whole,
+    /// Orders are placed, and nothing follows.
+    OrderService,
+}
+
+/// What the actors beside the order service need to start.
+struct Actors {
+    journal: mpsc::Receiver<Entry>,
+    flights: LockWaitSampler,
+    relay: Option<Bench>,
+    consumers: Vec<(u64, Bench)>,
+}
+
 /// The state that a shop's actors share.
 pub(super) struct Shop {
+    pub scope: Scope,
     pub switches: Arc<Switches>,
     pub feed: Arc<Feed>,
     pub limits: Limits,
@@ -111,6 +128,23 @@ pub(super) struct Shop {
 impl Shop {
     /// Creates empty tables and a topic, and starts the actors.
     pub async fn open(resources: &Resources) -> Result<Arc<Self>, SystemError> {
+        let (shop, actors) = Self::assemble(resources, Scope::Whole).await?;
+        let (ground, names) = (resources.engines.ground.clone(), actor_names(Scope::Whole));
+        shop.spawn(shop.clone().read_journal(actors.journal));
+        shop.spawn(watch_locks(ground, actors.flights, names, shop.recorder.clone()));
+        shop.start(actors.relay, actors.consumers);
+        Ok(shop)
+    }
+
+    /// Creates a shop that only places orders. The caller must keep reading the journal.
+    pub async fn open_order_service(
+        resources: &Resources,
+    ) -> Result<(Arc<Self>, mpsc::Receiver<Entry>), SystemError> {
+        let (shop, actors) = Self::assemble(resources, Scope::OrderService).await?;
+        Ok((shop, actors.journal))
+    }
+
+    async fn assemble(resources: &Resources, scope: Scope) -> Result<(Arc<Self>, Actors), SystemError> {
         let is_postgres = resources.engine_names.store == "postgres";
         let inspector = Inspector::new(resources.engines.ground.clone());
         create_tables(&inspector, &*resources.engines.ground, is_postgres).await.map_err(unavailable)?;
@@ -121,17 +155,20 @@ impl Shop {
             .await
             .map_err(|error| SystemError::Unavailable(error.into_sentence()))?;
         let network = Arc::new(ShopNetwork::new(topic.clone(), arrivals, progress.clone(), recorder.clone()));
-        let (names, unique) = (actor_names(), Uuid::now_v7().as_u64_pair().1);
+        let (names, unique) = (actor_names(scope), Uuid::now_v7().as_u64_pair().1);
         let flights = LockWaitSampler::new(names.len());
         let benches = benches(resources, &names, &network, &recorder, &flights).await;
         let mut benches = match benches {
             Ok(benches) => benches.into_iter(),
             Err(error) => return Err(remove_topic(&*topic, unavailable(error)).await),
         };
-        let relay = benches.next();
-        let consumers: Vec<_> = (0..PARTITIONS).zip(benches.by_ref()).collect();
+        let (relay, consumers) = match scope {
+            Scope::Whole => (benches.next(), (0..PARTITIONS).zip(benches.by_ref()).collect()),
+            Scope::OrderService => (None, Vec::new()),
+        };
         let lab::spec::Engines { store, broker, locks } = resources.engine_names.clone();
         let shop = Arc::new(Self {
+            scope,
             engines: Engines { store, broker, locks },
             switches: resources.switches.clone(),
             feed: resources.feed.clone(),
@@ -169,10 +206,7 @@ impl Shop {
         if let Err(error) = shop.add_first_products().await {
             return Err(remove_topic(&*topic, error).await);
         }
-        shop.spawn(shop.clone().read_journal(journal));
-        shop.spawn(watch_locks(resources.engines.ground.clone(), flights, names, shop.recorder.clone()));
-        shop.start(relay, consumers);
-        Ok(shop)
+        Ok((shop, Actors { journal, flights, relay, consumers }))
     }
 
     fn start(self: &Arc<Self>, relay: Option<Bench>, consumers: Vec<(u64, Bench)>) {
@@ -322,10 +356,15 @@ async fn remove_topic<T>(topic: &dyn Topic, cause: T) -> T {
 }
 
 /// The name behind each connection, in the order of their numbers.
-fn actor_names() -> Vec<Text> {
+fn actor_names(scope: Scope) -> Vec<Text> {
     let consumers = (1..=PARTITIONS).map(|number| format_smolstr!("consumer-{number}"));
     let services = (1..=SERVICE_CONNECTIONS).map(|number| format_smolstr!("service-{number}"));
-    ["audit".into(), "relay".into()].into_iter().chain(consumers).chain(services).collect()
+    match scope {
+        Scope::Whole => {
+            ["audit".into(), "relay".into()].into_iter().chain(consumers).chain(services).collect()
+        }
+        Scope::OrderService => std::iter::once("audit".into()).chain(services).collect(),
+    }
 }
 
 /// A bench for each connection but the inspector's.

@@ -124,7 +124,11 @@ fn check_object(object: &Map<String, Value>, schema: &Value, field: &str, faults
         } else {
             let names: Vec<&str> =
                 known.as_object().into_iter().flat_map(Map::keys).map(String::as_str).collect();
-            let message = format!("{field} is not a known field; the fields here are {}.", names.join(", "));
+            let message = if names.is_empty() {
+                format!("{field} is not a known field; this call takes none.")
+            } else {
+                format!("{field} is not a known field; the fields here are {}.", names.join(", "))
+            };
             faults.push(FieldError { field, message });
         }
     }

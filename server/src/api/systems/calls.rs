@@ -441,10 +441,10 @@ pub const STOP: Call = Call {
     handler: || delete(stop),
 };
 
-const fn json(schema: &'static str, example: Option<&'static str>) -> Content {
+pub(super) const fn json(schema: &'static str, example: Option<&'static str>) -> Content {
     Content { media: "application/json", schema: Some(schema), example }
 }
 
-const fn ok(text: &'static str, content: Content) -> SuccessResponse {
+pub(super) const fn ok(text: &'static str, content: Content) -> SuccessResponse {
     SuccessResponse { status: 200, text, headers: &[], content: Some(content) }
 }

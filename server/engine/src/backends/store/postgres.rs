@@ -104,7 +104,7 @@ impl PostgresRunDatabase {
     ) -> Result<Self, BackendError> {
         let tenant = Tenant::System { connections: reserved.count };
         let mut opened = Self::open_for(tenant, database, id, reserved.of_all.into(), false).await?;
-        opened._system_share = Some(reserved.of_systems);
+        opened._system_share = reserved.of_systems;
         opened.lay_cable().await?;
         Ok(opened)
     }

@@ -43,8 +43,8 @@ pub(crate) struct SystemConnections {
     pub(super) count: u32,
     /// The permit from the budget of all runs and systems.
     pub(super) of_all: OwnedSemaphorePermit,
-    /// The permit from the share of systems.
-    pub(super) of_systems: OwnedSemaphorePermit,
+    /// The permit from the share of systems; a scratch shop has none.
+    pub(super) of_systems: Option<OwnedSemaphorePermit>,
 }
 
 /// A PostgreSQL database that is marked as ours.
@@ -194,8 +194,16 @@ impl Database {
     /// connections until they stop.
     pub(crate) async fn reserve_for_system(&self, actors: u64) -> Option<SystemConnections> {
         let of_systems = take(&self.systems, systems_share(self.connections_max), actors).await?;
+        Some(SystemConnections {
+            of_systems: Some(of_systems),
+            ..self.reserve_for_scratch_shop(actors).await?
+        })
+    }
+
+    /// Reserves as a run does, so that a comparison is possible while systems have used up their share.
+    pub(crate) async fn reserve_for_scratch_shop(&self, actors: u64) -> Option<SystemConnections> {
         let of_all = self.reserve(actors).await?;
-        Some(SystemConnections { count: with_overhead(actors), of_all, of_systems })
+        Some(SystemConnections { count: with_overhead(actors), of_all, of_systems: None })
     }
 
     /// Returns the most dashboard systems that this server has connections for.

@@ -1,0 +1,98 @@
+//! Runs a system's comparisons of the stock's protections, and keeps their results.
+
+mod admission;
+mod tally;
+mod workload;
+
+use std::collections::VecDeque;
+use std::sync::{Arc, Mutex};
+use std::time::Duration;
+
+use lab::shop::comparison::{Comparison, KEPT};
+use lab::shop::{Engines, WRITERS};
+use tokio::time::timeout;
+use tokio_util::sync::CancellationToken;
+
+pub(super) use self::admission::Admission;
+use self::workload::ScratchShop;
+use super::state::SERVICE_CONNECTIONS;
+use super::{Registry, SystemError, locked};
+use crate::runs::Priority;
+
+/// How long the clients order for each row of a full comparison. Their last orders take up to a second more.
+pub const COMPARISON_ROW_TIME: Duration = Duration::from_millis(1_800);
+/// A comparison is given up after this. An order would wait for a database that is down without end.
+const COMPARISON_MAX: Duration = Duration::from_secs(90);
+
+/// One system's newest comparisons, oldest first.
+#[derive(Default)]
+pub(super) struct Comparisons(Mutex<VecDeque<Arc<Mutex<Comparison>>>>);
+
+/// What a comparison needs from its system and its caller.
+pub(super) struct Plan {
+    pub registry: Arc<Registry>,
+    pub engines: Engines,
+    pub system_stopped: CancellationToken,
+    pub rank: Priority,
+    pub row_time: Duration,
+}
+
+impl Comparisons {
+    pub fn get(&self, id: u64) -> Option<Comparison> {
+        locked(&self.0).iter().map(|kept| locked(kept)).find(|kept| kept.id == id).map(|kept| kept.clone())
+    }
+
+    /// Starts a comparison in the background, and returns it without rows.
+    pub fn start(&self, plan: Plan) -> Result<Comparison, SystemError> {
+        let ended = plan.system_stopped.child_token();
+        plan.registry.comparing.admit(plan.rank, ended.clone())?;
+        let (mut kept, mut comparison) = (locked(&self.0), Comparison::default());
+        comparison.id = kept.back().map_or(0, |newest| locked(newest).id) + 1;
+        comparison.store.clone_from(&plan.engines.store);
+        (comparison.connections, comparison.writers) = (SERVICE_CONNECTIONS, WRITERS.into());
+        if kept.len() >= KEPT {
+            kept.pop_front();
+        }
+        let shared = Arc::new(Mutex::new(comparison.clone()));
+        kept.push_back(shared.clone());
+        tokio::spawn(async move {
+            let outcome = plan.run(&shared, &ended).await;
+            let mut comparison = locked(&shared);
+            (comparison.finished, comparison.error) = (true, outcome.err().map(|error| error.to_string()));
+            comparison.conclusion = comparison.conclusion();
+        });
+        Ok(comparison)
+    }
+}
+
+impl Plan {
+    /// Measures all rows. However that ends, the scratch tables are dropped and the place is free afterwards.
+    async fn run(
+        &self,
+        comparison: &Mutex<Comparison>,
+        ended: &CancellationToken,
+    ) -> Result<(), SystemError> {
+        let _place = ended.drop_guard_ref();
+        let engines = ended.run_until_cancelled(self.registry.comparing.engines()).await;
+        let _engines = engines.ok_or_else(|| self.why_cancelled())?;
+        let mut shop = ScratchShop::open(&self.registry, &self.engines).await?;
+        let measuring = timeout(COMPARISON_MAX, shop.measure_all(self.row_time, comparison));
+        let outcome = match ended.run_until_cancelled(measuring).await {
+            Some(Ok(outcome)) => outcome,
+            Some(Err(_)) => Err(SystemError::Unavailable(format!(
+                "The comparison did not end within {} s. An engine may be down, or the machine too busy.",
+                COMPARISON_MAX.as_secs()
+            ))),
+            None => Err(self.why_cancelled()),
+        };
+        shop.close().await;
+        outcome
+    }
+
+    fn why_cancelled(&self) -> SystemError {
+        if self.system_stopped.is_cancelled() {
+            return SystemError::Stopped;
+        }
+        SystemError::Busy("The teacher's comparison has ended this one; try again in half a minute.".into())
+    }
+}

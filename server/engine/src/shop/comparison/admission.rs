@@ -1,0 +1,42 @@
+//! Admits one comparison at a time on a server, because two would slow each other. The teacher's ends a guest's.
+
+use std::sync::Mutex;
+
+use tokio_util::sync::CancellationToken;
+
+use crate::runs::Priority;
+use crate::shop::{SystemError, locked};
+
+#[derive(Default)]
+pub(in crate::shop) struct Admission {
+    newest: Mutex<Option<Admitted>>,
+    /// Locked for as long as a comparison has tables and connections.
+    engines: tokio::sync::Mutex<()>,
+}
+
+struct Admitted {
+    rank: Priority,
+    ended: CancellationToken,
+}
+
+impl Admission {
+    /// Admits a comparison, which keeps its place until `ended` is cancelled: by itself, or for the teacher.
+    pub(super) fn admit(&self, rank: Priority, ended: CancellationToken) -> Result<(), SystemError> {
+        let mut newest = locked(&self.newest);
+        if let Some(running) = newest.as_ref().filter(|it| !it.ended.is_cancelled()) {
+            if rank != Priority::First || running.rank == Priority::First {
+                return Err(SystemError::Busy(
+                    "A comparison is already running on this server; try again in half a minute.".into(),
+                ));
+            }
+            running.ended.cancel();
+        }
+        *newest = Some(Admitted { rank, ended });
+        Ok(())
+    }
+
+    /// Waits until earlier comparisons have dropped their tables.
+    pub async fn engines(&self) -> tokio::sync::MutexGuard<'_, ()> {
+        self.engines.lock().await
+    }
+}

@@ -1,0 +1,155 @@
+//! Places a comparison's orders through the order service of a scratch shop, one row after the other.
+//!
+//! The scratch shop has no relay and no consumers. Their work is the same under every protection, and would make the
+//! fast rows measure the processor.
+
+use std::sync::atomic::AtomicU64;
+use std::sync::{Arc, Mutex};
+use std::time::Duration;
+
+use futures::future::try_join_all;
+use lab::event::Entry;
+use lab::shop::comparison::{CHECK_MS, CLIENTS, Comparison, Measurement, STOCKS, WORKLOADS};
+use lab::shop::{Engines, OrderRequest, Protections, Traffic};
+use tokio::sync::mpsc;
+use tokio::time::timeout;
+use uuid::Uuid;
+
+use super::tally::Tally;
+use crate::StartError;
+use crate::shop::feed::Feed;
+use crate::shop::instance::TEAR_DOWN_MAX;
+use crate::shop::products::REGULAR;
+use crate::shop::schema::{count, query};
+use crate::shop::state::{LEASE_MS, Resources, SERVICE_CONNECTIONS, Shop};
+use crate::shop::switches::Switches;
+use crate::shop::tables::unavailable;
+use crate::shop::{Registry, SystemError, locked};
+
+/// The order service's connections, and one that fills and checks the tables.
+const CONNECTIONS: u64 = SERVICE_CONNECTIONS + 1;
+/// More units of each product than a comparison can sell.
+const UNITS: u64 = 1_000_000;
+/// How often the journal is read and the current row is updated.
+const COUNT_EVERY: Duration = Duration::from_millis(50);
+
+/// A shop with tables and locks of its own, on the engines of a system.
+pub(super) struct ScratchShop {
+    resources: Resources,
+    shop: Arc<Shop>,
+    journal: mpsc::Receiver<Entry>,
+}
+
+impl ScratchShop {
+    pub async fn open(registry: &Registry, engines: &Engines) -> Result<Self, SystemError> {
+        let (id, lease) = (Uuid::now_v7().to_string(), Duration::from_millis(LEASE_MS));
+        let Engines { store, locks, .. } = engines.clone();
+        let engine_names = lab::spec::Engines { store, locks, broker: Engines::default().broker };
+        let mut traffic = Traffic::DEFAULT;
+        traffic.payment_check_ms = CHECK_MS;
+        let resources = Resources {
+            engines: registry.lab.scratch_engines(&id, &engine_names, CONNECTIONS, lease).await?,
+            system_id: id,
+            shops: AtomicU64::new(0),
+            engine_names,
+            switches: Arc::new(Switches::new(Protections::ON, traffic)),
+            feed: Arc::new(Feed::new()),
+            limits: registry.limits,
+        };
+        match Shop::open_order_service(&resources).await {
+            Ok((shop, journal)) => Ok(Self { resources, shop, journal }),
+            Err(error) => {
+                resources.engines.tear_down().await;
+                Err(error)
+            }
+        }
+    }
+
+    /// Ends the orders in flight, and drops the tables and the locks.
+    pub async fn close(self) {
+        let _ = timeout(TEAR_DOWN_MAX, self.shop.close()).await;
+        let _ = timeout(TEAR_DOWN_MAX, self.resources.engines.tear_down()).await;
+    }
+
+    /// Adds every row to the comparison.
+    pub async fn measure_all(
+        &mut self,
+        row_time: Duration,
+        comparison: &Mutex<Comparison>,
+    ) -> Result<(), SystemError> {
+        for name in REGULAR {
+            let product = self.shop.products.named(name)?;
+            self.shop.restock(&product, UNITS).await?;
+        }
+        for products in WORKLOADS {
+            for stock in STOCKS {
+                let index = locked(comparison).rows.len();
+                let show = |row| {
+                    let rows = &mut locked(comparison).rows;
+                    rows.truncate(index);
+                    rows.push(row);
+                };
+                self.measure(Measurement::new(stock, products), row_time, show).await?;
+            }
+        }
+        let orders = locked(comparison).rows.iter().map(|row| row.orders).sum();
+        self.check_units_taken(orders).await
+    }
+
+    /// Measures one row until its last order is answered, and shows the row as it grows.
+    async fn measure(
+        &mut self,
+        row: Measurement,
+        row_time: Duration,
+        show: impl Fn(Measurement),
+    ) -> Result<(), SystemError> {
+        let shop = &self.shop;
+        let protections = Protections::ON.with_stock(row.stock);
+        shop.switches.switch(protections, shop.switches.traffic(), &*shop.network.topic).await?;
+        let start_us = shop.recorder.elapsed_us();
+        let end_us = start_us.saturating_add(u64::try_from(row_time.as_micros()).unwrap_or(u64::MAX));
+        let mut tally = Tally::new(row, start_us..end_us);
+        let clients = (0..CLIENTS).map(|client| {
+            let product = REGULAR[usize::try_from(client % row.products).unwrap_or(0)];
+            shop.spawn(keep_ordering(shop.clone(), product, end_us))
+        });
+        let mut clients = try_join_all(clients);
+        loop {
+            let ended = timeout(COUNT_EVERY, &mut clients).await;
+            while let Ok(entry) = self.journal.try_recv() {
+                tally.count(&entry.event, entry.began_us.unwrap_or(entry.at_us)..entry.at_us);
+            }
+            show(tally.row(shop.recorder.elapsed_us()));
+            if let Ok(ended) = ended {
+                let outcomes = ended.map_err(|error| StartError::Broken(error.to_string()))?;
+                return outcomes.into_iter().flatten().collect();
+            }
+        }
+    }
+
+    /// Checks the journal's count against the stock table: a rate means nothing if updates were lost.
+    async fn check_units_taken(&self, orders: u64) -> Result<(), SystemError> {
+        let select = query("select supplied - amount as taken from stock", []);
+        let stock = self.shop.inspector.run(select).await.map_err(unavailable)?;
+        let taken: u64 = stock.iter().map(|product| count(product, "taken")).sum();
+        if taken == orders {
+            return Ok(());
+        }
+        Err(StartError::Broken(format!("the comparison's {orders} orders took {taken} units")).into())
+    }
+}
+
+/// One client, which orders at least once, and then until `end_us`.
+async fn keep_ordering(shop: Arc<Shop>, product: &'static str, end_us: u64) -> Result<(), SystemError> {
+    loop {
+        let body = OrderRequest { product: Some(product.into()), ..OrderRequest::default() };
+        match shop.order(&shop.request(body, None).await?).await {
+            // The journal counts both.
+            Ok(_) | Err(SystemError::OutOfRetries(_)) => {}
+            Err(error) => return Err(error),
+        }
+        if shop.recorder.elapsed_us() >= end_us {
+            return Ok(());
+        }
+    }
+}

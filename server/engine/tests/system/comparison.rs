@@ -1,0 +1,57 @@
+//! Tests a comparison of the stock's protections by the facts that hold on a machine of any speed.
+
+use std::time::Duration;
+
+use engine::Priority;
+use engine::shop::Limits;
+use lab::shop::Stock;
+use lab::shop::comparison::{CHECK_MS, CLIENTS, CONTENDED, Comparison, Reason, SPREAD, STOCKS, WORKLOADS};
+use serde_json::json;
+
+use crate::harness::{Server, Shop};
+
+/// Compares with one order of each client for each row, and checks what holds on every engine.
+async fn compare(shop: &Shop) -> Comparison {
+    let (before, stock) = (shop.idle().await, shop.rows("stock").await);
+    let id = shop.compare(Priority::InTurn, Duration::ZERO).expect("it starts").id;
+    shop.until("compared", |_| shop.comparison(id).is_some_and(|it| it.finished)).await;
+    let comparison = shop.comparison(id).expect("it is kept");
+    assert!(comparison.error.is_none() && comparison.conclusion.is_some(), "{comparison:#?}");
+    assert_eq!(comparison.rows.len(), STOCKS.len() * WORKLOADS.len());
+    for row in &comparison.rows {
+        assert!(row.orders + row.refused == CLIENTS && row.p95_ms >= CHECK_MS, "{row:?}");
+        let checks_max = match (row.stock, row.products) {
+            (Stock::Optimistic | Stock::AtomicUpdate, _) => CLIENTS,
+            (_, CONTENDED) => 1,
+            (Stock::SingleWriter, _) => comparison.writers,
+            _ => comparison.connections,
+        };
+        assert!((1..=checks_max).contains(&row.checks_at_once), "{row:?}");
+        if (row.stock, row.products) == (Stock::Optimistic, CONTENDED) {
+            // Of the attempts whose checks overlap, at most one finds its version unchanged.
+            assert!(row.retries + row.refused >= row.checks_at_once - 1, "{row:?}");
+        }
+    }
+    let after = shop.audited().await;
+    assert_eq!((after.protections, after.sample.counters), (before.protections, before.sample.counters));
+    assert_eq!(shop.rows("stock").await, stock);
+    comparison
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn on_sqlite_a_row_lock_makes_all_products_take_turns() {
+    let server = Server::start(Limits::default()).await;
+    let comparison = compare(&server.shop(json!({ "protections": { "stock": "none" } })).await).await;
+    let row = comparison.row(Stock::RowLock, SPREAD).expect("a row");
+    assert_eq!(comparison.reason(row), Some(Reason::DatabaseLocked));
+    server.systems.close().await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs PostgreSQL and ZooKeeper: ./dev test more"]
+async fn a_comparison_runs_on_postgres_and_zookeeper() {
+    let server = Server::start(Limits::default()).await;
+    let shop = server.shop(json!({ "engine": { "store": "postgres", "locks": "zookeeper" } })).await;
+    assert_eq!(compare(&shop).await.store, "postgres");
+    server.systems.close().await;
+}

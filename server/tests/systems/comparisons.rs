@@ -1,0 +1,65 @@
+//! The calls that start and show a comparison of the stock's protections.
+
+use std::time::Duration;
+
+use serde_json::{Value, json};
+use tokio::time::{sleep, timeout};
+
+use super::caller::{Caller, QUIET, expect, refused};
+use super::class::Room;
+use super::client::PATIENCE;
+
+/// Polls a system's first comparison.
+async fn until(caller: &Caller<'_>, system: &str, holds: impl Fn(&Value) -> bool) -> Value {
+    let poll = async {
+        loop {
+            let comparison =
+                expect(200, caller.call("GET", &format!("{system}/comparisons/1"), "").await).json();
+            if holds(&comparison) {
+                return comparison;
+            }
+            sleep(Duration::from_millis(50)).await;
+        }
+    };
+    timeout(PATIENCE, poll).await.expect("the awaited state")
+}
+
+#[tokio::test]
+async fn one_comparison_runs_at_a_time_and_the_teachers_goes_first() {
+    let room = Room::open().await;
+    let (teacher, guest) = (room.teacher(), room.guest());
+    let (teachers, created) = (teacher.create(QUIET).await, guest.try_create(QUIET).await);
+    let guest = guest.with("interleave-run-token", created.header("interleave-run-token"));
+    let guests = created.json::<Value>()["id"].as_str().unwrap().to_owned();
+    let [of_teacher, of_guest] = [&teachers, &guests].map(|id| format!("{id}/comparisons"));
+    refused(403, "not-yours", &guest.call("POST", &of_teacher, "").await);
+
+    let started = expect(202, guest.call("POST", &of_guest, "").await);
+    assert_eq!(started.header("location"), format!("/api/v1/systems/{of_guest}/1"));
+    refused(429, "system-busy", &guest.call("POST", &of_guest, "").await);
+    let running = until(&guest, &guests, |it| it["rows"][0]["orders"].as_u64() > Some(0)).await;
+    for field in ["products", "orders_per_s", "p95_ms", "retries", "refused"] {
+        assert!(running["rows"][0][field].is_u64(), "{field}: {running}");
+    }
+
+    expect(202, teacher.call("POST", &of_teacher, "{}").await);
+    let ended = until(&guest, &guests, |it| it["finished"] == true).await;
+    assert!(ended["error"].as_str().unwrap().contains("teacher") && ended["conclusion"].is_null(), "{ended}");
+    refused(429, "system-busy", &guest.call("POST", &of_guest, "").await);
+    until(&guest, &teachers, |it| it["rows"][0]["stock"] == "optimistic").await;
+
+    expect(204, teacher.call("DELETE", &teachers, "").await);
+    assert_eq!(expect(202, guest.call("POST", &of_guest, "").await).json::<Value>()["id"], json!(2));
+}
+
+#[tokio::test]
+async fn a_wrong_body_or_number_is_refused() {
+    let room = Room::open().await;
+    let teacher = room.teacher();
+    let path = format!("{}/comparisons", teacher.create(QUIET).await);
+    let sentence = refused(422, "bad-body", &teacher.call("POST", &path, r#"{"clients":4}"#).await);
+    assert!(sentence.contains("clients"), "{sentence}");
+    for number in ["1", "-1", "first"] {
+        refused(404, "no-such-path", &teacher.call("GET", &format!("{path}/{number}"), "").await);
+    }
+}
