@@ -9,7 +9,7 @@ use std::time::{Duration, Instant};
 
 use engine::Priority;
 use lab::dice::NamedRng;
-use lab::system::{BrokerState, KAFKA, OrderRequest, RABBITMQ, State};
+use lab::shop::{BrokerState, KAFKA, OrderRequest, RABBITMQ, State};
 use serde_json::json;
 use tokio::time::sleep;
 
@@ -20,6 +20,8 @@ use crate::harness::{Server, Shop, WAIT_MAX, variable};
 /// The length of the soak, unless `INTERLEAVE_SOAK_SECONDS` names another.
 const SOAK: Duration = Duration::from_mins(10);
 const SOAK_KILLS: u32 = 20;
+/// Long enough for queues that expire within minutes to go. No declaration renews a quorum queue.
+const LONG_CUT: Duration = Duration::from_mins(6);
 
 async fn shop_on(server: &Server, broker: &str) -> Shop {
     server.shop(json!({ "engine": { "broker": broker } })).await
@@ -39,7 +41,7 @@ async fn refusal(broker: &str, url: &str) -> String {
         Ok(server) => {
             let settings =
                 serde_json::from_value(json!({ "engine": { "broker": broker } })).expect("settings");
-            server.systems.create(settings, Priority::InTurn).await.err().expect("a refusal").to_string()
+            server.systems.start(settings, Priority::InTurn).await.err().expect("a refusal").to_string()
         }
         Err(refusal) => refusal,
     };
@@ -108,7 +110,7 @@ async fn random_triggers_kills_and_a_restart_leave_no_anomaly(broker: &str) {
             if *action == link("cut") {
                 shop.trigger(link("restore")).await;
             }
-            assert_eq!(shop.status().sample.anomalies.total(), 0, "{:#?}", shop.notices().await);
+            assert_eq!(shop.report().sample.anomalies.total(), 0, "{:#?}", shop.notices().await);
         }
     }
     shop.change(json!({ "traffic": { "orders_per_s": 0 } })).await;
@@ -267,14 +269,17 @@ on_both_brokers!(kafka, KAFKA, {
 });
 
 on_both_brokers!(rabbitmq, RABBITMQ, {
-    async fn queues_expire_only_after_a_day() {
+    async fn queues_and_their_messages_outlast_a_long_cut() {
         let server = Server::for_engines(RABBITMQ).await;
         let shop = shop_on(&server, RABBITMQ).await;
-        let (url, name) = (variable("INTERLEAVE_TEST_RABBITMQ"), shop.broker().name.expect("a name"));
-        for queue in ["partition-0", "shared", "dead-letters"] {
-            let refusal = neighbour::refusal_without_expiry(&url, &format!("{name}-{queue}")).await;
-            assert!(refusal.contains("x-expires") && refusal.contains("'86400000'"), "{refusal}");
-        }
+        shop.trigger(json!({ "kind": "poison" })).await;
+        shop.audited().await;
+        shop.trigger(json!({ "kind": "cut", "target": "broker" })).await;
+        sleep(LONG_CUT).await;
+        shop.trigger(json!({ "kind": "restore", "target": "broker" })).await;
+        shop.trigger(json!({ "kind": "redrive" })).await;
+        let end = shop.audited().await.sample;
+        assert_eq!((end.counters.orders, end.anomalies.total(), end.gauges.dead_letters), (2, 0, 0));
         shop.stop().await;
     }
 

@@ -12,13 +12,12 @@ use lab::shop::BrokerState;
 
 use super::{DeadLetter, Delivery, MessagePosition};
 use crate::backends::store::BackendError;
+pub(super) use lab::shop::PARTITIONS_MAX;
 pub use memory::MemoryTopic;
 pub(super) use owners::Owners;
 
 /// After this many failed deliveries a message is a dead letter.
 pub(crate) const DELIVERIES_MAX: u64 = 3;
-/// A topic can grow to this many partitions.
-pub(crate) const PARTITIONS_MAX: u64 = 6;
 
 /// The broker's answer to an acknowledgement.
 #[derive(Debug, Clone, PartialEq, Eq)]

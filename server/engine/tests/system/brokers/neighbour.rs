@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use lab::system::KAFKA;
+use lab::shop::KAFKA;
 use lapin::options::{ExchangeDeclareOptions, QueueDeclareOptions};
 use lapin::types::FieldTable;
 use lapin::{BasicProperties, Channel, Connection, ConnectionProperties, ExchangeKind};
@@ -46,13 +46,6 @@ pub async fn ready_messages(url: &str, queue: &str) -> Option<u32> {
         .await
         .ok()
         .map(|it| it.message_count())
-}
-
-/// RabbitMQ's refusal to declare a queue again without its expiry. The refusal names the expiry that the queue has.
-pub async fn refusal_without_expiry(url: &str, queue: &str) -> String {
-    let (_connection, channel) = channel(url).await;
-    let declared = channel.queue_declare(queue.into(), QueueDeclareOptions::durable(), FieldTable::default());
-    declared.await.expect_err("a refusal").to_string()
 }
 
 fn first_partition(topic: &str, offset: Offset) -> TopicPartitionList {
