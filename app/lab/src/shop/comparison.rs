@@ -19,7 +19,7 @@ pub const CONTENDED: u64 = 1;
 /// Both workloads, in the order in which they are measured.
 pub const WORKLOADS: [u64; 2] = [SPREAD, CONTENDED];
 /// The simulated payment check, in milliseconds. Orders mostly wait, so the processor's speed matters little.
-pub const CHECK_MS: u64 = 40;
+pub const CHECK_MS: u64 = 80;
 /// A system keeps this many of its comparisons.
 pub const KEPT: usize = 10;
 
@@ -38,6 +38,8 @@ pub struct Comparison {
     pub error: Option<String>,
     /// What the rows show, once all are measured.
     pub conclusion: Option<Conclusion>,
+    /// Whether a busy machine or a slow database limited the rates more than the payment check did.
+    pub overloaded: bool,
     /// `sqlite` or `postgres`.
     pub store: String,
     /// The order service's connections to the database.

@@ -19,8 +19,8 @@ use super::state::SERVICE_CONNECTIONS;
 use super::{Registry, SystemError, locked};
 use crate::runs::Priority;
 
-/// How long the clients order for each row of a full comparison. Their last orders take up to a second more.
-pub const COMPARISON_ROW_TIME: Duration = Duration::from_millis(1_800);
+/// How long the clients order for each row of a full comparison. Their last orders take up to as long again.
+pub const COMPARISON_ROW_TIME: Duration = Duration::from_millis(1_500);
 /// A comparison is given up after this. An order would wait for a database that is down without end.
 const COMPARISON_MAX: Duration = Duration::from_secs(90);
 
@@ -57,9 +57,7 @@ impl Comparisons {
         kept.push_back(shared.clone());
         tokio::spawn(async move {
             let outcome = plan.run(&shared, &ended).await;
-            let mut comparison = locked(&shared);
-            (comparison.finished, comparison.error) = (true, outcome.err().map(|error| error.to_string()));
-            comparison.conclusion = comparison.conclusion();
+            locked(&shared).finish(outcome.err().map(|error| error.to_string()));
         });
         Ok(comparison)
     }

@@ -17,9 +17,10 @@ use crate::http::problem::ApiError;
 use crate::state::AppState;
 
 const EXAMPLE: &str = r#"{
-  "id": 1, "finished": false, "error": null, "conclusion": null, "store": "sqlite", "connections": 6, "writers": 4,
-  "rows": [{ "stock": "optimistic", "products": 16, "orders": 610, "orders_per_s": 330, "noise_per_s": 8,
-    "p95_ms": 55, "retries": 0, "refused": 0, "checks_at_once": 16 }]
+  "id": 1, "finished": false, "error": null, "conclusion": null, "overloaded": false,
+  "store": "sqlite", "connections": 6, "writers": 4,
+  "rows": [{ "stock": "optimistic", "products": 16, "orders": 272, "orders_per_s": 176, "noise_per_s": 8,
+    "p95_ms": 92, "retries": 0, "refused": 0, "checks_at_once": 16 }]
 }"#;
 
 /// `POST /systems/{id}/comparisons`.

@@ -2,13 +2,15 @@
 
 use serde::{Deserialize, Serialize};
 
-use super::{CONTENDED, Comparison, Measurement, SPREAD, Stock};
+use super::{CHECK_MS, CLIENTS, CONTENDED, Comparison, Measurement, SPREAD, Stock};
 
 /// A difference counts from this many standard errors.
 const STANDARD_ERRORS_MIN: u64 = 3;
 /// A difference must also exceed this share of the higher rate. Rows are measured one after another, and their
 /// standard errors do not show how the machine's load has changed in between.
 const DIFFERENCE_MIN_PERCENT: u64 = 30;
+/// The rate of clients that wait for nothing but the payment check. The atomic update comes close on an idle machine.
+const UNHINDERED_PER_S: u64 = CLIENTS * 1_000 / CHECK_MS;
 
 /// One row's throughput against another's.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
@@ -87,6 +89,15 @@ impl Comparison {
         })
     }
 
+    /// Ends the comparison, and judges its rows unless an error has cut them short.
+    pub fn finish(&mut self, error: Option<String>) {
+        (self.finished, self.error) = (true, error);
+        self.conclusion = self.conclusion();
+        let is_slow =
+            |row: &Measurement| row.stock == Stock::AtomicUpdate && row.orders_per_s < UNHINDERED_PER_S / 2;
+        self.overloaded = self.error.is_none() && self.rows.iter().any(is_slow);
+    }
+
     /// The reason for a row's throughput; `None` unless its retries and overlapping checks bear one out.
     pub fn reason(&self, row: &Measurement) -> Option<Reason> {
         let (at_once, is_spread) = (row.checks_at_once, row.products > CONTENDED);
@@ -155,6 +166,16 @@ mod tests {
         assert_eq!(on("postgres", rows[1..].to_vec()).conclusion(), None);
         assert_eq!(Comparison { finished: false, ..whole.clone() }.conclusion(), None);
         assert_eq!(Comparison { error: Some("stopped".into()), ..whole }.conclusion(), None);
+    }
+
+    #[test]
+    fn a_slow_atomic_update_reveals_an_overloaded_machine() {
+        for (rate, overloaded) in [(UNHINDERED_PER_S * 3 / 4, false), (UNHINDERED_PER_S / 4, true)] {
+            let mut comparison =
+                on("sqlite", vec![row(Stock::RowLock, SPREAD, 12), row(Stock::AtomicUpdate, SPREAD, rate)]);
+            comparison.finish(None);
+            assert_eq!(comparison.overloaded, overloaded);
+        }
     }
 
     #[test]
