@@ -69,5 +69,6 @@ fn ending(comparison: &Comparison) -> AnyView {
         return view! { <p class="quiet">{progress}</p> }.into_any();
     }
     let statement = |Statement { claim, reason }| view! { <p><b>{claim}</b>" "{reason}</p> };
-    words::conclusion(comparison).into_iter().map(statement).each().into_any()
+    let warning = comparison.overloaded.then(|| view! { <p class="fault">{words::OVERLOADED}</p> });
+    view! { {warning}{words::conclusion(comparison).into_iter().map(statement).each()} }.into_any()
 }

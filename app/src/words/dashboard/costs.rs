@@ -10,6 +10,7 @@ texts! {
     QUESTION = "When is optimistic locking faster than a lock?";
     AGAIN = "Measure again";
     UNIT = "Orders a second";
+    OVERLOADED = "The machine or the database was too busy for a fair comparison. Measure again when it is idle.";
     TOO_SLOW = "The comparison did not end in time.";
 }
 
