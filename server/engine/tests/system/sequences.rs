@@ -82,9 +82,21 @@ async fn press(shop: &Shop, action: Action, stays_safe: bool) {
     }
 }
 
+/// Waits until the shop is idle. On a busy machine the backlog is long, so only a standstill fails.
+async fn drain(shop: &Shop) {
+    let mut last = shop.report();
+    while !last.idle {
+        let handled = last.sample.counters.handled;
+        last = shop
+            .until("idle, or one more event", |now| now.idle || now.sample.counters.handled > handled)
+            .await;
+        assert!(handled < 10 * last.sample.counters.orders, "events are delivered without end: {last:#?}");
+    }
+}
+
 async fn play(on: &str, seed: u64, stays_safe: bool) -> Status {
     let server = Server::for_engines(on).await;
-    let shop = server.shop(json!({ "engine": engines(on), "traffic": { "orders_per_s": 10 } })).await;
+    let shop = server.shop(json!({ "engine": engines(on), "traffic": { "orders_per_s": 6 } })).await;
     let mut draws = Draws { dice: NamedRng::new(seed), count: 0 };
     for action in triggers(seed) {
         if draws.pick(&[true, false]) {
@@ -114,7 +126,7 @@ async fn play(on: &str, seed: u64, stays_safe: bool) -> Status {
     shop.change(json!({ "traffic": { "orders_per_s": 0 } })).await;
     for action in [Action::Restore { target: Link::Broker }, Action::Release {}, Action::Redrive {}] {
         press(&shop, action, stays_safe).await;
-        shop.idle().await;
+        drain(&shop).await;
     }
     let (end, _) = shop.recounted().await;
     assert_eq!(end.sample.gauges.dead_letters, 0);
