@@ -7,11 +7,11 @@ use std::path::{Path, PathBuf};
 const MODULES_MAX: usize = 12;
 
 /// The layers of `lab`, top first.
-const LAB: [&str; 8] = ["system", "teaching", "search", "story", "view", "checks", "journal", "spec"];
+const LAB: [&str; 9] = ["compat", "shop", "teaching", "search", "story", "view", "checks", "journal", "spec"];
 
 /// The layers of `engine`, top first.
-const ENGINE: [&str; 9] =
-    ["search", "system", "runs", "content", "strategies", "bench", "schedule", "backends", "journal"];
+const ENGINE: [&str; 10] =
+    ["compat", "search", "shop", "runs", "content", "strategies", "bench", "schedule", "backends", "journal"];
 
 /// The layers of `server`, top first.
 const SERVER: [&str; 10] =

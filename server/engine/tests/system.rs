@@ -3,6 +3,8 @@
 #[cfg(feature = "kafka")]
 #[path = "system/brokers.rs"]
 mod brokers;
+#[path = "system/comparison.rs"]
+mod comparison;
 #[path = "system/database_errors.rs"]
 mod database_errors;
 #[path = "system/harness.rs"]
@@ -11,8 +13,14 @@ mod harness;
 mod nats_outages;
 #[path = "system/operation.rs"]
 mod operation;
+#[path = "system/released.rs"]
+mod released;
 #[path = "system/results.rs"]
 mod results;
+#[path = "system/scale_out.rs"]
+mod scale_out;
+#[path = "system/sequences.rs"]
+mod sequences;
 #[path = "system/traces.rs"]
 mod traces;
 #[path = "system/triggers.rs"]

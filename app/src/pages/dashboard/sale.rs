@@ -1,11 +1,12 @@
 //! Runs a flash sale and shows who holds its tickets.
 
-use lab::system::{Action, Protection, Protections, SALE_PAYMENT_CHECK_MS_DEFAULT, Sale, TICKETS};
+use lab::shop::{Action, Protection, Protections, SALE_PAYMENT_CHECK_MS_DEFAULT, Sale, TICKETS};
 use leptos::prelude::*;
 
 use super::state::Shop;
 use super::{buy, session, testids};
 use crate::parts::widgets::Button;
+use crate::platform::browser;
 use crate::platform::reactive::{Each, effect, flag, piece, piece_when, text};
 use crate::words::dashboard::{CLOSE, sale as words};
 
@@ -58,6 +59,12 @@ fn invitation(shop: Shop) -> AnyView {
     piece_when(is_shown, figure).into_any()
 }
 
+/// Opens the panel, and scrolls it into view.
+pub fn open(shop: Shop) {
+    shop.wants_sale.set(true);
+    browser::scroll_soon(testids::SALE, false);
+}
+
 /// Renders the flash sale, with controls for its owner and a Buy button for guests.
 pub fn panel(shop: Shop) -> AnyView {
     let payment_check_ms = move || {
@@ -78,7 +85,7 @@ pub fn panel(shop: Shop) -> AnyView {
         if !is_explained.get() {
             return String::new();
         }
-        words::conditions(shop.protections().stock, payment_check_ms())
+        words::settings(shop.protections().stock, payment_check_ms())
     };
     let explain = move || {
         Button::new("sale-explain", words::EXPLAIN)
@@ -86,7 +93,7 @@ pub fn panel(shop: Shop) -> AnyView {
             .on_press(move || is_revealed.set(true))
     };
     view! {
-        <section class="dash-sale panel" aria-labelledby="sale-title" data-testid=testids::SALE>
+        <section class="dash-sale panel" id=testids::SALE aria-labelledby="sale-title" data-testid=testids::SALE>
             <div class="dash-panel-head">
                 <h2 id="sale-title">{words::TITLE}</h2>
                 <p class="quiet">{text(conditions)}</p>
@@ -168,7 +175,7 @@ fn controls(shop: Shop, is_explained: Signal<bool>) -> AnyView {
         });
     };
     let label = text(move || if shop.sale.with(Option::is_some) { words::AGAIN } else { words::START });
-    let is_protected = move || shop.is_on(Protection::Stock);
+    let is_protected = move || shop.is_safe(Protection::Stock);
     let other_label = text(move || match (is_protected(), is_explained.get()) {
         (true, _) => words::START_UNPROTECTED,
         (false, true) => words::START_PROTECTED,

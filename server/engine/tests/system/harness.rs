@@ -5,10 +5,10 @@ use std::ops::Deref;
 use std::time::Duration;
 
 use engine::broker::shop_brokers::ShopBrokers;
-use engine::system::{Limits, System, Systems};
+use engine::shop::{Limits, System, Systems};
 use engine::{Config, Lab, Priority};
 use lab::event::Value;
-use lab::system::{AnyAction, Evidence, Frame, KAFKA, Notice, NoticeKind, RABBITMQ, Status};
+use lab::shop::{Anomalies, Evidence, Frame, KAFKA, Notice, NoticeKind, RABBITMQ, Status};
 use serde_json::{Value as Json, json};
 use tempfile::TempDir;
 use test_support::{NATS, POSTGRES, SharedServer, ZOOKEEPER};
@@ -78,11 +78,11 @@ impl Server {
         let mut all = json!({ "traffic": { "orders_per_s": 0 } });
         all.as_object_mut().expect("an object").extend(settings.as_object().expect("an object").clone());
         let settings = serde_json::from_value(all).expect("settings");
-        Shop(self.systems.create(settings, Priority::InTurn).await.expect("a system"))
+        Shop(self.systems.start(settings, Priority::InTurn).await.expect("a system"))
     }
 }
 
-pub struct Shop(System);
+pub struct Shop(pub System);
 
 impl Deref for Shop {
     type Target = System;
@@ -101,23 +101,18 @@ pub fn number(row: &Row, column: &str) -> u64 {
 
 impl Shop {
     pub async fn trigger(&self, action: Json) {
-        let accepted = match serde_json::from_value(action.clone()).expect("an action") {
-            AnyAction::Trigger(trigger) => self.start_action(trigger).await,
-            AnyAction::Group(action) => self.act_on_group(action).await,
-            AnyAction::Manual(action) => self.act_manually(action).await,
-            other => panic!("{other:?}"),
-        };
+        let accepted = self.0.trigger(serde_json::from_value(action.clone()).expect("an action")).await;
         accepted.unwrap_or_else(|error| panic!("{action}: {error}"));
     }
 
     pub async fn change(&self, patch: Json) {
-        self.patch(serde_json::from_value(patch).expect("a patch")).await.expect("it is switched");
+        self.0.change(serde_json::from_value(patch).expect("a patch")).await.expect("it is switched");
     }
 
     pub async fn until(&self, what: &str, holds: impl Fn(&Status) -> bool) -> Status {
         let began = tokio::time::Instant::now();
         loop {
-            let status = self.status();
+            let status = self.report();
             if holds(&status) {
                 return status;
             }
@@ -145,13 +140,26 @@ impl Shop {
 
     /// Waits until it is idle, and checks its totals against its tables.
     pub async fn audited(&self) -> Status {
+        let (status, least) = self.recounted().await;
+        let found = status.sample.anomalies;
+        assert_eq!([found.oversold, found.stale_views], [least.oversold, least.stale_views], "{status:#?}");
+        status
+    }
+
+    /// The same after any history. A restock hides oversold units from the tables, and a lost event a stale view, so
+    /// for those two the recount, which is returned too, is a lower bound.
+    pub async fn recounted(&self) -> (Status, Anomalies) {
         let status = self.idle().await;
         let (orders, shipments) = (self.rows("orders").await, self.rows("shipments").await);
+        let compensations = self.rows("compensations").await;
         let (mut lost, mut oversold) = (0, 0);
         for product in self.rows("stock").await {
-            let sold = orders.iter().filter(|order| order["product"] == product["product"]).count() as u64;
-            lost += sold + number(&product, "amount") - number(&product, "supplied");
-            oversold += sold.saturating_sub(number(&product, "supplied"));
+            let count =
+                |rows: &[Row]| rows.iter().filter(|row| row["product"] == product["product"]).count() as u64;
+            let supplied = number(&product, "supplied") + count(&compensations);
+            let sold = count(&orders);
+            lost += sold + number(&product, "amount") - supplied;
+            oversold += sold.saturating_sub(supplied);
         }
         let views = self.rows("order_view").await;
         let is_shipped = |view: &&Row| shipments.iter().any(|it| it["order_id"] == view["order_id"]);
@@ -159,22 +167,36 @@ impl Shop {
             views.iter().filter(is_shipped).filter(|view| number(view, "version") < 3).count() as u64;
         let found = status.sample.anomalies;
         assert_eq!(
-            [
-                found.lost_updates,
-                found.oversold,
-                found.duplicate_orders,
-                found.double_shipments,
-                found.stale_views
-            ],
-            [lost, oversold, surplus(&orders, "request_key"), surplus(&shipments, "order_id"), behind],
+            [found.lost_updates, found.duplicate_orders, found.double_shipments],
+            [lost, surplus(&orders, "request_key"), surplus(&shipments, "order_id")],
             "{status:#?}"
         );
+        assert!(found.oversold >= oversold && found.stale_views >= behind, "{status:#?}");
         assert_eq!(status.sample.counters.orders, orders.len() as u64);
+        let cancelled: Vec<&Row> =
+            orders.iter().filter(|order| order["status"] == Value::Text("cancelled".into())).collect();
+        let stranded =
+            cancelled.iter().filter(|order| compensations.iter().all(|row| row["order_id"] != order["id"]));
+        assert_eq!(
+            [found.stranded_units, found.double_compensations, status.sample.counters.compensations],
+            [stranded.count() as u64, surplus(&compensations, "order_id"), compensations.len() as u64],
+            "{status:#?}"
+        );
+        assert_eq!(status.sample.gauges.buffer_depth, self.rows("buffer").await.len() as u64);
         if found.lost_events + status.sample.gauges.dead_letters == 0 {
             assert_eq!(views.len(), orders.len(), "every order has a view");
-            assert_eq!(shipments.len() as u64, orders.len() as u64 + found.double_shipments);
+            assert_eq!(
+                shipments.len() as u64,
+                (orders.len() - cancelled.len()) as u64 + found.double_shipments
+            );
+            let outdated =
+                views.iter().zip(&orders).filter(|(view, order)| view["version"] != order["version"]);
+            assert_eq!(found.stale_views, outdated.count() as u64);
         }
-        status
+        let mut least = found;
+        least.oversold = oversold;
+        least.stale_views = behind;
+        (status, least)
     }
 
     /// The notices in the feed's snapshot.
@@ -189,7 +211,7 @@ impl Shop {
     /// The evidence of every anomaly in the feed.
     pub async fn all_evidence(&self) -> Vec<Evidence> {
         let anomalies = self.notices().await.into_iter().filter(|notice| notice.kind == NoticeKind::Anomaly);
-        anomalies.map(|notice| self.evidence(notice.id).expect("its evidence")).collect()
+        anomalies.map(|notice| self.anomaly(notice.id).expect("its evidence")).collect()
     }
 }
 

@@ -3,8 +3,8 @@
 use std::process::{Child, Command, Stdio};
 use std::time::Duration;
 
-use engine::system::SystemError;
-use lab::system::{Action, NoticeKind, OrderRequest, State};
+use engine::shop::SystemError;
+use lab::shop::{Action, NoticeKind, OrderRequest, State};
 use serde_json::json;
 use tempfile::TempDir;
 
@@ -61,10 +61,8 @@ impl Drop for NatsServer {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "slow: ./dev test full rust"]
 async fn a_publish_that_timed_out_is_not_called_lost() {
-    if std::env::var("INTERLEAVE_TEST_TIER").as_deref() != Ok("full") {
-        return;
-    }
     let nats = NatsServer::start(ANY_PORT).await;
     let server = Server::on_nats(nats.url.clone()).await;
     let protections = json!({ "publishing": "after-commit" });
@@ -85,13 +83,14 @@ async fn a_publish_that_timed_out_is_not_called_lost() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs NATS: ./dev test more"]
 async fn a_reset_recovers_from_a_lost_store() {
     let nats = NatsServer::start(ANY_PORT).await;
     let (server, url) = (Server::on_nats(nats.url.clone()).await, nats.url.clone());
     let shop = server.shop(json!({ "engine": { "broker": "nats" } })).await;
     drop(nats);
     shop.until("an outage", |it| it.state == State::Degraded).await;
-    assert!(matches!(shop.act(Action::Reset {}).await, Err(SystemError::Unavailable(_))));
+    assert!(matches!(shop.0.trigger(Action::Reset {}).await, Err(SystemError::Unavailable(_))));
 
     let _nats = NatsServer::start(url.rsplit(':').next().expect("a port")).await;
     shop.until("advice to reset", |it| it.down.unreachable.values().any(|why| why.contains("reset"))).await;

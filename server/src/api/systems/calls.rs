@@ -2,8 +2,8 @@
 
 use axum::http::Method;
 use axum::routing::{delete, get, patch, post};
-use engine::system::{ORDERS_IN_FLIGHT_MAX, OUTBOX_DEPTH_MAX, SYSTEMS_MAX, UNWATCHED_MAX};
-use lab::system::{
+use engine::shop::{ORDERS_IN_FLIGHT_MAX, OUTBOX_DEPTH_MAX, SYSTEMS_MAX, UNWATCHED_MAX};
+use lab::shop::{
     CUSTOMER_CHARS_MAX, HELD_ORDERS_MAX, IDEMPOTENCY_KEY_BYTES_MAX, ORDERS_PER_S, RESULT_ORDERS_MAX,
     RESULTS_KEPT, TABLE_ROWS_MAX, TRACED_TRIGGERS,
 };
@@ -159,7 +159,8 @@ pub const ACT: Call = Call {
     path: "/api/v1/systems/{id}/actions",
     summary: "Trigger a race, a fault, a flash sale or a reset",
     text: "`kind` is one of burst, lose-response, crash, cut, restore, duplicate, reorder, slow-consumer, rebalance, poison, \
-           redrive, restock, flash-sale, end-sale and reset. A trigger places the orders that it needs. With hold, deliver and \
+           redrive, pause-holder, decline-payment, hot-key, add-partition, restock, flash-sale, end-sale and reset. A trigger \
+           places the orders that it needs. If it needs another setting, not-possible has `setting` and `value`. With hold, deliver and \
            release you deliver an order's events yourself; deliver returns when its event has been handled.",
     query: &[],
     body: Some(json("SystemAction", Some(examples::ACTION))),
@@ -181,11 +182,14 @@ pub const ACT: Call = Call {
         "system-busy",
         "system-unavailable",
     ],
-    limits: &[Limit {
-        name: "orders whose events are held",
-        max: HELD_ORDERS_MAX as u64,
-        text: "More are refused: not-possible.",
-    }],
+    limits: &[
+        Limit {
+            name: "orders whose events are held",
+            max: HELD_ORDERS_MAX as u64,
+            text: "More are refused: not-possible.",
+        },
+        Limit { name: "partitions", max: lab::shop::PARTITIONS_MAX, text: "More are refused: not-possible." },
+    ],
     handler: || post(act),
 };
 
@@ -437,10 +441,10 @@ pub const STOP: Call = Call {
     handler: || delete(stop),
 };
 
-const fn json(schema: &'static str, example: Option<&'static str>) -> Content {
+pub(super) const fn json(schema: &'static str, example: Option<&'static str>) -> Content {
     Content { media: "application/json", schema: Some(schema), example }
 }
 
-const fn ok(text: &'static str, content: Content) -> SuccessResponse {
+pub(super) const fn ok(text: &'static str, content: Content) -> SuccessResponse {
     SuccessResponse { status: 200, text, headers: &[], content: Some(content) }
 }
