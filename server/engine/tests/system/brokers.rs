@@ -15,7 +15,7 @@ use tokio::time::sleep;
 
 use self::neighbour::Neighbour;
 use self::own_broker::OwnBroker;
-use crate::harness::{Server, Shop, WAIT_MAX, variable};
+use crate::harness::{Server, Shop, WAIT_MAX};
 
 /// The length of the soak, unless `INTERLEAVE_SOAK_SECONDS` names another.
 const SOAK: Duration = Duration::from_mins(10);
@@ -294,7 +294,7 @@ on_both_brokers!(rabbitmq, RABBITMQ, {
         shop.trigger(json!({ "kind": "poison" })).await;
         shop.audited().await;
         let queue = format!("{}-dead-letters", shop.broker().name.expect("a name"));
-        let url = variable("INTERLEAVE_TEST_RABBITMQ");
+        let url = test_support::RABBITMQ.url();
         assert_eq!(neighbour::ready_messages(&url, &queue).await, Some(1));
         shop.trigger(json!({ "kind": "redrive" })).await;
         shop.audited().await;

@@ -18,10 +18,6 @@ pub const WAIT_MAX: Duration = Duration::from_secs(60);
 
 pub type Row = BTreeMap<String, Value>;
 
-pub fn variable(name: &str) -> String {
-    std::env::var(name).unwrap_or_else(|_| panic!("./dev test sets {name}"))
-}
-
 pub fn postgres_url() -> String {
     POSTGRES.url()
 }

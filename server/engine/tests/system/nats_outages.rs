@@ -8,7 +8,7 @@ use lab::shop::{Action, NoticeKind, OrderRequest, State};
 use serde_json::json;
 use tempfile::TempDir;
 
-use crate::harness::{Server, variable};
+use crate::harness::Server;
 
 /// How often, and how many times, a starting server is asked for its address.
 const START_POLL: (Duration, u32) = (Duration::from_millis(20), 3_000);
@@ -25,7 +25,7 @@ struct NatsServer {
 impl NatsServer {
     async fn start(port: &str) -> Self {
         let store = TempDir::new().expect("a folder");
-        let mut command = Command::new(variable("INTERLEAVE_TEST_NATS_SERVER"));
+        let mut command = Command::new(test_support::NATS.variable("_SERVER"));
         command.args(["-a", "127.0.0.1", "-p", port, "-js", "-sd"]).arg(store.path());
         command.arg("--ports_file_dir").arg(store.path()).stderr(Stdio::null());
         let folder = store.path().to_owned();

@@ -22,7 +22,7 @@ pub async fn the_audit_agrees_with_the_tables_after_random_switches(on: &str) {
 }
 
 fn seeds(on: &str) -> std::ops::Range<u64> {
-    let is_full = std::env::var("INTERLEAVE_TEST_TIER").is_ok_and(|tier| tier == "full");
+    let is_full = test_support::is_full_tier();
     0..if is_full && ["embedded", "servers"].contains(&on) { 8 } else { 1 }
 }
 

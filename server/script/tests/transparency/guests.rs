@@ -147,8 +147,10 @@ async fn the_next_check_sweeps_what_a_killed_one_left_and_nothing_else() {
     for database in Database::ALL {
         let marker = unique("killed");
         let mut child = Command::new(std::env::current_exe().unwrap())
-            .args(["--nocapture", "the_next_check_sweeps"])
+            .args(["--ignored", "--nocapture", "the_next_check_sweeps"])
             .env(CHILD, format!("{database} {marker}"))
+            .env("INTERLEAVE_TEST_POSTGRES", test_support::POSTGRES.url())
+            .env("INTERLEAVE_TEST_MYSQL", test_support::MYSQL.url())
             .env("PGAPPNAME", &marker)
             .stdin(Stdio::piped())
             .stdout(Stdio::piped())

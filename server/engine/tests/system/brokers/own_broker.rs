@@ -1,11 +1,11 @@
 //! Starts a Kafka or a RabbitMQ for one test, which may kill it and start it again.
 
 use std::path::PathBuf;
-use std::process::{Command, Stdio};
+use std::process::Command;
 use std::time::Duration;
 
 use tempfile::TempDir;
-use tokio::io::{AsyncBufReadExt, BufReader};
+use test_support::OwnServer;
 use tokio::net::TcpStream;
 use tokio::time::{sleep, timeout};
 
@@ -13,41 +13,28 @@ use tokio::time::{sleep, timeout};
 const START_MAX: Duration = Duration::from_mins(5);
 const LOOK_EVERY: Duration = Duration::from_millis(200);
 
-/// Its script removes it when this is dropped, which closes the script's stdin.
+/// A broker that is removed when this value is dropped.
 pub struct OwnBroker {
     pub url: String,
     pub tls_address: String,
     folder: PathBuf,
     certificates: TempDir,
-    _script: tokio::process::Child,
-}
-
-fn script(name: &str) -> String {
-    format!("{}/throwaway-{name}.sh", env!("CARGO_MANIFEST_DIR"))
+    _server: OwnServer,
 }
 
 impl OwnBroker {
     pub async fn start(name: &str, has_tls: bool) -> Self {
-        let (certificates, upper) = (TempDir::new().expect("a folder"), name.to_uppercase());
-        let mut command = tokio::process::Command::new(script(name));
-        if has_tls {
-            let made = Command::new(script("certificates")).arg(certificates.path()).status();
-            assert!(made.expect("the script runs").success());
-            command.env(format!("{upper}_TLS"), certificates.path());
-        }
-        let variable = format!("$INTERLEAVE_TEST_{upper}");
-        let report = format!("echo \"{variable}|{variable}_TLS|{variable}_FOLDER\"; read -r _");
-        command.args(["sh", "-c", &report]).stdin(Stdio::piped()).stdout(Stdio::piped());
-        let mut child = command.spawn().expect("the script runs");
-        let mut lines = BufReader::new(child.stdout.take().expect("its output")).lines();
-        let line = lines.next_line().await.expect("text").expect("the broker starts");
-        let parts: Vec<&str> = line.split('|').collect();
+        let certificates = test_support::certificates();
+        let tls_variable = format!("{}_TLS", name.to_uppercase());
+        let tls_folder = if has_tls { certificates.path().to_str().expect("a path in UTF-8") } else { "" };
+        let mut server =
+            tokio::task::block_in_place(|| OwnServer::start(name, &[(&tls_variable, tls_folder)]));
         Self {
-            url: parts[0].into(),
-            tls_address: parts[1].into(),
-            folder: parts[2].into(),
+            url: server.url.clone(),
+            tls_address: server.variable("_TLS"),
+            folder: server.variable("_FOLDER").into(),
             certificates,
-            _script: child,
+            _server: server,
         }
     }
 
