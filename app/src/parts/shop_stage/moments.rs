@@ -4,7 +4,7 @@ use lab::shop::{Process, StepKind};
 
 use super::picture::Place;
 use super::script::Cue;
-use crate::words::dashboard::stage::{Caption, events, requests};
+use crate::words::dashboard::stage::{Caption, EventName, events, requests};
 
 /// The sentence for a step, if it deserves one.
 pub fn tell(cue: &Cue<'_>) -> Option<Caption> {
@@ -35,7 +35,8 @@ pub fn tell(cue: &Cue<'_>) -> Option<Caption> {
         StepKind::Applied => {
             let view = step.view?;
             if view.to < view.from {
-                events::went_back(event, view.from)
+                let is_cancelled = cue.before.tables.view_of(cue.order).is_some_and(|row| row.is_cancelled);
+                events::went_back(event, EventName { version: view.from, is_cancelled, ..event })
             } else if cue.after.has(cue.order, view.to + 1, |place| place == Place::Buffer) {
                 events::gap_closed(event)
             } else {

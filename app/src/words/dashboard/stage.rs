@@ -263,7 +263,7 @@ pub fn writer(index: u8) -> String {
 
 /// A writer, with the number of the scene's orders that it has finished.
 pub fn writer_done(index: u8, done: usize) -> String {
-    format!("{}: {done} done", writer(index))
+    if done == 0 { writer(index) } else { format!("{}: {done} done", writer(index)) }
 }
 
 /// The products of a writer's queue.
@@ -301,7 +301,7 @@ pub fn holder(order: u64, token: i64) -> String {
 
 /// The fence, once a holder has raised it.
 pub fn fence(token: i64) -> String {
-    format!("fence: token {token}")
+    format!("fence, now at {token}")
 }
 
 /// The gap before an event in the buffer.
@@ -310,8 +310,18 @@ pub fn missing(version: u8) -> String {
 }
 
 /// A version that has reached the view.
-pub fn version_applied(version: u8) -> String {
-    format!("v{version} applied")
+pub fn version_applied(version: u8, has_waited: bool) -> String {
+    if has_waited { format!("v{version} waited, applied") } else { format!("v{version} applied") }
+}
+
+/// The reason why the fence stops a write.
+pub fn older_token(token: i64, newer: i64) -> String {
+    format!("token {token} < {newer}")
+}
+
+/// The note that an event leaves in its partition.
+pub fn carried(version: u8) -> String {
+    format!("had {}", quoted(version))
 }
 
 /// The stock version that a request has read.

@@ -29,7 +29,7 @@ pub fn draw(scene: &Scene, picture: &Picture) -> Vec<Sprite> {
     let leases = &picture.leases[picture.leases.len().saturating_sub(LINES)..];
     for (line, lease) in leases.iter().enumerate() {
         sprites.extend(grant(lease, holder_at(line)));
-        sprites.extend(attempt(lease, line));
+        sprites.extend(attempt(lease, leases.get(line + 1), line));
     }
     let is_new = |order| picture.leases.iter().all(|lease| lease.holder.order != order);
     if let Some(request) =
@@ -73,7 +73,7 @@ fn grant(lease: &Lease, holder: Both<Point>) -> [Sprite; 2] {
 }
 
 /// Draws what the holder does under a lease.
-fn attempt(lease: &Lease, line: usize) -> Vec<Sprite> {
+fn attempt(lease: &Lease, next: Option<&Lease>, line: usize) -> Vec<Sprite> {
     let (holder, chip) = (&lease.holder, holder_at(line));
     let mut sprites = vec![Sprite {
         key: format!("holder-{}", lease.token),
@@ -103,6 +103,13 @@ fn attempt(lease: &Lease, line: usize) -> Vec<Sprite> {
     } else if holder.last == StepKind::Conflict {
         sprites.push(Sprite::arrow(Tone::Bad, tail, chip.moved((252, 0), (0, 120))));
         sprites.push(Sprite::mark(Tone::Bad, words::REJECTED, mark));
+        if let Some(next) = next.filter(|_| lease.has_expired) {
+            let reason = words::older_token(lease.token, next.token);
+            sprites.push(
+                Sprite::label(Tone::Bad, &reason, mark.moved((0, -25), (0, 22)))
+                    .with_class("has-ground", true),
+            );
+        }
     }
     sprites
 }

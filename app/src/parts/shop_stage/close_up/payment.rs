@@ -90,9 +90,8 @@ fn way_back(chip: &EventChip, has_undo: bool, is_stranded: bool) -> Vec<Sprite> 
     }
     if tone != Tone::Plain {
         let text = if has_undo { words::UNDO } else { words::NO_UNDO };
-        sprites.push(
-            Sprite::label(tone, text, bend.moved((-110, 30), (-10, -52))).with_class("has-ground", true),
-        );
+        sprites
+            .push(Sprite::label(tone, text, bend.moved((0, 30), (-10, -52))).with_class("has-ground", true));
     }
     sprites
 }

@@ -89,7 +89,10 @@ pub fn point(plan: Plan, spot: Spot) -> (i32, i32) {
         Spot::Relay => beside(Part::Zone(Zone::Relay), 0, 0),
         Spot::AtRelay => beside(Part::Zone(Zone::Relay), 0, 23),
         Spot::Lane(lane, index) => {
-            beside(Part::Lane(lane), 0, lane_head - 22 * nth(index, 1) - 3 * (nth(index, 4) - 1).max(0))
+            // Where a chip is wider than its lane, it stands higher than its neighbours.
+            let is_raised = plan.partitions > CONSUMERS && lane.is_some_and(|lane| lane % 2 == 1);
+            let head = if is_raised { lane_head - 20 } else { lane_head };
+            beside(Part::Lane(lane), 0, head - 22 * nth(index, 1) - 3 * (nth(index, 4) - 1).max(0))
         }
         Spot::Delayed(lane) => beside(Part::Lane(lane), 0, lane_head - 25),
         Spot::Held { row, column } => beside(Part::Tray, 116 * (nth(column, 2) - 1), 17 - 26 * nth(row, 7)),

@@ -21,10 +21,10 @@ const fn column(focus: Focus, zone: Zone) -> Area {
         (Zone::Outbox | Zone::Relay, Focus::Delivery) => (188, 124),
         (Zone::Broker, Focus::Whole) => (526, 266),
         (Zone::Broker, Focus::Service) => (990, 52),
-        (Zone::Broker, Focus::Delivery) => (376, 340),
+        (Zone::Broker, Focus::Delivery) => (376, 290),
         (Zone::Consumers, Focus::Whole) => (810, 235),
         (Zone::Consumers, Focus::Service) => (1_054, 78),
-        (Zone::Consumers, Focus::Delivery) => (766, 279),
+        (Zone::Consumers, Focus::Delivery) => (726, 319),
         (Zone::Results, Focus::Service) => (1_146, 54),
         (Zone::Results, _) => (1_056, 144),
     };
@@ -92,7 +92,7 @@ pub fn point(plan: Plan, spot: Spot) -> (i32, i32) {
         }
         Spot::Delayed(lane) => beside(Part::Lane(lane), lane_head, -23),
         Spot::Held { row, column } => beside(Part::Tray, chip * (nth(column, 2) - 1), 10 + 26 * nth(row, 7)),
-        Spot::DeadLetter => (area(Part::Lane(None)).left + 170, 246),
+        Spot::DeadLetter => (area(Part::Lane(None)).left + 170, 241),
         Spot::Consumer(index) => beside(Part::Consumer(index), 0, 0),
         Spot::AtInbox(index) => beside(Part::Consumer(index), 20, 0),
         Spot::BetweenGates(index) => {

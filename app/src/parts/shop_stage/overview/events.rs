@@ -10,7 +10,7 @@ use crate::parts::shop_stage::sprite::Sprite;
 use crate::words::dashboard::stage::{self as words, Tone};
 
 pub fn draw(scene: &Scene, plan: Plan, picture: &Picture) -> Vec<Sprite> {
-    let mut sprites = if plan.has_buffer { buffer(plan, picture) } else { Vec::new() };
+    let mut sprites = if plan.has_buffer { buffer(scene, plan, picture) } else { Vec::new() };
     for chip in &picture.events {
         let spot = spot(scene, picture, chip);
         // In manual mode, what a gate stopped before the last switch would contradict that gate.
@@ -79,16 +79,22 @@ fn buffered_orders(picture: &Picture) -> Vec<u64> {
 }
 
 /// Draws the buffer, with the versions that one order's view has got and those that it waits for.
-fn buffer(plan: Plan, picture: &Picture) -> Vec<Sprite> {
+fn buffer(scene: &Scene, plan: Plan, picture: &Picture) -> Vec<Sprite> {
     let mut sprites = vec![Sprite::boxed("is-buffer", words::BUFFER, plan.area(Part::Buffer))];
     let newest = picture.requests.last().map(|request| request.order);
     let Some(order) = buffered_orders(picture).first().copied().or(newest) else { return sprites };
     let is_buffered = |version| picture.has(order, version, |place| place == Place::Buffer);
+    let steps = scene.traces.iter().filter(|trace| trace.order_id == order).flat_map(|trace| &trace.steps);
+    let has_waited = |version| steps.clone().any(|step| step.from_buffer && step.version == Some(version));
     let reached = picture.tables.view_of(order).map_or(0, |view| view.version);
     for version in (1..=LAST_VERSION).filter(|version| !is_buffered(*version)) {
         let at = plan.point(Spot::Buffered { row: 0, column: usize::from(version - 1) });
         if picture.has(order, version, |place| place == Place::Applied) {
-            sprites.push(Sprite::label(Tone::Good, &words::version_applied(version), at));
+            sprites.push(Sprite::label(
+                Tone::Good,
+                &words::version_applied(version, has_waited(version)),
+                at,
+            ));
         } else if version > reached && (version..=LAST_VERSION).any(is_buffered) {
             sprites.push(Sprite::new("shop-chip is-ghost is-gap", &words::missing(version), at));
         }

@@ -20,20 +20,17 @@ pub fn script() -> Script {
     }
 }
 
-/// The event that waits in the old partition.
+/// The event that waits in the old partition, once the one before it has been handled.
 fn waiting(picture: &Picture) -> Option<&EventChip> {
-    picture
-        .events
-        .iter()
-        .find(|chip| chip.version == LAST_VERSION - 1 && matches!(chip.place, Place::Partition(_)))
+    let chip = picture.events.iter().find(|chip| chip.version == LAST_VERSION - 1)?;
+    (matches!(chip.place, Place::Partition(_)) && picture.tables.view_of(chip.order).is_some())
+        .then_some(chip)
 }
 
 fn tell(cue: &Cue<'_>) -> Option<Caption> {
-    let waiting = waiting(cue.after)?;
+    let chip = waiting(cue.after)?;
     match cue.step.kind {
-        StepKind::Published if cue.step.version == Some(waiting.version) => {
-            Some(events::behind(cue.event(), waiting.partition))
-        }
+        _ if waiting(cue.before).is_none() => Some(events::behind(chip.name(), chip.partition)),
         StepKind::Published if cue.step.partition == cue.after.new_partition => {
             Some(events::key_moved(cue.event(), cue.step.partition?))
         }
@@ -55,7 +52,7 @@ fn marks(scene: &Scene, picture: &Picture) -> Vec<Sprite> {
             chip.place,
             Place::Sending | Place::Outbox | Place::AtRelay | Place::Lost | Place::Partition(_)
         ) {
-            sprites.push(Sprite::new("shop-chip is-ghost", &chip.name().chip(false), at(0)));
+            sprites.push(Sprite::new("shop-chip is-ghost", &words::carried(chip.version), at(0)));
         }
     }
     sprites

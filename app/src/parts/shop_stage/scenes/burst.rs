@@ -35,7 +35,7 @@ fn tell(cue: &Cue<'_>) -> Option<Caption> {
     match cue.scene.protections.stock {
         _ if !cue.scene.is_close_up() => tell_race(cue),
         Stock::Mutex => tell_mutex(cue),
-        _ => (cue.step.kind == StepKind::Committed)
+        _ => (cue.step.kind == StepKind::Read && cue.before.sold() > 0)
             .then_some(requests::routed(cue.after.request(cue.order)?.writer?)),
     }
 }

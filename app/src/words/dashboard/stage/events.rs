@@ -107,10 +107,10 @@ pub fn late_ignored(event: EventName) -> Caption {
     )
 }
 
-pub fn went_back(event: EventName, from: u8) -> Caption {
+pub fn went_back(event: EventName, newer: EventName) -> Caption {
     Bad.says(
         "The view goes back",
-        format!("{event} comes late, and overwrites {} in the view.", quoted(from)),
+        format!("{event} comes late, and overwrites {} in the view.", newer.quoted()),
     )
 }
 
@@ -154,10 +154,7 @@ pub fn gap_closed(event: EventName) -> Caption {
 }
 
 pub fn left_buffer(event: EventName) -> Caption {
-    Good.says(
-        "All applied in order",
-        format!("{event} leaves the buffer. The view got every version, in order."),
-    )
+    Good.says("All applied in order", format!("{event} came early, and leaves the buffer in its turn."))
 }
 
 pub fn blocked(event: EventName, missing: u8) -> Caption {

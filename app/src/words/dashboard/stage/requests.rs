@@ -206,7 +206,7 @@ pub fn declined(order: u64) -> Caption {
 pub fn compensated(order: u64, amount: i64) -> Caption {
     Good.says(
         "The unit is back",
-        format!("A second transaction returns the unit of order {order}: {amount} left."),
+        format!("In a second transaction, a consumer returns the unit of order {order}: {amount} left."),
     )
 }
 
@@ -222,6 +222,6 @@ pub fn compensated_twice(order: u64) -> Caption {
 pub fn stranded(order: u64) -> Caption {
     Bad.says(
         "The unit is stranded",
-        format!("Order {order} is cancelled, but nothing returns its unit. It can never be sold."),
+        format!("Nothing returns the unit of order {order}, so it cannot be sold."),
     )
 }
