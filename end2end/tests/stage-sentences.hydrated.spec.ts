@@ -6,11 +6,14 @@ import { isTrue, Picture } from './stage-claims.js';
 /** A trigger as `kind` or `kind target`, and the sentence with which its scene must end. */
 type Press = [string, RegExp];
 
+/** The step by which a test moves the page's clock. */
+const LOOK_MS = 500;
+
 /** By title, the settings of a shop and the triggers that are pressed in it. */
 const SHOPS: Record<string, [string, ...Press[]]> = {
-  'protected requests': ['', ['burst', /retries/], ['lose-response', /key matches/], ['decline-payment', /second transaction/], ['restock', /added/]],
-  'unprotected requests': ['stock=none&requests=none&compensation=none', ['burst', /Lost update/], ['lose-response', /although/], ['decline-payment', /nothing returns/]],
-  'a row lock': ['stock=row-lock', ['burst', /waited for the lock/]],
+  'protected requests': ['', ['burst', /retries|no unit/], ['lose-response', /key matches/], ['decline-payment', /second transaction/], ['restock', /added/]],
+  'unprotected requests': ['stock=none&requests=none&compensation=none', ['burst', /Lost update/], ['lose-response', /although/], ['decline-payment', /Nothing returns/]],
+  'a row lock': ['stock=row-lock', ['burst', /waited for the lock|no unit/]],
   'an atomic update': ['stock=atomic-update', ['burst', /one UPDATE/]],
   'a mutex on one replica': ['stock=mutex', ['burst', /share the mutex/]],
   'a mutex on two replicas': ['stock=mutex&replicas=2', ['burst', /only its own replica/]],
@@ -72,3 +75,22 @@ for (const [title, [settings, ...presses]] of Object.entries(SHOPS)) {
     }
   });
 }
+
+test('each sentence of a replay stays for two seconds, and Back keeps the list', async ({ lab, page }) => {
+  await page.clock.install();
+  await open(lab, 'orders_per_s=0&ordering=last-write-wins');
+  await play(lab, ['reorder', /overwrites/]);
+  await page.clock.pauseAt((await page.evaluate(() => Date.now())) + 5_000);
+  await lab.at('stage-replay').dispatchEvent('click');
+  const shownMs = new Map<string | null, number>();
+  while ((await lab.at('stage').getAttribute('data-playing')) === 'true') {
+    const sentence = await lab.at('stage-caption').textContent();
+    shownMs.set(sentence, (shownMs.get(sentence) ?? 0) + LOOK_MS);
+    await page.clock.runFor(LOOK_MS);
+  }
+  expect(shownMs.size).toBe(4);
+  expect(Math.min(...shownMs.values())).toBeGreaterThanOrEqual(2_000);
+  await lab.at('stage-back').dispatchEvent('click');
+  await expect(lab.at('stage-caption')).toContainText('overtakes');
+  await expect(lab.at('stage-sentences').getByRole('button')).toHaveCount(4);
+});

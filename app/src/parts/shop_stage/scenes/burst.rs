@@ -60,7 +60,9 @@ pub fn tell_contention(cue: &Cue<'_>) -> Option<Caption> {
     match cue.step.kind {
         StepKind::Waited => Some(requests::waits(order)),
         StepKind::Conflict if stock == Stock::Optimistic => {
-            Some(requests::conflict(order, request.read?.version))
+            // The commit that caused the conflict may not be in the picture yet.
+            let read = request.read?.version;
+            (cue.after.stock()?.row.version > read).then(|| requests::conflict(order, read))
         }
         StepKind::Committed if is_safe_write && request.has_conflicted => Some(requests::retried(order)),
         StepKind::Committed if is_safe_write && request.has_waited && request.read.is_some() => {
