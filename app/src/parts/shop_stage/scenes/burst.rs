@@ -35,7 +35,7 @@ fn tell(cue: &Cue<'_>) -> Option<Caption> {
     match cue.scene.protections.stock {
         _ if !cue.scene.is_close_up() => tell_race(cue),
         Stock::Mutex => tell_mutex(cue),
-        _ => (cue.step.kind == StepKind::Committed)
+        _ => (cue.step.kind == StepKind::Read && cue.before.sold() > 0)
             .then_some(requests::routed(cue.after.request(cue.order)?.writer?)),
     }
 }
@@ -60,7 +60,9 @@ pub fn tell_contention(cue: &Cue<'_>) -> Option<Caption> {
     match cue.step.kind {
         StepKind::Waited => Some(requests::waits(order)),
         StepKind::Conflict if stock == Stock::Optimistic => {
-            Some(requests::conflict(order, request.read?.version))
+            // The commit that caused the conflict may not be in the picture yet.
+            let read = request.read?.version;
+            (cue.after.stock()?.row.version > read).then(|| requests::conflict(order, read))
         }
         StepKind::Committed if is_safe_write && request.has_conflicted => Some(requests::retried(order)),
         StepKind::Committed if is_safe_write && request.has_waited && request.read.is_some() => {
