@@ -41,7 +41,6 @@
 //! The re-exports below are short public paths for other crates. Code in this crate imports by the full path.
 
 pub mod checks;
-#[expect(deprecated, reason = "it defines the deprecated types")]
 mod compat;
 pub mod journal;
 pub mod search;

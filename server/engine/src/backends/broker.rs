@@ -11,7 +11,6 @@
 mod address;
 pub mod embedded;
 pub mod group;
-mod heartbeat;
 #[cfg(feature = "kafka")]
 mod kafka;
 pub mod ledger;

@@ -76,3 +76,19 @@ async fn other_peoples_objects_survive() {
     }
     assert_eq!(count(&mut admin, "select count(*) from report").await, 0);
 }
+
+#[tokio::test]
+#[ignore = "needs PostgreSQL: ./dev test"]
+async fn a_system_that_may_be_asleep_stays_for_a_day() {
+    let (database, mut admin) = own_database().await;
+    let now = std::time::UNIX_EPOCH.elapsed().expect("a clock").as_secs();
+    for (schema, hours) in [("interleave_run_asleep", 23), ("interleave_run_dead", 25)] {
+        let mark = format!(r#"{SYSTEM_MARK} {{"at_s":{}}}"#, now - hours * 3_600);
+        leave_behind(&mut admin, schema, &mark).await;
+    }
+    for _ in 0..3 {
+        database.drop_leftovers().await.expect("a sweep");
+    }
+    assert!(has_schema(&mut admin, "interleave_run_asleep").await);
+    assert!(!has_schema(&mut admin, "interleave_run_dead").await);
+}

@@ -28,6 +28,11 @@ async fn only_a_dead_runs_folder_is_swept() {
     let owner = format!("/interleave/{dead}/.owner");
     let is_gone = async || observer.check_stat(&owner).await.expect("it answers").is_none().then_some(());
     eventually("the session ends", is_gone).await;
+    let other_process = ZooKeeper::reach(&cluster).await.expect("it answers");
+    other_process.remove_leftovers().await.expect("a sweep");
+    let silent_since_1970 = br#"made by interleave; in use while .owner exists {"at_s":0}"#;
+    let aged = observer.set_data(&format!("/interleave/{dead}"), silent_since_1970, None).await;
+    aged.expect("the folder stays while its process may be asleep");
 
     let folder = folder();
     let config = Config { data: folder.path().to_owned(), zookeeper: Some(cluster), ..Config::default() };

@@ -185,26 +185,30 @@ macro_rules! on_both_brokers {
             use super::*;
 
             #[tokio::test(flavor = "multi_thread")]
+            #[ignore = "needs a broker: ./dev test brokers"]
             async fn logins_work_over_tls_and_refusals_name_their_cause() {
                 super::logins_work_over_tls_and_refusals_name_their_cause($broker).await;
             }
 
             #[tokio::test(flavor = "multi_thread")]
+            #[ignore = "needs a broker: ./dev test brokers"]
             async fn random_triggers_kills_and_a_restart_leave_no_anomaly() {
                 super::random_triggers_kills_and_a_restart_leave_no_anomaly($broker).await;
             }
 
             #[tokio::test(flavor = "multi_thread")]
+            #[ignore = "needs a broker: ./dev test brokers"]
             async fn a_reset_replaces_all_that_the_broker_has() {
                 super::a_reset_replaces_all_that_the_broker_has($broker).await;
             }
 
             #[tokio::test(flavor = "multi_thread")]
+            #[ignore = "needs a broker: ./dev test brokers"]
             async fn added_partitions_exist_in_the_broker_until_the_system_stops() {
                 super::added_partitions_exist_in_the_broker_until_the_system_stops($broker).await;
             }
 
-            $(#[tokio::test(flavor = "multi_thread")] $own)*
+            $(#[tokio::test(flavor = "multi_thread")] #[ignore = "needs a broker: ./dev test brokers"] $own)*
         }
     };
 }

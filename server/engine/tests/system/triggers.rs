@@ -227,11 +227,15 @@ macro_rules! on_all_engines {
         }
         #[cfg(feature = "kafka")]
         mod kafka {
-            tests!("kafka": $($quick)+ $($medium)+ $($slow)+);
+            tests!("kafka": $(#[ignore = "needs a broker: ./dev test brokers"] $quick)+);
+            tests!("kafka": $(#[ignore = "needs a broker: ./dev test brokers"] $medium)+);
+            tests!("kafka": $(#[ignore = "needs a broker: ./dev test brokers"] $slow)+);
         }
         #[cfg(feature = "kafka")]
         mod rabbitmq {
-            tests!("rabbitmq": $($quick)+ $($medium)+ $($slow)+);
+            tests!("rabbitmq": $(#[ignore = "needs a broker: ./dev test brokers"] $quick)+);
+            tests!("rabbitmq": $(#[ignore = "needs a broker: ./dev test brokers"] $medium)+);
+            tests!("rabbitmq": $(#[ignore = "needs a broker: ./dev test brokers"] $slow)+);
         }
     };
 }

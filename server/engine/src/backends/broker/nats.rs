@@ -36,7 +36,7 @@ use permissions::Denials;
 use uuid::Uuid;
 
 use super::BrokerSettings;
-use super::heartbeat::Heartbeat;
+use crate::backends::heartbeat::Heartbeat;
 use crate::backends::store::BackendError;
 pub use run::NatsRun;
 pub use standing::NatsTopic;

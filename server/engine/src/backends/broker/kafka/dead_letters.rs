@@ -14,9 +14,9 @@ use rdkafka::{Message, Offset, TopicPartitionList};
 use super::admin::dead_letters_name;
 use super::client::{Causes, Cluster};
 use super::group::Group;
-use crate::backends::broker::heartbeat::Heartbeat;
 use crate::backends::broker::standing::{dead_letter, locked};
 use crate::backends::broker::{DeadLetter, MessagePosition};
+use crate::backends::heartbeat::Heartbeat;
 use crate::backends::store::BackendError;
 
 /// The reader commits at least this often.

@@ -13,8 +13,8 @@ use tokio::time::sleep;
 
 use super::admin::{Admin, DEAD_LETTERS_SUFFIX, OPERATION_MAX, dead_letters_name};
 use super::client::{Causes, Client, Cluster, blocking};
-use crate::backends::broker::heartbeat::Heartbeat;
 use crate::backends::broker::shop_brokers::system_of_topic;
+use crate::backends::heartbeat::Heartbeat;
 use crate::backends::store::BackendError;
 
 /// A system must seem dead twice, this far apart, so that one that starts or reconnects is left alone.

@@ -11,9 +11,9 @@ use lapin::options::{
 use lapin::types::{AMQPValue, FieldTable};
 use lapin::{BasicProperties, Channel, ExchangeKind};
 
-use crate::backends::broker::heartbeat::SILENCE_MAX;
 use crate::backends::broker::standing::{DELIVERIES_MAX, PARTITIONS_MAX};
 use crate::backends::broker::{MESSAGES_MAX, MessagePosition};
+use crate::backends::heartbeat::SILENCE_MAX;
 
 /// A message that waits for a consumer this long becomes a dead letter.
 const MESSAGE_AGE_MAX: Duration = Duration::from_hours(24);

@@ -1,8 +1,8 @@
 //! Deletes the ZooKeeper nodes of killed runs.
 //!
 //! A run's folder contains an ephemeral owner node, which ZooKeeper deletes when the run's session ends. The folder is
-//! marked only after that node exists, so a marked folder without it is a leftover. A run that outlives its
-//! session creates the node again in a new one.
+//! marked only after that node exists, so a marked folder without it is a leftover, unless its heartbeat says that the
+//! process may be asleep. A run that outlives its session creates the node again in a new one.
 
 use std::sync::{Arc, Mutex, PoisonError, Weak};
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
@@ -11,11 +11,13 @@ use uuid::Uuid;
 use zookeeper_client::{Acls, Client, CreateMode, Error as ClientError};
 
 use super::{OBSERVER_SESSION, ROOT, ZooKeeper, lost};
+use crate::backends::heartbeat::Heartbeat;
 use crate::backends::store::BackendError;
 
 /// The name of the owner node.
 pub(super) const OWNER: &str = ".owner";
-const MARK: &[u8] = b"made by interleave; in use while .owner exists";
+/// The data of a run's folder. A heartbeat follows it, except in folders of earlier versions.
+const MARK: &str = "made by interleave; in use while .owner exists";
 /// Earlier versions made no owner node. Their runs end within an hour; the rest allows for clocks that differ.
 const UNMARKED_AGE_MAX: Duration = Duration::from_hours(24);
 /// The time limit of one sweep. The next one continues.
@@ -52,7 +54,7 @@ impl Owner {
         self.session()
     }
 
-    /// Replaces an expired session, and creates the owner node if it is missing.
+    /// Replaces an expired session, creates the owner node if it is missing, and renews the heartbeat.
     async fn restore(&self, service: &ZooKeeper) -> Result<(), BackendError> {
         let is_retired = self.is_retired.lock().await;
         if *is_retired {
@@ -66,6 +68,10 @@ impl Owner {
         if session.check_stat(&format!("{}/{OWNER}", self.folder)).await.map_err(lost)?.is_none() {
             create_folder(&session, &self.folder).await.map_err(lost)?;
         }
+        let (data, _) = session.get_data(&self.folder).await.map_err(lost)?;
+        if heartbeat_in(&data).is_some_and(|heartbeat| heartbeat.is_due()) {
+            mark_folder(&session, &self.folder).await.map_err(lost)?;
+        }
         Ok(())
     }
 }
@@ -75,7 +81,15 @@ async fn create_folder(session: &Client, folder: &str) -> Result<(), ClientError
     session.mkdir(folder, &CreateMode::Persistent.with_acls(Acls::anyone_all())).await?;
     let ephemeral = CreateMode::Ephemeral.with_acls(Acls::anyone_all());
     session.create(&format!("{folder}/{OWNER}"), &[], &ephemeral).await?;
-    session.set_data(folder, MARK, None).await.map(drop)
+    mark_folder(session, folder).await
+}
+
+async fn mark_folder(session: &Client, folder: &str) -> Result<(), ClientError> {
+    session.set_data(folder, Heartbeat::appended_to(MARK).as_bytes(), None).await.map(drop)
+}
+
+fn heartbeat_in(data: &[u8]) -> Option<Heartbeat> {
+    Heartbeat::after(MARK, &String::from_utf8_lossy(data))
 }
 
 impl ZooKeeper {
@@ -123,8 +137,11 @@ async fn remove_if_abandoned(session: &Client, run: &str, folder: &str) -> Resul
     let (data, stat) = session.get_data(folder).await?;
     let created = UNIX_EPOCH + Duration::from_millis(stat.ctime.unsigned_abs());
     let is_old = SystemTime::now().duration_since(created).is_ok_and(|age| age > UNMARKED_AGE_MAX);
-    let is_ours = data == MARK || data.is_empty() && is_old && Uuid::parse_str(run).is_ok();
-    if !is_ours {
+    let may_be_deleted = match heartbeat_in(&data) {
+        Some(heartbeat) => heartbeat.is_of_dead_shop(),
+        None => data == MARK.as_bytes() || data.is_empty() && is_old && Uuid::parse_str(run).is_ok(),
+    };
+    if !may_be_deleted {
         return Ok(());
     }
     let locks = session.list_children(folder).await?;

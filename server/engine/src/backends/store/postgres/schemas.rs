@@ -5,14 +5,15 @@ use std::collections::HashMap;
 use sqlx::{AssertSqlSafe, PgConnection};
 
 use super::owner::{Owners, Tenant, try_lock, unlock};
+use crate::backends::heartbeat::Heartbeat;
 
 /// The prefix of every schema and database that a run or a system creates.
 pub(super) const RUN_PREFIX: &str = "interleave_run_";
 /// The comment on a run's schema, and on the schema that marks the whole database as ours.
 pub(super) const MARK: &str = "Interleave's mark: runs may make and drop schemas in this database.";
-/// The comment on a dashboard system's schema.
+/// The comment on a dashboard system's schema. A heartbeat follows it, except in schemas of earlier versions.
 const SYSTEM_MARK: &str = "Interleave's mark: the tables of one dashboard system.";
-/// A system's schema is dropped when this many sweeps in a row find its lock free. One is no proof: a system outlasts
+/// A system's schema is dropped only if this many sweeps in a row find its lock free. One is no proof: a system outlasts
 /// a restart of the server, and needs a moment to take its lock again.
 const SYSTEM_SWEEPS_MIN: u32 = 3;
 
@@ -31,9 +32,20 @@ pub(super) async fn create(
     schema: &str,
     tenant: Tenant,
 ) -> Result<(), sqlx::Error> {
-    let mark = if tenant == Tenant::Run { MARK } else { SYSTEM_MARK }.replace('\'', "''");
-    let text = format!("create schema {schema}; comment on schema {schema} is '{mark}'");
+    let mark = if tenant == Tenant::Run { MARK.to_owned() } else { Heartbeat::appended_to(SYSTEM_MARK) };
+    let text = format!("create schema {schema}; {}", marking_statement(schema, &mark));
     sqlx::raw_sql(AssertSqlSafe(text)).execute(connection).await.map(drop)
+}
+
+fn marking_statement(schema: &str, mark: &str) -> String {
+    format!("comment on schema {schema} is '{}'", mark.replace('\'', "''"))
+}
+
+async fn renew_heartbeat(connection: &mut PgConnection, schema: &str) {
+    let text = marking_statement(schema, &Heartbeat::appended_to(SYSTEM_MARK));
+    if let Err(error) = sqlx::raw_sql(AssertSqlSafe(text)).execute(connection).await {
+        tracing::debug!(schema, %error, "a heartbeat was not renewed yet");
+    }
 }
 
 /// Drops a schema with its tables, in one transaction. There is no CASCADE: if a user's view or foreign key depends on
@@ -47,19 +59,31 @@ pub(super) async fn remove(connection: &mut PgConnection, schema: &str) -> Resul
     sqlx::raw_sql(AssertSqlSafe(text)).execute(connection).await.map(drop)
 }
 
-/// Drops the marked schemas whose owner is gone. Takes the counts of the sweep before, and returns the new ones.
+/// Drops the marked schemas whose owner is gone, and renews the heartbeats of our own.
+/// Takes the counts of the sweep before, and returns the new ones.
 pub(super) async fn sweep(
     connection: &mut PgConnection,
     in_use: &Owners,
     before: Unlocked,
 ) -> Result<Unlocked, sqlx::Error> {
-    let text = "select nspname::text, mark = $3 from pg_namespace, obj_description(oid, 'pg_namespace') mark \
-                where nspname ~ $1 and mark in ($2, $3) and pg_has_role(nspowner, 'usage') order by 1";
+    let text = "select nspname::text, mark from pg_namespace, obj_description(oid, 'pg_namespace') mark \
+                where nspname ~ $1 and (mark = $2 or starts_with(mark, $3)) \
+                and pg_has_role(nspowner, 'usage') order by 1";
     let query = sqlx::query_as(text).bind(name_pattern()).bind(MARK).bind(SYSTEM_MARK);
-    let marked: Vec<(String, bool)> = query.fetch_all(&mut *connection).await?;
+    let marked: Vec<(String, String)> = query.fetch_all(&mut *connection).await?;
     let mut unlocked = Unlocked::new();
-    for (schema, is_system) in marked {
-        if in_use.contains(&schema) || !try_lock(connection, &schema).await? {
+    for (schema, mark) in marked {
+        let (is_system, heartbeat) = (mark != MARK, Heartbeat::after(SYSTEM_MARK, &mark));
+        if in_use.contains(&schema) {
+            if heartbeat.is_some_and(|heartbeat| heartbeat.is_due()) {
+                renew_heartbeat(connection, &schema).await;
+            }
+            continue;
+        }
+        let may_be_dropped = !is_system
+            || mark == SYSTEM_MARK
+            || heartbeat.is_some_and(|heartbeat| heartbeat.is_of_dead_shop());
+        if !may_be_dropped || !try_lock(connection, &schema).await? {
             continue;
         }
         let sweeps = before.get(&schema).map_or(1, |sweeps| sweeps + 1);

@@ -1,7 +1,7 @@
-//! Decides whether a shop that is not connected to its broker is dead, or may be asleep.
+//! Decides whether a shop that is not connected to a server is dead, or may be asleep.
 //!
-//! To a broker, a sleeping laptop looks like a killed process. So a shop stores a heartbeat beside its topic, and the
-//! topic is deleted only if that process is known to have ended, or has been silent for a day.
+//! To a server, a sleeping laptop looks like a killed process. So a shop stores a heartbeat beside its topic, tables and
+//! locks, which are deleted only if that process is known to have ended, or has been silent for a day.
 
 use std::path::Path;
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
@@ -10,6 +10,8 @@ use serde::{Deserialize, Serialize};
 
 /// A shop that has been silent for this long counts as dead.
 pub(super) const SILENCE_MAX: Duration = Duration::from_hours(24);
+/// The age at which a heartbeat in a mark is written again.
+const RENEW_AFTER: Duration = Duration::from_mins(10);
 
 /// When a shop was last known to run, and in which process.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -69,12 +71,27 @@ impl Heartbeat {
         serde_json::from_str(text).ok()
     }
 
+    /// Returns the text that marks something as ours, followed by the heartbeat of this process.
+    pub fn appended_to(mark: &str) -> String {
+        format!("{mark} {}", Self::now().encode())
+    }
+
+    /// Reads the heartbeat in a text that [`Self::appended_to`] made.
+    pub fn after(mark: &str, text: &str) -> Option<Self> {
+        Self::decode(text.strip_prefix(mark)?)
+    }
+
+    /// Whether a running shop should write its heartbeat again.
+    pub fn is_due(&self) -> bool {
+        seconds(SystemTime::now()).saturating_sub(self.at_s) >= RENEW_AFTER.as_secs()
+    }
+
     /// This heartbeat, renewed by another sign of life if that is later.
     pub fn renewed(self, time: SystemTime) -> Self {
         Self { at_s: self.at_s.max(seconds(time)), ..self }
     }
 
-    /// Whether the topic of a shop that is not connected may be deleted.
+    /// Whether the data of a shop that is not connected may be deleted.
     pub fn is_of_dead_shop(&self) -> bool {
         seconds(SystemTime::now()).saturating_sub(self.at_s) >= SILENCE_MAX.as_secs()
             || self.process.as_ref().is_some_and(Process::has_ended)
