@@ -240,3 +240,17 @@ pub async fn the_buffer_applies_every_version_or_waits(on: &str) {
     assert_eq!(shop.rows("shipments").await.len(), 3);
     shop.stop().await;
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_hot_key_reports_the_updates_lost_after_a_switch() {
+    let server = Server::for_engines("embedded").await;
+    let shop = open(&server, "embedded", json!({ "stock": "single-writer" }), 0).await;
+    shop.change(json!({ "traffic": { "payment_check_ms": 200 } })).await;
+    let action = shop.press(&json!({ "kind": "hot-key" })).await;
+    shop.result_when(action, |result| !result.orders.is_empty()).await;
+    shop.choose("stock", "none").await;
+    let lost = shop.result_when(action, |result| result.settled).await.anomalies.lost_updates;
+    assert!(lost > 0);
+    assert_eq!(shop.audited().await.sample.anomalies.lost_updates, lost);
+    shop.stop().await;
+}

@@ -6,7 +6,7 @@ use std::time::Duration;
 use futures::future::join_all;
 use lab::shop::{Action, HOT_KEY_ORDERS, WRITERS, writer_of};
 
-use super::{Strike, Trigger, check_settings, request_for};
+use super::{Strike, Trigger, burst, check_settings, request_for};
 use crate::shop::locked;
 use crate::shop::orders::Request;
 use crate::shop::products::REGULAR;
@@ -42,10 +42,12 @@ impl Trigger for HotKey {
                 requests
                     .push(Request { payment_check: request.payment_check.max(PAYMENT_CHECK_MIN), ..request });
             }
+            // A switch can take the writer away while the orders wait, and they may then lose updates.
+            let before = shop.stock_level(HOT_PRODUCT).await?;
             locked(&shop.tracer).draw_all(number);
             // A full writer refuses some, which the journal counts.
             join_all(requests.iter().map(|request| shop.order(request))).await;
-            shop.results.show_stock(number, HOT_PRODUCT);
+            burst::record_rise(shop, number, HOT_PRODUCT, before).await;
             Ok(())
         })
     }
