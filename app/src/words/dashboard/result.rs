@@ -237,6 +237,8 @@ fn obstacle(result: &ActionResult) -> Option<String> {
         "Waiting for the orders to settle\u{2026}".to_owned()
     } else if result.rows_of(DEAD_LETTERS).is_empty() {
         return None;
+    } else if let Some(id) = only_order(result).filter(|_| !result.rows_of(SHIPMENTS).is_empty()) {
+        format!("Order {id} has shipped, but one of its events is a dead letter")
     } else if !result.rows_of(BUFFER).is_empty() {
         format!("Order {} has not shipped: the buffer waits for a dead letter", result.orders.first()?)
     } else {
@@ -317,5 +319,9 @@ mod tests {
         (result.orders, result.settled) = (vec![53], true);
         result.rows.insert(DEAD_LETTERS.to_owned(), vec![Default::default()]);
         assert_eq!(verdict(&result).0, Outcome::Waiting);
+        result.counters.orders = 1;
+        assert!(verdict(&result).1.contains("has not shipped"));
+        result.rows.insert(SHIPMENTS.to_owned(), vec![Default::default()]);
+        assert!(verdict(&result).1.contains("has shipped"));
     }
 }
