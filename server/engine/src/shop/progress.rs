@@ -339,7 +339,9 @@ impl Progress {
                 None => OrderState::Refused,
                 Some(_) if state.placing.contains(id) => OrderState::Placing,
                 Some(order) if !state.unsettled.contains(id) => OrderState::Settled(*order),
-                Some(order) if order.is_at_rest() && order.parked > 0 => OrderState::Parked,
+                Some(order) if order.is_at_rest() && order.parked > 0 && !order.awaits_relay() => {
+                    OrderState::Parked
+                }
                 Some(_) => OrderState::InFlight,
             };
         }

@@ -254,3 +254,12 @@ async fn a_hot_key_reports_the_updates_lost_after_a_switch() {
     assert_eq!(shop.audited().await.sample.anomalies.lost_updates, lost);
     shop.stop().await;
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_poisoned_order_settles_after_its_last_event_has_left_the_outbox() {
+    let server = Server::for_engines("embedded").await;
+    let shop = open(&server, "embedded", json!({ "ordering": "buffer" }), 0).await;
+    shop.change(json!({ "traffic": { "relay_limit_per_s": 1 } })).await;
+    assert_eq!(shop.settled("poison").await.rows["buffer"].len(), 1);
+    shop.stop().await;
+}
