@@ -135,8 +135,10 @@ impl Shop {
         let is_due = match source {
             Source::Buffer { id } => buffer::take(bench, id, event).await?,
             Source::Broker => {
+                let handled = self.progress.handled(order);
                 inbox::admits(bench, event, pinned.protections.dedup).await?
-                    && !(ordering == Ordering::Buffer && buffer::keep_if_early(bench, order, event).await?)
+                    && !(ordering == Ordering::Buffer
+                        && buffer::keep_if_early(bench, order, event, handled).await?)
             }
         };
         if is_due {

@@ -263,3 +263,17 @@ async fn a_poisoned_order_settles_after_its_last_event_has_left_the_outbox() {
     assert_eq!(shop.settled("poison").await.rows["buffer"].len(), 1);
     shop.stop().await;
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn the_buffer_does_not_wait_for_a_version_that_the_view_has_lost() {
+    let server = Server::for_engines("embedded").await;
+    let shop = open(&server, "embedded", json!({ "ordering": "last-write-wins", "dedup": "none" }), 0).await;
+    shop.settled("hold").await;
+    for (event, keep) in [("order-1.2", false), ("order-1.1", true), ("order-1.1", false)] {
+        shop.trigger(json!({ "kind": "deliver", "event": event, "keep": keep })).await;
+    }
+    shop.choose("ordering", "buffer").await;
+    shop.trigger(json!({ "kind": "deliver", "event": "order-1.3" })).await;
+    assert_eq!((shop.rows("buffer").await.len(), shop.rows("shipments").await.len()), (0, 1));
+    shop.stop().await;
+}

@@ -27,11 +27,20 @@ const NEXT_VERSION: &str = "1 + coalesce((select case when v.version > v.previou
                             else v.previous_version end from order_view v where v.order_id = $1), 0)";
 
 /// Puts an event into the buffer if it is early, in the consumer's open transaction.
-pub async fn keep_if_early(bench: &mut Bench, order: u64, event: &Message) -> Result<bool, Halt> {
+///
+/// `handled` is the order's highest acknowledged version. Unless it waits in the buffer, it was applied and will not
+/// come again, even if repeated late events have erased it from the view.
+pub async fn keep_if_early(
+    bench: &mut Bench,
+    order: u64,
+    event: &Message,
+    handled: u64,
+) -> Result<bool, Halt> {
     let insert = format!(
         "insert into buffer (order_id, event, version, status, missing) select $1, $2, $3, $4, needed \
          from (select {NEXT_VERSION} as needed) n \
-         where $3 > needed and (select count(*) from buffer) < {BUFFER_DEPTH_MAX} returning *"
+         where $3 > needed and ($3 > {handled} + 1 or exists (select 1 from buffer w where w.order_id = $1)) \
+         and (select count(*) from buffer) < {BUFFER_DEPTH_MAX} returning *"
     );
     let row = row(BUFFER, event.id.clone());
     let values = [integer(order), text(&event.id), integer(event.version), text(event.text("status"))];
