@@ -125,6 +125,14 @@ impl Results {
         self.change(action, |record| record.resume(was_last, protections));
     }
 
+    /// An order's rows have changed without a delivery, so its ongoing results must settle again.
+    pub fn read_again(&self, order: u64) {
+        for record in locked(&self.0).iter_mut().filter(|record| record.result.ongoing && record.has(order)) {
+            (record.result.settled, record.is_unsent) = (false, true);
+            record.resumptions += 1;
+        }
+    }
+
     pub fn is_ongoing(&self, action: u64) -> bool {
         locked(&self.0).iter().any(|record| record.result.action == action && record.result.ongoing)
     }

@@ -277,3 +277,15 @@ async fn the_buffer_does_not_wait_for_a_version_that_the_view_has_lost() {
     assert_eq!((shop.rows("buffer").await.len(), shop.rows("shipments").await.len()), (0, 1));
     shop.stop().await;
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_hold_shows_what_a_switch_took_out_of_the_buffer() {
+    let server = Server::for_engines("embedded").await;
+    let shop = open(&server, "embedded", json!({ "ordering": "buffer" }), 0).await;
+    let action = shop.settled("hold").await.action;
+    shop.trigger(json!({ "kind": "deliver", "event": "order-1.3" })).await;
+    shop.result_when(action, |result| result.settled && result.rows_of("buffer").len() == 1).await;
+    shop.choose("ordering", "version-check").await;
+    shop.result_when(action, |result| result.rows_of("shipments").len() == 1).await;
+    shop.stop().await;
+}

@@ -74,6 +74,7 @@ pub async fn apply_all(shop: &Shop, bench: &mut Bench) {
     for waiting in read(bench, "all", query("select * from buffer order by order_id, version, id", [])).await
     {
         apply(shop, bench, &waiting).await;
+        shop.results.read_again(count(&waiting, "order_id"));
     }
 }
 

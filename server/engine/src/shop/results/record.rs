@@ -19,7 +19,7 @@ pub(super) struct Record {
     pub orders: BTreeMap<u64, OrderState>,
     /// The orders that the tracer does not know of yet.
     pub joined: Vec<u64>,
-    /// How often a held event was delivered.
+    /// How often a held event was delivered, or a switch took one out of the buffer.
     pub resumptions: u64,
     pub meter: Meter,
     pub evidence: Vec<Evidence>,
