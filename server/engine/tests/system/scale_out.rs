@@ -240,3 +240,52 @@ pub async fn the_buffer_applies_every_version_or_waits(on: &str) {
     assert_eq!(shop.rows("shipments").await.len(), 3);
     shop.stop().await;
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_hot_key_reports_the_updates_lost_after_a_switch() {
+    let server = Server::for_engines("embedded").await;
+    let shop = open(&server, "embedded", json!({ "stock": "single-writer" }), 0).await;
+    shop.change(json!({ "traffic": { "payment_check_ms": 200 } })).await;
+    let action = shop.press(&json!({ "kind": "hot-key" })).await;
+    shop.result_when(action, |result| !result.orders.is_empty()).await;
+    shop.choose("stock", "none").await;
+    let lost = shop.result_when(action, |result| result.settled).await.anomalies.lost_updates;
+    assert!(lost > 0);
+    assert_eq!(shop.audited().await.sample.anomalies.lost_updates, lost);
+    shop.stop().await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_poisoned_order_settles_after_its_last_event_has_left_the_outbox() {
+    let server = Server::for_engines("embedded").await;
+    let shop = open(&server, "embedded", json!({ "ordering": "buffer" }), 0).await;
+    shop.change(json!({ "traffic": { "relay_limit_per_s": 1 } })).await;
+    assert_eq!(shop.settled("poison").await.rows["buffer"].len(), 1);
+    shop.stop().await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn the_buffer_does_not_wait_for_a_version_that_the_view_has_lost() {
+    let server = Server::for_engines("embedded").await;
+    let shop = open(&server, "embedded", json!({ "ordering": "last-write-wins", "dedup": "none" }), 0).await;
+    shop.settled("hold").await;
+    for (event, keep) in [("order-1.2", false), ("order-1.1", true), ("order-1.1", false)] {
+        shop.trigger(json!({ "kind": "deliver", "event": event, "keep": keep })).await;
+    }
+    shop.choose("ordering", "buffer").await;
+    shop.trigger(json!({ "kind": "deliver", "event": "order-1.3" })).await;
+    assert_eq!((shop.rows("buffer").await.len(), shop.rows("shipments").await.len()), (0, 1));
+    shop.stop().await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_hold_shows_what_a_switch_took_out_of_the_buffer() {
+    let server = Server::for_engines("embedded").await;
+    let shop = open(&server, "embedded", json!({ "ordering": "buffer" }), 0).await;
+    let action = shop.settled("hold").await.action;
+    shop.trigger(json!({ "kind": "deliver", "event": "order-1.3" })).await;
+    shop.result_when(action, |result| result.settled && result.rows_of("buffer").len() == 1).await;
+    shop.choose("ordering", "version-check").await;
+    shop.result_when(action, |result| result.rows_of("shipments").len() == 1).await;
+    shop.stop().await;
+}
