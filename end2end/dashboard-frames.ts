@@ -3,11 +3,12 @@
 //
 //   npx playwright test -c dashboard-frames.config.ts
 //
-// DASHBOARD_SECONDS sets the duration (60 by default). Use an optimised build on a quiet machine.
+// DASHBOARD_SECONDS sets the duration (60 by default), and DASHBOARD_ORDERS the traffic. Use a quiet machine.
 import type { Page } from '@playwright/test';
 import { expect, test } from './tests/lab.js';
 
 const SECONDS: number = Number(process.env.DASHBOARD_SECONDS ?? 60);
+const ORDERS_PER_S: number = Number(process.env.DASHBOARD_ORDERS ?? 200);
 const TRIGGERS: string[] = ['burst', 'duplicate', 'reorder', 'lose-response', 'slow-consumer'];
 const TRIGGER_EVERY_MS = 5_000;
 const FRAME_MS_MAX = 34;
@@ -66,9 +67,9 @@ async function memory(page: Page): Promise<string> {
   return `${(usedSize / 1e6).toFixed(1)} MB of JavaScript heap, ${(wasmBytes / 1e6).toFixed(1)} MB of wasm memory, ${nodes} DOM nodes`;
 }
 
-test('the dashboard stays smooth at 200 orders a second', async ({ lab }) => {
+test(`the dashboard stays smooth at ${ORDERS_PER_S} orders a second`, async ({ lab }) => {
   await lab.page.addInitScript(keepWasmMemory);
-  await lab.open('/dashboard?orders_per_s=200');
+  await lab.open(`/dashboard?orders_per_s=${ORDERS_PER_S}`);
   await expect(lab.at('dashboard')).toHaveAttribute('data-phase', 'live');
   const rounds = Math.ceil((SECONDS * 1_000) / TRIGGER_EVERY_MS);
   const times: number[] = [];

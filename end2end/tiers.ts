@@ -7,6 +7,7 @@ const JOURNEYS: Record<string, string> = {
   'challenges.hydrated': 'solves a challenge',
   'classic.hydrated': 'two clicks from home',
   'compare.hydrated': 'each strategy gets a run',
+  'dashboard-controls.hydrated': 'Pause holder offers',
   'dashboard-results.hydrated': 'three keys ship',
   'exercises.hydrated': 'a learner breaks',
   'explore.hydrated': 'four of six orders',

@@ -52,7 +52,8 @@ need_frameworks() {
 }
 
 need_java() {
-    if ! have javac || ! have mvn; then install_packages "Kafka and its Java client" default-jdk-headless maven; fi
+    # macOS has a command `javac` even without Java, so the command is tried.
+    if ! javac -version >/dev/null 2>&1 || ! have mvn; then install_packages "Kafka and its Java client" default-jdk-headless maven; fi
 }
 
 need_broker_clients() {

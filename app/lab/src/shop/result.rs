@@ -126,8 +126,8 @@ pub struct ActionResult {
     pub orders: Vec<u64>,
     /// True if it struck more orders than are followed.
     pub truncated: bool,
-    /// The audit's totals among those orders. Lost updates and oversold units are counted for a burst, a paused holder and a sale: as
-    /// the rise on their product.
+    /// The audit's totals among those orders. Lost updates and oversold units are counted for a burst, a hot key, a
+    /// paused holder and a sale: as the rise on their product.
     pub anomalies: Anomalies,
     /// The counters among those orders and the refused ones.
     pub counters: Counters,

@@ -51,7 +51,7 @@ pub fn details(comparison: &Comparison, row: &Measurement) -> String {
     let is_final = comparison.conclusion().is_some() || comparison.rows.last() != Some(row);
     parts.extend(match comparison.reason(row).filter(|_| is_final) {
         Some(Reason::NoConflicts) => Some("no conflicts".to_owned()),
-        Some(Reason::CheckOutsideLock) => Some("checks before it locks".to_owned()),
+        Some(Reason::CheckOutsideLock) => Some("payment check outside the lock".to_owned()),
         Some(Reason::ConnectionsHeld) => Some(format!("all {} connections held", comparison.connections)),
         Some(Reason::DatabaseLocked) => Some("locks the whole database".to_owned()),
         Some(Reason::WritersBusy) => Some(format!("all {} writers busy", comparison.writers)),

@@ -76,7 +76,8 @@ texts! {
     NO_UNDO = "no undo: the unit stays taken";
     STRANDED = "1 unit stranded";
     RETURNED_TWICE = "returned twice";
-    IN_OUTBOX = "in the outbox";
+    IN_OUTBOX = "not sent yet";
+    NO_BACKLOG = "no backlog";
     ON_ITS_WAY = "on its way";
 
     HOLD = "Hold messages";
@@ -286,7 +287,7 @@ pub fn longest_queue(count: u32) -> String {
 
 /// The orders that a request found at its writer.
 pub fn waited_behind(ahead: u32) -> String {
-    if ahead == 0 { "did not wait".to_owned() } else { format!("waited behind {ahead}") }
+    format!("waited behind {ahead}")
 }
 
 /// A lease in the lock service.

@@ -99,13 +99,14 @@ fn chips(requests: &[&Request], hot: &str, corner: Both<Point>) -> Vec<Sprite> {
         sprites.push(chip(current, "writer", corner.moved((458, 17), (311, 16))));
     }
     if let Some(other) = requests.iter().find(|request| request.product != hot && request.wrote.is_some()) {
-        let tone = if other.ahead >= BACKLOG_MIN { Tone::Bad } else { Tone::Good };
+        // A short wait is behind background orders, which are not drawn.
+        let (tone, wait) = if other.ahead >= BACKLOG_MIN {
+            (Tone::Bad, words::waited_behind(other.ahead))
+        } else {
+            (Tone::Good, words::NO_BACKLOG.to_owned())
+        };
         sprites.push(chip(other, "service", corner.moved((586, 17), (160, 48))));
-        sprites.push(Sprite::mark(
-            tone,
-            &words::waited_behind(other.ahead),
-            corner.moved((726, 17), (290, 48)),
-        ));
+        sprites.push(Sprite::mark(tone, &wait, corner.moved((726, 17), (290, 48))));
     }
     sprites
 }
