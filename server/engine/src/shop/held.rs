@@ -170,7 +170,7 @@ mod tests {
         held.assign(1, 7);
         for version in versions {
             let delivery = Delivery {
-                message: event(7, *version),
+                message: event(7, *version, "placed"),
                 seq: 1,
                 place: MessagePosition { partition: 0, offset: *version },
                 generation: 1,
