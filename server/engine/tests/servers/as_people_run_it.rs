@@ -17,7 +17,25 @@ async fn assert_works(system: &System) {
     let sample = settled(system).await.sample;
     assert_eq!(sample.anomalies.total(), 0, "{sample:#?}");
     let shipments = system.table("shipments", None, 100).await.expect("the shipments");
-    assert_eq!(shipments.rows.len() as u64 + sample.gauges.dead_letters, sample.counters.orders);
+    let not_shipped = sample.gauges.dead_letters + sample.counters.compensations;
+    assert_eq!(shipments.rows.len() as u64 + not_shipped, sample.counters.orders);
+}
+
+/// Brings about what a trigger of this kind needs.
+async fn prepare(system: &System, kind: &str) {
+    let stock = match kind {
+        "pause-holder" => "distributed-lock",
+        "hot-key" => "single-writer",
+        "deliver" => {
+            return eventually("three events are held", async || {
+                (system.held().events.len() == 3).then_some(())
+            })
+            .await;
+        }
+        _ => return,
+    };
+    let patch = serde_json::from_value(json!({ "protections": { "stock": stock } })).expect("a patch");
+    system.change(patch).await.expect("the protection is switched");
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -27,16 +45,21 @@ async fn every_trigger_works() {
     let system = profile.try_system().await.expect("a system");
     let plain = |kind: &str| vec![json!({ "kind": kind })];
     let aimed = |kind: &str, target: &str| json!({ "kind": kind, "target": target });
-    let mut rounds = Vec::from(["service", "relay", "consumer"].map(|process| vec![aimed("crash", process)]));
+    let deliver = json!({ "kind": "deliver", "event": "order-1.3" });
+    let mut rounds = vec![vec![json!({ "kind": "hold" }), deliver, json!({ "kind": "release" })]];
+    rounds.extend(["service", "relay", "consumer"].map(|process| vec![aimed("crash", process)]));
     rounds.extend(["database", "broker"].map(|link| vec![aimed("cut", link), aimed("restore", link)]));
     rounds.extend(["burst", "lose-response", "duplicate", "reorder", "slow-consumer"].map(plain));
     rounds.extend(["poison", "redrive", "restock"].map(plain));
     rounds.push(vec![json!({ "kind": "flash-sale", "countdown_s": 0 }), json!({ "kind": "end-sale" })]);
-    rounds.push(plain("reset"));
+    rounds.extend(
+        ["reset", "rebalance", "add-partition", "decline-payment", "pause-holder", "hot-key"].map(plain),
+    );
     let fired: BTreeSet<_> = rounds.iter().flatten().filter_map(|action| action["kind"].as_str()).collect();
     assert_eq!(fired, Action::KINDS.iter().copied().collect());
     for round in rounds {
         for action in round {
+            prepare(&system, action["kind"].as_str().expect("a kind")).await;
             trigger(&system, action).await;
         }
         assert_works(&system).await;
