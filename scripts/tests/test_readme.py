@@ -308,5 +308,5 @@ class Install(Clone):
         self.assertIn("interleave", self.shell("target/serve/interleave --version"))
 
     def test_relative_folder_starts_where_the_user_is(self) -> None:
-        self.shell("cd app && ../dev install 'my programs'")
+        self.shell("cd scripts && ../dev install 'my programs'")
         self.assertIn("interleave", self.shell("'my programs/interleave' --version"))
