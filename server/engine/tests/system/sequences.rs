@@ -82,7 +82,7 @@ async fn press(shop: &Shop, action: Action, stays_safe: bool) {
     }
 }
 
-/// Waits until the shop is idle. On a busy machine the backlog is long, so only a standstill fails.
+/// Waits until the shop is idle. On a busy machine the backlog is long, so only a lack of progress fails.
 async fn drain(shop: &Shop) {
     let mut last = shop.report();
     while !last.idle {
