@@ -122,7 +122,9 @@ const EVENTS: Claim[] = [
   [/relay crashes/, (it) => it.shows('crash') && it.isIn('outbox')],
   [/consumer crashes/, (it) => it.shows('crash') && it.isIn('partition') && it.isIn('applied')],
   [/network duplicates/, (it) => it.event('partition').some(({ classes }) => classes.includes('is-copy'))],
-  [/inbox knows its id/, (it) => it.isIn('dropped') && it.rows('parcel') === 1],
+  [/^“shipped”.*inbox knows its id/, (it) => it.isIn('dropped') && it.rows('parcel') === 1],
+  // A crash can also repeat an earlier event of a background order, which has not shipped yet.
+  [/inbox knows its id/, (it) => it.isIn('dropped') && it.rows('parcel') <= 1],
   [/ships twice/, (it) => it.rows('parcel') === 2],
   [/is delayed/, (it) => it.isIn('delayed')],
   [/overtakes “(\w+)”/, (it, other) => it.isIn('applied') && it.event('applied', other).length === 0],

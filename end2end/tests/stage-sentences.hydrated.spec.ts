@@ -29,7 +29,7 @@ const SHOPS: Record<string, [string, ...Press[]]> = {
   'held events': ['', ['hold', /You are the network/], ['release', /view says shipped/]],
   'an outbox': ['', ['crash service', /into the outbox/], ['cut broker', /still commit/], ['duplicate', /until you restore/], ['restore broker', /drains|drops/]],
   'no outbox': ['publishing=after-commit', ['crash service', /is lost/], ['cut broker', /is lost/], ['restore broker', /nothing remembers/]],
-  'no database': ['store=postgres', ['cut database', /orders fail/], ['restore database', /is back/]],
+  'no database': ['store=postgres', ['cut database', /orders fail/], ['restore database', /is back|drops/]],
 };
 
 /** Sends a trigger, and steps to the end of its scene. */
