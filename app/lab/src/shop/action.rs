@@ -8,7 +8,7 @@ use super::settings::named;
 
 /// Concurrent orders in a burst.
 pub const BURST_CLIENTS: RangeInclusive<u64> = 2..=64;
-/// The same when the caller names no number.
+/// The clients of a burst when the caller names no number.
 pub const BURST_CLIENTS_DEFAULT: u64 = 16;
 /// The orders that `hot-key` places for its one product.
 pub const HOT_KEY_ORDERS: u64 = 24;
@@ -170,7 +170,7 @@ impl Action {
         "add-partition",
     ];
 
-    /// Its `kind` in JSON.
+    /// The action's `kind` in JSON.
     pub const fn kind(&self) -> &'static str {
         match self {
             Self::Burst { .. } => "burst",

@@ -12,7 +12,7 @@ pub const HELD_ORDERS_MAX: usize = 8;
 pub struct HeldEvent {
     /// The event's id.
     pub event: String,
-    /// Its order.
+    /// The event's order.
     pub order_id: u64,
     /// 1 for placed, 2 for paid, and 3 for shipped.
     pub version: u64,

@@ -31,11 +31,11 @@ pub const TABLE_ROWS_MAX: u64 = 1_000;
 named! {
     /// The state of a system.
     State as "SystemState" {
-        /// It runs, and all its engines answer.
+        /// The system runs, and all its engines answer.
         Running = "running",
-        /// It runs, but an engine is cut off or does not answer.
+        /// The system runs, but an engine is cut off or does not answer.
         Degraded = "degraded",
-        /// It was stopped, and its tables are gone.
+        /// The system was stopped, and its tables are gone.
         Stopped = "stopped",
     }
 }
@@ -295,7 +295,7 @@ pub struct Status {
     pub traffic: Traffic,
     /// The engines that were asked for.
     pub engine: Engines,
-    /// Their names and versions.
+    /// The engines' names and versions.
     pub versions: EngineNames,
     /// The parts that are down at the moment.
     pub down: Down,
@@ -328,7 +328,7 @@ impl Status {
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema), schemars(rename = "SystemNotice"))]
 pub struct Notice {
-    /// Its number, from 1. An anomaly's evidence has the same.
+    /// The notice's number, from 1. An anomaly's evidence has the same.
     pub id: u64,
     /// Milliseconds since the system was created.
     pub at_ms: u64,
@@ -355,7 +355,7 @@ pub struct Evidence {
     pub protections: Vec<Protection>,
     /// The orders involved.
     pub orders: Vec<u64>,
-    /// Their journal entries that bear on it, with the SQL that ran, numbered from 1 and timed from 0. Empty if a
+    /// The journal entries behind the anomaly, with the SQL that ran, numbered from 1 and timed from 0. Empty if a
     /// long backlog has pushed them out of memory.
     pub entries: Vec<Entry>,
 }

@@ -172,7 +172,7 @@ impl ActionResult {
         !self.settled || self.ongoing
     }
 
-    /// Its rows of one table.
+    /// The result's rows of one table.
     pub fn rows_of(&self, table: &str) -> &[TableRow] {
         self.rows.get(table).map_or(&[], Vec::as_slice)
     }

@@ -155,9 +155,9 @@ named! {
     /// The handling of a late event in the view.
     #[non_exhaustive]
     Ordering as "SystemOrdering" {
-        /// It overwrites the view.
+        /// A late event overwrites the view.
         LastWriteWins = "last-write-wins",
-        /// It is ignored unless its version is higher.
+        /// An event is ignored unless its version is higher.
         VersionCheck = "version-check",
         /// An early event waits in the table `buffer` until the versions before it have been applied.
         Buffer = "buffer",

@@ -10,7 +10,7 @@ use super::{Action, Dedup, Link, Ordering, Protections, Publishing, Stock, Trace
 pub struct TourStop {
     /// The switches during the scene.
     pub protections: Protections,
-    /// Its trigger.
+    /// The scene's trigger.
     pub trigger: Action,
     /// Whether a second order follows the trigger's, so that a backlog is seen without background traffic.
     pub adds_order: bool,

@@ -105,7 +105,7 @@ impl StockRow {
 pub struct ViewChange {
     /// The row's version before; 0 if there was no row.
     pub from: u8,
-    /// Its version after.
+    /// The view's version after.
     pub to: u8,
 }
 
@@ -236,7 +236,7 @@ impl TraceStep {
 pub struct Trace {
     /// The order.
     pub order_id: u64,
-    /// Its steps, oldest first.
+    /// The order's steps, oldest first.
     pub steps: Vec<TraceStep>,
 }
 

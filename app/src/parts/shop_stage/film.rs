@@ -1,7 +1,7 @@
 //! Turns a scene into a sequence of pictures, each with its sentence and its duration. It uses no clock and no browser.
 //!
 //! The steps keep the order of the journal. Consecutive steps of different chips share a beat. A step that deserves a
-//! sentence gets a beat of its own, which stands still while the sentence is read.
+//! sentence gets a beat of its own, in which nothing moves while the sentence is read.
 
 use lab::shop::StepKind;
 
