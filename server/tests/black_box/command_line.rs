@@ -16,6 +16,8 @@ fn interleave(arguments: &[&str]) -> Command {
         command.env_remove(name);
     });
     command.env_remove("RUST_LOG");
+    // `cargo test` builds no page, and without a site `doctor` fails and `serve` warns.
+    command.env("INTERLEAVE_SITE", concat!(env!("CARGO_MANIFEST_DIR"), "/tests/empty-site"));
     command.args(arguments).stdin(Stdio::null());
     command
 }
