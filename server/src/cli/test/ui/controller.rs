@@ -20,7 +20,6 @@ use crate::cli::exit::Failure;
 use crate::cli::test::{Target, outcome, text};
 use crate::cli::{say, shown, warn};
 
-const POLL_EVERY: Duration = Duration::from_millis(500);
 /// How long each picture of a run stays.
 const PACE: Duration = Duration::from_millis(300);
 /// An editor or `git checkout` may still be writing other files.
@@ -49,7 +48,7 @@ enum Event {
     Update(Update),
     OtherSearched(Option<Box<Result<Tested, Failure>>>),
     NextPicture,
-    Poll,
+    ScanDue,
 }
 
 pub(super) struct Controller {
@@ -61,12 +60,11 @@ pub(super) struct Controller {
     frames: watch::Sender<Frame>,
     live: Option<Live>,
     other: Option<OtherSearch>,
-    next_poll: Instant,
     next_picture: Instant,
     ready_since: Option<Instant>,
     /// The starts in a row that an early change has cut short.
     restarts: usize,
-    /// Who may have written files since the last poll.
+    /// Who may have written files since the last scan.
     writer: Writer,
 }
 
@@ -88,7 +86,6 @@ impl Controller {
             frames,
             live: None,
             other: None,
-            next_poll: Instant::now(),
             next_picture: Instant::now(),
             ready_since: None,
             restarts: 0,
@@ -106,7 +103,7 @@ impl Controller {
                 Event::Update(update) => self.take(update),
                 Event::OtherSearched(result) => self.note_other_search(result.as_deref()),
                 Event::NextPicture => self.advance(),
-                Event::Poll => self.poll().await,
+                Event::ScanDue => self.look_for_edits().await,
             }
             self.writer = self.writer.max(self.present_writer());
         }
@@ -116,6 +113,7 @@ impl Controller {
     /// None after a signal.
     async fn next_event(&mut self) -> Option<Event> {
         let can_advance = self.screen.playback().is_some_and(|playback| playback.can_advance());
+        let has_new_writer = self.present_writer() != self.writer;
         let update = async {
             match &mut self.live {
                 Some(live) => live.next().await,
@@ -132,7 +130,7 @@ impl Controller {
             biased;
             () = self.target.options.cancel.cancelled() => return None,
             Some(command) = self.commands.recv() => Event::Command(command),
-            () = sleep_until(self.next_poll) => Event::Poll,
+            () = self.watch.scan_due(has_new_writer) => Event::ScanDue,
             () = sleep_until(self.next_picture), if can_advance => Event::NextPicture,
             result = other => Event::OtherSearched(result),
             update = update => Event::Update(update),
@@ -321,7 +319,7 @@ impl Controller {
         }
     }
 
-    async fn poll(&mut self) {
+    async fn look_for_edits(&mut self) {
         let writer = std::mem::replace(&mut self.writer, Writer::User);
         if let Some(name) = self.watch.edited(writer).await {
             let is_early =
@@ -332,7 +330,6 @@ impl Controller {
             self.screen.passed_over = self.watch.passed_over();
             self.show(&[Part::Notes]);
         }
-        self.next_poll = Instant::now() + POLL_EVERY;
     }
 }
 

@@ -1,17 +1,22 @@
 //! Notices edits of the service's files, and tells them from the files that the service writes.
 
-use std::collections::{BTreeMap, BTreeSet, VecDeque};
-use std::fs::Metadata;
+mod scan;
+
+use std::collections::{BTreeMap, BTreeSet};
 use std::hash::{DefaultHasher, Hash, Hasher};
 use std::path::{Path, PathBuf};
-use std::time::SystemTime;
+use std::time::Duration;
 
-/// The most files and folders that one scan looks at, the nearest first.
-pub(super) const ENTRIES_MAX: usize = 20_000;
-/// Besides those whose name starts with a dot, and Python's virtual environments.
-const SKIPPED_FOLDERS: [&str; 10] =
-    ["node_modules", "__pycache__", "target", "vendor", "_build", "deps", "coverage", "log", "logs", "tmp"];
-/// These are watched, but nobody edits them by hand.
+use tokio::time::{Instant, sleep_until, timeout_at};
+
+pub(super) use self::scan::ENTRIES_MAX;
+use self::scan::Scan;
+
+/// The shortest time between two scans, however many changes are reported.
+const SCAN_GAP_MIN: Duration = Duration::from_millis(500);
+/// The longest time between two scans. Network drives and some mounts of containers report no changes.
+const SCAN_GAP_MAX: Duration = Duration::from_secs(10);
+/// Build folders are watched, but users do not edit them.
 const BUILD_FOLDERS: [&str; 4] = ["dist", "build", "out", "obj"];
 /// A file with such an extension is the user's whenever its content changes, unless a build has written it.
 const SOURCE_EXTENSIONS: [&str; 27] = [
@@ -20,7 +25,6 @@ const SOURCE_EXTENSIONS: [&str; 27] = [
 ];
 /// Of a larger source, only the size is compared.
 const HASHED_BYTES_MAX: u64 = 4 * 1024 * 1024;
-const SKIPPED_ENDINGS: [&str; 7] = [".log", ".pid", ".pyc", ".swp", ".tmp", ".out", "~"];
 
 /// A file that the service was taken to write this often is its own even while it has no work.
 const WRITES_OF_A_TIMER: u32 = 2;
@@ -40,17 +44,11 @@ pub(super) enum Writer {
     Service,
 }
 
-/// The time and size of each file.
-#[derive(Default)]
-struct Scan {
-    files: BTreeMap<PathBuf, (Option<SystemTime>, u64)>,
-    is_partial: bool,
-}
-
 pub(super) struct Watch {
     folder: PathBuf,
     test_files: Vec<PathBuf>,
     last: Scan,
+    scanned_at: Instant,
     /// The files that are taken to be the service's own, each with how often it was seen to change.
     written: BTreeMap<PathBuf, u32>,
     /// A hash of each source that was seen to change. A generator often writes the same again.
@@ -68,6 +66,7 @@ impl Watch {
                 .map(|path| path.canonicalize().unwrap_or_else(|_| path.clone()))
                 .collect(),
             last: Scan::default(),
+            scanned_at: Instant::now(),
             written: BTreeMap::new(),
             contents: BTreeMap::new(),
             passed_over: BTreeSet::new(),
@@ -79,6 +78,16 @@ impl Watch {
         self.last = self.scan().await;
         self.contents.iter_mut().for_each(|(path, content)| *content = content_of(path));
         self.passed_over.clear();
+    }
+
+    /// Waits until [`Self::edited`] should be called. It is cancel safe.
+    ///
+    /// With `has_new_writer` no change is awaited, so that later changes are not put down to the earlier writer.
+    pub async fn scan_due(&self, has_new_writer: bool) {
+        sleep_until(self.scanned_at + SCAN_GAP_MIN).await;
+        if !has_new_writer {
+            _ = timeout_at(self.scanned_at + SCAN_GAP_MAX, self.last.outdated()).await;
+        }
     }
 
     /// Returns the name of a file that was edited since the last call. It is cancel safe.
@@ -138,9 +147,11 @@ impl Watch {
         path.strip_prefix(&self.folder).unwrap_or(path).display().to_string()
     }
 
-    async fn scan(&self) -> Scan {
+    async fn scan(&mut self) -> Scan {
         let (folder, test_files) = (self.folder.clone(), self.test_files.clone());
-        tokio::task::spawn_blocking(move || scan(folder, test_files)).await.unwrap_or_default()
+        let scan = tokio::task::spawn_blocking(move || Scan::read(folder, test_files)).await;
+        self.scanned_at = Instant::now();
+        scan.unwrap_or_default()
     }
 }
 
@@ -160,38 +171,10 @@ fn content_of(path: &Path) -> Option<u64> {
     Some(hasher.finish() ^ size)
 }
 
-/// Follows links to files, but not to folders.
-fn scan(folder: PathBuf, test_files: Vec<PathBuf>) -> Scan {
-    let stamp = |metadata: Metadata| (metadata.modified().ok(), metadata.len());
-    let stamped = |path: PathBuf| path.metadata().ok().map(|metadata| (path, stamp(metadata)));
-    let mut files = BTreeMap::from_iter(test_files.into_iter().filter_map(stamped));
-    let (mut folders, mut entries) = (VecDeque::from([folder]), 0);
-    while let Some(folder) = folders.pop_front() {
-        for entry in folder.read_dir().into_iter().flatten().flatten() {
-            entries += 1;
-            if entries > ENTRIES_MAX {
-                return Scan { files, is_partial: true };
-            }
-            let (path, name) = (entry.path(), entry.file_name().to_string_lossy().into_owned());
-            if name.starts_with('.') && !name.starts_with(".env") {
-                continue;
-            }
-            if entry.file_type().is_ok_and(|kind| kind.is_dir()) {
-                let is_skipped = SKIPPED_FOLDERS.contains(&name.as_str()) || path.join("pyvenv.cfg").exists();
-                folders.extend((!is_skipped).then_some(path));
-            } else if !SKIPPED_ENDINGS.iter().any(|ending| name.ends_with(ending)) {
-                files.extend(
-                    path.metadata().ok().filter(Metadata::is_file).map(|metadata| (path, stamp(metadata))),
-                );
-            }
-        }
-    }
-    Scan { files, is_partial: false }
-}
-
 #[cfg(test)]
 mod tests {
     use std::io::Write;
+    use std::time::SystemTime;
 
     use super::*;
 
