@@ -2,6 +2,7 @@
 //!
 //! The modules are layers. Each imports only those below it:
 //!
+//! - `compat`: released names and types that newer ones have replaced.
 //! - `export`: a run as an HTML document or as steps for database shells.
 //! - [`pages`]: the pages, their data and their lazy loading.
 //! - [`parts`]: the components that pages share.
@@ -17,6 +18,7 @@
 #![recursion_limit = "512"]
 
 pub mod client;
+mod compat;
 #[cfg(feature = "ssr")]
 pub mod export;
 pub mod pages;
@@ -28,24 +30,16 @@ pub mod state;
 pub mod testids;
 pub mod words;
 
-// Paths of earlier releases.
 #[doc(hidden)]
-pub use crate::{
-    client::reading,
-    pages::{later, page_data},
-    parts::play,
-    platform::{browser, reactive as live},
-    state::{address, draft, following, form, journal, manual as hand, replay},
-};
+pub use crate::compat::root::*;
 
 use leptos::prelude::*;
 #[cfg(feature = "ssr")]
 use leptos_meta::{HashedStylesheet, MetaTags, provide_meta_context};
 
 use crate::pages::frame::Frame;
-use crate::pages::later::{LazyPart, WHOLE, later};
-use crate::pages::page_data::{Page, Visit};
-use crate::pages::subpage::Subpage;
+use crate::pages::lazy::{LazyPart, WHOLE, lazy};
+use crate::pages::route::{Route, Visit};
 use crate::pages::{glossary, home, labs, lost, recipes, runs, search, services, symptoms, workbench};
 use crate::platform::reactive;
 #[cfg(feature = "ssr")]
@@ -53,12 +47,9 @@ use crate::platform::scripts;
 
 /// Renders the whole HTML document on the server. With `is_shared`, every page links to the class.
 #[cfg(feature = "ssr")]
-pub fn shell(options: LeptosOptions, visit: Visit, is_shared: bool) -> impl IntoView {
+pub fn html_document(options: LeptosOptions, visit: Visit, is_shared: bool) -> impl IntoView {
     provide_meta_context();
-    provide_context(pages::frame::Location::App(visit.page));
-    if let Some(subpage) = Subpage::at(visit.page, &visit.name) {
-        provide_context(subpage);
-    }
+    provide_context(pages::frame::Location::At(visit.route));
     let outline = use_context::<pages::outline::Outline>().map(|outline| {
         view! { <script type="application/json" id=pages::outline::ELEMENT nonce=leptos::nonce::use_nonce() inner_html=outline.embedded()></script> }
     });
@@ -66,8 +57,8 @@ pub fn shell(options: LeptosOptions, visit: Visit, is_shared: bool) -> impl Into
         view! { <script type="application/json" id=home::tour::ELEMENT nonce=leptos::nonce::use_nonce() inner_html=json></script> }
     });
     let has_teachers_system = use_context::<pages::dashboard::TeachersSystem>().is_some();
-    let visit_json = visit.carried();
-    let has_files = visit.page == Page::Recipe;
+    let visit_json = visit.to_json();
+    let has_files = visit.route == Route::Recipe;
     view! {
         <!DOCTYPE html>
         <html lang="en" data-shared=is_shared data-teachers-system=has_teachers_system>
@@ -96,38 +87,37 @@ pub fn shell(options: LeptosOptions, visit: Visit, is_shared: bool) -> impl Into
             </head>
             <body>
                 <Frame page=Some(page(visit)) />
-                <script type="application/json" id=page_data::VISIT_ELEMENT nonce=leptos::nonce::use_nonce() inner_html=visit_json></script>
+                <script type="application/json" id=pages::page_data::VISIT_ELEMENT nonce=leptos::nonce::use_nonce() inner_html=visit_json></script>
             </body>
         </html>
     }
 }
 
 /// Renders the content of the frame. The server and the browser must render the same.
-fn page(Visit { page, name, query, parcel }: Visit) -> AnyView {
-    address::provide(query);
-    match Subpage::at(page, &name) {
-        Some(Subpage::Services) => return reactive::fixed(WHOLE, services::show),
-        Some(subpage) => provide_context(subpage),
-        None => {}
-    }
-    match page {
-        Page::Home => home::show(parcel),
-        Page::Workbench => workbench::show(parcel, name),
-        Page::Runs => reactive::fixed(WHOLE, || runs::show(parcel)),
-        Page::Run => later(LazyPart::Run(parcel), WHOLE),
-        Page::Compare => later(LazyPart::Compare(parcel), WHOLE),
-        Page::Lessons => later(LazyPart::Lessons(parcel), WHOLE),
-        Page::Lesson => later(LazyPart::Lesson(parcel, name), WHOLE),
-        Page::Challenges => later(LazyPart::Challenges(parcel), WHOLE),
-        Page::Dashboard => later(LazyPart::Dashboard(parcel), WHOLE),
-        Page::Playground => later(LazyPart::Playground, WHOLE),
-        Page::Labs => reactive::fixed(WHOLE, || labs::show(parcel)),
-        Page::Search => reactive::fixed(WHOLE, search::show),
-        Page::Glossary => reactive::fixed(WHOLE, glossary::show),
-        Page::Recipes => reactive::fixed(WHOLE, recipes::list),
-        Page::Recipe => reactive::fixed(WHOLE, || recipes::show(&name)),
-        Page::Symptoms => reactive::fixed(WHOLE, symptoms::show),
-        Page::Missing => lost::no_such_page(),
+fn page(Visit { route, name, query, parcel }: Visit) -> AnyView {
+    state::address::provide(query);
+    match route {
+        Route::Home => home::show(parcel),
+        Route::Workbench => workbench::show(parcel, name),
+        Route::Runs => reactive::fixed(WHOLE, || runs::show(parcel)),
+        Route::Run => lazy(LazyPart::Run(parcel), WHOLE),
+        Route::Compare => lazy(LazyPart::Compare(parcel), WHOLE),
+        Route::Lessons => lazy(LazyPart::Lessons(parcel), WHOLE),
+        Route::Lesson => lazy(LazyPart::Lesson(parcel, name), WHOLE),
+        Route::Challenges => lazy(LazyPart::Challenges(parcel), WHOLE),
+        Route::Challenge => lazy(LazyPart::Challenge(parcel, name), WHOLE),
+        Route::Exercises => lazy(LazyPart::Exercises, WHOLE),
+        Route::Exercise => lazy(LazyPart::Exercise(name), WHOLE),
+        Route::Services => reactive::fixed(WHOLE, services::show),
+        Route::Dashboard => lazy(LazyPart::Dashboard(parcel), WHOLE),
+        Route::Playground => lazy(LazyPart::Playground, WHOLE),
+        Route::Labs => reactive::fixed(WHOLE, || labs::show(parcel)),
+        Route::Search => reactive::fixed(WHOLE, search::show),
+        Route::Glossary => reactive::fixed(WHOLE, glossary::show),
+        Route::Recipes => reactive::fixed(WHOLE, recipes::list),
+        Route::Recipe => reactive::fixed(WHOLE, || recipes::show(&name)),
+        Route::Symptoms => reactive::fixed(WHOLE, symptoms::show),
+        Route::Missing => lost::no_such_page(),
     }
 }
 
@@ -136,12 +126,14 @@ fn page(Visit { page, name, query, parcel }: Visit) -> AnyView {
 #[cfg(feature = "hydrate")]
 #[wasm_bindgen::prelude::wasm_bindgen]
 pub fn hydrate() {
+    use crate::platform::browser;
+
     console_error_panic_hook::set_once();
     wasm_bindgen_futures::spawn_local(async {
         browser::sleep(0).await;
         leptos::mount::hydrate_body(|| view! { <Frame page=None /> }.into_any());
-        match (page_data::unpacked().await, browser::element(pages::frame::MAIN)) {
-            (Ok(visit), Some(main)) => later::bring_to_life(main, move || page(visit)).await,
+        match (pages::route::read_visit().await, browser::element(pages::frame::MAIN)) {
+            (Ok(visit), Some(main)) => pages::lazy::bring_to_life(main, move || page(visit)).await,
             (visit, _) => {
                 leptos::logging::log!(
                     "what the page carries cannot be read: {:?}",

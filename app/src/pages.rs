@@ -10,7 +10,7 @@ mod game;
 pub mod glossary;
 pub mod home;
 pub mod labs;
-pub mod later;
+pub(crate) mod lazy;
 pub mod lesson;
 pub mod lessons;
 pub mod lost;
@@ -18,12 +18,15 @@ pub mod outline;
 pub mod page_data;
 pub mod playground;
 pub mod recipes;
+pub mod route;
 pub mod run;
 pub mod runs;
 pub mod screen;
 pub mod search;
 pub(crate) mod services;
-pub mod subpage;
 pub mod symptoms;
 pub mod what_if;
 pub mod workbench;
+
+#[doc(hidden)]
+pub use crate::compat::{later, subpage};

@@ -35,8 +35,4 @@ pub mod wait_graph;
 pub(crate) mod widgets;
 
 #[doc(hidden)]
-pub use crate::state::CatalogHandle;
-
-// Earlier releases exported these items under the old names.
-#[doc(hidden)]
-pub use crate::state::CatalogHandle as Shelf;
+pub use crate::compat::names::parts::*;

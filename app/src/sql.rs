@@ -165,9 +165,8 @@ fn fill(text: &str, values: &[Value]) -> String {
     text
 }
 
-// Earlier releases exported these items under the old names.
 #[doc(hidden)]
-pub use self::weighted_fragments as weighed;
+pub use crate::compat::names::sql::*;
 
 #[cfg(test)]
 mod tests {

@@ -12,5 +12,6 @@ pub mod picture;
 pub mod plot;
 pub mod shape;
 pub mod svg;
+
 #[doc(hidden)]
-pub mod turn;
+pub use crate::compat::turn;

@@ -16,6 +16,5 @@ use leptos::prelude::StoredValue;
 /// A cheap, copyable handle to the page's catalog.
 pub type CatalogHandle = StoredValue<Catalog>;
 
-// Earlier releases exported these items under the old names.
 #[doc(hidden)]
-pub use self::CatalogHandle as Shelf;
+pub use crate::compat::names::state::*;

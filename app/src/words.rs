@@ -35,8 +35,6 @@ pub mod playground;
 pub mod predict;
 pub mod price;
 pub mod promises;
-#[doc(hidden)]
-pub mod reading;
 pub mod recipes;
 pub mod replay_bar;
 pub mod run;
@@ -155,3 +153,6 @@ pub fn ruling(ruling: Ruling) -> &'static str {
         Ruling::Undecided => "undecided",
     }
 }
+
+#[doc(hidden)]
+pub use crate::compat::words::reading;

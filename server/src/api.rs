@@ -28,12 +28,6 @@ pub mod sweep;
 pub mod systems;
 pub mod token;
 
-/// The rate limiter, under the names that it had in an earlier release.
-#[doc(hidden)]
-pub mod flood {
-    pub use super::rate_limit::{BURST, OPEN_MAX, REFILL, RateLimiter as Flood, RunSlot as Place};
-}
-
 use axum::Router;
 use axum::extract::{DefaultBodyLimit, FromRequestParts, OriginalUri, Path};
 use axum::http::request::Parts;
@@ -101,3 +95,6 @@ impl<S: Send + Sync> FromRequestParts<S> for RunId {
         if is_valid { Ok(Self(id)) } else { Err(ApiError::NoSuchRun(id.chars().take(RUN_ID_MAX).collect())) }
     }
 }
+
+#[doc(hidden)]
+pub use crate::compat::flood;

@@ -12,7 +12,7 @@ mod expectation;
 mod explore;
 mod folders;
 mod headless;
-mod invocation;
+pub(crate) mod invocation;
 mod isolation;
 mod journal;
 mod judge;
@@ -36,29 +36,24 @@ use std::path::Path;
 use std::process::ExitCode;
 use std::sync::OnceLock;
 
-pub use arguments::Cli;
-use arguments::{Command, EngineArguments};
+use arguments::EngineArguments;
+use clap::CommandFactory;
 use exit::{Exit, Failure};
 pub use invocation::Invocation;
-use invocation::{Parsed, WorkshopArguments};
+use invocation::{Command, CommandLine};
 
+#[expect(deprecated, reason = "released paths")]
+#[doc(hidden)]
+pub use crate::compat::cli::{Cli, main};
 use crate::support::engines::masked;
 
 /// The first error in writing to stdout.
 static STDOUT_ERROR: OnceLock<String> = OnceLock::new();
 
 /// Runs a command. A failure is reported on stderr.
-pub async fn main(cli: Cli) -> ExitCode {
-    invoke(Invocation(Parsed::Cli(Box::new(cli), WorkshopArguments::default()))).await
-}
-
-/// As [`main`], for any command line.
-pub async fn invoke(Invocation(parsed): Invocation) -> ExitCode {
+pub async fn invoke(Invocation(command): Invocation) -> ExitCode {
     signals::ignore_sigxfsz();
-    let done = match parsed {
-        Parsed::Cli(cli, workshop) => run_with_engines(*cli, workshop).await,
-        Parsed::Test(arguments) => test::test(*arguments).await,
-    };
+    let done = run_with_engines(command).await;
     let exit = done.unwrap_or_else(|Failure { exit, sentence }| {
         warn(&sentence);
         exit
@@ -69,23 +64,21 @@ pub async fn invoke(Invocation(parsed): Invocation) -> ExitCode {
 }
 
 /// Runs a command beside the temporary PostgreSQL that it asks for, if any.
-async fn run_with_engines(cli: Cli, workshop: WorkshopArguments) -> Result<Exit, Failure> {
-    let mut command = cli.command.unwrap_or(Command::Serve(cli.serve));
-    let needs_postgres =
-        matches!(&command, Command::Serve(arguments) if serve::needs_postgres_at_once(arguments, &workshop));
+async fn run_with_engines(mut command: Command) -> Result<Exit, Failure> {
+    let needs_postgres = matches!(&command, Command::Serve(flags) if serve::needs_postgres_at_once(&flags.server, &flags.workshop));
     let server = match engine_flags(&mut command) {
         Some(flags) if needs_postgres => temporary::provide_by_default(flags).await?,
         Some(flags) => temporary::provide(flags).await?,
         None => None,
     };
-    let done = run_command(command, workshop).await;
+    let done = run_command(command).await;
     temporary::remove(server).await;
     done
 }
 
 fn engine_flags(command: &mut Command) -> Option<&mut EngineArguments> {
     Some(match command {
-        Command::Serve(arguments) | Command::Doctor(arguments) => &mut arguments.engines,
+        Command::Serve(flags) | Command::Doctor(flags) => &mut flags.server.engines,
         Command::Run(arguments) => &mut arguments.engines,
         Command::Check(arguments) => &mut arguments.engines,
         Command::Isolation(arguments) => &mut arguments.engines,
@@ -94,15 +87,17 @@ fn engine_flags(command: &mut Command) -> Option<&mut EngineArguments> {
         Command::Matrix(arguments) => &mut arguments.engines,
         Command::Explore(arguments) => &mut arguments.engines,
         Command::Prove(arguments) => &mut arguments.engines,
-        Command::Judge(_) | Command::Completions { .. } => return None,
+        // `test` reads its files before it starts a server, and `--init` needs none.
+        Command::Test(_) | Command::Judge(_) | Command::Completions { .. } => return None,
     })
 }
 
-async fn run_command(command: Command, workshop: WorkshopArguments) -> Result<Exit, Failure> {
+async fn run_command(command: Command) -> Result<Exit, Failure> {
     match command {
-        Command::Serve(arguments) => serve::serve(arguments, workshop).await,
+        Command::Serve(flags) => serve::serve(flags.server, flags.workshop).await,
         Command::Run(arguments) => run::run(arguments).await,
         Command::Check(arguments) => check::check(arguments).await,
+        Command::Test(arguments) => test::test(*arguments).await,
         Command::Isolation(arguments) => isolation::isolation(arguments).await,
         Command::Judge(arguments) if check::is_journal(&arguments.journal) => check::judge(&arguments),
         Command::Replay(arguments) if check::is_journal(&arguments.journal) => check::replay(arguments).await,
@@ -112,7 +107,7 @@ async fn run_command(command: Command, workshop: WorkshopArguments) -> Result<Ex
         Command::Matrix(arguments) => matrix::matrix(arguments).await,
         Command::Explore(arguments) => explore::explore(arguments).await,
         Command::Prove(arguments) => prove::prove(arguments).await,
-        Command::Doctor(arguments) => doctor::doctor(arguments, workshop).await,
+        Command::Doctor(flags) => doctor::doctor(flags.server, flags.workshop).await,
         Command::Completions { shell } => Ok(completions(shell)),
     }
 }
@@ -120,7 +115,7 @@ async fn run_command(command: Command, workshop: WorkshopArguments) -> Result<Ex
 fn completions(shell: clap_complete::Shell) -> Exit {
     // The generator panics if its writer fails, so it does not write to stdout itself.
     let mut script = Vec::new();
-    clap_complete::generate(shell, &mut invocation::command(), "interleave", &mut script);
+    clap_complete::generate(shell, &mut CommandLine::command(), "interleave", &mut script);
     say_to_programs(&String::from_utf8_lossy(&script));
     Exit::Fine
 }

@@ -2,6 +2,7 @@
 //!
 //! The modules are layers, listed from the top. Each imports only those below it.
 //!
+//! - `compat` keeps released names and types that newer ones have replaced.
 //! - [`cli`] implements the commands.
 //! - [`serve()`] runs one server; [`router()`] holds all of its routes.
 //! - [`api`] declares and handles the calls under `/api/v1`.
@@ -20,6 +21,7 @@
 pub mod api;
 pub mod class;
 pub mod cli;
+mod compat;
 pub mod exercises;
 pub mod http;
 pub mod pages;
@@ -31,12 +33,5 @@ pub mod support;
 pub use router::router;
 pub use serve::serve;
 
-// The paths of earlier releases.
 #[doc(hidden)]
-pub use self::{
-    api::{calls, health, metrics},
-    class::plain,
-    http::{guard, headers, problem, share},
-    pages::{samples, site},
-    support::{story, text_file},
-};
+pub use crate::compat::names::root::*;

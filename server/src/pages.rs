@@ -7,11 +7,10 @@ pub mod samples;
 pub mod site;
 
 use any_spawner::Executor;
-use app::address::Pairs;
-use app::page_data::{Page, Visit};
 use app::pages::dashboard::TeachersSystem;
 use app::pages::outline::{ExerciseLink, Outline};
-use app::pages::subpage::Subpage;
+use app::pages::route::{Route, Visit};
+use app::state::address::Pairs;
 use axum::extract::{Path, Query, Request, State};
 use axum::http::Method;
 use axum::http::request::Parts;
@@ -27,28 +26,28 @@ use crate::http::headers::PageNonce;
 use crate::http::problem::ApiError;
 use crate::state::AppState;
 
-/// The path of each page, and of each subpage with its parent.
-const PATHS: [(&str, Page); 20] = [
-    ("/", Page::Home),
-    ("/dashboard", Page::Dashboard),
-    ("/sql", Page::Playground),
-    ("/search", Page::Search),
-    ("/glossary", Page::Glossary),
-    ("/symptoms", Page::Symptoms),
-    ("/recipes", Page::Recipes),
-    ("/recipes/{recipe}", Page::Recipe),
-    ("/labs", Page::Labs),
-    ("/labs/{lab}", Page::Workbench),
-    ("/runs", Page::Runs),
-    ("/runs/{id}", Page::Run),
-    ("/compare", Page::Compare),
-    ("/lessons", Page::Lessons),
-    ("/lessons/{lesson}", Page::Lesson),
-    ("/challenges", Page::Challenges),
-    ("/challenges/{challenge}", Page::Challenges),
-    ("/exercises", Page::Challenges),
-    ("/exercises/{exercise}", Page::Challenges),
-    ("/services", Page::Playground),
+/// The path of each page.
+const PATHS: [(&str, Route); 20] = [
+    ("/", Route::Home),
+    ("/dashboard", Route::Dashboard),
+    ("/sql", Route::Playground),
+    ("/search", Route::Search),
+    ("/glossary", Route::Glossary),
+    ("/symptoms", Route::Symptoms),
+    ("/recipes", Route::Recipes),
+    ("/recipes/{recipe}", Route::Recipe),
+    ("/labs", Route::Labs),
+    ("/labs/{lab}", Route::Workbench),
+    ("/runs", Route::Runs),
+    ("/runs/{id}", Route::Run),
+    ("/compare", Route::Compare),
+    ("/lessons", Route::Lessons),
+    ("/lessons/{lesson}", Route::Lesson),
+    ("/challenges", Route::Challenges),
+    ("/challenges/{challenge}", Route::Challenge),
+    ("/exercises", Route::Exercises),
+    ("/exercises/{exercise}", Route::Exercise),
+    ("/services", Route::Services),
 ];
 
 /// Returns the router for the pages and the static files. Any other path gets the app's "not found" page.
@@ -59,7 +58,7 @@ pub fn router(state: &AppState) -> Router {
         .into_iter()
         .fold(Router::new(), |pages, (path, page)| pages.route(path, page_route(page, state)));
     let pages = pages.route("/rehearsals/{challenge}", get(rehearsal).with_state(state.clone()));
-    let files = site::files(&state.site, Router::new().fallback_service(page_route(Page::Missing, state)));
+    let files = site::files(&state.site, Router::new().fallback_service(page_route(Route::Missing, state)));
     // A page contains the catalog, which compresses well. Files that the builder has compressed pass unchanged.
     pages.fallback_service(files).layer(CompressionLayer::new().zstd(false))
 }
@@ -75,28 +74,25 @@ async fn rehearsal(
     Ok(Json(state.samples.rehearsal(&state.lab, challenge).await))
 }
 
-fn page_route(page: Page, state: &AppState) -> MethodRouter {
+fn page_route(page: Route, state: &AppState) -> MethodRouter {
     let handler = move |State(state), request| show(state, page, request);
     get(handler).fallback(wrong_method).with_state(state.clone())
 }
 
 /// Renders a page completely before it is sent, because it must be readable without scripts.
-async fn show(state: AppState, page: Page, mut request: Request) -> Response {
+async fn show(state: AppState, page: Route, mut request: Request) -> Response {
     // An unreadable name matches nothing, and the page reports that.
-    let name = match Subpage::at(page, request.uri().path()) {
-        Some(_) => request.uri().path().to_owned(),
-        None => request.extract_parts().await.map_or_else(|_| String::new(), |Path(name)| name),
-    };
+    let name = request.extract_parts().await.map_or_else(|_| String::new(), |Path(name)| name);
     let query: Pairs = Query::try_from_uri(request.uri()).map(|Query(pairs)| pairs).unwrap_or_default();
     let parcel = pack(&state, page, &name, &query).await;
-    let is_exercise = matches!(Subpage::at(page, &name), Some(Subpage::Exercises | Subpage::Exercise(_)));
-    let outline = (is_exercise || matches!(page, Page::Lessons | Page::Search)).then(|| outline(&state));
-    let (options, visit) = (state.site.options(state.address), Visit { page, name, query, parcel });
+    let lists_exercises = matches!(page, Route::Exercises | Route::Exercise | Route::Lessons | Route::Search);
+    let outline = lists_exercises.then(|| outline(&state));
+    let (options, visit) = (state.site.options(state.address), Visit::new(page, name, query, parcel));
     let is_shared = state.share.is_some();
-    let document = move || app::shell(options.clone(), visit.clone(), is_shared);
+    let document = move || app::html_document(options.clone(), visit.clone(), is_shared);
     let catalog = state.lab.catalog();
-    let has_teachers_system = page == Page::Dashboard && state.owners.teachers(&state.systems).is_some();
-    let tour = if page == Page::Home { Some(state.samples.tour(&state.lab).await) } else { None };
+    let has_teachers_system = page == Route::Dashboard && state.owners.teachers(&state.systems).is_some();
+    let tour = if page == Route::Home { Some(state.samples.tour(&state.lab).await) } else { None };
     let context = move || {
         take_nonce();
         if let Some(tour) = tour.clone() {

@@ -1,6 +1,6 @@
 //! Imports every public Rust path of every release. The test is that this file compiles.
 //!
-//! If an import fails, add a `#[doc(hidden)]` re-export at that path. Never edit the lists to follow a rename.
+//! If an import fails, add the old name to the crate's `compat::names`. Never edit the lists to follow a rename.
 
 #![expect(unused_imports, deprecated, reason = "the imports are the test")]
 

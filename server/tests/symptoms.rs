@@ -3,12 +3,12 @@
 
 use std::collections::BTreeSet;
 
-use app::address::Pairs;
-use app::draft::Draft;
 use app::pages::recipes::{self, links};
 use app::pages::search::index::documents;
 use app::pages::search::rank::search;
 use app::pages::symptoms::{address, run_addresses};
+use app::state::address::Pairs;
+use app::state::draft::Draft;
 use app::words::recipes::{RECIPES, find};
 use app::words::symptoms;
 use axum::extract::Query;

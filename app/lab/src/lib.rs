@@ -33,7 +33,7 @@
 //! let verdict = lab::checks::judge(&entries);
 //! assert_eq!(verdict.broken()[0].0, "no-lost-update");
 //!
-//! let story = lab::story::tell(&entries, &catalog).expect("the journal has a header");
+//! let story = lab::story::explain(&entries, &catalog).expect("the journal has a header");
 //! assert!(story.why[0].text.starts_with("Lost update"));
 //! # Ok::<(), serde_json::Error>(())
 //! ```
@@ -51,7 +51,7 @@ pub mod teaching;
 pub mod view;
 
 #[expect(deprecated, reason = "the released path")]
-pub use compat::system;
+pub use compat::{sorted, system};
 pub use journal::{canon, event, hand, verdict, wire};
 pub use search::{explore, matrix, sweep, what_if, without};
 pub use spec::{catalog, counters, dice, knobs, names, query, retry};
@@ -69,21 +69,4 @@ pub mod price {
 pub mod schedule {
     pub use crate::journal::choices::*;
     pub use crate::spec::schedule::*;
-}
-
-/// A map ordered by key, under the name that earlier releases gave it.
-pub mod sorted {
-    /// A map ordered by key.
-    pub type Sorted<K, V> = std::collections::BTreeMap<K, V>;
-
-    /// Serializes the map as an object.
-    ///
-    /// # Errors
-    /// When the serializer fails.
-    pub fn as_object<S: serde::Serializer>(
-        map: &Sorted<String, u64>,
-        serializer: S,
-    ) -> Result<S::Ok, S::Error> {
-        serializer.collect_map(map)
-    }
 }

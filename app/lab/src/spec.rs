@@ -212,20 +212,5 @@ impl Spec {
     }
 }
 
-// Earlier releases exported these items under the old names.
 #[doc(hidden)]
-pub use self::DATABASE_OUTAGE_SETTING as DATABASE_OUTAGE_KNOB;
-#[doc(hidden)]
-pub use self::FieldError as Fault;
-#[doc(hidden)]
-pub use self::FieldErrors as Faults;
-#[doc(hidden)]
-pub use injected_faults::DURATION_MS_MAX as LASTS_MS_MAX;
-#[doc(hidden)]
-pub use injected_faults::DURATION_SEPARATOR as LASTING;
-#[doc(hidden)]
-pub use injected_faults::FaultKind as HardshipKind;
-#[doc(hidden)]
-pub use injected_faults::INJECTED_FAULTS_MAX as HARDSHIPS_MAX;
-#[doc(hidden)]
-pub use injected_faults::InjectedFault as Hardship;
+pub use crate::compat::names::spec::*;

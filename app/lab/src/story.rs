@@ -358,20 +358,5 @@ impl Sentence {
     }
 }
 
-// Earlier releases exported these items under the old names.
 #[doc(hidden)]
-pub use self::GuaranteeCheck as Pledge;
-#[doc(hidden)]
-pub use self::GuaranteeOutcome as Kept;
-#[doc(hidden)]
-pub use self::ProtectionMarker as Saved;
-#[doc(hidden)]
-pub use self::SUGGESTIONS_MAX as STEPS_MAX;
-#[doc(hidden)]
-pub use self::SentenceKind as Kind;
-#[doc(hidden)]
-pub use self::Suggestion as Step;
-#[doc(hidden)]
-pub use builder::Explainer as Teller;
-#[doc(hidden)]
-pub use builder::explain as tell;
+pub use crate::compat::names::story::*;

@@ -14,12 +14,12 @@ const ENGINE: [&str; 10] =
     ["compat", "search", "shop", "runs", "content", "strategies", "bench", "schedule", "backends", "journal"];
 
 /// The layers of `server`, top first.
-const SERVER: [&str; 10] =
-    ["cli", "serve", "router", "api", "class", "pages", "state", "exercises", "http", "support"];
+const SERVER: [&str; 11] =
+    ["compat", "cli", "serve", "router", "api", "class", "pages", "state", "exercises", "http", "support"];
 
 /// The layers of `app`, top first.
-const APP: [&str; 10] =
-    ["export", "pages", "parts", "state", "client", "stage", "sql", "words", "testids", "platform"];
+const APP: [&str; 11] =
+    ["compat", "export", "pages", "parts", "state", "client", "stage", "sql", "words", "testids", "platform"];
 
 /// The layers of `service`, top first.
 const SERVICE: [&str; 12] = [

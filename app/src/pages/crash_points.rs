@@ -127,6 +127,5 @@ fn points(replay: Replay, shelf: CatalogHandle, asked: Option<ChallengeFault>) -
     })
 }
 
-// Earlier releases exported these items under the old names.
 #[doc(hidden)]
-pub use self::ChallengeFault as Asked;
+pub use crate::compat::names::pages_crash_points::*;

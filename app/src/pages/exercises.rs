@@ -17,7 +17,7 @@ use super::frame::set_title;
 use super::lost::Lost;
 use super::outline::{self, ExerciseLink};
 use super::playground::notes;
-use super::subpage::EXERCISES;
+use super::route::EXERCISES;
 use crate::parts::widgets::Button;
 use crate::platform::browser::{self, StoredList};
 use crate::words::exercises as words;

@@ -1,6 +1,7 @@
 //! Renders the header and footer around every page.
 
 mod header;
+mod location;
 
 use std::rc::Rc;
 
@@ -8,7 +9,8 @@ use leptos::prelude::*;
 
 use self::header::SEARCH_FIELD;
 pub(crate) use self::header::Section;
-pub use self::header::{Brand, Header, Location};
+pub use self::header::{Brand, Header};
+pub use self::location::Location;
 use super::{glossary, labs, recipes};
 use crate::parts::challenge;
 use crate::parts::keys::{DIALOG, KeysDialog, listen};
@@ -107,6 +109,5 @@ pub fn set_title(title: impl FnOnce() -> String) {
     drop(title);
 }
 
-// Earlier releases exported these items under the old names.
 #[doc(hidden)]
-pub use self::set_title as entitle;
+pub use crate::compat::names::pages_frame::*;

@@ -16,7 +16,7 @@ use leptos::prelude::*;
 use self::shortcuts::Shortcuts;
 use super::dashboard;
 use super::frame::set_title;
-use super::later::{LazyPart, later};
+use super::lazy::{LazyPart, lazy};
 use crate::pages::page_data::{EmbeddedRun, PageData};
 use crate::parts::play::{Play, RunStarter, workbench_of};
 use crate::platform::reactive::{Each, fixed, piece, text};
@@ -48,11 +48,7 @@ pub fn show(PageData { catalog, shown, .. }: PageData) -> AnyView {
         Some((lab.clone(), scenario.clone(), others, shown.cloned()))
     });
     let labs: Vec<_> = labs.collect();
-    provide_context(tour::OnHomePage);
-    let tour = later(
-        LazyPart::Dashboard(PageData { catalog: catalog.clone(), shown: Vec::new(), problem: None }),
-        "home-tour",
-    );
+    let tour = lazy(LazyPart::Tour, "home-tour");
     let shelf = StoredValue::new(catalog);
     let race = labs.first().map(|(_, scenario, _, shown)| {
         let (spec, shown) = (scenario.classic.clone(), shown.clone());

@@ -8,7 +8,7 @@ use leptos::prelude::*;
 use super::frame::set_title;
 use super::lost::unreadable;
 use super::outline::{self, ExerciseLink};
-use super::subpage::EXERCISES;
+use super::route::EXERCISES;
 use super::{glossary, labs, runs};
 use crate::pages::page_data::PageData;
 use crate::parts::challenge;

@@ -4,7 +4,7 @@
 use leptos::prelude::*;
 use serde::{Deserialize, Serialize};
 
-use super::subpage::EXERCISES;
+use super::route::EXERCISES;
 
 /// The id of the script element that holds the [`Outline`].
 pub(crate) const ELEMENT: &str = "outline";

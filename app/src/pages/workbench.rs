@@ -7,7 +7,7 @@ use super::compare;
 use super::frame::set_title;
 use super::lost::Lost;
 use super::screen::run_state;
-use crate::pages::later::{LazyPart, WHOLE, later};
+use crate::pages::lazy::{LazyPart, WHOLE, lazy};
 use crate::pages::page_data::{EmbeddedRun, PageData};
 use crate::parts::challenge::Given;
 use crate::parts::controls::Controls;
@@ -86,7 +86,7 @@ fn WorkbenchBody(
     workbench.comes_to_life();
     let is_challenge = challenge.is_some();
     // In a challenge, the table of all strategies would give the answer away.
-    let tables = (!is_challenge).then(|| later(LazyPart::Tables(Box::new(workbench), is_open), WHOLE));
+    let tables = (!is_challenge).then(|| lazy(LazyPart::Tables(Box::new(workbench), is_open), WHOLE));
     let played = RunDisplay { challenge: challenge.clone(), presenting };
     // Needed if Run is pressed before hydration.
     let challenge_input =
@@ -129,7 +129,7 @@ fn WorkbenchBody(
                 <RunBar workbench is_next_in_reach=!is_challenge />
                 {challenge_input}
             </form>
-            {later(LazyPart::Played(Box::new(workbench), played), "screen")}
+            {lazy(LazyPart::Played(Box::new(workbench), played), "screen")}
         </div>
     }
 }
@@ -240,6 +240,5 @@ fn RunBar(workbench: Workbench, is_next_in_reach: bool) -> impl IntoView {
     }
 }
 
-// Earlier releases exported these items under the old names.
 #[doc(hidden)]
-pub use self::results::RunDisplay as Played;
+pub use crate::compat::names::pages_workbench::*;

@@ -99,6 +99,5 @@ pub fn Given(
     .into_any()
 }
 
-// Earlier releases exported these items under the old names.
 #[doc(hidden)]
-pub use self::invariant_title as titled;
+pub use crate::compat::names::parts_challenge::*;

@@ -94,6 +94,5 @@ pub fn workbench_of(spec: &Spec, shelf: CatalogHandle) -> String {
     format!("/labs/{}{query}", spec.lab)
 }
 
-// Earlier releases exported these items under the old names.
 #[doc(hidden)]
-pub use self::RunStarter as Starting;
+pub use crate::compat::names::parts_play::*;

@@ -313,6 +313,5 @@ fn StaticDiagram(replay: Replay, shelf: CatalogHandle) -> impl IntoView {
     still("still", draw)
 }
 
-// Earlier releases exported these items under the old names.
 #[doc(hidden)]
-pub use self::legend::LegendItems as Signs;
+pub use crate::compat::names::parts_stage_view::*;

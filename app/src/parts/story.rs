@@ -2,9 +2,6 @@
 
 #[cfg(feature = "ssr")]
 pub mod render;
-#[cfg(feature = "ssr")]
-#[doc(hidden)]
-pub use render as told;
 
 use lab::spec::Spec;
 use lab::wire::RunState;
@@ -12,10 +9,10 @@ use leptos::prelude::*;
 use web_sys::wasm_bindgen::JsCast;
 use web_sys::{Element, MouseEvent};
 
+#[doc(hidden)]
+pub use crate::compat::names::parts_story::*;
 use crate::platform::browser;
 use crate::platform::reactive::{Press, flag, text};
-#[doc(hidden)]
-pub use crate::state::explanation::cited_in_headline;
 use crate::state::explanation::{BREAK, SEQ, part};
 use crate::state::replay::{PICKED, Replay};
 use crate::testids;

@@ -336,44 +336,5 @@ pub fn element<T: JsCast>(id: &str) -> Option<T> {
     document().get_element_by_id(id)?.dyn_into().ok()
 }
 
-// Earlier releases exported these items under the old names.
 #[doc(hidden)]
-pub use self::WASM_FAILED as FALLEN;
-#[doc(hidden)]
-pub use self::end_navigation as stay;
-#[doc(hidden)]
-pub use self::ignore_double_click as once;
-#[doc(hidden)]
-pub use self::is_navigating as leaves;
-#[doc(hidden)]
-pub use self::is_printing as prints;
-#[doc(hidden)]
-pub use self::mark_hydrated as lives;
-#[doc(hidden)]
-pub use self::navigate as go;
-#[doc(hidden)]
-pub use self::navigate_in_talk as go_along;
-#[doc(hidden)]
-pub use self::push_history as leave_behind;
-#[doc(hidden)]
-pub use self::random_id as draw_id;
-#[doc(hidden)]
-pub use self::random_seed as roll_seed;
-#[doc(hidden)]
-pub use self::reload_on_history_change as follow_history;
-#[doc(hidden)]
-pub use self::show_wasm_failure as fell;
-#[doc(hidden)]
-pub use focus::blur_button as let_go_of_button;
-#[doc(hidden)]
-pub use focus::move_keyboard_focus as hand_focus_to;
-#[doc(hidden)]
-pub use storage::StoredList as Kept;
-#[doc(hidden)]
-pub use storage::load_from_tab as kept_in_tab;
-#[doc(hidden)]
-pub use storage::load_list as kept;
-#[doc(hidden)]
-pub use storage::save_in_tab as keep_in_tab;
-#[doc(hidden)]
-pub use storage::save_list as keep;
+pub use crate::compat::names::platform_browser::*;

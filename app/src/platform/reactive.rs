@@ -156,6 +156,5 @@ pub fn press(act: impl Fn() + 'static) -> Press {
     Box::new(move |_| act())
 }
 
-// Earlier releases exported these items under the old names.
 #[doc(hidden)]
-pub use self::clear_subscribers as forget_followers;
+pub use crate::compat::names::platform_reactive::*;

@@ -188,11 +188,8 @@ fn amounts(lane: &Lane) -> (i64, i64) {
     amounts.fold((0, 0), |(low, high), amount| (low.min(amount), high.max(amount)))
 }
 
-// Earlier releases exported these items under the old names.
 #[doc(hidden)]
-pub use self::LaneBounds as Place;
-#[doc(hidden)]
-pub use self::LaneLayout as Places;
+pub use crate::compat::names::stage_lanes::*;
 
 #[cfg(test)]
 mod tests {

@@ -341,9 +341,8 @@ fn draw_labels(mark: &Mark, (x, y): Point, room: MarkSpace, words: Option<&str>,
     }
 }
 
-// Earlier releases exported these items under the old names.
 #[doc(hidden)]
-pub use self::MarkSpace as Room;
+pub use crate::compat::names::stage_marks::*;
 
 #[cfg(test)]
 mod tests {

@@ -346,12 +346,5 @@ pub fn squeeze(name: &str, letters: usize) -> String {
 #[cfg(test)]
 mod tests;
 
-// Earlier releases exported these items under the old names.
 #[doc(hidden)]
-pub use columns::HistogramExtent as Reach;
-#[doc(hidden)]
-pub use look::DiagramOptions as Look;
-#[doc(hidden)]
-pub use violations::Badge as Sign;
-#[doc(hidden)]
-pub use violations::Violation as Breach;
+pub use crate::compat::names::stage_picture::*;

@@ -99,15 +99,8 @@ pub fn keep_updated(subject: LivePairs, view: LivePairs) {
     });
 }
 
-// Earlier releases exported these items under the old names.
 #[doc(hidden)]
-pub use self::LivePairs as Says;
-#[doc(hidden)]
-pub use self::initial_value as said;
-#[doc(hidden)]
-pub use self::keep_updated as keep;
-#[doc(hidden)]
-pub use self::parse_view as look;
+pub use crate::compat::names::state_address::*;
 
 #[cfg(test)]
 mod tests {

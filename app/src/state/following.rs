@@ -123,10 +123,5 @@ pub async fn send_view(page: String, view: ViewState) -> Result<Followed, Proble
     runs::set_followed(&encode(&pairs)).await
 }
 
-// Earlier releases exported these items under the old names.
 #[doc(hidden)]
-pub use self::follow_presenter as go_along;
-#[doc(hidden)]
-pub use self::is_follower as follows;
-#[doc(hidden)]
-pub use self::publish_changes as lead;
+pub use crate::compat::names::state_following::*;

@@ -160,9 +160,8 @@ impl Journal {
     }
 }
 
-// Earlier releases exported these items under the old names.
 #[doc(hidden)]
-pub use self::Appended as News;
+pub use crate::compat::names::state_journal::*;
 
 #[cfg(test)]
 mod tests {

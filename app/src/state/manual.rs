@@ -297,6 +297,5 @@ impl ManualMode {
     }
 }
 
-// Earlier releases exported these items under the old names.
 #[doc(hidden)]
-pub use self::ManualMode as Hand;
+pub use crate::compat::names::state_manual::*;

@@ -390,6 +390,5 @@ impl Replay {
     }
 }
 
-// Earlier releases exported these items under the old names.
 #[doc(hidden)]
-pub use rerun::Restart as Anew;
+pub use crate::compat::names::state_replay::*;

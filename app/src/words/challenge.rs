@@ -145,6 +145,5 @@ pub fn unknown(name: &str) -> String {
     format!("There is no challenge named \u{201c}{name}\u{201d}.")
 }
 
-// Earlier releases exported these items under the old names.
 #[doc(hidden)]
-pub use self::OTHER_PAUSES as ANOTHER_STANDSTILL;
+pub use crate::compat::names::words_challenge::*;

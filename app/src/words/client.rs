@@ -25,11 +25,5 @@ pub fn unexpected_status(status: u16) -> String {
     format!("The server answered with status {status}.")
 }
 
-// Earlier releases had these two.
 #[doc(hidden)]
-pub const NO_BROWSER: &str = "no browser";
-
-#[doc(hidden)]
-pub fn no_browser(for_what: &str) -> String {
-    format!("no browser for {for_what}")
-}
+pub use crate::compat::words::client::*;

@@ -45,6 +45,5 @@ pub fn refused(actor: &str) -> String {
     format!("{actor} was refused")
 }
 
-// Earlier releases exported these items under the old names.
 #[doc(hidden)]
-pub use self::paused as stood_still;
+pub use crate::compat::names::words_code::*;

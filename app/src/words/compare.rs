@@ -189,10 +189,5 @@ pub fn answered_within(price: &Metrics) -> String {
     if is_answered { duration(price.p95_us) } else { "\u{2013}".to_owned() }
 }
 
-// Earlier releases exported these items under the old names.
 #[doc(hidden)]
-pub use self::DIVERGENCES as PARTINGS;
-#[doc(hidden)]
-pub use self::DIVERGENCES_ABOUT as PARTINGS_ABOUT;
-#[doc(hidden)]
-pub use self::RESULTS as CAME_OUT;
+pub use crate::compat::names::words_compare::*;

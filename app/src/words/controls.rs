@@ -254,8 +254,5 @@ pub fn family(strategy: &str) -> &'static str {
     FAMILIES.iter().find(|(_, prefixes)| is_member(prefixes)).map_or("Other", |(family, _)| family)
 }
 
-// Earlier releases exported these items under the old names.
 #[doc(hidden)]
-pub use self::INJECTED_FAULTS as HARDSHIPS;
-#[doc(hidden)]
-pub use self::PROCESS_PAUSE as STANDSTILL;
+pub use crate::compat::names::words_controls::*;

@@ -1,7 +1,6 @@
 //! Holds the texts of the dashboard's frame, banners and settings.
 
 pub(crate) mod brokers;
-mod compat;
 pub(crate) mod costs;
 pub mod flow;
 pub mod integrity;
@@ -17,11 +16,11 @@ use std::ops::RangeInclusive;
 use lab::shop::{EngineNames, Notice, NoticeKind, Ordering, Protection, Protections, Stock};
 
 #[doc(hidden)]
-pub use super::client::{OTHER_VERSION, UNREACHABLE, unexpected_status as status};
+pub use crate::compat::names::words_dashboard::*;
 
-#[doc(hidden)]
 #[expect(deprecated, reason = "released paths")]
-pub use self::compat::one_of;
+#[doc(hidden)]
+pub use crate::compat::words::dashboard::one_of;
 
 /// Declares public text constants. Each text is its own documentation.
 macro_rules! texts {

@@ -102,12 +102,5 @@ pub const INTERLEAVINGS: Shortcut =
 /// The link to the symptoms.
 pub(crate) const INCIDENTS: Shortcut = ["Incidents", "Go from a symptom to its fix."];
 
-// Texts of earlier releases.
 #[doc(hidden)]
-pub const LESSONS: &str = "Lessons: predict a run, then watch it";
-#[doc(hidden)]
-pub const CHALLENGES: &str = "Challenges: cause a bug, or prevent one";
-#[doc(hidden)]
-pub const RUNS: &str = "Recent runs";
-#[doc(hidden)]
-pub const CLASSIC: &str = "Plays the bug step by step.";
+pub use crate::compat::words::home::*;

@@ -66,6 +66,5 @@ pub fn and_locked(by: &str) -> String {
     format!("; locked by {by}")
 }
 
-// Earlier releases exported these items under the old names.
 #[doc(hidden)]
-pub use self::summary as told;
+pub use crate::compat::names::words_outbox::*;

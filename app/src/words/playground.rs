@@ -1,9 +1,8 @@
 //! Holds the texts of the SQL playground.
 
-// Paths of earlier releases.
-#[doc(hidden)]
-pub use super::client::{OTHER_VERSION, UNREACHABLE, unexpected_status as status};
 use super::units::count;
+#[doc(hidden)]
+pub use crate::compat::names::words_playground::*;
 
 /// Declares texts whose names say where they stand.
 macro_rules! texts {

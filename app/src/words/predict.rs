@@ -56,6 +56,5 @@ pub fn settles(seq: u64, sentence: &str) -> String {
     format!("Entry {seq} decides it: {sentence}")
 }
 
-// Earlier releases exported these items under the old names.
 #[doc(hidden)]
-pub use self::CANNOT_DECIDE as NOBODY_CAN_TELL;
+pub use crate::compat::names::words_predict::*;

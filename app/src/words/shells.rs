@@ -93,10 +93,5 @@ pub const CUT: &str = "A connection was cut in this run, so a statement may or m
 pub const READS_LOG: &str =
     "This run reads the database's log through a replication slot, which its steps do not create.";
 
-// Earlier releases exported these items under the old names.
 #[doc(hidden)]
-pub use self::DEADLOCK as CIRCLE;
-#[doc(hidden)]
-pub use self::WAL_MODE as LOG_BESIDE;
-#[doc(hidden)]
-pub use self::completes_deadlock as closes_circle;
+pub use crate::compat::names::words_shells::*;

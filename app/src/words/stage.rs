@@ -298,8 +298,5 @@ pub fn short_pause(label: &str) -> &str {
     if label.starts_with("waits") { "backs off" } else { label }
 }
 
-// Earlier releases exported these items under the old names.
 #[doc(hidden)]
-pub use self::CAPTION as TOLD;
-#[doc(hidden)]
-pub use self::SPAN_LEGEND as LASTING;
+pub use crate::compat::names::words_stage::*;

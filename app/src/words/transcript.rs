@@ -20,8 +20,5 @@ pub const LATEST: &str = "Latest SQL";
 pub(crate) const WITHOUT_BOOKKEEPING: &str =
     "Without the columns and statements that only the checks use. The SQL view has all of them.";
 
-// The second release had this.
 #[doc(hidden)]
-pub fn comment(step: &str) -> String {
-    format!("-- {step}")
-}
+pub use crate::compat::words::transcript::*;

@@ -34,17 +34,8 @@ fn civil(days: u64) -> (u64, u64, u64) {
     (year + era * 400 + u64::from(month <= 2), month, day)
 }
 
-// The first release had these two.
 #[doc(hidden)]
-pub fn decimal(number: f64) -> String {
-    let tenths = (number * 10.0).round_ties_even() as i64;
-    format!("{:.1}", tenths as f64 / 10.0)
-}
-
-#[doc(hidden)]
-pub fn whole(number: f64) -> String {
-    (number.round_ties_even() as i64).to_string()
-}
+pub use crate::compat::words::units::*;
 
 #[cfg(test)]
 mod tests {

@@ -48,8 +48,5 @@ pub const CRASH_POINTS: &str = "Crash points";
 /// The tab of all interleavings.
 pub const INTERLEAVINGS: &str = "All interleavings";
 
-// The first release had this.
 #[doc(hidden)]
-pub fn next(title: &str) -> String {
-    format!("{NEXT}{title}")
-}
+pub use crate::compat::words::workbench::*;

@@ -198,10 +198,5 @@ impl Tools {
     }
 }
 
-// Earlier releases exported these items under the old names.
 #[doc(hidden)]
-pub use causal_order::CausalOrder as Told;
-#[doc(hidden)]
-pub use context::ActorContext as Seat;
-#[doc(hidden)]
-pub use requests::CustomerRequest as Asked;
+pub use crate::compat::names::bench::*;

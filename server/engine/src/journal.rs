@@ -401,8 +401,5 @@ fn summary(row: &SqliteRow) -> Result<RunSummary, Error> {
     })
 }
 
-// Earlier releases exported these items under the old names.
 #[doc(hidden)]
-pub use self::NOT_STORED as UNKEPT;
-#[doc(hidden)]
-pub use feed::FeedError as CutShort;
+pub use crate::compat::names::journal::*;

@@ -184,14 +184,5 @@ impl From<Error> for StartError {
     }
 }
 
-// Earlier releases exported these items under the old names.
 #[doc(hidden)]
-pub use journal::FeedError as CutShort;
-#[doc(hidden)]
-pub use runs::DeleteResult as Forgetting;
-#[doc(hidden)]
-pub use runs::Priority as Rank;
-#[doc(hidden)]
-pub use schedule::listener::MoveRefusal as HandRefusal;
-#[doc(hidden)]
-pub use schedule::listener::UserWaitLimits as Patience;
+pub use crate::compat::names::root::*;

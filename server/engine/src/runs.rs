@@ -389,8 +389,5 @@ fn now_ms() -> u64 {
     u64::try_from(since.as_millis()).unwrap_or(u64::MAX)
 }
 
-// Earlier releases exported these items under the old names.
 #[doc(hidden)]
-pub use self::DeleteResult as Forgetting;
-#[doc(hidden)]
-pub use admission::Priority as Rank;
+pub use crate::compat::names::runs::*;

@@ -372,8 +372,5 @@ fn parse_knob(word: &str) -> Option<(String, u64)> {
     Some((knob.to_owned(), value.parse().unwrap_or_default()))
 }
 
-// Earlier releases exported these items under the old names.
 #[doc(hidden)]
-pub use self::RelayResource as Beside;
-#[doc(hidden)]
-pub use about::GuaranteeDecl as Cell;
+pub use crate::compat::names::strategies::*;

@@ -191,8 +191,5 @@ pub fn at_root() -> Router<AppState> {
     AT_ROOT.iter().fold(Router::new(), |router, (path, call)| router.route(path, (call.handler)()))
 }
 
-// Earlier releases exported these items under the old names.
 #[doc(hidden)]
-pub use self::ParameterType as Takes;
-#[doc(hidden)]
-pub use self::SuccessResponse as Answer;
+pub use crate::compat::names::api_calls::*;

@@ -113,6 +113,5 @@ impl From<MatrixError> for ApiError {
     }
 }
 
-// Earlier releases exported these items under the old names.
 #[doc(hidden)]
-pub use self::SearchQueue as Turns;
+pub use crate::compat::names::api_many_runs::*;

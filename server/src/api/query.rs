@@ -8,9 +8,9 @@ use axum::middleware::Next;
 use axum::response::Response;
 use lab::spec::{FieldError, FieldErrors};
 
-use crate::http::problem::ApiError;
 #[doc(hidden)]
-pub use crate::support::text::clip;
+pub use crate::compat::names::api_query::*;
+use crate::http::problem::ApiError;
 
 /// The parameters of a query that were not read yet, and the errors found so far.
 pub struct Pairs {

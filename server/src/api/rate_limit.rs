@@ -110,9 +110,8 @@ impl Bucket {
     }
 }
 
-// Earlier releases exported these items under the old names.
 #[doc(hidden)]
-pub use self::RunSlot as Place;
+pub use crate::compat::names::api_rate_limit::*;
 
 #[cfg(test)]
 mod tests {

@@ -3,8 +3,6 @@
 pub(super) mod body;
 pub(super) mod calls;
 mod databases;
-#[doc(hidden)]
-pub mod problem;
 pub mod runner;
 
 use axum::Json;
@@ -136,3 +134,6 @@ pub(super) fn trim(steps: &mut [Step], ending: Option<&mut Ending>) {
         table.rows.truncate(ROWS_SENT_MAX);
     }
 }
+
+#[doc(hidden)]
+pub use crate::compat::script_problem as problem;

@@ -202,6 +202,5 @@ fn is_same(one: &Spec, other: &Spec) -> bool {
     *one == Spec { pace: one.pace, ..other.clone() }
 }
 
-// Earlier releases exported these items under the old names.
 #[doc(hidden)]
-pub use self::VoteRejection as Refused;
+pub use crate::compat::names::class_ballot::*;

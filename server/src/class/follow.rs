@@ -16,9 +16,9 @@ use leptos::prelude::*;
 
 use super::links::DASHBOARD;
 use super::vote::VOTE;
-#[doc(hidden)]
-pub use crate::api::follow::{FOLLOW, LEAD};
 use crate::class::plain::Layout;
+#[doc(hidden)]
+pub use crate::compat::names::class_follow::*;
 use crate::http::problem::ApiError;
 use crate::http::share::Role;
 use crate::state::AppState;

@@ -1,6 +1,6 @@
 //! Finds the spec that a link to one of our pages would run, and checks that this server can run it.
 
-use app::draft::Draft;
+use app::state::draft::Draft;
 use axum::extract::Query;
 use axum::http::Uri;
 use lab::catalog::{Catalog, EngineCard};

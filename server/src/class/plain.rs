@@ -169,9 +169,8 @@ pub fn escaped(text: &str) -> String {
     safe
 }
 
-// Earlier releases exported these items under the old names.
 #[doc(hidden)]
-pub use self::is_local_link as is_ours;
+pub use crate::compat::names::class_plain::*;
 
 #[cfg(test)]
 mod tests {

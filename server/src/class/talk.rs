@@ -6,7 +6,7 @@ mod file;
 
 use std::sync::atomic::Ordering;
 
-use app::draft::PRESENTED;
+use app::state::draft::PRESENTED;
 use axum::Router;
 use axum::extract::{Path, RawQuery, State};
 use axum::http::header::REFERER;

@@ -4,7 +4,7 @@ mod preview;
 mod views;
 mod wording;
 
-use app::draft::{PICTURE_KEY, PRESENTED};
+use app::state::draft::{PICTURE_KEY, PRESENTED};
 use axum::Router;
 use axum::extract::{Form, RawQuery, State};
 use axum::http::HeaderMap;

@@ -4,7 +4,7 @@ use lab::shop::{KAFKA, RABBITMQ};
 
 use super::exit::Failure;
 #[doc(hidden)]
-pub use crate::support::engines::{Engines, masked};
+pub use crate::compat::names::cli_engines::*;
 use crate::support::engines::{MYSQL_SCHEMES, NATS_SCHEMES, PASSWORD, POSTGRES_SCHEMES, password, servers};
 use crate::support::text::clip;
 

@@ -1,31 +1,105 @@
-//! Reads the whole command line: [`Cli`], and the commands and flags beside it.
-//!
-//! Other programs may build a [`Cli`] or match on its commands, so new commands and flags are defined here.
+//! Defines the commands, and parses the command line.
 
 use std::path::PathBuf;
 
-use clap::{Args, CommandFactory, FromArgMatches};
+use clap::{Args, Parser, Subcommand};
 
-use super::Cli;
+use super::arguments::{
+    CatalogArguments, CheckArguments, ExploreArguments, IsolationArguments, JudgeArguments, MatrixArguments,
+    ProveArguments, ReplayArguments, RunArguments, ServeArguments,
+};
+pub(crate) use super::check::arguments::CHECK_EXITS;
 use super::test::arguments::TestArguments;
 
-/// Lists `test` after `check` in the help.
-const TEST_DISPLAY_ORDER: usize = 2;
+pub(crate) const ABOUT: &str =
+    "Find and explain race conditions and lost messages on real databases. The default command is serve.";
+
+/// The exit codes of `run` and `judge`.
+pub(crate) const EXITS: &str = "\
+Exit code: 0 as expected, 1 not as expected, 2 invalid spec, journal or command line,
+3 undecided or interrupted, 4 an engine is unreachable, 5 the result cannot be written.
+A violation found before an interruption still counts: 1, or 0 with --expect breaks.";
 
 /// A parsed command line.
 #[derive(Debug)]
-pub struct Invocation(pub(super) Parsed);
+pub struct Invocation(pub(crate) Command);
 
-#[derive(Debug)]
-pub(super) enum Parsed {
-    Cli(Box<Cli>, WorkshopArguments),
-    Test(Box<TestArguments>),
+impl Invocation {
+    /// Parses this process's arguments.
+    ///
+    /// # Errors
+    /// The arguments are wrong, or ask for help.
+    pub fn parse() -> Result<Self, clap::Error> {
+        let CommandLine { command, serve } = CommandLine::try_parse()?;
+        Ok(Self(command.unwrap_or(Command::Serve(serve))))
+    }
 }
 
-/// The flags of `serve` and `doctor` beside those of [`super::arguments::ServeArguments`].
+/// The command line.
+#[derive(Debug, Parser)]
+#[command(name = "interleave", version, about = ABOUT, args_conflicts_with_subcommands = true)]
+pub(super) struct CommandLine {
+    /// The command.
+    #[command(subcommand)]
+    command: Option<Command>,
+    /// The flags of `serve`, when no command is named.
+    #[command(flatten)]
+    serve: ServeFlags,
+}
+
+/// The commands.
+#[derive(Debug, Subcommand)]
+pub(crate) enum Command {
+    /// Start the web server.
+    Serve(ServeFlags),
+    /// Run a spec without a server. The exit code reports the verdict.
+    #[command(after_help = EXITS)]
+    Run(RunArguments),
+    /// Run the sessions of your own SQL script in every interleaving, and show one that breaks it.
+    #[command(after_help = CHECK_EXITS)]
+    Check(CheckArguments),
+    /// Run your own service with concurrent requests, reordered messages and crashes, and show a run that breaks it.
+    Test(Box<TestArguments>),
+    /// Run a spec of PostgreSQL's isolationtester, and print what that tool prints.
+    Isolation(IsolationArguments),
+    /// Recompute the verdict from a journal file.
+    #[command(after_help = EXITS)]
+    Judge(JudgeArguments),
+    /// Run a journal's schedule again and compare the results.
+    Replay(ReplayArguments),
+    /// List labs, scenarios, strategies, settings, faults, engines and invariants.
+    Catalog(CatalogArguments),
+    /// Inject a crash before each step of a run, one run for each, and print the outcomes.
+    Matrix(MatrixArguments),
+    /// Run a spec in every interleaving and print the outcomes.
+    Explore(ExploreArguments),
+    /// Test the documented guarantees with many seeds, and reproduce their counterexamples.
+    Prove(ProveArguments),
+    /// Check the port, the data folder, the engines, the exercises and the talk.
+    Doctor(ServeFlags),
+    /// Print a completion script for a shell.
+    #[command(
+        after_help = "Example: interleave completions bash > ~/.local/share/bash-completion/completions/interleave"
+    )]
+    Completions {
+        /// The shell.
+        shell: clap_complete::Shell,
+    },
+}
+
+/// All flags of `serve` and `doctor`.
+#[derive(Debug, Args)]
+pub(crate) struct ServeFlags {
+    #[command(flatten)]
+    pub server: ServeArguments,
+    #[command(flatten)]
+    pub workshop: WorkshopArguments,
+}
+
+/// The flags of `serve` and `doctor` beside those of [`ServeArguments`].
 #[derive(Debug, Default, Args)]
 #[command(about = None, long_about = None)]
-pub(super) struct WorkshopArguments {
+pub(crate) struct WorkshopArguments {
     /// A folder of your own exercises, which are offered beside the built-in ones.
     #[arg(long, value_name = "DIR", env = "INTERLEAVE_EXERCISES")]
     pub exercises: Option<PathBuf>,
@@ -35,42 +109,4 @@ pub(super) struct WorkshopArguments {
     /// Start no temporary PostgreSQL for the exercises. Without --engine postgres=URL they are then graded on SQLite.
     #[arg(long)]
     pub no_temporary_postgres: bool,
-}
-
-impl Invocation {
-    /// Parses this process's arguments.
-    ///
-    /// # Errors
-    /// They are wrong, or ask for help.
-    pub fn parse() -> Result<Self, clap::Error> {
-        let mut command = command();
-        let matches = command.try_get_matches_from_mut(std::env::args_os())?;
-        if let Some(("test", flags)) = matches.subcommand() {
-            let arguments =
-                TestArguments::from_arg_matches(flags).map_err(|error| error.format(&mut command))?;
-            return Ok(Self(Parsed::Test(Box::new(arguments))));
-        }
-        let workshop = match matches.subcommand() {
-            None => WorkshopArguments::from_arg_matches(&matches),
-            Some(("serve" | "doctor", flags)) => WorkshopArguments::from_arg_matches(flags),
-            Some(_) => Ok(WorkshopArguments::default()),
-        };
-        let cli = Cli::from_arg_matches(&matches);
-        let parsed = cli.and_then(|cli| Ok(Parsed::Cli(Box::new(cli), workshop?)));
-        parsed.map(Self).map_err(|error| error.format(&mut command))
-    }
-}
-
-/// All commands and flags.
-pub(super) fn command() -> clap::Command {
-    // Adding flags would replace a command's description.
-    let with_workshop = |command: clap::Command| {
-        let about = command.get_about().cloned().unwrap_or_default();
-        WorkshopArguments::augment_args(command).about(about)
-    };
-    let test = TestArguments::augment_args(clap::Command::new("test")).display_order(TEST_DISPLAY_ORDER);
-    with_workshop(Cli::command())
-        .mut_subcommand("serve", with_workshop)
-        .mut_subcommand("doctor", with_workshop)
-        .subcommand(test)
 }

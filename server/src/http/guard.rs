@@ -11,11 +11,11 @@ use axum::http::{HeaderMap, Method, header};
 use axum::middleware::Next;
 use axum::response::{IntoResponse, Response};
 
+#[doc(hidden)]
+pub use crate::compat::names::http_guard::*;
 use crate::http::cookies;
 use crate::http::problem::ApiError;
 use crate::http::share::Share;
-#[doc(hidden)]
-pub use crate::router::check_host as check;
 
 /// The default port, which a URL may omit.
 const HTTP_PORT: u16 = 80;

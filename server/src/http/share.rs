@@ -15,8 +15,6 @@ use axum::http::{HeaderMap, HeaderName};
 use serde::{Deserialize, Serialize};
 use uuid::Uuid;
 
-#[doc(hidden)]
-pub use crate::class::login::{OPEN, check, logged, routes};
 use crate::http::cookies::cookie;
 pub use public_address::reached_at;
 
@@ -211,9 +209,8 @@ pub(crate) fn constant_time_eq(left: &[u8], right: &[u8]) -> bool {
     left.len() == right.len() && left.iter().zip(right).fold(0, |differs, (a, b)| differs | (a ^ b)) == 0
 }
 
-// Earlier releases exported these items under the old names.
 #[doc(hidden)]
-pub use self::Role as Guest;
+pub use crate::compat::names::http_share::*;
 
 #[cfg(test)]
 mod tests {

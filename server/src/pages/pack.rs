@@ -1,10 +1,10 @@
 //! Gathers the data that a page is rendered with.
 
-use app::address::{listed, value};
-use app::draft::{CHALLENGE_KEY, RUN_KEY};
-use app::page_data::{COMPARED_MAX, EmbeddedRun, Page, PageData};
-use app::pages::subpage::Subpage;
+use app::pages::page_data::{COMPARED_MAX, EmbeddedRun, PageData};
+use app::pages::route::Route;
 use app::parts::story::render::html;
+use app::state::address::{listed, value};
+use app::state::draft::{CHALLENGE_KEY, RUN_KEY};
 use engine::{Error, Lab};
 use lab::challenge::Goal;
 use lab::event::{Entry, Event};
@@ -27,14 +27,14 @@ const RUNS_SEARCHED: usize = 50;
 const BROKEN: &str = "The lab itself broke; the server's log says how.";
 
 /// Gathers the data of a page. `name` is the variable part of its path.
-pub(super) async fn pack(state: &AppState, page: Page, name: &str, query: &[(String, String)]) -> PageData {
+pub(super) async fn pack(state: &AppState, page: Route, name: &str, query: &[(String, String)]) -> PageData {
     let lab = &state.lab;
     let found = match (page, value(query, RUN_KEY)) {
-        (Page::Home, _) => classics(state).await,
-        (Page::Workbench, Some(id)) => run_with_story(lab, &id).await,
-        (Page::Run, _) => run_with_story(lab, name).await,
-        (Page::Runs, _) => latest(lab).await,
-        (Page::Compare, _) => compared_runs(lab, &listed(query, "runs")).await,
+        (Route::Home, _) => classics(state).await,
+        (Route::Workbench, Some(id)) => run_with_story(lab, &id).await,
+        (Route::Run, _) => run_with_story(lab, name).await,
+        (Route::Runs, _) => latest(lab).await,
+        (Route::Compare, _) => compared_runs(lab, &listed(query, "runs")).await,
         _ => Ok(Vec::new()),
     };
     let problem = found.as_ref().err().map(|error| {
@@ -44,36 +44,22 @@ pub(super) async fn pack(state: &AppState, page: Page, name: &str, query: &[(Str
     let shown = found.unwrap_or_default();
     let catalog = lab.catalog();
     let (in_depth, course) = match page {
-        Page::Workbench if value(query, CHALLENGE_KEY).is_some() => (Some(name), Course::Challenges),
-        Page::Workbench => (Some(name), Course::Nothing),
-        Page::Run => (shown.first().map(|shown| shown.run.spec.lab.as_str()), Course::Nothing),
-        Page::Lessons => (None, Course::Path),
-        Page::Lesson => (None, Course::Lesson(name)),
-        Page::Challenges => match Subpage::at(page, name) {
-            // Grading a choice of protection needs the lab's guarantees.
-            Some(Subpage::Challenge(name)) => {
-                let challenge = catalog.challenge(&name).filter(|challenge| challenge.goal == Goal::Keep);
-                (challenge.map(|challenge| challenge.spec.lab.as_str()), Course::Challenges)
-            }
-            Some(_) => (None, Course::Nothing),
-            None => (None, Course::Challenges),
-        },
-        Page::Home
-        | Page::Dashboard
-        | Page::Playground
-        | Page::Runs
-        | Page::Compare
-        | Page::Labs
-        | Page::Search
-        | Page::Glossary
-        | Page::Recipes
-        | Page::Recipe
-        | Page::Symptoms
-        | Page::Missing => (None, Course::Nothing),
+        Route::Workbench if value(query, CHALLENGE_KEY).is_some() => (Some(name), Course::Challenges),
+        Route::Workbench => (Some(name), Course::Nothing),
+        Route::Run => (shown.first().map(|shown| shown.run.spec.lab.as_str()), Course::Nothing),
+        Route::Lessons => (None, Course::Path),
+        Route::Lesson => (None, Course::Lesson(name)),
+        Route::Challenges => (None, Course::Challenges),
+        // Grading a choice of protection needs the lab's guarantees.
+        Route::Challenge => {
+            let challenge = catalog.challenge(name).filter(|challenge| challenge.goal == Goal::Keep);
+            (challenge.map(|challenge| challenge.spec.lab.as_str()), Course::Challenges)
+        }
+        _ => (None, Course::Nothing),
     };
     let mut trimmed = excerpt(&catalog, in_depth, course);
-    if let Some(Subpage::Challenge(name)) = Subpage::at(page, name) {
-        add_challenge_source(&mut trimmed, &catalog, &name);
+    if page == Route::Challenge {
+        add_challenge_source(&mut trimmed, &catalog, name);
     }
     PageData { catalog: trimmed, shown, problem }
 }

@@ -1,6 +1,6 @@
 //! Tests the headers and static files of pages.
 
-use app::draft::Draft;
+use app::state::draft::Draft;
 use lab::catalog::Catalog;
 use lab::event::Event;
 use lab::verdict::Ruling;

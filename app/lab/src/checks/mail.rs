@@ -418,16 +418,5 @@ impl MessageHistory {
     }
 }
 
-// Earlier releases exported these items under the old names.
 #[doc(hidden)]
-pub use self::MessageHistory as Mail;
-#[doc(hidden)]
-pub use self::OrderChange as Happened;
-#[doc(hidden)]
-pub use self::RecordWrite as Stored;
-#[doc(hidden)]
-pub use self::faults::ObservedFault as Trouble;
-#[doc(hidden)]
-pub use self::redelivery::RepeatEvidence as Again;
-#[doc(hidden)]
-pub use self::relay::SlotChange as Slot;
+pub use crate::compat::names::checks_mail::*;

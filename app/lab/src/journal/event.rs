@@ -450,12 +450,5 @@ pub enum Event {
     Verdict(Box<Verdict>),
 }
 
-// Earlier releases exported these items under the old names.
 #[doc(hidden)]
-pub use data::OperationKind as Asked;
-#[doc(hidden)]
-pub use in_flight::InFlightAction as Tray;
-#[doc(hidden)]
-pub use outage::OutageMode as Manner;
-#[doc(hidden)]
-pub use outage::OutageTarget as Port;
+pub use crate::compat::names::journal_event::*;

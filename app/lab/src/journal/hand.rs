@@ -256,29 +256,8 @@ impl ManualMove {
     }
 }
 
-// Earlier releases exported these items under the old names.
 #[doc(hidden)]
-pub use self::ActiveOutage as Down;
-#[doc(hidden)]
-pub use self::ActorState as Stand;
-#[doc(hidden)]
-pub use self::ActorStatus as Standing;
-#[doc(hidden)]
-pub use self::MANUAL_OUTAGE_S_MAX as BY_HAND_OUTAGE_S_MAX;
-#[doc(hidden)]
-pub use self::ManualMove as HandMove;
-#[doc(hidden)]
-pub use self::MoveAction as Deed;
-#[doc(hidden)]
-pub use in_flight::InFlightActionKind as TrayAct;
-#[doc(hidden)]
-pub use in_flight::InFlightMessage as Card;
-#[doc(hidden)]
-pub use in_flight::InFlightMove as TrayMove;
-#[doc(hidden)]
-pub use in_flight::InFlightPosition as CardAt;
-#[doc(hidden)]
-pub use outage::OutageMove as CutMove;
+pub use crate::compat::names::journal_hand::*;
 
 #[cfg(test)]
 mod tests {

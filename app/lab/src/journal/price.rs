@@ -90,6 +90,5 @@ fn is_zero(count: &u64) -> bool {
     *count == 0
 }
 
-// Earlier releases exported these items under the old names.
 #[doc(hidden)]
-pub use self::Metrics as Price;
+pub use crate::compat::names::journal_price::*;

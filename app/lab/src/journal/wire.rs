@@ -195,10 +195,5 @@ pub struct Problem {
     pub faults: Vec<FieldError>,
 }
 
-// Earlier releases exported these items under the old names.
 #[doc(hidden)]
-pub use self::CloseReason as Parting;
-#[doc(hidden)]
-pub use self::RunState as State;
-#[doc(hidden)]
-pub use self::ViewState as Look;
+pub use crate::compat::names::journal_wire::*;

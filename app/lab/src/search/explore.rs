@@ -146,9 +146,8 @@ pub fn smallest(scenario: &ScenarioCard, card: &StrategyCard, engine: &str) -> O
     Some(spec)
 }
 
-// Earlier releases exported these items under the old names.
 #[doc(hidden)]
-pub use self::ExploredInterleaving as Order;
+pub use crate::compat::names::search_explore::*;
 
 #[cfg(test)]
 mod tests {

@@ -135,13 +135,8 @@ pub fn steps_by_actor<'a>(matrices: impl IntoIterator<Item = Vec<&'a str>>) -> V
     actors
 }
 
-// Earlier releases exported these items under the old names.
 #[doc(hidden)]
-pub use self::CrashPointCollector as Places;
-#[doc(hidden)]
-pub use self::CrashResult as Point;
-#[doc(hidden)]
-pub use self::without_crashes as calm;
+pub use crate::compat::names::search_matrix::*;
 
 #[cfg(test)]
 mod tests {

@@ -118,9 +118,8 @@ impl SweepPoint {
     }
 }
 
-// Earlier releases exported these items under the old names.
 #[doc(hidden)]
-pub use self::SweepPoint as Swept;
+pub use crate::compat::names::search_sweep::*;
 
 #[cfg(test)]
 mod tests {

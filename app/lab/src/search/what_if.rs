@@ -146,6 +146,5 @@ fn strikes_step(kind: FaultKind, (step, event): (&str, &Event), spec: &Spec, exa
     }
 }
 
-// Earlier releases exported these items under the old names.
 #[doc(hidden)]
-pub use self::faults_at as hardships_at;
+pub use crate::compat::names::search_what_if::*;

@@ -413,12 +413,5 @@ impl Catalog {
     }
 }
 
-// Earlier releases exported these items under the old names.
 #[doc(hidden)]
-pub use self::Guarantee as Promise;
-#[doc(hidden)]
-pub use self::GuaranteeValue as PromiseValue;
-#[doc(hidden)]
-pub use self::Setting as Knob;
-#[doc(hidden)]
-pub use self::SettingOption as KnobWord;
+pub use crate::compat::names::spec_catalog::*;

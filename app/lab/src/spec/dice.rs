@@ -29,9 +29,8 @@ impl NamedRng {
     }
 }
 
-// Earlier releases exported these items under the old names.
 #[doc(hidden)]
-pub use self::NamedRng as Dice;
+pub use crate::compat::names::spec_dice::*;
 
 #[cfg(test)]
 mod tests {

@@ -123,12 +123,5 @@ pub fn is_always_answered(actor: &str, step: &str) -> bool {
     actor.starts_with(COORDINATOR) && !SERVICE_CALL_STEPS.contains(&step)
 }
 
-// Earlier releases exported these items under the old names.
 #[doc(hidden)]
-pub use self::CONDITIONS_NOT_MET as TAKES_MORE;
-#[doc(hidden)]
-pub use self::MACHINE_DOWN_LABEL as UNNOTICED;
-#[doc(hidden)]
-pub use self::PAUSED_LABEL as STANDS_STILL;
-#[doc(hidden)]
-pub use self::REPEAT_SEPARATOR as TAKEN_UP_AGAIN;
+pub use crate::compat::names::spec_names::*;

@@ -258,6 +258,5 @@ impl<'a> Counterexample<'a> {
     }
 }
 
-// Earlier releases exported these items under the old names.
 #[doc(hidden)]
-pub use self::ChallengeResult as Outcome;
+pub use crate::compat::names::teaching_challenge::*;

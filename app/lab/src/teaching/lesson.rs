@@ -40,11 +40,8 @@ impl LessonPart {
     }
 }
 
-// Earlier releases exported these items under the old names.
 #[doc(hidden)]
-pub use crate::spec::catalog::lesson::LessonAnswer as Answer;
-#[doc(hidden)]
-pub use crate::spec::catalog::lesson::LessonPart as Part;
+pub use crate::compat::names::teaching_lesson::*;
 
 #[cfg(test)]
 mod tests {

@@ -310,12 +310,5 @@ fn transaction_outcome(entry: &Entry) -> Option<WriteOutcome> {
     }
 }
 
-// Earlier releases exported these items under the old names.
 #[doc(hidden)]
-pub use self::Channel as Way;
-#[doc(hidden)]
-pub use self::FLOW_ENTRIES_MAX as DEEDS_MAX;
-#[doc(hidden)]
-pub use self::HopEntry as Deed;
-#[doc(hidden)]
-pub use self::WriteOutcome as Fate;
+pub use crate::compat::names::view_flow::*;

@@ -374,10 +374,5 @@ impl Stage {
     }
 }
 
-// Earlier releases exported these items under the old names.
 #[doc(hidden)]
-pub use activity::ActorActivity as Doing;
-#[doc(hidden)]
-pub use activity::QueuedMessage as Lying;
-#[doc(hidden)]
-pub use outbox::OutboxRowStatus as Standing;
+pub use crate::compat::names::view_fold::*;

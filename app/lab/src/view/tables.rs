@@ -268,9 +268,8 @@ fn record(table: &Counters, operation: &str, of: &str, taken: i64) -> (RowRef, F
     (row, fields.into_iter().map(|(name, value)| (name.into(), value)).collect())
 }
 
-// Earlier releases exported these items under the old names.
 #[doc(hidden)]
-pub use self::is_rolled_back as is_taken_back;
+pub use crate::compat::names::view_tables::*;
 
 #[cfg(test)]
 mod tests {

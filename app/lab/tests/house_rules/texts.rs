@@ -158,7 +158,7 @@ fn page_texts_live_in_words() {
     let mut violations = Vec::new();
     let mut used = Vec::new();
     for (path, source) in files("app/src", ".rs") {
-        let is_words = path == "app/src/words.rs" || path.starts_with("app/src/words/");
+        let is_words = path.starts_with("app/src/words") || path.starts_with("app/src/compat/words");
         // SQL is the same in every language.
         if is_words || path.ends_with("/sql.rs") || path.ends_with("tests.rs") {
             continue;

@@ -2,28 +2,14 @@
 
 use leptos::prelude::*;
 
-use crate::pages::page_data::Page;
-use crate::pages::subpage::{SERVICES, Subpage};
+use super::Location;
+use crate::pages::route::{Route, SERVICES};
 use crate::pages::{dashboard, lessons, playground, recipes, search, symptoms};
 use crate::testids;
 use crate::words::{self, frame as text};
 
 /// The id of the search field.
 pub(super) const SEARCH_FIELD: &str = "site-search";
-
-/// The position of a document in the site.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-#[non_exhaustive]
-pub enum Location {
-    /// One of the app's pages.
-    App(Page),
-    /// A page of the classroom.
-    Class,
-    /// The join page. Its visitor can open no other page yet, so the header has no links.
-    Join,
-    /// A page that belongs to no section.
-    Other,
-}
 
 /// A section of the site.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -38,21 +24,24 @@ impl Section {
     /// The sections of the header. The footer links to the incidents.
     const IN_HEADER: [Self; 3] = [Self::Dashboard, Self::Learn, Self::Check];
 
-    fn of(page: Page) -> Option<Self> {
+    fn of(page: Route) -> Option<Self> {
         match page {
-            Page::Dashboard => Some(Self::Dashboard),
-            Page::Lessons
-            | Page::Lesson
-            | Page::Labs
-            | Page::Workbench
-            | Page::Compare
-            | Page::Challenges
-            | Page::Runs
-            | Page::Run
-            | Page::Glossary => Some(Self::Learn),
-            Page::Playground => Some(Self::Check),
-            Page::Symptoms | Page::Recipes | Page::Recipe => Some(Self::Incidents),
-            Page::Home | Page::Search | Page::Missing => None,
+            Route::Dashboard => Some(Self::Dashboard),
+            Route::Lessons
+            | Route::Lesson
+            | Route::Labs
+            | Route::Workbench
+            | Route::Compare
+            | Route::Challenges
+            | Route::Challenge
+            | Route::Exercises
+            | Route::Exercise
+            | Route::Runs
+            | Route::Run
+            | Route::Glossary => Some(Self::Learn),
+            Route::Playground | Route::Services => Some(Self::Check),
+            Route::Symptoms | Route::Recipes | Route::Recipe => Some(Self::Incidents),
+            Route::Home | Route::Search | Route::Missing => None,
         }
     }
 
@@ -83,16 +72,16 @@ impl Section {
         }
     }
 
-    /// The section's lists, each with its page, address and title. A subpage has its parent here.
-    fn tabs(self) -> &'static [(Page, &'static str, &'static str)] {
+    /// The section's lists, each with its page, address and title.
+    fn tabs(self) -> &'static [(Route, &'static str, &'static str)] {
         match self {
             Self::Incidents => &[
-                (Page::Symptoms, symptoms::PAGE, words::symptoms::SHORT),
-                (Page::Recipes, recipes::PAGE, words::recipes::TITLE),
+                (Route::Symptoms, symptoms::PAGE, words::symptoms::SHORT),
+                (Route::Recipes, recipes::PAGE, words::recipes::TITLE),
             ],
             Self::Check => &[
-                (Page::Playground, playground::PAGE, words::playground::TITLE),
-                (Page::Playground, SERVICES, words::services::TAB),
+                (Route::Playground, playground::PAGE, words::playground::TITLE),
+                (Route::Services, SERVICES, words::services::TAB),
             ],
             Self::Dashboard | Self::Learn => &[],
         }
@@ -106,12 +95,9 @@ pub fn Header(
     location: Location,
 ) -> impl IntoView {
     // On the home page the logo leads nowhere new, so the keyboard skips it.
-    let tabindex = (location == Location::App(Page::Home)).then_some("-1");
+    let tabindex = (location.route() == Some(Route::Home)).then_some("-1");
     let links = (location != Location::Join).then(|| view! { <Navigation location /> }.into_any());
-    let tabs = match location {
-        Location::App(page) => Some(view! { <Tabs page /> }.into_any()),
-        Location::Class | Location::Join | Location::Other => None,
-    };
+    let tabs = location.route().map(|page| view! { <Tabs page /> }.into_any());
     view! {
         <header class="site-header">
             <a class="skip-link" href="#main">{text::SKIP}</a>
@@ -146,9 +132,9 @@ pub fn Brand(
 #[component]
 fn Navigation(location: Location) -> impl IntoView {
     // The slash key needs the wasm, which only the app's pages load.
-    let (current, placeholder) = match location {
-        Location::App(page) => (Section::of(page), words::search::PLACEHOLDER),
-        Location::Class | Location::Join | Location::Other => (None, words::search::TITLE),
+    let (current, placeholder) = match location.route() {
+        Some(page) => (Section::of(page), words::search::PLACEHOLDER),
+        None => (None, words::search::TITLE),
     };
     let links = Section::IN_HEADER.map(|section| {
         let mark = (current == Some(section)).then_some("true");
@@ -175,12 +161,9 @@ fn Navigation(location: Location) -> impl IntoView {
 
 /// The tabs of a section, shown only on the lists that they lead to.
 #[component]
-fn Tabs(page: Page) -> impl IntoView {
+fn Tabs(page: Route) -> impl IntoView {
     let section = Section::of(page).filter(|section| !section.tabs().is_empty())?;
-    let current = match use_context::<Subpage>() {
-        Some(subpage) => subpage.tab()?,
-        None => section.tabs().iter().find(|(tab, ..)| *tab == page)?.1,
-    };
+    let &(_, current, _) = section.tabs().iter().find(|(tab, ..)| *tab == page)?;
     let links = section.tabs().iter().map(|&(_, address, title)| {
         let mark = (address == current).then_some("page");
         view! { <a href=address aria-current=mark>{title}</a> }

@@ -5,7 +5,7 @@ use leptos::prelude::*;
 use crate::pages::frame::Section;
 use crate::pages::recipes::with_code;
 use crate::pages::services::report;
-use crate::pages::{dashboard, subpage};
+use crate::pages::{dashboard, route};
 use crate::words::home as words;
 
 pub(super) fn show() -> AnyView {
@@ -24,12 +24,12 @@ pub(super) fn show() -> AnyView {
             {title(Section::Learn, "open-learn")}
             <p>{words::LEARN}</p>
             <p class="quiet" data-testid="home-workshop">
-                {with_code(words::TEACH)}" "<a href=subpage::EXERCISES>{words::TEACH_LINK}</a>
+                {with_code(words::TEACH)}" "<a href=route::EXERCISES>{words::TEACH_LINK}</a>
             </p>
         </section>
         <section class="home-door panel" data-testid="home-own-code">
             {title(Section::Check, "open-sql")}
-            <p>{with_code(words::CHECK)}" "<a href=subpage::SERVICES data-testid="open-services">{words::OWN_LINK}</a></p>
+            <p>{with_code(words::CHECK)}" "<a href=route::SERVICES data-testid="open-services">{words::OWN_LINK}</a></p>
             {report::verdict()}
         </section>
     }

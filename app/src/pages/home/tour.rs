@@ -15,10 +15,6 @@ pub(crate) const ELEMENT: &str = "tour-recording";
 /// The scene whose last picture the server renders: the conflict and its retry.
 const STILL: usize = 1;
 
-/// In the context of a lazy part that is the home page's tour, and not the dashboard.
-#[derive(Debug, Clone, Copy)]
-pub(crate) struct OnHomePage;
-
 /// Returns the server's recording as JSON that is safe inside a script element.
 #[cfg(feature = "ssr")]
 pub(crate) fn embedded() -> Option<String> {

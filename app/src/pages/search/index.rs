@@ -3,7 +3,7 @@
 use lab::catalog::{Catalog, ScenarioCard};
 use lab::query::encode;
 
-use crate::pages::subpage::SERVICES;
+use crate::pages::route::SERVICES;
 use crate::pages::{lessons, outline, recipes, symptoms};
 use crate::parts::challenge::game_address;
 use crate::parts::example_link::EXAMPLE;

@@ -6,7 +6,7 @@ use lab::catalog::ScenarioCard;
 use leptos::prelude::*;
 
 use super::state::Workbench;
-use crate::pages::later::once_alive;
+use crate::pages::lazy::once_alive;
 use crate::platform::browser;
 use crate::platform::reactive::{Each, effect, flag, press, text};
 use crate::state::address;

@@ -16,7 +16,7 @@ use leptos::task::spawn_local;
 use super::sections::Section;
 use super::settings;
 use crate::client::runs;
-use crate::pages::later::once_alive;
+use crate::pages::lazy::once_alive;
 use crate::pages::symptoms;
 use crate::parts::predict::Guess;
 use crate::parts::story;

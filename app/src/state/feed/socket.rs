@@ -5,7 +5,7 @@ use std::pin::Pin;
 use futures::{Sink, StreamExt};
 use gloo_net::websocket::futures::WebSocket;
 use gloo_net::websocket::{self, Message};
-use lab::wire::{Frame, PROTOCOL, Parting, State};
+use lab::wire::{CloseReason, Frame, PROTOCOL, RunState};
 use leptos::prelude::*;
 
 use crate::client::transport::open_websocket;
@@ -79,11 +79,11 @@ async fn read_connection(replay: Replay, id: &str) -> End {
                 ask_for_next(&mut socket);
             }
             Frame::Offer { offer } => replay.take_offer(offer),
-            Frame::Bye { code: Parting::Forgotten, .. } => {
+            Frame::Bye { code: CloseReason::Forgotten, .. } => {
                 replay.take_waiting();
                 replay.connection.set(Connection::Forgotten);
                 if !is_over(replay) {
-                    replay.state.set(Some(State::Interrupted));
+                    replay.state.set(Some(RunState::Interrupted));
                 }
                 return End::Over;
             }
@@ -112,7 +112,7 @@ async fn leave_time_to_draw(replay: Replay) {
     }
 }
 
-fn on_hello(replay: Replay, state: State) {
+fn on_hello(replay: Replay, state: RunState) {
     replay.take_waiting();
     replay.connection.set(Connection::Live);
     // The page may have come with the verdict already, and a finished run never runs again.
@@ -138,7 +138,7 @@ fn on_bye(replay: Replay, got_data: bool, reason: &str) -> End {
 }
 
 fn is_over(replay: Replay) -> bool {
-    matches!(replay.state.get_untracked(), Some(State::Finished | State::Interrupted))
+    matches!(replay.state.get_untracked(), Some(RunState::Finished | RunState::Interrupted))
 }
 
 /// Whether this run is still the one on the screen.

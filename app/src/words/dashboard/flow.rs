@@ -5,9 +5,9 @@ use lab::shop::{Ordering, Protection, Protections, Sample, Stock};
 use super::{number, texts};
 use crate::words::units::count;
 
-#[doc(hidden)]
 #[expect(deprecated, reason = "released paths")]
-pub use super::compat::{about, effect, protection, stock};
+#[doc(hidden)]
+pub use crate::compat::words::dashboard::{about, effect, protection, stock};
 
 texts! {
     TITLE = "Order flow";

@@ -7,11 +7,13 @@ use lab::shop::{AnomalyKind, AuditSummary, COMPENSATIONS, Protection, Protection
 use super::{flow, many, texts};
 
 #[doc(hidden)]
-pub use self::{ALREADY_ON as IS_ON, INBOX_ALTERNATIVE as NEWEST_ONLY};
+pub use crate::compat::names::words_dashboard_integrity::*;
 
-#[doc(hidden)]
 #[expect(deprecated, reason = "released paths")]
-pub use super::compat::{cause, found, remedy, short_label, short_label as sign, switch_on, was_off};
+#[doc(hidden)]
+pub use crate::compat::words::dashboard::{
+    cause, found, remedy, short_label, short_label as sign, switch_on, was_off,
+};
 
 texts! {
     TITLE = "Data integrity";

@@ -7,9 +7,9 @@ use lab::shop::{OrderPlaced, Stock};
 use super::{flow, number_in, texts};
 use crate::words::units::count;
 
-#[doc(hidden)]
 #[expect(deprecated, reason = "released paths")]
-pub use super::compat::conditions;
+#[doc(hidden)]
+pub use crate::compat::words::dashboard::conditions;
 
 texts! {
     TITLE = "Flash sale";

@@ -4,9 +4,9 @@ use lab::shop::{Action, BURST_CLIENTS_DEFAULT, Link, PARTITIONS_MAX, Process};
 
 use super::{number, texts};
 
-#[doc(hidden)]
 #[expect(deprecated, reason = "released paths")]
-pub use super::compat::{help, label};
+#[doc(hidden)]
+pub use crate::compat::words::dashboard::{help, label};
 
 texts! {
     TITLE = "Traffic and triggers";

@@ -139,14 +139,5 @@ pub fn outbox(waiting: i64) -> String {
     format!("{waiting} waiting")
 }
 
-// Earlier releases exported these items under the old names.
 #[doc(hidden)]
-pub use self::CLIENTS as ASKS;
-#[doc(hidden)]
-pub use self::CONSUMERS as HANDLES;
-#[doc(hidden)]
-pub use self::EXTERNAL as ELSEWHERE;
-#[doc(hidden)]
-pub use self::SENDERS as SENDS;
-#[doc(hidden)]
-pub use self::SERVICES as SERVES;
+pub use crate::compat::names::words_stage_map::*;

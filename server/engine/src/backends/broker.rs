@@ -266,14 +266,5 @@ pub trait Broker: Send + Sync {
     fn tear_down(&self) -> BoxFuture<'_, Result<(), BackendError>>;
 }
 
-// Earlier releases exported these items under the old names.
 #[doc(hidden)]
-pub use self::Availability as Prospect;
-#[doc(hidden)]
-pub use self::BrokerSettings as Terms;
-#[doc(hidden)]
-pub use self::MessagePosition as Place;
-#[doc(hidden)]
-pub use self::PollResult as Taken;
-#[doc(hidden)]
-pub use self::PublishError as Refused;
+pub use crate::compat::names::backends_broker::*;

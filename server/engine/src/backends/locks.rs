@@ -83,8 +83,5 @@ pub trait Links: Send + Sync {
     fn settle(&self) -> BoxFuture<'_, Result<BTreeMap<String, String>, BackendError>>;
 }
 
-// Earlier releases exported these items under the old names.
 #[doc(hidden)]
-pub use self::AcquireResult as Asked;
-#[doc(hidden)]
-pub use self::ReleaseResult as GivenBack;
+pub use crate::compat::names::backends_locks::*;

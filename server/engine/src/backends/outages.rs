@@ -350,8 +350,5 @@ pub(crate) fn need_cable(spec: &Spec, supported: &SupportedFaults) -> bool {
     (is_asked || !spec.is_scheduled()) && supported.includes(CUT_DATABASE)
 }
 
-// Earlier releases exported these items under the old names.
 #[doc(hidden)]
-pub use self::ActiveOutage as Down;
-#[doc(hidden)]
-pub use self::STEP_OUTAGE_US as STRUCK_US;
+pub use crate::compat::names::backends_outages::*;

@@ -253,8 +253,5 @@ pub(crate) fn is_used_by(spec: &lab::spec::Spec) -> bool {
     spec.knob(lab::knobs::EFFECT) == PROVIDER_CALL
 }
 
-// Earlier releases exported these items under the old names.
 #[doc(hidden)]
-pub use self::CallConditions as Circumstances;
-#[doc(hidden)]
-pub use self::ProviderResponse as Answered;
+pub use crate::compat::names::backends_provider::*;

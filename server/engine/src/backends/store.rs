@@ -405,22 +405,5 @@ pub trait RunDatabase: Send + Sync {
     fn tear_down(&self) -> BoxFuture<'_, Result<(), BackendError>>;
 }
 
-// Earlier releases exported these items under the old names.
 #[doc(hidden)]
-pub use self::BackendError as PortError;
-#[doc(hidden)]
-pub use self::RunDatabase as Ground;
-#[doc(hidden)]
-pub use self::StatementResult as Answer;
-#[doc(hidden)]
-pub use locking::LockNeed as Need;
-#[doc(hidden)]
-pub use observers::LockWait as Waiting;
-#[doc(hidden)]
-pub use slot::ChangeCapture as Logged;
-#[doc(hidden)]
-pub use slot::SlotOp as OfSlot;
-#[doc(hidden)]
-pub use table::OnExisting as WhenThere;
-#[doc(hidden)]
-pub use table::RecordFilter as Which;
+pub use crate::compat::names::backends_store::*;

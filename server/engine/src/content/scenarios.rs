@@ -237,6 +237,5 @@ pub fn find(name: &str) -> Option<&'static Scenario> {
     ALL.iter().copied().find(|scenario| scenario.name == name)
 }
 
-// Earlier releases exported these items under the old names.
 #[doc(hidden)]
-pub use self::ActorTask as Life;
+pub use crate::compat::names::content_scenarios::*;

@@ -142,8 +142,5 @@ impl SeededPicker {
     }
 }
 
-// Earlier releases exported these items under the old names.
 #[doc(hidden)]
-pub use self::ChoiceList as List;
-#[doc(hidden)]
-pub use self::SeededPicker as Drawn;
+pub use crate::compat::names::schedule_chooser::*;

@@ -404,6 +404,5 @@ impl Scheduler {
     }
 }
 
-// Earlier releases exported these items under the old names.
 #[doc(hidden)]
-pub use self::Scheduler as Director;
+pub use crate::compat::names::schedule_director::*;

@@ -265,14 +265,5 @@ impl ControlReceiver {
     }
 }
 
-// Earlier releases exported these items under the old names.
 #[doc(hidden)]
-pub use self::ControlReceiver as Listener;
-#[doc(hidden)]
-pub use self::ManualControl as Hand;
-#[doc(hidden)]
-pub use self::MoveRefusal as HandRefusal;
-#[doc(hidden)]
-pub use self::MoveResult as Answer;
-#[doc(hidden)]
-pub use self::UserWaitLimits as Patience;
+pub use crate::compat::names::schedule_listener::*;

@@ -101,8 +101,5 @@ impl LockWaitSampler {
     }
 }
 
-// Earlier releases exported these items under the old names.
 #[doc(hidden)]
-pub use self::LockWaitSampler as Flights;
-#[doc(hidden)]
-pub use loads::Throttle as Duty;
+pub use crate::compat::names::schedule_live::*;

@@ -114,6 +114,5 @@ pub enum LockEffect {
     Nothing,
 }
 
-// Earlier releases exported these items under the old names.
 #[doc(hidden)]
-pub use self::LockEffect as Held;
+pub use crate::compat::names::schedule_message::*;

@@ -158,11 +158,8 @@ impl IdleDetector {
     }
 }
 
-// Earlier releases exported these items under the old names.
 #[doc(hidden)]
-pub use self::Activity as Rest;
-#[doc(hidden)]
-pub use self::IdleDetector as Quiet;
+pub use crate::compat::names::schedule_quiet::*;
 
 #[cfg(test)]
 mod tests {

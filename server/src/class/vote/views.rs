@@ -1,7 +1,7 @@
 //! Renders the parts of the vote's pages.
 
-use app::draft::{PICTURE_KEY, PRESENTED, START_KEY};
 use app::parts::predict::Guess;
+use app::state::draft::{PICTURE_KEY, PRESENTED, START_KEY};
 use app::words::{ORDER, summary};
 use lab::catalog::Catalog;
 use lab::query::workbench_address;

@@ -10,7 +10,7 @@ use engine::script::{Database, SearchOptions};
 use crate::cli::arguments::{EngineArguments, StatementArguments};
 
 /// The exit codes of `check`.
-pub const CHECK_EXITS: &str = "\
+pub(crate) const CHECK_EXITS: &str = "\
 Exit code: 0 holds, 1 broken, 2 the script or the command line is wrong, 3 undecided,
 4 the database cannot be reached, 5 the result cannot be written.";
 

@@ -16,10 +16,10 @@ Exit code: 0 holds, 1 broken, 2 the test file, the service or the command line i
 4 the database cannot be reached, 5 the result cannot be written.
 With several files, it is the first of 5, 4, 2, 1, 3 and 0 that occurred.";
 
-/// Run your own service with concurrent requests, reordered messages and crashes, and show a run that breaks it.
+/// The flags of `test`.
 #[derive(Debug, Args)]
 #[command(after_help = AFTER_HELP)]
-pub(in crate::cli) struct TestArguments {
+pub(crate) struct TestArguments {
     /// The test files.
     #[arg(value_name = "FILE", default_value = "interleave.toml")]
     pub files: Vec<PathBuf>,

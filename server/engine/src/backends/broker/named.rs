@@ -40,6 +40,5 @@ impl MessageFaults {
     }
 }
 
-// Earlier releases exported these items under the old names.
 #[doc(hidden)]
-pub use self::MessageFaults as Named;
+pub use crate::compat::names::backends_broker_named::*;

@@ -446,8 +446,5 @@ fn message_fault(act: InFlightActionKind, delivery: &Delivery, again_at_us: Opti
     MessageFault { act, card: message.clone(), message, before: None, again_at_us }
 }
 
-// Earlier releases exported these items under the old names.
 #[doc(hidden)]
-pub use self::FaultRates as Troubles;
-#[doc(hidden)]
-pub use self::NackResult as GivenBack;
+pub use crate::compat::names::backends_broker_network::*;

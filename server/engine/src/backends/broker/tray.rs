@@ -56,10 +56,5 @@ impl MessageActionRefused {
     }
 }
 
-// Earlier releases exported these items under the old names.
 #[doc(hidden)]
-pub use self::InFlightMessages as Tray;
-#[doc(hidden)]
-pub use self::MessageActionDone as TrayDone;
-#[doc(hidden)]
-pub use self::MessageActionRefused as TrayRefused;
+pub use crate::compat::names::backends_broker_tray::*;

@@ -17,6 +17,5 @@ pub trait DatabaseLink: Send + Sync {
     fn let_go(&self, actor: usize) -> BoxFuture<'_, Result<(), BackendError>>;
 }
 
-// Earlier releases exported these items under the old names.
 #[doc(hidden)]
-pub use self::DatabaseLink as Cable;
+pub use crate::compat::names::backends_store_cable::*;

@@ -372,6 +372,5 @@ impl RunDatabase for PostgresRunDatabase {
     }
 }
 
-// Earlier releases exported these items under the old names.
 #[doc(hidden)]
-pub use self::PostgresRunDatabase as PostgresGround;
+pub use crate::compat::names::backends_store_postgres::*;

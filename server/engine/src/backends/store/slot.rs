@@ -37,8 +37,5 @@ pub struct ChangeCapture {
     pub has_slot: bool,
 }
 
-// Earlier releases exported these items under the old names.
 #[doc(hidden)]
-pub use self::ChangeCapture as Logged;
-#[doc(hidden)]
-pub use self::SlotOp as OfSlot;
+pub use crate::compat::names::backends_store_slot::*;

@@ -161,6 +161,5 @@ impl Drop for SqliteRunDatabase {
     }
 }
 
-// Earlier releases exported these items under the old names.
 #[doc(hidden)]
-pub use self::SqliteRunDatabase as SqliteGround;
+pub use crate::compat::names::backends_store_sqlite::*;

@@ -129,8 +129,5 @@ impl Overwrite {
     }
 }
 
-// Earlier releases exported these items under the old names.
 #[doc(hidden)]
-pub use self::OnExisting as WhenThere;
-#[doc(hidden)]
-pub use self::RecordFilter as Which;
+pub use crate::compat::names::backends_store_table::*;

@@ -9,7 +9,6 @@
 use leptos::prelude::*;
 
 use crate::pages::page_data::PageData;
-use crate::pages::subpage::Subpage;
 use crate::pages::workbench::{RunDisplay, Workbench};
 use crate::pages::{
     challenges, compare, dashboard, exercises, game, home, lesson, lessons, playground, run, workbench,
@@ -29,9 +28,17 @@ pub enum LazyPart {
     Lessons(PageData),
     /// One lesson, by its name.
     Lesson(PageData, String),
-    /// The list of challenges, or the [`Subpage`] in the context.
+    /// The list of challenges.
     Challenges(PageData),
-    /// The live dashboard, or on the home page its tour.
+    /// One challenge, by its name.
+    Challenge(PageData, String),
+    /// The list of exercises.
+    Exercises,
+    /// One exercise, by its name.
+    Exercise(String),
+    /// The tour on the home page.
+    Tour,
+    /// The live dashboard.
     Dashboard(PageData),
     /// The SQL playground.
     Playground,
@@ -39,9 +46,6 @@ pub enum LazyPart {
 
 /// The class of a wrapper around a whole page, which takes no part in the layout.
 pub const WHOLE: &str = "whole";
-
-/// The function that renders a lazy part.
-pub type Show = fn(LazyPart) -> AnyView;
 
 fn show(part: LazyPart) -> AnyView {
     match part {
@@ -51,13 +55,11 @@ fn show(part: LazyPart) -> AnyView {
         LazyPart::Compare(parcel) => compare::show(parcel),
         LazyPart::Lessons(parcel) => lessons::show(parcel),
         LazyPart::Lesson(parcel, name) => lesson::show(parcel, &name),
-        LazyPart::Challenges(parcel) => match use_context() {
-            Some(Subpage::Challenge(name)) => game::show(parcel, &name),
-            Some(Subpage::Exercises) => exercises::list(),
-            Some(Subpage::Exercise(name)) => exercises::show(&name),
-            Some(Subpage::Services) | None => challenges::show(parcel),
-        },
-        LazyPart::Dashboard(_) if use_context::<home::tour::OnHomePage>().is_some() => home::tour::show(),
+        LazyPart::Challenges(parcel) => challenges::show(parcel),
+        LazyPart::Challenge(parcel, name) => game::show(parcel, &name),
+        LazyPart::Exercises => exercises::list(),
+        LazyPart::Exercise(name) => exercises::show(&name),
+        LazyPart::Tour => home::tour::show(),
         LazyPart::Dashboard(parcel) => dashboard::show(parcel),
         LazyPart::Playground => playground::show(),
     }
@@ -65,7 +67,7 @@ fn show(part: LazyPart) -> AnyView {
 
 /// Renders a lazy part in an element of this class.
 #[cfg(not(feature = "hydrate"))]
-pub fn later(part: LazyPart, class: &'static str) -> AnyView {
+pub fn lazy(part: LazyPart, class: &'static str) -> AnyView {
     view! { <div class=class>{show(part)}</div> }.into_any()
 }
 
@@ -74,7 +76,7 @@ pub fn later(part: LazyPart, class: &'static str) -> AnyView {
 pub fn once_alive(_: impl Fn() + 'static) {}
 
 #[cfg(feature = "hydrate")]
-pub use loader::{bring_to_life, later, once_alive};
+pub use loader::{bring_to_life, lazy, once_alive};
 
 #[cfg(feature = "hydrate")]
 mod loader {
@@ -83,7 +85,7 @@ mod loader {
     use leptos::task::tick;
     use leptos::wasm_split::{SplitLoaderError, wasm_split};
 
-    use super::{LazyPart, Show, WHOLE, show};
+    use super::{LazyPart, WHOLE, show};
     use crate::platform::browser;
     use crate::platform::reactive::{as_drawn, effect, piece};
 
@@ -94,6 +96,8 @@ mod loader {
     /// The first wait, in milliseconds.
     const BACKOFF_MS: u32 = 250;
 
+    /// The function that renders a lazy part.
+    type Show = fn(LazyPart) -> AnyView;
     /// Builds a part's view and stores it until it is mounted.
     type BuildPart = Box<dyn FnOnce(Show)>;
 
@@ -118,7 +122,7 @@ mod loader {
 
     /// Renders a lazy part in an element of this class. The server's HTML stays until the part's code has loaded. This
     /// must be called during hydration.
-    pub fn later(part: LazyPart, class: &'static str) -> AnyView {
+    pub fn lazy(part: LazyPart, class: &'static str) -> AnyView {
         let loader: Loader = expect_context();
         let (built, is_due, owner) = (StoredValue::new_local(None), RwSignal::new(false), Owner::new());
         let build = move |show: Show| {
@@ -162,7 +166,7 @@ mod loader {
         }
         let waiting = loader.waiting.try_update_value(std::mem::take).unwrap_or_default();
         if waiting.is_empty() {
-            return browser::lives();
+            return browser::mark_hydrated();
         }
         // Yield first, because the hydration task is already the longest.
         browser::sleep(0).await;
@@ -188,9 +192,9 @@ mod loader {
                 if is_whole {
                     announce_listeners();
                 }
-                browser::lives();
+                browser::mark_hydrated();
             }
-            None => browser::fell(),
+            None => browser::show_wasm_failure(),
         }
     }
 
@@ -216,7 +220,3 @@ mod loader {
         Ok(show)
     }
 }
-
-// Earlier releases exported these items under the old names.
-#[doc(hidden)]
-pub use self::LazyPart as Later;

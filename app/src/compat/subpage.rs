@@ -1,18 +1,17 @@
-//! Defines the pages that are served under another [`Page`], whose list of variants is fixed by earlier releases.
+//! Keeps the released way to name the pages that [`Page`] lacks.
 //!
 //! The visit of a subpage has its parent as the page, and its whole path as the name.
 
-use crate::pages::page_data::Page;
+#![expect(deprecated, reason = "these types were released")]
+
+use super::visit::Page;
+pub use crate::pages::route::{EXERCISES, SERVICES};
 use crate::parts::challenge;
 
-/// The path of the list of exercises. An exercise's path adds its name.
-pub const EXERCISES: &str = "/exercises";
-/// The path of the page about testing a service.
-pub const SERVICES: &str = "/services";
-
-/// A page below a [`Page`]. It is in the context while that page is rendered.
+/// A page below a [`Page`].
 #[derive(Debug, Clone, PartialEq, Eq)]
 #[non_exhaustive]
+#[deprecated = "use `pages::route::Route`"]
 pub enum Subpage {
     /// One challenge, by its name.
     Challenge(String),
@@ -35,14 +34,6 @@ impl Subpage {
                 .map(Self::Exercise)
                 .or_else(|| name_below(challenge::PAGE).map(Self::Challenge)),
             _ => None,
-        }
-    }
-
-    /// The path of the subpage's tab in the header, if it has one.
-    pub(crate) fn tab(&self) -> Option<&'static str> {
-        match self {
-            Self::Services => Some(SERVICES),
-            Self::Challenge(_) | Self::Exercises | Self::Exercise(_) => None,
         }
     }
 }

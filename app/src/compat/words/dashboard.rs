@@ -5,7 +5,7 @@
 use lab::shop;
 use lab::system::{Action, AnomalyKind, Protection, Protections, Sample, Stock};
 
-use super::{flow, integrity, sale, triggers};
+use crate::words::dashboard::{flow, integrity, sale, triggers, valid_values};
 
 // A constant function cannot call `From`. Each list of `lab::shop` begins with the released values, in their order.
 const fn current_protection(protection: Protection) -> shop::Protection {
@@ -23,7 +23,7 @@ const fn current_kind(kind: AnomalyKind) -> shop::AnomalyKind {
 /// Describes the valid values of a protection.
 #[deprecated = "takes a type of `lab::system`"]
 pub fn one_of(protection: Protection) -> String {
-    super::valid_values(protection.into())
+    valid_values(protection.into())
 }
 
 /// A switch's label.

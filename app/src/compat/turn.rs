@@ -1,6 +1,6 @@
 //! Keeps the rotation functions of the first release. No diagram uses them.
 
-use super::shape::Point;
+use crate::stage::shape::Point;
 
 /// The cosine and sine of an angle.
 pub type Turn = (f64, f64);

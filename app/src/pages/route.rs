@@ -1,0 +1,130 @@
+//! Names the app's pages, and describes a request for one of them.
+
+use serde::{Deserialize, Serialize};
+
+use super::page_data::PageData;
+use crate::state::address::Pairs;
+
+/// The path of the list of exercises. An exercise's path adds its name.
+pub const EXERCISES: &str = "/exercises";
+/// The path of the page about testing a service.
+pub const SERVICES: &str = "/services";
+
+/// The kinds of page.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[non_exhaustive]
+pub enum Route {
+    /// The home page.
+    Home,
+    /// The workbench of one lab.
+    Workbench,
+    /// The latest runs.
+    Runs,
+    /// One run.
+    Run,
+    /// A comparison of runs.
+    Compare,
+    /// All lessons.
+    Lessons,
+    /// One lesson.
+    Lesson,
+    /// All challenges.
+    Challenges,
+    /// One challenge.
+    Challenge,
+    /// All exercises.
+    Exercises,
+    /// One exercise.
+    Exercise,
+    /// How to test a service.
+    Services,
+    /// The live dashboard.
+    Dashboard,
+    /// The SQL playground.
+    Playground,
+    /// The list of labs.
+    Labs,
+    /// Search results.
+    Search,
+    /// The glossary.
+    Glossary,
+    /// All recipes.
+    Recipes,
+    /// One recipe.
+    Recipe,
+    /// The symptoms.
+    Symptoms,
+    /// The page for an unknown address.
+    Missing,
+}
+
+/// The request and its data, from which the server and the browser render the same page.
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct Visit {
+    /// The page to render.
+    #[serde(rename = "page")]
+    pub route: Route,
+    /// The lab, run, lesson, challenge, exercise or recipe that the path names; otherwise empty.
+    pub name: String,
+    /// The URL's query.
+    pub query: Pairs,
+    /// The page's data.
+    pub parcel: PageData,
+}
+
+impl Visit {
+    /// Describes a request for a page.
+    pub fn new(route: Route, name: String, query: Pairs, parcel: PageData) -> Self {
+        Self { route, name, query, parcel }
+    }
+
+    /// Returns JSON that is safe inside a script element. `<` is escaped, because it could end the element.
+    #[cfg(feature = "ssr")]
+    pub(crate) fn to_json(&self) -> String {
+        serde_json::to_string(self).unwrap_or_default().replace('<', "\\u003c")
+    }
+}
+
+/// Reads the visit from the document. It is parsed in a separate browser task, so that input is handled before and
+/// after.
+///
+/// # Errors
+/// The document has no visit, or one of another version.
+#[cfg(feature = "hydrate")]
+pub(crate) async fn read_visit() -> Result<Visit, serde_json::Error> {
+    use crate::platform::browser::sleep;
+
+    sleep(0).await;
+    let element = leptos::prelude::document().get_element_by_id(super::page_data::VISIT_ELEMENT);
+    let json = element.and_then(|element| element.text_content()).unwrap_or_default();
+    let visit = serde_json::from_str(&json);
+    sleep(0).await;
+    visit
+}
+
+#[cfg(all(test, feature = "ssr"))]
+mod tests {
+    use lab::catalog::Catalog;
+
+    use super::*;
+
+    #[test]
+    fn visit_round_trips_with_markup_escaped() {
+        let catalog = Catalog {
+            version: String::new(),
+            labs: Vec::new(),
+            scenarios: Vec::new(),
+            strategies: Vec::new(),
+            invariants: Vec::new(),
+            engines: Vec::new(),
+            challenges: Vec::new(),
+            lessons: Vec::new(),
+        };
+        let query = vec![("seed".into(), "\\</script><!--\u{201c}".into())];
+        let parcel = PageData { catalog, shown: Vec::new(), problem: None };
+        let visit = Visit { route: Route::Lesson, name: "<b>".into(), query, parcel };
+        assert!(!visit.to_json().contains('<'));
+        assert_eq!(serde_json::from_str::<Visit>(&visit.to_json()).expect("it can be read"), visit);
+    }
+}

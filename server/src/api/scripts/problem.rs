@@ -1,3 +1,0 @@
-//! Keeps the path that `ScriptProblem` had in an earlier release.
-
-pub use crate::http::problem::ScriptProblem;
