@@ -140,9 +140,9 @@ fn declared_module(line: &str) -> Option<&str> {
     without_visibility(line).strip_prefix("mod ")?.strip_suffix(';')
 }
 
-/// The name of the type or constant that an unindented line defines.
+/// The name of the type, constant or function that an unindented line defines.
 fn defined_item(line: &str) -> Option<&str> {
-    let keywords = ["struct ", "enum ", "type ", "trait ", "const "];
+    let keywords = ["struct ", "enum ", "type ", "trait ", "const ", "fn "];
     let rest = keywords.iter().find_map(|keyword| without_visibility(line).strip_prefix(keyword))?;
     tokens(rest).first().copied()
 }

@@ -37,8 +37,9 @@ const TEXT_ATTRIBUTES: [&str; 10] = [
 ];
 /// Attributes whose values have several words but are not shown.
 const TECHNICAL_ATTRIBUTES: [&str; 3] = ["class", "content", "http-equiv"];
-/// Calls whose messages only programmers read.
-const DIAGNOSTIC_CALLS: [&str; 5] = ["expect(", "panic!(", "unreachable!(", "assert!(", "log!("];
+/// Calls and attributes whose messages only programmers read.
+const DIAGNOSTIC_CALLS: [&str; 7] =
+    ["expect(", "panic!(", "unreachable!(", "assert!(", "log!(", "#[deprecated =", "deprecated, reason ="];
 
 /// The context of a string literal.
 enum Context<'a> {
