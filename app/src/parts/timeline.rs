@@ -1,14 +1,18 @@
 //! Draws a run as a timeline: a lane for each actor, arrows for messages, and the wrong value as a line.
 //!
-//! `interleave test`, exercises and challenges use it for runs with messages or three actors. Its steps are radio buttons,
-//! so a step can be selected in a page without scripts. Its style is `style/parts/timeline.css`.
+//! Lessons and labs use it for small runs; `interleave test`, exercises and challenges for runs with messages or three
+//! actors. Its steps are radio buttons, so a step can be selected in a page without scripts.
+//! Its style is `style/parts/timeline.css`.
 
 mod chips;
 mod layout;
+mod levels;
 mod statements;
 #[cfg(test)]
 mod tests;
 mod view;
+
+use serde::{Deserialize, Serialize};
 
 pub(crate) use self::view::LATEST;
 pub use self::view::TimelineView;
@@ -29,6 +33,26 @@ pub struct Timeline {
     pub level: Option<Level>,
     /// The run goes on, so its latest step is selected instead of the step that broke it.
     pub is_unfinished: bool,
+    /// Further values, which are drawn below `level`.
+    pub(crate) more_levels: Vec<Level>,
+    /// Set if the run is revealed step by step. No step is selected then.
+    pub(crate) playback: Option<Playback>,
+}
+
+/// How much of a run is revealed. Chips have their final places, and what went wrong is marked only at the end.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub(crate) struct Playback {
+    /// The number of moments that are drawn.
+    pub shown: usize,
+    /// The chip that follows them.
+    pub asked: Option<Asked>,
+}
+
+/// A chip that stands for the step that a question asks about.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) struct Asked {
+    pub lane: usize,
+    pub label: String,
 }
 
 /// One line of the steps, with what the timeline shows of it.
@@ -47,8 +71,8 @@ pub struct Moment {
     pub is_repeat: bool,
 }
 
-/// What an actor does. Each text is a label of two or three words.
-#[derive(Debug, Clone, PartialEq, Eq)]
+/// What an actor does. Each text is a label of two or three words, which may have a line break.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[non_exhaustive]
 pub enum Action {
     /// It opens a transaction.
@@ -71,10 +95,14 @@ pub enum Action {
     Other(String),
     /// A step that is drawn only as a part of the one before it, or while it is the latest.
     Aside(String),
+    /// Writes that are still uncommitted, and that share their chip with no later step.
+    Uncommitted(String),
+    /// A compensation. An arrow leads back to the moment's source, which it undoes.
+    Undo(String),
 }
 
 /// A committed value over the course of a run.
-#[derive(Debug, Clone, Default, PartialEq, Eq)]
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[non_exhaustive]
 pub struct Level {
     /// The table or the row.
@@ -89,12 +117,18 @@ pub struct Level {
     pub anomaly: Option<String>,
     /// The index of the change that broke it, if that is not the last.
     pub first_wrong: Option<usize>,
+    /// The height of the start and of each change. If this is empty, the heights follow from the values.
+    pub(crate) heights: Vec<i64>,
 }
 
 impl Timeline {
     /// A timeline without a level.
     pub fn new(lanes: Vec<String>, moments: Vec<Moment>) -> Self {
         Self { lanes, moments, ..Self::default() }
+    }
+
+    fn levels(&self) -> impl Iterator<Item = &Level> {
+        self.level.iter().chain(&self.more_levels)
     }
 }
 

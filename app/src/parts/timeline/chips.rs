@@ -23,6 +23,9 @@ pub(super) enum Look {
     Wait,
     Failure,
     Fault,
+    Undo,
+    /// The step that a question asks about.
+    Asked,
     /// Steps of one lane.
     Folded,
     /// Steps of several lanes.
@@ -93,7 +96,10 @@ pub(super) fn of(timeline: &Timeline) -> Vec<Chip> {
             }
         }
     }
-    chips.iter_mut().for_each(|chip| chip.label = clip_to(&chip.label, LABEL_CHARACTERS_MAX));
+    for chip in &mut chips {
+        let lines = chip.label.splitn(2, '\n').map(|line| clip_to(line, LABEL_CHARACTERS_MAX));
+        chip.label = Vec::from_iter(lines).join("\n");
+    }
     chips
 }
 
@@ -101,7 +107,8 @@ fn appearance(action: &Action) -> (&str, Look) {
     match action {
         Action::Begin => (words::BEGINS, Look::Plain),
         Action::Commit => (words::COMMITS, Look::Plain),
-        Action::Write(label) => (label, Look::Uncommitted),
+        Action::Write(label) | Action::Uncommitted(label) => (label, Look::Uncommitted),
+        Action::Undo(label) => (label, Look::Undo),
         Action::CommittedWrite(label) | Action::Other(label) | Action::Aside(label) => (label, Look::Plain),
         Action::Message(label) => (label, Look::Message),
         Action::Wait(label) => (label, Look::Wait),
@@ -181,7 +188,7 @@ pub(super) fn kept(timeline: &Timeline, chips: &[Chip], folding: Folding) -> Vec
     if folding == Folding::All {
         return is_kept;
     }
-    let changes = timeline.level.iter().flat_map(|level| &level.changes);
+    let changes = timeline.levels().flat_map(|level| &level.changes);
     let mut moments: Vec<usize> = changes.map(|(moment, _)| *moment).collect();
     for (index, moment) in timeline.moments.iter().enumerate() {
         let (Some(source), Some(own)) = (moment.source, find(chips, index)) else { continue };

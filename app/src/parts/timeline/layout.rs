@@ -2,14 +2,16 @@
 //!
 //! Lengths are in em. A picture that is too wide first wraps its labels, and then folds its chips.
 
-use super::Timeline;
 use super::chips::{self, Chip, Folding, Look};
+use super::{Asked, Playback, Timeline};
 
 /// The width at which labels are comfortable to read on a screen of 1440 px, and the width at which they still can be.
 const COMFORTABLE: f64 = 92.0;
 pub(super) const WIDTH_MAX: f64 = 100.0;
 /// An unfinished run stands beside its buttons.
 const UNFINISHED_WIDTH_MAX: f64 = 82.0;
+/// A run that is played stands in a card.
+const PLAYED_WIDTH_MAX: f64 = 80.0;
 /// A run without a cause has nothing that must be seen first, so it may scroll.
 const SCROLLED_WIDTH_MAX: f64 = 200.0;
 /// A label longer than this is wrapped. The first length with which the picture is comfortable is used.
@@ -39,6 +41,8 @@ pub(super) struct Placed {
 pub(super) struct Layout {
     pub chips: Vec<Placed>,
     pub width: f64,
+    /// Whether no step is still to be revealed.
+    pub is_whole: bool,
 }
 
 impl Placed {
@@ -53,8 +57,47 @@ impl Placed {
 
 impl Layout {
     pub fn of(timeline: &Timeline) -> Self {
+        let mut layout = Self::of_all_moments(timeline);
+        let playback = timeline.playback.as_ref();
+        if let Some(playback) = playback.filter(|it| it.shown < timeline.moments.len() || it.asked.is_some()) {
+            layout.conceal(playback);
+        }
+        layout
+    }
+
+    /// Removes the later chips, and the marks that would give the end away.
+    fn conceal(&mut self, Playback { shown, asked }: &Playback) {
+        self.is_whole = false;
+        self.chips.retain(|placed| placed.chip.moments.end <= *shown);
+        self.chips.iter_mut().for_each(|placed| placed.chip.is_cause = false);
+        if let Some(Asked { lane, label }) = asked.clone() {
+            let chip = Chip { lane, moments: 0..0, label, look: Look::Asked, is_cause: false };
+            let left = self.chips.last().map_or(0.0, Placed::right) + 2.0 * GAP;
+            let placed = Placed { left, width: width_of(&chip), chip };
+            self.width = self.width.max(placed.right() + GAP);
+            self.chips.push(placed);
+        }
+    }
+
+    /// The index of the chip that a question asks about.
+    pub fn asked(&self) -> Option<usize> {
+        self.chips.iter().position(|placed| placed.chip.look == Look::Asked)
+    }
+
+    /// The place up to which the levels are known.
+    pub fn known_until(&self) -> f64 {
+        match self.chips.last() {
+            _ if self.is_whole => self.width,
+            Some(last) if last.chip.look == Look::Asked => last.middle(),
+            Some(last) => last.right(),
+            None => 0.0,
+        }
+    }
+
+    fn of_all_moments(timeline: &Timeline) -> Self {
         let all = chips::of(timeline);
         let width_max = match (timeline.is_unfinished, all.iter().any(|chip| chip.is_cause)) {
+            _ if timeline.playback.is_some() => PLAYED_WIDTH_MAX,
             (true, _) => UNFINISHED_WIDTH_MAX,
             (false, true) => WIDTH_MAX,
             (false, false) => SCROLLED_WIDTH_MAX,
@@ -114,11 +157,12 @@ impl Layout {
                 Some(last) => last.right() + GAP,
                 None => 2.0 * GAP,
             };
+            let left = left.max(after_values(timeline, &placed, &chip) - width / 2.0);
             placed.push(Placed { chip, left, width });
         }
-        let mut layout = Self { width: placed.last().map_or(0.0, Placed::right) + GAP, chips: placed };
+        let mut layout = Self { width: placed.last().map_or(0.0, Placed::right) + GAP, chips: placed, is_whole: true };
         // The last value and the anomaly stand to the right of the last change.
-        if let Some(level) = &timeline.level {
+        for level in timeline.levels() {
             let last = level.changes.last().and_then(|(moment, _)| layout.find(*moment));
             let start = last.map_or(0.0, |index| layout.chips[index].middle());
             let length = |text: &str| BOLD_CHARACTER * text.chars().count() as f64 + PADDING;
@@ -127,6 +171,24 @@ impl Layout {
         }
         layout
     }
+}
+
+/// In a played run, the place at which the labels of the values that `chip` replaces end.
+fn after_values(timeline: &Timeline, placed: &[Placed], chip: &Chip) -> f64 {
+    let mut end: f64 = 0.0;
+    for level in timeline.levels().filter(|_| timeline.playback.is_some()) {
+        let own = level.changes.iter().position(|(moment, _)| chip.moments.contains(moment));
+        let Some(own) = own else { continue };
+        let (start, value) = match level.changes[..own].last() {
+            Some((moment, value)) => {
+                let earlier = placed.iter().find(|earlier| earlier.chip.moments.contains(moment));
+                (earlier.map_or(0.0, Placed::middle), value.as_str())
+            }
+            None => (0.0, level.start.as_deref().unwrap_or_default()),
+        };
+        end = end.max(start + BOLD_CHARACTER * value.chars().count() as f64 + 2.0 * GAP);
+    }
+    end
 }
 
 /// The last chip of the shortest stretch that is not kept.
@@ -145,6 +207,7 @@ fn width_of(chip: &Chip) -> f64 {
     let characters = chip.label.lines().map(|line| line.chars().count()).max().unwrap_or(0) as f64;
     match chip.look {
         Look::Fault => characters * BOLD_CHARACTER + PADDING + FAULT_SIGN,
+        Look::Asked => characters * BOLD_CHARACTER + 2.0 * PADDING,
         _ if chip.is_cause => characters * BOLD_CHARACTER + PADDING,
         _ => characters * CHARACTER + PADDING,
     }
@@ -154,7 +217,7 @@ fn width_of(chip: &Chip) -> f64 {
 fn wrapped(label: &str, line_characters: usize) -> String {
     let longer_line = |at: &usize| label[..*at].chars().count().max(label[at + 1..].chars().count());
     let spaces = label.match_indices(' ').map(|(at, _)| at);
-    match spaces.min_by_key(longer_line).filter(|_| label.chars().count() > line_characters) {
+    match spaces.min_by_key(longer_line).filter(|_| label.chars().count() > line_characters && !label.contains('\n')) {
         Some(at) => [&label[..at], &label[at + 1..]].join("\n"),
         None => label.to_owned(),
     }

@@ -1,0 +1,90 @@
+//! Defines the runs that the server records for lessons and labs, and embeds them in their documents.
+
+mod questions;
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+use lab::catalog::Catalog;
+use lab::event::Entry;
+use leptos::prelude::*;
+use serde::{Deserialize, Serialize};
+
+use crate::client::transport::{self, Failure, Method};
+use crate::parts::run_timeline::{Focus, RunPicture, verdict_of};
+
+/// A real run, ready to be drawn.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct Recording {
+    /// For a question, the index of the right answer.
+    pub right: Option<usize>,
+    /// `None` if the server lacks the run's database.
+    pub(crate) picture: Option<RunPicture>,
+}
+
+impl Recording {
+    /// Draws the run of a lesson's question, whose number starts at 1. Returns `None` if the run has no verdict.
+    pub fn of_question(lesson: &str, number: usize, entries: &[Entry], catalog: &Catalog) -> Option<Self> {
+        let parts = &catalog.lessons.iter().find(|it| it.name == lesson)?.parts;
+        let right = parts.get(number.checked_sub(1)?)?.settled(entries, verdict_of(entries)?);
+        let picture = RunPicture::of(entries, &questions::focus(lesson, number), Some(catalog));
+        Some(Self { right, picture: Some(picture) })
+    }
+
+    /// Draws the run that a lab opens on.
+    pub fn of_classic(entries: &[Entry], catalog: &Catalog) -> Self {
+        Self { right: None, picture: Some(RunPicture::of(entries, &Focus::WHOLE, Some(catalog))) }
+    }
+
+    /// Stands for a question whose database the server lacks. `right` is the answer that the lessons' tests confirm.
+    pub fn without_run(right: usize) -> Self {
+        Self { right: Some(right), picture: None }
+    }
+
+    /// Returns the recording that the document has under this key.
+    pub(crate) fn embedded(key: &str) -> Option<Arc<Self>> {
+        if !cfg!(feature = "hydrate") {
+            return use_context::<Recordings>()?.0.get(key).cloned();
+        }
+        let json = document().get_element_by_id(&element_id(key))?.text_content()?;
+        serde_json::from_str(&json).ok().map(Arc::new)
+    }
+
+    /// Asks the server for the recording of a question.
+    pub(crate) async fn fetch(key: &str) -> Result<Self, Failure> {
+        transport::call(Method::Get, &format!("/question-runs/{key}"), None).await?.parse()
+    }
+}
+
+/// The key of a question's recording. The key of a classic failure is its scenario's name.
+pub fn question_key(lesson: &str, number: usize) -> String {
+    format!("{lesson}/{number}")
+}
+
+fn element_id(key: &str) -> String {
+    format!("recording-{key}")
+}
+
+/// A page's recordings by key, which the server provides as a context.
+#[derive(Debug, Clone, Default)]
+#[non_exhaustive]
+pub struct Recordings(BTreeMap<String, Arc<Recording>>);
+
+impl Recordings {
+    /// Wraps the recordings.
+    pub fn new(by_key: BTreeMap<String, Arc<Recording>>) -> Self {
+        Self(by_key)
+    }
+}
+
+/// Renders a script element for each of the page's recordings.
+#[cfg(feature = "ssr")]
+pub(crate) fn scripts() -> Vec<AnyView> {
+    let script = |(key, recording): (String, Arc<Recording>)| {
+        let json = serde_json::to_string(&*recording).unwrap_or_default().replace('<', "\\u003c");
+        view! { <script type="application/json" id=element_id(&key) nonce=leptos::nonce::use_nonce() inner_html=json></script> }
+            .into_any()
+    };
+    use_context::<Recordings>().unwrap_or_default().0.into_iter().map(script).collect()
+}

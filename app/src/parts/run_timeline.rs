@@ -1,0 +1,139 @@
+//! Draws a lab's journal as the labelled timeline: a chip for each step that matters, and the judged values below.
+//!
+//! `chips` chooses and joins the steps, `gauges` reads the values, and a [`Focus`] says what a question needs. The
+//! labels are in `words::run_timeline`, and the style is in `style/parts/run-picture.css`.
+
+mod chips;
+mod focus;
+mod gauges;
+#[cfg(test)]
+mod tests;
+
+use lab::catalog::Catalog;
+use lab::event::{Entry, Event};
+use lab::verdict::Verdict;
+use leptos::prelude::*;
+use serde::{Deserialize, Serialize};
+
+pub(crate) use self::focus::{Emphasis, Focus};
+use super::step_view::Line;
+use super::timeline::{Action, Asked, Level, Moment, Playback, Timeline, TimelineView};
+use crate::platform::reactive::piece;
+use crate::state::CatalogHandle;
+use crate::words::run_timeline::Run;
+
+/// A run as it is drawn. The server computes this once for a recording.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) struct RunPicture {
+    lanes: Vec<String>,
+    pub steps: Vec<Step>,
+    levels: Vec<Level>,
+    question: Option<Question>,
+}
+
+/// One chip, with the details of its entries.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) struct Step {
+    lane: usize,
+    action: Action,
+    /// The length of the journal before the step, and when the step is complete.
+    entries_before: usize,
+    entries: usize,
+    sentence: String,
+    sql: Vec<String>,
+    /// The index of the step that sent what this one receives, or that this one undoes.
+    source: Option<usize>,
+    is_repeat: bool,
+    is_cause: bool,
+}
+
+/// The place at which a question stops the run.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+struct Question {
+    /// The number of steps before the question.
+    steps: usize,
+    asked: Asked,
+}
+
+impl RunPicture {
+    /// Draws a journal, which may be unfinished. The catalog names the anomalies.
+    pub fn of(entries: &[Entry], focus: &Focus, catalog: Option<&Catalog>) -> Self {
+        let Some(run) = Run::of(entries) else { return Self::default() };
+        let mut picture = chips::draw(&run, focus);
+        picture.levels = gauges::levels(&run, focus, &picture.steps, catalog);
+        picture
+    }
+
+    /// The number of steps that are drawn before the answer. Without a cut none is, so that nothing is given away.
+    pub fn steps_before_question(&self) -> usize {
+        self.question.as_ref().map_or(0, |question| question.steps)
+    }
+
+    /// The number of steps that the first `entries` of the journal complete.
+    pub fn steps_within(&self, entries: usize) -> usize {
+        self.steps.partition_point(|step| step.entries <= entries)
+    }
+
+    /// Renders the first `shown` steps.
+    pub fn view(&self, shown: usize) -> AnyView {
+        self.render(Playback { shown, asked: None })
+    }
+
+    /// Renders the steps before the question, and a chip for the step that it asks about.
+    pub fn view_of_question(&self) -> AnyView {
+        let asked = self.question.as_ref().map(|question| question.asked.clone());
+        self.render(Playback { shown: self.steps_before_question(), asked })
+    }
+
+    fn render(&self, playback: Playback) -> AnyView {
+        let timeline = Timeline {
+            level: self.levels.first().cloned(),
+            more_levels: self.levels.iter().skip(1).cloned().collect(),
+            playback: Some(playback),
+            ..Timeline::new(self.lanes.clone(), self.steps.iter().zip(1..).map(moment).collect())
+        };
+        view! { <div class="run-picture"><TimelineView timeline /></div> }.into_any()
+    }
+}
+
+fn moment((step, number): (&Step, usize)) -> Moment {
+    let line = Line {
+        number: number.to_string(),
+        sentence: Some(step.sentence.clone()),
+        code: step.sql.iter().map(|statement| vec![("", statement.clone())]).collect(),
+        is_cause: step.is_cause,
+        ..Line::default()
+    };
+    Moment { source: step.source, is_repeat: step.is_repeat, ..Moment::new(step.lane, step.action.clone(), line) }
+}
+
+/// The verdict of a finished journal.
+pub(crate) fn verdict_of(entries: &[Entry]) -> Option<&Verdict> {
+    match &entries.last()?.event {
+        Event::Verdict(verdict) => Some(verdict),
+        _ => None,
+    }
+}
+
+/// The lengths of the journal at which [`RunTimeline`] gains a chip.
+pub(crate) fn stops(entries: &[Entry]) -> Vec<usize> {
+    let steps = Run::of(entries).map(|run| chips::draw(&run, &Focus::WHOLE).steps).unwrap_or_default();
+    steps.iter().map(|step| step.entries).collect()
+}
+
+/// A whole run, revealed step by step.
+#[component]
+pub(crate) fn RunTimeline(
+    /// The journal.
+    entries: Vec<Entry>,
+    /// The number of entries that have happened.
+    #[prop(into)]
+    shown: Signal<usize>,
+    /// The catalog, if the anomalies are to be named.
+    #[prop(optional)]
+    shelf: Option<CatalogHandle>,
+) -> impl IntoView {
+    let catalog = shelf.map(|shelf| shelf.read_value());
+    let picture = RunPicture::of(&entries, &Focus::WHOLE, catalog.as_deref());
+    piece(move || picture.view(picture.steps_within(shown.get())))
+}

@@ -1,0 +1,41 @@
+//! Tests the pictures of recorded journals.
+
+use super::*;
+
+const OPTIMISTIC: &str = include_str!("../../../lab/tests/golden/optimistic-sqlite.jsonl");
+const UNPROTECTED: &str = include_str!("../../../lab/tests/golden/unprotected-sqlite.jsonl");
+const ROW_LOCK: &str = include_str!("../../../lab/tests/golden/row-lock-postgres.jsonl");
+
+fn entries(journal: &str) -> Vec<Entry> {
+    journal.lines().map(|line| serde_json::from_str(line).unwrap()).collect()
+}
+
+#[test]
+fn cut_comes_before_the_conflict() {
+    let picture = RunPicture::of(&entries(OPTIMISTIC), &Focus::before("buyer-2/write#1"), None);
+    let conflict = picture.steps.iter().position(|step| matches!(step.action, Action::Failure(_)));
+    assert_eq!(conflict, Some(picture.steps_before_question()));
+}
+
+#[test]
+fn versions_are_drawn_only_where_they_are_checked() {
+    let stock = |journal| RunPicture::of(&entries(journal), &Focus::WHOLE, None).levels.remove(0);
+    assert_eq!(stock(UNPROTECTED).latest(), Some("0"));
+    assert_eq!(stock(OPTIMISTIC).latest(), Some("0, version\u{a0}2"));
+}
+
+#[test]
+fn unknown_cut_gives_nothing_away() {
+    let picture = RunPicture::of(&entries(UNPROTECTED), &Focus::before("buyer-9/write#1"), None);
+    assert_eq!(picture.steps_before_question(), 0);
+}
+
+#[test]
+fn value_changes_only_with_the_commit() {
+    let all = entries(ROW_LOCK);
+    let commit = all.iter().position(|entry| entry.event == Event::Committed).unwrap();
+    for length in 0..=all.len() {
+        let picture = RunPicture::of(&all[..length], &Focus::WHOLE, None);
+        assert_eq!(picture.levels.iter().any(|level| !level.changes.is_empty()), length > commit, "{length}");
+    }
+}

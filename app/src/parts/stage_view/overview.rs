@@ -1,0 +1,41 @@
+//! Shows a small run as a labelled timeline, above the lanes that have a mark for every entry.
+
+use lab::event::{Entry, Event};
+use leptos::prelude::*;
+
+use crate::parts::run_timeline::{Focus, RunPicture};
+use crate::platform::reactive::piece;
+use crate::stage::picture::View;
+use crate::state::CatalogHandle;
+use crate::state::replay::Replay;
+use crate::words::run_timeline as words;
+
+/// With more entries or actors than these, the labels do not fit.
+const ENTRIES_MAX: usize = 70;
+const ACTORS_MAX: usize = 6;
+
+/// The timeline, up to the replay's position. It makes way for the lanes while they show evidence.
+#[component]
+pub(super) fn Overview(replay: Replay, shelf: CatalogHandle) -> impl IntoView {
+    let picture = Memo::new(move |_| {
+        replay.count.track();
+        let is_over = replay.is_over();
+        replay.with_entries(|entries| {
+            let draw = || shelf.with_value(|catalog| RunPicture::of(entries, &Focus::WHOLE, Some(catalog)));
+            is_small(entries, is_over).then(draw)
+        })
+    });
+    piece(move || {
+        let is_wanted = || replay.view.get() == View::Lanes && replay.lit.with(Vec::is_empty);
+        let picture = picture.get().filter(|_| is_wanted())?;
+        let timeline = picture.view(picture.steps_within(replay.shown()));
+        Some(view! { <div class="stage-overview">{timeline}<h3>{words::EVERY_STEP}</h3></div> })
+    })
+}
+
+/// The size of a live run is known only at its end. A manual run keeps its buttons directly below the lanes.
+fn is_small(entries: &[Entry], is_over: bool) -> bool {
+    let Some(Event::Header(header)) = entries.first().map(|entry| &entry.event) else { return false };
+    let is_watched = header.spec.is_scheduled() && !header.spec.schedule.is_by_hand();
+    (is_over || is_watched) && entries.len() <= ENTRIES_MAX && (1..=ACTORS_MAX).contains(&header.actors.len())
+}

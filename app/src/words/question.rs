@@ -1,0 +1,16 @@
+//! Holds the texts about the recordings of questions and labs.
+
+pub(crate) const RETRY: &str = "Try again";
+
+pub(crate) fn recording(store: &str) -> String {
+    format!("Recording this run on {store}\u{2026}")
+}
+
+pub(crate) fn failed(reason: &str) -> String {
+    format!("This run could not be recorded. {reason}")
+}
+
+/// The caption of the picture that a lab opens on.
+pub(crate) fn classic(strategy: &str) -> String {
+    format!("A recorded run with \u{201c}{strategy}\u{201d}")
+}

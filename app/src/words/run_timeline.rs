@@ -1,0 +1,75 @@
+//! Holds the texts of a lab's run on the timeline. A label has two short lines, and follows its actor's name.
+
+pub(crate) mod levels;
+mod run;
+mod steps;
+
+use lab::event::{Entry, Event};
+
+pub(crate) use self::run::{Run, is_declined, number, step_name, text};
+pub(crate) use self::steps::label;
+
+pub(crate) const EVERY_STEP: &str = "Every step";
+pub(crate) const NETWORK: &str = "network";
+pub(crate) const UNCOMMITTED: &str = "not committed";
+pub(crate) const AND_COMMITS: &str = "and commits";
+
+/// The text of a chip.
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
+pub(crate) struct Label {
+    pub head: String,
+    /// The second line; may be empty.
+    note: String,
+}
+
+impl Label {
+    fn new(head: impl Into<String>, note: impl Into<String>) -> Self {
+        Self { head: head.into(), note: note.into() }
+    }
+
+    /// Names several steps at once: `saves order and event`, or `rejects placed ×12`.
+    pub fn joined(labels: &[Self]) -> Self {
+        let [first, rest @ ..] = labels else { return Self::default() };
+        if rest.is_empty() {
+            return first.clone();
+        }
+        if rest.iter().all(|other| other.head == first.head) {
+            let shared = if rest.iter().all(|other| other == first) { first.note.as_str() } else { "" };
+            return Self::new(&first.head, format!("{shared} \u{d7}{}", labels.len()).trim_start());
+        }
+        let verb = first.head.split_inclusive(' ').next().filter(|verb| verb.ends_with(' ')).unwrap_or_default();
+        let others = Vec::from_iter(rest.iter().map(|other| other.head.strip_prefix(verb).unwrap_or(&other.head)));
+        Self::new(&first.head, format!("{}{}", if others.len() == 1 { "and " } else { "+ " }, others.join(", ")))
+    }
+
+    pub fn or_note(self, note: &str) -> Self {
+        if self.note.is_empty() { Self::new(self.head, note) } else { self }
+    }
+
+    pub fn text(&self) -> String {
+        [self.head.as_str(), &self.note].join("\n").trim_end().to_owned()
+    }
+}
+
+/// The two lanes of many buyers.
+pub(crate) fn crowd_lanes(buyers: usize) -> Vec<String> {
+    vec![format!("{buyers} buyers"), "failed writes".to_owned()]
+}
+
+/// The chip of the step that a question asks about. It says what the actor tries, and nothing about the result.
+pub(crate) fn asked(run: &Run<'_>, entry: Option<&Entry>) -> String {
+    let Some(entry) = entry else { return "and then?".to_owned() };
+    let label = match (step_name(entry), &entry.event) {
+        ("write", _) => Label::new("writes", steps::condition(run, entry)),
+        ("read" | "look", _) => Label::new("reads", ""),
+        ("begin", _) => Label::new("begins", ""),
+        ("acquire", _) => Label::new("asks for", "the lease"),
+        ("release", Event::LeaseReleased(_)) => Label::new("releases", "too late"),
+        ("apply", _) => Label::new("handles", run.message_in_hand(entry)),
+        ("pay", _) => Label::new("asks to", "charge"),
+        ("claim", _) => Label::new("polls", ""),
+        ("publish", _) => Label::new("sends", ""),
+        _ => return asked(run, None),
+    };
+    format!("{}: ?", label.text())
+}

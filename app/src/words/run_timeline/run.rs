@@ -1,0 +1,240 @@
+//! Gathers what a label needs to know beyond its own entry, such as whether versions matter in the run.
+
+use std::collections::BTreeSet;
+
+use lab::event::{Effect, Entry, Event, Fields, Header, Message, RowRef, Value};
+use lab::names::{ACCOUNTS, CANCELLED, DECLINED, PREVIOUS_STATE, REPEAT_SEPARATOR, TAKEN, VIEW};
+
+/// The conditions with which the lab's own statements check a counter's version, the view's version, and a fence.
+const VERSION_CHECK: &str = "and version = ";
+const VIEW_CHECK: &str = "where order_view.";
+const FENCE_CHECK: &str = "and fence ";
+
+/// A journal, with the facts that hold for all of it.
+pub(crate) struct Run<'a> {
+    pub entries: &'a [Entry],
+    pub header: &'a Header,
+    /// The counter rows that the run is about.
+    pub rows: Vec<&'a RowRef>,
+    /// Whether every transfer is from one of a customer's two accounts. `rows` then has only these.
+    pub has_joint_accounts: bool,
+    /// Whether the strategy compares versions.
+    pub checks_versions: bool,
+    /// Whether the run is about one order or payment.
+    pub has_one_key: bool,
+}
+
+impl<'a> Run<'a> {
+    /// Returns `None` for a journal without a header.
+    pub fn of(entries: &'a [Entry]) -> Option<Self> {
+        let Event::Header(header) = &entries.first()?.event else { return None };
+        let (mut touched, mut sources, mut joint, mut keys) = (BTreeSet::new(), Vec::new(), Vec::new(), BTreeSet::new());
+        for entry in entries {
+            match &entry.event {
+                Event::Setup { rows } => {
+                    let owned = rows.iter().filter(|it| it.row.table == ACCOUNTS && it.unit_of.is_some());
+                    joint.extend(owned.map(|it| &it.row));
+                }
+                Event::OperationBegan { row, .. } => {
+                    sources.push(row);
+                    keys.insert(subject(&row.key));
+                }
+                Event::Published { message, .. } => keys.extend([subject(&message.id)]),
+                Event::Read { row, .. } | Event::Wrote { row, .. } => touched.extend([row]),
+                _ => {}
+            }
+        }
+        let has_joint_accounts = joint.len() == 2 && sources.iter().all(|row| joint.contains(row));
+        let compares = |entry: &Entry| {
+            let reads_view = matches!(&entry.event, Event::Looked { row, .. } if row.table == VIEW);
+            reads_view || has_sql(entry, VERSION_CHECK) || has_sql(entry, VIEW_CHECK)
+        };
+        Some(Self {
+            entries,
+            header,
+            rows: if has_joint_accounts { joint } else { touched.into_iter().collect() },
+            has_joint_accounts,
+            checks_versions: entries.iter().any(compares),
+            has_one_key: keys.len() <= 1,
+        })
+    }
+
+    /// Whether events add to the view instead of replacing it.
+    pub fn has_deltas(&self) -> bool {
+        self.header.spec.knob("deltas") > 0
+    }
+
+    /// The rows of a table that the run writes.
+    pub fn stored_rows(&self, table: &str) -> Vec<&'a RowRef> {
+        let rows = self.entries.iter().filter_map(|entry| match &entry.event {
+            Event::Stored { row, .. } if row.table == table => Some(row),
+            _ => None,
+        });
+        BTreeSet::from_iter(rows).into_iter().collect()
+    }
+
+    /// All entries before this one, the latest first.
+    fn earlier(&self, entry: &Entry) -> impl Iterator<Item = &'a Entry> + use<'a> {
+        self.entries[..self.entries.partition_point(|other| other.seq < entry.seq)].iter().rev()
+    }
+
+    /// The earlier entries of the same actor, the latest first.
+    pub fn before(&self, entry: &Entry) -> impl Iterator<Item = &'a Entry> + use<'a> {
+        let actor = entry.actor.clone();
+        self.earlier(entry).filter(move |other| other.actor == actor)
+    }
+
+    /// Whether a transaction begins with SQLite's write lock, in a run in which another actor could want it.
+    pub fn takes_write_lock(&self, entry: &Entry) -> bool {
+        let has_waits = || self.entries.iter().any(|other| matches!(other.event, Event::Blocked { .. }));
+        matches!(&entry.event, Event::TransactionBegan { mode } if mode == "immediate") && has_waits()
+    }
+
+    /// Whether the transaction that this entry ends has changed a row.
+    pub fn ends_writes(&self, entry: &Entry) -> bool {
+        let mut own = self.before(entry).take_while(|other| !matches!(other.event, Event::TransactionBegan { .. }));
+        own.any(|other| match &other.event {
+            Event::Wrote { .. } => true,
+            Event::Stored { effect, .. } => *effect != Effect::Unchanged,
+            _ => false,
+        })
+    }
+
+    /// The completed step of a saga that this entry compensates.
+    pub fn undone_by(&self, entry: &Entry) -> Option<&'a Entry> {
+        let Event::Stored { row, now, .. } = &entry.event else { return None };
+        if (text(now, PREVIOUS_STATE), text(now, "state")) != (TAKEN, CANCELLED) {
+            return None;
+        }
+        self.earlier(entry).find(
+            |step| matches!(&step.event, Event::Stored { row: of, now, .. } if of == row && text(now, "state") == TAKEN),
+        )
+    }
+
+    /// Whether the entry delivers a message that was delivered before.
+    pub fn is_redelivery(&self, entry: &Entry) -> bool {
+        let is_known = |message: &Message| self.earlier(entry).filter_map(delivered).any(|other| other.id == message.id);
+        delivered(entry).is_some_and(is_known)
+    }
+
+    /// Whether the broker had stored this message before the entry.
+    pub(super) fn was_published(&self, entry: &Entry, id: &str) -> bool {
+        self.earlier(entry).filter_map(published).any(|message| message.id == id)
+    }
+
+    /// The token that a write presents to the row's fence.
+    pub fn fencing_token(&self, write: &Entry) -> Option<i64> {
+        let token = self.before(write).find_map(|entry| match entry.event {
+            Event::LeaseGranted { token, .. } => Some(token),
+            _ => None,
+        });
+        token.filter(|_| has_sql(write, FENCE_CHECK))
+    }
+
+    pub(super) fn has_fences(&self) -> bool {
+        self.entries.iter().any(|entry| has_sql(entry, FENCE_CHECK))
+    }
+
+    /// The version that a write requires.
+    pub(super) fn required_version(write: &Entry) -> Option<i64> {
+        match &write.event {
+            Event::Conflict { expected, .. } => Some(*expected),
+            Event::Wrote { now, .. } if has_sql(write, VERSION_CHECK) => Some(now.version - 1),
+            _ => None,
+        }
+    }
+
+    /// A letter for a counter row, if the run has several.
+    pub(super) fn row_name(&self, row: &RowRef) -> Option<char> {
+        letter(self.rows.iter().position(|other| *other == row).filter(|_| self.rows.len() > 1)?)
+    }
+
+    /// A letter for an idempotency key, in the order of first use.
+    pub(super) fn key_name(&self, key: &str) -> Option<char> {
+        let keys = self.entries.iter().filter_map(|entry| match &entry.event {
+            Event::Called { request, .. } => request.key.as_deref(),
+            _ => None,
+        });
+        letter(BTreeSet::from_iter(keys.take_while(|other| *other != key)).len())
+    }
+
+    pub(super) fn versioned(&self, value: &str, version: impl std::fmt::Display) -> String {
+        if self.checks_versions { format!("{value}, v{version}") } else { value.to_owned() }
+    }
+
+    /// The number of the order or payment that an id begins with, if the run has several: `#2`.
+    pub(super) fn key_number(&self, id: &str) -> String {
+        let number = subject(id).rsplit('-').next().filter(|_| !self.has_one_key);
+        number.map(|number| format!("#{number}")).unwrap_or_default()
+    }
+
+    /// As much of a message as tells it from the others: `paid, v2`, `#2`, or nothing.
+    pub(super) fn message_name(&self, id: &str) -> String {
+        let mut messages = self.entries.iter().filter_map(published);
+        let has_sequences = self.header.spec.scenario == "order-status" || messages.clone().any(|it| it.version > 1);
+        let status = id.split_once('.').filter(|_| has_sequences).map(|(_, status)| status);
+        let event = match (status, messages.find(|message| message.id == id)) {
+            (Some(status), Some(message)) => self.versioned(status, message.source_version()),
+            _ => status.unwrap_or_default().to_owned(),
+        };
+        format!("{} {event}", self.key_number(id)).trim().to_owned()
+    }
+
+    /// The name of the message that the entry's actor received last.
+    pub(super) fn message_in_hand(&self, entry: &Entry) -> String {
+        self.before(entry).find_map(delivered).map(|message| self.message_name(&message.id)).unwrap_or_default()
+    }
+}
+
+/// The order or payment in an id such as `order-1~2.placed`.
+fn subject(id: &str) -> &str {
+    id.split('.').next().and_then(|key| key.split(REPEAT_SEPARATOR).next()).unwrap_or(id)
+}
+
+fn letter(index: usize) -> Option<char> {
+    ('A'..='Z').nth(index)
+}
+
+fn has_sql(entry: &Entry, fragment: &str) -> bool {
+    entry.sql.iter().any(|sql| sql.text.contains(fragment))
+}
+
+fn published(entry: &Entry) -> Option<&Message> {
+    match &entry.event {
+        Event::Published { message, .. } => Some(message),
+        _ => None,
+    }
+}
+
+fn delivered(entry: &Entry) -> Option<&Message> {
+    match &entry.event {
+        Event::Delivered { message, .. } => Some(message),
+        _ => None,
+    }
+}
+
+/// An entry's step without its number; empty if the entry is no step.
+pub(crate) fn step_name(entry: &Entry) -> &str {
+    entry.step.as_deref().and_then(|step| step.split('#').next()).unwrap_or_default()
+}
+
+/// Whether a service's row says that it declined its step of a saga.
+pub(crate) fn is_declined(fields: &Fields) -> bool {
+    text(fields, "state") == DECLINED
+}
+
+/// A text column; empty if there is none.
+pub(crate) fn text<'a>(fields: &'a Fields, column: &str) -> &'a str {
+    match fields.get(column) {
+        Some(Value::Text(text)) => text,
+        _ => "",
+    }
+}
+
+/// An integer column; 0 if there is none.
+pub(crate) fn number(fields: &Fields, column: &str) -> i64 {
+    match fields.get(column) {
+        Some(Value::Integer(number)) => *number,
+        _ => 0,
+    }
+}

@@ -1,0 +1,172 @@
+//! Records the run of each lesson's question and each lab's classic failure once, and shares it with every visitor.
+//!
+//! These runs are not stored or listed. A failed recording is made again on the next request.
+
+use std::collections::HashMap;
+use std::sync::{Arc, Mutex, PoisonError};
+use std::time::Duration;
+
+use app::pages::recording::{Recording, Recordings, question_key};
+use app::pages::route::Route;
+use axum::Json;
+use axum::extract::{Path, State};
+use engine::Lab;
+use futures::future::{BoxFuture, FutureExt, Shared, join_all};
+use lab::event::Entry;
+use lab::spec::{Pace, Spec};
+
+use crate::http::problem::ApiError;
+use crate::state::AppState;
+
+/// The time limit of a recording, which may have to start its database.
+const RECORDING_MAX: Duration = Duration::from_secs(60);
+/// How long a lesson waits for its recordings. The browser fetches those that take longer.
+const LESSON_WAIT_MAX: Duration = Duration::from_millis(700);
+/// How long a lab waits for its pictures. It is then served without them.
+const LAB_WAIT_MAX: Duration = Duration::from_secs(3);
+
+/// A recording, or the sentence that says why it failed.
+type Outcome = Result<Arc<Recording>, String>;
+/// A recording that any number of requests can wait for.
+type Pending = Shared<BoxFuture<'static, Outcome>>;
+
+/// The recordings by key. The catalog limits their number.
+#[derive(Debug, Default)]
+pub(crate) struct Recorder(Mutex<HashMap<String, Pending>>);
+
+impl Recorder {
+    /// Returns the recordings of a page that are ready in time.
+    pub(crate) async fn of_page(&self, lab: &Lab, route: Route, name: &str) -> Recordings {
+        let (all, wait_max) = match route {
+            Route::Lesson => (self.questions(lab, name), LESSON_WAIT_MAX),
+            Route::Workbench => (self.classics(lab, name), LAB_WAIT_MAX),
+            _ => return Recordings::default(),
+        };
+        let in_time = |(key, pending): (String, Pending)| async move {
+            let outcome = tokio::time::timeout(wait_max, pending).await.ok()?;
+            outcome.ok().map(|recording| (key, recording))
+        };
+        Recordings::new(join_all(all.into_iter().map(in_time)).await.into_iter().flatten().collect())
+    }
+
+    /// A page waits only for runs on the embedded engines. The browser asks for the others, until they are made.
+    fn questions(&self, lab: &Lab, name: &str) -> Vec<(String, Pending)> {
+        let catalog = lab.catalog();
+        let parts = catalog.lessons.iter().filter(|lesson| lesson.name == name).flat_map(|lesson| &lesson.parts);
+        let mut all = Vec::new();
+        for (part, number) in parts.zip(1..) {
+            let key = question_key(name, number);
+            if is_quick(&part.spec) || catalog.missing_store(&part.spec).is_some() || self.has(&key) {
+                all.extend(self.question(lab, name, number).map(|pending| (key, pending)));
+            }
+        }
+        all
+    }
+
+    fn has(&self, key: &str) -> bool {
+        let all = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        all.get(key).and_then(Shared::peek).is_some_and(Result::is_ok)
+    }
+
+    /// Returns `None` if there is no such question.
+    fn question(&self, lab: &Lab, lesson: &str, number: usize) -> Option<Pending> {
+        let (catalog, index) = (lab.catalog(), number.checked_sub(1)?);
+        let part = catalog.lessons.iter().find(|it| it.name == lesson)?.parts.get(index)?.clone();
+        let right = engine::lessons::claims(lesson).get(index)?.right;
+        let (lab, lesson) = (lab.clone(), lesson.to_owned());
+        Some(self.once(question_key(&lesson, number), async move {
+            if catalog.missing_store(&part.spec).is_some() {
+                return Ok(Arc::new(Recording::without_run(right)));
+            }
+            let entries = run(&lab, &part.spec).await?;
+            // The text after the question explains only the expected result.
+            let recording = Recording::of_question(&lesson, number, &entries, &catalog);
+            let expected = recording.filter(|recording| recording.right == Some(right));
+            expected.map(Arc::new).ok_or_else(|| "The run was disturbed, and did not go as planned.".to_owned())
+        }))
+    }
+
+    fn classics(&self, lab: &Lab, name: &str) -> Vec<(String, Pending)> {
+        let catalog = lab.catalog();
+        let mut all = Vec::new();
+        for card in catalog.scenarios.iter().filter(|card| card.lab == name) {
+            let spec = super::excerpt::available_classic(&catalog, card).unwrap_or_else(|| card.classic.clone());
+            if is_quick(&spec) {
+                let lab = lab.clone();
+                let record = async move {
+                    let entries = run(&lab, &spec).await?;
+                    Ok(Arc::new(Recording::of_classic(&entries, &lab.catalog())))
+                };
+                all.push((card.name.clone(), self.once(card.name.clone(), record)));
+            }
+        }
+        all
+    }
+
+    /// Starts `record`, unless this key has a recording or is getting one.
+    fn once(&self, key: String, record: impl Future<Output = Outcome> + Send + 'static) -> Pending {
+        let mut all = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        if let Some(pending) = all.get(&key).filter(|pending| pending.peek().is_none_or(Result::is_ok)) {
+            return pending.clone();
+        }
+        let pending = record.boxed().shared();
+        // The task finishes the recording even if its first visitor leaves.
+        tokio::spawn(pending.clone());
+        all.insert(key, pending.clone());
+        pending
+    }
+}
+
+/// Whether a run needs neither a server, which it might have to start, nor real time.
+fn is_quick(spec: &Spec) -> bool {
+    spec.engine.store == "sqlite" && spec.engine.locks == "lease-table"
+}
+
+async fn run(lab: &Lab, spec: &Spec) -> Result<Vec<Entry>, String> {
+    let run = lab.run_headless(Spec { pace: Pace::Instant, ..spec.clone() }, |_| ());
+    let ended = tokio::time::timeout(RECORDING_MAX, run).await;
+    let ended = ended.map_err(|_| format!("The run took more than {} s.", RECORDING_MAX.as_secs()))?;
+    ended.map_err(|error| {
+        tracing::warn!(strategy = spec.strategy, %error, "a page's run was not recorded");
+        match ApiError::from(error) {
+            ApiError::Broken(_) => "The server's log says why.".to_owned(),
+            refusal => refusal.to_string(),
+        }
+    })
+}
+
+/// Answers with the recording of a question, as soon as it is made.
+pub(super) async fn question_run(
+    State(state): State<AppState>,
+    Path((lesson, number)): Path<(String, String)>,
+) -> Result<Json<Recording>, ApiError> {
+    let pending = number.parse().ok().and_then(|number| state.samples.recorder.question(&state.lab, &lesson, number));
+    let pending = pending.ok_or_else(|| ApiError::NoSuchPath(format!("/question-runs/{lesson}/{number}")))?;
+    let recording = pending.await.map_err(ApiError::EngineUnreachable)?;
+    Ok(Json(Recording::clone(&recording)))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    async fn succeeds(right: usize) -> Outcome {
+        tokio::task::yield_now().await;
+        Ok(Arc::new(Recording::without_run(right)))
+    }
+
+    #[tokio::test]
+    async fn sixty_visitors_share_the_first_recording() {
+        let recorder = Recorder::default();
+        let all = join_all((0..60).map(|visitor| recorder.once("a".into(), succeeds(visitor)))).await;
+        assert!(all.into_iter().all(|outcome| outcome.unwrap().right == Some(0)));
+        assert_eq!(recorder.once("a".into(), succeeds(1)).await.unwrap().right, Some(0));
+    }
+
+    #[tokio::test]
+    async fn failed_recording_is_made_again() {
+        let recorder = Recorder::default();
+        assert!(recorder.once("a".into(), async { Err(String::new()) }).await.is_err());
+        assert_eq!(recorder.once("a".into(), succeeds(1)).await.unwrap().right, Some(1));
+    }
+}
