@@ -84,6 +84,7 @@ pub fn html_document(options: LeptosOptions, visit: Visit, is_shared: bool) -> i
                 {outline}
                 {tour}
                 <MetaTags />
+                {pages::recording::scripts()}
             </head>
             <body>
                 <Frame page=Some(page(visit)) />

@@ -18,6 +18,7 @@ pub mod outline;
 pub mod page_data;
 pub mod playground;
 pub mod recipes;
+pub mod recording;
 pub mod route;
 pub mod run;
 pub mod runs;

@@ -19,6 +19,7 @@ pub mod price;
 pub mod promises;
 pub mod replay_bar;
 pub mod result_side;
+pub(crate) mod run_timeline;
 pub(crate) mod shop_stage;
 pub mod source;
 pub mod stage_view;

@@ -37,13 +37,16 @@ const BEGIN_IMMEDIATE: &str = "begin immediate";
 /// bookkeeping.
 const VERSION_CHECK: &str = "and version = ";
 const VERSION_INCREMENT: (&str, &[&str], Weight) = (", version = version + 1", &[""], Weight::Aside);
+/// The starts of the statements that record a change of stock or of money.
+const SALE: &str = "insert into sales ";
+const POSTING: &str = "insert into postings ";
 /// The fragments to mark, as (start, ends, weight). A fragment runs to the first of its ends, or to the end of the
 /// statement. The end `""` limits it to its start.
 const FRAGMENTS: [(&str, &[&str], Weight); 25] = [
     ("with written as (", &[""], Weight::Aside),
     (" returning ", &[], Weight::Aside),
-    ("insert into sales ", &[], Weight::Aside),
-    ("insert into postings ", &[], Weight::Aside),
+    (SALE, &[], Weight::Aside),
+    (POSTING, &[], Weight::Aside),
     (", previous_op = ", &[", fence", " where "], Weight::Aside),
     (", previous_version = ", ASSIGNMENT_ENDS, Weight::Aside),
     (", previous_status = ", ASSIGNMENT_ENDS, Weight::Aside),
@@ -114,8 +117,23 @@ pub fn shortened(statements: &[Sql]) -> Vec<(Weight, String)> {
 
 /// Returns each of a step's statements without its bookkeeping. Statements that are only bookkeeping are left out.
 pub(crate) fn essential(statements: &[Sql]) -> Vec<Vec<(Weight, String)>> {
+    without_bookkeeping(weighted_fragments(statements))
+}
+
+/// Like [`essential`], for a page that shows the rows too: keeps what adds a sale or a posting, or raises a version.
+pub(crate) fn explaining_rows(statements: &[Sql]) -> Vec<Vec<(Weight, String)>> {
+    let mut fragments = weighted_fragments(statements);
+    for (weight, fragment) in &mut fragments {
+        if [SALE, POSTING, VERSION_INCREMENT.0].iter().any(|start| fragment.starts_with(start)) {
+            *weight = Weight::Plain;
+        }
+    }
+    without_bookkeeping(fragments)
+}
+
+fn without_bookkeeping(fragments: Vec<(Weight, String)>) -> Vec<Vec<(Weight, String)>> {
     let mut all = vec![Vec::new()];
-    for (weight, fragment) in weighted_fragments(statements) {
+    for (weight, fragment) in fragments {
         let ended = fragment.strip_suffix("; ");
         if let Some(statement) = all.last_mut().filter(|_| weight != Weight::Aside) {
             statement.push((weight, ended.unwrap_or(&fragment).to_owned()));
@@ -222,6 +240,17 @@ mod tests {
         assert_eq!(texts(&["begin immediate", update, "insert into sales values (1)", "commit"]), [short]);
         assert_eq!(texts(&[&format!("with written as ({update}) select 1 from written")]), [short]);
         assert_eq!(texts(&["begin", "select 1"]), ["begin", "select 1"]);
+    }
+
+    #[test]
+    fn sale_and_version_are_explained() {
+        let update = "update stock set quantity = 0, version = version + 1 where sku = 'b'";
+        let sale = "insert into sales values (1)";
+        let sql = ["begin immediate", update, sale, "commit"]
+            .map(|text| Sql { text: text.into(), values: Vec::new() });
+        let joined =
+            |pieces: Vec<(Weight, String)>| String::from_iter(pieces.into_iter().map(|(_, text)| text));
+        assert_eq!(Vec::from_iter(explaining_rows(&sql).into_iter().map(joined)), [update, sale]);
     }
 
     #[test]

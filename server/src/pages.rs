@@ -3,6 +3,7 @@
 mod excerpt;
 pub mod gallery;
 mod pack;
+mod recordings;
 pub mod samples;
 pub mod site;
 
@@ -58,6 +59,8 @@ pub fn router(state: &AppState) -> Router {
         .into_iter()
         .fold(Router::new(), |pages, (path, page)| pages.route(path, page_route(page, state)));
     let pages = pages.route("/rehearsals/{challenge}", get(rehearsal).with_state(state.clone()));
+    let pages = pages
+        .route("/question-runs/{lesson}/{number}", get(recordings::question_run).with_state(state.clone()));
     let files = site::files(&state.site, Router::new().fallback_service(page_route(Route::Missing, state)));
     // A page contains the catalog, which compresses well. Files that the builder has compressed pass unchanged.
     pages.fallback_service(files).layer(CompressionLayer::new().zstd(false))
@@ -84,6 +87,7 @@ async fn show(state: AppState, page: Route, mut request: Request) -> Response {
     // An unreadable name matches nothing, and the page reports that.
     let name = request.extract_parts().await.map_or_else(|_| String::new(), |Path(name)| name);
     let query: Pairs = Query::try_from_uri(request.uri()).map(|Query(pairs)| pairs).unwrap_or_default();
+    let recordings = state.samples.recorder.of_page(&state.lab, page, &name).await;
     let parcel = pack(&state, page, &name, &query).await;
     let lists_exercises = matches!(page, Route::Exercises | Route::Exercise | Route::Lessons | Route::Search);
     let outline = lists_exercises.then(|| outline(&state));
@@ -105,6 +109,7 @@ async fn show(state: AppState, page: Route, mut request: Request) -> Response {
             provide_context(TeachersSystem::default());
         }
         provide_context(catalog.clone());
+        provide_context(recordings.clone());
         provide_context(app::pages::search::index::Gallery::new(gallery::documents));
     };
     leptos_axum::render_app_to_stream_in_order_with_context(context, document)(request).await

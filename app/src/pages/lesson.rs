@@ -1,6 +1,7 @@
 //! Renders one lesson: its paragraphs, and runs whose outcome the reader predicts.
 
 mod prose;
+mod quiz;
 mod scene;
 
 use std::rc::Rc;
@@ -9,6 +10,7 @@ use lab::catalog::Catalog;
 use lab::lesson::{Lesson, LessonPart};
 use leptos::prelude::*;
 
+pub use self::quiz::answer_order;
 use self::scene::Scene;
 use super::frame::set_title;
 use super::lessons::PAGE;
@@ -67,7 +69,8 @@ fn Body(index: usize, shelf: CatalogHandle) -> impl IntoView {
         true
     }));
     let scenes = lesson.parts.into_iter().zip(1_usize..);
-    let scenes = scenes.map(|(part, number)| view! { <Scene part number played presenting shelf /> });
+    let scenes =
+        scenes.map(|(part, number)| view! { <Scene lesson=lesson.name.clone() part number played shelf /> });
     set_title(|| crate::words::titled(&lesson.title));
     view! {
         <article class="lesson" class:presenting=flag(move || presenting.get())>

@@ -7,6 +7,7 @@ use lab::wire::RunState;
 use leptos::prelude::*;
 
 use super::story::Headline;
+use super::verdict::headline;
 use crate::platform::browser;
 use crate::platform::reactive::{effect, piece, press, text};
 use crate::state::CatalogHandle;
@@ -50,7 +51,11 @@ pub fn ConnectionState(
         },
         // Repeat the verdict, because its own panel is out of view on a phone.
         Connection::Over => replay.verdict.with(|verdict| match verdict {
-            Some(verdict) => words::judged(&shelf.with_value(|catalog| summary::verdict(verdict, catalog))),
+            Some(verdict) => words::judged(&headline(
+                replay,
+                verdict,
+                shelf.with_value(|catalog| summary::verdict(verdict, catalog)),
+            )),
             None => words::OVER.to_owned(),
         }),
     });
@@ -64,7 +69,10 @@ pub fn ConnectionState(
     // A headline that can be read at a glance, or from the back of a room.
     let went_wrong = text(move || {
         judged()
-            .map(|verdict| shelf.with_value(|catalog| summary::breaches(&verdict, catalog)))
+            .filter(Verdict::is_broken)
+            .map(|verdict| {
+                headline(replay, &verdict, shelf.with_value(|catalog| summary::breaches(&verdict, catalog)))
+            })
             .unwrap_or_default()
     });
     let part = piece(move || {

@@ -104,7 +104,11 @@ fn moment((step, number): (&Step, usize)) -> Moment {
         is_cause: step.is_cause,
         ..Line::default()
     };
-    Moment { source: step.source, is_repeat: step.is_repeat, ..Moment::new(step.lane, step.action.clone(), line) }
+    Moment {
+        source: step.source,
+        is_repeat: step.is_repeat,
+        ..Moment::new(step.lane, step.action.clone(), line)
+    }
 }
 
 /// The verdict of a finished journal.

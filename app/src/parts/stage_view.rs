@@ -6,6 +6,7 @@ mod code;
 mod flow;
 mod height;
 mod legend;
+mod overview;
 mod screen_reader;
 mod transcript;
 
@@ -24,6 +25,7 @@ use self::caption::Caption;
 use self::code::Code;
 use self::flow::Flows;
 pub use self::legend::{Legend, LegendItems};
+use self::overview::Overview;
 pub use self::screen_reader::Spoken;
 use self::screen_reader::SpokenLog;
 use self::transcript::Transcript;
@@ -79,6 +81,8 @@ pub fn StageView(
     });
     let first = Memo::new(move |_| if replay.view.get() == View::Map { View::Map } else { View::Lanes });
     let description = move || replay.with_stage(summary::stage).unwrap_or_default();
+    // Only a lab has an invitation. A run's own page and a challenge are for a closer look.
+    let has_overview = invitation.is_some();
     let is_empty = move || replay.count.get() == 0 && !hand.is_replaced();
     let has_run = replay.run.with_untracked(Option::is_some);
     view! {
@@ -110,6 +114,7 @@ pub fn StageView(
                 let invitation = invitation.as_ref().map(ViewFn::run);
                 view! { <div class="stage-empty">{invitation}<p>{text(message)}</p></div> }
             })}
+            {has_overview.then(|| view! { <Overview replay shelf /> })}
             // Above the diagram, which grows: text must not move while it is read.
             {soon(has_run, move || view! { <Caption replay painter hover shelf>{children()}</Caption> }.into_any())}
             {piece_when(move || replay.view.get() == View::Code && !is_empty(), move || view! { <Code replay shelf hover /> })}

@@ -28,7 +28,8 @@ pub fn VerdictPanel(
     let body = piece(move || match replay.verdict.get() {
         None => view! { <p class="quiet">{waiting()}</p> }.into_any(),
         Some(verdict) => {
-            let head = shelf.with_value(|catalog| summary::verdict(&verdict, catalog));
+            let head =
+                headline(replay, &verdict, shelf.with_value(|catalog| summary::verdict(&verdict, catalog)));
             let kind = head_class(&verdict);
             let judgements = verdict.judgements.into_iter();
             let judgements = judgements.map(|judgement| view! { <JudgementItem judgement replay shelf /> });
@@ -64,7 +65,8 @@ pub fn VerdictLine(
             Some(verdict) => {
                 // An invariant's title looks like good news at a glance.
                 let summarize = if verdict.is_broken() { summary::breaches } else { summary::verdict };
-                let words = shelf.with_value(|catalog| summarize(&verdict, catalog));
+                let words =
+                    headline(replay, &verdict, shelf.with_value(|catalog| summarize(&verdict, catalog)));
                 let icon = match (verdict.holds(), verdict.is_broken()) {
                     (true, _) => Icon::Tick,
                     (_, true) => Icon::Cross,
@@ -76,6 +78,14 @@ pub fn VerdictLine(
         }
     });
     view! { <div class="verdict">{line}</div> }
+}
+
+/// Adds the run's failures that break no invariant to the summary of its verdict.
+pub(super) fn headline(replay: Replay, verdict: &Verdict, summary: String) -> String {
+    replay.run.with_untracked(|run| match run {
+        Some(run) => summary::headline(summary, verdict, &run.spec),
+        None => summary,
+    })
 }
 
 fn head_class(verdict: &Verdict) -> &'static str {

@@ -24,19 +24,19 @@ pub(crate) const MORE_EXERCISES: &str = "More exercises";
 /// Clears the stored progress.
 pub const FORGET: &str = "Reset my progress";
 /// Starts the run without a prediction.
-pub const UNKNOWN: &str = "I don\u{2019}t know: run it";
+pub const UNKNOWN: &str = "Just run it";
 /// The hint below an unanswered question.
-pub const ANSWER_TO_RUN: &str = "Your answer starts the run.";
+pub const ANSWER_TO_RUN: &str = "Your answer plays the rest.";
 /// The accessible name of the answers.
-pub const ANSWERS: &str = "What will happen? Your answer starts the run.";
+pub const ANSWERS: &str = "What will happen? Your answer plays the rest.";
 /// Shown while the run starts.
-pub const STARTING: &str = "Starting the run.";
+pub const STARTING: &str = "Waiting for the recording.";
 /// Shown while the run plays.
 pub const WATCH: &str = "Watch it happen.";
 /// Jumps to the end of the run.
 pub const SKIP: &str = "Show the end";
 /// Opens the text that follows the run.
-pub const AFTER: &str = "What happened (after the run)";
+pub const AFTER: &str = "Explanation";
 /// The link to the run's page.
 pub const STEP_THROUGH: &str = "Step through this run";
 /// The link to the workbench with the run's settings.
@@ -57,10 +57,10 @@ pub fn played(strategy: &str, store: &str) -> String {
     format!("{strategy}, on {store}")
 }
 
-/// Shown instead of the answers if the server lacks the run's database.
+/// Shown instead of the picture if the server lacks the run's database.
 pub fn lacks(store: &str) -> String {
     format!(
-        "This run needs {store}, which this server does not have. Start one with `./dev full`, or connect your own with `--engine`. The result is described below."
+        "This run needs {store}, which this server does not have. You can still answer: our tests confirm the result on {store}. To see the run, install {store} and restart the server, or connect one with `--engine postgres=URL`."
     )
 }
 

@@ -37,9 +37,14 @@ impl Label {
             let shared = if rest.iter().all(|other| other == first) { first.note.as_str() } else { "" };
             return Self::new(&first.head, format!("{shared} \u{d7}{}", labels.len()).trim_start());
         }
-        let verb = first.head.split_inclusive(' ').next().filter(|verb| verb.ends_with(' ')).unwrap_or_default();
-        let others = Vec::from_iter(rest.iter().map(|other| other.head.strip_prefix(verb).unwrap_or(&other.head)));
-        Self::new(&first.head, format!("{}{}", if others.len() == 1 { "and " } else { "+ " }, others.join(", ")))
+        let verb =
+            first.head.split_inclusive(' ').next().filter(|verb| verb.ends_with(' ')).unwrap_or_default();
+        let others =
+            Vec::from_iter(rest.iter().map(|other| other.head.strip_prefix(verb).unwrap_or(&other.head)));
+        Self::new(
+            &first.head,
+            format!("{}{}", if others.len() == 1 { "and " } else { "+ " }, others.join(", ")),
+        )
     }
 
     pub fn or_note(self, note: &str) -> Self {

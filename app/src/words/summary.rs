@@ -199,6 +199,31 @@ pub fn breaches(verdict: &Verdict, catalog: &Catalog) -> String {
     super::capital(words.collect::<Vec<_>>().join(", "))
 }
 
+/// The failures that break no invariant, such as `11 of 16 buyers gave up`.
+fn unjudged(verdict: &Verdict, spec: &Spec) -> Option<String> {
+    let (failed, all) = (verdict.price.gave_up, verdict.price.operations);
+    let (one, many, fate) = match spec.scenario.as_str() {
+        "stock" if all == spec.knob("buyers") => ("buyer", "buyers", "gave up"),
+        "stock" => ("purchase", "purchases", "failed"),
+        "transfer" => ("transfer", "transfers", "failed"),
+        "checkout" => ("order", "orders", "failed"),
+        _ => ("operation", "operations", "failed"),
+    };
+    let failures = (failed > 0).then(|| format!("{failed} of {} {fate}", count(all, one, many)));
+    let repair = verdict.needs_a_person.then(|| "an order needs manual repair".to_owned());
+    let all = Vec::from_iter(failures.into_iter().chain(repair));
+    (!all.is_empty()).then(|| all.join(", and "))
+}
+
+/// Adds the failures that break no invariant to the summary of a verdict.
+pub(crate) fn headline(summary: String, verdict: &Verdict, spec: &Spec) -> String {
+    match unjudged(verdict, spec) {
+        Some(failures) if verdict.holds() => format!("{summary}, but {failures}"),
+        Some(failures) => format!("{summary}; {failures}"),
+        None => summary,
+    }
+}
+
 /// A run's state.
 pub fn state(state: RunState) -> &'static str {
     match state {

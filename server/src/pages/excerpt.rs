@@ -55,7 +55,7 @@ pub(super) fn add_challenge_source(excerpt: &mut Catalog, all: &Catalog, challen
 
 /// Returns a replacement for a classic failure whose database is unavailable: a counterexample on an available
 /// database, with the same workload if possible.
-fn available_classic(catalog: &Catalog, card: &ScenarioCard) -> Option<Spec> {
+pub(super) fn available_classic(catalog: &Catalog, card: &ScenarioCard) -> Option<Spec> {
     let is_available =
         |store: &str| catalog.engines_of("store").any(|card| card.available && card.name == store);
     if is_available(&card.classic.engine.store) {

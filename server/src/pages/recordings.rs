@@ -2,7 +2,7 @@
 //!
 //! These runs are not stored or listed. A failed recording is made again on the next request.
 
-use std::collections::HashMap;
+use std::collections::{BTreeMap, HashMap};
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
@@ -11,7 +11,7 @@ use app::pages::route::Route;
 use axum::Json;
 use axum::extract::{Path, State};
 use engine::Lab;
-use futures::future::{BoxFuture, FutureExt, Shared, join_all};
+use futures::future::{BoxFuture, FutureExt, Shared};
 use lab::event::Entry;
 use lab::spec::{Pace, Spec};
 
@@ -42,17 +42,21 @@ impl Recorder {
             Route::Workbench => (self.classics(lab, name), LAB_WAIT_MAX),
             _ => return Recordings::default(),
         };
-        let in_time = |(key, pending): (String, Pending)| async move {
-            let outcome = tokio::time::timeout(wait_max, pending).await.ok()?;
-            outcome.ok().map(|recording| (key, recording))
-        };
-        Recordings::new(join_all(all.into_iter().map(in_time)).await.into_iter().flatten().collect())
+        let deadline = tokio::time::Instant::now() + wait_max;
+        let mut ready = BTreeMap::new();
+        for (key, pending) in all {
+            if let Ok(Ok(recording)) = tokio::time::timeout_at(deadline, pending).await {
+                ready.insert(key, recording);
+            }
+        }
+        Recordings::new(ready)
     }
 
     /// A page waits only for runs on the embedded engines. The browser asks for the others, until they are made.
     fn questions(&self, lab: &Lab, name: &str) -> Vec<(String, Pending)> {
         let catalog = lab.catalog();
-        let parts = catalog.lessons.iter().filter(|lesson| lesson.name == name).flat_map(|lesson| &lesson.parts);
+        let parts =
+            catalog.lessons.iter().filter(|lesson| lesson.name == name).flat_map(|lesson| &lesson.parts);
         let mut all = Vec::new();
         for (part, number) in parts.zip(1..) {
             let key = question_key(name, number);
@@ -82,7 +86,9 @@ impl Recorder {
             // The text after the question explains only the expected result.
             let recording = Recording::of_question(&lesson, number, &entries, &catalog);
             let expected = recording.filter(|recording| recording.right == Some(right));
-            expected.map(Arc::new).ok_or_else(|| "The run was disturbed, and did not go as planned.".to_owned())
+            expected
+                .map(Arc::new)
+                .ok_or_else(|| "The run was disturbed, and did not go as planned.".to_owned())
         }))
     }
 
@@ -90,7 +96,8 @@ impl Recorder {
         let catalog = lab.catalog();
         let mut all = Vec::new();
         for card in catalog.scenarios.iter().filter(|card| card.lab == name) {
-            let spec = super::excerpt::available_classic(&catalog, card).unwrap_or_else(|| card.classic.clone());
+            let spec =
+                super::excerpt::available_classic(&catalog, card).unwrap_or_else(|| card.classic.clone());
             if is_quick(&spec) {
                 let lab = lab.clone();
                 let record = async move {
@@ -140,7 +147,8 @@ pub(super) async fn question_run(
     State(state): State<AppState>,
     Path((lesson, number)): Path<(String, String)>,
 ) -> Result<Json<Recording>, ApiError> {
-    let pending = number.parse().ok().and_then(|number| state.samples.recorder.question(&state.lab, &lesson, number));
+    let pending =
+        number.parse().ok().and_then(|number| state.samples.recorder.question(&state.lab, &lesson, number));
     let pending = pending.ok_or_else(|| ApiError::NoSuchPath(format!("/question-runs/{lesson}/{number}")))?;
     let recording = pending.await.map_err(ApiError::EngineUnreachable)?;
     Ok(Json(Recording::clone(&recording)))
@@ -148,6 +156,8 @@ pub(super) async fn question_run(
 
 #[cfg(test)]
 mod tests {
+    use futures::future::join_all;
+
     use super::*;
 
     async fn succeeds(right: usize) -> Outcome {

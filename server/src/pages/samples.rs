@@ -21,6 +21,8 @@ const REHEARSAL_MAX: Duration = Duration::from_secs(20);
 /// The real runs that the home page shows.
 #[derive(Debug, Default)]
 pub struct Samples {
+    /// The runs that questions and labs open on.
+    pub(super) recorder: super::recordings::Recorder,
     /// By scenario.
     journals: Mutex<HashMap<String, Vec<Entry>>>,
     tour: OnceCell<TourRecording>,

@@ -9,7 +9,7 @@ use lab::spec::Spec;
 use lab::verdict::{Judgement, Ruling};
 use leptos::prelude::*;
 
-use crate::sql::{Weight, essential};
+use crate::sql::{Weight, explaining_rows};
 use crate::state::replay::Replay;
 use crate::words::{game as words, hand};
 
@@ -221,7 +221,7 @@ fn moves(replay: Replay, entries: &[Entry], actors: &[String], broken: Option<&J
             entry: index,
             step: entry.step.as_deref().map(str::to_owned),
             sentence: replay.said(entry),
-            statements: essential(&entry.sql),
+            statements: explaining_rows(&entry.sql),
             kind,
             is_evidence: cited.contains(&entry.seq),
         })

@@ -36,6 +36,7 @@ pub fn timeline(board: &Board) -> Timeline {
         lanes: trace.lanes,
         level: subject::level(board),
         is_unfinished: board.ending.is_none(),
+        ..Timeline::default()
     }
 }
 

@@ -12,7 +12,7 @@ use crate::parts::step_view::{Grid, Kind, Line, Rows, State, Trace};
 use crate::words::game as words;
 
 /// Columns that only the checks and other strategies read.
-const BOOKKEEPING: [&str; 13] = [
+const BOOKKEEPING: [&str; 15] = [
     "last_op",
     "at_us",
     "until_us",
@@ -24,7 +24,9 @@ const BOOKKEEPING: [&str; 13] = [
     "request",
     "previous_op",
     "previous_event",
+    "previous_next",
     "previous_state",
+    "previous_status",
     "previous_version",
 ];
 

@@ -9,7 +9,7 @@ use super::board::Actor;
 use super::state::Game;
 use crate::parts::step_view::colour;
 use crate::platform::reactive::Each;
-use crate::sql::{Weight, essential};
+use crate::sql::{Weight, explaining_rows};
 use crate::words::game as words;
 
 /// The steps of the actors that run the same code.
@@ -79,7 +79,7 @@ fn templates(statements: &[Sql]) -> Vec<Vec<(Weight, String)>> {
             sql.text.split('$').map(|part| part.trim_start_matches(|sign: char| sign.is_ascii_digit()));
         Sql { text: Vec::from_iter(parts).join("?").into(), values: Vec::new() }
     };
-    essential(&Vec::from_iter(statements.iter().map(template)))
+    explaining_rows(&Vec::from_iter(statements.iter().map(template)))
 }
 
 #[component]

@@ -20,7 +20,8 @@ const PLAYBACK_MS_MAX: usize = 5_000;
 ///
 /// The order is the same on every screen, and independent of which answer is right. Test ids and votes use the indexes.
 pub fn answer_order(part: &LessonPart) -> Vec<usize> {
-    let draw = |answer: &str| NamedRng::new(0).below(&[&part.spec.strategy, &part.question, answer], u64::MAX);
+    let draw =
+        |answer: &str| NamedRng::new(0).below(&[&part.spec.strategy, &part.question, answer], u64::MAX);
     let mut order = Vec::from_iter(0..part.answers.len());
     order.sort_by_key(|index| draw(&part.answers[*index].text));
     order
@@ -86,7 +87,9 @@ impl Quiz {
     }
 
     async fn play(self) {
-        let (Some(recording), Some(_)) = (self.recording.get_untracked(), self.said.get_untracked()) else { return };
+        let (Some(recording), Some(_)) = (self.recording.get_untracked(), self.said.get_untracked()) else {
+            return;
+        };
         if let Some(picture) = recording.picture.as_ref().filter(|_| !browser::prefers_less_motion()) {
             let frames = picture.steps_before_question() + 1..picture.steps.len();
             let pause_ms = STEP_MS.min(PLAYBACK_MS_MAX / frames.len().max(1));

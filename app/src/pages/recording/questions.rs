@@ -16,7 +16,8 @@ pub(super) fn focus(lesson: &str, number: usize) -> Focus {
 
 fn of_concurrency(lesson: &str, number: usize) -> Option<Focus> {
     let (before, after) = (Focus::before, Focus::after);
-    let late_release = before("buyer-1/release#1").about(Holder).without(&["lease-refused", "operation-ended"]);
+    let late_release =
+        before("buyer-1/release#1").about(Holder).without(&["lease-refused", "operation-ended"]);
     Some(match (lesson, number) {
         ("lost-update" | "versions", 1 | 3) => before("buyer-2/write#1"),
         ("lost-update", 2) => before("buyer-2/read#1"),
@@ -35,7 +36,9 @@ fn of_concurrency(lesson: &str, number: usize) -> Option<Focus> {
         ("undo", 1) => before("coordinator-1/conclude#1"),
         ("undo", 2) => after("coordinator-1/release#1"),
         ("undo", 3) => after("coordinator-1/pay#1"),
-        ("undo", 4) => after("coordinator-1/release#1").with(&["coordinator-1/log#3", "recover"]).without(&["look"]),
+        ("undo", 4) => {
+            after("coordinator-1/release#1").with(&["coordinator-1/log#3", "recover"]).without(&["look"])
+        }
         ("undo", 5) => before("coordinator-1/pay#1").without(&[
             "coordinator-1/look#2",
             "coordinator-1/refund#1",
@@ -52,7 +55,9 @@ fn of_ordering(lesson: &str, number: usize) -> Option<Focus> {
     let (before, after) = (Focus::before, Focus::after);
     Some(match (lesson, number) {
         ("out-of-order", 1..=4 | 8) => before("consumer-1/apply#1"),
-        ("out-of-order", 5) => before("consumer-2/apply#1").with(&["ack"]).without(&["look", "consumer-2/apply#1"]),
+        ("out-of-order", 5) => {
+            before("consumer-2/apply#1").with(&["ack"]).without(&["look", "consumer-2/apply#1"])
+        }
         ("out-of-order", 6 | 7) => before("consumer-1/apply#2"),
         ("out-of-order", 9) => after("consumer-2/receive#1"),
         ("in-line", 1) => after("publisher/publish#2").with(&["ack"]),
@@ -63,7 +68,9 @@ fn of_ordering(lesson: &str, number: usize) -> Option<Focus> {
         ("in-line", 7) => after("consumer-1/ack#1").about(Batches),
         ("dead-letters", 1) => after("consumer-1/nack#1").without(DELIVERIES),
         ("dead-letters", 2..=4) => before("consumer-1/apply#2").without(DELIVERIES),
-        ("dead-letters", 5) => before("consumer-1/apply#1").without(&["delivered", "look", "consumer-1/apply#1"]),
+        ("dead-letters", 5) => {
+            before("consumer-1/apply#1").without(&["delivered", "look", "consumer-1/apply#1"])
+        }
         ("kafka", 1 | 2) => after("publisher/publish#1"),
         ("kafka", 3) => after("consumer-1/skip#1").with(&["ack"]).without(DELIVERIES),
         ("kafka", 4) => after("consumer-1/seek#1").with(&["ack"]).without(DELIVERIES),
@@ -87,12 +94,16 @@ fn of_delivery(lesson: &str, number: usize) -> Option<Focus> {
         ("two-systems", 1) => after("service-1/publish#1"),
         ("two-systems", 2) => after("service-1/commit#1").without(&["remember"]),
         ("two-systems", 3) => after("service-1/commit#1").with(&["relay/claim#1"]),
-        ("two-systems", 4) => after("relay/publish#1").about(Outbox).with(&["claimed"]).without(&["remember"]),
+        ("two-systems", 4) => {
+            after("relay/publish#1").about(Outbox).with(&["claimed"]).without(&["remember"])
+        }
         ("relay", 1 | 2) => after("relay/mark#1").about(Outbox),
         ("relay", 3) => before("service-1/order#1").about(Outbox).without(&["delivered", "remember"]),
-        ("relay", 4 | 5) => before("relay/claim#1")
-            .with(&["relay/claim#1", "relay/claim#2"])
-            .without(&["order", "delivered", "remember"]),
+        ("relay", 4 | 5) => before("relay/claim#1").with(&["relay/claim#1", "relay/claim#2"]).without(&[
+            "order",
+            "delivered",
+            "remember",
+        ]),
         ("whole-way", 1) => after("customer-1/request#2"),
         ("whole-way", 2) => after("relay/mark#1").without(&["delivered", "mark"]),
         ("whole-way", 3) => after("consumer-1/ack#1").without(&["delivered", "mark", "look"]),

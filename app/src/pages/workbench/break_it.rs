@@ -1,14 +1,36 @@
-//! Offers a lab's classic failure before anything has run.
+//! Shows and offers a lab's classic failure before anything has run.
 
 use lab::query::workbench_address;
 use leptos::prelude::*;
 
 use super::state::Workbench;
+use crate::pages::recording::Recording;
 use crate::platform::browser;
 use crate::platform::reactive::piece;
 use crate::state::draft::START_KEY;
 use crate::state::replay::PICKED;
-use crate::words::{search, workbench as words};
+use crate::words::{question, search, workbench as words};
+
+/// The recording of the scenario's classic failure.
+#[component]
+pub fn ClassicPicture(workbench: Workbench) -> impl IntoView {
+    let form = workbench.form;
+    let scenario = Memo::new(move |_| workbench.replay.state.get().is_none().then(|| form.value("scenario")));
+    piece(move || {
+        let scenario = scenario.get()?;
+        let picture = Recording::embedded(&scenario)?.picture.as_ref()?.view(usize::MAX);
+        let caption = form.shelf.with_value(|catalog| {
+            let classic = &catalog.scenarios.iter().find(|card| card.name == scenario)?.classic;
+            catalog.strategy(&scenario, &classic.strategy).map(|card| question::classic(&card.title))
+        });
+        Some(view! {
+            <figure class="classic-picture" data-testid="classic-picture">
+                <figcaption>{caption}</figcaption>
+                {picture}
+            </figure>
+        })
+    })
+}
 
 /// The link that starts the classic failure. Before hydration, its address does.
 #[component]

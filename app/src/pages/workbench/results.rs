@@ -5,7 +5,7 @@ use lab::verdict::{Judgement, Ruling, Verdict};
 use leptos::prelude::*;
 
 use super::NextButton;
-use super::break_it::BreakIt;
+use super::break_it::{BreakIt, ClassicPicture};
 use super::challenge_outcome::ChallengeOutcome;
 use super::crash_matrix::CrashMatrix;
 use super::interleavings::InterleavingsPanel;
@@ -41,7 +41,8 @@ impl RunDisplay {
         let is_challenge = challenge.is_some();
         let every_order = (!is_challenge).then(|| view! { <InterleavingsPanel workbench /> }.into_any());
         let outcome = challenge.map(|name| view! { <ChallengeOutcome name replay shelf /> });
-        let invitation = (!is_challenge).then(|| ViewFn::from(move || view! { <BreakIt workbench /> }));
+        let invitation = (!is_challenge)
+            .then(|| ViewFn::from(move || view! { <ClassicPicture workbench /><BreakIt workbench /> }));
         start_feed(replay);
         start_story(replay);
         effect(move || workbench.note_trouble());

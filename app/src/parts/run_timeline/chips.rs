@@ -43,7 +43,8 @@ struct Chip<'a> {
 /// Returns the lanes, the steps and the question of a picture.
 pub(super) fn draw(run: &Run<'_>, focus: &Focus) -> RunPicture {
     let is_crowd = focus.emphasis == Some(Emphasis::Contention);
-    let mut lanes = if is_crowd { words::crowd_lanes(run.header.actors.len()) } else { run.header.actors.clone() };
+    let mut lanes =
+        if is_crowd { words::crowd_lanes(run.header.actors.len()) } else { run.header.actors.clone() };
     let stop = focus.stop(run.entries);
     let is_before_cut = |end: usize| stop.as_ref().is_some_and(|stop| end <= stop.entries);
     let mut chips: Vec<Chip<'_>> = Vec::new();
@@ -105,7 +106,11 @@ fn kind(run: &Run<'_>, entry: &Entry) -> Kind {
         Event::Stored { effect: Effect::Unchanged, .. } => Kind::Failure,
         Event::Stored { now, .. } if words::is_declined(now) => Kind::Failure,
         Event::Wrote { committed, .. } | Event::Stored { committed, .. } => {
-            if *committed { Kind::Write } else { Kind::Uncommitted }
+            if *committed {
+                Kind::Write
+            } else {
+                Kind::Uncommitted
+            }
         }
         Event::Read { .. } => Kind::Read,
         Event::CallAnswered { status: ERROR_STATUS_MIN.., .. }
@@ -120,7 +125,9 @@ fn kind(run: &Run<'_>, entry: &Entry) -> Kind {
         | Event::Skipped { .. }
         | Event::DeadLettered(_)
         | Event::Stuck(_) => Kind::Failure,
-        Event::Published { .. } | Event::Delivered { .. } | Event::Redriven(_) | Event::Called { .. } => Kind::Message,
+        Event::Published { .. } | Event::Delivered { .. } | Event::Redriven(_) | Event::Called { .. } => {
+            Kind::Message
+        }
         Event::Blocked { .. } | Event::Queued { .. } | Event::LeaseRefused { .. } => Kind::Wait,
         Event::Crashed
         | Event::Paused { .. }
@@ -163,8 +170,12 @@ impl Chip<'_> {
         let continues = match (self.kind, next.kind) {
             (Kind::Uncommitted, Kind::Uncommitted) | (Kind::Read, Kind::Read) => true,
             (Kind::Uncommitted, _) => next.is_commit(),
-            (Kind::Write, Kind::Write) | (Kind::Message, Kind::Message) => has_batches && own.head == other.head,
-            (Kind::Wait, Kind::Wait) | (Kind::Failure, Kind::Failure) | (Kind::Plain, Kind::Plain) => own == other,
+            (Kind::Write, Kind::Write) | (Kind::Message, Kind::Message) => {
+                has_batches && own.head == other.head
+            }
+            (Kind::Wait, Kind::Wait) | (Kind::Failure, Kind::Failure) | (Kind::Plain, Kind::Plain) => {
+                own == other
+            }
             _ => false,
         };
         self.lane == next.lane && continues

@@ -87,7 +87,8 @@ impl Focus {
         let index = entries.iter().position(|entry| is_step(entry, name))?;
         let step = &entries[index];
         // The entries that only report the step's result belong to it.
-        let results = entries[index + 1..].iter().take_while(|next| next.actor == step.actor && next.step.is_none());
+        let results =
+            entries[index + 1..].iter().take_while(|next| next.actor == step.actor && next.step.is_none());
         Some(match cut {
             Cut::Before(_) => Stop { entries: index, step, is_asked: true },
             Cut::After(_) => Stop { entries: index + 1 + results.count(), step, is_asked: false },

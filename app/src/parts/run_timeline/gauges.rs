@@ -76,7 +76,9 @@ pub(super) fn levels(run: &Run<'_>, focus: &Focus, steps: &[Step], catalog: Opti
     for (invariant, _) in &broken {
         let Some(index) = shown_by(invariant).or((!has_own_gauge).then_some(0)) else { continue };
         // Of several rows, the verdict does not say which one is wrong.
-        if gauges.get(index).is_some_and(Gauge::is_row) && gauges.iter().filter(|gauge| gauge.is_row()).count() > 1 {
+        if gauges.get(index).is_some_and(Gauge::is_row)
+            && gauges.iter().filter(|gauge| gauge.is_row()).count() > 1
+        {
             continue;
         }
         let card = catalog.and_then(|catalog| catalog.invariant(invariant));
@@ -93,7 +95,8 @@ fn gauges<'a>(run: &Run<'a>, emphasis: Option<Emphasis>) -> Vec<Gauge<'a>> {
     let few = |rows: Vec<&'a RowRef>| if rows.len() <= ROWS_MAX { rows } else { Vec::new() }.into_iter();
     let amounts = few(run.rows.clone()).map(Gauge::Counter);
     let sales = Gauge::Rows(counters::STOCK.records);
-    let calls_provider = run.entries.iter().any(|entry| matches!(entry.event, Event::Called { to: None, .. }));
+    let calls_provider =
+        run.entries.iter().any(|entry| matches!(entry.event, Event::Called { to: None, .. }));
     match (emphasis, spec.scenario.as_str()) {
         (Some(Emphasis::Backlogs), _) => (0..spec.knob("partitions") as usize).map(Gauge::Backlog).collect(),
         (Some(Emphasis::Contention), _) => vec![sales, Gauge::Conflicts],
@@ -148,38 +151,58 @@ impl Gauge<'_> {
 
     /// Reads the value after the entries of `past`, which left these tables.
     fn read(&self, run: &Run<'_>, past: &[Entry], tables: &Tables) -> Reading {
-        let rows = |table: &'static str| tables.rows.iter().filter(move |(row, _)| row.table == table).map(|(_, fields)| fields);
-        let cell = |row: &RowRef, column: &str| tables.rows.get(row).map_or(0, |fields| number(fields, column));
+        let rows = |table: &'static str| {
+            tables.rows.iter().filter(move |(row, _)| row.table == table).map(|(_, fields)| fields)
+        };
+        let cell =
+            |row: &RowRef, column: &str| tables.rows.get(row).map_or(0, |fields| number(fields, column));
         let amount = |row: &RowRef| cell(row, Counters::of(&row.table).amount);
         match self {
-            Self::Counter(row) if !tables.rows.contains_key(row) => Reading { text: words::NONE.into(), height: 0 },
+            Self::Counter(row) if !tables.rows.contains_key(row) => {
+                Reading { text: words::NONE.into(), height: 0 }
+            }
             Self::Counter(row) => {
                 let version = run.checks_versions.then(|| cell(row, "version"));
-                Reading { text: words::amount(amount(row), version, fence(run, past, row)), height: amount(row) }
+                Reading {
+                    text: words::amount(amount(row), version, fence(run, past, row)),
+                    height: amount(row),
+                }
             }
             Self::Sum => Reading::of(run.rows.iter().map(|row| amount(row)).sum::<i64>()),
             Self::Rows(table) => Reading::of(rows(table).count()),
-            Self::Cents(table) => Reading::of(rows(table).map(|fields| number(fields, "amount")).sum::<i64>()),
+            Self::Cents(table) => {
+                Reading::of(rows(table).map(|fields| number(fields, "amount")).sum::<i64>())
+            }
             Self::Charges => {
                 let stage = Stage::of(past);
                 let known = stage.lane(PROVIDER).and_then(|lane| stage.lanes[lane].levels.last());
                 Reading::of(known.map_or(0, |level| level.amount))
             }
-            Self::View(row) => Reading { text: words::order(run, tables.rows.get(row)), height: cell(row, STEPS) },
+            Self::View(row) => {
+                Reading { text: words::order(run, tables.rows.get(row)), height: cell(row, STEPS) }
+            }
             Self::Service(table) => {
                 let state = rows(table).next().map_or("", |fields| text(fields, "state"));
-                let was_undone = past.iter().filter_map(|entry| run.undone_by(entry)).any(
-                    |undone| matches!(&undone.event, Event::Stored { row, .. } if row.table == *table),
-                );
-                Reading { text: words::service(table, state, was_undone), height: i64::from(state == lab::names::TAKEN) }
+                let was_undone = past
+                    .iter()
+                    .filter_map(|entry| run.undone_by(entry))
+                    .any(|undone| matches!(&undone.event, Event::Stored { row, .. } if row.table == *table));
+                Reading {
+                    text: words::service(table, state, was_undone),
+                    height: i64::from(state == lab::names::TAKEN),
+                }
             }
-            Self::Backlog(partition) => Reading::of(tables.partitions.get(*partition).map_or(0, |it| it.open.len())),
+            Self::Backlog(partition) => {
+                Reading::of(tables.partitions.get(*partition).map_or(0, |it| it.open.len()))
+            }
             Self::Unsent => Reading::of(rows(OUTBOX).filter(|fields| text(fields, "state") == WAITS).count()),
             Self::Holder => {
                 let holder = holder(past);
                 Reading { text: holder.unwrap_or(words::FREE).into(), height: i64::from(holder.is_some()) }
             }
-            Self::Conflicts => Reading::of(past.iter().filter(|entry| matches!(entry.event, Event::Conflict { .. })).count()),
+            Self::Conflicts => {
+                Reading::of(past.iter().filter(|entry| matches!(entry.event, Event::Conflict { .. })).count())
+            }
         }
     }
 }

@@ -59,7 +59,8 @@ impl Layout {
     pub fn of(timeline: &Timeline) -> Self {
         let mut layout = Self::of_all_moments(timeline);
         let playback = timeline.playback.as_ref();
-        if let Some(playback) = playback.filter(|it| it.shown < timeline.moments.len() || it.asked.is_some()) {
+        if let Some(playback) = playback.filter(|it| it.shown < timeline.moments.len() || it.asked.is_some())
+        {
             layout.conceal(playback);
         }
         layout
@@ -160,7 +161,8 @@ impl Layout {
             let left = left.max(after_values(timeline, &placed, &chip) - width / 2.0);
             placed.push(Placed { chip, left, width });
         }
-        let mut layout = Self { width: placed.last().map_or(0.0, Placed::right) + GAP, chips: placed, is_whole: true };
+        let mut layout =
+            Self { width: placed.last().map_or(0.0, Placed::right) + GAP, chips: placed, is_whole: true };
         // The last value and the anomaly stand to the right of the last change.
         for level in timeline.levels() {
             let last = level.changes.last().and_then(|(moment, _)| layout.find(*moment));
@@ -217,7 +219,10 @@ fn width_of(chip: &Chip) -> f64 {
 fn wrapped(label: &str, line_characters: usize) -> String {
     let longer_line = |at: &usize| label[..*at].chars().count().max(label[at + 1..].chars().count());
     let spaces = label.match_indices(' ').map(|(at, _)| at);
-    match spaces.min_by_key(longer_line).filter(|_| label.chars().count() > line_characters && !label.contains('\n')) {
+    match spaces
+        .min_by_key(longer_line)
+        .filter(|_| label.chars().count() > line_characters && !label.contains('\n'))
+    {
         Some(at) => [&label[..at], &label[at + 1..]].join("\n"),
         None => label.to_owned(),
     }

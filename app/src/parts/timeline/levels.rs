@@ -112,5 +112,6 @@ pub(super) fn values(band: &Band<'_>, timeline: &Timeline, layout: &Layout) -> A
         }
     };
     let name = [level.name.as_str(), &level.column].join(" ");
-    view! { <div role="group" aria-label=name>{plateaus.iter().enumerate().map(value).each()}</div> }.into_any()
+    view! { <div role="group" aria-label=name>{plateaus.iter().enumerate().map(value).each()}</div> }
+        .into_any()
 }

@@ -84,7 +84,13 @@ fn selected(timeline: &Timeline, layout: &Layout, bands: &[Band<'_>]) -> usize {
     cause.or(wrong).filter(|_| !timeline.is_unfinished).unwrap_or(layout.chips.len().saturating_sub(1))
 }
 
-fn chip(timeline: &Timeline, layout: &Layout, arrows: &[Arrow], index: usize, selected: Option<usize>) -> AnyView {
+fn chip(
+    timeline: &Timeline,
+    layout: &Layout,
+    arrows: &[Arrow],
+    index: usize,
+    selected: Option<usize>,
+) -> AnyView {
     let (placed, is_selected) = (&layout.chips[index], Some(index) == selected);
     let Placed { chip, width, .. } = placed;
     let look = match chip.look {
@@ -99,8 +105,10 @@ fn chip(timeline: &Timeline, layout: &Layout, arrows: &[Arrow], index: usize, se
         Look::Folded => "folded",
         Look::Gap => "gap",
     };
-    let source =
-        arrows.iter().find(|arrow| arrow.to == index && !arrow.is_undo).map(|arrow| layout.chips[arrow.from].chip.lane);
+    let source = arrows
+        .iter()
+        .find(|arrow| arrow.to == index && !arrow.is_undo)
+        .map(|arrow| layout.chips[arrow.from].chip.lane);
     let side = source.map(|lane| if lane < chip.lane { "before" } else { "after" });
     let is_undone = arrows.iter().any(|arrow| arrow.from == index && arrow.is_undo);
     let side = if is_undone { Some("undone") } else { side };
@@ -221,7 +229,14 @@ fn arch(layout: &Layout, arrow: &Arrow, times: [f64; 2], half: f64, point: fn(f6
     let edge = |chip: usize| layout.chips[chip].chip.lane as f64 + 0.5 - half;
     let ([start, end], from, to) = (times, edge(arrow.from), edge(arrow.to));
     let top = from - (0.5 - half) * (1.8 - 2.0 * arrow.track);
-    format!("M{}L{}C{} {} {}", point(end, to), point(end, from), point(end, top), point(start, top), point(start, from))
+    format!(
+        "M{}L{}C{} {} {}",
+        point(end, to),
+        point(end, from),
+        point(end, top),
+        point(start, top),
+        point(start, from)
+    )
 }
 
 /// Names the first arrow of a repeated message that is long enough.
@@ -239,13 +254,7 @@ fn repeat_caption(layout: &Layout, arrows: &[Arrow]) -> Option<AnyView> {
 }
 
 /// The lines of both directions. They are stretched to the picture's size.
-fn drawings(
-    layout: &Layout,
-    arrows: &[Arrow],
-    bands: &[Band<'_>],
-    lanes: usize,
-    height: f64,
-) -> AnyView {
+fn drawings(layout: &Layout, arrows: &[Arrow], bands: &[Band<'_>], lanes: usize, height: f64) -> AnyView {
     let across: fn(f64, f64) -> String = |time, lane| format!("{time:.2} {lane:.2}");
     let down: fn(f64, f64) -> String = |time, lane| format!("{lane:.2} {time:.2}");
     let (mut wide, mut narrow) = (Vec::new(), Vec::new());
@@ -265,7 +274,8 @@ fn drawings(
     }
     for arrow in arrows {
         let ends = [arrow.from, arrow.to];
-        let (middles, rows) = (ends.map(|chip| layout.chips[chip].middle()), ends.map(|chip| chip as f64 + 0.5));
+        let (middles, rows) =
+            (ends.map(|chip| layout.chips[chip].middle()), ends.map(|chip| chip as f64 + 0.5));
         if arrow.is_undo {
             wide.push(("undo", arch(layout, arrow, middles, HALF_HEIGHT, across)));
             narrow.push(("undo", arch(layout, arrow, rows, HALF_WIDTH_BESIDE_UNDO, down)));

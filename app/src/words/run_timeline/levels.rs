@@ -54,7 +54,8 @@ pub(crate) fn amount(amount: i64, version: Option<i64>, token: Option<i64>) -> S
 /// An order as the view has it.
 pub(crate) fn order(run: &Run<'_>, fields: Option<&Fields>) -> String {
     let Some(fields) = fields else { return "empty".to_owned() };
-    let value = if run.has_deltas() { number(fields, STEPS).to_string() } else { text(fields, STATUS).to_owned() };
+    let value =
+        if run.has_deltas() { number(fields, STEPS).to_string() } else { text(fields, STATUS).to_owned() };
     run.versioned(&value, number(fields, "version"))
 }
 

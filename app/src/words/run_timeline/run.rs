@@ -28,7 +28,8 @@ impl<'a> Run<'a> {
     /// Returns `None` for a journal without a header.
     pub fn of(entries: &'a [Entry]) -> Option<Self> {
         let Event::Header(header) = &entries.first()?.event else { return None };
-        let (mut touched, mut sources, mut joint, mut keys) = (BTreeSet::new(), Vec::new(), Vec::new(), BTreeSet::new());
+        let (mut touched, mut sources, mut joint, mut keys) =
+            (BTreeSet::new(), Vec::new(), Vec::new(), BTreeSet::new());
         for entry in entries {
             match &entry.event {
                 Event::Setup { rows } => {
@@ -92,7 +93,8 @@ impl<'a> Run<'a> {
 
     /// Whether the transaction that this entry ends has changed a row.
     pub fn ends_writes(&self, entry: &Entry) -> bool {
-        let mut own = self.before(entry).take_while(|other| !matches!(other.event, Event::TransactionBegan { .. }));
+        let mut own =
+            self.before(entry).take_while(|other| !matches!(other.event, Event::TransactionBegan { .. }));
         own.any(|other| match &other.event {
             Event::Wrote { .. } => true,
             Event::Stored { effect, .. } => *effect != Effect::Unchanged,
@@ -113,7 +115,8 @@ impl<'a> Run<'a> {
 
     /// Whether the entry delivers a message that was delivered before.
     pub fn is_redelivery(&self, entry: &Entry) -> bool {
-        let is_known = |message: &Message| self.earlier(entry).filter_map(delivered).any(|other| other.id == message.id);
+        let is_known =
+            |message: &Message| self.earlier(entry).filter_map(delivered).any(|other| other.id == message.id);
         delivered(entry).is_some_and(is_known)
     }
 
@@ -171,7 +174,8 @@ impl<'a> Run<'a> {
     /// As much of a message as tells it from the others: `paid, v2`, `#2`, or nothing.
     pub(super) fn message_name(&self, id: &str) -> String {
         let mut messages = self.entries.iter().filter_map(published);
-        let has_sequences = self.header.spec.scenario == "order-status" || messages.clone().any(|it| it.version > 1);
+        let has_sequences =
+            self.header.spec.scenario == "order-status" || messages.clone().any(|it| it.version > 1);
         let status = id.split_once('.').filter(|_| has_sequences).map(|(_, status)| status);
         let event = match (status, messages.find(|message| message.id == id)) {
             (Some(status), Some(message)) => self.versioned(status, message.source_version()),
@@ -182,7 +186,10 @@ impl<'a> Run<'a> {
 
     /// The name of the message that the entry's actor received last.
     pub(super) fn message_in_hand(&self, entry: &Entry) -> String {
-        self.before(entry).find_map(delivered).map(|message| self.message_name(&message.id)).unwrap_or_default()
+        self.before(entry)
+            .find_map(delivered)
+            .map(|message| self.message_name(&message.id))
+            .unwrap_or_default()
     }
 }
 

@@ -2,8 +2,8 @@
 
 use lab::event::{Basis, Effect, Entry, Event, Fields, IN_PROGRESS, OperationKind, Outcome, Refusal, RowRef};
 use lab::names::{
-    BUFFER, CANCELLED, CONFIRMED, DECLINED, INBOX, LEDGER, ORDERS, OUTBOX, PARCELS, PAYMENTS, RESERVATIONS, SAGAS, SHIPMENTS,
-    SOURCE, STOCK, TAKEN, VIEW,
+    BUFFER, CANCELLED, CONFIRMED, DECLINED, INBOX, LEDGER, ORDERS, OUTBOX, PARCELS, PAYMENTS, RESERVATIONS,
+    SAGAS, SHIPMENTS, SOURCE, STOCK, TAKEN, VIEW,
 };
 
 use super::{Label, Run, levels, number, step_name, text};
@@ -20,7 +20,9 @@ pub(crate) fn label(run: &Run<'_>, entry: &Entry) -> Option<Label> {
 /// The version or the token that a write carries.
 pub(super) fn condition(run: &Run<'_>, write: &Entry) -> String {
     let token = run.fencing_token(write).map(|token| format!("with token {token}"));
-    token.or_else(|| Run::required_version(write).map(|version| format!("if version {version}"))).unwrap_or_default()
+    token
+        .or_else(|| Run::required_version(write).map(|version| format!("if version {version}")))
+        .unwrap_or_default()
 }
 
 fn of_database(run: &Run<'_>, entry: &Entry) -> Option<Label> {
@@ -34,8 +36,13 @@ fn of_database(run: &Run<'_>, entry: &Entry) -> Option<Label> {
         Event::Locked { .. } => Label::new("locks", ""),
         Event::Read { found: None, .. } => Label::new("finds", "no row"),
         Event::Read { row, found: Some(found), locking } => {
-            let version = if run.checks_versions { format!("version {}", found.version) } else { String::new() };
-            Label::new(value("reads", row, found.amount), version).or_note(if *locking { "under lock" } else { "" })
+            let version =
+                if run.checks_versions { format!("version {}", found.version) } else { String::new() };
+            Label::new(value("reads", row, found.amount), version).or_note(if *locking {
+                "under lock"
+            } else {
+                ""
+            })
         }
         Event::Found { rows, .. } => Label::new("finds", count(rows.len() as u64, "row", "rows")),
         Event::Wrote { row, now, basis: Basis::Statement, .. } if row.table == STOCK => {
@@ -145,16 +152,22 @@ fn looked(run: &Run<'_>, row: &RowRef, found: Option<&Fields>) -> Label {
 
 fn of_lease(run: &Run<'_>, entry: &Entry) -> Option<Label> {
     Some(match &entry.event {
-        Event::LeaseGranted { token, .. } if run.has_fences() => Label::new("gets lease", format!("token {token}")),
+        Event::LeaseGranted { token, .. } if run.has_fences() => {
+            Label::new("gets lease", format!("token {token}"))
+        }
         Event::LeaseGranted { .. } => Label::new("gets", "lease"),
-        Event::LeaseRefused { no_majority: Some(node), .. } => Label::new(format!("node {node} has"), "no majority"),
+        Event::LeaseRefused { no_majority: Some(node), .. } => {
+            Label::new(format!("node {node} has"), "no majority")
+        }
         Event::LeaseRefused { .. } => Label::new("lease", "refused"),
         Event::LeaseReleased(released) => match &released.freed {
             Some(freed) => Label::new("frees lease", format!("of {}", freed.holder)),
             None => Label::new("releases", if released.was_held { "" } else { "nothing" }),
         },
         Event::FenceRaised(raised) => match &raised.found {
-            Some(found) => Label::new(format!("sets token {}", raised.token), format!("reads {}", found.amount)),
+            Some(found) => {
+                Label::new(format!("sets token {}", raised.token), format!("reads {}", found.amount))
+            }
             None => Label::new(format!("token {}", raised.token), "rejected"),
         },
         Event::Fenced { token, .. } => Label::new("write rejected:", format!("token {token} is old")),
@@ -165,7 +178,9 @@ fn of_lease(run: &Run<'_>, entry: &Entry) -> Option<Label> {
 fn of_message(run: &Run<'_>, entry: &Entry) -> Option<Label> {
     let about = |head: &str, id: &str| Label::new(head, run.message_name(id));
     Some(match &entry.event {
-        Event::Published { message, .. } if run.was_published(entry, &message.id) => about("resends", &message.id),
+        Event::Published { message, .. } if run.was_published(entry, &message.id) => {
+            about("resends", &message.id)
+        }
         Event::Published { message, .. } => about("sends", &message.id),
         Event::Delivered { message, .. } if run.is_redelivery(entry) => about("gets again", &message.id),
         Event::Delivered { message, .. } => about("receives", &message.id),
@@ -195,15 +210,20 @@ fn of_message(run: &Run<'_>, entry: &Entry) -> Option<Label> {
 fn of_call(run: &Run<'_>, entry: &Entry) -> Option<Label> {
     Some(match &entry.event {
         Event::Called { request, to } => {
-            let key = request.key.as_ref().and_then(|key| run.key_name(key)).map(|name| format!("key {name}"));
+            let key =
+                request.key.as_ref().and_then(|key| run.key_name(key)).map(|name| format!("key {name}"));
             match (to, key) {
                 (Some(_), key) => Label::new("orders", key.unwrap_or_default()),
                 (None, Some(key)) => Label::new("calls with", key),
                 (None, None) => Label::new("calls", "provider"),
             }
         }
-        Event::CallAnswered { status, replayed: true, .. } => Label::new(format!("gets {status}"), "replayed"),
-        Event::CallAnswered { status: IN_PROGRESS, .. } => Label::new(format!("gets {IN_PROGRESS}"), "in progress"),
+        Event::CallAnswered { status, replayed: true, .. } => {
+            Label::new(format!("gets {status}"), "replayed")
+        }
+        Event::CallAnswered { status: IN_PROGRESS, .. } => {
+            Label::new(format!("gets {IN_PROGRESS}"), "in progress")
+        }
         Event::CallAnswered { status, .. } => Label::new(format!("gets {status}"), ""),
         _ => return None,
     })
@@ -217,7 +237,9 @@ fn of_fault(run: &Run<'_>, entry: &Entry) -> Option<Label> {
             "publish" => Label::new("crashes", "before send"),
             step => Label::new("crashes", format!("before {step}")),
         },
-        Event::Paused { .. } => Label::new("pauses", if outlasts_lease(run, entry) { "past its lease" } else { "" }),
+        Event::Paused { .. } => {
+            Label::new("pauses", if outlasts_lease(run, entry) { "past its lease" } else { "" })
+        }
         Event::AckLost { .. } => Label::new("ack lost", ""),
         Event::ConfirmLost { .. } => Label::new("confirm", "lost"),
         Event::SendFailed { message } => Label::new("fails to send", run.message_name(message)),
@@ -231,6 +253,10 @@ fn of_fault(run: &Run<'_>, entry: &Entry) -> Option<Label> {
 }
 
 fn outlasts_lease(run: &Run<'_>, pause: &Entry) -> bool {
-    let latest = run.before(pause).find(|entry| matches!(entry.event, Event::LeaseGranted { .. } | Event::LeaseReleased(_)));
-    latest.is_some_and(|entry| matches!(entry.event, Event::LeaseGranted { until_us: Some(end), .. } if end <= pause.at_us))
+    let latest = run
+        .before(pause)
+        .find(|entry| matches!(entry.event, Event::LeaseGranted { .. } | Event::LeaseReleased(_)));
+    latest.is_some_and(
+        |entry| matches!(entry.event, Event::LeaseGranted { until_us: Some(end), .. } if end <= pause.at_us),
+    )
 }

@@ -117,7 +117,7 @@ pub(super) fn voters_part(
         let result = run_result(question, run, catalog, None);
         return (prompt(question), result, feedback, bars(question, run)).into_any();
     }
-    let buttons = wording::answers(question).into_iter().enumerate().map(|(choice, (name, text))| {
+    let buttons = wording::shown_answers(question).into_iter().map(|(choice, (name, text))| {
         let (class, pressed) =
             if own_vote == Some(choice) { ("button primary", "true") } else { ("button", "false") };
         view! { <button name="guess" value=name aria-pressed=pressed class=class>{with_code(&text)}</button> }
@@ -177,9 +177,9 @@ pub(super) fn teachers_part(
         |label: &'static str| view! { <a id="run" href=start class="button primary">{label}</a> };
     if question.is_open() {
         let answers = question.lesson.as_ref().map(|_| {
-            let answers = wording::answers(question).into_iter();
+            let answers = wording::shown_answers(question).into_iter();
             let answers: Vec<AnyView> =
-                answers.map(|(_, text)| view! { <li>{with_code(&text)}</li> }.into_any()).collect();
+                answers.map(|(_, (_, text))| view! { <li>{with_code(&text)}</li> }.into_any()).collect();
             view! { <ul class="answers">{answers}</ul> }.into_any()
         });
         return view! {
@@ -280,7 +280,7 @@ fn vote_feedback(question: &Question, own_vote: usize, run: Option<&Answering>) 
 /// Renders the distribution of votes.
 fn bars(question: &Question, run: Option<&Answering>) -> AnyView {
     let (all, right) = (question.votes().max(1), run.and_then(|run| run.right));
-    let bars = wording::answers(question).into_iter().enumerate().map(|(choice, (_, text))| {
+    let bars = wording::shown_answers(question).into_iter().map(|(choice, (_, text))| {
         let (count, is_right) = (question.count_choice(choice), right == Some(choice));
         let label = with_code(&format!("{text}{}", if is_right { " \u{2713}" } else { "" }));
         view! {

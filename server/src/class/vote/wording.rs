@@ -88,6 +88,16 @@ pub(super) fn answers(question: &Question) -> Vec<(String, String)> {
     answers.map(|(answer, number)| (number.to_string(), without_terms(&answer.text))).collect()
 }
 
+/// The [`answers`] with their indexes, in the order in which they are shown.
+pub(super) fn shown_answers(question: &Question) -> Vec<(usize, (String, String))> {
+    let mut answers = Vec::from_iter(answers(question).into_iter().enumerate());
+    if let Some(lesson) = &question.lesson {
+        let order = app::pages::lesson::answer_order(&lesson.part);
+        answers.sort_by_key(|(choice, _)| order.iter().position(|shown| shown == choice));
+    }
+    answers
+}
+
 /// Removes the asterisks with which a lesson marks its terms, and keeps those in code.
 pub(super) fn without_terms(text: &str) -> String {
     let plain = |(index, part): (usize, &str)| {
