@@ -56,6 +56,7 @@ const FAST: Record<string, string[]> = {
   'matrix.hydrated': ['the matrix says where'],
   'own-service.hydrated': ['an oversell is found'],
   'playground.hydrated': ['opens with a race', 'manual mode shows a lock wait'],
+  'questions.hydrated': ['a failed recording', 'share one scale'],
   'raft.hydrated': ['a holder whose node is cut off'],
   'recipes.hydrated': ['one click on a symptom'],
   'replay.hydrated': ['the scrubber and the steps'],

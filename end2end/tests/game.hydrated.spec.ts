@@ -75,7 +75,7 @@ test('a lost update is missed, undone and won, and the path counts it', async ({
   await expect(lab.at('game-hint').locator('p')).toBeHidden();
   await expect(lab.at('game-undo')).toBeDisabled();
   await expect(lab.at('game-program').locator('li', { hasText: 'Read stock' }).locator('b')).toHaveText(['buyer-1', 'buyer-2']);
-  await expect(lab.at('game-program')).toContainText('update stock set');
+  await expect(lab.at('game-program')).toContainText(/update stock set.*version \+ 1.*insert into sales/);
   await expect(lab.at('step-rows')).toContainText('stock');
   await play(lab, [...steps('buyer-1', 2), 'step-buyer-2']);
   await ends(lab, 'not-yet');
@@ -173,6 +173,9 @@ for (const [name, solution] of Object.entries(SOLUTIONS)) {
     await play(lab, ['game-restart', ...solution]);
     await ends(lab, 'solved');
     await expect(lab.at('game-program').getByRole('listitem')).not.toHaveCount(0);
+    // The provider's charges come from calls, not from SQL.
+    const tables = (await lab.at('step-rows').locator('caption').allTextContents()).filter((table) => table !== 'charges');
+    for (const table of tables) await expect(lab.at('game-program')).toContainText(new RegExp(`(insert into|update) ${table} `));
     if (!solution.includes('game-try')) await expect(lab.at('step-rows').locator('[data-wrong]').first()).toBeInViewport();
   });
 }

@@ -53,6 +53,7 @@ test('the tabs of a recipe show one language, by pointer, keys and address', asy
 for (const name of ['concurrency', 'messages', 'duplicates', 'outbox', 'whole']) {
   test(`the address of the lab ${name} offers Break it, and shows whole statements`, async ({ lab, page }) => {
     await lab.open(`/labs/${name}`);
+    await expect(lab.at('classic-picture').getByTestId('timeline-anomaly').first()).toBeInViewport();
     await expect(lab.at('break-it')).toBeInViewport();
     await lab.at('break-it').click();
     await expect(async () => {

@@ -1,4 +1,4 @@
-// Lessons: an answer starts a real run, and the run's record says who was right.
+// Lessons: an answer plays the rest of a real run, and the run's record says who was right.
 import { expect, test, type Lab } from './lab.js';
 import { invariantOf } from './explained.js';
 import { WORDING } from './wording.js';
@@ -33,14 +33,14 @@ test('an answer starts the run, a wrong one is corrected, and what happened is t
   const scene = lab.at('scene-1');
   await expect(scene.getByTestId('told')).toHaveText(WORDING.answerStartsRun);
   await expect(scene.getByText('a lost update')).toBeHidden();
+  await expect(scene.locator('[data-look="asked"]')).toHaveAttribute('data-actor', 'buyer-2');
   await answers(lab, 1, 1);
   await expect(answer(lab, 1, 1)).toHaveAttribute('aria-pressed', 'true');
   await isRight(lab, 1, 2);
   await expect(answer(lab, 1, 1)).toHaveAttribute('data-mark', 'wrong');
   await expect(answer(lab, 1, 2)).toHaveAttribute('data-mark', 'right');
   await expect(scene.getByText('a lost update')).toBeInViewport();
-  await expect(scene.locator('.verdict-head')).toContainText('Lost update');
-  await expect(scene.locator('canvas')).toBeVisible();
+  await expect(scene.getByTestId('timeline-anomaly')).toHaveText(['lost update', 'oversold']);
   // A second answer changes nothing.
   await answer(lab, 1, 2).click({ force: true });
   await expect(answer(lab, 1, 1)).toHaveAttribute('aria-pressed', 'true');
@@ -68,7 +68,7 @@ test('whoever plays all of a lesson finds it ticked, and goes on to the next, or
   await expect(lab.at('challenge')).toContainText(challenges.find(({ name }) => name === 'two-buyers')!.title);
 });
 
-test('a run of a lesson has a page of its own, and a workbench with it in the form', async ({ lab }) => {
+test('a run of a lesson can be stepped through, and changed in the form', async ({ lab }) => {
   await lab.open('/lessons/two-systems');
   await answers(lab, 3, 2);
   await wasRight(lab, 3, 2);
@@ -78,7 +78,7 @@ test('a run of a lesson has a page of its own, and a workbench with it in the fo
     return tab;
   };
   const run = await opened(WORDING.stepThrough);
-  await expect(run).toHaveURL(/\/runs\//);
+  await expect(run).toHaveURL(/run=/);
   await expect(run.getByTestId('verdict')).toContainText((await invariantOf(lab, 'no-phantom')).title);
   const form = await opened(WORDING.changeIt);
   await expect(form.getByTestId('strategy')).toHaveValue('outbox-polling');
@@ -88,12 +88,15 @@ test('a run of a lesson has a page of its own, and a workbench with it in the fo
 
 test('a run is shown slowly enough to be followed, and whoever has seen enough goes to its end', async ({ lab }) => {
   await lab.page.emulateMedia({ reducedMotion: 'no-preference' });
+  await lab.page.clock.install();
   await lab.open('/lessons/lost-update');
-  await answers(lab, 1, 2);
   const scene = lab.at('scene-1');
+  await expect(scene.getByTestId('run-timeline')).toBeVisible();
+  await lab.page.clock.pauseAt(Date.now() + 60_000);
+  await answers(lab, 1, 2);
   await expect(scene.getByTestId('told')).toHaveText(WORDING.watchIt);
-  await expect(scene.locator('.stage-caption')).toContainText(/buyer-. (reads|thinks|writes)/);
-  await expect(scene.locator('.verdict-head')).toHaveCount(0);
+  await expect(scene.getByTestId('timeline-step').last()).toHaveText('writes 0');
+  await expect(scene.getByTestId('timeline-anomaly')).toHaveCount(0);
   await scene.getByRole('button', { name: WORDING.showTheEnd }).click();
   await wasRight(lab, 1, 2);
 });

@@ -14,7 +14,7 @@ test('every lesson is on the list, and reads without scripts', async ({ lab }) =
   for (const { name, title, parts } of lessons) {
     await lab.page.goto(`/lessons/${name}`);
     await expect(lab.page.getByRole('heading', { level: 1 })).toHaveText(title);
-    await expect(lab.page.getByRole('heading', { level: 2 })).toHaveCount(parts.length);
+    await expect(lab.at('question-picture')).toHaveCount(parts.length);
     for (const [place, part] of parts.entries()) {
       const scene = lab.at(`scene-${place + 1}`);
       const link = scene.getByRole('link', { name: WORDING.changeIt });

@@ -13,14 +13,14 @@ const WORDS_MAX = 400;
 
 type Counts = { wordsInView: number; controlsInView: number; words: number; controls: number };
 
-/** Counts the visible words and controls of the whole document, with its header. Labels on the canvas are not counted. */
+/** Counts the visible words and controls of the whole document, with its header. A diagram's labels are not counted. */
 function count(page: Page): Promise<Counts> {
   return page.evaluate(() => {
     const isShown = (element: Element): boolean => {
       for (let at: Element | null = element; at; at = at.parentElement) {
         if (getComputedStyle(at).clipPath === 'inset(50%)') return false;
       }
-      return element.checkVisibility({ visibilityProperty: true });
+      return !element.closest('.run-timeline') && element.checkVisibility({ visibilityProperty: true });
     };
     const isInView = (box: DOMRect): boolean => box.width > 0 && box.bottom > 0 && box.top < innerHeight;
     const counts = { wordsInView: 0, controlsInView: 0, words: 0, controls: 0 };
@@ -71,7 +71,8 @@ async function breakIt(lab: Lab, name: string): Promise<void> {
 for (const name of LABS) {
   test(`after Break it, ${name} shows the result, the diagram, the SQL and a fix that works`, async ({ lab }) => {
     await breakIt(lab, name);
-    for (const part of ['headline', 'stage', 'key-sql', 'try-next']) await expect(lab.at(part), part).toBeInViewport();
+    for (const part of ['headline', 'run-timeline', 'key-sql', 'try-next']) await expect(lab.at(part), part).toBeInViewport();
+    await expect(lab.at('stage')).toBeVisible();
     await expect(lab.at('key-sql')).toContainText(/select|insert|update/);
     await expect(lab.at('try-next')).toContainText('Apply the fix');
 
@@ -88,6 +89,13 @@ for (const name of LABS) {
     await expect(lab.page.locator('#outcome')).toHaveAttribute('data-ruling', 'holds');
   });
 }
+
+test('the headline counts the buyers who gave up, although every invariant holds', async ({ lab }) => {
+  await lab.open(`${CLASSIC_ADDRESS.replace('unprotected', 'optimistic')}&retry.attempts_max=1`);
+  await lab.run();
+  await expect(lab.page.locator('#outcome')).toHaveAttribute('data-ruling', 'holds');
+  await expect(lab.at('connection')).toContainText('1 of 2 buyers gave up');
+});
 
 test('every section is one click away, and the inspector opens beside the diagram', async ({ lab }) => {
   await breakIt(lab, 'concurrency');

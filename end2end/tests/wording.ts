@@ -87,7 +87,7 @@ export const WORDING = {
   triedWithSqlite: 'Tested with SQLite (embedded)',
   // Lessons, challenges and votes
   youWereRight: 'You were right',
-  answerStartsRun: 'Your answer starts the run.',
+  answerStartsRun: 'Your answer plays the rest.',
   watchIt: 'Watch it happen.',
   showTheEnd: 'Show the end',
   forgetLessons: 'Reset my progress',

@@ -119,8 +119,13 @@ async fn lesson_explains_a_missing_database() {
     assert!(!away.is_empty() && !here.is_empty());
     let page = server.get("/lessons/levels").await;
     let times = |mark: &str| page.body.matches(mark).count();
-    assert_eq!((times("data-testid=\"lacked\""), times("./dev full")), (away.len(), away.len()));
-    assert_eq!(times("data-testid=\"answer-1\""), here.len(), "only runnable parts have a button");
+    assert_eq!((times("data-testid=\"lacked\""), times("--engine postgres=URL")), (away.len(), away.len()));
+    assert_eq!(times("data-testid=\"answer-1\""), lesson.parts.len(), "every question can be answered");
+    let recording: serde_json::Value = server.get("/question-runs/levels/1").await.json();
+    assert_eq!(recording, serde_json::json!({ "right": 1, "picture": null }));
+    for unknown in ["levels/0", "levels/99", "levels/x", "none/1"] {
+        assert_eq!(server.get(&format!("/question-runs/{unknown}")).await.status, 404, "{unknown}");
+    }
     assert_eq!(times("class=\"scene-after\""), lesson.parts.len());
 }
 
