@@ -3,6 +3,8 @@
 //! The server compiles these functions too, because it shares the pages' code, but it never calls them.
 
 pub(crate) mod exercises;
+#[cfg(feature = "hydrate")]
+mod postgres_wait;
 pub(crate) mod runs;
 pub(crate) mod scripts;
 pub(crate) mod systems;

@@ -88,6 +88,7 @@ pub fn html_document(options: LeptosOptions, visit: Visit, is_shared: bool) -> i
             <body>
                 <Frame page=Some(page(visit)) />
                 <script type="application/json" id=pages::page_data::VISIT_ELEMENT nonce=leptos::nonce::use_nonce() inner_html=visit_json></script>
+                {parts::postgres_notice::empty_notice()}
             </body>
         </html>
     }

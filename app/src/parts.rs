@@ -14,6 +14,8 @@ mod load_sliders;
 pub mod outage_panel;
 pub mod outbox;
 pub mod play;
+#[cfg(feature = "ssr")]
+pub mod postgres_notice;
 pub mod predict;
 pub mod price;
 pub mod promises;

@@ -13,6 +13,8 @@
 
 /// Toggles presentation mode, which shows only the diagram and the verdict, in large type.
 pub const PRESENT: &str = "present";
+/// The notice that a request waits for PostgreSQL's start. The element has this `id` too.
+pub const POSTGRES_STARTING: &str = "postgres-starting";
 /// The first sentence of the explanation, above the diagram.
 pub const HEADLINE: &str = "headline";
 /// Opens the fields of the workbench on a phone.

@@ -17,6 +17,7 @@ pub mod many_runs;
 pub mod matrix;
 pub mod metrics;
 pub mod openapi;
+mod postgres;
 pub mod query;
 pub mod rate_limit;
 mod room;

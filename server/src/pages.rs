@@ -10,6 +10,7 @@ use any_spawner::Executor;
 use app::pages::dashboard::TeachersSystem;
 use app::pages::outline::{ExerciseLink, Outline};
 use app::pages::route::{Route, Visit};
+use app::parts::postgres_notice::PendingPostgres;
 use app::state::address::Pairs;
 use axum::extract::{Path, Query, Request, State};
 use axum::http::Method;
@@ -93,8 +94,12 @@ async fn show(state: AppState, page: Route, mut request: Request) -> Response {
     let catalog = state.lab.catalog();
     let has_teachers_system = page == Route::Dashboard && state.owners.teachers(&state.systems).is_some();
     let tour = if page == Route::Home { Some(state.samples.tour(&state.lab).await) } else { None };
+    let is_postgres_pending = state.lab.postgres_state().is_pending();
     let context = move || {
         take_nonce();
+        if is_postgres_pending {
+            provide_context(PendingPostgres::default());
+        }
         if let Some(tour) = tour.clone() {
             provide_context(tour);
         }

@@ -17,7 +17,7 @@ use crate::http::connections::{self, ConnectionLimits};
 use crate::pages::site::Site;
 use crate::router::router;
 use crate::state::AppState;
-use crate::support::engines::{Engines, OnDemand};
+use crate::support::engines::Engines;
 use crate::support::open_files;
 
 /// How long responses in progress may take to finish after the stop signal.
@@ -52,8 +52,6 @@ pub(crate) struct Extras {
     /// The database servers on which users' SQL scripts may run.
     pub engines: Engines,
     pub exercises: Library,
-    /// The exercises' PostgreSQL, if `engines` has none.
-    pub on_demand: Option<OnDemand>,
     /// Where a shared server keeps its class.
     pub class_file: Option<ClassFile>,
 }
@@ -64,12 +62,12 @@ pub(crate) async fn serve_with(
     lab: Lab,
     site: Site,
     class: Class,
-    Extras { engines, exercises, on_demand, class_file }: Extras,
+    Extras { engines, exercises, class_file }: Extras,
     stop: CancellationToken,
 ) -> io::Result<()> {
     open_files::raise_limit();
     let state = AppState::new(lab.clone(), listener.local_addr()?, site, class, stop.clone());
-    let scripts = Arc::new(Runner::new(engines, stop.clone()).with_postgres_on_demand(on_demand));
+    let scripts = Arc::new(Runner::new(engines, stop.clone()).with_postgres_of(lab.clone()));
     let state = AppState { scripts: scripts.clone(), exercises: Arc::new(exercises), ..state };
     let served = CancellationToken::new();
     let saving = class_file.map(|mut file| {

@@ -9,6 +9,8 @@ mod cheats;
 mod client;
 #[path = "exercises/files.rs"]
 mod files;
+#[path = "exercises/first_use.rs"]
+mod first_use;
 #[path = "exercises/generated.rs"]
 mod generated;
 #[path = "exercises/grading.rs"]

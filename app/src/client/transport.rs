@@ -109,6 +109,7 @@ mod in_browser {
 
     /// Sends a request, with a JSON body if there is one. Returns nothing if the server cannot be reached.
     pub async fn send(method: Method, path: &str, body: Option<String>) -> Option<Response> {
+        let _open = crate::client::postgres_wait::OpenRequest::begin();
         // The browser's own message is of no use to the user, so it is only logged.
         fetch(method, path, body).await.inspect_err(|error| leptos::logging::log!("{error}")).ok()
     }

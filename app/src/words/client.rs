@@ -1,5 +1,10 @@
 //! Error messages for failed requests to the server.
 
+/// The notice while a request waits for PostgreSQL.
+#[cfg(feature = "hydrate")]
+pub(crate) const POSTGRES_STARTING: &str =
+    "Starting PostgreSQL. This takes a few seconds, and only happens once.";
+
 /// The title of a network error.
 pub const NO_ANSWER: &str = "The server did not answer";
 

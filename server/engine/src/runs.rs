@@ -6,6 +6,7 @@ mod constructors;
 mod headless;
 mod manual;
 mod persistence;
+mod postgres;
 mod provisioning;
 pub(crate) mod runner;
 mod slots;
@@ -13,7 +14,7 @@ mod standing;
 mod validation;
 
 use std::collections::HashMap;
-use std::sync::{Arc, Mutex};
+use std::sync::{Arc, Mutex, OnceLock};
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
 use lab::catalog::Catalog;
@@ -35,6 +36,7 @@ use crate::schedule::listener::UserWaitLimits;
 use crate::{Config, Error, OpenError, StartError};
 pub use admission::Priority;
 use admission::{ActiveRun, Admitted};
+pub use postgres::{PostgresStarter, PostgresState};
 pub use provisioning::LOCK_FILE;
 use provisioning::{ByHand, Provisioner, Reserved};
 use slots::{RunSlots, SlotRequest};
@@ -57,6 +59,8 @@ pub struct Lab {
 
 struct Inner {
     catalog: Arc<Catalog>,
+    /// Replaces `catalog` once PostgreSQL has failed to start.
+    catalog_without_postgres: OnceLock<Arc<Catalog>>,
     provisioner: Provisioner,
     shop_brokers: ShopBrokers,
     journal: Journal,
@@ -98,7 +102,7 @@ impl Lab {
     /// # Errors
     /// As [`Lab::open`].
     pub async fn open_with(config: Config, patience: UserWaitLimits) -> Result<Self, OpenError> {
-        Self::open_all(config, patience, ShopBrokers::default()).await
+        Self::open_all(config, patience, ShopBrokers::default(), None).await
     }
 
     /// Like [`Lab::open`], with further brokers for the dashboard's shop.
@@ -106,24 +110,41 @@ impl Lab {
     /// # Errors
     /// As [`Lab::open`].
     pub async fn open_with_brokers(config: Config, brokers: ShopBrokers) -> Result<Self, OpenError> {
-        Self::open_all(config, UserWaitLimits::default(), brokers).await
+        Self::open_all(config, UserWaitLimits::default(), brokers, None).await
+    }
+
+    /// Like [`Lab::open_with_brokers`]. If `config` names no PostgreSQL, the catalog offers that of `starter`, and the
+    /// first run or shop that needs it waits for its start.
+    ///
+    /// # Errors
+    /// As [`Lab::open`].
+    pub async fn open_with_postgres_on_demand(
+        config: Config,
+        brokers: ShopBrokers,
+        starter: Option<PostgresStarter>,
+    ) -> Result<Self, OpenError> {
+        let starter = starter.filter(|_| config.postgres.is_none());
+        Self::open_all(config, UserWaitLimits::default(), brokers, starter).await
     }
 
     async fn open_all(
         config: Config,
         patience: UserWaitLimits,
         shop_brokers: ShopBrokers,
+        starter: Option<PostgresStarter>,
     ) -> Result<Self, OpenError> {
         let folder_lock = provisioning::lock_folder(&config.data)?;
-        let provisioner = Provisioner::open(&config).await?;
+        let provisioner = Provisioner::open(&config, starter.is_some()).await?;
         let journal = Journal::open(&config.data, Durability::default()).await?;
         let (tasks, closing) = (TaskTracker::new(), CancellationToken::new());
         tasks.spawn(provisioner.sweeper().run(closing.clone()));
         tasks.spawn(closing.clone().run_until_cancelled_owned(shop_brokers.clone().remove_leftovers()));
-        let mut catalog = catalog::catalog(provisioner.missing());
-        catalog.engines.extend(shop_brokers.cards());
+        if let Some(starter) = starter {
+            tasks.spawn(provisioner.postgres.clone().provide(starter, closing.clone()));
+        }
         let inner = Inner {
-            catalog: Arc::new(catalog),
+            catalog: catalog_of(&provisioner, &shop_brokers),
+            catalog_without_postgres: OnceLock::new(),
             provisioner,
             shop_brokers,
             journal,
@@ -149,7 +170,26 @@ impl Lab {
 
     /// Returns the catalog of scenarios, strategies and backends.
     pub fn catalog(&self) -> Arc<Catalog> {
-        self.inner.catalog.clone()
+        let Inner { catalog, catalog_without_postgres, provisioner, shop_brokers, .. } = &*self.inner;
+        if self.postgres_state() == PostgresState::Failed {
+            return catalog_without_postgres.get_or_init(|| catalog_of(provisioner, shop_brokers)).clone();
+        }
+        catalog.clone()
+    }
+
+    /// Whether PostgreSQL can be used, or is still to be started.
+    pub fn postgres_state(&self) -> PostgresState {
+        self.inner.provisioner.postgres.state()
+    }
+
+    /// Starts PostgreSQL if it is idle, and waits until it is ready or has failed.
+    pub async fn start_postgres(&self) {
+        self.inner.provisioner.postgres.demand().await;
+    }
+
+    /// The URL of PostgreSQL, with its password, once it is ready.
+    pub fn postgres_url(&self) -> Option<&str> {
+        self.inner.provisioner.postgres.connected().map(|connected| connected.url.as_str())
     }
 
     /// Starts a run, or queues it if all slots are taken.
@@ -382,6 +422,12 @@ impl Lab {
         let listener = Some(listener);
         Ok(Run { spec, ground, locks, broker, account, recorder, cancel, listener })
     }
+}
+
+fn catalog_of(provisioner: &Provisioner, shop_brokers: &ShopBrokers) -> Arc<Catalog> {
+    let mut catalog = catalog::catalog(provisioner.missing());
+    catalog.engines.extend(shop_brokers.cards());
+    Arc::new(catalog)
 }
 
 fn now_ms() -> u64 {

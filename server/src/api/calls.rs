@@ -64,13 +64,14 @@ pub const ALL: [&Call; 47] = [
     &metrics::METRICS,
 ];
 
-const FURTHER: [&Call; 6] = [
+const FURTHER: [&Call; 7] = [
     &systems::TRACE,
     &systems::HELD,
     &systems::BROKER,
     &systems::COMPARE,
     &systems::COMPARISON,
     &exercises::QUEUE,
+    &super::postgres::STATE,
 ];
 
 /// All calls, in the order in which the documentation shows them.

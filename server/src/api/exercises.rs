@@ -49,8 +49,10 @@ impl Named {
 
     /// Starts the temporary PostgreSQL if the exercise needs it. If that fails, the built-in one on SQLite takes its place.
     async fn ready(self, state: &AppState) -> Self {
+        let database = self.exercise().about.database;
+        state.scripts.start(database).await;
         let is_lost =
-            self.exercise().about.database == Database::Postgres && state.scripts.has_lost_postgres().await;
+            database == Database::Postgres && !state.scripts.has(database) && self.exercise().is_built_in();
         if is_lost { Self { library: Arc::default(), ..self } } else { self }
     }
 }
@@ -186,10 +188,10 @@ where
 {
     let (runner, caller) = (&state.scripts, learner.caller);
     // Guests may use PostgreSQL here, because a handler is confined as no other script is.
-    if !runner.grades_on(database) {
+    if !runner.has(database) {
         runner.permit(database, caller)?;
     }
-    let options = Options { time_limit: Some(TIME_MAX), ..runner.exercise_options() };
+    let options = Options { time_limit: Some(TIME_MAX), ..runner.options() };
     let cancel = options.cancel.clone();
     let _cancel_on_drop = cancel.clone().drop_guard();
     let lane = match (caller, answer) {

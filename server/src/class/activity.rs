@@ -94,7 +94,7 @@ impl Activity {
         };
         let catalog = state.lab.catalog();
         let exercises = state.exercises.all().iter().map(|exercise| &exercise.about);
-        let exercises = exercises.filter(|it| state.scripts.grades_on(it.database));
+        let exercises = exercises.filter(|it| state.scripts.has(it.database));
         let exercises = exercises.map(|it| task(Kind::Exercise, EXERCISES, &it.name, &it.title));
         let challenges = catalog.challenges.iter();
         exercises.chain(challenges.map(|it| task(Kind::Challenge, CHALLENGES, &it.name, &it.title))).collect()

@@ -60,7 +60,7 @@ pub(super) async fn doctor(arguments: ServeArguments, workshop: WorkshopArgument
     }
     if let Some(file) = &arguments.playlist {
         let brokers = shop_brokers::cards(&arguments.engines.engine);
-        findings.extend(talk(file, &engines, brokers, library.as_ref()).await);
+        findings.extend(talk(file, &engines, &workshop, brokers, library.as_ref()).await);
     }
     let mut worst = Exit::Fine;
     for finding in findings {
@@ -176,6 +176,7 @@ async fn exercises(folder: &Path, engines: &Engines) -> Result<Library, Failure>
 async fn talk(
     file: &Path,
     engines: &Engines,
+    workshop: &WorkshopArguments,
     brokers: Vec<EngineCard>,
     library: Option<&Library>,
 ) -> Vec<Finding> {
@@ -186,6 +187,11 @@ async fn talk(
     let mut problems = match catalog(engines).await {
         Ok(mut catalog) => {
             catalog.engines.extend(brokers);
+            if super::serve::may_start_postgres(engines, workshop) {
+                let of_postgres =
+                    catalog.engines.iter_mut().filter(|card| card.name == "postgres" || card.port == "log");
+                of_postgres.for_each(|card| card.available = true);
+            }
             talk.problems(&catalog)
         }
         // The engine checks have reported this.

@@ -106,7 +106,7 @@ pub(crate) struct WorkshopArguments {
     /// With --share: start with a new join code and no guests. Otherwise a class of the last 24 hours continues.
     #[arg(long)]
     pub new_class: bool,
-    /// Start no temporary PostgreSQL for the exercises. Without --engine postgres=URL they are then graded on SQLite.
+    /// Do not start an installed PostgreSQL when a page needs one. Without --engine postgres=URL there is then only SQLite.
     #[arg(long)]
     pub no_temporary_postgres: bool,
 }

@@ -3,7 +3,9 @@
 use std::net::SocketAddr;
 use std::path::Path;
 
+use engine::runs::PostgresState;
 use engine::{Config, Lab};
+use futures::future::{FutureExt, ready};
 use lab::catalog::Catalog;
 use tokio_util::sync::CancellationToken;
 
@@ -51,21 +53,19 @@ pub(super) async fn serve(arguments: ServeArguments, workshop: WorkshopArguments
         zookeeper: engines.zookeeper.clone(),
     };
     let brokers = Brokers::connect(&arguments.engines.engine).await?;
-    let lab = Lab::open_with_brokers(config, brokers.connected.clone()).await;
+    let may_start = may_start_postgres(&engines, &workshop);
+    // A PostgreSQL that is needed at once would be among the engines by now.
+    let has_failed = may_start && needs_postgres_at_once(&arguments, &workshop);
+    let (starter, started) = may_start.then(temporary::on_demand).unzip();
+    let starter = if has_failed { Some(ready(None).boxed()) } else { starter };
+    let lab = Lab::open_with_postgres_on_demand(config, brokers.connected.clone(), starter).await;
     let lab = lab.map_err(|error| mask_passwords(error.into(), &engines))?;
     let open_class = || if workshop.new_class { Ok(ClassFile::new(&data)) } else { ClassFile::open(&data) };
     let class_file = arguments.share.then(open_class).transpose().map_err(Failure::usage)?;
-    let may_start = engines.postgres.is_none()
-        && !workshop.no_temporary_postgres
-        && !needs_postgres_at_once(&arguments, &workshop)
-        && temporary::is_installed();
-    let (on_demand, started) = may_start.then(temporary::on_demand).unzip();
-    let grading = if may_start {
-        exercises = Library::built_in_on_postgres();
-        "Exercises are graded on a temporary PostgreSQL, which starts when the first one runs.".to_owned()
-    } else {
-        grading(&mut exercises, &engines).await
-    };
+    if has_failed {
+        lab.start_postgres().await;
+    }
+    let grading = grading(&mut exercises, &engines, lab.postgres_state()).await;
     let stop = CancellationToken::new();
     let signalled = signals::cancel(stop.clone())?;
     say(&format!(
@@ -90,7 +90,7 @@ pub(super) async fn serve(arguments: ServeArguments, workshop: WorkshopArguments
         open_browser(bound, share.as_ref());
     }
     let class = Class { share, talk };
-    let extras = Extras { engines, exercises, on_demand, class_file };
+    let extras = Extras { engines, exercises, class_file };
     let served = crate::serve::serve_with(listener, lab, site, class, extras, stop).await;
     brokers.remove().await;
     signalled.abort();
@@ -100,8 +100,13 @@ pub(super) async fn serve(arguments: ServeArguments, workshop: WorkshopArguments
     Ok(Exit::Fine)
 }
 
-/// Whether a temporary PostgreSQL cannot wait for the first attempt: the workshop's labs use it too, and a folder of
-/// exercises is tested on it before the server listens.
+/// Whether the server provides a temporary PostgreSQL without being asked.
+pub(super) fn may_start_postgres(engines: &Engines, workshop: &WorkshopArguments) -> bool {
+    engines.postgres.is_none() && !workshop.no_temporary_postgres && temporary::is_installed()
+}
+
+/// Whether a temporary PostgreSQL cannot wait for its first use: a teacher should learn of a failure before the
+/// workshop, and a folder of exercises is tested on it before the server listens.
 pub(super) fn needs_postgres_at_once(arguments: &ServeArguments, workshop: &WorkshopArguments) -> bool {
     let is_workshop = arguments.playlist.as_deref().is_some_and(Talk::is_workshop);
     !workshop.no_temporary_postgres
@@ -109,11 +114,21 @@ pub(super) fn needs_postgres_at_once(arguments: &ServeArguments, workshop: &Work
 }
 
 /// Moves the exercises to PostgreSQL if there is one. Returns a sentence that says which database grades.
-async fn grading(exercises: &mut Library, engines: &Engines) -> String {
+async fn grading(exercises: &mut Library, engines: &Engines, postgres: PostgresState) -> String {
     const ON_SQLITE: &str =
         "Exercises are graded on SQLite, which cannot judge row locks or isolation levels";
+    if postgres.is_pending() {
+        *exercises = Library::built_in_on_postgres();
+        return "A temporary PostgreSQL starts when a page first needs it. Exercises are graded on it."
+            .to_owned();
+    }
     if engines.postgres.is_none() {
-        return format!("{ON_SQLITE}. For those, add --engine postgres=temporary.");
+        let remedy = match postgres {
+            PostgresState::Failed => "fix the error above",
+            _ if temporary::is_installed() => "leave out --no-temporary-postgres",
+            _ => "install PostgreSQL",
+        };
+        return format!("{ON_SQLITE}. For those, {remedy}, or name a server with --engine postgres=URL.");
     }
     match exercises.move_to_postgres(&engines.script_options()).await {
         Ok(server) => format!("Exercises are graded on {server}."),

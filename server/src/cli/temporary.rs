@@ -11,6 +11,7 @@ use std::path::Path;
 use std::process::Stdio;
 use std::time::Duration;
 
+use engine::runs::PostgresStarter;
 use futures::FutureExt;
 use tokio::io::{AsyncBufReadExt, AsyncReadExt, AsyncWriteExt, BufReader};
 use tokio::process::{Child, Command};
@@ -21,7 +22,7 @@ use super::arguments::EngineArguments;
 use super::engines::split;
 use super::exit::{Exit, Failure};
 use super::warn;
-use crate::support::engines::{Engines, OnDemand};
+use crate::support::engines::Engines;
 
 const FLAG: &str = "postgres=temporary";
 const SCRIPT: &str = include_str!("temporary/server.sh");
@@ -77,19 +78,17 @@ pub(super) fn is_installed() -> bool {
 }
 
 /// A server that starts when it is first needed. The receiver then gets it, for [`remove`].
-pub(super) fn on_demand() -> (OnDemand, oneshot::Receiver<Server>) {
+pub(super) fn on_demand() -> (PostgresStarter, oneshot::Receiver<Server>) {
     let (sender, receiver) = oneshot::channel();
     let starting = async move {
         let password = uuid::Uuid::new_v4().simple().to_string();
         let failed = |cause: &String| {
-            warn(&format!(
-                "The temporary PostgreSQL did not start, so exercises are graded on SQLite. {cause}"
-            ));
+            warn(&format!("The temporary PostgreSQL did not start, so only SQLite is available. {cause}"));
         };
         let (server, port) = start(&password).await.inspect_err(failed).ok()?;
         sender.send(server).ok().map(|()| url(&password, port))
     };
-    (starting.boxed().shared(), receiver)
+    (starting.boxed(), receiver)
 }
 
 fn url(password: &str, port: u16) -> String {

@@ -53,6 +53,11 @@ impl Library {
 }
 
 impl Exercise {
+    /// Whether the exercise is part of the program, and so has a place in the default library.
+    pub(crate) fn is_built_in(&self) -> bool {
+        self.path.is_none()
+    }
+
     fn on_postgres(&self) -> Self {
         let mut moved = self.clone();
         while let Some(start) = moved.setup.sql.to_ascii_lowercase().find(ROWID) {

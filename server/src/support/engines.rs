@@ -1,7 +1,6 @@
 //! Holds the addresses of external engines, and masks the passwords in their URLs.
 
 use engine::script;
-use futures::future::{BoxFuture, Shared};
 
 /// The schemes of a PostgreSQL URL.
 pub(crate) const POSTGRES_SCHEMES: [&str; 2] = ["postgres://", "postgresql://"];
@@ -11,9 +10,6 @@ pub(crate) const MYSQL_SCHEMES: [&str; 2] = ["mysql://", "mariadb://"];
 pub(crate) const NATS_SCHEMES: [&str; 2] = ["nats://", "tls://"];
 /// The suffix of password parameters, in a URL's query and in key=value connection strings.
 pub(crate) const PASSWORD: &str = "password";
-
-/// A PostgreSQL that starts when this is first awaited. It gives the URL, or none if the server did not start.
-pub(crate) type OnDemand = Shared<BoxFuture<'static, Option<String>>>;
 
 /// The engines besides the embedded ones.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]

@@ -40,7 +40,7 @@ async fn graded_on(server: Workshop) -> Value {
 async fn first_attempt_starts_a_postgres_unless_that_is_switched_off_or_fails() {
     let (data, broken) = (Folder::new(), Folder::new());
     let server = plain_server(&data, &[], None).await;
-    assert!(server.printed.contains("starts when the first one runs"), "{}", server.printed);
+    assert!(server.printed.contains("starts when a page first needs it"), "{}", server.printed);
     assert_eq!(graded_on(server).await, "postgres");
     assert_eq!(graded_on(plain_server(&data, &["--no-temporary-postgres"], None).await).await, "sqlite");
     for program in ["initdb", "pg_ctl", "postgres"] {

@@ -9,6 +9,7 @@ use provider::Provider;
 use tokio::sync::OnceCell;
 
 use super::cleanup::{Sweeper, sweep_zookeeper};
+use super::postgres::Postgres;
 use crate::backends::broker::Broker;
 use crate::backends::broker::embedded::Embedded;
 use crate::backends::broker::nats::Nats;
@@ -25,9 +26,6 @@ use crate::content::scenarios::{Actor, Role};
 use crate::strategies::{RelayResource, Strategy};
 use crate::{Config, OpenError, StartError};
 
-/// The message for a PostgreSQL that is not configured.
-const POSTGRES_MISSING: &str = "PostgreSQL is not configured: start the program with --engine postgres=URL, or with \
-    --engine postgres=temporary for a throw-away server.";
 /// The message for a NATS that is not configured.
 const NATS_MISSING: &str = "NATS is not configured: start the program with --engine nats=nats://HOST:PORT.";
 /// The NATS ack timeout in a scheduled run. Its clock keeps running while the run's is stopped, so this only decides
@@ -51,7 +49,7 @@ pub(super) type ByHand = Option<tokio::sync::OwnedSemaphorePermit>;
 /// The backends that this server is configured with.
 pub(super) struct Provisioner {
     folder: PathBuf,
-    postgres: Option<Arc<Database>>,
+    pub postgres: Arc<Postgres>,
     nats: Option<Nats>,
     zookeeper: Option<ZooKeeper>,
     /// Started when the first run needs it, and ended with the lab.
@@ -60,20 +58,16 @@ pub(super) struct Provisioner {
 
 impl Provisioner {
     /// Connects to the configured backends, and removes what killed runs left behind.
-    pub async fn open(config: &Config) -> Result<Self, OpenError> {
+    pub async fn open(config: &Config, starts_postgres: bool) -> Result<Self, OpenError> {
         let folder = config.data.join(RUNS_FOLDER);
         if folder.exists() {
             std::fs::remove_dir_all(&folder).map_err(|error| unusable(&folder, &error))?;
         }
         std::fs::create_dir_all(&folder).map_err(|error| unusable(&folder, &error))?;
-        let postgres = match &config.postgres {
-            Some(url) => {
-                let database =
-                    Database::reach(url).await.map_err(|error| OpenError::Engine(error.to_string()))?;
-                Some(Arc::new(database))
-            }
-            None => None,
-        };
+        let postgres = Arc::new(Postgres::new(starts_postgres));
+        if let Some(url) = &config.postgres {
+            postgres.connect(url.clone()).await.map_err(|error| OpenError::Engine(error.to_string()))?;
+        }
         let zookeeper = match &config.zookeeper {
             Some(cluster) => {
                 let reached = ZooKeeper::reach(cluster).await;
@@ -95,7 +89,7 @@ impl Provisioner {
     /// Returns the reasons why backends are unavailable.
     pub fn missing(&self) -> Missing {
         Missing {
-            postgres: self.postgres.is_none().then_some(POSTGRES_MISSING),
+            postgres: self.postgres.state().why_unavailable(),
             log: self.why_no_log(),
             nats: self.nats.is_none().then_some(NATS_MISSING),
             zookeeper: self.zookeeper.is_none().then_some(ZOOKEEPER_MISSING),
@@ -104,13 +98,16 @@ impl Provisioner {
 
     /// Returns why no run can read the database's log here, or `None` if runs can.
     fn why_no_log(&self) -> Option<String> {
-        let Some(database) = &self.postgres else { return Some(POSTGRES_MISSING.to_owned()) };
-        database.why_no_log().map(|why| format!("not on this server, because {why}"))
+        let Some(connected) = self.postgres.connected() else {
+            return self.postgres.state().why_unavailable().map(str::to_owned);
+        };
+        connected.database.why_no_log().map(|why| format!("not on this server, because {why}"))
     }
 
     /// Removes leftovers of killed runs from these servers.
     pub fn sweeper(&self) -> Sweeper {
-        Sweeper { postgres: self.postgres.clone(), zookeeper: self.zookeeper.clone() }
+        let postgres = self.postgres.connected().map(|connected| connected.database.clone());
+        Sweeper { postgres, zookeeper: self.zookeeper.clone() }
     }
 
     /// Checks that the spec's backends are configured, respond, and have enough connections.
@@ -126,7 +123,7 @@ impl Provisioner {
         if spec.engine.store != "postgres" {
             return Ok(());
         }
-        let database = self.database()?;
+        let database = self.database().await?;
         let is_by_hand = spec.schedule.is_by_hand();
         let (wanted, most) = (connections(spec), u64::from(database.connections_of_actors_max(is_by_hand)));
         if wanted > most {
@@ -153,7 +150,7 @@ impl Provisioner {
             return Ok(None);
         }
         let missing = |what: &str| StartError::missing(STORE, format!("This PostgreSQL has too few {what}."));
-        let database = self.database()?;
+        let database = self.database().await?;
         // The slot comes first: slots are scarcer, and a run that waits for one should hold no connections.
         let slot = if beside(spec) == RelayResource::Slot {
             Some(database.reserve_slot().await.ok_or_else(|| missing("replication slots"))?)
@@ -170,7 +167,7 @@ impl Provisioner {
         if spec.engine.store != "postgres" || !spec.schedule.is_by_hand() {
             return Ok(None);
         }
-        let reserved = self.database()?.reserve_by_hand(connections(spec)).await;
+        let reserved = self.database().await?.reserve_by_hand(connections(spec)).await;
         reserved
             .map(Some)
             .ok_or_else(|| StartError::missing(STORE, "This PostgreSQL has too few connections."))
@@ -186,7 +183,7 @@ impl Provisioner {
         let scheduled = spec.is_scheduled();
         let broken = |error: crate::backends::store::BackendError| StartError::unreachable(error.to_string());
         if let Some(reserved) = reserved {
-            let opened = PostgresRunDatabase::open(self.database()?, id, reserved, scheduled).await;
+            let opened = PostgresRunDatabase::open(self.database().await?, id, reserved, scheduled).await;
             let mut ground = opened.map_err(broken)?;
             if crate::backends::outages::need_cable(spec, &super::constructors::supported_faults(spec)) {
                 ground.lay_cable().await.map_err(broken)?;
@@ -259,7 +256,7 @@ impl Provisioner {
                 SqliteRunDatabase::open(self.folder.join(format!("{id}.db")), false, Pace::Instant).await;
             return Ok(Arc::new(opened.map_err(broken)?));
         }
-        super::standing::open_on_postgres(self.database()?, id, connections).await
+        super::standing::open_on_postgres(self.database().await?, id, connections).await
     }
 
     /// Returns the NATS server, if one is configured.
@@ -284,8 +281,11 @@ impl Provisioner {
         self.zookeeper.as_ref().ok_or_else(|| StartError::missing("engine.locks", ZOOKEEPER_MISSING))
     }
 
-    pub fn database(&self) -> Result<&Arc<Database>, StartError> {
-        self.postgres.as_ref().ok_or_else(|| StartError::missing(STORE, POSTGRES_MISSING))
+    /// Returns PostgreSQL, and waits for its start if this is its first use.
+    pub async fn database(&self) -> Result<&Arc<Database>, StartError> {
+        let unavailable =
+            || StartError::missing(STORE, self.postgres.state().why_unavailable().unwrap_or_default());
+        Ok(&self.postgres.demand().await.ok_or_else(unavailable)?.database)
     }
 }
 

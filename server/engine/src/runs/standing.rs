@@ -108,7 +108,7 @@ impl Lab {
     ) -> Result<StandingEngines, StartError> {
         let provisioner = &self.inner.provisioner;
         let ground = match names.store.as_str() {
-            "postgres" => open_scratch_on_postgres(provisioner.database()?, id, connections).await?,
+            "postgres" => open_scratch_on_postgres(provisioner.database().await?, id, connections).await?,
             store => provisioner.standing_ground(id, store, connections).await?,
         };
         let engines = StandingEngines { ground, locks: None, nats: None, topic_server: None };

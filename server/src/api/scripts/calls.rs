@@ -89,7 +89,7 @@ pub const DATABASES: Call = Call {
     path: "/api/v1/scripts/databases",
     summary: "The databases on which this caller can run scripts",
     text: "A database server is available if a scratch database and a login without privileges can be created on it. On a \
-           shared server, guests can use SQLite only.",
+           shared server, guests can use SQLite only. A PostgreSQL that starts on first use has no version until then.",
     query: &[],
     body: None,
     answers: &[ok(

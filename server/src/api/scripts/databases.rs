@@ -34,6 +34,10 @@ pub(super) struct Availability {
 
 pub(super) async fn describe(runner: &Runner, database: Database, caller: Caller) -> Availability {
     let result = match runner.permit(database, caller) {
+        // Listing the databases must not start one.
+        Ok(()) if database == Database::Postgres && runner.postgres_state().is_pending() => {
+            Ok(database.title().to_owned())
+        }
         Ok(()) => probe(runner, database).await.map_err(|sentence| runner.masked(&sentence)),
         Err(refusal) => Err(refusal.to_string()),
     };

@@ -4,6 +4,8 @@ use std::collections::HashMap;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, Instant};
 
+use engine::Lab;
+use engine::runs::PostgresState;
 use engine::script::{Database, Failure, Options, Pool, Progress};
 use lab::spec::FieldError;
 use tokio::sync::{OwnedSemaphorePermit, Semaphore, watch};
@@ -17,7 +19,7 @@ use super::databases::Probes;
 use crate::api::exercises::grades::Grades;
 use crate::api::exercises::queue::FairQueue;
 use crate::http::problem::{ApiError, ScriptProblem};
-use crate::support::engines::{Engines, OnDemand};
+use crate::support::engines::Engines;
 
 /// Scripts that run at once. Each has a thread, a scratch database and its connections.
 pub const RUNNING_MAX: usize = 4;
@@ -62,8 +64,8 @@ pub struct Runner {
     /// Exercises have their own places, so that the playground cannot hold them up.
     pub(in crate::api) exercises: FairQueue,
     pub(in crate::api) grades: Grades,
-    /// The PostgreSQL of the exercises, if the engines have none.
-    on_demand: Option<OnDemand>,
+    /// Provides PostgreSQL, if the engines have none.
+    lab: Option<Lab>,
     /// The scratch databases of exercises.
     pub(in crate::api) pool: Pool,
 }
@@ -86,38 +88,32 @@ impl Runner {
             probes: Probes::default(),
             exercises: FairQueue::default(),
             grades: Grades::default(),
-            on_demand: None,
+            lab: None,
             pool: Pool::default(),
         }
     }
 
-    /// Gives the exercises a PostgreSQL that starts when the first of them needs it.
-    pub(crate) fn with_postgres_on_demand(self, on_demand: Option<OnDemand>) -> Self {
-        Self { on_demand, ..self }
+    /// Lets scripts use the PostgreSQL that this lab starts on demand.
+    pub(crate) fn with_postgres_of(self, lab: Lab) -> Self {
+        Self { lab: Some(lab), ..self }
     }
 
-    /// Starts the PostgreSQL on demand, if there is one, and tells whether that has failed.
-    pub(in crate::api) async fn has_lost_postgres(&self) -> bool {
-        match &self.on_demand {
-            Some(on_demand) => on_demand.clone().await.is_none(),
-            None => false,
+    /// The state of the lab's PostgreSQL.
+    pub(in crate::api) fn postgres_state(&self) -> PostgresState {
+        self.lab.as_ref().map_or(PostgresState::Missing, Lab::postgres_state)
+    }
+
+    /// Waits for the database's start, if this is its first use.
+    pub(in crate::api) async fn start(&self, database: Database) {
+        if let (Database::Postgres, Some(lab)) = (database, &self.lab) {
+            lab.start_postgres().await;
         }
     }
 
-    /// Whether exercises can run on this database, or will once it has started.
-    pub(crate) fn grades_on(&self, database: Database) -> bool {
-        let may_start = self.on_demand.as_ref().is_some_and(|on_demand| on_demand.peek() != Some(&None));
-        self.has(database) || database == Database::Postgres && may_start
-    }
-
-    /// As [`Self::options`], with the PostgreSQL on demand if that has started.
-    pub(in crate::api) fn exercise_options(&self) -> Options {
-        let options = self.options();
-        Options { postgres: self.started_postgres().or(options.postgres), ..options }
-    }
-
-    fn started_postgres(&self) -> Option<String> {
-        self.on_demand.as_ref()?.peek()?.clone()
+    /// The engines, with the lab's PostgreSQL once that has started.
+    fn engines(&self) -> Engines {
+        let started = || self.lab.as_ref()?.postgres_url().map(str::to_owned);
+        Engines { postgres: self.engines.postgres.clone().or_else(started), ..self.engines.clone() }
     }
 
     /// Waits until all scripts have ended and dropped their scratch databases.
@@ -127,17 +123,22 @@ impl Runner {
         self.pool.close().await;
     }
 
-    /// Whether the server was given this database.
+    /// Whether the server was given this database, or can start it.
     pub(crate) fn has(&self, database: Database) -> bool {
         self.permit(database, Caller::Owner).is_ok()
     }
 
-    /// Refuses a database that this caller may not use, or that the server was not given.
+    /// Refuses a database that this caller may not use, or that the server does not have.
     pub(in crate::api) fn permit(&self, database: Database, caller: Caller) -> Result<(), ApiError> {
+        let missing =
+            |message: String| ApiError::EngineMissing(FieldError { field: "database".into(), message });
         let url = match database {
             Database::Sqlite => return Ok(()),
             _ if caller == Caller::Guest => return Err(ScriptProblem::SqliteOnly(database).into()),
-            Database::Postgres => &self.engines.postgres,
+            Database::Postgres => match self.postgres_state() {
+                PostgresState::Missing => &self.engines.postgres,
+                state => return state.why_unavailable().map_or(Ok(()), |why| Err(missing(why.to_owned()))),
+            },
             Database::Mysql => &self.engines.mysql,
         };
         if url.is_some() {
@@ -151,18 +152,17 @@ impl Runner {
             "This server has no {}. Start it with `--engine {database}={database}://user:password@host/database`{temporary}.",
             database.title()
         );
-        Err(ApiError::EngineMissing(FieldError { field: "database".into(), message }))
+        Err(missing(message))
     }
 
     /// The only source of options for scripts that arrive over HTTP.
     pub(in crate::api) fn options(&self) -> Options {
-        Options { untrusted: true, cancel: self.stop.child_token(), ..self.engines.script_options() }
+        Options { untrusted: true, cancel: self.stop.child_token(), ..self.engines().script_options() }
     }
 
     /// A database's error as a sentence without passwords.
     pub(super) fn masked(&self, sentence: &str) -> String {
-        let started = Engines { postgres: self.started_postgres(), ..Engines::default() };
-        format!("{}.", started.mask(&self.engines.mask(sentence)).trim_end_matches('.'))
+        format!("{}.", self.engines().mask(sentence).trim_end_matches('.'))
     }
 
     /// The response to a script's failure. `cancel` is the token of its options.
@@ -207,7 +207,7 @@ impl Runner {
         let options = Options { time_limit: Some(caller.time_limit()), ..self.options() };
         let (sender, progress) = watch::channel(Progress::default());
         admitted.insert(id.clone(), Admitted { progress, cancel: options.cancel.clone() });
-        Ok(Ticket { runner: self, id, caller, options, progress: sender })
+        Ok(Ticket { runner: self, id, database, caller, options, progress: sender })
     }
 
     /// How far a check is, if it runs or waits.
@@ -240,6 +240,7 @@ impl Runner {
 pub(super) struct Ticket<'a> {
     runner: &'a Runner,
     id: String,
+    database: Database,
     caller: Caller,
     options: Options,
     progress: watch::Sender<Progress>,
@@ -254,12 +255,20 @@ impl Ticket<'_> {
         }
     }
 
-    /// Waits for a place and runs `work`. Returns its result, and whether it reached the time limit.
-    pub(super) async fn run<T, F>(self, work: impl FnOnce(Options) -> F) -> Result<(T, bool), ApiError>
+    /// Waits for the database and for a place, and runs `work`. Returns its result, and whether it reached the time limit.
+    pub(super) async fn run<T, F>(mut self, work: impl FnOnce(Options) -> F) -> Result<(T, bool), ApiError>
     where
         T: Send + 'static,
         F: Future<Output = Result<T, Failure>> + Send + 'static,
     {
+        self.options
+            .cancel
+            .run_until_cancelled(self.runner.start(self.database))
+            .await
+            .ok_or_else(|| self.error(Failure::Cancelled))?;
+        // The start may have failed.
+        self.runner.permit(self.database, self.caller)?;
+        self.options.postgres = self.runner.engines().postgres;
         let place = tokio::select! {
             place = timeout(WAIT_MAX, self.runner.place(self.caller)) => place.ok().flatten(),
             () = self.options.cancel.cancelled() => return Err(self.error(Failure::Cancelled)),
