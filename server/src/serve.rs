@@ -5,8 +5,9 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use engine::Lab;
+use futures::future::OptionFuture;
 use tokio::net::TcpListener;
-use tokio::time::{sleep, timeout};
+use tokio::time::{Instant, sleep, timeout_at};
 use tokio_util::sync::CancellationToken;
 
 use crate::api::scripts::runner::Runner;
@@ -22,14 +23,9 @@ use crate::support::open_files;
 
 /// How long responses in progress may take to finish after the stop signal.
 const RESPONSES_TIMEOUT: Duration = Duration::from_secs(3);
-/// How long the last write of the class's file may take.
-const CLASS_TIMEOUT: Duration = Duration::from_secs(5);
-/// How long the dashboard's systems may take to stop and to drop their tables.
-const SYSTEMS_TIMEOUT: Duration = Duration::from_secs(10);
-/// How long cancelled scripts may take to drop their scratch databases.
-const SCRIPTS_TIMEOUT: Duration = Duration::from_secs(10);
-/// How long the engine may take to end its runs and to write their remaining entries.
-const RUNS_TIMEOUT: Duration = Duration::from_secs(5);
+/// How long the whole shutdown may take. Docker kills a container 10 s after SIGTERM, and temporary servers must be
+/// removed before that.
+const SHUTDOWN_TIMEOUT: Duration = Duration::from_secs(8);
 
 /// Serves until `stop` is cancelled. Then it closes the feeds, stops the systems, ends the runs and returns. `class`
 /// holds the options for sharing and talks.
@@ -79,31 +75,38 @@ pub(crate) async fn serve_with(
         let lab = lab.clone();
         async move { samples.make(&lab).await }
     });
-    tokio::select! {
-        () = connections::accept_loop(listener, router(state), ConnectionLimits::default(), stop.clone()) => {}
-        () = deadline(&stop) => {
-            tracing::warn!("some answers were cut off: they did not end within {RESPONSES_TIMEOUT:?}");
+    let answering = async {
+        let accepting =
+            connections::accept_loop(listener, router(state), ConnectionLimits::default(), stop.clone());
+        tokio::select! {
+            () = accepting => {}
+            () = deadline(&stop) => {
+                tracing::warn!("some answers were cut off: they did not end within {RESPONSES_TIMEOUT:?}");
+            }
         }
-    }
+    };
+    let signal = async {
+        stop.cancelled().await;
+        Instant::now()
+    };
+    let ((), stopped_at) = tokio::join!(answering, signal);
     sample_task.abort();
     served.cancel();
-    if let Some(saving) = saving
-        && timeout(CLASS_TIMEOUT, saving).await.is_err()
-    {
-        tracing::warn!("the class was not saved within {CLASS_TIMEOUT:?}");
-    }
-    if timeout(SCRIPTS_TIMEOUT, scripts.close()).await.is_err() {
-        tracing::warn!("some scripts did not drop their scratch databases within {SCRIPTS_TIMEOUT:?}");
-    }
-    if timeout(SYSTEMS_TIMEOUT, systems.close()).await.is_err() {
-        tracing::warn!("the dashboard's systems did not stop within {SYSTEMS_TIMEOUT:?}");
-    }
-    if timeout(RUNS_TIMEOUT, lab.close()).await.is_err() {
-        tracing::warn!(
-            "the runs did not end within {RUNS_TIMEOUT:?}; the next start marks them as interrupted"
-        );
-    }
+    // All at once, so that an engine that is down does not use up the time of the others.
+    let end = stopped_at + SHUTDOWN_TIMEOUT;
+    tokio::join!(
+        finish_by(end, OptionFuture::from(saving), "the class was not saved"),
+        finish_by(end, scripts.close(), "some scripts did not drop their scratch databases"),
+        finish_by(end, systems.close(), "the dashboard's systems did not remove all their tables and topics"),
+        finish_by(end, lab.close(), "some runs, which the next start marks as interrupted, did not end"),
+    );
     Ok(())
+}
+
+async fn finish_by(end: Instant, work: impl Future, failure: &str) {
+    if timeout_at(end, work).await.is_err() {
+        tracing::warn!("{failure} within {SHUTDOWN_TIMEOUT:?}");
+    }
 }
 
 async fn deadline(stop: &CancellationToken) {

@@ -6,5 +6,6 @@ pub mod limits;
 pub(crate) mod open_files;
 pub mod story;
 pub(crate) mod strict_json;
+pub(crate) mod temp_folder;
 pub mod text;
 pub mod text_file;

@@ -7,6 +7,8 @@ mod cheats;
 #[expect(dead_code, reason = "its methods for runs are used by the black_box target")]
 #[path = "black_box/client.rs"]
 mod client;
+#[path = "exercises/container.rs"]
+mod container;
 #[path = "exercises/files.rs"]
 mod files;
 #[path = "exercises/first_use.rs"]

@@ -7,6 +7,7 @@ use axum::routing::get;
 use crate::api::calls::{Call, Content, SuccessResponse};
 use crate::http::problem::ApiError;
 use crate::state::AppState;
+use crate::support::temp_folder;
 
 /// `GET /api/v1/healthz`.
 pub const ALIVE: Call = Call {
@@ -34,8 +35,8 @@ pub const READY: Call = Call {
     method: Method::GET,
     path: "/api/v1/readyz",
     summary: "Check readiness",
-    text: "Checks that the journal is readable and, after a failed write, that it is writable again. Also \
-           at /readyz.",
+    text: "Checks that the journal is readable and, after a failed write, that it is writable again. The \
+           temporary folder must be writable too. Also at /readyz.",
     query: &[],
     body: None,
     answers: &[SuccessResponse {
@@ -44,7 +45,7 @@ pub const READY: Call = Call {
         headers: &[],
         content: Some(text("ready\n")),
     }],
-    refusals: &["stopping", "no-room"],
+    refusals: &["stopping", "no-room", "engine-unreachable"],
     limits: &[],
     handler: || get(ready),
 };
@@ -62,5 +63,6 @@ async fn ready(State(state): State<AppState>) -> Result<&'static str, ApiError> 
         return Err(ApiError::Stopping);
     }
     state.lab.check_journal().await?;
+    temp_folder::check_writable().map_err(ApiError::EngineUnreachable)?;
     Ok("ready\n")
 }

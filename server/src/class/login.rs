@@ -39,6 +39,8 @@ pub const OPEN: [&str; 7] = [
 const CODE_SHOWN_MAX: usize = 20;
 /// The path prefix of the teacher's link.
 const TEACH: &str = "/teach/";
+/// With this query, the teacher's link opens the home page in place of the desk.
+pub(crate) const HOME_QUERY: &str = "home";
 /// A screen that joins in order to open this page mirrors the teacher, and is no guest.
 const MIRROR: &str = "/follow";
 
@@ -125,7 +127,8 @@ async fn open_teachers_link(
         let mut headers = HeaderMap::new();
         cookies::set(&mut headers, TEACHER, key, "/");
         roster::forget(&mut headers);
-        return (headers, Redirect::to(ROOM)).into_response();
+        let page = if uri.query() == Some(HOME_QUERY) { "/" } else { ROOM };
+        return (headers, Redirect::to(page)).into_response();
     }
     let sentence = "This teacher's link is not valid. The server prints the right one when it starts.";
     (StatusCode::FORBIDDEN, join_page(nonce, Some(sentence.to_owned()), JoinForm::default())).into_response()
@@ -145,7 +148,7 @@ fn join_page(
     let layout = Layout { nonce, location: Location::Join, is_shared: true };
     let code: String = code.chars().take(CODE_SHOWN_MAX).collect();
     let body = view! {
-        <p>"Enter the join code from the teacher's screen."</p>
+        <p>"Enter the join code from the teacher's screen. If you started this server, open the link that it printed."</p>
         {problem.map(|text| view! { <Alert text /> })}
         <form method="post" action="/join" class="stacked">
             <label for="code">"Join code"</label>

@@ -106,6 +106,10 @@ pub(crate) struct WorkshopArguments {
     /// With --share: start with a new join code and no guests. Otherwise a class of the last 24 hours continues.
     #[arg(long)]
     pub new_class: bool,
+    /// With --share, for a container or a remote machine that only you use: print no join code, and one link that logs
+    /// you in and opens the home page.
+    #[arg(long)]
+    pub solo: bool,
     /// Do not start an installed PostgreSQL when a page needs one. Without --engine postgres=URL there is then only SQLite.
     #[arg(long)]
     pub no_temporary_postgres: bool,

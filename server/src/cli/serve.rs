@@ -17,22 +17,19 @@ use super::shop_brokers::Brokers;
 use super::{cargo_run, folders, listen, say, signals, temporary, warn};
 use crate::class::Class;
 use crate::class::file::ClassFile;
+use crate::class::login::HOME_QUERY;
 use crate::class::talk::Talk;
 use crate::exercises::Library;
 use crate::http::share::{Share, reached_at};
 use crate::pages::site::Site;
 use crate::serve::Extras;
 use crate::support::engines::Engines;
+use crate::support::temp_folder;
 
 /// Serves until ctrl-c or SIGTERM.
 pub(super) async fn serve(arguments: ServeArguments, workshop: WorkshopArguments) -> Result<Exit, Failure> {
     let address = listen::address(&arguments.listen, arguments.share)?;
-    if let (false, Some(host)) = (arguments.share, arguments.hosts.first()) {
-        return Err(Failure::usage(format!("--host {host} only applies to a shared server: add --share.")));
-    }
-    if workshop.new_class && !arguments.share {
-        return Err(Failure::usage("--new-class only applies to a shared server: add --share."));
-    }
+    check_share_flags(&arguments, &workshop)?;
     let engines = Engines::read(&arguments.engines.engine)?;
     let talk = arguments.playlist.as_deref().map(Talk::read).transpose().map_err(Failure::usage)?;
     let exercises = workshop.exercises.as_deref().map(Library::with_folder).transpose();
@@ -41,6 +38,7 @@ pub(super) async fn serve(arguments: ServeArguments, workshop: WorkshopArguments
     let site = site(arguments.site.as_deref())?;
     let data = folders::data(arguments.data.clone())?;
     folders::check_writable(&data)?;
+    temp_folder::check_writable().unwrap_or_else(|problem| warn(&problem));
     // Bind first: a second server on the same folder would mark the first one's runs as interrupted.
     let listener = listen::bind(address).await?;
     let bound = listener
@@ -68,20 +66,24 @@ pub(super) async fn serve(arguments: ServeArguments, workshop: WorkshopArguments
     let grading = grading(&mut exercises, &engines, lab.postgres_state()).await;
     let stop = CancellationToken::new();
     let signalled = signals::cancel(stop.clone())?;
+    // A terminal would turn the address into a second link, which does not log in.
+    let scheme = if workshop.solo { "" } else { "http://" };
     say(&format!(
-        "Interleave listens on http://{bound}\n{}{}",
+        "Interleave listens on {scheme}{bound}\n{}{}",
         brokers.startup_text(),
         startup_text(&lab.catalog(), &engines, &data, &grading)
     ));
     let share = class_file.as_ref().map(|file| file.share(arguments.hosts));
     if let Some(share) = &share {
-        say(&invitation(share, bound));
+        say(&if workshop.solo { solo_link(share, bound) } else { invitation(share, bound) });
     }
-    if class_file.as_ref().is_some_and(ClassFile::is_continued) {
+    if !workshop.solo && class_file.as_ref().is_some_and(ClassFile::is_continued) {
         say("  The last class continues, with its code and its guests. Add --new-class for a new one.\n");
     }
     if let Some(talk) = &talk {
-        say(&format!("  The talk: http://{}/talk\n", reached_at(bound)));
+        let origin =
+            share.as_ref().map_or_else(|| format!("http://{bound}"), |share| share.others_come_to(bound));
+        say(&format!("  The talk: {origin}/talk\n"));
         for problem in [talk.problems(&lab.catalog()), talk.missing_exercises(&exercises)].concat() {
             say(&format!("  Warning: {problem}\n"));
         }
@@ -98,6 +100,18 @@ pub(super) async fn serve(arguments: ServeArguments, workshop: WorkshopArguments
     served.map_err(|error| Failure::machine(format!("The listening socket failed: {error}.")))?;
     say("Interleave has stopped.\n");
     Ok(Exit::Fine)
+}
+
+/// Refuses the flags that need `--share`, if that is missing.
+fn check_share_flags(arguments: &ServeArguments, workshop: &WorkshopArguments) -> Result<(), Failure> {
+    let flag = match arguments.hosts.first() {
+        _ if arguments.share => return Ok(()),
+        Some(host) => format!("--host {host}"),
+        None if workshop.new_class => "--new-class".to_owned(),
+        None if workshop.solo => "--solo".to_owned(),
+        None => return Ok(()),
+    };
+    Err(Failure::usage(format!("{flag} only applies to a shared server: add --share.")))
 }
 
 /// Whether the server provides a temporary PostgreSQL without being asked.
@@ -180,4 +194,9 @@ fn invitation(share: &Share, bound: SocketAddr) -> String {
         share.code(),
         share.teacher_path()
     )
+}
+
+/// Returns the line with the only link that the user of `--solo` needs.
+fn solo_link(share: &Share, bound: SocketAddr) -> String {
+    format!("\n  Open {}{}?{HOME_QUERY}\n\n", share.others_come_to(bound), share.teacher_path())
 }

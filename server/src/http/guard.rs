@@ -23,6 +23,9 @@ const HTTP_PORT: u16 = 80;
 const FORWARDED_PROTO: &str = "x-forwarded-proto";
 /// The hint for a shared server whose Origin and Host differ.
 const BEHIND_A_PROXY: &str = " If that is this server behind a proxy, start it with --host and that name.";
+/// The paths that a shared server answers under any host name. A container is probed under a name that it cannot know,
+/// and these need no login anyway.
+const HEALTH_CHECKS: [&str; 4] = ["/healthz", "/readyz", "/api/v1/healthz", "/api/v1/readyz"];
 /// The maximum number of characters of a header that an error repeats.
 const ECHO_MAX: usize = 100;
 
@@ -113,7 +116,8 @@ pub(crate) async fn enforce(hosts: &Hosts, request: Request, next: Next) -> Resp
 }
 
 fn refusal(hosts: &Hosts, host: &str, request: &Request) -> Option<ApiError> {
-    if !hosts.knows(host) {
+    let is_probe = hosts.share.is_some() && HEALTH_CHECKS.contains(&request.uri().path());
+    if !is_probe && !hosts.knows(host) {
         return Some(ApiError::ForeignHost { found: for_message(host), expected: hosts.remedy() });
     }
     let checks_origin = !is_reading(request.method()) || request.headers().contains_key(header::UPGRADE);

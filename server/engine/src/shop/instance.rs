@@ -358,18 +358,29 @@ impl System {
         let system = self.clone();
         let removed = detached(async move {
             // First, so that a switch that waits for operations in flight lets go of the resources.
-            let _ = timeout(TEAR_DOWN_MAX, system.shop().close()).await;
-            if let Some(resources) = system.0.resources.lock().await.take() {
-                // A reset may have opened another shop meanwhile.
-                let removal = async {
-                    system.shop().close().await;
-                    resources.engines.tear_down().await;
-                };
-                let _ = timeout(TEAR_DOWN_MAX, removal).await;
-            }
+            let shop = system.shop();
+            let is_first = timeout(TEAR_DOWN_MAX, shop.stop_actors()).await.unwrap_or(true);
+            let topic = async {
+                if is_first {
+                    let _ = timeout(TEAR_DOWN_MAX, shop.remove_topic()).await;
+                }
+            };
+            // Side by side, so that a broker that is down does not keep the tables from being dropped.
+            tokio::join!(topic, system.remove_resources());
             Ok(())
         });
         let _ = removed.await;
+    }
+
+    async fn remove_resources(&self) {
+        if let Some(resources) = self.0.resources.lock().await.take() {
+            // A reset may have opened another shop meanwhile.
+            let removal = async {
+                self.shop().close().await;
+                resources.engines.tear_down().await;
+            };
+            let _ = timeout(TEAR_DOWN_MAX, removal).await;
+        }
     }
 
     /// The content of a feed's snapshot.

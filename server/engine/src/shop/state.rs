@@ -227,9 +227,16 @@ impl Shop {
 
     /// Stops every actor, closes the connections and removes the topic. The tables stay.
     pub async fn close(&self) {
+        if self.stop_actors().await {
+            self.remove_topic().await;
+        }
+    }
+
+    /// Stops every actor and closes the connections. Returns true for the first caller, who must remove the topic.
+    pub async fn stop_actors(&self) -> bool {
         self.stop.cancel();
         if !self.tasks.close() {
-            return;
+            return false;
         }
         self.tasks.wait().await;
         self.pool.close();
@@ -239,6 +246,10 @@ impl Shop {
             let _ = cable.cut().await;
             cable.lift();
         }
+        true
+    }
+
+    pub async fn remove_topic(&self) {
         remove_topic(&*self.network.topic, ()).await;
     }
 

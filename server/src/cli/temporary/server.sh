@@ -27,6 +27,18 @@ trap 'exit 1' HUP INT TERM PIPE
 folder=$(mktemp -d "${TMPDIR:-/tmp}/interleave-postgres.XXXXXX" 2>/dev/null || mktemp -d /tmp/interleave-postgres.XXXXXX) || exit 1
 printf '%s\n' "$password" >"$folder/password" || exit 1
 
+# initdb looks up its user's name, and `docker run --user 1234` has none. nss_wrapper supplies one, if it is installed.
+if ! id -un >/dev/null 2>&1; then
+    user=$(id -u)
+    echo "interleave:x:$user:$(id -g)::/:/bin/false" >"$folder/passwd"
+    export LD_PRELOAD=libnss_wrapper.so NSS_WRAPPER_PASSWD="$folder/passwd" NSS_WRAPPER_GROUP=/etc/group
+    if ! id -un >/dev/null 2>&1; then
+        unset LD_PRELOAD
+        echo "initdb needs an entry in /etc/passwd, and user $user has none. Run as a user who has one, or install libnss-wrapper."
+        exit 1
+    fi
+fi
+
 # md5, because SCRAM takes thousands of hashes for each connection, and nothing leaves the loopback interface.
 create() {
     for locale in C.UTF-8 en_US.UTF-8 C; do

@@ -202,10 +202,13 @@ pub(super) fn partitions_in(metadata: &Metadata, topic: &str) -> usize {
     metadata.topics().iter().find(|it| it.name() == topic).map_or(0, |it| it.partitions().len())
 }
 
+/// Runs a blocking request on a thread of its own. On tokio's pool, one that Kafka does not answer would delay the exit.
 pub(super) async fn blocking<T: Send + 'static>(
     work: impl FnOnce() -> Result<T, BackendError> + Send + 'static,
 ) -> Result<T, BackendError> {
-    tokio::task::spawn_blocking(work).await.map_err(|error| BackendError::Broken(error.to_string()))?
+    let (sender, receiver) = tokio::sync::oneshot::channel();
+    spawn("kafka-request", move || drop(sender.send(work())))?;
+    receiver.await.map_err(|error| BackendError::Broken(error.to_string()))?
 }
 
 /// Starts a named thread.
