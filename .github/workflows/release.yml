@@ -54,3 +54,60 @@ jobs:
       - run: gh release create "$GITHUB_REF_NAME" --repo "$GITHUB_REPOSITORY" --verify-tag --generate-notes ./*.tar.gz*
         env:
           GH_TOKEN: ${{ github.token }}
+
+  # The image gets the program of the archive, so nothing is compiled twice.
+  image:
+    needs: package
+    strategy:
+      matrix:
+        include:
+          - { os: ubuntu-24.04, arch: amd64 }
+          - { os: ubuntu-24.04-arm, arch: arm64 }
+    runs-on: ${{ matrix.os }}
+    timeout-minutes: 30
+    permissions:
+      contents: read
+      packages: write
+    steps:
+      - uses: actions/checkout@v7
+      - uses: actions/download-artifact@v8
+        with:
+          name: ${{ matrix.os }}
+          path: target/package
+      - name: Build the image
+        run: |
+          mkdir "$RUNNER_TEMP/program"
+          tar -xzf target/package/*.tar.gz -C "$RUNNER_TEMP/program" --strip-components 1
+          docker build --build-context "program=$RUNNER_TEMP/program" --tag interleave \
+            --label "org.opencontainers.image.source=$GITHUB_SERVER_URL/$GITHUB_REPOSITORY" .
+      - name: Ship an order twice and grade an exercise in it
+        run: |
+          docker compose up --no-build --wait
+          scripts/smoke-container.sh "$(docker compose logs interleave | grep -o 'http://.*home')"
+          docker compose down
+      - name: Push it
+        run: |
+          echo "$TOKEN" | docker login ghcr.io --username "$GITHUB_ACTOR" --password-stdin
+          image=ghcr.io/${GITHUB_REPOSITORY,,}:${GITHUB_REF_NAME#v}-$ARCH
+          docker tag interleave "$image"
+          docker push "$image"
+        env:
+          ARCH: ${{ matrix.arch }}
+          TOKEN: ${{ github.token }}
+
+  publish-image:
+    needs: [image, publish]
+    runs-on: ubuntu-24.04
+    permissions:
+      packages: write
+    steps:
+      - name: Join both architectures under the version, and under latest unless it is a pre-release
+        run: |
+          echo "$TOKEN" | docker login ghcr.io --username "$GITHUB_ACTOR" --password-stdin
+          image=ghcr.io/${GITHUB_REPOSITORY,,}
+          version=${GITHUB_REF_NAME#v}
+          tags=(--tag "$image:$version")
+          [[ $version == *-* ]] || tags+=(--tag "$image:latest")
+          docker buildx imagetools create "${tags[@]}" "$image:$version-amd64" "$image:$version-arm64"
+        env:
+          TOKEN: ${{ github.token }}
