@@ -16,10 +16,17 @@ export class Server {
     private readonly process: ChildProcess,
     private readonly said: string[],
     private readonly more: string[],
+    private readonly env: NodeJS.ProcessEnv,
   ) {}
 
   static async start(more: string[] = []): Promise<Server> {
-    return Server.on('127.0.0.1:0', await mkdtemp(join(tmpdir(), 'interleave-end2end-')), more);
+    if (more.includes('--no-temporary-postgres')) return Server.plain(more);
+    return Server.plain(['--engine', `postgres=${told('INTERLEAVE_TEST_POSTGRES')}`, ...more]);
+  }
+
+  /** A server that is given no engine, and so starts the installed PostgreSQL on first use. */
+  static async plain(more: string[] = [], env: NodeJS.ProcessEnv = {}): Promise<Server> {
+    return Server.on('127.0.0.1:0', await mkdtemp(join(tmpdir(), 'interleave-end2end-')), more, env);
   }
 
   /** What it has printed, so far. */
@@ -35,7 +42,7 @@ export class Server {
   /** Stops this server, and starts another on the same port and the same journals. */
   async restart(): Promise<Server> {
     await this.halt();
-    return Server.on(this.host, this.data, this.more);
+    return Server.on(this.host, this.data, this.more, this.env);
   }
 
   get host(): string {
@@ -62,14 +69,13 @@ export class Server {
     }
   }
 
-  private static async on(listen: string, data: string, more: string[] = []): Promise<Server> {
-    const engine = `postgres=${told('INTERLEAVE_TEST_POSTGRES')}`;
-    const flags = ['serve', '--listen', listen, '--data', data, '--engine', engine, ...more];
-    const child = spawn(told('INTERLEAVE_BIN'), flags, { stdio: ['ignore', 'pipe', 'pipe'] });
+  private static async on(listen: string, data: string, more: string[], env: NodeJS.ProcessEnv): Promise<Server> {
+    const flags = ['serve', '--listen', listen, '--data', data, ...more];
+    const child = spawn(told('INTERLEAVE_BIN'), flags, { stdio: ['ignore', 'pipe', 'pipe'], env: { ...process.env, ...env } });
     const said: string[] = [];
     createInterface({ input: child.stderr }).on('line', (line) => said.push(line));
     const url = await address(child, said);
-    return new Server(url, data, child, said, more);
+    return new Server(url, data, child, said, more, env);
   }
 }
 

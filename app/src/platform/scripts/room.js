@@ -93,6 +93,29 @@ addEventListener("DOMContentLoaded", () => {
     dispatchEvent(new Event("room-change"));
   };
 
+  // If HTTP works while no websocket ever opens, something between the browser and the server drops them.
+  const REFUSALS_MAX = 3;
+  const BLOCKED =
+    "Live updates cannot connect: the server answers, but websockets do not get through. " +
+    "A proxy in front of Interleave must forward the Upgrade and Connection headers, and --host must name this address.";
+  let refusals = 0;
+  let hasOpened = false;
+  let blocked;
+  const noteOpen = () => {
+    hasOpened = true;
+    blocked?.remove();
+  };
+  const noteClose = async () => {
+    if (hasOpened || blocked) return;
+    const isServerUp = await fetch("/api/v1/follow").then((response) => response.ok, () => false);
+    refusals = isServerUp ? refusals + 1 : 0;
+    if (refusals < REFUSALS_MAX || hasOpened || blocked) return;
+    blocked = Object.assign(document.createElement("p"), { className: "websockets-blocked", textContent: BLOCKED });
+    blocked.setAttribute("role", "alert");
+    blocked.dataset.testid = "websockets-blocked";
+    document.body.append(blocked);
+  };
+
   const disconnect = () => {
     clearTimeout(retry);
     const old = socket;
@@ -103,9 +126,11 @@ addEventListener("DOMContentLoaded", () => {
     disconnect();
     const own = new WebSocket(`${location.origin.replace("http", "ws")}/api/v1/room/feed`);
     socket = own;
+    own.addEventListener("open", noteOpen);
     own.addEventListener("message", (event) => socket === own && receive(JSON.parse(event.data)));
     own.addEventListener("close", () => {
       if (socket !== own) return;
+      noteClose();
       retry = setTimeout(connect, retryMs);
       retryMs = Math.min(retryMs * 2, RETRY_MS_MAX);
     });
