@@ -1,10 +1,11 @@
 // The live dashboard: break the shop, read why, switch the fix on, and try again.
 import type { BrowserContext, Locator, Page, WebSocketRoute } from '@playwright/test';
-import { expect, test } from './lab.js';
+import type { Status } from '../../examples/playwright/shop.js';
+import { expect } from './lab.js';
 import { Server } from './server.js';
-import { isLive, open, settled, stopShop, systemPath, violations } from './shop.js';
+import { isLive, open, settled, stopShop, systemPath, test, violations } from './shop.js';
 
-type Journey = { trigger: string; key: string; off: string; anomaly: string; counter: string; sql: RegExp; lesson: string };
+type Journey = { trigger: string; key: string; off: string; anomaly: keyof Status['anomalies']; counter: string; sql: RegExp; lesson: string };
 
 const JOURNEYS: Journey[] = [
   { trigger: 'burst', key: 'stock', off: 'none', anomaly: 'lost_updates', counter: 'conflicts', sql: /update stock/i, lesson: 'lost-update' },
@@ -44,11 +45,12 @@ test('one click from home gives a running shop that fits the window and survives
 });
 
 for (const { trigger, key, off, anomaly, counter, sql, lesson } of JOURNEYS) {
-  test(`${trigger} breaks the data, Why? explains it, and the fix holds`, async ({ lab }) => {
-    await open(lab, `orders_per_s=0&${key}=${off}`);
+  test(`${trigger} breaks the data, Why? explains it, and the fix holds`, async ({ lab, shop }) => {
+    await shop.protect({ [key]: off });
+    await shop.open();
     await lab.at(`trigger-${trigger}`).click();
     await expect(lab.at('why').first()).toBeVisible();
-    const broken = await settled(lab.page);
+    const broken = await shop.idle();
     expect(broken.anomalies[anomaly]).toBeGreaterThan(0);
     await expect(lab.at(`anomalies-${anomaly}`)).toHaveAttribute('data-count', String(broken.anomalies[anomaly]));
 
@@ -62,7 +64,7 @@ for (const { trigger, key, off, anomaly, counter, sql, lesson } of JOURNEYS) {
 
     await lab.at(`trigger-${trigger}`).click();
     await expect(lab.at('activity').locator(`[data-kind="prevented"][data-name="${counter}"]`).first()).toBeAttached();
-    expect((await settled(lab.page)).anomalies).toEqual(broken.anomalies);
+    expect((await shop.idle()).anomalies).toEqual(broken.anomalies);
     await expect(lab.page).not.toHaveURL(new RegExp(`${key}=`));
   });
 }
@@ -209,10 +211,11 @@ test('five guests oversell a flash sale, and do not with optimistic locking', as
   }
 });
 
-test('axe finds nothing during an outage, in Why? and on a phone in the dark', async ({ lab }) => {
+test('axe finds nothing during an outage, in Why? and on a phone in the dark', async ({ lab, shop }) => {
   await lab.page.emulateMedia({ reducedMotion: 'reduce' });
-  await open(lab, 'orders_per_s=0&dedup=none');
-  await lab.at('trigger-duplicate').click();
+  await shop.protect({ dedup: 'none' });
+  await shop.open();
+  await shop.trigger({ kind: 'duplicate' });
   await lab.at('why').click();
   await expect(lab.at('why-fix-dedup')).toBeVisible();
   expect.soft(await violations(lab.page), 'Why?').toEqual([]);

@@ -1,10 +1,13 @@
 // The dashboard's shop as its browser tests use it.
 import { AxeBuilder } from '@axe-core/playwright';
 import type { Page } from '@playwright/test';
-import { expect, type Lab } from './lab.js';
+import { Shop, shopFixtures, type Row, type ShopFixtures, type Status, type Table } from '../../examples/playwright/shop.js';
+import { expect, test as base, type Lab } from './lab.js';
 
-export type Row = Record<string, string | number | null>;
-export type Status = { idle: boolean; counters: Record<string, number>; anomalies: Record<string, number>; protections: Record<string, string>; traffic: Record<string, number | null>; down: { cut: string[] } };
+export type { Row, Status };
+
+/** Our `test`, with the `shop` fixture that users copy from examples/playwright. */
+export const test = base.extend<ShopFixtures>(shopFixtures);
 
 const WCAG: string[] = ['wcag2a', 'wcag2aa', 'wcag21a', 'wcag21aa', 'wcag22aa'];
 
@@ -18,21 +21,20 @@ export async function open(lab: Lab, query: string): Promise<void> {
 }
 
 export async function systemPath(page: Page): Promise<string> {
-  return `/api/v1/systems/${await page.getByTestId('dashboard').getAttribute('data-system')}`;
+  return (await Shop.shownOn(page)).path;
 }
 
 export async function status(page: Page): Promise<Status> {
-  return (await page.request.get(await systemPath(page))).json();
+  return (await Shop.shownOn(page)).status();
 }
 
 /** The status once the effects of all triggers have been audited. */
 export async function settled(page: Page): Promise<Status> {
-  await expect.poll(async () => (await status(page)).idle).toBe(true);
-  return status(page);
+  return (await Shop.shownOn(page)).idle();
 }
 
-export async function rows(page: Page, table: string): Promise<Row[]> {
-  return (await (await page.request.get(`${await systemPath(page)}/tables/${table}`)).json()).rows;
+export async function rows(page: Page, table: Table): Promise<Row[]> {
+  return (await Shop.shownOn(page)).rows(table);
 }
 
 export async function violations(page: Page): Promise<string[]> {

@@ -1,0 +1,156 @@
+// The `shop` fixture: a running shop for one test, driven through Interleave's HTTP API.
+//
+// This file imports only types from Playwright, so that any project's `test` can be extended with it.
+import { setTimeout as sleep } from 'node:timers/promises';
+import type { Fixtures, Page, PlaywrightTestArgs } from '@playwright/test';
+import type { components } from './api.js';
+
+type Schemas = components['schemas'];
+export type Settings = Schemas['SystemSettings'];
+export type Protections = NonNullable<Settings['protections']>;
+export type Status = Schemas['SystemStatus'];
+export type Trigger = Schemas['SystemAction'];
+export type Result = Schemas['SystemActionResult'];
+export type HeldEvent = Schemas['SystemHeldEvent'];
+export type HeldOrder = Record<'placed' | 'paid' | 'shipped', HeldEvent>;
+export type Row = Schemas['SystemMarkedRows']['rows'][number];
+export type RowFilter = { order_id?: number; product?: string };
+export type Table = 'stock' | 'orders' | 'requests' | 'outbox' | 'inbox' | 'buffer' | 'order_view' | 'shipments' | 'compensations' | 'dead_letters';
+
+const SYSTEMS: string = '/api/v1/systems';
+const POLL_MS: number = 50;
+/** Shorter than Playwright's limit for a test, so that the error says what the test waited for. */
+const WAIT_MS_MAX: number = 25_000;
+
+export class Shop {
+  private constructor(
+    private readonly page: Page,
+    readonly id: string,
+  ) {}
+
+  /** Starts a shop. Unless the settings differ, all protections are on, and only triggers place orders. */
+  static async start(page: Page, settings: Settings = {}): Promise<Shop> {
+    const { id } = await call<Status>(page, 'POST', SYSTEMS, { ...settings, traffic: { orders_per_s: 0, ...settings.traffic } });
+    return new Shop(page, id);
+  }
+
+  /** The shop of a dashboard that is already open. */
+  static async shownOn(page: Page): Promise<Shop> {
+    const id = await page.getByTestId('dashboard').getAttribute('data-system');
+    if (!id) throw new Error(`${page.url()} shows no shop yet`);
+    return new Shop(page, id);
+  }
+
+  /** The shop's address in the API. */
+  get path(): string {
+    return `${SYSTEMS}/${this.id}`;
+  }
+
+  /** Opens the shop's dashboard, and waits until it is live. */
+  async open(): Promise<void> {
+    await this.page.goto(`/dashboard?system=${this.id}`);
+    await this.page.locator('[data-testid="dashboard"][data-phase="live"]').waitFor();
+  }
+
+  /** Switches these protections, and leaves the others as they are. */
+  async protect(protections: Protections): Promise<void> {
+    await call(this.page, 'PATCH', this.path, { protections });
+  }
+
+  /** Fires a trigger, and waits until the audit has judged its orders. An outage or a sale returns once it has begun. */
+  async trigger(trigger: Trigger): Promise<Result> {
+    return this.result(await this.send(trigger), (result) => result.settled || result.ongoing);
+  }
+
+  /** Places an order, and holds its three events in front of the consumers. */
+  async hold(): Promise<HeldOrder> {
+    const { orders } = await this.result(await this.send({ kind: 'hold' }), (result) => result.orders.length > 0);
+    return waitFor(`the events of order ${orders[0]}`, async () => {
+      const { events } = await this.get<Schemas['SystemHeld']>('/held');
+      const [placed, paid, shipped] = events.filter((event) => event.order_id === orders[0]);
+      return placed && paid && shipped && { placed, paid, shipped };
+    });
+  }
+
+  /** Delivers a held event, and waits until a consumer has handled it. With `keep`, it can be delivered again. */
+  async deliver({ event }: HeldEvent, { keep = false }: { keep?: boolean } = {}): Promise<void> {
+    await this.send({ kind: 'deliver', event, keep });
+  }
+
+  /** All rows of a table that match the filter, newest first. */
+  async rows(table: Table, filter: RowFilter = {}): Promise<Row[]> {
+    const query = new URLSearchParams(Object.entries(filter).map(([key, value]) => [key, String(value)]));
+    const all: Row[] = [];
+    for (;;) {
+      const { rows, next } = await this.get<Schemas['SystemMarkedRows']>(`/tables/${table}?${query}`);
+      all.push(...rows);
+      if (next === null || next === undefined) return all;
+      query.set('before', String(next));
+    }
+  }
+
+  status(): Promise<Status> {
+    return this.get('');
+  }
+
+  /** The status once every order has been audited. Use it after a press on the page. */
+  idle(): Promise<Status> {
+    return waitFor('the shop to be idle', async () => {
+      const status = await this.status();
+      return status.idle ? status : undefined;
+    });
+  }
+
+  /** Stops the shop and drops its tables, unless that has happened already. */
+  async stop(): Promise<void> {
+    await this.page.request.delete(this.path);
+  }
+
+  private get<T>(path: string): Promise<T> {
+    return call(this.page, 'GET', this.path + path);
+  }
+
+  /** Returns the number of the trigger's result. */
+  private async send(trigger: Trigger): Promise<number> {
+    return (await call<Schemas['SystemAccepted']>(this.page, 'POST', `${this.path}/actions`, trigger)).action;
+  }
+
+  private result(action: number, isReady: (result: Result) => boolean): Promise<Result> {
+    return waitFor(`the result of trigger ${action}`, async () => {
+      const result = await this.get<Result>(`/actions/${action}`);
+      if (result.error) throw new Error(`The trigger ${result.kind} failed: ${result.error}`);
+      return isReady(result) ? result : undefined;
+    });
+  }
+}
+
+async function call<T>(page: Page, method: string, path: string, data?: object): Promise<T> {
+  const response = await page.request.fetch(path, { method, data });
+  if (!response.ok()) throw new Error(`${method} ${path} answered ${response.status()}: ${await response.text()}`);
+  return response.json();
+}
+
+async function waitFor<T>(subject: string, look: () => Promise<T | undefined>): Promise<T> {
+  const deadline = Date.now() + WAIT_MS_MAX;
+  while (Date.now() < deadline) {
+    const found = await look();
+    if (found !== undefined) return found;
+    await sleep(POLL_MS);
+  }
+  throw new Error(`Waited ${WAIT_MS_MAX} ms for ${subject}. Is a link cut, or an event still held?`);
+}
+
+export type ShopFixtures = {
+  /** How each test's shop starts: `test.use({ shopSettings: { engine: { store: 'postgres' } } })`. */
+  shopSettings: Settings;
+  shop: Shop;
+};
+
+export const shopFixtures: Fixtures<ShopFixtures, object, PlaywrightTestArgs> = {
+  shopSettings: [{}, { option: true }],
+  shop: async ({ page, shopSettings }, use) => {
+    const shop = await Shop.start(page, shopSettings);
+    await use(shop);
+    await shop.stop();
+  },
+};

@@ -1,0 +1,30 @@
+# shellcheck shell=bash
+# shellcheck disable=SC2154 # `program` belongs to ./dev.
+# Sourced by ./dev: runs examples/playwright, and gets the proxies for the tests of examples/proxy.
+
+# Runs a copy outside the checkout, as a user would, and checks that its types match the OpenAPI document.
+run_playwright_example() (
+    need_node_modules examples/playwright
+    scratch=$(mktemp -d)
+    trap 'rm -rf "$scratch"' EXIT
+    cp -R examples/playwright "$scratch"
+    cd "$scratch/playwright" || exit
+    export INTERLEAVE_BIN=$program INTERLEAVE_CHROMIUM=${INTERLEAVE_CHROMIUM:-/usr/bin/chromium}
+    recording_failures npx playwright test --workers 2 --timeout 180000 &&
+        recording_failures npx playwright test --config types.config.ts
+)
+
+# Unpacks the packages into the cache, because installing them would start two web servers on port 80.
+need_proxies() {
+    local folder=$TOOLS/proxies name
+    need_openssl
+    export PATH=$PATH:$folder/usr/bin:$folder/usr/sbin
+    for name in caddy nginx; do
+        have "$name" && continue
+        can_install || fail "the tests of examples/proxy need $name: please install it"
+        say "unpacking $name into $folder"
+        update_package_lists
+        mkdir -p "$folder"
+        (cd "$folder" && apt-get download -qq "$name" && dpkg-deb --extract "$name"_*.deb . && rm "$name"_*.deb)
+    done
+}
