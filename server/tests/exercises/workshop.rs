@@ -10,7 +10,7 @@ use tokio::process::{Child, Command};
 use crate::client::{Folder, PATIENCE, Server, TestResponse};
 
 pub struct Workshop {
-    server: Server,
+    pub server: Server,
     pub code: String,
     /// The teacher's cookie.
     pub teacher: String,
