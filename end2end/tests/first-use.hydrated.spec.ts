@@ -48,7 +48,7 @@ test('the dashboard waits for PostgreSQL, and then runs on it', async ({ page, h
 });
 
 test('a lab waits for PostgreSQL, and then locks a row', async ({ page, held }) => {
-  await open(page, held.url + workbench({ strategy: 'row-lock', store: 'postgres' }));
+  await open(page, held.url + workbench({ strategy: 'row-lock', 'engine.store': 'postgres' }));
   await page.getByTestId('run').click();
   await held.finishStart('run');
   await expect(page.getByTestId('judgement-no-lost-update')).toHaveAttribute('data-ruling', 'holds');
