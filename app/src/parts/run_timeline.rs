@@ -11,7 +11,7 @@ mod tests;
 
 use lab::catalog::Catalog;
 use lab::event::{Entry, Event};
-use lab::verdict::Verdict;
+use lab::verdict::{Judgement, Ruling, Verdict};
 use leptos::prelude::*;
 use serde::{Deserialize, Serialize};
 
@@ -117,6 +117,12 @@ pub(crate) fn verdict_of(entries: &[Entry]) -> Option<&Verdict> {
         Event::Verdict(verdict) => Some(verdict),
         _ => None,
     }
+}
+
+/// The judgements on the invariants that a finished journal breaks.
+fn broken(entries: &[Entry]) -> Vec<&Judgement> {
+    let all = verdict_of(entries).into_iter().flat_map(|verdict| &verdict.judgements);
+    all.filter(|judgement| judgement.ruling == Ruling::Broken).collect()
 }
 
 /// The lengths of the journal at which [`RunTimeline`] gains a chip.

@@ -47,6 +47,10 @@ impl Label {
         )
     }
 
+    pub fn brief(self) -> Self {
+        Self::new(self.head, "")
+    }
+
     pub fn or_note(self, note: &str) -> Self {
         if self.note.is_empty() { Self::new(self.head, note) } else { self }
     }
@@ -65,6 +69,10 @@ pub(crate) fn crowd_lanes(buyers: usize) -> Vec<String> {
 pub(crate) fn asked(run: &Run<'_>, entry: Option<&Entry>) -> String {
     let Some(entry) = entry else { return "and then?".to_owned() };
     let label = match (step_name(entry), &entry.event) {
+        ("write", Event::Wrote { row, .. } | Event::Conflict { row, .. }) if run.checks_versions => {
+            let name = run.row_name(row).map(|name| format!(" {name}")).unwrap_or_default();
+            Label::new(format!("writes{name}"), steps::condition(run, entry))
+        }
         ("write", _) => Label::new("writes", steps::condition(run, entry)),
         ("read" | "look", _) => Label::new("reads", ""),
         ("begin", _) => Label::new("begins", ""),
@@ -73,7 +81,8 @@ pub(crate) fn asked(run: &Run<'_>, entry: Option<&Entry>) -> String {
         ("apply", _) => Label::new("handles", run.message_in_hand(entry)),
         ("pay", _) => Label::new("asks to", "charge"),
         ("claim", _) => Label::new("polls", ""),
-        ("publish", _) => Label::new("sends", ""),
+        (_, Event::Published { message, .. }) => Label::new("sends", run.message_name(&message.id)),
+        (_, Event::OutOfSequence { message, .. }) => Label::new("sends", run.message_name(message)),
         _ => return asked(run, None),
     };
     format!("{}: ?", label.text())

@@ -31,10 +31,15 @@ fn of_concurrency(lesson: &str, number: usize) -> Option<Focus> {
         ("leases", 1 | 2) => before("buyer-1/write#1").without(&["lease-refused"]),
         ("leases", 3) => before("buyer-1/write#1").without(&["acquire", "operation-ended"]),
         ("leases", 4) => late_release,
-        ("leases", 5) => late_release.with(&["buyer-1/release#1", "buyer-3/acquire#1", "buyer-2/release#1"]),
+        ("leases", 5) => late_release.with(&[
+            "buyer-1/release#1",
+            "buyer-3/acquire#1",
+            "buyer-2/release#1",
+            "buyer-3/release#1",
+        ]),
         ("leases", 6) => before("buyer-2/acquire#1"),
         ("undo", 1) => before("coordinator-1/conclude#1"),
-        ("undo", 2) => after("coordinator-1/release#1"),
+        ("undo", 2) => after("coordinator-1/release#1").with(&["restarted"]),
         ("undo", 3) => after("coordinator-1/pay#1"),
         ("undo", 4) => {
             after("coordinator-1/release#1").with(&["coordinator-1/log#3", "recover"]).without(&["look"])
@@ -61,7 +66,7 @@ fn of_ordering(lesson: &str, number: usize) -> Option<Focus> {
         ("out-of-order", 6 | 7) => before("consumer-1/apply#2"),
         ("out-of-order", 9) => after("consumer-2/receive#1"),
         ("in-line", 1) => after("publisher/publish#2").with(&["ack"]),
-        ("in-line", 2) => after("publisher/publish#2").about(Backlogs).without(DELIVERIES),
+        ("in-line", 2) => after("publisher/publish#4").about(Backlogs).without(DELIVERIES),
         ("in-line", 3) => before("consumer-2/apply#1"),
         ("in-line", 4) => after("publisher/publish#2"),
         ("in-line", 5 | 6) => after("consumer-1/ack#1"),
@@ -71,7 +76,7 @@ fn of_ordering(lesson: &str, number: usize) -> Option<Focus> {
         ("dead-letters", 5) => {
             before("consumer-1/apply#1").without(&["delivered", "look", "consumer-1/apply#1"])
         }
-        ("kafka", 1 | 2) => after("publisher/publish#1"),
+        ("kafka", 1 | 2) => before("publisher/publish#2"),
         ("kafka", 3) => after("consumer-1/skip#1").with(&["ack"]).without(DELIVERIES),
         ("kafka", 4) => after("consumer-1/seek#1").with(&["ack"]).without(DELIVERIES),
         ("kafka", 5) => before("consumer-1/apply#1"),
@@ -84,14 +89,15 @@ fn of_delivery(lesson: &str, number: usize) -> Option<Focus> {
     let acks = &["ack"];
     Some(match (lesson, number) {
         ("once-more", 1 | 5 | 6) => after("consumer-1/ack#1").with(acks),
-        ("once-more", 2 | 3) => after("consumer-1/charge#1").with(acks),
+        ("once-more", 2) => after("consumer-1/charge#1").with(&["restarted"]),
+        ("once-more", 3) => after("consumer-1/charge#1").with(acks),
         ("once-more", 4) => after("consumer-1/remember#1").with(acks),
         ("another-service", 1) => after("consumer-1/commit#1").without(DELIVERIES),
         ("another-service", 2 | 3) => after("consumer-1/receive#2"),
         ("ack-timeout", 1..=3) => after("consumer-1/call#1").with(acks),
         ("ack-timeout", 4) => after("consumer-1/receive#1").with(acks),
-        ("ack-timeout", 5) => after("consumer-2/call#1").with(acks),
-        ("two-systems", 1) => after("service-1/publish#1"),
+        ("ack-timeout", 5) => after("consumer-2/call#1").with(acks).without(&["consumer-2/receive#3"]),
+        ("two-systems", 1) => after("service-1/publish#1").with(&["restarted"]),
         ("two-systems", 2) => after("service-1/commit#1").without(&["remember"]),
         ("two-systems", 3) => after("service-1/commit#1").with(&["relay/claim#1"]),
         ("two-systems", 4) => {
@@ -105,8 +111,8 @@ fn of_delivery(lesson: &str, number: usize) -> Option<Focus> {
             "remember",
         ]),
         ("whole-way", 1) => after("customer-1/request#2"),
-        ("whole-way", 2) => after("relay/mark#1").without(&["delivered", "mark"]),
-        ("whole-way", 3) => after("consumer-1/ack#1").without(&["delivered", "mark", "look"]),
+        ("whole-way", 2) => after("relay/mark#1").without(&["mark"]),
+        ("whole-way", 3) => after("consumer-1/ack#1").without(&["mark"]),
         _ => return None,
     })
 }

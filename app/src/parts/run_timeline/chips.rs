@@ -2,10 +2,9 @@
 
 use lab::event::{Effect, Entry, Event};
 use lab::names::{BUFFER, PROGRESS, SAGAS};
-use lab::verdict::Ruling;
 
 use super::focus::{Emphasis, Focus};
-use super::{Question, RunPicture, Step, verdict_of};
+use super::{Question, RunPicture, Step, broken};
 use crate::parts::timeline::{Action, Asked};
 use crate::sql::explaining_rows;
 use crate::stage::picture::decisive;
@@ -55,6 +54,7 @@ pub(super) fn draw(run: &Run<'_>, focus: &Focus) -> RunPicture {
         let is_left_out = is_crowded_out || focus.omits(entry) || is_minor(run, entry);
         let is_drawn = kind == Kind::Fault || focus.adds(entry) || !is_left_out;
         let Some(label) = words::label(run, entry).filter(|_| is_drawn) else { continue };
+        let label = if focus.is_dense() && !is_before_cut(end) { label.brief() } else { label };
         let lane = if is_crowd { usize::from(kind == Kind::Failure) } else { lane(&mut lanes, entry) };
         // A pause has the place of the entry before it.
         let start = if matches!(entry.event, Event::Paused { .. }) { end } else { end - 1 };
@@ -157,7 +157,9 @@ fn is_minor(run: &Run<'_>, entry: &Entry) -> bool {
         Event::Pruned(pruned) => pruned.rows.is_empty(),
         // An ack matters if the work is still to come.
         Event::Acked { .. } => run.header.spec.knob("acknowledged") == 0,
-        Event::Claimed { .. } | Event::NothingThere => true,
+        Event::Claimed { .. } | Event::NothingThere | Event::Restarted => true,
+        // The shop has many stages, so a message's arrow leads directly to its effect.
+        Event::Delivered { .. } | Event::Looked { .. } => run.header.spec.scenario == "shop",
         _ => false,
     }
 }
@@ -165,14 +167,11 @@ fn is_minor(run: &Run<'_>, entry: &Entry) -> bool {
 impl Chip<'_> {
     /// Whether the next entry continues this chip: its transaction, its reads or its batch, or as a mere repetition.
     fn goes_on_with(&self, next: &Self, focus: &Focus) -> bool {
-        let has_batches = matches!(focus.emphasis, Some(Emphasis::Backlogs | Emphasis::Batches));
         let (own, other) = (&self.labels[0], &next.labels[0]);
         let continues = match (self.kind, next.kind) {
             (Kind::Uncommitted, Kind::Uncommitted) | (Kind::Read, Kind::Read) => true,
             (Kind::Uncommitted, _) => next.is_commit(),
-            (Kind::Write, Kind::Write) | (Kind::Message, Kind::Message) => {
-                has_batches && own.head == other.head
-            }
+            (Kind::Message, Kind::Message) => focus.joins_messages() && own.head == other.head,
             (Kind::Wait, Kind::Wait) | (Kind::Failure, Kind::Failure) | (Kind::Plain, Kind::Plain) => {
                 own == other
             }
@@ -217,9 +216,8 @@ impl Chip<'_> {
 fn step(run: &Run<'_>, focus: &Focus, chip: &Chip<'_>, earlier: &[Chip<'_>]) -> Step {
     let received = received(run, chip, earlier).filter(|_| focus.emphasis != Some(Emphasis::Backlogs));
     let undone = run.undone_by(chip.entries[0]).map(|undone| undone.seq);
-    let source = undone.or_else(|| received?.causes.first().copied());
-    let judgements = verdict_of(run.entries).into_iter().flat_map(|verdict| &verdict.judgements);
-    let mut broken = judgements.filter(|judgement| judgement.ruling == Ruling::Broken);
+    let source = undone.or_else(|| run.sender(received?));
+    let mut broken = broken(run.entries).into_iter();
     let told = || chip.entries.iter().take(DETAILS_MAX);
     let statements = told().flat_map(|entry| explaining_rows(&entry.sql));
     Step {

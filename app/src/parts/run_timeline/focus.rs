@@ -1,6 +1,6 @@
 //! Says where a question stops its run, and what its picture shows or leaves out.
 
-use lab::event::Entry;
+use lab::event::{Entry, Event};
 
 use crate::words::run_timeline::step_name;
 
@@ -27,9 +27,9 @@ enum Cut {
 /// A subject that needs other lanes or values than its scenario usually has.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Emphasis {
-    /// The backlog of each partition. Similar steps in a row share a chip.
+    /// The backlog of each partition. Messages in a row share a chip.
     Backlogs,
-    /// Similar steps in a row share a chip.
+    /// Messages in a row share a chip.
     Batches,
     /// The count of conflicts. All actors share one lane, and their conflicts another.
     Contention,
@@ -73,6 +73,15 @@ impl Focus {
         Self { emphasis: Some(emphasis), ..self }
     }
 
+    /// Whether so many similar steps follow the question that their labels must be short.
+    pub(super) fn is_dense(&self) -> bool {
+        matches!(self.emphasis, Some(Emphasis::Backlogs | Emphasis::Contention))
+    }
+
+    pub(super) fn joins_messages(&self) -> bool {
+        matches!(self.emphasis, Some(Emphasis::Backlogs | Emphasis::Batches))
+    }
+
     pub(super) fn omits(&self, entry: &Entry) -> bool {
         names(self.without, entry)
     }
@@ -87,8 +96,9 @@ impl Focus {
         let index = entries.iter().position(|entry| is_step(entry, name))?;
         let step = &entries[index];
         // The entries that only report the step's result belong to it.
-        let results =
-            entries[index + 1..].iter().take_while(|next| next.actor == step.actor && next.step.is_none());
+        let results = entries[index + 1..].iter().take_while(|next| {
+            next.actor == step.actor && next.step.is_none() && next.event != Event::Restarted
+        });
         Some(match cut {
             Cut::Before(_) => Stop { entries: index, step, is_asked: true },
             Cut::After(_) => Stop { entries: index + 1 + results.count(), step, is_asked: false },

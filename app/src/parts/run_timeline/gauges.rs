@@ -6,11 +6,12 @@ use lab::event::{Entry, Event, RowRef};
 use lab::fold::{PROVIDER, Stage};
 use lab::names::{LEDGER, ORDERS, OUTBOX, PAYMENTS, RESERVATIONS, SHIPMENTS, STEPS, VIEW, WAITS};
 use lab::tables::Tables;
-use lab::verdict::Verdict;
+use lab::verdict::Judgement;
 
 use super::focus::{Emphasis, Focus};
-use super::{Step, verdict_of};
+use super::{Step, broken};
 use crate::parts::timeline::Level;
+use crate::stage::picture::decisive;
 use crate::words::run_timeline::{Run, levels as words, number, text};
 
 /// The values of a run with more rows than this are not drawn one by one.
@@ -70,24 +71,48 @@ pub(super) fn levels(run: &Run<'_>, focus: &Focus, steps: &[Step], catalog: Opti
             level.heights.push(height);
         }
     }
-    let broken = verdict_of(run.entries).map(Verdict::broken).unwrap_or_default();
-    let shown_by = |invariant: &str| gauges.iter().position(|gauge| gauge.shows(invariant));
-    let has_own_gauge = broken.iter().any(|(invariant, _)| shown_by(invariant).is_some());
-    for (invariant, _) in &broken {
-        let Some(index) = shown_by(invariant).or((!has_own_gauge).then_some(0)) else { continue };
-        // Of several rows, the verdict does not say which one is wrong.
-        if gauges.get(index).is_some_and(Gauge::is_row)
-            && gauges.iter().filter(|gauge| gauge.is_row()).count() > 1
-        {
-            continue;
-        }
-        let card = catalog.and_then(|catalog| catalog.invariant(invariant));
-        if let Some((level, card)) = levels.get_mut(index).zip(card) {
-            level.anomaly.get_or_insert_with(|| card.breach.clone());
-            level.first_wrong = level.changes.iter().rposition(|(step, _)| steps[*step].is_cause);
-        }
+    if let Some(catalog) = catalog {
+        mark_anomalies(run, steps, &gauges, &mut levels, catalog);
     }
     levels
+}
+
+/// Names each broken invariant on the level that shows it. A level has room for one: the one that broke last.
+fn mark_anomalies(
+    run: &Run<'_>,
+    steps: &[Step],
+    gauges: &[Gauge<'_>],
+    levels: &mut [Level],
+    catalog: &Catalog,
+) {
+    let broken = broken(run.entries);
+    let shown_by = |judgement: &Judgement| gauges.iter().position(|gauge| gauge.shows(&judgement.invariant));
+    let fallback = broken.iter().all(|judgement| shown_by(judgement).is_none()).then_some(0);
+    // Of several rows, the verdict does not say which one is wrong.
+    let has_several_rows = gauges.iter().filter(|gauge| gauge.is_row()).count() > 1;
+    for (index, level) in levels.iter_mut().enumerate() {
+        let own = broken.iter().rev().filter(|judgement| shown_by(judgement).or(fallback) == Some(index));
+        let latest = own.max_by_key(|judgement| decisive(judgement, run.entries));
+        let Some(judgement) = latest.filter(|_| !(has_several_rows && gauges[index].is_row())) else {
+            continue;
+        };
+        level.anomaly = catalog.invariant(&judgement.invariant).map(|card| card.breach.clone());
+        let seq = decisive(judgement, run.entries).unwrap_or(u64::MAX);
+        if let Some(cause) = steps.iter().rposition(|step| (step.entries_before as u64) < seq) {
+            mark_wrong_from(level, cause);
+        }
+    }
+}
+
+/// A value that is wrong because it stays, as in a lost update, is repeated at the step that makes it wrong.
+fn mark_wrong_from(level: &mut Level, cause: usize) {
+    let first = level.changes.partition_point(|(step, _)| *step < cause);
+    if first == level.changes.len() {
+        let value = level.latest().unwrap_or_default().to_owned();
+        level.changes.push((cause, value));
+        level.heights.push(level.heights[first]);
+    }
+    level.first_wrong = Some(first);
 }
 
 fn gauges<'a>(run: &Run<'a>, emphasis: Option<Emphasis>) -> Vec<Gauge<'a>> {

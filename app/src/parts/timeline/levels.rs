@@ -74,6 +74,10 @@ fn plateaus<'a>(level: &'a Level, layout: &Layout) -> Vec<Plateau<'a>> {
     let mut all = vec![plateau(0, None, start, wrong_from.is_some() && level.changes.is_empty())];
     for (index, (moment, value)) in level.changes.iter().enumerate() {
         let Some(chip) = layout.find(*moment) else { continue };
+        // A value is repeated only to mark where it becomes wrong, which would give the end away.
+        if !layout.is_whole && all.last().is_some_and(|last| last.value == value) {
+            continue;
+        }
         all.pop_if(|last| last.chip == Some(chip));
         all.push(plateau(index + 1, Some(chip), value, wrong_from.is_some_and(|first| index >= first)));
     }

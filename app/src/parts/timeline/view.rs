@@ -228,7 +228,7 @@ fn path(
 fn arch(layout: &Layout, arrow: &Arrow, times: [f64; 2], half: f64, point: fn(f64, f64) -> String) -> String {
     let edge = |chip: usize| layout.chips[chip].chip.lane as f64 + 0.5 - half;
     let ([start, end], from, to) = (times, edge(arrow.from), edge(arrow.to));
-    let top = from - (0.5 - half) * (1.8 - 2.0 * arrow.track);
+    let top = from - (0.5 - half) * (0.95 - 1.3 * arrow.track);
     format!(
         "M{}L{}C{} {} {}",
         point(end, to),

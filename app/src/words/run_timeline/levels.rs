@@ -4,13 +4,14 @@ use lab::event::{Fields, RowRef};
 use lab::names::{ACCOUNTS, PAYMENTS, RESERVATIONS, SHIPMENTS, STEPS, TAKEN};
 
 use super::{Run, number, text};
+use crate::words::units::count;
 
 pub(crate) const SUM: &str = "A + B";
 pub(crate) const CENTS: &str = "cents";
 pub(crate) const CHARGES: &str = "charges";
 pub(crate) const STATUS: &str = "status";
 pub(crate) const BACKLOG: &str = "backlog";
-pub(crate) const UNSENT: &str = "unsent";
+pub(crate) const UNSENT: &str = "pending";
 pub(crate) const LEASE: &str = "lease";
 pub(crate) const HOLDER: &str = "granted to";
 pub(crate) const FREE: &str = "free";
@@ -54,8 +55,11 @@ pub(crate) fn amount(amount: i64, version: Option<i64>, token: Option<i64>) -> S
 /// An order as the view has it.
 pub(crate) fn order(run: &Run<'_>, fields: Option<&Fields>) -> String {
     let Some(fields) = fields else { return "empty".to_owned() };
-    let value =
-        if run.has_deltas() { number(fields, STEPS).to_string() } else { text(fields, STATUS).to_owned() };
+    let value = if run.has_deltas() {
+        count(number(fields, STEPS).unsigned_abs(), "step", "steps")
+    } else {
+        text(fields, STATUS).to_owned()
+    };
     run.versioned(&value, number(fields, "version"))
 }
 

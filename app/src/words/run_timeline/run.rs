@@ -120,6 +120,28 @@ impl<'a> Run<'a> {
         delivered(entry).is_some_and(is_known)
     }
 
+    /// The sequence number of the entry that sent a message or a request, or that redrove a dead letter.
+    pub fn sender(&self, arrival: &Entry) -> Option<u64> {
+        let is_redrive = |entry: &&Entry| match (&entry.event, &arrival.event) {
+            (Event::Redriven(sent), Event::Delivered { partition, offset, .. }) => {
+                (sent.partition, sent.offset) == (*partition, *offset)
+            }
+            _ => false,
+        };
+        self.earlier(arrival).find(is_redrive).map(|entry| entry.seq).or(arrival.causes.first().copied())
+    }
+
+    /// The time that a response took, or the time since a message was last delivered, in microseconds.
+    pub(super) fn delay_us(&self, entry: &Entry) -> Option<u64> {
+        let start = match delivered(entry) {
+            Some(message) => {
+                self.earlier(entry).find(|other| delivered(other).is_some_and(|it| it.id == message.id))
+            }
+            None => self.before(entry).find(|other| matches!(other.event, Event::Called { .. })),
+        };
+        entry.at_us.checked_sub(start?.at_us)
+    }
+
     /// Whether the broker had stored this message before the entry.
     pub(super) fn was_published(&self, entry: &Entry, id: &str) -> bool {
         self.earlier(entry).filter_map(published).any(|message| message.id == id)

@@ -9,6 +9,8 @@ use lab::names::{
 use super::{Label, Run, levels, number, step_name, text};
 use crate::words::units::count;
 
+/// A shorter delay is far from any timeout, and is not named.
+const DELAY_US_MIN: u64 = 200_000;
 /// The table of a service's idempotency keys.
 const REQUESTS: &str = "requests";
 
@@ -46,11 +48,11 @@ fn of_database(run: &Run<'_>, entry: &Entry) -> Option<Label> {
         }
         Event::Found { rows, .. } => Label::new("finds", count(rows.len() as u64, "row", "rows")),
         Event::Wrote { row, now, basis: Basis::Statement, .. } if row.table == STOCK => {
-            Label::new("subtracts", format!("{} left", now.amount))
+            Label::new("subtracts,", format!("leaving {}", now.amount))
         }
         Event::Wrote { row, now, .. } => Label::new(value("writes", row, now.amount), condition(run, entry)),
-        Event::Conflict { .. } => Label::new("conflict:", "0 rows"),
-        Event::Insufficient { .. } => Label::new("too few left:", "0 rows"),
+        Event::Conflict { .. } => Label::new("conflict", "0 rows changed"),
+        Event::Insufficient { .. } => Label::new("too few left", "0 rows changed"),
         Event::EngineRefused { refusal, code } => Label::new(format!("error {code}"), reason(*refusal)),
         Event::Blocked { .. } | Event::Queued { .. } => Label::new("waits", "for the lock"),
         Event::Committed => Label::new("commits", ""),
@@ -108,7 +110,7 @@ fn stored(run: &Run<'_>, entry: &Entry, row: &RowRef, effect: Effect, now: &Fiel
     let is_undo = run.undone_by(entry).is_some();
     match (row.table.as_str(), text(now, "state")) {
         (table, _) if effect == Effect::Removed => Label::new("deletes from", table),
-        (VIEW, _) if run.has_deltas() => Label::new("adds 1", ""),
+        (VIEW, _) if run.has_deltas() => Label::new("adds 1", format!("for {}", text(now, "status"))),
         (VIEW, _) => Label::new("writes", format!("{} {}", run.key_number(&row.key), event()).trim_start()),
         (BUFFER, _) => Label::new("stores it in", "buffer table"),
         (INBOX, _) => Label::new("saves ID", ""),
@@ -182,13 +184,15 @@ fn of_message(run: &Run<'_>, entry: &Entry) -> Option<Label> {
             about("resends", &message.id)
         }
         Event::Published { message, .. } => about("sends", &message.id),
-        Event::Delivered { message, .. } if run.is_redelivery(entry) => about("gets again", &message.id),
+        Event::Delivered { message, .. } if run.is_redelivery(entry) => {
+            about("gets it again", &message.id).or_note(&delay(run, entry))
+        }
         Event::Delivered { message, .. } => about("receives", &message.id),
         Event::Acked { .. } => match entry.committed_offset() {
             Some(offset) => Label::new("commits", format!("offset {offset}")),
             None => Label::new("acks", ""),
         },
-        Event::Nacked { message, .. } if step_name(entry) == "seek" => about("fails, seeks", message),
+        Event::Nacked { message, .. } if step_name(entry) == "seek" => about("fails, seeks to", message),
         Event::Nacked { message, .. } => about("rejects", message),
         Event::Skipped { message, .. } => about("fails on", message),
         Event::CommittedPast { message, .. } => about("never retries", message),
@@ -213,7 +217,9 @@ fn of_call(run: &Run<'_>, entry: &Entry) -> Option<Label> {
             let key =
                 request.key.as_ref().and_then(|key| run.key_name(key)).map(|name| format!("key {name}"));
             match (to, key) {
-                (Some(_), key) => Label::new("orders", key.unwrap_or_default()),
+                (Some(_), key) => {
+                    Label::new("orders", key.map(|key| format!("with {key}")).unwrap_or_default())
+                }
                 (None, Some(key)) => Label::new("calls with", key),
                 (None, None) => Label::new("calls", "provider"),
             }
@@ -224,7 +230,7 @@ fn of_call(run: &Run<'_>, entry: &Entry) -> Option<Label> {
         Event::CallAnswered { status: IN_PROGRESS, .. } => {
             Label::new(format!("gets {IN_PROGRESS}"), "in progress")
         }
-        Event::CallAnswered { status, .. } => Label::new(format!("gets {status}"), ""),
+        Event::CallAnswered { status, .. } => Label::new(format!("gets {status}"), delay(run, entry)),
         _ => return None,
     })
 }
@@ -237,8 +243,11 @@ fn of_fault(run: &Run<'_>, entry: &Entry) -> Option<Label> {
             "publish" => Label::new("crashes", "before send"),
             step => Label::new("crashes", format!("before {step}")),
         },
-        Event::Paused { .. } => {
-            Label::new("pauses", if outlasts_lease(run, entry) { "past its lease" } else { "" })
+        Event::Paused { .. } if outlasts_lease(run, entry) => Label::new("pauses", "past its lease"),
+        Event::Paused { for_us } => Label::new("pauses", format!("for {} ms", for_us / 1_000)),
+        Event::Restarted => {
+            let last = run.entries.iter().rfind(|other| other.actor == entry.actor);
+            Label::new("restarts", if last == Some(entry) { "and does nothing" } else { "" })
         }
         Event::AckLost { .. } => Label::new("ack lost", ""),
         Event::ConfirmLost { .. } => Label::new("confirm", "lost"),
@@ -250,6 +259,12 @@ fn of_fault(run: &Run<'_>, entry: &Entry) -> Option<Label> {
         Event::OutageEnded(_) => Label::new("is back", ""),
         _ => return None,
     })
+}
+
+/// Names a delay that is long enough to matter, to the nearest 10 ms.
+fn delay(run: &Run<'_>, entry: &Entry) -> String {
+    let delay_us = run.delay_us(entry).filter(|delay_us| *delay_us >= DELAY_US_MIN);
+    delay_us.map(|delay_us| format!("after {} ms", (delay_us + 5_000) / 10_000 * 10)).unwrap_or_default()
 }
 
 fn outlasts_lease(run: &Run<'_>, pause: &Entry) -> bool {
