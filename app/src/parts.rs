@@ -14,11 +14,14 @@ mod load_sliders;
 pub mod outage_panel;
 pub mod outbox;
 pub mod play;
+#[cfg(feature = "ssr")]
+pub mod postgres_notice;
 pub mod predict;
 pub mod price;
 pub mod promises;
 pub mod replay_bar;
 pub mod result_side;
+pub(crate) mod run_timeline;
 pub(crate) mod shop_stage;
 pub mod source;
 pub mod stage_view;

@@ -3,6 +3,7 @@
 mod excerpt;
 pub mod gallery;
 mod pack;
+mod recordings;
 pub mod samples;
 pub mod site;
 
@@ -10,6 +11,7 @@ use any_spawner::Executor;
 use app::pages::dashboard::TeachersSystem;
 use app::pages::outline::{ExerciseLink, Outline};
 use app::pages::route::{Route, Visit};
+use app::parts::postgres_notice::PendingPostgres;
 use app::state::address::Pairs;
 use axum::extract::{Path, Query, Request, State};
 use axum::http::Method;
@@ -58,6 +60,8 @@ pub fn router(state: &AppState) -> Router {
         .into_iter()
         .fold(Router::new(), |pages, (path, page)| pages.route(path, page_route(page, state)));
     let pages = pages.route("/rehearsals/{challenge}", get(rehearsal).with_state(state.clone()));
+    let pages = pages
+        .route("/question-runs/{lesson}/{number}", get(recordings::question_run).with_state(state.clone()));
     let files = site::files(&state.site, Router::new().fallback_service(page_route(Route::Missing, state)));
     // A page contains the catalog, which compresses well. Files that the builder has compressed pass unchanged.
     pages.fallback_service(files).layer(CompressionLayer::new().zstd(false))
@@ -84,6 +88,7 @@ async fn show(state: AppState, page: Route, mut request: Request) -> Response {
     // An unreadable name matches nothing, and the page reports that.
     let name = request.extract_parts().await.map_or_else(|_| String::new(), |Path(name)| name);
     let query: Pairs = Query::try_from_uri(request.uri()).map(|Query(pairs)| pairs).unwrap_or_default();
+    let recordings = state.samples.recorder.of_page(&state.lab, page, &name).await;
     let parcel = pack(&state, page, &name, &query).await;
     let lists_exercises = matches!(page, Route::Exercises | Route::Exercise | Route::Lessons | Route::Search);
     let outline = lists_exercises.then(|| outline(&state));
@@ -93,8 +98,12 @@ async fn show(state: AppState, page: Route, mut request: Request) -> Response {
     let catalog = state.lab.catalog();
     let has_teachers_system = page == Route::Dashboard && state.owners.teachers(&state.systems).is_some();
     let tour = if page == Route::Home { Some(state.samples.tour(&state.lab).await) } else { None };
+    let is_postgres_pending = state.lab.postgres_state().is_pending();
     let context = move || {
         take_nonce();
+        if is_postgres_pending {
+            provide_context(PendingPostgres::default());
+        }
         if let Some(tour) = tour.clone() {
             provide_context(tour);
         }
@@ -105,6 +114,7 @@ async fn show(state: AppState, page: Route, mut request: Request) -> Response {
             provide_context(TeachersSystem::default());
         }
         provide_context(catalog.clone());
+        provide_context(recordings.clone());
         provide_context(app::pages::search::index::Gallery::new(gallery::documents));
     };
     leptos_axum::render_app_to_stream_in_order_with_context(context, document)(request).await
