@@ -172,13 +172,15 @@ fn api_versions(request: &Request) -> Result<Bytes, Refusal> {
         .answer(&response.with_error_code(ResponseError::UnsupportedVersion.code()))
 }
 
-fn produce(request: Request, model: &mut Model) -> Result<Progress, Refusal> {
+/// A request whose batches are all too large changes nothing, so it is answered at once.
+fn produce(request: Request, wire: &mut Wire<'_>) -> Result<Progress, Refusal> {
+    let model = &mut *wire.model;
     let produce: ProduceRequest = request.decode()?;
     if produce.transactional_id.is_some() {
         return Err(TRANSACTIONS.into());
     }
     let mut drafts = Vec::new();
-    // For each partition of the request, the index of its first record.
+    // For each partition of the request, the index of its first record; none if its batch is too large.
     let mut firsts = Vec::new();
     for topic in &produce.topic_data {
         check_room(model)?;
@@ -192,19 +194,30 @@ fn produce(request: Request, model: &mut Model) -> Result<Progress, Refusal> {
                     partition.index, id.topic
                 ));
             }
-            firsts.push(drafts.len());
+            let limit = model.logs.size_limit(&id.topic);
+            if partition.records.as_ref().is_some_and(|batch| batch.len() > limit) {
+                model.note(format!("Kafka refused a batch of more than {limit} bytes for {} (MESSAGE_TOO_LARGE). If your limit is higher, set \
+                     max_message_bytes in a [[topic]].", id.topic));
+                firsts.push(None);
+                continue;
+            }
+            firsts.push(Some(drafts.len()));
             let address = Address::Topic { name: id.topic, partition: Some(id.index) };
             drafts.extend(records::decode(partition.records.clone().unwrap_or_default(), &address)?);
         }
     }
     let answer = move |outcome: &Outcome| {
-        let mut offsets =
-            firsts.iter().map(|first| outcome.placements.get(*first).map_or(0, |placed| placed.offset));
+        let mut firsts = firsts.into_iter();
         let topics = produce.topic_data.into_iter().map(|topic| {
             let partitions = topic.partition_data.iter().map(|partition| {
-                PartitionProduceResponse::default()
-                    .with_index(partition.index)
-                    .with_base_offset(offsets.next().unwrap_or(0))
+                let response = PartitionProduceResponse::default().with_index(partition.index);
+                match firsts.next().flatten() {
+                    Some(first) => response
+                        .with_base_offset(outcome.placements.get(first).map_or(0, |placed| placed.offset)),
+                    None => {
+                        response.with_base_offset(-1).with_error_code(ResponseError::MessageTooLarge.code())
+                    }
+                }
             });
             TopicProduceResponse::default()
                 .with_partition_responses(partitions.collect())
@@ -213,6 +226,10 @@ fn produce(request: Request, model: &mut Model) -> Result<Progress, Refusal> {
         let response = ProduceResponse::default().with_responses(topics.collect());
         if produce.acks == 0 { Ok(Bytes::new()) } else { request.answer(&response) }
     };
+    if drafts.is_empty() {
+        wire.output.extend_from_slice(&answer(&Outcome::default())?);
+        return Ok(Progress::Served);
+    }
     Ok(Progress::Held(Command::Publish(drafts), Box::new(answer)))
 }
 
@@ -360,7 +377,7 @@ impl Codec for Kafka {
         let request = Request::parse(frame)?;
         debug!(connection = wire.id, process = wire.process, api = ?request.api, request.version, "Kafka");
         let response = match request.api {
-            ApiKey::Produce => return produce(request, wire.model),
+            ApiKey::Produce => return produce(request, wire),
             ApiKey::OffsetCommit => return coordinator::commit(request, wire),
             ApiKey::Fetch => {
                 self.parked = Some(Fetch::park(request, wire)?);

@@ -406,6 +406,11 @@ impl Broker {
         self.model.logs.create_topic(name, partitions);
     }
 
+    /// Sets a topic's `max.message.bytes`.
+    pub fn limit_topic(&mut self, name: &str, bytes: usize) {
+        self.model.logs.size_limits.insert(name.to_owned(), bytes);
+    }
+
     /// Whether an AMQP client has declared or named this queue.
     pub fn has_amqp_queue(&self, name: &str) -> bool {
         self.model.queues.exists(&model::QueueId::new(Protocol::Amqp, name))
@@ -436,6 +441,12 @@ impl Broker {
     /// # Errors
     /// A limit was reached.
     pub fn publish(&mut self, message: Draft) -> Result<Step, String> {
+        if let Address::Topic { name, .. } = &message.address
+            && message.size() > self.model.logs.size_limit(name)
+        {
+            self.model.doubt(format!("a record for {name} is larger than Kafka takes, which stops a real connector unless it compresses; if your \
+                 limit is higher, set max_message_bytes in a [[topic]]"));
+        }
         let command = model::Command::Publish(vec![message]);
         let step = self.model.describe(&command);
         self.model.apply(command).map(|_| step)
@@ -454,6 +465,14 @@ impl Broker {
     /// Whether a run has called `SendMessageBatch` of SQS, whose entries never fail here.
     pub fn has_sent_a_batch(&self) -> bool {
         self.model.has_sent_a_batch
+    }
+
+    /// Sentences on what the stand-ins did where a real broker's answer depends on its configuration or on chance.
+    pub fn notes(&self) -> Vec<String> {
+        let exchanges = Vec::from_iter(self.model.exchanges.undeclared()).join(", ");
+        let undeclared = (!exchanges.is_empty()).then(|| format!("No process declares these exchanges, so they were assumed to exist: {exchanges}. RabbitMQ answers 404 for \
+                 one that is missing."));
+        self.model.notes.iter().cloned().chain(undeclared).collect()
     }
 
     /// What the real broker may do and no run does.

@@ -2,6 +2,8 @@
 
 /// The size of a frame of Kafka, a request of SQS, a message of AMQP, and a batch after decompression.
 pub const REQUEST_BYTES_MAX: usize = 16 * 1024 * 1024;
+/// The size of a batch of records as it is sent, by the default of Kafka's `message.max.bytes`.
+pub(crate) const KAFKA_BATCH_BYTES_MAX: usize = 1024 * 1024 + 12;
 /// The size of a frame of AMQP, as RabbitMQ has it.
 pub const AMQP_FRAME_BYTES_MAX: u32 = 128 * 1024;
 /// Bytes that wait on one connection, in each direction.
@@ -24,5 +26,5 @@ pub const HOPS_MAX: usize = 16;
 pub(crate) const DEADLINES_MAX: usize = MESSAGES_MAX * HOPS_MAX;
 /// Headers of one request of SQS.
 pub const HTTP_HEADERS_MAX: usize = 100;
-/// Doubts that are kept.
+/// Doubts that are kept, and notes.
 pub const DOUBTS_MAX: usize = 10;

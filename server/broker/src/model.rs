@@ -102,6 +102,7 @@ pub struct Model {
     pub published: Vec<Published>,
     pub refusal: Option<(Process, String)>,
     pub doubts: BTreeSet<String>,
+    pub notes: BTreeSet<String>,
     pub is_running: bool,
     pub has_sent_a_batch: bool,
     /// Messages so far, and when the state was saved.
@@ -121,6 +122,12 @@ impl Model {
     pub fn doubt(&mut self, cause: String) {
         if self.doubts.len() < DOUBTS_MAX {
             self.doubts.insert(cause);
+        }
+    }
+
+    pub fn note(&mut self, sentence: String) {
+        if self.notes.len() < DOUBTS_MAX {
+            self.notes.insert(sentence);
         }
     }
 
@@ -172,6 +179,10 @@ impl Model {
                 }
             }
             Command::Settle(receipts, fate) => {
+                if fate == Fate::Ack && receipts.iter().any(|receipt| self.queues.is_outdated(*receipt)) {
+                    self.note("A DeleteMessage with an old receipt handle deleted nothing. SQS may delete the message then, which no \
+                         run tried.".into());
+                }
                 receipts.into_iter().for_each(|receipt| self.queues.settle(receipt, fate));
             }
             Command::Commit { member, offsets } => outcome.is_refused = !self.logs.commit(&member, &offsets),
@@ -189,6 +200,9 @@ impl Model {
             let doubts = [self.logs.placement_doubt(), self.logs.compaction_doubt()];
             doubts.into_iter().flatten().for_each(|cause| self.doubt(cause));
             return Placement { number: self.count, offset, is_routed: true };
+        }
+        if let Address::Exchange { name, .. } = &message.draft.address {
+            self.exchanges.note_use(name);
         }
         let (queues, now) = (self.queues_for(&message.draft.address), self.queues.now());
         queues.iter().for_each(|queue| self.queues.push(queue, Rc::clone(&message), now));

@@ -89,8 +89,12 @@ pub fn create_topics(request: &Request, process: Process, model: &mut Model) -> 
                     "the topic {name} got one partition before a process created it with {wanted}; declare it in a [[topic]]"
                 ));
             }
-            let policy = topic.configs.iter().find(|config| config.name == *"cleanup.policy");
-            let policy = policy.and_then(|config| config.value.as_deref()).unwrap_or_default();
+            let setting =
+                |key: &str| topic.configs.iter().find(|config| config.name == *key)?.value.as_deref();
+            if let Some(bytes) = setting("max.message.bytes").and_then(|bytes| bytes.parse().ok()) {
+                model.logs.size_limits.entry(name.clone()).or_insert(bytes);
+            }
+            let policy = setting("cleanup.policy").unwrap_or_default();
             if policy.split(',').any(|part| part.trim() == "compact") {
                 model.logs.compacted.insert(name.clone());
             }

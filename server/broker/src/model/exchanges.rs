@@ -30,6 +30,8 @@ pub struct Exchanges {
     bindings: BTreeSet<Binding>,
     /// Those that are taken to have been declared elsewhere.
     assumed: BTreeSet<String>,
+    /// The exchanges that got a message before any declaration.
+    used: BTreeSet<String>,
 }
 
 impl Exchanges {
@@ -47,11 +49,23 @@ impl Exchanges {
     }
 
     pub fn exists(&self, name: &str) -> bool {
-        name.is_empty()
-            || name.starts_with("amq.")
+        is_built_in(name)
             || self.kinds.contains_key(name)
             || self.assumed.contains(name)
             || self.bindings.iter().any(|binding| binding.source == name)
+    }
+
+    pub fn note_use(&mut self, name: &str) {
+        if !self.kinds.contains_key(name) && self.used.len() < DECLARATIONS_MAX {
+            self.used.insert(name.to_owned());
+        }
+    }
+
+    /// The exchanges that clients rely on, and that neither a client nor RabbitMQ itself declares.
+    pub fn undeclared(&self) -> BTreeSet<&str> {
+        let bound = self.bindings.iter().map(|binding| &binding.source);
+        let all = bound.chain(&self.assumed).chain(&self.used).map(String::as_str);
+        all.filter(|name| !is_built_in(name) && !self.kinds.contains_key(*name)).collect()
     }
 
     pub fn names(&self) -> impl Iterator<Item = &str> {
@@ -114,6 +128,10 @@ impl Exchanges {
     }
 }
 
+fn is_built_in(name: &str) -> bool {
+    name.is_empty() || name.starts_with("amq.")
+}
+
 /// `*` stands for one word, and `#` for any number of words.
 fn matches_pattern(pattern: &str, key: &str) -> bool {
     let words = |text| Vec::from_iter(str::split(text, '.').filter(|_| !text.is_empty()));
@@ -134,7 +152,20 @@ fn matches_pattern(pattern: &str, key: &str) -> bool {
 
 #[cfg(test)]
 mod tests {
-    use super::matches_pattern;
+    use super::*;
+
+    #[test]
+    fn an_exchange_that_is_only_used_is_undeclared() {
+        let mut exchanges = Exchanges::default();
+        ["", "amq.topic", "orders", "typo"].into_iter().for_each(|name| exchanges.note_use(name));
+        exchanges.bind(Binding {
+            source: "bound".into(),
+            target: Target::Queue("q".into()),
+            key: String::new(),
+        });
+        exchanges.declare("orders", ExchangeKind::Topic);
+        assert_eq!(exchanges.undeclared(), ["bound", "typo"].into());
+    }
 
     #[test]
     fn a_star_is_one_word_and_a_hash_any_number() {

@@ -112,6 +112,8 @@ pub struct Member {
     instance: Option<String>,
     /// Empty if another member of its process and group reads them.
     pub topics: BTreeSet<String>,
+    /// The topics that it asked for and leaves to that other member.
+    ceded: BTreeSet<String>,
     /// The number of its latest join, among those of all members.
     joined: usize,
     /// None if it is assigned every partition.

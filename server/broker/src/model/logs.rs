@@ -42,6 +42,8 @@ pub struct Logs {
     /// The topics that a client has created since the processes were new.
     pub created: BTreeSet<String>,
     pub compacted: BTreeSet<String>,
+    /// The `max.message.bytes` of the topics that have their own.
+    pub size_limits: BTreeMap<String, usize>,
     /// The processes that have had a member for a topic.
     pub(super) subscribers: BTreeSet<(Process, String)>,
     /// In this run: the processes that were told that a group no longer knows them.
@@ -170,6 +172,10 @@ impl Logs {
 
     pub fn save(&mut self) {
         self.all_partitions().for_each(|partition| partition.saved.clone_from(&partition.records));
+    }
+
+    pub fn size_limit(&self, topic: &str) -> usize {
+        self.size_limits.get(topic).copied().unwrap_or(crate::limits::KAFKA_BATCH_BYTES_MAX)
     }
 
     pub fn forget_saved(&mut self) {

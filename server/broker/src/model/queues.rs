@@ -457,6 +457,17 @@ impl Queues {
         }
     }
 
+    /// Whether the message of a receipt of SQS is still in its queue, and has been received again since.
+    pub fn is_outdated(&self, receipt: Receipt) -> bool {
+        let Some(lease) = self.leases.get(&receipt).filter(|lease| lease.queue.protocol == Protocol::Sqs)
+        else {
+            return false;
+        };
+        let is_newer =
+            |entry: &Entry| entry.message.number == lease.message.number && entry.receipt != receipt;
+        self.queues.get(&lease.queue).is_some_and(|queue| queue.contents.entries.iter().any(is_newer))
+    }
+
     fn remove(&mut self, id: &QueueId, receipt: Receipt) -> Option<Rc<Message>> {
         let entries = &mut self.queues.get_mut(id)?.contents.entries;
         let index = entries.iter().position(|entry| entry.receipt == receipt)?;

@@ -38,11 +38,12 @@ pub fn request(key: i16, version: i16, fields: &[&[u8]]) -> Vec<u8> {
 
 /// Metadata, and then JoinGroup.
 fn opening() -> Vec<Vec<u8>> {
-    let subscription = sized(&[&[0, 0], ONE, &text("q"), NONE].concat());
-    vec![
-        request(3, 1, &[ONE, &text("q")]),
-        request(11, 0, &[&text("g"), ONE, &text(""), &text("consumer"), ONE, &text("range"), &subscription]),
-    ]
+    vec![request(3, 1, &[ONE, &text("q")]), join("q")]
+}
+
+fn join(topic: &str) -> Vec<u8> {
+    let subscription = sized(&[&[0, 0], ONE, &text(topic), NONE].concat());
+    request(11, 0, &[&text("g"), ONE, &text(""), &text("consumer"), ONE, &text("range"), &subscription])
 }
 
 fn opened() -> Client {
@@ -248,5 +249,29 @@ fn a_topic_that_was_assumed_and_is_then_created_with_more_partitions_is_a_doubt(
         let mut client = Client::new(Protocol::Kafka);
         client.send(&[look_up.repeat(requests), create.clone()].concat(), usize::MAX);
         assert_eq!(client.broker.doubts().count(), doubts);
+    }
+}
+
+#[test]
+fn a_batch_above_the_limit_of_its_topic_is_refused() {
+    const ERROR_CODE: std::ops::Range<usize> = 23..25;
+    const MESSAGE_TOO_LARGE: [u8; 2] = [0, 10];
+    let (large, mut client) = (record(None, Some(vec![b'x'; 2_000_000])), opened());
+    assert_eq!(client.send(&produce(&large, Compression::None), usize::MAX)[ERROR_CODE], MESSAGE_TOO_LARGE);
+    assert!(client.broker.published().is_empty() && client.broker.notes()[0].contains("max_message_bytes"));
+    client.send(&produce(&large, Compression::Zstd), usize::MAX);
+    client.broker.limit_topic("q", 3_000_000);
+    client.send(&produce(&large, Compression::None), usize::MAX);
+    assert_eq!(client.broker.published().len(), 2);
+}
+
+#[test]
+fn a_second_consumer_in_a_process_is_missed_only_if_it_could_have_a_partition() {
+    for partitions in [1, 2] {
+        let mut client = Client::new(Protocol::Kafka);
+        client.broker.create_topic("a", 1);
+        client.broker.create_topic("b", partitions);
+        client.send(&["a", "a", "b", "b"].map(join).concat(), usize::MAX);
+        assert_eq!(client.broker.has_idle_member(PROCESS), partitions > 1);
     }
 }

@@ -173,3 +173,17 @@ fn an_unknown_operation_is_refused_by_name() {
     client.send(&request("StartMessageMoveTask", "q", json!({})), 100);
     assert!(client.refusal().contains("StartMessageMoveTask"), "{}", client.refusal());
 }
+
+#[test]
+fn a_delete_with_an_old_receipt_is_noted() {
+    let mut client = Client::new(Protocol::Sqs);
+    let [send, receive, delete]: [Vec<u8>; 3] = conversation().try_into().unwrap();
+    client.send(&[send, receive].concat(), usize::MAX);
+    client.deliver().expect("the message waits");
+    client.broker.expire(PROCESS);
+    client.send(&request("ReceiveMessage", "q", json!({})), usize::MAX);
+    client.deliver().expect("the message is back");
+    assert!(client.broker.notes().is_empty());
+    client.send(&delete, usize::MAX);
+    assert!(client.broker.notes()[0].contains("old receipt"));
+}

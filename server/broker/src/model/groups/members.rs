@@ -61,8 +61,9 @@ impl Logs {
         self.remove_member(&id);
         self.joined += 1;
         let in_group = || self.members.values().filter(|other| other.group == join.group);
+        let mut ceded = BTreeSet::new();
         if in_group().any(|other| other.process == join.process && other.topics == join.topics) {
-            join.topics.clear();
+            ceded = std::mem::take(&mut join.topics);
         }
         let has_rivals = in_group().any(|other| other.process != join.process);
         self.subscribers.extend(join.topics.iter().map(|topic| (join.process, topic.clone())));
@@ -87,6 +88,7 @@ impl Logs {
             instance: join.instance,
             undivided: join.topics.clone(),
             topics: join.topics,
+            ceded,
             joined: self.joined,
             assigned: None,
             rebalance: if called.is_some() { Rebalance::Joined } else { Rebalance::None },
@@ -137,12 +139,8 @@ impl Logs {
     }
 
     pub fn has_idle_member(&self, process: Process) -> bool {
-        let members = || self.members_of(process).map(|(_, member)| member);
-        members().filter(|idle| idle.topics.is_empty()).any(|idle| {
-            let topics =
-                members().filter(|member| member.group == idle.group).flat_map(|member| &member.topics);
-            topics.flat_map(|topic| self.partitions_of(topic)).count() > 1
-        })
+        self.members_of(process)
+            .any(|(_, member)| member.ceded.iter().flat_map(|topic| self.partitions_of(topic)).count() > 1)
     }
 
     /// A member that was told to join again is expected back.
