@@ -46,6 +46,21 @@ def retry(*steps: Step) -> Table:
     return {"do": "retry", "steps": steps}
 
 
+def attempt(tries: int, *steps: Step) -> Table:
+    """Repeats the steps after a serialization failure or a `need` without a row, and goes on either way."""
+    return {"do": "attempt", "steps": steps, "tries": tries}
+
+
+def in_redis(command: str) -> Table:
+    """Sends a command to REDIS_URL, and sets the value `reply`."""
+    return {"do": "redis", "command": command}
+
+
+def send(queue: str) -> Table:
+    """Publishes the values to AMQP_URL, and waits for the confirmation."""
+    return {"do": "send", "queue": queue}
+
+
 def repeat(times: int, *steps: Step) -> Table:
     """The value `number` counts the rounds."""
     return {"do": "repeat", "steps": steps, "times": times}
@@ -111,7 +126,7 @@ def run_file(path: str) -> Table:
 
 
 def call(tries: int = 1, key: str = "") -> Table:
-    """Sends the values to {{outside}}. Without an idempotency key, each try has a new one."""
+    """Sends the values to {{outside}}. Without an idempotency key, each try has a new one; "none" sends none."""
     return {"do": "call", "tries": tries, "key": key}
 
 

@@ -9,6 +9,7 @@ mod brokers;
 mod cells;
 mod effects;
 mod faults;
+mod fixes;
 mod history;
 mod keys;
 mod lines;
@@ -16,8 +17,10 @@ mod locks;
 mod messages;
 mod order;
 mod patterns;
+mod races;
 mod reads;
 mod relevance;
+mod retries;
 mod sql;
 mod summary;
 #[cfg(test)]
@@ -98,14 +101,17 @@ fn diagnoses(history: &History) -> Vec<(Option<Pattern>, Candidate)> {
     races.extend(overwrite);
     races.sort_by_key(|(weight, _)| Reverse(*weight));
 
-    let refined = |candidate: Candidate| match patterns::refine(history, &candidate.cause) {
+    let refined = |candidate: Candidate| match patterns::refine(history, &candidate) {
         Some((pattern, cause)) => (Some(pattern), Candidate { cause, ..candidate }),
         None => (None, candidate),
     };
     let named = |(pattern, candidate)| (Some(pattern), candidate);
     let reordered = |candidate| (Some(Pattern::Reordered), candidate);
     let mut key = patterns::changing_key(history).map(named);
-    let all = (locks::aborts(history).into_iter().map(refined))
+    let mut kept_lock = keys::kept_lock(history).map(named);
+    let all = (retries::ran_out(history).map(named).into_iter())
+        .chain(locks::aborts(history).into_iter().map(refined))
+        .chain(kept_lock.take_if(|(_, found)| found.test == CauseTest::WithoutFault))
         .chain(key.take_if(|(_, found)| found.test == CauseTest::WithoutFault))
         .chain(keys::lost_lock(history).map(refined))
         .chain(after_fault.map(|(_, candidate)| refined(candidate)))
@@ -123,8 +129,11 @@ fn diagnoses(history: &History) -> Vec<(Option<Pattern>, Candidate)> {
     }
     // No rerun can refute these, so they come last.
     let last = key
+        .or(kept_lock)
         .or_else(|| messages::duplicate(history).map(refined))
         .or_else(|| order::delivered_out_of_order(history).map(reordered));
+    let is_fault_explained = found.iter().any(|(_, candidate)| candidate.test == CauseTest::WithoutFault);
+    let last = last.or_else(|| faults::fault_alone(history).filter(|_| !is_fault_explained).map(refined));
     if let Some(last) = last {
         found.truncate(CANDIDATES_MAX - 1);
         found.push(last);

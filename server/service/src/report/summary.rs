@@ -16,7 +16,7 @@ pub struct Summary {
     pub anomaly: Option<String>,
     /// The sentence of the cause, or one that says that no race is needed.
     pub cause: Option<String>,
-    /// The usual fix of the anomaly.
+    /// The fix, if the run shows the conditions under which it works.
     pub fix: Option<String>,
     /// The name of the recipe with that fix.
     pub recipe: Option<String>,

@@ -5,10 +5,12 @@ values, which later statements use as `%(column)s`, and which are the body of a 
 """
 
 import contextlib
+import importlib
 import itertools
 import json
 import os
 import queue
+import shlex
 import socket
 import threading
 import time
@@ -113,6 +115,26 @@ class Work:
             except psycopg.errors.DeadlockDetected:
                 roll_back(self.conn)
 
+    def attempt(self, steps: list[Step], tries: int) -> None:
+        for _ in range(tries):
+            try:
+                self.run(steps)
+                return
+            except (Stopped, psycopg.errors.SerializationFailure):
+                roll_back(self.conn)
+
+    def redis(self, command: str) -> None:
+        # Only a few tests need this package and pika, and each import slows every start.
+        client = importlib.import_module("redis").from_url(os.environ["REDIS_URL"])
+        self.values["reply"] = client.execute_command(*shlex.split(command % self.values))
+
+    def send(self, queue: str) -> None:
+        pika = importlib.import_module("pika")
+        with pika.BlockingConnection(pika.URLParameters(os.environ["AMQP_URL"])) as connection:
+            channel = connection.channel()
+            channel.confirm_delivery()
+            channel.basic_publish("", queue, json.dumps(self.values))
+
     def repeat(self, steps: list[Step], times: int) -> None:
         for number in range(times):
             self.values["number"] = number
@@ -186,6 +208,8 @@ class Work:
         for _ in range(tries):
             outside = HTTPConnection(urlsplit(os.environ["OUTSIDE"]).netloc)
             headers = {"content-type": "application/json", "idempotency-key": key or str(uuid.uuid4())}
+            if key == "none":
+                del headers["idempotency-key"]
             with contextlib.closing(outside), contextlib.suppress(ConnectionError):
                 outside.request("POST", "/events", json.dumps(self.values, default=str).encode(), headers)
                 outside.getresponse().read()

@@ -30,6 +30,30 @@ pub fn cause(history: &History) -> Option<Candidate> {
     Some(Candidate { cause, test: CauseTest::WithoutFault })
 }
 
+/// Names the fault and the steps on either side of it, for a run that shows no known anomaly.
+pub fn fault_alone(history: &History) -> Option<Candidate> {
+    let (step, fault) = history.steps.iter().enumerate().find_map(|(index, step)| match &step.body {
+        StepBody::Fault(fault) if fault.is_injected() => Some((index, fault)),
+        _ => None,
+    })?;
+    let name = history.crashed_service(step).unwrap_or_else(|| history.name(step));
+    let event = match fault {
+        Fault::Crash { .. } => format!("{name} crashed"),
+        Fault::CdcCrash => "Change data capture restarted".to_owned(),
+        Fault::LostResponse(_) => format!("{name}'s response was lost"),
+        Fault::LostCall(_) | Fault::LostAnswer(_) => format!("The answer to {name}'s call was lost"),
+        Fault::Expire(_) => format!("{name}'s lease expired"),
+        _ => format!("A fault struck {name}"),
+    };
+    let before = struck_effects(history, step).into_iter().rfind(|effect| effect.commit < step);
+    let after = history.effects.iter().find(|effect| effect.step > step);
+    let moment =
+        before.map(|effect| format!(" after the {}", effect.noun(&history.relevance))).unwrap_or_default();
+    let steps = before.into_iter().chain(after).map(|effect| effect.step).chain([step]).collect();
+    let cause = Cause::new(format!("{event}{moment}. Without that fault, the run ends well."), steps);
+    Some(Candidate { cause, test: CauseTest::WithoutFault })
+}
+
 /// The effects of the request or job that the fault struck.
 fn struck_effects<'h, 'a>(history: &'h History<'a>, fault: usize) -> Vec<&'h Effect<'a>> {
     let task = history.task(fault);

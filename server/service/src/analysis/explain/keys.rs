@@ -1,8 +1,10 @@
-//! Explains what went wrong with a key of Redis: a lock that expired, or a cache that was filled with an old value.
+//! Explains what went wrong with a key of Redis: a lock that expired or was never released, or a stale cache.
 
 use script::{Cause, CauseKind};
 
 use super::history::History;
+use super::patterns::Pattern;
+use super::races::{deletes, wanted_key};
 use super::relevance::is_same_row;
 use super::{Candidate, CauseTest};
 use crate::step::commands::{Command, Key, Lifetime, commands};
@@ -30,6 +32,36 @@ pub fn lost_lock(history: &History) -> Option<Candidate> {
     Some(Candidate {
         cause: Cause::new(sentence, steps).with_kind(CauseKind::LeaseLost),
         test: CauseTest::WithoutFault,
+    })
+}
+
+/// A request or job ended with a lock that it releases in the serial run, and the lock then refused another.
+pub fn kept_lock(history: &History) -> Option<(Pattern, Candidate)> {
+    history.evidence.serial_differences?;
+    let last_change = |steps, key: &Key| commands(steps).rfind(|(_, command)| command.has_changed(key));
+    let refusals = || {
+        commands(history.steps)
+            .filter(|(_, command)| command.changes.is_empty() && wanted_key(command).is_some())
+    };
+    refusals().rev().find_map(|(refused, command)| {
+        let key = wanted_key(command)?;
+        last_change(history.evidence.serial_steps, key)
+            .filter(|(_, last)| !last.is_expiry() && deletes(last, key))?;
+        let (taken, taking) =
+            last_change(history.steps, key).filter(|(_, last)| wanted_key(last) == Some(key))?;
+        let end = *history.task(taken).last().filter(|end| **end < refused)?;
+        let has_time_to_live = taking.changes.iter().any(|change| change.lifetime != Lifetime::Unlimited);
+        let (verb, test) = match history.steps[end].body {
+            StepBody::Fault(Fault::Crash { .. }) if !has_time_to_live => ("crashed", CauseTest::WithoutFault),
+            StepBody::Response(_) | StepBody::Broker(_) => ("ended", CauseTest::None),
+            _ => return None,
+        };
+        let own_refusal = refusals().map(|(step, _)| step).rfind(|step| history.after(taken).contains(step));
+        let (name, other) = (history.name(taken), history.name(refused));
+        let sentence =
+            format!("{name} {verb} without releasing its lock `{key}`, so {other} could not take it.");
+        let cause = Cause::new(sentence, [taken, end, refused].into_iter().chain(own_refusal).collect());
+        Some((Pattern::KeptLock, Candidate { cause, test }))
     })
 }
 

@@ -3,10 +3,13 @@
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 
+use broker::Act;
 use script::external::{Role, fill_parameters};
 
 use super::cells::{short, value};
 use super::history::History;
+use super::patterns::refusal_at;
+use super::races::{is_refused_lock, wanted_key};
 use super::reads::{find_cell, is_alias};
 use super::relevance::{cell, changed_columns};
 use super::sql::Sql;
@@ -24,7 +27,7 @@ const SHORT_RUN: usize = 16;
 const STATEMENT_ENDS: (usize, usize) = (70, 90);
 /// Characters of any other step, of an error's message and of an origin.
 const TEXT_CHARACTERS_MAX: usize = 100;
-/// Reads that are shown although no cause names them.
+/// Reads, and refusals, that are shown although no cause names them.
 const DECISIONS_MAX: usize = 6;
 /// Cells of a result.
 const CELLS_MAX: usize = 3;
@@ -34,7 +37,7 @@ const CELLS_MAX: usize = 3;
 enum Reason {
     Cause,
     Failure,
-    /// A read on which one of those, or a wrong write, may rest.
+    /// A read on which one of those, or a wrong write, may rest, or a step that was refused.
     Decision,
     /// It begins or ends a request with one of those.
     Frame,
@@ -86,7 +89,7 @@ impl<'h, 'a> Lines<'h, 'a> {
         let mut wanted: Vec<(Reason, usize)> =
             (0..history.steps.len()).filter_map(|step| Some((lines.reason(step)?, step))).collect();
         wanted.sort_unstable();
-        let decisions = lines.decisions(&wanted);
+        let decisions = &lines.decisions(&wanted) | &lines.refusals();
         wanted.retain(|(_, step)| !decisions.contains(step));
         wanted.extend(decisions.into_iter().map(|step| (Reason::Decision, step)));
         wanted.sort_unstable();
@@ -172,6 +175,33 @@ impl<'h, 'a> Lines<'h, 'a> {
         let reads =
             wanted.iter().filter(matters).take(DECISIONS_MAX).filter_map(|(_, step)| read_before(*step));
         reads.filter(|step| !self.marked.contains(step) && history.error_code(*step).is_none()).collect()
+    }
+
+    /// Refused locks, conditional writes that lost, and messages that were given back: each once for its request or job,
+    /// and with the step that caused the refusal. They change nothing, but they decide what their actor does next.
+    fn refusals(&self) -> BTreeSet<usize> {
+        let history = self.history;
+        let (mut seen, mut steps) = (BTreeSet::new(), BTreeSet::new());
+        for (index, step) in history.steps.iter().enumerate() {
+            let winner = match &step.body {
+                StepBody::Command(command) if command.changes.is_empty() => wanted_key(command).map(|key| {
+                    let holder = commands(&history.steps[..index]).rfind(|(_, other)| other.has_changed(key));
+                    holder.map_or(index, |(step, _)| step)
+                }),
+                StepBody::Broker(sent) => matches!(sent.act, Act::Requeue | Act::Reject).then_some(index),
+                _ if is_refused_lock(history, index) => Some(index),
+                _ => refusal_at(history, index)
+                    .filter(|refusal| !history.relevance.is_beside_the_finding(refusal.change))
+                    .map(|refusal| refusal.winner),
+            };
+            let Some(winner) = winner else { continue };
+            let subject = (step.body.outline(), step.command().and_then(wanted_key));
+            if seen.len() < DECISIONS_MAX && seen.insert((history.task(index).first(), subject)) {
+                steps.extend([winner, index]);
+            }
+        }
+        steps.retain(|step| !self.marked.contains(step));
+        steps
     }
 
     /// Folded steps stand where the first of them ran.
@@ -300,7 +330,7 @@ impl<'h, 'a> Lines<'h, 'a> {
             .filter_map(|holder| Some(self.history.evidence.actors.get(*holder)?.name.as_str()))
             .collect();
         let holders = if names.is_empty() { "a lock".to_owned() } else { names.join(", ") };
-        let wait = format!("waits for {}", short(&holders, TEXT_CHARACTERS_MAX, self.mask));
+        let wait = short(&format!("waits for {holders}"), TEXT_CHARACTERS_MAX, self.mask);
         Some(result.map_or(wait.clone(), |result| format!("{wait}, then {result}")))
     }
 

@@ -5,6 +5,7 @@ use script::Cause;
 use super::brokers::{delivery_of, publish_of};
 use super::effects::{self, Effect, EffectBody, verb};
 use super::history::History;
+use super::patterns::refusal_at;
 use super::{Candidate, CauseTest};
 use crate::step::{ActorKind, Statement, Step, StepBody};
 
@@ -62,6 +63,10 @@ pub fn came_early(history: &History) -> Option<Candidate> {
         })
     };
     (0..history.steps.len()).filter(is_unusual).take(STEPS_MAX).find_map(|step| {
+        // A write that lost a conflict found no row because it came too late.
+        if refusal_at(history, step).is_some() {
+            return None;
+        }
         let (kind, age) = age_of(history, step)?;
         let publish = delivery_of(history, step).and_then(|(_, message)| publish_of(history, message));
         let is_awaited = |effect: &&Effect| {

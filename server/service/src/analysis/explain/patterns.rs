@@ -1,10 +1,11 @@
 //! Names the mistakes that need another fix than their kind of anomaly: a row count that was ignored, an idempotency key
-//! that changes, and a publish that was not awaited.
+//! that changes, a publish that was not awaited, and mistakes with locks and retries.
 
 use script::{Cause, CauseKind};
 
 use super::effects::{self, Effect, EffectBody};
 use super::history::History;
+use super::races::early_release;
 use super::relevance::{cell, changed_columns, is_same_row, is_time};
 use super::{Candidate, CauseTest, faults};
 use crate::step::rows::RowChange;
@@ -24,6 +25,9 @@ pub enum Pattern {
     UnflushedPublish,
     /// The steps do not show whether the process had handed the message to its client.
     LatePublish,
+    EarlyRelease,
+    KeptLock,
+    RetriesRanOut,
 }
 
 impl Pattern {
@@ -34,36 +38,16 @@ impl Pattern {
             Self::ChangingKey => "changing idempotency key",
             Self::UnflushedPublish => "publish not flushed",
             Self::LatePublish => CauseKind::AcknowledgedBeforeWork.name(),
-        }
-    }
-
-    pub fn fix(self) -> &'static str {
-        match self {
-            Self::Reordered => {
-                "handle the events of one key one at a time and in order, or retry one that comes early."
-            }
-            Self::IgnoredRowCount => "check how many rows the statement changed, and stop or retry if none.",
-            Self::ChangingKey => {
-                "derive the idempotency key from the work, so that every attempt sends the same key."
-            }
-            Self::UnflushedPublish | Self::LatePublish => {
-                "publish, wait for the broker's confirmation (flush), and only then mark the work as done."
-            }
-        }
-    }
-
-    pub fn recipe(self) -> Option<&'static str> {
-        match self {
-            Self::Reordered => CauseKind::StaleOverwrite.recipe(),
-            Self::IgnoredRowCount => None,
-            Self::ChangingKey => CauseKind::RepeatedWork.recipe(),
-            Self::UnflushedPublish | Self::LatePublish => CauseKind::EventLost.recipe(),
+            Self::EarlyRelease => "lock released before the work was done",
+            Self::KeptLock => "lock never released",
+            Self::RetriesRanOut => "retries ran out",
         }
     }
 }
 
 /// A more exact account of a cause. It keeps the cause's kind, and has the same test.
-pub fn refine(history: &History, cause: &Cause) -> Option<(Pattern, Cause)> {
+pub fn refine(history: &History, candidate: &Candidate) -> Option<(Pattern, Cause)> {
+    let cause = &candidate.cause;
     let kind = cause.kind?;
     let (pattern, sentence, steps) = match kind {
         CauseKind::AcknowledgedBeforeWork => lost_publish(history, cause)?,
@@ -73,15 +57,19 @@ pub fn refine(history: &History, cause: &Cause) -> Option<(Pattern, Cause)> {
         | CauseKind::LeaseLost => {
             let is_marked = |call: &Call| cause.steps.contains(&call.step);
             let key = key_change(history, is_marked).map(|(first, again)| key_account(history, first, again));
-            work_after_no_row(history, cause).or(key)?
+            work_after_no_row(history, cause).or_else(|| early_release(history, candidate)).or(key)?
         }
+        CauseKind::LostUpdate
+        | CauseKind::DuplicateInsert
+        | CauseKind::UniqueViolation
+        | CauseKind::WriteSkew => early_release(history, candidate)?,
         _ => return None,
     };
     Some((pattern, Cause::new(sentence, [cause.steps.clone(), steps].concat()).with_kind(kind)))
 }
 
 /// A pattern, its sentence and its steps.
-type Account = (Pattern, String, Vec<usize>);
+pub type Account = (Pattern, String, Vec<usize>);
 
 /// The crash prevented a publish, after the step that marked its work as done.
 fn lost_publish(history: &History, cause: &Cause) -> Option<Account> {
@@ -115,14 +103,14 @@ fn lost_publish(history: &History, cause: &Cause) -> Option<Account> {
 }
 
 /// A conditional write that changed nothing, and the same statement of another request or job, which won.
-struct Refusal<'a> {
+pub struct Refusal<'a> {
     step: usize,
-    winner: usize,
-    change: &'a RowChange,
+    pub winner: usize,
+    pub change: &'a RowChange,
 }
 
 /// The statement is a compare-and-set that the winner's change refutes, or inserts a marker that the winner has inserted.
-fn refusal_at<'a>(history: &History<'a>, step: usize) -> Option<Refusal<'a>> {
+pub fn refusal_at<'a>(history: &History<'a>, step: usize) -> Option<Refusal<'a>> {
     let statement = history.statement(step).filter(|own| own.row_count == Some(0) && own.error.is_none())?;
     let sql = history.sql(step);
     sql.verb()?;

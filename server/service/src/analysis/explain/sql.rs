@@ -166,6 +166,11 @@ impl Sql {
             .any(|pair| pair[0].is("for") && pair[1].is_any(&["update", "share", "no", "key"]))
     }
 
+    /// Whether it has FOR UPDATE or FOR NO KEY UPDATE.
+    pub fn locks_rows_exclusively(&self) -> bool {
+        self.tokens.windows(2).any(|pair| pair[0].is("for") && pair[1].is_any(&["update", "no"]))
+    }
+
     /// The table after its first UPDATE, INTO or FROM.
     pub fn table(&self) -> Option<&str> {
         let keyword = self.tokens.iter().position(|token| token.is_any(&["update", "into", "from"]))?;

@@ -2,14 +2,14 @@
 
 use std::cmp::Reverse;
 
+use script::text::clip_to;
 use script::{Cause, CauseKind, InvariantResult};
 
-use super::brokers::delivery_of;
 use super::cells::{final_row, short};
 use super::history::History;
 use super::lines::{Lines, counted};
 use super::relevance::{FinalRow, Growth};
-use super::{Evidence, Mask, Pattern, diagnoses};
+use super::{Evidence, Mask, Pattern, diagnoses, fixes};
 use crate::report::{ChangedRow, EXIT_INVARIANT, STATUS_INVARIANT, STATUSES_INVARIANT, Summary};
 use crate::step::{Reply, Step, StepBody};
 
@@ -31,6 +31,9 @@ pub fn summarize(evidence: &Evidence, cause: Option<&Cause>, mask: &dyn Fn(&mut 
         .copied()
         .filter(|step| *step < evidence.steps.len())
         .collect();
+    let diagnosis = diagnoses(&history).into_iter().find(|(_, candidate)| Some(&candidate.cause) == cause);
+    let pattern = diagnosis.as_ref().and_then(|(pattern, _)| *pattern);
+    let fix = diagnosis.and_then(|(_, candidate)| fixes::choose(&history, pattern, &candidate));
     let lines = Lines::choose(&history, &marked, mask);
     let (rows, other_rows) = rows(&history, mask);
     let headline = sentence(&headline(&history, &rows, mask));
@@ -51,31 +54,19 @@ pub fn summarize(evidence: &Evidence, cause: Option<&Cause>, mask: &dyn Fn(&mut 
     }
 
     let kind = cause.and_then(|cause| cause.kind);
-    let diagnosis = diagnoses(&history).into_iter().find(|(_, candidate)| Some(&candidate.cause) == cause);
-    let pattern = diagnosis.and_then(|(pattern, _)| pattern);
-    let recipe = pattern.map_or_else(|| recipe(kind?, &history, &marked), Pattern::recipe);
-    let name = |actor: &usize| {
-        evidence.actors.get(*actor).map(|actor| short(&actor.name, NAME_CHARACTERS_MAX, mask))
-    };
+
+    let name =
+        |actor: &usize| evidence.actors.get(*actor).map(|actor| clip_to(&actor.name, NAME_CHARACTERS_MAX));
     Summary {
         headline,
         anomaly: pattern.map(Pattern::name).or(kind.map(CauseKind::name)).map(str::to_owned),
         cause: cause.map(|cause| sentence(&cause.sentence)),
-        fix: pattern.map(Pattern::fix).or(kind.map(CauseKind::fix)).map(str::to_owned),
-        recipe: recipe.map(str::to_owned),
+        fix: fix.map(|fix| fix.text.to_owned()),
+        recipe: fix.and_then(|fix| fix.recipe).map(str::to_owned),
         lanes: lines.actors.iter().map(|actor| name(actor).unwrap_or_default()).collect(),
         lines: lines.lines(),
         rows,
         notes,
-    }
-}
-
-/// A relay that marks its row too early needs the outbox's recipe, but a consumer needs the inbox's.
-fn recipe(kind: CauseKind, history: &History, marked: &[usize]) -> Option<&'static str> {
-    let is_consumer = marked.last().is_some_and(|step| delivery_of(history, *step).is_some());
-    match kind {
-        CauseKind::AcknowledgedBeforeWork if is_consumer => CauseKind::HandledTwice.recipe(),
-        _ => kind.recipe(),
     }
 }
 

@@ -1,0 +1,289 @@
+//! Chooses the fix for a cause. A fix is given only if the run shows the conditions under which it works.
+//!
+//! - A lock is advised only if both actors do not hold it already, and a row lock only for a row that the read returned.
+//! - A rollback undoes no call and no publish. After one of those, neither a retry nor ON CONFLICT is advised.
+//! - `tests/full/test_fixes.py` follows each fix, and expects the test to hold.
+
+use script::{Cause, CauseKind};
+
+use super::Candidate;
+use super::brokers::delivery_of;
+use super::effects::{self, Effect, EffectBody, verb};
+use super::history::History;
+use super::patterns::Pattern;
+use super::races::Race;
+use super::relevance::is_same_row;
+use crate::step::{ActorKind, Fault, Step, StepBody};
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub struct Fix {
+    /// A sentence that follows "Fix:".
+    pub text: &'static str,
+    /// The name of the recipe that shows it.
+    pub recipe: Option<&'static str>,
+}
+
+const fn fix(text: &'static str, recipe: &'static str) -> Fix {
+    Fix { text, recipe: Some(recipe) }
+}
+
+const fn without_recipe(text: &'static str) -> Fix {
+    Fix { text, recipe: None }
+}
+
+fn usual(kind: CauseKind) -> Fix {
+    Fix { text: kind.fix(), recipe: kind.recipe() }
+}
+
+const LOCK_IN_TRANSACTION: Fix =
+    fix("read the row with FOR UPDATE, and keep that transaction open until the work is done.", "row-locks");
+const HOLD_LOCK: Fix = fix("hold the lock until the work is done and its writes are committed.", "row-locks");
+const READ_UNDER_LOCK: Fix =
+    fix("take the lock before the read, or read again once you hold it.", "row-locks");
+const COMMON_LOCK: Fix = fix(
+    "check and write in one transaction, and begin each with the same pg_advisory_xact_lock.",
+    "row-locks",
+);
+const CLAIM_ROWS: Fix =
+    fix("poll with FOR UPDATE SKIP LOCKED, and mark the row as done in that transaction.", "outbox");
+const SERIALIZABLE: Fix =
+    without_recipe("check and write in one SERIALIZABLE transaction, and retry it after error 40001.");
+const CONSTRAINT: Fix = without_recipe("add a unique or exclusion constraint, and insert with ON CONFLICT.");
+const INSERT_FIRST: Fix =
+    fix("insert that row first, under a unique key, and do the other work only if it was new.", "inbox");
+const LOCK_ORDER: Fix = fix("take the locks in the same order everywhere.", "row-locks");
+const RETRY_DEADLOCK: Fix = without_recipe("retry the whole transaction after error 40P01.");
+const KEEP_RETRYING: Fix = without_recipe("after a conflict, read again and retry until the write succeeds.");
+const RELEASE_LOCKS: Fix =
+    without_recipe("release each lock on every path, also when a later step is refused or fails.");
+const EXPIRE_LOCK: Fix = fix("give the lock a time to live, in the command that takes it.", "fenced-lease");
+const SEND_KEY: Fix = fix(
+    "send an idempotency key derived from the work, so that the receiver can drop the repeat.",
+    "idempotency-keys",
+);
+const SAME_KEY: Fix = fix(
+    "derive the idempotency key from the work, so that every attempt sends the same key.",
+    "idempotency-keys",
+);
+const CONSUME_ONCE: Fix =
+    fix("give the event a fixed id, which each consumer records under a unique key with its work.", "inbox");
+const FINISH_ON_RETRY: Fix = fix("let the retry finish the rest, and make each step safe to repeat.", "saga");
+const KEEP_ORDER: Fix = fix(
+    "handle the events of one key one at a time and in order, or retry one that comes early.",
+    "version-check",
+);
+const CHECK_ROW_COUNT: Fix =
+    without_recipe("check how many rows the statement changed, and stop or retry if none.");
+const AWAIT_PUBLISH: Fix = fix(
+    "publish, wait for the broker's confirmation (flush), and only then mark the work as done.",
+    "outbox",
+);
+
+pub fn choose(history: &History, pattern: Option<Pattern>, candidate: &Candidate) -> Option<Fix> {
+    let case = Case { history, cause: &candidate.cause };
+    if let Some(pattern) = pattern {
+        return case.for_pattern(pattern);
+    }
+    match (candidate.cause.kind?, Race::of(history, candidate)) {
+        (kind @ CauseKind::HandledTwice, None) | (kind @ CauseKind::RepeatedWork, _) => case.for_repeat(kind),
+        (kind @ (CauseKind::DuplicateInsert | CauseKind::UniqueViolation), race) => {
+            case.for_second_insert(kind, race?)
+        }
+        (
+            kind @ (CauseKind::LostUpdate
+            | CauseKind::CheckThenAct
+            | CauseKind::WriteSkew
+            | CauseKind::StaleSnapshot
+            | CauseKind::HandledTwice),
+            race,
+        ) => case.for_stale_read(kind, race?),
+        (CauseKind::Deadlock, _) => case.for_deadlock(),
+        (kind @ CauseKind::SerializationFailure, _) => case.can_retry().then(|| usual(kind)),
+        (CauseKind::CrashBetweenCommits, _) => case.for_partial_work(),
+        // A relay that marks its row too early needs the outbox's recipe, but a consumer needs the inbox's.
+        (kind @ CauseKind::AcknowledgedBeforeWork, _) if case.is_of_consumer() => {
+            Some(fix(kind.fix(), "inbox"))
+        }
+        // The steps that establish each of the other kinds are the conditions of its fix.
+        (kind, _) => Some(usual(kind)),
+    }
+}
+
+/// A cause in its run.
+struct Case<'h, 'a> {
+    history: &'h History<'a>,
+    cause: &'h Cause,
+}
+
+impl<'a> Case<'_, 'a> {
+    fn for_pattern(&self, pattern: Pattern) -> Option<Fix> {
+        match pattern {
+            Pattern::Reordered => Some(KEEP_ORDER),
+            Pattern::IgnoredRowCount => Some(CHECK_ROW_COUNT),
+            Pattern::ChangingKey => Some(SAME_KEY),
+            Pattern::UnflushedPublish | Pattern::LatePublish => Some(AWAIT_PUBLISH),
+            Pattern::EarlyRelease => Some(HOLD_LOCK),
+            Pattern::RetriesRanOut => self.can_retry().then_some(KEEP_RETRYING),
+            Pattern::KeptLock if self.crash().is_some() => Some(EXPIRE_LOCK),
+            Pattern::KeptLock => Some(RELEASE_LOCKS),
+        }
+    }
+
+    fn for_stale_read(&self, kind: CauseKind, race: Race) -> Option<Fix> {
+        let (history, sql) = (self.history, self.history.sql(race.read));
+        let action = race.action(history, self.cause).unwrap_or(race.read);
+        let has_sent = self.sends_between(race.read, action);
+        if history.statement(race.read)?.has_snapshot {
+            // The snapshot is taken before a wait for a lock ends, so no lock makes the read fresh.
+            let is_one_transaction = history.transaction(race.read).contains(&action);
+            return (!has_sent && is_one_transaction && !self.is_serializable(race)).then_some(SERIALIZABLE);
+        }
+        let mut locks = race.common_locks(history);
+        locks.retain(|lock| lock.writer.covers(race.commit) && lock.reader.covers(action));
+        if let Some(lock) = locks.first().filter(|_| kind != CauseKind::StaleSnapshot) {
+            return (race.read < lock.reader.taken).then_some(READ_UNDER_LOCK);
+        } else if sql.verb().is_some() && !sql.has("select") && kind != CauseKind::StaleSnapshot {
+            return None;
+        } else if matches!(kind, CauseKind::WriteSkew | CauseKind::StaleSnapshot) || !self.can_lock_row(race)
+        {
+            return self.is_one_database(race.read, action).then_some(COMMON_LOCK);
+        } else if sql.locks_rows_exclusively() {
+            return (!history.transaction(race.read).contains(&action)).then_some(HOLD_LOCK);
+        }
+        let is_poll = history.kind(race.read) == ActorKind::Worker
+            && history.task(race.read).first() == Some(&race.read);
+        Some(match kind {
+            CauseKind::HandledTwice if is_poll => CLAIM_ROWS,
+            CauseKind::LostUpdate | CauseKind::CheckThenAct
+                if !has_sent && self.rewrites_in_transaction(race) =>
+            {
+                usual(kind)
+            }
+            _ => LOCK_IN_TRANSACTION,
+        })
+    }
+
+    /// Whether the read is a plain query that returned rows, and the write changed rows that existed.
+    fn can_lock_row(&self, race: Race) -> bool {
+        let (history, sql) = (self.history, self.history.sql(race.read));
+        let mut missed = history.changes(race.write).iter().filter(|change| sql.names(&change.table.name));
+        sql.verb().is_none()
+            && !sql.aggregates()
+            && history.statement(race.read).is_some_and(|read| !read.rows.is_empty())
+            && missed.all(|change| verb(change) != "insert")
+    }
+
+    fn rewrites_in_transaction(&self, race: Race) -> bool {
+        let history = self.history;
+        let mut own = history.transaction(race.read).iter().flat_map(|step| history.changes(*step));
+        own.any(|own| history.changes(race.write).iter().any(|missed| is_same_row(own, missed)))
+    }
+
+    /// Whether the reader asked for that level as its transaction began.
+    fn is_serializable(&self, race: Race) -> bool {
+        let first =
+            self.history.transaction(race.read).first().and_then(|step| self.history.statement(*step));
+        first.is_some_and(|first| super::sql::Sql::new(&first.sql).has("serializable"))
+    }
+
+    fn is_one_database(&self, one: usize, other: usize) -> bool {
+        let both = self.history.statement(one).zip(self.history.statement(other));
+        both.is_none_or(|(one, other)| one.database == other.database)
+    }
+
+    /// ON CONFLICT lets the loser go on, which is wrong if the row guards work that a serial run does only once.
+    fn for_second_insert(&self, kind: CauseKind, race: Race) -> Option<Fix> {
+        let history = self.history;
+        let insert = history.effects.iter().find(|effect| effect.step == race.write)?;
+        let serial = effects::counts(&history.serial_effects);
+        let is_guarded = |effect: &Effect| {
+            effect.shape != insert.shape
+                && history.task(race.write).contains(&effect.step)
+                && serial.get(&*effect.shape) <= serial.get(&*insert.shape)
+        };
+        let has_sent =
+            race.action(history, self.cause).is_some_and(|action| self.sends_between(race.read, action));
+        Some(match kind {
+            _ if has_sent || history.effects.iter().any(is_guarded) => INSERT_FIRST,
+            CauseKind::DuplicateInsert => CONSTRAINT,
+            _ => usual(kind),
+        })
+    }
+
+    /// Transactions that wait in the same statement have one order already, as when both upgrade a shared lock.
+    fn for_deadlock(&self) -> Option<Fix> {
+        let statements = self.cause.steps.iter().filter_map(|step| self.history.statement(*step));
+        let waiters = Vec::from_iter(statements.filter(|own| own.waits_for.is_some() || own.error.is_some()));
+        let has_two_orders = waiters.windows(2).any(|pair| pair[0].sql != pair[1].sql);
+        match (has_two_orders, self.can_retry()) {
+            (true, true) => Some(usual(CauseKind::Deadlock)),
+            (true, false) => Some(LOCK_ORDER),
+            (false, true) => Some(RETRY_DEADLOCK),
+            (false, false) => None,
+        }
+    }
+
+    /// Whether the transactions that lost made no call and no publish.
+    fn can_retry(&self) -> bool {
+        let history = self.history;
+        let has_lost = |step: &&usize| {
+            history.statement(**step).is_some_and(|own| own.error.is_some() || own.row_count == Some(0))
+        };
+        let mut losers = self.cause.steps.iter().filter(has_lost);
+        !losers.any(|step| {
+            history.transaction(*step).first().is_some_and(|first| self.sends_between(*first, *step))
+        })
+    }
+
+    /// Whether a request or job makes a call or a publish after one of its steps, up to another.
+    fn sends_between(&self, start: usize, end: usize) -> bool {
+        let steps = self.history.after(start).iter().take_while(|step| **step <= end);
+        steps
+            .map(|step| &self.history.steps[*step].body)
+            .any(|body| body.is_outgoing() || matches!(body, StepBody::ServiceCall(_)))
+    }
+
+    /// A record in the sender's database stops no repeat of a call or a publish if a fault can come between the two.
+    fn for_repeat(&self, kind: CauseKind) -> Option<Fix> {
+        let again = self.effects().next_back()?;
+        let is_cut_short = |step: &usize| matches!(&self.history.steps[*step].body, StepBody::Fault(fault) if !matches!(fault, Fault::LostResponse(_) | Fault::LostAnswer(_) | Fault::CdcCrash));
+        match again.body {
+            EffectBody::Write { .. } => Some(usual(kind)),
+            _ if !self.cause.steps.iter().any(is_cut_short) => Some(usual(kind)),
+            EffectBody::Call(call) => call.idempotency_key.is_none().then_some(SEND_KEY),
+            EffectBody::Publish(publish) => {
+                let mut deliveries =
+                    self.history.steps.iter().filter_map(Step::broker).filter(|step| step.is_delivery());
+                deliveries
+                    .any(|step| step.messages.iter().any(|own| publish.messages.contains(own)))
+                    .then_some(CONSUME_ONCE)
+            }
+        }
+    }
+
+    /// One transaction can hold both effects only if they are writes to one database.
+    fn for_partial_work(&self) -> Option<Fix> {
+        let history = self.history;
+        let missing = super::faults::missing_effect(history, self.crash()?)?;
+        let done = history.statement(self.effects().next()?.step);
+        let both = done.zip(history.evidence.serial_steps[missing.step].statement());
+        match both.is_some_and(|(done, missing)| done.database == missing.database) {
+            true => Some(usual(CauseKind::CrashBetweenCommits)),
+            false => Some(FINISH_ON_RETRY),
+        }
+    }
+
+    fn effects(&self) -> impl DoubleEndedIterator<Item = &Effect<'a>> {
+        self.history.effects.iter().filter(|effect| self.cause.steps.contains(&effect.step))
+    }
+
+    fn crash(&self) -> Option<usize> {
+        let is_crash =
+            |step: &usize| matches!(self.history.steps[*step].body, StepBody::Fault(Fault::Crash { .. }));
+        self.cause.steps.iter().copied().find(is_crash)
+    }
+
+    fn is_of_consumer(&self) -> bool {
+        self.cause.steps.last().is_some_and(|step| delivery_of(self.history, *step).is_some())
+    }
+}

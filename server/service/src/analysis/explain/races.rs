@@ -1,0 +1,171 @@
+//! Finds the read and the write that a cause is about, and the locks that their actors took around them.
+
+use script::Cause;
+
+use super::history::History;
+use super::patterns::{Account, Pattern};
+use super::{Candidate, CauseTest};
+use crate::step::commands::{Command, Key, Lifetime};
+
+/// Locks of one request or job that are compared.
+const LOCKS_MAX: usize = 50;
+const TRANSACTION_LOCKS: [&str; 2] = ["pg_advisory_xact_lock", "pg_try_advisory_xact_lock"];
+const SESSION_LOCKS: [&str; 2] = ["pg_advisory_lock", "pg_try_advisory_lock"];
+const UNLOCKS: [&str; 2] = ["pg_advisory_unlock", "pg_advisory_unlock_all"];
+
+/// A statement that missed another actor's write, by their steps.
+#[derive(Clone, Copy)]
+pub struct Race {
+    pub read: usize,
+    pub write: usize,
+    /// The commit of the write.
+    pub commit: usize,
+}
+
+/// An exclusive lock on rows, an advisory lock, or a key of Redis, by its steps.
+#[derive(Clone, Copy)]
+pub struct Lock {
+    pub taken: usize,
+    pub released: usize,
+}
+
+/// One lock, as each side of a race took it.
+#[derive(Clone, Copy)]
+pub struct CommonLock {
+    pub reader: Lock,
+    pub writer: Lock,
+}
+
+impl Lock {
+    pub fn covers(self, step: usize) -> bool {
+        (self.taken..=self.released).contains(&step)
+    }
+}
+
+impl Race {
+    /// Two actors may each have missed the other's write. The race is the one that the candidate's rerun removes.
+    pub fn of(history: &History, Candidate { cause, test }: &Candidate) -> Option<Self> {
+        let named = history
+            .evidence
+            .missed
+            .iter()
+            .filter(|(read, write)| cause.steps.contains(read) && cause.steps.contains(write));
+        let races =
+            named.filter_map(|&(read, write)| Some(Self { read, write, commit: history.commit(write)? }));
+        let is_tested = |race: &Self| match *test {
+            CauseTest::Delay { step, until } => {
+                until == race.commit && history.transaction(step).contains(&race.read)
+            }
+            CauseTest::WithoutFault => false,
+            CauseTest::None => history.actor(race.read) == history.actor(race.write),
+        };
+        races.filter(is_tested).min_by_key(|race| (race.commit, race.read))
+    }
+
+    /// The reader's last effect or error among the steps of the cause.
+    pub fn action(self, history: &History, cause: &Cause) -> Option<usize> {
+        let acts = |step: &usize| history.is_effect(*step) || history.error_code(*step).is_some();
+        history.after(self.read).iter().copied().filter(|step| cause.steps.contains(step)).rfind(acts)
+    }
+
+    pub fn common_locks(self, history: &History) -> Vec<CommonLock> {
+        let locks = |step: usize| {
+            Vec::from_iter(
+                history.task(step).iter().filter_map(|step| lock_at(history, *step)).take(LOCKS_MAX),
+            )
+        };
+        let (of_writer, mut common) = (locks(self.write), Vec::new());
+        for reader in locks(self.read) {
+            let same = of_writer.iter().filter(|writer| is_same_lock(history, reader.taken, writer.taken));
+            common.extend(same.map(|&writer| CommonLock { reader, writer }));
+        }
+        common
+    }
+}
+
+/// The key that a command sets only if it is missing.
+pub fn wanted_key(command: &Command) -> Option<&Key> {
+    let has_option =
+        command.name == "SET" && command.text.split(' ').any(|word| word.eq_ignore_ascii_case("NX"));
+    command.keys.first().filter(|_| has_option || command.name == "SETNX")
+}
+
+pub fn deletes(command: &Command, key: &Key) -> bool {
+    command.changes.iter().any(|change| change.key == *key && change.lifetime == Lifetime::Ended)
+}
+
+fn calls_any(history: &History, step: usize, functions: &[&str]) -> bool {
+    functions.iter().any(|function| history.sql(step).names(function))
+}
+
+fn is_advisory(history: &History, step: usize) -> bool {
+    calls_any(history, step, &TRANSACTION_LOCKS) || calls_any(history, step, &SESSION_LOCKS)
+}
+
+/// Whether the step tried an advisory lock, and did not get it.
+pub fn is_refused_lock(history: &History, step: usize) -> bool {
+    let result = history.statement(step).and_then(|statement| statement.rows.first()?.first()?.as_deref());
+    matches!(result, Some("false" | "f")) && is_advisory(history, step)
+}
+
+/// The lock that a step took, if its request or job released it too.
+fn lock_at(history: &History, taken: usize) -> Option<Lock> {
+    let mut later = history.after(taken).iter().copied();
+    let released = if let Some(command) = history.steps[taken].command() {
+        let key = wanted_key(command).filter(|key| command.has_changed(key))?;
+        later.find(|step| {
+            history.steps[*step].command().is_some_and(|own| !own.is_expiry() && deletes(own, key))
+        })?
+    } else if history.statement(taken)?.rows.is_empty() || is_refused_lock(history, taken) {
+        return None;
+    } else if calls_any(history, taken, &SESSION_LOCKS) {
+        later.find(|step| calls_any(history, *step, &UNLOCKS))?
+    } else if is_advisory(history, taken)
+        || history.sql(taken).locks_rows_exclusively() && history.sql(taken).verb().is_none()
+    {
+        *history.transaction(taken).last()?
+    } else {
+        return None;
+    };
+    Some(Lock { taken, released })
+}
+
+fn is_same_lock(history: &History, first: usize, second: usize) -> bool {
+    let Some((one, other)) = history.statement(first).zip(history.statement(second)) else {
+        let key = |step: usize| history.steps[step].command().and_then(wanted_key);
+        return key(first) == key(second);
+    };
+    let is_same_query = one.database == other.database && one.source == other.source;
+    // A poll has the same text for each job, and may have the time as a parameter.
+    match history.sql(first).has("limit") || history.sql(first).has("skip") {
+        true => is_same_query && one.rows.iter().any(|row| other.rows.contains(row)),
+        false => is_same_query && one.parameters == other.parameters,
+    }
+}
+
+/// Both actors took one lock, and the first gave it up before the work of the cause had taken effect.
+pub fn early_release(history: &History, candidate: &Candidate) -> Option<Account> {
+    let race = Race::of(history, candidate)?;
+    let action = race.action(history, &candidate.cause);
+    // A lock under which an actor does other work is not meant for this work.
+    let is_for_the_read = |CommonLock { reader, .. }: &CommonLock| {
+        let is_empty =
+            !history.after(reader.taken).iter().any(|step| reader.covers(*step) && history.is_effect(*step));
+        reader.covers(race.read) || reader.taken < race.read && is_empty
+    };
+    let account = |first: Lock, second: Lock, work: usize| {
+        let work = history.effects.iter().find(|effect| effect.step == work)?;
+        let (name, other) = (history.name(first.taken), history.name(second.taken));
+        let sentence = format!(
+            "{name} released its lock before its {} took effect, and {other} took the lock in between.",
+            work.noun(&history.relevance)
+        );
+        (first.released < second.released && first.released.max(second.taken) < work.commit)
+            .then(|| (Pattern::EarlyRelease, sentence, vec![first.taken, first.released, second.taken]))
+    };
+    race.common_locks(history).into_iter().filter(is_for_the_read).find_map(
+        |CommonLock { reader, writer }| {
+            account(writer, reader, race.write).or_else(|| account(reader, writer, action?))
+        },
+    )
+}

@@ -1,0 +1,75 @@
+//! Explains work that lost a conflict in each of its attempts, and was then given up.
+
+use script::{Cause, CauseKind};
+
+use super::brokers::delivery_of;
+use super::effects::{Effect, shape_of};
+use super::history::History;
+use super::patterns::{Pattern, refusal_at};
+use super::{Candidate, CauseTest};
+use crate::step::StepBody;
+
+/// Statements that lost a conflict and are examined, the latest first.
+const LOSSES_MAX: usize = 50;
+/// A serialization failure, a deadlock, and a lock that is not available.
+const CONFLICTS: [&str; 3] = ["40001", "40P01", "55P03"];
+
+fn has_lost(history: &History, step: usize) -> bool {
+    match history.error_code(step) {
+        Some(code) => CONFLICTS.contains(&code),
+        None => refusal_at(history, step).is_some_and(|refusal| refusal.change.old.is_some()),
+    }
+}
+
+/// The steps of a request or job, with those of the other deliveries of its message.
+fn work_of(history: &History, step: usize) -> Vec<usize> {
+    let message = |step: usize| delivery_of(history, step).map(|(_, message)| message);
+    match message(step) {
+        None => history.task(step).to_vec(),
+        own => (0..history.steps.len()).filter(|other| message(*other) == own).collect(),
+    }
+}
+
+pub fn ran_out(history: &History) -> Option<(Pattern, Candidate)> {
+    let losses = (0..history.steps.len()).rev().filter(|step| has_lost(history, *step));
+    let candidate = losses.take(LOSSES_MAX).find_map(|last| given_up_after(history, last))?;
+    Some((Pattern::RetriesRanOut, candidate))
+}
+
+fn given_up_after(history: &History, last: usize) -> Option<Candidate> {
+    let (work, shape) = (work_of(history, last), history.sql(last).shape());
+    let attempts = Vec::from_iter(work.iter().copied().filter(|step| history.sql(*step).shape() == shape));
+    let [first, .., _] = attempts[..] else { return None };
+    if !attempts.iter().all(|step| has_lost(history, *step)) {
+        return None;
+    }
+    let (first_refusal, last_refusal) = (refusal_at(history, first), refusal_at(history, last));
+    if let Some(refusal) = &last_refusal {
+        // A batch whose rows another actor has taken loses nothing: each of its writes takes effect once all the same.
+        let shape = shape_of(history.statement(refusal.winner)?);
+        let count = |effects: &[Effect]| effects.iter().filter(|effect| effect.shape == shape).count();
+        if count(&history.effects) >= count(&history.serial_effects) {
+            return None;
+        }
+    }
+    let is_rival = |step: &usize| !work.contains(step) && history.commit(*step) == Some(*step);
+    let until = (0..history.steps.len())
+        .filter(is_rival)
+        .rfind(|step| history.actor(*step) != history.actor(first))?;
+    let is_end =
+        |step: &usize| matches!(history.steps[*step].body, StepBody::Response(_) | StepBody::Broker(_));
+    let end = history.after(last).iter().copied().find(is_end);
+    let winners = first_refusal.iter().chain(&last_refusal).map(|refusal| refusal.winner);
+    let subject = history.sql(last).verb().unwrap_or("transaction");
+    let (name, count) = (history.name(last), attempts.len());
+    let sentence = format!(
+        "{name}'s {subject} lost a conflict in each of its {count} attempts, and {name} then gave up."
+    );
+    let mut cause = Cause::new(sentence, winners.chain([first, last]).chain(end).collect());
+    cause.kind = match history.error_code(last) {
+        Some("40001") => Some(CauseKind::SerializationFailure),
+        Some("40P01") => Some(CauseKind::Deadlock),
+        _ => None,
+    };
+    Some(Candidate { cause, test: CauseTest::Delay { step: *work.first()?, until } })
+}
