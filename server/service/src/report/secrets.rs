@@ -1,16 +1,18 @@
 //! Masks secrets in what a test reports.
 //!
 //! - A known value is masked wherever it appears: also escaped for JSON, SQL or a URL, and also if it was cut off.
+//!   A name with the same spelling stays readable: see [`namesakes`].
 //! - Any other is masked by its shape, by the name before it, or by the name of its column.
 //! - A value that a run produced gets a number, so that a reader can tell which are equal.
 
 mod literals;
 mod names;
+mod namesakes;
 mod shapes;
 mod sources;
 
 use std::cmp::Reverse;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::ops::{Bound, Range};
 
 use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, percent_decode_str, utf8_percent_encode};
@@ -42,6 +44,8 @@ const RESERVED_IN_URL: &AsciiSet = &NON_ALPHANUMERIC.remove(b'-').remove(b'_').r
 pub struct Secrets {
     /// Each spelling of each secret.
     known: BTreeMap<String, Mask>,
+    /// The secrets that are also the name of a table, a program or a queue.
+    namesakes: BTreeSet<String>,
     /// The highest number of a mask.
     numbered: usize,
 }
@@ -96,6 +100,7 @@ impl Secrets {
 
     /// What both know keeps the mask that it has here.
     pub fn extend(&mut self, other: &Self) {
+        self.namesakes.extend(other.namesakes.iter().cloned());
         let mut renumbered = BTreeMap::new();
         for (spelling, mask) in &other.known {
             if self.known.contains_key(spelling) {
@@ -118,6 +123,7 @@ impl Secrets {
 
     /// Takes the secrets in the bodies, statements, results and row changes of a run.
     pub fn learn(&mut self, steps: &[step::Step]) {
+        self.learn_names(steps);
         for step in steps {
             match &step.body {
                 StepBody::Request(http)
@@ -275,6 +281,7 @@ impl Secrets {
                 let (common, after) = rest.split_at(rest.floor_char_boundary(common));
                 let is_whole = common.len() == secret.len();
                 let is_in_word = is_wordlike(secret) && (!starts_word || after.starts_with(is_of_word));
+                let is_name = self.namesakes.contains(secret) && !namesakes::is_value(&text[..start], after);
                 let is_cut = after.starts_with(ELLIPSIS) || common.len() >= PREFIX_BYTES;
                 // A part may be the start of several secrets, so its number could mislead.
                 let mask = if is_whole || matches!(mask, Mask::Capture(_)) && common.len() >= PREFIX_BYTES {
@@ -282,7 +289,11 @@ impl Secrets {
                 } else {
                     &Mask::Plain
                 };
-                ((is_whole || is_cut) && !is_in_word).then_some((start..start + common.len(), is_whole, mask))
+                ((is_whole || is_cut) && !is_in_word && !is_name).then_some((
+                    start..start + common.len(),
+                    is_whole,
+                    mask,
+                ))
             });
         matches.max_by_key(|(span, is_whole, _)| (span.end, *is_whole)).map(|(span, _, mask)| (span, mask))
     }

@@ -26,9 +26,8 @@ impl Secrets {
         let folders = Vec::from_iter(folders.map(AsRef::as_ref));
         let own_env = Vec::from_iter(file.launches().flat_map(|launch| launch.env.clone()));
         let mut secrets = Self::default();
-        for setting in dotenv::settings(&folders, &own_env, dotenv::inherited()) {
-            secrets.add_setting(&setting);
-        }
+        let settings = dotenv::settings(&folders, &own_env, dotenv::inherited());
+        settings.iter().for_each(|setting| secrets.add_setting(setting));
         for command in file.launches().map(|launch| &launch.command).chain(&file.setup.command) {
             secrets.add_shapes(&command.text);
         }
@@ -39,6 +38,8 @@ impl Secrets {
             let client_ids = if request.uses_client_id { file.sessions.len().max(1) } else { 1 };
             (0..client_ids).for_each(|client_id| secrets.add_request(request, client_id));
         }
+        settings.iter().for_each(|setting| secrets.learn_name_in_variable(&setting.name, &setting.value));
+        secrets.learn_names_of_file(file);
         secrets
     }
 

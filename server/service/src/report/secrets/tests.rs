@@ -204,3 +204,18 @@ proptest! {
         prop_assert!(!text.contains("Made") && !text.contains("Up"), "{}", text);
     }
 }
+
+#[test]
+fn a_password_that_is_also_a_name_is_masked_only_as_a_value() {
+    let text = r#"worker = [{ name = "payments-relay", command = "a", env = { PASSWORD = "payments", PIN = "sesame" } }]"#;
+    let folder = tempfile::tempdir().unwrap();
+    let secrets = Secrets::of(&TestFile::parse(text, folder.path(), |_| Ok(String::new())).unwrap().0);
+    for name in ["payments-relay's update of `payments`", r#"select token from "payments""#, "POST /payments"]
+    {
+        assert_eq!(masked(&secrets, name), name);
+    }
+    for value in ["payments", "values ('payments')", "the password is payments", "amqp://a:payments@b"] {
+        assert_eq!(masked(&secrets, value), value.replace("payments", "***"));
+    }
+    assert_eq!(masked(&secrets, "open sesame"), "open ***");
+}

@@ -1,0 +1,105 @@
+//! Keeps names readable that are spelled like a secret, as when `payments` is a table, a worker and a development password.
+//!
+//! Such a secret is masked only where it stands as a value.
+
+use sqlparser::dialect::PostgreSqlDialect;
+use sqlparser::tokenizer::{Token, Tokenizer};
+
+use super::{Mask, Secrets, UNNAMED_BYTES_MIN, names};
+use crate::file::Parts;
+use crate::step::{Step, StepBody};
+
+/// A variable whose name ends with one of these words holds a name.
+const NAME_WORDS: [&str; 11] = [
+    "DB",
+    "DATABASE",
+    "PGDATABASE",
+    "SCHEMA",
+    "TABLE",
+    "USER",
+    "USERNAME",
+    "TOPIC",
+    "QUEUE",
+    "EXCHANGE",
+    "GROUP",
+];
+/// Words before a value that may announce it, as in "the password is".
+const WORDS_BEFORE: usize = 2;
+
+impl Secrets {
+    pub(super) fn learn_names_of_file(&mut self, file: &Parts) {
+        file.services.iter().for_each(|service| self.learn_name(&service.name));
+        file.workers.iter().for_each(|worker| self.learn_name(&worker.name));
+        file.sessions.iter().for_each(|session| self.learn_name(&session.name));
+        file.databases.iter().for_each(|database| self.learn_name(&database.name));
+        file.topics.iter().for_each(|topic| self.learn_name(&topic.name));
+        file.invariants.iter().for_each(|invariant| self.learn_identifiers(&invariant.sql.text));
+        for sql in file.setups().filter_map(|(_, setup)| setup.sql.as_ref()) {
+            self.learn_identifiers(&sql.text);
+        }
+    }
+
+    pub(super) fn learn_name_in_variable(&mut self, variable: &str, value: &str) {
+        let last_word = variable.trim_end_matches("_NAME").rsplit('_').next().unwrap_or_default();
+        if NAME_WORDS.contains(&last_word) && !names::is_suspect(variable) {
+            self.learn_name(value);
+        }
+    }
+
+    /// Takes the names of the tables, columns, queues and topics of a run.
+    pub fn learn_names(&mut self, steps: &[Step]) {
+        if !self.known.keys().any(|secret| may_be_name(secret)) {
+            return;
+        }
+        for step in steps {
+            match &step.body {
+                StepBody::Statement(statement) => {
+                    // A statement with a syntax error may have a value outside its quotes.
+                    if statement.error.is_none() {
+                        self.learn_identifiers(&statement.source);
+                    }
+                    statement.changes.iter().for_each(|change| self.learn_name(&change.table.name));
+                }
+                StepBody::Broker(step) => {
+                    step.places.iter().chain([&step.subject]).for_each(|name| self.learn_name(name))
+                }
+                _ => {}
+            }
+        }
+    }
+
+    fn learn_identifiers(&mut self, sql: &str) {
+        for token in Tokenizer::new(&PostgreSqlDialect {}, sql).tokenize().unwrap_or_default() {
+            if let Token::Word(word) = token {
+                self.learn_name(&word.value);
+            }
+        }
+    }
+
+    fn learn_name(&mut self, name: &str) {
+        for part in name.split(|letter: char| !letter.is_alphanumeric()).chain([name]) {
+            if may_be_name(part) && matches!(self.known.get(part), Some(Mask::Plain)) {
+                self.namesakes.insert(part.to_owned());
+            }
+        }
+    }
+}
+
+/// A long text with digits or capitals may be random, and stays masked even in the name of a queue.
+fn may_be_name(text: &str) -> bool {
+    let is_short = text.len() < UNNAMED_BYTES_MIN;
+    text.starts_with(char::is_alphabetic)
+        && text.chars().all(|letter| {
+            letter.is_lowercase() || "_-.".contains(letter) || is_short && letter.is_alphanumeric()
+        })
+}
+
+/// Whether a word between these texts is a value: a whole cell, a string of SQL, or what follows a secret's name.
+pub(super) fn is_value(before: &str, after: &str) -> bool {
+    let line = before.rsplit('\n').next().unwrap_or_default();
+    let words = line.split_whitespace().rev().take(WORDS_BEFORE);
+    let mut words = words.take_while(|word| !word.eq_ignore_ascii_case("from"));
+    before.is_empty() && after.is_empty()
+        || before.ends_with('\'') && after.starts_with('\'')
+        || words.any(|word| names::kind(word).is_some())
+}
