@@ -65,6 +65,8 @@ pub struct Parts {
     pub assume: Vec<Assumption>,
     /// Tables and columns that are not compared.
     pub ignore: Vec<Located>,
+    /// The addresses of servers that cannot change the result. The guard treats them like any other.
+    pub ignored_connections: Vec<String>,
     pub allowed_statuses: Vec<u16>,
     /// How long background work must be quiet; by default it follows from what was observed.
     pub settle: Option<Duration>,
@@ -251,6 +253,8 @@ pub struct Launch {
     pub has_no_database: bool,
     /// The port that its code listens on, if it does not take ours.
     pub fixed_port: Option<u16>,
+    /// SQL that frees the expired jobs of its queue.
+    pub reaper: Option<Located>,
 }
 
 impl Launch {
@@ -282,8 +286,6 @@ pub struct Worker {
     pub name: String,
     pub launch: Launch,
     pub copies: usize,
-    /// SQL that frees the expired jobs of its queue.
-    pub reaper: Option<Located>,
 }
 
 impl Worker {

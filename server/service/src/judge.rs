@@ -9,6 +9,7 @@ mod horizon;
 mod serial;
 pub mod takeovers;
 pub mod verdict;
+mod work;
 
 use script::text::clip;
 use script::{Ending, Failure};

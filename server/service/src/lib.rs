@@ -105,6 +105,11 @@ impl Options {
     }
 }
 
+/// Whether this system lets a test decide the connections of its processes, and move the ports on which they listen.
+pub fn can_guard() -> bool {
+    world::driver::guard_obstacle(true).is_none()
+}
+
 /// Starts the service and searches for a run that breaks the test. `progress` is called after each run.
 ///
 /// A search that is cancelled reports what it found so far. The processes end and the scratch database is dropped in

@@ -27,7 +27,7 @@ use tokio_util::sync::CancellationToken;
 pub use self::family::Activity;
 use self::family::Family;
 use self::sockets::Sockets;
-pub use self::sockets::{Peer, is_of_our_user, redis_process_at};
+pub use self::sockets::{Peer, can_watch_sockets, is_of_our_user, redis_process_at};
 use crate::limits::OUTPUT_BYTES_MAX;
 
 /// Runs `$0` beside a watchdog that kills the group when our end of its pipe closes, so also after our own SIGKILL. While
@@ -72,6 +72,17 @@ pub trait Policy {
 
     /// A connection was refused because it could not be examined.
     fn note_failure(&self, error: &io::Error);
+
+    fn note_side_effect(&self, effect: SideEffect);
+}
+
+/// A way in which deciding a connection has changed what its client sees.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub enum SideEffect {
+    /// A signal ended a `connect` that waited for its decision, so the connection was never begun.
+    InterruptedCall,
+    /// A socket was replaced after the client had registered it with epoll.
+    LostRegistration,
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]

@@ -45,6 +45,9 @@ pub struct Tested {
     pub also_broken: Vec<String>,
     /// Sentences on what went wrong without changing the verdict, such as a failed cleanup.
     pub warnings: Vec<String>,
+    /// The system could neither guard nor watch connections, so the processes may have used other servers unnoticed.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub connections_unwatched: bool,
     /// Present if a saved run was repeated instead of a search.
     pub replay: Option<Replayed>,
     /// The text that `--save` writes, if there is a counterexample.

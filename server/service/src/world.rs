@@ -8,6 +8,7 @@ mod brokers;
 mod calls;
 mod captures;
 mod cdc;
+mod debezium;
 pub mod driver;
 pub mod fallback;
 mod heartbeats;

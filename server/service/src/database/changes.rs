@@ -23,12 +23,15 @@ pub struct Inserted {
     pub cells: BTreeMap<String, Option<String>>,
     /// The payload is `bytea`, and its cell is in the hex format.
     pub is_binary: bool,
+    /// Kafka Connect's type of the key's column.
+    pub key_type: &'static str,
 }
 
 struct Watched {
     /// Quoted and qualified.
     table: String,
     has_binary_payload: bool,
+    key_type: &'static str,
 }
 
 #[derive(Default)]
@@ -107,6 +110,7 @@ impl Changes {
                 cdc,
                 cells: serde_json::from_str(cells).map_err(|_| unexpected())?,
                 is_binary: self.watched.get(&cdc).is_some_and(|watched| watched.has_binary_payload),
+                key_type: self.watched.get(&cdc).map_or("string", |watched| watched.key_type),
             });
         }
         Ok(inserted)
@@ -116,7 +120,7 @@ impl Changes {
 /// Fails unless the table is there, with the columns that are needed.
 async fn inspect(external: &mut ExternalDatabase, cdc: &Cdc) -> Result<Watched> {
     let sql = format!(
-        "select format('%I.%I', nspname, relname), attname, atttypid = 'bytea'::regtype or null
+        "select format('%I.%I', nspname, relname), attname, atttypid::regtype::text
          from pg_class c join pg_namespace n on n.oid = relnamespace join pg_attribute on attrelid = c.oid
          where c.oid = to_regclass({}) and relkind in ('r', 'p') and attnum > 0 and not attisdropped order by attnum",
         escape_literal(&cdc.table)
@@ -141,9 +145,27 @@ async fn inspect(external: &mut ExternalDatabase, cdc: &Cdc) -> Result<Watched> 
         );
         return Err(failure_at(cdc.line, cause));
     }
-    let is_binary =
-        |row: &Vec<Option<String>>| row[1].as_ref() == Some(&cdc.payload_column) && row[2].is_some();
-    Ok(Watched { table, has_binary_payload: rows.iter().any(is_binary) })
+    let type_of = |column: &String| {
+        let row = rows.iter().find(|row| row[1].as_ref() == Some(column));
+        connect_type(row.and_then(|row| row[2].as_deref()).unwrap_or_default())
+    };
+    Ok(Watched {
+        table,
+        has_binary_payload: type_of(&cdc.payload_column) == "bytes",
+        key_type: type_of(&cdc.key_column),
+    })
+}
+
+/// Kafka Connect's name for a type of PostgreSQL.
+fn connect_type(name: &str) -> &'static str {
+    match name {
+        "smallint" => "int16",
+        "integer" => "int32",
+        "bigint" => "int64",
+        "boolean" => "boolean",
+        "bytea" => "bytes",
+        _ => "string",
+    }
 }
 
 /// As in the log of row changes, there is no index and no sequence.

@@ -9,7 +9,7 @@ use crate::judge::activity::Activity;
 use crate::report::doubt::{Doubt, Doubts, Reason};
 use crate::run::clock::Postponed;
 use crate::run::record::Record;
-use crate::step::{ActorKind, Step, StepBody, hash};
+use crate::step::{ActorKind, Reply, Step, StepBody, hash};
 
 /// Whether requests overlapped, and everything was done by one that had not been answered yet.
 fn is_plain_race(record: &Record) -> bool {
@@ -27,6 +27,7 @@ impl Explorer<'_> {
     pub(super) fn excuses(&self, record: &Record) -> Doubts {
         let mut excuses = record.excuses.clone();
         excuses.extend(self.merged_servers());
+        excuses.extend(self.failure_by_guard(record));
         if !record.has_done_too_much {
             excuses.extend(self.postponed_repair(record));
         }
@@ -69,6 +70,15 @@ impl Explorer<'_> {
         !world.file.workers.is_empty() || !world.router.background.rounds.is_empty() || world.has_brokers()
     }
 
+    /// A request may have failed because the guard disturbed one of its connections.
+    fn failure_by_guard(&self, record: &Record) -> Option<Doubt> {
+        let is_failure = |step: &&Step| matches!(&step.body, StepBody::Response(reply) if !matches!(reply, Reply::Answered { status: ..500, .. }));
+        record.steps.iter().find(is_failure)?;
+        let output = String::from_iter(record.output.iter().map(|output| output.text.as_str()));
+        let (process, clause) = self.runner.world.guard.side_effect_behind(&output)?;
+        Some(Reason::DisturbedByGuard(clause).at(self.runner.world.line_of(process)))
+    }
+
     /// A finding may come from keys that would never meet on the user's servers.
     fn merged_servers(&self) -> Option<Doubt> {
         let world = &*self.runner.world;
@@ -81,11 +91,14 @@ impl Explorer<'_> {
     /// What goes on there is neither scheduled nor reset.
     fn other_connections(&self) -> Option<Doubt> {
         let world = &*self.runner.world;
-        let connections = world
+        let others = world
             .guard
             .other_connections()
             .filter(|_| !world.file.assume.contains(&Assumption::OtherConnections))?;
-        Some(Reason::OtherConnections { connections }.at(world.line_of(0)))
+        Some(
+            Reason::OtherConnections { connections: others.clause, addresses: others.addresses }
+                .at(world.line_of(others.process)),
+        )
     }
 
     /// The doubts that apply to any run of this world.

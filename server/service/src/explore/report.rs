@@ -12,6 +12,7 @@ use crate::analysis::explain::has_overlap;
 use crate::file::FaultKind;
 use crate::judge::verdict::{Evidence, verdict};
 use crate::report::doubt::{Doubt, Doubts, Reason, span};
+use crate::report::secrets::Secrets;
 use crate::report::{Bound, Method, Tested};
 use crate::step::hash;
 
@@ -69,7 +70,8 @@ impl Explorer<'_> {
         };
         let world = &*self.runner.world;
         let mut doubts: Vec<ScriptError> = doubts.iter().map(Doubt::to_error).collect();
-        doubts.iter_mut().for_each(|doubt| world.secrets.mask(&mut doubt.message));
+        let secrets = self.secrets();
+        doubts.iter_mut().for_each(|doubt| secrets.mask(&mut doubt.message));
         let confirmed = self.attempt.finding.as_ref().or(self.attempt.serial_finding.as_ref());
         let first_doubt = doubts.first().map(|doubt| format!("of line {}: {}", doubt.line, doubt.message));
         let has_more =
@@ -120,9 +122,17 @@ impl Explorer<'_> {
                 .map(also_broken)
                 .unwrap_or_default(),
             warnings: Vec::new(),
+            connections_unwatched: world.guard.is_blind(),
             replay: self.attempt.replayed,
             saved_run: replayable.map(|record| SavedRun::write(record, &world.file)),
         }
+    }
+
+    /// The test's secrets, with the names that the first run has shown.
+    fn secrets(&self) -> Secrets {
+        let mut secrets = self.runner.world.secrets.clone();
+        self.baseline.iter().for_each(|baseline| secrets.learn_names(&baseline.record.steps));
+        secrets
     }
 
     /// The report without its counterexample.
@@ -186,9 +196,11 @@ impl Explorer<'_> {
                 Stop::Doubt(stall.clone())
             }
             search::Reason::Diverged(name) => {
-                let actor =
-                    self.runner.world.cast.actors.get(name.actor).map_or("an actor", |actor| &actor.name);
-                doubt(Reason::ReplaysDiverged { actor: actor.into(), step: self.attempt.divergence.clone() })
+                let actor = self.runner.world.cast.actors.get(name.actor);
+                let (name, process) = actor.map_or(("an actor", 0), |actor| (&actor.name, actor.process));
+                let reason =
+                    Reason::ReplaysDiverged { actor: name.into(), step: self.attempt.divergence.clone() };
+                Stop::Doubt(reason.at(self.runner.world.line_of(process)))
             }
             search::Reason::Disturbed => doubt(Reason::RunsDisturbed),
             _ => Stop::Limit("it was interrupted".into()),
@@ -336,10 +348,11 @@ impl Explorer<'_> {
                 world
                     .guard
                     .other_connections()
-                    .map(|others| format!("Not scheduled and not reset: {others}.")),
+                    .map(|others| format!("Not scheduled and not reset: {}.", others.clause)),
             );
         }
-        notes.iter_mut().for_each(|note| world.secrets.mask(note));
+        let secrets = self.secrets();
+        notes.iter_mut().for_each(|note| secrets.mask(note));
         notes
     }
 }

@@ -131,6 +131,20 @@ impl Cast {
         self.processes().any(|other| other != process && self.first_twin(other) == self.first_twin(process))
     }
 
+    /// The change to the test file that gives a process a twin. Only a worker has the key `copies`.
+    pub fn way_to_a_twin(&self, file: &Parts, process: usize) -> &'static str {
+        let Some(&service) = self.programs[..self.service_processes].get(process) else {
+            return "set copies = 2 in its [[worker]]";
+        };
+        if file.clients_of(service).count().max(self.callers_of(file, service).len()) > 1 {
+            "set processes = 2 in that service"
+        } else if file.is_called(service) || file.requests().any(|request| request.service == service) {
+            "send that service requests from two sessions, and give it processes = 2"
+        } else {
+            "declare that service as a [[worker]] with copies = 2, without the keys ready and processes"
+        }
+    }
+
     /// How a process is started. The setup's command has the environment of the first process.
     pub fn launch<'a>(&self, file: &'a Parts, process: usize) -> &'a Launch {
         match (self.declared_worker(file, process), self.service(file, process)) {

@@ -12,7 +12,7 @@ use super::template;
 use crate::limits::CAPTURED_TABLES_MAX;
 use crate::step::rows::TableInfo;
 
-const KEYS: [&str; 11] = [
+const KEYS: [&str; 12] = [
     "database",
     "table",
     "topic",
@@ -24,6 +24,7 @@ const KEYS: [&str; 11] = [
     "converter",
     "key_converter",
     "expand_json",
+    "keep_nulls",
 ];
 const CONVERTERS: [&str; 3] = ["string", "json", "json-with-schema"];
 /// In a topic, it stands for the column of `type_column`.
@@ -46,6 +47,8 @@ pub struct Cdc {
     pub key_converter: Converter,
     /// A converter for JSON writes the payload as a value, and not as a string.
     pub expands_json: bool,
+    /// An expanded payload keeps its null fields, as with `table.json.payload.null.behavior=optional_bytes`.
+    pub keeps_nulls: bool,
 }
 
 /// How Kafka Connect would write the payload.
@@ -109,6 +112,7 @@ fn one(table: &Table<'_>, declared: &Declared) -> Result<Cdc, ScriptError> {
         converter: of_payload,
         key_converter: table.get("key_converter").map_or(Ok(of_payload), |value| converter(&value))?,
         expands_json: table.flag("expand_json")?,
+        keeps_nulls: table.flag("keep_nulls")?,
     })
 }
 

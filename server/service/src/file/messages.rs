@@ -17,6 +17,8 @@ pub struct Topic {
     pub line: usize,
     pub name: String,
     pub partitions: usize,
+    /// Kafka's `max.message.bytes`, if it is not the default.
+    pub max_message_bytes: Option<usize>,
 }
 
 /// Its texts may contain the captures of the setup.
@@ -52,6 +54,7 @@ pub fn topic(table: &Table<'_>) -> Result<Topic, ScriptError> {
         line: table.line(),
         name: name(&table.required("name")?)?,
         partitions: table.number("partitions", 1..=PARTITIONS_MAX)?.unwrap_or(1),
+        max_message_bytes: table.number("max_message_bytes", 1..=broker::limits::REQUEST_BYTES_MAX)?,
     })
 }
 

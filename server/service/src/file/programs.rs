@@ -13,8 +13,8 @@ use super::{DeclaredDatabase, Launch, Located, Parts, Read, Service, Worker, err
 use crate::limits::{DATABASES_MAX, SERVICE_PROCESSES_MAX, SERVICES_MAX, SESSIONS_MAX};
 
 const START_SECONDS: usize = 30;
-const SERVICE_KEYS: [&str; 8] =
-    ["name", "command", "env", "port", "ready", "processes", "start_seconds", "database"];
+const SERVICE_KEYS: [&str; 9] =
+    ["name", "command", "env", "port", "ready", "processes", "reaper", "start_seconds", "database"];
 const DATABASE_KEYS: [&str; 5] = ["name", "command", "sql_file", "sql", "cache"];
 /// That of a `[service]` without one.
 const SERVICE_NAME: &str = "service";
@@ -90,6 +90,7 @@ impl Declared {
             database: self.database(table)?.or(self.databases.iter().position(|known| known == name)),
             has_no_database: table.get("database").is_some_and(|value| value.is_false()),
             fixed_port: table.number("port", 1..=u16::MAX.into())?.map(|port| port as u16),
+            reaper: table.get("reaper").map(|value| value.located()).transpose()?,
         })
     }
 }
@@ -191,12 +192,7 @@ pub fn workers(top: &Top<'_>, declared: &Declared, names: &mut Names) -> Result<
     for table in top.list("worker", "[[worker]]", &keys)? {
         let copies = table.number("copies", 1..=SESSIONS_MAX)?.unwrap_or(1);
         let name = names.claim(&table, format!("worker{}", workers.len() + 1), copies)?;
-        workers.push(Worker {
-            launch: declared.launch(&table, &name)?,
-            name,
-            copies,
-            reaper: table.get("reaper").map(|value| value.located()).transpose()?,
-        });
+        workers.push(Worker { launch: declared.launch(&table, &name)?, name, copies });
     }
     Ok(workers)
 }

@@ -75,6 +75,7 @@ fn parts(top: &Top<'_>, folder: &Path, read: Read<'_>) -> Result<Parts, ScriptEr
         preemptions: number("preemptions", 0..=STEPS_MAX)?,
         assume: chosen(&top.items("assume")?, "assumption", &Assumption::ALL, Assumption::name)?,
         ignore: each(&top.items("ignore")?, Value::located)?,
+        ignored_connections: each(&top.items("ignore_connections")?, address)?,
         allowed_statuses: each(&top.items("allow_status")?, |status| Ok(status.number(500..=599)? as u16))?,
         settle: number("settle_ms", 1..=MILLISECONDS_MAX)?.map(milliseconds),
         horizon: number("horizon_seconds", 0..=HORIZON_SECONDS_MAX)?
@@ -95,7 +96,10 @@ fn parts(top: &Top<'_>, folder: &Path, read: Read<'_>) -> Result<Parts, ScriptEr
         setup,
         programs,
         sessions,
-        topics: each(&top.list("topic", "[[topic]]", &["name", "partitions"])?, messages::topic)?,
+        topics: each(
+            &top.list("topic", "[[topic]]", &["name", "partitions", "max_message_bytes"])?,
+            messages::topic,
+        )?,
         messages,
         after: each(&top.list("after", "[[after]]", &REQUEST_KEYS)?, |table| {
             Request::parse(table, &declared, &mut captured)
@@ -127,6 +131,24 @@ fn chosen<T: Copy>(
         name => Err(item.error(format!("there is no {kind} {:?}; {}", clip(name), suggest(name, &known)))),
     })?;
     Ok(all.iter().copied().filter(|one| given.contains(&name_of(*one))).collect())
+}
+
+/// A host with its port, or the path of a Unix socket.
+fn address(value: &Value<'_>) -> Result<String, ScriptError> {
+    let text = value.string()?;
+    let is_host = |host: &str| match host.strip_prefix('[').and_then(|rest| rest.strip_suffix(']')) {
+        Some(inner) => inner.parse::<std::net::Ipv6Addr>().is_ok(),
+        None => {
+            !host.is_empty()
+                && host.chars().all(|letter| letter.is_ascii_alphanumeric() || "._-".contains(letter))
+        }
+    };
+    let is_tcp =
+        text.rsplit_once(':').is_some_and(|(host, port)| is_host(host) && port.parse::<u16>().is_ok());
+    match is_tcp || text.starts_with(['/', '@']) {
+        true => Ok(text.to_owned()),
+        false => Err(value.expected("a host and a port such as \"localhost:4318\", or the path of a socket")),
+    }
 }
 
 fn check_cookies(file: &Parts) -> Result<(), ScriptError> {

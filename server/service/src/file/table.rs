@@ -12,13 +12,14 @@ use toml::de::{DeTable, DeValue};
 use super::{Located, error_at};
 
 /// The keys that belong before the first table.
-pub const TOP_KEYS: [&str; 10] = [
+pub const TOP_KEYS: [&str; 11] = [
     "extends",
     "build",
     "faults",
     "preemptions",
     "assume",
     "ignore",
+    "ignore_connections",
     "allow_status",
     "settle_ms",
     "timeout_ms",

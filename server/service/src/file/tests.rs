@@ -128,7 +128,7 @@ fn a_file_may_have_only_workers() {
     assert_eq!(Vec::from_iter(file.ignore.iter().map(|name| name.line)), [4, 5]);
     assert_eq!(file.setup.cache[0].text, "migrations/**");
     assert_eq!([file.workers[0].name_of(1), file.workers[1].name_of(0)], ["billing-2", "worker2"]);
-    assert_eq!(file.workers[0].reaper.as_ref().unwrap().line, 13);
+    assert_eq!(file.workers[0].launch.reaper.as_ref().unwrap().line, 13);
     assert!(file.names("redis_url") && !file.names("outside"));
 }
 

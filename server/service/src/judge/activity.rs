@@ -4,6 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use super::backlog::Backlog;
 use super::chance::Chance;
+use super::work::{has_compensated, is_only_logged};
 use crate::file::{Parts, Request};
 use crate::report::doubt::{Doubt, Reason, Status};
 use crate::run::record::{Answer, Record};
@@ -16,8 +17,19 @@ const TURNED_AWAY: [u16; 13] = [301, 302, 307, 308, 400, 401, 403, 404, 405, 406
 const LOGGED_OUT: [u16; 4] = [302, 401, 403, 419];
 
 /// A path with one of these in it is a login.
-const LOGIN_WORDS: [&str; 9] =
-    ["login", "logon", "signin", "sign_in", "sign-in", "sso", "oauth", "oauth2", "authorize"];
+const LOGIN_WORDS: [&str; 11] = [
+    "login",
+    "logon",
+    "log_in",
+    "log-in",
+    "signin",
+    "sign_in",
+    "sign-in",
+    "sso",
+    "oauth",
+    "oauth2",
+    "authorize",
+];
 
 /// A request of the file: the index of its program, or none for `[[after]]`, and its own.
 type Place = (Option<usize>, usize);
@@ -62,13 +74,16 @@ fn is_turned_away(file: &Parts, request: &Request, answer: &Answer, is_message: 
 }
 
 /// Why a request has done nothing although its status may have a meaning of its own, such as 409 or 303.
-fn failure_of(request: &Request, answer: &Answer) -> Option<Reason> {
+fn failure_of(file: &Parts, record: &Record, request: &Request, answer: &Answer) -> Option<Reason> {
     let is_login =
         |path: &str| path.to_lowercase().split(['/', '.', '?']).any(|part| LOGIN_WORDS.contains(&part));
     match &answer.location {
         _ if request.statuses.contains(&answer.status.code) => None,
         Some(address) if is_login(address) && !is_login(&request.path) => {
             Some(Reason::SentToLogin { address: address.clone() })
+        }
+        _ if (301..400).contains(&answer.status.code) => {
+            is_only_logged(&record.steps, &file.invariants).then(|| always_refused(request, answer.status))
         }
         _ => (400..500).contains(&answer.status.code).then(|| always_refused(request, answer.status)),
     }
@@ -97,8 +112,12 @@ impl Activity {
             let request = program
                 .map_or_else(|| &file.after[*index], |program| &file.programs[program].requests[*index]);
             let (place, status) = ((program, *index), answer.status);
-            let is_turned_away =
-                is_turned_away(file, request, answer, record.actors[*actor].kind == ActorKind::Delivery);
+            let own = record.steps.iter().filter(|step| step.actor == *actor && step.line == request.line);
+            let has_worked = record.actors[*actor].kind != ActorKind::Delivery
+                && (400..500).contains(&status.code)
+                && has_compensated(status.code, &Vec::from_iter(own));
+            let is_turned_away = !has_worked
+                && is_turned_away(file, request, answer, record.actors[*actor].kind == ActorKind::Delivery);
             if !record.has_fault {
                 self.usual.insert((place, status));
             } else if is_turned_away
@@ -107,7 +126,7 @@ impl Activity {
             {
                 self.logged_out = Some((request.line, status));
             }
-            match failure_of(request, answer) {
+            match failure_of(file, record, request, answer).filter(|_| !has_worked) {
                 _ if program.is_none() => {}
                 Some(reason) => _ = self.first_failure.get_or_insert(reason.at(request.line)),
                 None => self.has_succeeded = true,
@@ -179,7 +198,11 @@ impl Activity {
         } else if !self.has_changed {
             Reason::NoEffect
         } else if !self.had_choice && file.sessions.is_empty() {
-            Reason::SingleWorker
+            let process = self.have_worked.first().copied().unwrap_or(0);
+            let remedy = world.cast.way_to_a_twin(file, process);
+            return vec![Reason::SingleWorker { remedy }.at(world.line_of(process))];
+        } else if !self.had_choice && file.program(0).is_message {
+            Reason::SingleDelivery
         } else if !self.had_choice {
             Reason::SingleSession
         } else {

@@ -2,6 +2,9 @@
 //!
 //! A connection is redirected by connecting a copy of the process's socket. Where we may not take one, as under Docker's
 //! default profile, a socket of ours takes its place. A call that cannot be examined fails.
+//!
+//! A seccomp filter does this, because Ubuntu and Docker deny network namespaces to ordinary users. The calls are answered
+//! on the scheduler's thread, because a process that waits for an answer sleeps, and must not count as idle.
 
 use std::ffi::OsStr;
 use std::fs::{self, File};
@@ -25,7 +28,7 @@ use tracing::debug;
 
 use super::seccomp::{Answer, Call, Listener};
 use super::sockets::may_be_tcp;
-use super::{Decision, Peer, Policy};
+use super::{Decision, Peer, Policy, SideEffect};
 
 /// The size of `sockaddr_storage`.
 const ADDRESS_BYTES_MAX: usize = 128;
@@ -39,14 +42,25 @@ pub fn support() -> Result<(), String> {
 fn probe() -> Result<(), String> {
     let mut command = std::process::Command::new("/bin/sh");
     command.args(["-c", "read -r _"]).stdin(Stdio::piped());
-    let (listener, mut child) =
-        filtered(false, || command.spawn()).map_err(|error| format!("seccomp cannot be used: {error}"))?;
+    let (listener, mut child) = filtered(false, || command.spawn()).map_err(|error| why_no_filter(&error))?;
     let memory = File::open(format!("/proc/{}/mem", child.id()));
     let can_redirect = copy_of(child.id(), 0).is_ok() || listener.can_replace_sockets();
     // That closes its input first.
     drop(child.wait());
     memory.map_err(|error| format!("the memory of a child process cannot be read: {error}"))?;
     can_redirect.then_some(()).ok_or_else(|| "it needs Linux 5.9 or newer".into())
+}
+
+fn why_no_filter(error: &io::Error) -> String {
+    match error.raw_os_error() {
+        // A process can have only one listener.
+        Some(libc::EBUSY) => {
+            "another program already decides system calls with seccomp, as WSL does with mirrored \
+                              networking; there, set networkingMode=nat in .wslconfig"
+                .into()
+        }
+        _ => format!("seccomp cannot be used: {error}"),
+    }
 }
 
 /// Calls `spawn` on a thread of its own, since a filter cannot be removed.
@@ -74,6 +88,7 @@ pub fn spawn(command: &mut Command, policy: Rc<dyn Policy>) -> io::Result<Child>
 }
 
 async fn supervise(listener: AsyncFd<Listener>, policy: Rc<dyn Policy>) {
+    let mut previous = None;
     loop {
         let call = match listener.async_io(Interest::READABLE, Listener::receive).await {
             Ok(Some(call)) => call,
@@ -84,6 +99,9 @@ async fn supervise(listener: AsyncFd<Listener>, policy: Rc<dyn Policy>) {
             }
             Err(error) => return policy.note_failure(&error),
         };
+        if previous.replace(call).is_some_and(|previous| !call.follows(&previous)) {
+            policy.note_side_effect(SideEffect::InterruptedCall);
+        }
         let listener = listener.get_ref();
         let answer = decide(listener, &call, &*policy).unwrap_or_else(|error| {
             if listener.is_waiting(&call) {
@@ -118,6 +136,9 @@ fn decide(listener: &Listener, call: &Call, policy: &dyn Policy) -> io::Result<A
     let is_v6 = family_of(&bytes) == Some(libc::AF_INET6);
     let copy = copy_of(call.thread, call.socket).ok().filter(|_| listener.is_waiting(call));
     let is_replaced = copy.is_none();
+    if is_replaced && is_registered_with_epoll(call) {
+        policy.note_side_effect(SideEffect::LostRegistration);
+    }
     let socket = copy.map_or_else(|| replacement(listener, call, is_v6), Ok)?;
     let answer = match connect(&socket, is_v6, port)? {
         // Some clients would call again to learn the result, and their socket would be replaced again.
@@ -200,6 +221,19 @@ fn copy_of(thread: u32, descriptor: RawFd) -> io::Result<Socket> {
     let process = Pid::from_raw(field(&format!("/proc/{thread}/status"), "Tgid:", 10)?);
     let process = pidfd_open(process.ok_or(io::ErrorKind::NotFound)?, PidfdFlags::empty())?;
     Ok(pidfd_getfd(process, descriptor, PidfdGetfdFlags::empty())?.into())
+}
+
+fn is_registered_with_epoll(call: &Call) -> bool {
+    let is_epoll = |entry: &fs::DirEntry| {
+        fs::read_link(entry.path()).is_ok_and(|target| target.as_os_str() == "anon_inode:[eventpoll]")
+    };
+    let socket = call.socket.to_string();
+    let descriptors = fs::read_dir(format!("/proc/{}/fd", call.thread)).into_iter().flatten().flatten();
+    descriptors.filter(is_epoll).any(|epoll| {
+        let path = format!("/proc/{}/fdinfo/{}", call.thread, epoll.file_name().display());
+        let text = fs::read_to_string(path).unwrap_or_default();
+        text.lines().any(|line| line.split_whitespace().take(2).eq(["tfd:", &socket]))
+    })
 }
 
 /// The process loses the options that it has set on its socket, and a registration with epoll that came before the call.

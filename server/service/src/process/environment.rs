@@ -14,7 +14,7 @@ use script::text::{clip, one_line};
 
 use self::dotenv::{Origin, Setting};
 pub use self::others::OtherServers;
-use self::server::Server;
+pub use self::server::Server;
 use self::split::Field;
 use crate::file::template;
 use crate::process::Peer;

@@ -29,6 +29,13 @@ pub struct Call {
     pub address_bytes: usize,
 }
 
+impl Call {
+    /// Whether no call came between the two. The kernel numbers the calls of a filter, also those that a signal ends.
+    pub fn follows(&self, earlier: &Self) -> bool {
+        self.id == earlier.id.wrapping_add(1)
+    }
+}
+
 pub enum Answer {
     /// The kernel makes the call as it is.
     Continue,
@@ -75,7 +82,7 @@ fn set_filter(flags: c_ulong, reports_bind: bool) -> io::Result<Listener> {
 impl Listener {
     /// Puts the calling thread under the filter for good, and so every process that it starts. Other threads stay free.
     pub fn install(reports_bind: bool) -> io::Result<Self> {
-        // Before Linux 5.19, a signal may interrupt a call that we are answering.
+        // A signal may interrupt a call until we have received it, and before Linux 5.19 until we have answered it.
         let install = || {
             set_filter(libc::SECCOMP_FILTER_FLAG_WAIT_KILLABLE_RECV, reports_bind)
                 .or_else(|_| set_filter(0, reports_bind))

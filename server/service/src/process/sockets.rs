@@ -111,6 +111,11 @@ impl Sockets {
     }
 }
 
+/// Whether this system shows the sockets of a process. macOS has no `/proc`.
+pub fn can_watch_sockets() -> bool {
+    Path::new("/proc/self/fd").is_dir() && Path::new(TCP_TABLES[0]).exists()
+}
+
 /// The inode of each, and the path of its descriptor.
 fn open_sockets(process: i32) -> impl Iterator<Item = (u64, PathBuf)> {
     let entries = fs::read_dir(format!("/proc/{process}/fd")).into_iter().flatten().flatten();

@@ -71,7 +71,10 @@ pub enum Reason {
     },
     NoStatement,
     NoEffect,
-    SingleWorker,
+    SingleWorker {
+        remedy: &'static str,
+    },
+    SingleDelivery,
     SingleSession,
 
     // A fault was not followed to its end
@@ -144,6 +147,7 @@ pub enum Reason {
     PublishOnTimer,
     IdleGroupMember {
         process: String,
+        remedy: &'static str,
     },
     PollFoundMore {
         poll: String,
@@ -175,6 +179,8 @@ pub enum Reason {
     },
     OtherConnections {
         connections: String,
+        /// The value of `ignore_connections` that excuses them.
+        addresses: Vec<String>,
     },
     TooManyCalls,
     /// The text of a stand-in, the proxy or the database, with its remedy.
@@ -207,6 +213,8 @@ pub enum Reason {
     NoTimeForRepair,
 
     // The test's servers differ from the user's
+    /// What the guard did to a connection, with the remedy.
+    DisturbedByGuard(String),
     MergedAdvisoryLocks,
     MergedDatabases {
         variables: String,
@@ -298,7 +306,13 @@ impl Reason {
 
     /// Whether it may also be why a request or a process failed, which nothing later can repair.
     pub fn may_cause_failures(&self) -> bool {
-        matches!(self, Self::MadeUpReply | Self::CallTimedOut { .. } | Self::MergedRedisServers { .. })
+        matches!(
+            self,
+            Self::MadeUpReply
+                | Self::DisturbedByGuard(_)
+                | Self::CallTimedOut { .. }
+                | Self::MergedRedisServers { .. }
+        )
     }
 }
 

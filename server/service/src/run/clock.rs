@@ -275,8 +275,12 @@ impl Run<'_> {
     }
 
     pub(super) fn reaper_of(&self, actor: ActorId) -> Option<&Located> {
-        let worker = self.world.cast.declared_worker(&self.world.file, self.process_of(actor))?;
-        worker.reaper.as_ref().filter(|_| self.is_worker(actor))
+        self.world
+            .cast
+            .launch(&self.world.file, self.process_of(actor))
+            .reaper
+            .as_ref()
+            .filter(|_| self.is_worker(actor))
     }
 
     /// Each with its database.

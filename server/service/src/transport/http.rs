@@ -203,8 +203,10 @@ impl Response {
     /// Where it redirects to, without the query.
     pub fn redirect_path(&self) -> Option<String> {
         let location = self.headers.get(header::LOCATION).filter(|_| (300..400).contains(&self.status))?;
-        let uri: hyper::Uri = location.to_str().ok()?.parse().ok()?;
-        Some(text::clip(uri.path()))
+        // A relative address, such as `login?next=/`, is no URI by itself.
+        let address = location.to_str().ok()?.split(['?', '#']).next()?;
+        let uri = address.parse::<hyper::Uri>().ok().filter(|uri| uri.scheme().is_some());
+        Some(text::clip(uri.as_ref().map_or(address, hyper::Uri::path)))
     }
 
     /// The names and values of the cookies that it sets.

@@ -1,7 +1,10 @@
 //! `{{schema_registry}}`: a schema registry in memory, with the calls that Confluent's serializers make.
 //!
 //! Its calls are no steps, and no reset reaches it, since clients keep the ids that it gave them. It does not check whether
-//! a schema is valid or compatible.
+//! a schema is valid or compatible. A client that needs a Protobuf schema in another form than it was registered in ends
+//! the test, since converting it takes a compiler.
+
+mod avro;
 
 use std::cell::RefCell;
 use std::collections::BTreeMap;
@@ -31,6 +34,14 @@ const UNKNOWN_SCHEMA: Refusal = (40403, "No such schema.");
 const INVALID_SCHEMA: Refusal = (42201, "The body has no schema.");
 const FULL: Refusal = (50001, "The stand-in for the schema registry is full.");
 
+/// The message follows the name of the process.
+const OTHER_FORM: Refusal = (
+    42201,
+    "needs a Protobuf schema converted between text and its serialized form, which the stand-in for the schema registry \
+     does not support. For the test, register it with the client library that reads it (auto.register.schemas=true).",
+);
+
+const PROTOBUF: &str = "PROTOBUF";
 const DEFAULT_TYPE: &str = "AVRO";
 
 #[derive(Clone, Deserialize)]
@@ -50,16 +61,29 @@ impl Schema {
         self.references.as_deref().unwrap_or_default()
     }
 
-    /// The layout of JSON does not count.
-    fn is_same(&self, other: &Self) -> bool {
-        let meaning = |text: &str| serde_json::from_str(text).unwrap_or_else(|_| Json::from(text));
-        self.kind() == other.kind()
-            && self.references() == other.references()
-            && meaning(&self.schema) == meaning(&other.schema)
+    /// The serialized form is Base64, which has no semicolon.
+    fn is_protobuf_text(&self) -> bool {
+        self.kind() == PROTOBUF && self.schema.contains(';')
     }
 
-    fn to_json(&self) -> Json {
-        let mut json = json!({ "schema": self.schema });
+    /// The schema without its layout and its spelling.
+    fn meaning(&self) -> Json {
+        let mut json =
+            serde_json::from_str(&self.schema).unwrap_or_else(|_| Json::from(self.schema.as_str()));
+        if self.kind() == DEFAULT_TYPE {
+            avro::normalize(&mut json, "");
+        }
+        json
+    }
+
+    fn is_same(&self, other: &Self) -> bool {
+        self.kind() == other.kind()
+            && self.references() == other.references()
+            && self.meaning() == other.meaning()
+    }
+
+    fn to_json(&self, id: usize) -> Json {
+        let mut json = json!({ "schema": self.schema, "guid": guid_of(id) });
         if self.kind() != DEFAULT_TYPE {
             json["schemaType"] = self.kind().into();
         }
@@ -68,6 +92,18 @@ impl Schema {
         }
         json
     }
+}
+
+/// Names a schema in a record's header.
+fn guid_of(id: usize) -> String {
+    format!("00000000-0000-4000-8000-{id:012}")
+}
+
+/// Refuses an answer with Protobuf as text if the query asks for the serialized form.
+fn in_format(answer: Json, query: &str) -> Result<Json, Refusal> {
+    let wants_serialized = query.split('&').any(|pair| pair == "format=serialized");
+    let is_text = Schema::deserialize(&answer).is_ok_and(|schema| schema.is_protobuf_text());
+    if wants_serialized && is_text { Err(OTHER_FORM) } else { Ok(answer) }
 }
 
 /// Ids and versions count from 1.
@@ -88,8 +124,12 @@ impl Registry {
             ("POST", ["subjects", subject]) => self.look_up(subject, &sent()?),
             ("GET", ["subjects", subject, "versions"]) => Ok((1..=self.versions(subject)?.len()).collect()),
             ("GET", ["subjects", subject, "versions", version]) => self.version(subject, version),
-            ("GET", ["schemas", "types"]) => Ok(json!(["JSON", "PROTOBUF", DEFAULT_TYPE])),
-            ("GET", ["schemas", "ids", id]) => Ok(self.schemas[self.id(id)? - 1].to_json()),
+            ("GET", ["schemas", "types"]) => Ok(json!(["JSON", PROTOBUF, DEFAULT_TYPE])),
+            ("GET", ["schemas", "ids", id]) => Ok(self.schema(self.id(id)?)),
+            ("GET", ["schemas", "guids", guid]) => {
+                let id = (1..=self.schemas.len()).find(|id| guid_of(*id) == *guid);
+                Ok(self.schema(id.ok_or(UNKNOWN_SCHEMA)?))
+            }
             ("GET", ["schemas", "ids", id, "subjects"]) => {
                 Ok(self.uses(self.id(id)?).map(|(subject, _)| subject).collect())
             }
@@ -116,12 +156,20 @@ impl Registry {
             });
             self.subjects.entry(subject.to_owned()).or_default().push(index + 1);
         }
-        Ok(json!({ "id": self.look_up(subject, &schema)?["id"] }))
+        let found = self.look_up(subject, &schema)?;
+        Ok(json!({ "id": found["id"], "guid": found["guid"] }))
     }
 
     fn look_up(&self, subject: &str, schema: &Schema) -> Result<Json, Refusal> {
-        let index = self.versions(subject)?.iter().position(|id| self.schemas[id - 1].is_same(schema));
-        self.version(subject, &(index.ok_or(UNKNOWN_SCHEMA)? + 1).to_string())
+        let known = Vec::from_iter(self.versions(subject)?.iter().map(|id| &self.schemas[id - 1]));
+        let has_other_form = |known: &&Schema| {
+            known.kind() == schema.kind() && known.is_protobuf_text() != schema.is_protobuf_text()
+        };
+        match known.iter().position(|known| known.is_same(schema)) {
+            Some(index) => self.version(subject, &(index + 1).to_string()),
+            None if known.iter().any(has_other_form) => Err(OTHER_FORM),
+            None => Err(UNKNOWN_SCHEMA),
+        }
     }
 
     fn versions(&self, subject: &str) -> Result<&[usize], Refusal> {
@@ -133,11 +181,15 @@ impl Registry {
         let version =
             if ["latest", "-1"].contains(&version) { Some(ids.len()) } else { version.parse().ok() };
         let version = version.filter(|version| (1..=ids.len()).contains(version)).ok_or(UNKNOWN_VERSION)?;
-        let mut json = self.schemas[ids[version - 1] - 1].to_json();
+        let mut json = self.schema(ids[version - 1]);
         json["subject"] = subject.into();
         json["version"] = version.into();
         json["id"] = ids[version - 1].into();
         Ok(json)
+    }
+
+    fn schema(&self, id: usize) -> Json {
+        self.schemas[id - 1].to_json(id)
     }
 
     fn id(&self, text: &str) -> Result<usize, Refusal> {
@@ -153,8 +205,13 @@ impl Registry {
     }
 }
 
-/// Serves one connection.
-pub async fn serve(stream: TcpStream, reporter: Reporter, registry: Rc<RefCell<Registry>>) {
+/// Serves one connection. `stop` ends the test with a cause.
+pub async fn serve(
+    stream: TcpStream,
+    reporter: Reporter,
+    registry: Rc<RefCell<Registry>>,
+    stop: impl Fn(&str),
+) {
     reporter.send(Event::Woken).await;
     let service = hyper::service::service_fn(|request: hyper::Request<Incoming>| async {
         let (head, body) = request.into_parts();
@@ -164,7 +221,13 @@ pub async fn serve(stream: TcpStream, reporter: Reporter, registry: Rc<RefCell<R
         let parts = head.uri.path().split('/').filter(|part| !part.is_empty());
         let parts = Vec::from_iter(parts.map(|part| percent_decode_str(part).decode_utf8_lossy()));
         let path = Vec::from_iter(parts.iter().map(AsRef::as_ref));
-        let (status, json) = match registry.borrow_mut().answer(head.method.as_str(), &path, &body) {
+        let answer = registry.borrow_mut().answer(head.method.as_str(), &path, &body);
+        let answer = answer.and_then(|answer| in_format(answer, head.uri.query().unwrap_or_default()));
+        if answer == Err(OTHER_FORM) {
+            stop(OTHER_FORM.1);
+            reporter.send(Event::Woken).await;
+        }
+        let (status, json) = match answer {
             Ok(json) => ("200".to_owned(), json),
             Err((code, message)) => {
                 (code.to_string()[..3].to_owned(), json!({ "error_code": code, "message": message }))
@@ -192,17 +255,43 @@ mod tests {
     #[test]
     fn a_schema_has_one_id_and_a_version_under_each_subject() {
         let registry = &mut Registry::default();
-        assert_eq!(call(registry, "POST /subjects/a/versions", r#""long""#), Ok(json!({ "id": 1 })));
-        assert_eq!(call(registry, "POST /subjects/a/versions", r#"{"type":"int"}"#), Ok(json!({ "id": 2 })));
+        assert_eq!(
+            call(registry, "POST /subjects/a/versions", r#""long""#),
+            Ok(json!({ "id": 1, "guid": guid_of(1) }))
+        );
+        assert_eq!(
+            call(registry, "POST /subjects/a/versions", r#"{"type":"int"}"#),
+            Ok(json!({ "id": 2, "guid": guid_of(2) }))
+        );
         assert_eq!(
             call(registry, "POST /subjects/b/versions", r#"{ "type": "int" }"#),
-            Ok(json!({ "id": 2 }))
+            Ok(json!({ "id": 2, "guid": guid_of(2) }))
         );
         assert_eq!(call(registry, "GET /subjects/a/versions/latest", "").unwrap()["id"], 2);
         assert_eq!(
             call(registry, "GET /schemas/ids/2/versions", ""),
             Ok(json!([{ "subject": "a", "version": 2 }, { "subject": "b", "version": 1 }]))
         );
+    }
+
+    #[test]
+    fn another_spelling_of_an_avro_schema_finds_it_and_its_guid() {
+        let registry = &mut Registry::default();
+        let long = r#"{"type":"record","name":"A","namespace":"n","fields":[{"name":"b","type":[{"type":"int"},"A"]}]}"#;
+        let short = r#"{"type":"record","name":"n.A","fields":[{"name":"b","type":["int","n.A"]}]}"#;
+        call(registry, "POST /subjects/a/versions", long).unwrap();
+        let found = call(registry, "POST /subjects/a", short).unwrap();
+        let by_guid = format!("GET /schemas/guids/{}", found["guid"].as_str().unwrap());
+        assert_eq!(call(registry, &by_guid, "").unwrap()["schema"], long);
+        assert_eq!(call(registry, "POST /subjects/a", &short.replace("int", "long")), Err(40403));
+    }
+
+    #[test]
+    fn protobuf_as_text_is_not_passed_off_as_serialized() {
+        let protobuf = |schema: &str| json!({ "schemaType": PROTOBUF, "schema": schema });
+        let text = protobuf("message A { int32 b = 1; }");
+        assert_eq!(in_format(text.clone(), "subject=a&format=serialized"), Err(OTHER_FORM));
+        assert!(in_format(text, "").is_ok() && in_format(protobuf("CgFh"), "format=serialized").is_ok());
     }
 
     #[test]

@@ -31,6 +31,9 @@ pub fn start(file: &Parts) -> Rc<Brokers> {
         Brokers::new(named.map(|(protocol, _)| protocol).chain(of_messages).chain(of_topics).collect());
     for topic in &file.topics {
         brokers.change(|broker| broker.create_topic(&topic.name, topic.partitions));
+        if let Some(bytes) = topic.max_message_bytes {
+            brokers.change(|broker| broker.limit_topic(&topic.name, bytes));
+        }
     }
     let cast = Cast::of(file);
     for process in cast.processes().filter(|process| cast.has_twin(*process)) {
@@ -236,6 +239,7 @@ impl World {
             format!("{} was a stand-in. {proof}.", protocol.name())
         };
         let mut notes = Vec::from_iter(self.links.brokers.protocols.borrow().iter().map(stand_in));
+        notes.splice(..0, self.links.brokers.read().notes());
         let unread = Vec::from_iter(self.unread.iter().map(String::as_str)).join(", ");
         notes.extend(
             (!unread.is_empty())
@@ -252,7 +256,10 @@ impl World {
         reasons.extend(brokers.has_unscheduled_step.get().then_some(Reason::PublishOnTimer));
         let mut alone = self.cast.processes().filter(|process| !self.cast.has_twin(*process));
         let idle = alone.find(|process| brokers.read().has_idle_member(*process));
-        reasons.extend(idle.map(|process| Reason::IdleGroupMember { process: self.cast.title(process) }));
+        reasons.extend(idle.map(|process| Reason::IdleGroupMember {
+            process: self.cast.title(process),
+            remedy: self.cast.way_to_a_twin(&self.file, process),
+        }));
         reasons
     }
 }

@@ -25,7 +25,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use async_trait::async_trait;
-pub use guard::{Guard, notice as guard_notice};
+pub use guard::{Guard, notice as guard_notice, obstacle as guard_obstacle};
 use script::external::SetupError;
 use script::{Failure, InvariantResult, InvariantValue, Table};
 use serde_json::Value as Json;

@@ -300,7 +300,7 @@ impl World {
     fn circumstances(&self, process: usize) -> String {
         let refusal = self.refusal.as_ref().map(|refusal| format!(" {refusal}")).unwrap_or_default();
         let output = self.processes.log(process).last_output();
-        format!("{refusal}{} {output}", self.guard.privilege_advice(&output))
+        format!("{refusal}{} {output}", self.guard.failure_hint(&output))
     }
 
     /// If the server has refused a statement whatever the rows are, keeps that for the report and returns it as a doubt.

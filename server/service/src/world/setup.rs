@@ -342,6 +342,7 @@ impl World {
             database: Some(database),
             has_no_database: false,
             fixed_port: None,
+            reaper: None,
         };
         self.setup_line = command.line;
         self.spawn_as(process, &launch)?;

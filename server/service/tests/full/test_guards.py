@@ -137,7 +137,7 @@ class OtherConnections(ScriptedCase):
         self.assertIn(self.address, " ".join(self.assert_holds(self.file)["notes"]))
 
     def test_connection_leaves_faults_undecided(self) -> None:
-        self.assert_undecided(self.file | {"faults": ["lost-response"]}, self.address, "other-connections")
+        self.assert_undecided(self.file | {"faults": ["lost-response"]}, self.address, "ignore_connections")
 
     def test_assumption_is_stated_in_the_first_line(self) -> None:
         ended = self.expect(HOLDS, self.file | {"faults": ["lost-response"], "assume": ["other-connections"]})

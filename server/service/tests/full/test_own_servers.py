@@ -220,7 +220,7 @@ for _ in range(2):
 
     def test_failure_of_sudo_is_explained(self) -> None:
         file = with_setup("""exit('sudo: The "no new privileges" flag is set')""")
-        self.assert_refused(file, "cannot gain privileges.*--no-guard")
+        self.assert_refused(file, "cannot gain privileges.*before the test")
 
     def test_tls_for_sqs_is_refused(self) -> None:
         """The name is only in the handshake. The connection goes to a port of this test."""

@@ -57,6 +57,14 @@ pub(super) fn word(verdict: Verdict) -> &'static str {
 
 /// What follows the verdict in the first line.
 pub(super) fn headline(tested: &Tested) -> String {
+    let result = result(tested);
+    match tested.connections_unwatched && tested.report().counterexample.is_empty() {
+        true => format!("{result} Connections to other servers were not watched."),
+        false => result,
+    }
+}
+
+fn result(tested: &Tested) -> String {
     let report = tested.report();
     let runs = counted(report.runs, "run");
     let assumed = match &tested.checked.assumptions[..] {

@@ -85,13 +85,17 @@ impl fmt::Display for Reason {
                 "no run changed a row or called {{{{outside}}}}, so nothing was tested; check the requests, and the rows \
                  that [setup] creates"
             ),
-            Self::SingleWorker => {
-                write!(out, "a single worker has nothing to race with; add copies = 2 or faults")
+            Self::SingleWorker { remedy } => {
+                write!(out, "a single worker has nothing to race with; add faults, or {remedy}")
             }
+            Self::SingleDelivery => write!(
+                out,
+                "a single message has nothing to race with; add faults, another message or deliveries = 2"
+            ),
             Self::SingleSession => {
                 write!(
                     out,
-                    "a single session has nothing to race with; add faults, another session or copies = 2"
+                    "a single session has nothing to race with; add faults, another session, or copies = 2 in its [[session]]"
                 )
             }
 
@@ -99,14 +103,14 @@ impl fmt::Display for Reason {
                 out,
                 "a worker had claimed a job in the table {table} when the fault {} struck, and no run let another take \
                  that job over, so a repeat of it was not tested. If a slow sweeper frees such jobs, give its SQL as \
-                 reaper in the [[worker]]; if nothing does, add assume = [\"no-redelivery\"]",
+                 reaper in the worker or service; if nothing does, add assume = [\"no-redelivery\"]",
                 fault.name()
             ),
             Self::WorkLeftUnfinished { table } => write!(
                 out,
                 "a fault left unfinished work in the table {table}, and nothing that the test saw took it up. If a slow \
-                 sweeper does, shorten its interval for the test, or give its SQL as reaper in a [[worker]]; if nothing \
-                 does, add assume = [\"no-redelivery\"]"
+                 sweeper does, shorten its interval for the test, or give its SQL as reaper in the worker or service; \
+                 if nothing does, add assume = [\"no-redelivery\"]"
             ),
             Self::JobLeftInRedis { key } => write!(
                 out,
@@ -116,7 +120,8 @@ impl fmt::Display for Reason {
             Self::NoLeaseFound => write!(
                 out,
                 "the fault expire found no lease, although a job commits before it ends. A lease is a row with a time \
-                 near the present; give the SQL that frees a job as reaper in its [[worker]], or remove the fault"
+                 near the present; give the SQL that frees a job as reaper in its worker or service, or remove the \
+                 fault"
             ),
             Self::LeaseBeyondHorizon { table, horizon } => write!(
                 out,
@@ -127,7 +132,7 @@ impl fmt::Display for Reason {
             Self::OptionalReaper => write!(
                 out,
                 "procrastinate retries a dead worker's job only if you have set that up. If you have, add reaper = \
-                 \"update procrastinate_jobs set status = 'todo' where status = 'doing'\" to its [[worker]]"
+                 \"update procrastinate_jobs set status = 'todo' where status = 'doing'\" to its worker or service"
             ),
             Self::CeleryVisibilityTimeout => {
                 write!(
@@ -247,7 +252,7 @@ impl fmt::Display for Reason {
             Self::SampleUnfinished { place: Some(place) } => write!(
                 out,
                 "a sampled run left unfinished work in {place}, and nothing took it up. If a slow sweeper does, raise \
-                 settle_ms above its interval, or give its SQL as reaper in the [[worker]]"
+                 settle_ms above its interval, or give its SQL as reaper in the worker or service"
             ),
             Self::SampleUnfinished { place: None } => write!(
                 out,
@@ -301,10 +306,10 @@ impl fmt::Display for Reason {
                     "a process publishes on a timer, which is not scheduled; switch that off for the test"
                 )
             }
-            Self::IdleGroupMember { process } => write!(
+            Self::IdleGroupMember { process, remedy } => write!(
                 out,
-                "{process} has several consumers of one group, and only one of them got partitions; add copies = 2 to let \
-                 them race"
+                "{process} has several consumers of one group, and only one of them got partitions; to let them race, \
+                 {remedy}"
             ),
             Self::PollFoundMore { poll } => write!(
                 out,
@@ -353,16 +358,18 @@ impl fmt::Display for Reason {
                  fails, add assume = [\"no-timeouts\"]",
                 waits::LOOP
             ),
-            Self::OtherConnections { connections } => write!(
+            Self::OtherConnections { connections, addresses } => write!(
                 out,
                 "{connections}, which the test neither schedules nor resets. Point it at {{{{outside}}}}, \
-                 {{{{redis_url}}}} or a broker's placeholder, or switch it off; if it cannot matter, add assume = \
-                 [\"other-connections\"]"
+                 {{{{redis_url}}}} or a broker's placeholder, or switch it off; if it cannot matter, as with telemetry, put \
+                 ignore_connections = {addresses:?} at the top of the file"
             ),
             Self::TooManyCalls => {
                 write!(out, "a run made more than the limit of {CALLS_MAX} calls to {{{{outside}}}}")
             }
-            Self::Unsupported(text) | Self::RowsNotCompared(text) => out.write_str(text),
+            Self::Unsupported(text) | Self::DisturbedByGuard(text) | Self::RowsNotCompared(text) => {
+                out.write_str(text)
+            }
 
             Self::MergedAdvisoryLocks => write!(
                 out,
@@ -451,7 +458,7 @@ impl Status {
         match self.code {
             _ if self.has_errors => "see the errors in its response",
             400 | 401 | 403 if is_signed => "check the scheme and the secret of sign",
-            302 | 401 | 403 | 419 => {
+            302 | 303 | 401 | 403 | 419 => {
                 "log in first, and send the token in headers or set cookies = true. Replicas need a fixed secret in env; \
                  if logins live in a process's memory, set processes = 1"
             }

@@ -1,8 +1,10 @@
 //! Keeps the processes from the user's own servers, and notes their other connections.
 //!
 //! Where the system allows it, each connection is decided before it is made: see [`redirect`]. Elsewhere the variables
-//! that name such servers are changed, and the sockets of the processes are watched.
+//! that name such servers are changed, and the sockets of the processes are watched. Without `/proc` not even that is
+//! possible, which the first notice and the verdict say.
 
+mod hints;
 mod redirect;
 
 use std::cell::RefCell;
@@ -15,15 +17,13 @@ use crate::file::cast::Cast;
 use crate::file::{Assumption, Parts};
 use crate::limits::CACHED_MAX;
 use crate::process::environment::dotenv::{self, Origin, Setting};
-use crate::process::environment::{OtherDatabases, OtherServers, ServerKind};
-use crate::process::{Members, Peer, connects};
+use crate::process::environment::{OtherDatabases, OtherServers, Server, ServerKind};
+use crate::process::{Members, Peer, SideEffect, can_watch_sockets, connects};
 use crate::transport::server_at;
 
 /// Other connections that a report names, and redirected ones.
 const PEERS_MAX: usize = 5;
 const REDIRECTS_MAX: usize = 10;
-/// What sudo, rootless containers and snaps print when they cannot gain privileges.
-const PRIVILEGE_ERRORS: [&str; 4] = ["no new privileges", "sudo: effective uid", "newuidmap", "snap-confine"];
 
 /// Why connections are only watched. None if they are decided.
 pub fn obstacle(is_wanted: bool) -> Option<String> {
@@ -32,14 +32,31 @@ pub fn obstacle(is_wanted: bool) -> Option<String> {
 
 /// Tells the user what keeps the processes from their servers.
 pub fn notice(is_wanted: bool) -> String {
-    match obstacle(is_wanted) {
+    notice_for(obstacle(is_wanted), can_watch_sockets())
+}
+
+fn notice_for(obstacle: Option<String>, can_watch: bool) -> String {
+    match obstacle {
         None => "Connections are guarded: PostgreSQL, Redis, RabbitMQ, Kafka and SQS lead to the test's own."
             .into(),
-        Some(cause) => format!(
+        Some(_) if !can_watch => "Connections are not guarded, and nothing is watched, because this system has no /proc. An \
+            address in your code, in a configuration file, or in a .env that overrides the environment leads to your own \
+            server, whose data may change unnoticed. Stop those servers for the test, or run it on Linux.".into(),
+Some(cause) => format!(
             "Connections are only watched ({cause}). An address in a configuration file, or in a .env that overrides \
              the environment, still leads to your own server."
         ),
     }
+}
+
+/// Connections that the test neither schedules nor resets.
+pub struct OtherConnections {
+    /// The first process that has one.
+    pub process: usize,
+    /// Which process connects to where.
+    pub clause: String,
+    /// The value of `ignore_connections` that excuses them, with the addresses that the file has already.
+    pub addresses: Vec<String>,
 }
 
 pub struct Guard {
@@ -49,6 +66,8 @@ pub struct Guard {
     pub decides: bool,
     /// The file lets the processes reach the user's Redis and brokers.
     allows_others: bool,
+    /// The addresses of `ignore_connections`, as written and as parsed.
+    ignored: Vec<(String, Server)>,
     cast: Cast,
     seen: RefCell<Seen>,
 }
@@ -68,6 +87,8 @@ struct Seen {
     /// Those whose connection was silent at first. If it was then redirected, its client was only slow.
     unclear: BTreeSet<(usize, SocketAddr)>,
     redirects: BTreeSet<(ServerKind, SocketAddr)>,
+    /// Each with its process.
+    side_effects: BTreeSet<(usize, SideEffect)>,
     /// The addresses under which the processes have reached the test's Redis; none for one that we gave them.
     redis_addresses: BTreeSet<Option<SocketAddr>>,
     /// The process that has ended the test, and what follows its name in the message.
@@ -98,6 +119,11 @@ impl Guard {
             servers: OtherServers::among(&settings, file.names("sqs_url")),
             decides: obstacle(is_wanted).is_none(),
             allows_others: file.assume.contains(&Assumption::OtherConnections),
+            ignored: file
+                .ignored_connections
+                .iter()
+                .map(|address| (address.clone(), Server::at(address, "")))
+                .collect(),
             cast: cast.clone(),
             seen: RefCell::default(),
         }
@@ -111,6 +137,7 @@ impl Guard {
             servers,
             decides: true,
             allows_others: false,
+            ignored: Vec::new(),
             cast: cast.clone(),
             seen: RefCell::default(),
         }
@@ -120,7 +147,9 @@ impl Guard {
     pub fn exception_notice(&self) -> Option<String> {
         let chosen = self.servers.chosen_labels();
         let reached = match self.allows_others {
-            true => "your own Redis and brokers, because of assume = [\"other-connections\"]".to_owned(),
+            true => "your own Redis and brokers, because of assume = [\"other-connections\"] \
+                     (ignore_connections excuses single addresses, and keeps the guard)"
+                .to_owned(),
             false if chosen.is_empty() => return None,
             false => format!("your own {}", chosen.join(" and ")),
         };
@@ -167,17 +196,25 @@ impl Guard {
         }
     }
 
+    fn is_ignored(&self, peer: &Peer) -> bool {
+        self.ignored.iter().any(|(written, server)| *written == peer.to_string() || server.is(peer))
+    }
+
     fn note_other(&self, process: usize, peer: &Peer) {
         let others = &mut self.seen.borrow_mut().others;
-        if process != self.cast.setup_process() && others.len() < PEERS_MAX {
-            others.insert((process, peer.clone()));
+        let copy = self.cast.first_twin(process);
+        if process != self.cast.setup_process() && others.len() < PEERS_MAX && !self.is_ignored(peer) {
+            others.insert((copy, peer.clone()));
         }
     }
 
     fn note_unclear(&self, process: usize, address: SocketAddr) {
         let unclear = &mut self.seen.borrow_mut().unclear;
-        if process != self.cast.setup_process() && unclear.len() < CACHED_MAX {
-            unclear.insert((process, address));
+        if process != self.cast.setup_process()
+            && unclear.len() < CACHED_MAX
+            && !self.is_ignored(&Peer::Tcp(address))
+        {
+            unclear.insert((self.cast.first_twin(process), address));
         }
     }
 
@@ -228,18 +265,33 @@ impl Guard {
         self.seen.borrow().stop.clone()
     }
 
-    /// What to add to the output of a process that has failed, if the guard may be the cause.
-    pub fn privilege_advice(&self, output: &str) -> &'static str {
-        match self.decides && PRIVILEGE_ERRORS.iter().any(|error| output.contains(error)) {
-            true => {
-                " A guarded command cannot gain privileges; do that work before the test, or add --no-guard."
-            }
-            false => "",
+    /// Whether connections are neither decided nor watched.
+    pub fn is_blind(&self) -> bool {
+        !self.decides && !can_watch_sockets()
+    }
+
+    /// What to add to the message about a process that has failed with this output, if the test may be the cause.
+    pub fn failure_hint(&self, output: &str) -> String {
+        match self.side_effect_behind(output) {
+            Some((_, clause)) => format!(" Note that {clause}."),
+            None => hints::of_output(output, self.decides).map(|hint| format!(" {hint}")).unwrap_or_default(),
         }
     }
 
-    /// The connections that the test neither schedules nor resets, as a clause.
-    pub fn other_connections(&self) -> Option<String> {
+    /// A side effect of the guard that may explain a failure with this output: its process, and a clause with the remedy.
+    pub fn side_effect_behind(&self, output: &str) -> Option<(usize, String)> {
+        let seen = self.seen.borrow();
+        let &(process, effect) =
+            seen.side_effects.iter().find(|(_, effect)| hints::may_explain(*effect, output))?;
+        Some((process, self.describe(process, effect)))
+    }
+
+    fn describe(&self, process: usize, effect: SideEffect) -> String {
+        format!("{} {}", self.cast.title(process), hints::of_side_effect(effect))
+    }
+
+    /// Leaves out the addresses of `ignore_connections`.
+    pub fn other_connections(&self) -> Option<OtherConnections> {
         let seen = self.seen.borrow();
         let mut all = seen.others.clone();
         for (process, address) in &seen.unclear {
@@ -250,7 +302,13 @@ impl Guard {
         let others = Vec::from_iter(
             all.iter().map(|(process, peer)| format!("{} connects to {peer}", self.cast.title(*process))),
         );
-        (!others.is_empty()).then(|| others.join(", and "))
+        let new = BTreeSet::from_iter(all.iter().map(|(_, peer)| peer.to_string()));
+        let addresses = self.ignored.iter().map(|(written, _)| written.clone()).chain(new).collect();
+        all.first().map(|&(process, _)| OtherConnections {
+            process,
+            clause: others.join(", and "),
+            addresses,
+        })
     }
 
     /// The addresses of several Redis servers, if they were all led to the test's one.
@@ -268,13 +326,66 @@ impl Guard {
     pub fn notes(&self) -> Vec<String> {
         let name = |(kind, address): &(ServerKind, SocketAddr)| format!("{} at {address}", kind.name());
         let redirects = Vec::from_iter(self.seen.borrow().redirects.iter().map(name)).join(", ");
+        let ignored = Vec::from_iter(self.ignored.iter().map(|(written, _)| written.as_str())).join(", ");
+        let side_effect = self.seen.borrow().side_effects.last().copied();
         let notes = [
+            self.is_blind().then(|| {
+                "No connection was watched, so the processes may have used and changed your own servers."
+                    .to_owned()
+            }),
+            side_effect.map(|(process, effect)| format!("Note that {}.", self.describe(process, effect))),
+            (!ignored.is_empty())
+                .then(|| format!("Connections to {ignored} were assumed not to change the result.")),
             self.databases.notice(),
             self.servers.notice().filter(|_| self.changes_variables()),
             (!redirects.is_empty())
                 .then(|| format!("These connections led to the test's own servers instead: {redirects}.")),
-            (!self.decides).then(|| "Connections were only watched, and not guarded.".to_owned()),
+            (!self.decides && !self.is_blind())
+                .then(|| "Connections were only watched, and not guarded.".to_owned()),
         ];
         notes.into_iter().flatten().collect()
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::file::TestFile;
+
+    fn guard_that_ignores(address: &str) -> Result<Guard, script::ScriptError> {
+        let text = format!(
+            "ignore_connections = [{address:?}]\nworker = [{{ command = 'a' }}, {{ command = 'b' }}]"
+        );
+        let folder = tempfile::tempdir().unwrap();
+        let file = TestFile::parse(&text, folder.path(), |_| Ok(String::new()))?.0;
+        Ok(Guard::new(&file, &Cast::of(&file), "postgres://localhost:1", false))
+    }
+
+    #[test]
+    fn an_ignored_address_excuses_only_itself_and_unguards_nothing() {
+        let guard = guard_that_ignores("localhost:4318").unwrap();
+        let peer = |address: &str| Peer::Tcp(address.parse().unwrap());
+        guard.watch(0, &peer("[::1]:4318"));
+        assert!(guard.other_connections().is_none());
+        guard.watch(1, &peer("127.0.0.1:4222"));
+        let others = guard.other_connections().unwrap();
+        assert_eq!(others.process, 1);
+        assert_eq!(others.addresses, ["localhost:4318", "127.0.0.1:4222"]);
+        assert!(!guard.allows(ServerKind::Amqp, &peer("127.0.0.1:4318")) && guard.changes_variables());
+    }
+
+    #[test]
+    fn an_ignored_address_needs_its_port() {
+        for address in ["", "localhost", ":80", "a:99999", "http://a:80", "*:80"] {
+            assert!(guard_that_ignores(address).is_err(), "{address}");
+        }
+        for address in ["[::1]:80", "/run/agent.sock"] {
+            assert!(guard_that_ignores(address).is_ok(), "{address}");
+        }
+    }
+
+    #[test]
+    fn a_system_without_proc_is_told_that_nothing_is_watched() {
+        assert!(notice_for(Some("no Linux".into()), false).contains("nothing is watched"));
     }
 }

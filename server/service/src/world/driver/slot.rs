@@ -7,6 +7,7 @@ use std::net::{Ipv4Addr, Ipv6Addr, SocketAddr};
 use std::ops::Range;
 use std::rc::Rc;
 use std::sync::Arc;
+use std::time::Duration;
 
 use tokio::net::TcpStream;
 
@@ -30,11 +31,10 @@ use crate::transport::{Event, Ports};
 /// Below the ports that the kernel gives to outgoing connections, one of which could take ours before the service does.
 const PORTS: Range<u16> = 10_240..32_000;
 const PORT_ATTEMPTS_MAX: usize = 100;
+const PROBE_TIMEOUT: Duration = Duration::from_secs(1);
 /// The proxy takes any name.
 const USER: &str = "interleave";
 const HOST: &str = "127.0.0.1";
-const PORT_NEEDS_GUARD: &str =
-    "the key port works only where connections are guarded; have the program listen on PORT instead";
 
 /// What the listeners of all slots share.
 #[derive(Clone)]
@@ -152,9 +152,30 @@ impl Slot {
         variables
     }
 
+    /// Only the guard can move a fixed port. Without the guard, one process may keep its port if no other program has it.
+    fn port_for(&self, launch: &Launch, file: &Parts) -> io::Result<u16> {
+        let Some(port) = launch.fixed_port.filter(|_| self.redirector.is_none()) else { return free_port() };
+        let cast = Cast::of(file);
+        let listeners =
+            cast.processes().filter(|process| cast.launch(file, *process).fixed_port == Some(port));
+        let is_first_start = self.address().port() != port;
+        let is_served = |address| std::net::TcpStream::connect_timeout(&address, PROBE_TIMEOUT).is_ok();
+        let remedy = if listeners.count() > 1 {
+            "several processes need it; leave it to one (processes = 1 in a service, copies = 1 in a worker)"
+        } else if is_first_start && loopback(port).into_iter().any(is_served) {
+            "another program listens there; stop that program"
+        } else {
+            return Ok(port);
+        };
+        Err(io::Error::other(format!(
+            "the port {port} can be moved only where connections are guarded, and {remedy}, or listen on PORT and remove \
+             the key port"
+        )))
+    }
+
     pub fn start(&mut self, launch: &Launch, shared: &Shared) -> io::Result<()> {
         let database = &*shared.routes.note_start(self.ports.origin().process, launch);
-        self.address.set((Ipv4Addr::LOCALHOST, free_port()?).into());
+        self.address.set((Ipv4Addr::LOCALHOST, self.port_for(launch, &shared.file)?).into());
         let (password, port) = (&shared.routes.proxies[0].password, self.server_ports[&ServerKind::Postgres]);
         let given = [
             (
@@ -196,10 +217,8 @@ impl Slot {
         let reporter = self.ports.reporter();
         let on_exit = async move { reporter.send(Event::Woken).await };
         let command = fill(&launch.command.text, &variables);
-        match &self.redirector {
-            Some(redirector) => redirector.moved_port.set(launch.fixed_port.zip(Some(self.address().port()))),
-            None if launch.fixed_port.is_some() => return Err(io::Error::other(PORT_NEEDS_GUARD)),
-            None => {}
+        if let Some(redirector) = &self.redirector {
+            redirector.moved_port.set(launch.fixed_port.zip(Some(self.address().port())));
         }
         let policy = self.redirector.clone().map(|redirector| redirector as Rc<dyn Policy>);
         let process =
@@ -240,8 +259,12 @@ async fn listen_for_calls(
     }
     if file.names("schema_registry") {
         let registry = Rc::clone(&shared.registry);
+        let (guard, process) = (Rc::clone(&shared.guard), ports.origin().process);
+        let stop = move |cause: &str| guard.stop(process, cause.to_owned());
         let port = ports
-            .listen(move |stream, reporter| registry::serve(stream, reporter, Rc::clone(&registry)))
+            .listen(move |stream, reporter| {
+                registry::serve(stream, reporter, Rc::clone(&registry), stop.clone())
+            })
             .await?;
         opened.push(("schema_registry".into(), port, URL_START));
     }

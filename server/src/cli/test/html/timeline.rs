@@ -151,7 +151,9 @@ impl Run<'_> {
             StepRole::Statement { .. } => self.statement(index, line),
             StepRole::Publish(_) => Action::Message(words::PUBLISHES.into()),
             StepRole::Receive(_) => Action::Message(words::RECEIVES.into()),
-            StepRole::CommitOffsets if self.has_lost(index) => Action::Failure(words::COMMIT_REFUSED.into()),
+            StepRole::CommitOffsets if self.has_lost(index) => {
+                Action::Failure("offset commit refused".into())
+            }
             StepRole::CommitOffsets => Action::Other(words::COMMITS_OFFSET.into()),
             StepRole::Settle if self.has_lost(index) => Action::Failure(words::too_late(first_word(step))),
             StepRole::LosePartitions => fault(words::LOSES_PARTITION),

@@ -8,6 +8,8 @@
 //! | … of PostgreSQL, Redis, AMQP, Kafka or SQS | the test's own server |
 //! | … of TLS, for one of those | refused |
 //! | … of another protocol, or none because the server speaks first | relayed to its destination |
+//!
+//! The first bytes decide, and not the port, because development servers listen anywhere.
 
 use std::cell::{Cell, RefCell};
 use std::collections::HashMap;
@@ -24,7 +26,7 @@ use tokio_util::sync::CancellationToken;
 use super::{Guard, is_local};
 use crate::limits::{CACHED_MAX, CONNECTIONS_MAX};
 use crate::process::environment::ServerKind;
-use crate::process::{Decision, Peer, Policy, redis_process_at};
+use crate::process::{Decision, Peer, Policy, SideEffect, redis_process_at};
 use crate::transport::sniff::{Opening, opening_of};
 use crate::transport::{Event, Ports, Reporter};
 use crate::world::driver::servers::Servers;
@@ -102,13 +104,10 @@ impl Redirector {
     fn refuse(&self, kind: ServerKind, peer: &Peer, way: &str) {
         let setting = self.guard().server_of(peer).map(|(_, setting)| setting);
         let setting = setting.unwrap_or_else(|| "the setting that has this address".into());
-        let consent = match kind {
-            ServerKind::Postgres => "",
-            _ => " To use your own server, add assume = [\"other-connections\"].",
-        };
+
         self.stop(format!(
             "tried to reach {} at {peer} {way}, which cannot be led to the test's own server, so it was refused. Nothing \
-             was sent there. Change {setting} to TCP without TLS, or replace it in env with {{{{{}}}}}.{consent}",
+             was sent there. Change {setting} to TCP without TLS, or replace it in env with {{{{{}}}}}.",
             kind.name(),
             kind.placeholder()
         ));
@@ -315,9 +314,19 @@ impl Policy for Redirector {
     }
 
     fn note_failure(&self, error: &io::Error) {
+        let reason = match error.kind() {
+            io::ErrorKind::PermissionDenied => {
+                " With kernel.yama.ptrace_scope = 1, as on Ubuntu, a process whose parent has ended cannot be examined."
+            }
+            _ => "",
+        };
         self.stop(format!(
-            "made a connection that could not be examined ({error}), so it was refused. Keep its processes in the \
-             foreground and under your own user, or run the test with --no-guard."
+            "made a connection that could not be examined ({error}), so it was refused.{reason} Keep its processes in \
+             the foreground and under your own user."
         ));
+    }
+
+    fn note_side_effect(&self, effect: SideEffect) {
+        self.guard().seen.borrow_mut().side_effects.insert((self.servers.process, effect));
     }
 }

@@ -1,0 +1,63 @@
+//! Tells a request that did its work from one that was only logged, where the status leaves that open.
+
+use sqlparser::dialect::PostgreSqlDialect;
+use sqlparser::tokenizer::{Token, Tokenizer};
+
+use crate::file::Invariant;
+use crate::step::rows::RowChange;
+use crate::step::{Step, StepBody};
+
+/// These statuses come from a login or a rate limit, which may keep records and ask other servers.
+const GATEKEEPERS: [u16; 5] = [401, 403, 407, 419, 429];
+const PAYMENT_REQUIRED: u16 = 402;
+/// Words in the names of tables that only record who came.
+const LOG_WORDS: [&str; 7] = ["log", "audit", "access", "visit", "hit", "attempt", "session"];
+
+fn changes(step: &Step) -> &[RowChange] {
+    step.statement().map_or(&[], |statement| &statement.changes)
+}
+
+/// Whether a request with these steps had begun its work before it was refused: it wrote and then called out, as for
+/// a payment, or it took a write back.
+pub fn has_compensated(status: u16, steps: &[&Step]) -> bool {
+    let mut from_first_write = steps.iter().skip_while(|step| changes(step).is_empty());
+    let writes = Vec::from_iter(steps.iter().filter_map(|step| changes(step).first()));
+    let is_undone =
+        |(index, first): (usize, &&RowChange)| writes[index + 1..].iter().any(|later| undoes(later, first));
+    !GATEKEEPERS.contains(&status)
+        && (from_first_write.any(|step| step.body.is_outgoing())
+            || status == PAYMENT_REQUIRED && writes.len() > 1
+            || writes.iter().enumerate().any(is_undone))
+}
+
+fn undoes(later: &RowChange, first: &RowChange) -> bool {
+    let is_restored = match (&first.old, &first.new, &later.new) {
+        (Some(old), Some(between), Some(new)) => (0..old.len())
+            .any(|column| old.get(column) != between.get(column) && old.get(column) == new.get(column)),
+        (old, _, new) => old == new,
+    };
+    first.table.oid == later.table.oid && first.new == later.old && is_restored
+}
+
+/// Whether a run wrote nothing but records that the test does not judge, such as an access log.
+pub fn is_only_logged(steps: &[Step], invariants: &[Invariant]) -> bool {
+    let names = Vec::from_iter(invariants.iter().flat_map(|invariant| names_in(&invariant.sql.text)));
+    let is_named = |name: &str| names.iter().any(|own| own.eq_ignore_ascii_case(name));
+    // Without an invariant every table is judged, and any write may decide a response.
+    let judges_only_named = !invariants.is_empty() && !is_named("responses");
+    let is_record = |change: &RowChange| {
+        let table = change.table.name.rsplit('.').next().unwrap_or_default().to_lowercase();
+        let last_word = table.rsplit('_').next().unwrap_or_default();
+        let is_log = LOG_WORDS.iter().any(|word| [*word, &format!("{word}s")].contains(&last_word));
+        !is_named(&table) && (is_log || judges_only_named && change.old.is_none())
+    };
+    steps.iter().all(|step| match &step.body {
+        StepBody::Command(command) => command.changes.is_empty() || judges_only_named,
+        body => !body.is_outgoing() && changes(step).iter().all(is_record),
+    })
+}
+
+fn names_in(sql: &str) -> impl Iterator<Item = String> {
+    let tokens = Tokenizer::new(&PostgreSqlDialect {}, sql).tokenize().unwrap_or_default();
+    tokens.into_iter().filter_map(|token| if let Token::Word(word) = token { Some(word.value) } else { None })
+}
