@@ -18,6 +18,7 @@ mod render;
 mod spring;
 mod system;
 mod tables;
+mod telemetry;
 mod unsupported;
 mod variables;
 mod worker;
@@ -63,7 +64,8 @@ pub(super) fn init(path: &Path, arguments: &TestArguments) -> Result<Exit, Failu
             named.iter().map(|file| absolute(file)).collect::<Result<_, _>>()?,
         )),
     };
-    let system = compose.as_ref().map(|compose| system::plan(compose, &folder)).transpose();
+    let is_guarded = !arguments.no_guard && service::can_guard();
+    let system = compose.as_ref().map(|compose| system::plan(compose, &folder, is_guarded)).transpose();
     let system = system.map_err(|Problem(place, message)| {
         let place = place.shown(&std::env::current_dir().unwrap_or_default());
         Failure::usage(format!(

@@ -4,7 +4,7 @@ use std::path::{Path, PathBuf};
 
 use super::container::Container;
 use super::files::{self, in_folder, pattern, quoted, relative};
-use super::programs::{Program, Toolchain, project_in};
+use super::programs::{Program, Toolchain, go_build, project_in};
 
 /// Where programs in Go are built to, from the test file's folder.
 pub(super) const BINARIES: &str = ".interleave";
@@ -70,10 +70,12 @@ fn go(program: &Program<'_>, from: &Path) -> Commands {
     let package = relative(module, &program.module.folder);
     let package = if package == "." { package } else { quoted(&format!("./{package}")) };
     let steps = program.container.map(|container| steps(container, module)).unwrap_or_default();
+    let tags = program.container.and_then(go_build).and_then(|build| build.tags);
+    let tags = tags.map(|tags| format!(" -tags {}", quoted(&tags))).unwrap_or_default();
     let last = steps.last().filter(|step| !pattern!(r"^(go|air|dlv|reflex|CompileDaemon)\b").is_match(step));
     let arguments = last.and_then(|step| step.find(' ').map(|at| &step[at..])).unwrap_or_default();
     Commands {
-        build: Some(in_folder(from, module, &format!("go build -o {binary} {package}"))),
+        build: Some(in_folder(from, module, &format!("go build{tags} -o {binary} {package}"))),
         migrate: None,
         start: Some(in_folder(from, module, &format!("{binary}{}", with_port(arguments, program.port())))),
     }

@@ -1,5 +1,6 @@
 //! Finds a project's compose files, and reads their containers.
 
+use std::cell::Cell;
 use std::path::{Path, PathBuf};
 
 use engine::script::text::{clip, one_line};
@@ -8,7 +9,7 @@ use super::container::Container;
 use super::dockerfile;
 use super::env::{self, Env};
 use super::files::{self, pattern};
-use super::yaml::{self, Node, Value};
+use super::yaml::{self, Merge, Node, Value};
 use crate::support::text_file;
 
 /// In the order in which Compose prefers them.
@@ -30,6 +31,8 @@ const LEVELS_MAX: usize = 3;
 const NESTING_MAX: usize = 8;
 const READS_MAX: usize = 500;
 const CONTAINERS_MAX: usize = 200;
+/// Of all values together, after `extends` and variables have multiplied them.
+const TEXT_BYTES_MAX: usize = 32 * 1024 * 1024;
 
 pub(super) struct Compose {
     /// The project's folder.
@@ -90,7 +93,7 @@ impl Compose {
         for folder in [&self.root, folder] {
             variables.extend(env::read(&folder.join(".env"), &variables));
         }
-        let mut reader = Reader { variables, containers: Vec::new(), reads: 0 };
+        let mut reader = Reader { variables, containers: Vec::new(), reads: 0, text_bytes: Cell::new(0) };
         for file in &self.files {
             reader.file(Source { file, folder, level: 0 })?;
         }
@@ -99,6 +102,12 @@ impl Compose {
             return Err(Problem(Place { file: first.clone(), line: 1 }, message));
         }
         reader.containers.iter_mut().try_for_each(read_dockerfile)?;
+        let chosen = reader.variables.get("COMPOSE_PROFILES").map_or("", String::as_str);
+        for container in &mut reader.containers {
+            let is_chosen = |name: &str| name == "*" || container.profiles.iter().any(|own| own == name);
+            container.is_off =
+                !container.profiles.is_empty() && !chosen.split(',').map(str::trim).any(is_chosen);
+        }
         Ok(reader.containers)
     }
 }
@@ -126,6 +135,8 @@ struct Reader {
     variables: Env,
     containers: Vec<Container>,
     reads: usize,
+    /// The size of the values that were read so far.
+    text_bytes: Cell<usize>,
 }
 
 impl Reader {
@@ -140,10 +151,8 @@ impl Reader {
 
     fn file(&mut self, source: Source<'_>) -> Result<(), Problem> {
         let document = self.document(source)?;
-        for path in document.list("include").iter().flat_map(|item| item.get("path").unwrap_or(item).items())
-        {
-            let file = self.other_file(source, path)?;
-            self.file(Source { file: &file, folder: files::parent(&file), level: source.level + 1 })?;
+        for item in document.list("include") {
+            self.include(source, item)?;
         }
         let Some(services) = document.get("services") else { return Ok(()) };
         if !services.is_map() {
@@ -156,6 +165,12 @@ impl Reader {
                 .problem(services, format!("it has over {CONTAINERS_MAX} containers; use a smaller file")));
         }
         for (name, node) in services.entries() {
+            if node.merge != Merge::Extend {
+                self.containers.retain(|container| container.name != *name);
+            }
+            if node.merge == Merge::Remove {
+                continue;
+            }
             let known = self.containers.iter().position(|container| container.name == *name);
             let new =
                 || Container { name: name.clone(), place: source.place(node.line), ..Container::default() };
@@ -163,6 +178,32 @@ impl Reader {
             self.service(&mut container, source, services, node)?;
             self.containers.insert(known.unwrap_or(self.containers.len()), container);
         }
+        Ok(())
+    }
+
+    /// An included project has its own folder and its own `.env`. The variables of the including project win.
+    fn include(&mut self, source: Source<'_>, item: &Node) -> Result<(), Problem> {
+        let paths = item.get("path").unwrap_or(item).items().iter().map(|path| self.other_file(source, path));
+        let paths = paths.collect::<Result<Vec<_>, _>>()?;
+        let Some(first) = paths.first() else { return Ok(()) };
+        let named = |key| {
+            Vec::from_iter(self.texts(item.list(key)).iter().map(|name| files::join(source.folder, name)))
+        };
+        let folder = named("project_directory").pop().unwrap_or_else(|| files::parent(first).to_owned());
+        let mut env_files = named("env_file");
+        if env_files.is_empty() {
+            env_files.push(folder.join(".env"));
+        }
+        let outer = self.variables.clone();
+        for file in env_files.iter().take(READS_MAX) {
+            let own = env::read(file, &self.variables);
+            self.variables.extend(own.into_iter().filter(|(name, _)| !outer.contains_key(name)));
+        }
+        for file in &paths {
+            self.check_nesting(source, item)?;
+            self.file(Source { file, folder: &folder, level: source.level + 1 })?;
+        }
+        self.variables = outer;
         Ok(())
     }
 
@@ -217,8 +258,15 @@ impl Reader {
             };
             self.service(container, base, &services, services.get(&name).ok_or_else(missing)?)?;
         }
+        node.discarded_keys().for_each(|key| container.discard(key));
+        container.profiles.extend(self.texts(node.list("profiles")));
         self.program_keys(container, source, node)?;
         self.network_keys(container, node);
+        if self.text_bytes.get() > TEXT_BYTES_MAX {
+            let message =
+                format!("its values add up to more than {} MiB; use a smaller file", TEXT_BYTES_MAX >> 20);
+            return Err(source.problem(node, message));
+        }
         Ok(())
     }
 
@@ -233,6 +281,7 @@ impl Reader {
         container.workdir = text(node, "working_dir").or(container.workdir.take());
         if let Some(keys) = node.get("build") {
             let build = container.build.get_or_insert_default();
+            keys.discarded_keys().for_each(|key| build.discard(key));
             let context = self.text(keys).or(text(keys, "context"));
             if context.is_some() || build.context.as_os_str().is_empty() {
                 build.context = files::join(source.folder, context.unwrap_or_default());
@@ -241,7 +290,7 @@ impl Reader {
             build.dockerfile = text(keys, "dockerfile").or(build.dockerfile.take());
             build.inline = text(keys, "dockerfile_inline").or(build.inline.take());
             build.target = text(keys, "target").or(build.target.take());
-            build.arguments.extend(self.pairs(source, keys.get("args"))?);
+            self.apply_pairs(&mut build.arguments, source, keys.get("args"))?;
         }
         for (key, words) in [("command", &mut container.command), ("entrypoint", &mut container.entrypoint)] {
             let Some(value) = node.get(key) else { continue };
@@ -259,7 +308,7 @@ impl Reader {
             container.env_of_files.extend(env::read(&path, &self.variables));
             container.missing_files.extend(env::file_or_example(&path).is_none().then_some(path));
         }
-        container.env.extend(self.pairs(source, node.get("environment"))?);
+        self.apply_pairs(&mut container.env, source, node.get("environment"))?;
         for volume in node.list("volumes") {
             let long = || Some(format!("{}:{}", text(volume, "source")?, text(volume, "target")?));
             let short = self.text(volume).or_else(long).unwrap_or_default();
@@ -295,7 +344,14 @@ impl Reader {
     }
 
     fn text(&self, node: &Node) -> Option<String> {
-        Some(env::fill(node.text()?, &|name| self.variables.get(name).cloned()))
+        let written = node.text()?;
+        if self.text_bytes.get() > TEXT_BYTES_MAX {
+            // `service` reports the limit.
+            return Some(String::new());
+        }
+        let text = env::fill(written, &|name| self.variables.get(name).cloned());
+        self.text_bytes.update(|bytes| bytes + text.len());
+        Some(text)
     }
 
     fn texts(&self, nodes: &[Node]) -> Vec<String> {
@@ -303,14 +359,17 @@ impl Reader {
     }
 
     /// Reads variables from a map, or from a list of `NAME=value`. A name alone takes its value from `.env`.
-    fn pairs(&self, source: Source<'_>, node: Option<&Node>) -> Result<Env, Problem> {
+    fn apply_pairs(&self, env: &mut Env, source: Source<'_>, node: Option<&Node>) -> Result<(), Problem> {
         let malformed = |node| {
             source.problem(node, "this is no variable; write `NAME: value`, or `- NAME=value` in a list")
         };
         let inherited = |name: &str| self.variables.get(name).map(|value| (name.to_owned(), value.clone()));
-        let mut env = Env::new();
-        let Some(node) = node else { return Ok(env) };
+        let Some(node) = node else { return Ok(()) };
         for (name, value) in node.entries() {
+            if value.merge == Merge::Remove {
+                env.remove(name);
+                continue;
+            }
             env.extend(match value.value {
                 Value::Null => inherited(name),
                 _ => Some((name.clone(), self.text(value).ok_or_else(|| malformed(value))?)),
@@ -321,7 +380,7 @@ impl Reader {
             let pair = text.split_once('=').map(|(name, value)| (name.trim().to_owned(), value.to_owned()));
             env.extend(pair.or_else(|| inherited(&text)));
         }
-        Ok(env)
+        Ok(())
     }
 }
 

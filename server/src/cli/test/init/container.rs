@@ -38,6 +38,20 @@ pub(super) struct Build {
     pub arguments: Env,
 }
 
+impl Build {
+    /// Drops what earlier files gave a key of `build`.
+    pub fn discard(&mut self, key: &str) {
+        match key {
+            "context" => self.context.clear(),
+            "dockerfile" => self.dockerfile = None,
+            "dockerfile_inline" => self.inline = None,
+            "target" => self.target = None,
+            "args" => self.arguments.clear(),
+            _ => {}
+        }
+    }
+}
+
 #[derive(Clone, Default)]
 pub(super) struct Container {
     pub name: String,
@@ -62,6 +76,9 @@ pub(super) struct Container {
     /// Its ports on the host.
     pub published: Vec<u16>,
     pub depends_on: Vec<String>,
+    pub profiles: Vec<String>,
+    /// It has profiles, and none of them is chosen.
+    pub is_off: bool,
 }
 
 impl Container {
@@ -91,6 +108,24 @@ impl Container {
         let image =
             if self.build.is_some() { &self.built.base } else { self.image.as_deref().unwrap_or_default() };
         pattern!(r"(:[^/]*)?(@.*)?$").replace(image, "").to_lowercase()
+    }
+
+    /// Drops what earlier files gave a key of the service.
+    pub fn discard(&mut self, key: &str) {
+        match key {
+            "image" => self.image = None,
+            "build" => self.build = None,
+            "entrypoint" => self.entrypoint = None,
+            "command" => self.command = None,
+            "working_dir" => self.workdir = None,
+            "environment" => self.env.clear(),
+            "env_file" => (self.env_of_files, self.missing_files) = Default::default(),
+            "volumes" => self.mounts.clear(),
+            "ports" => (self.ports, self.published) = Default::default(),
+            "depends_on" => self.depends_on.clear(),
+            "profiles" => self.profiles.clear(),
+            _ => {}
+        }
     }
 
     pub fn has_host(&self, host: &str) -> bool {

@@ -10,6 +10,7 @@ use super::spring;
 
 const CLASS: &str = "io.debezium.connector.postgresql.PostgresConnector";
 const EXTENSIONS: [&str; 7] = ["json", "sh", "yml", "yaml", "properties", "http", ""];
+const DEFAULT_ROUTE: &str = "(?<routedByValue>.*)";
 const DEPTH_MAX: usize = 6;
 const CONNECTORS_MAX: usize = 32;
 /// An option of the outbox event router, and the key of `[[cdc]]` for it.
@@ -41,6 +42,16 @@ pub(super) fn connectors(root: &Path, containers: &[Container]) -> Vec<Connector
     all.retain(|connector| connector.option("connector.class") == Some(CLASS));
     all.truncate(CONNECTORS_MAX);
     all
+}
+
+/// The table that a pattern names, or else those of `created` that it matches.
+pub(super) fn tables_matching(pattern: &str, created: &[String]) -> Vec<String> {
+    let short = |table: &str| table.trim_start_matches("public.").to_owned();
+    if pattern!(r"^[\w-]+(\\*\.[\w-]+)?$").is_match(pattern) {
+        return vec![short(&pattern.replace('\\', ""))];
+    }
+    let Ok(regex) = regex::Regex::new(&format!("(?i)^(?:{pattern})$")) else { return Vec::new() };
+    created.iter().filter(|table| regex.is_match(table)).map(|table| short(table)).collect()
 }
 
 fn option_name(key: &str) -> String {
@@ -77,12 +88,44 @@ impl Connector {
         self.options.get(&spring::variable_of(key)).map(String::as_str)
     }
 
-    pub fn tables(&self) -> Vec<String> {
+    /// The names and the regular expressions in its list of tables.
+    pub fn table_patterns(&self) -> impl Iterator<Item = String> {
         let list = self.option("table.include.list").or(self.option("table.whitelist")).unwrap_or("outbox");
-        list.replace('\\', "")
-            .split(',')
-            .map(|table| table.trim().trim_start_matches("public.").to_owned())
-            .collect()
+        list.split(',').map(|pattern| pattern.trim().replace(r"\\", r"\"))
+    }
+
+    /// What the options of its outbox event router start with.
+    fn router(&self) -> Option<&str> {
+        let (name, _) = self.options.iter().find(|(_, value)| value.ends_with("outbox.EventRouter"))?;
+        Some(name.trim_end_matches("TYPE"))
+    }
+
+    fn router_option(&self, key: &str) -> Option<&str> {
+        self.option(&format!("{}{key}", self.router()?))
+    }
+
+    /// What it does that `[[cdc]]` does not, each as the rest of a sentence about it.
+    pub fn differences(&self) -> Vec<String> {
+        let mut all = Vec::new();
+        if self.uses_registry() {
+            all.push("encodes by a schema registry; [[cdc]] publishes the payload as it is".to_owned());
+        }
+        for placement in
+            self.router_option("table.fields.additional.placement").unwrap_or_default().split(',')
+        {
+            match Vec::from_iter(placement.trim().split(':'))[..] {
+[column, "envelope", ..] => all.push(format!("puts {column} into an envelope, which is not supported; [[cdc]] publishes the payload alone")),
+[column, "partition", ..] => all.push(format!("takes the partition from {column}, which is not supported; [[cdc]] chooses it by the key")),
+_ => {}
+}
+        }
+        if self.router_option("route.topic.regex").is_some_and(|regex| regex != DEFAULT_ROUTE) {
+            all.push(
+                "has a route.topic.regex, which is not supported; correct the topic of its [[cdc]]"
+                    .to_owned(),
+            );
+        }
+        all
     }
 
     /// Its own, or else that of Kafka Connect, which is JSON with a schema unless its container says otherwise.
@@ -104,14 +147,14 @@ impl Connector {
     }
 
     /// Whether it writes Avro or Protobuf by a schema registry.
-    pub fn uses_registry(&self) -> bool {
+    fn uses_registry(&self) -> bool {
         self.options.keys().any(|name| name.starts_with("VALUE_CONVERTER_") && name.contains("REGISTRY"))
     }
 
     /// The keys of `[[cdc]]` besides `database` and `table`, with their values in TOML. None without the outbox router.
     pub fn keys(&self, containers: &[Container]) -> Option<Vec<(&'static str, String)>> {
-        let (name, _) = self.options.iter().find(|(_, value)| value.ends_with("outbox.EventRouter"))?;
-        let option = |key: &str| self.option(&format!("{}{key}", name.trim_end_matches("TYPE")));
+        self.router()?;
+        let option = |key: &str| self.router_option(key);
         let text = |value: &str| super::render::string(value);
         let topic = option("route.topic.replacement")
             .map(|topic| topic.replace("${routedByValue}", "{{aggregatetype}}"));
@@ -122,6 +165,9 @@ impl Connector {
         keys.extend((of_key != of_payload).then(|| ("key_converter", text(of_key))));
         if option("table.expand.json.payload") == Some("true") {
             keys.push(("expand_json", "true".into()));
+        }
+        if option("table.json.payload.null.behavior") == Some("optional_bytes") {
+            keys.push(("keep_nulls", "true".into()));
         }
         let placements = option("table.fields.additional.placement").unwrap_or_default().split(',');
         let headers =

@@ -7,7 +7,7 @@ use super::env::Env;
 use super::files::{self, pattern};
 use super::programs::{self, Program, Toolchain};
 use super::system::Process;
-use super::{spring, variables};
+use super::{spring, telemetry, variables};
 
 /// Where Spring Cloud looks for a service without a server for discovery.
 const INSTANCES: &str = "spring.cloud.discovery.client.simple.instances";
@@ -78,7 +78,9 @@ pub(super) fn plan(
     if ports.values().any(|port| !port.contains("{{port}}")) {
         notes.push("The port 0 stands for any free one, so that its copies can run side by side.".into());
     }
+    let gets_free_port = !ports.is_empty();
     env.extend(ports);
+    env.extend(telemetry::switches(program));
     env.extend(addresses);
     if program.is_spring() {
         let switches = spring::SWITCHES.iter().filter(|(library, _)| program.manifests.contains(library));
@@ -91,7 +93,9 @@ pub(super) fn plan(
         "./start-my-service".into()
     });
     let gets_port = env.values().chain([&command]).any(|text| text.contains("{{port}}"));
-    let is_fixed = serves_http && !gets_port && !pattern!(r#"["'.]PORT\b"#).is_match(&program.code);
+    let is_relay = !serves_http && has_database && program.polls_a_table();
+    let listens = serves_http || is_relay && !gets_free_port && program.port().is_some();
+    let is_fixed = listens && !gets_port && !pattern!(r#"["'.]PORT\b"#).is_match(&program.code);
     let fixed_port = program.port().filter(|_| is_fixed);
     if is_fixed && fixed_port.is_none() {
         notes.push("Unless it listens on PORT, add the key port with the one in its code.".into());
@@ -100,6 +104,8 @@ pub(super) fn plan(
         name: String::new(),
         database: None,
         is_enabled: true,
+        is_relay,
+        has_two_copies: false,
         is_slow_to_start: program.is_java(),
         fixed_port,
         serves_http,
@@ -132,10 +138,11 @@ fn ports(program: &Program<'_>, settings: &Env, addresses: &Env, serves_http: bo
         };
         let is_port = pattern!(r"(?i)(PORT|ADDR|ADDRESS|LISTEN|BIND)$").is_match(name);
         let is_own = own.as_deref() == Some(&parts[2]) && is_port;
-        let is_second = is_port && pattern!(r"(?i)METRICS|PROMETHEUS|MANAGEMENT|PPROF|HEALTH").is_match(name);
+        let is_second = is_port
+            && pattern!(r"(?i)METRICS|PROMETHEUS|MANAGEMENT|PPROF|HEALTH|ADMIN|DEBUG|PROBE").is_match(name);
         let port = match serves_http {
             true if is_own => "{{port}}",
-            false if programs::is_http_port(name) => "0",
+            false if is_own || programs::is_http_port(name) => "0",
             _ if is_second => "0",
             _ => continue,
         };

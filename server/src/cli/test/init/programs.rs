@@ -152,6 +152,24 @@ impl<'a> Program<'a> {
         listen.captures(&self.code)?.iter().flatten().last()?.as_str().parse().ok()
     }
 
+    /// Whether its name says that it relays an outbox.
+    pub fn is_named_relay(&self) -> bool {
+        pattern!(r"(?i)relay|poller|outbox.?(worker|publisher|processor|dispatcher|sender|forwarder)|(^|[-_])outbox$").is_match(&self.name)
+    }
+
+    /// Whether it seems to take rows from an outbox or a job table. A scheduler is meant to run alone.
+    pub fn polls_a_table(&self) -> bool {
+        let is_scheduler = pattern!(r"(?i)scheduler|cron|beat").is_match(&self.name);
+        let is_publisher = pattern!(r"(?i)outbox|publisher|dispatcher").is_match(&self.name);
+        self.is_named_relay()
+            || !is_scheduler && (is_publisher || pattern!(r"(?i)outbox|skip.?locked").is_match(&self.code))
+    }
+
+    /// The profiles of its container, if none of them is chosen.
+    pub fn unchosen_profiles(&self) -> &[String] {
+        self.container.filter(|container| container.is_off).map_or(&[], |container| &container.profiles)
+    }
+
     pub fn serves_http(&self) -> bool {
         let listens = pattern!(r#"ListenAndServe|gofiber/fiber|gin-gonic/gin|labstack/echo|go-chi/chi|\.(Run|Start|Listen)\((":|fmt\.Sprintf\(":)|\.listen\("#)
             .is_match(&self.code);
@@ -280,7 +298,7 @@ pub(super) fn project_in(folder: &Path) -> Option<Project> {
 
 /// None if the container runs a program of others.
 fn module_of(container: &Container, modules: &[Module]) -> Option<Module> {
-    if let Some(folder) = go_package(container) {
+    if let Some(GoBuild { folder, .. }) = go_build(container) {
         return Some(Module { toolchain: Toolchain::Go, folder });
     }
     let is_compiled =
@@ -311,8 +329,27 @@ fn module_of(container: &Container, modules: &[Module]) -> Option<Module> {
     found.or_else(|| Some(Module { toolchain: Toolchain::Other, folder: build.context.clone() }))
 }
 
+/// A `go build` or a `go run`.
+#[derive(Clone)]
+pub(super) struct GoBuild {
+    /// The folder of its package.
+    folder: PathBuf,
+    /// The value of `-tags`, which decides which files are compiled.
+    pub tags: Option<String>,
+}
+
+fn build_tags(words: &[String]) -> Option<String> {
+    let at = words.iter().position(|word| pattern!(r"^--?tags(=|$)").is_match(word))?;
+    let tags = words[at].split_once('=').map(|(_, tags)| tags).or(words.get(at + 1).map(String::as_str))?;
+    // `musl` links C libraries that are built for the image, and not for this machine.
+    let kept = Vec::from_iter(
+        tags.split([',', ' ']).filter(|tag| !tag.is_empty() && *tag != "musl" && !tag.contains('$')),
+    );
+    (!kept.is_empty()).then(|| kept.join(","))
+}
+
 /// The package that its Dockerfile builds, or its command runs.
-fn go_package(container: &Container) -> Option<PathBuf> {
+pub(super) fn go_build(container: &Container) -> Option<GoBuild> {
     let words = container.words().join(" ");
     let own = (
         container.workdir.as_ref().map_or_else(|| container.built.workdir.clone(), PathBuf::from),
@@ -333,7 +370,10 @@ fn go_package(container: &Container) -> Option<PathBuf> {
                 continue;
             };
             let output = step.iter().skip_while(|word| *word != "-o").nth(1);
-            let named = step[at + 2..].iter().filter(|word| Some(*word) != output && !word.starts_with('-'));
+            let is_argument = |pair: &&[String]| {
+                !pair[1].starts_with('-') && !["-o", "-tags", "--tags"].contains(&&*pair[0])
+            };
+            let named = step[at + 1..].windows(2).filter(is_argument).map(|pair| &pair[1]);
             let local = |word: &str| {
                 container
                     .local(files::join(&workdir, word.trim_end_matches("*.go")))
@@ -342,11 +382,18 @@ fn go_package(container: &Container) -> Option<PathBuf> {
             let Some(path) = named.map(String::as_str).chain(["."]).find_map(local) else { continue };
             let folder = if path.is_file() { files::parent(&path).to_owned() } else { path };
             let program = output.map_or(files::name(&folder), |output| files::name(Path::new(output)));
-            packages.push((words.split([' ', '/']).any(|word| word == program), folder));
+            let is_started = words.split([' ', '/']).any(|word| word == program);
+            let flags = step.iter().find_map(|word| word.strip_prefix("GOFLAGS=")).or(container
+                .built
+                .env
+                .get("GOFLAGS")
+                .map(String::as_str));
+            let tags = build_tags(&step).or_else(|| build_tags(&shlex::split(flags?)?));
+            packages.push((is_started, GoBuild { folder, tags }));
         }
     }
-    packages.retain(|(_, folder)| files::below(folder, 1).any(|file| files::extension(&file) == "go"));
-    packages.iter().find(|(is_started, _)| *is_started).or(packages.first()).map(|(_, folder)| folder.clone())
+    packages.retain(|(_, build)| files::below(&build.folder, 1).any(|file| files::extension(&file) == "go"));
+    packages.iter().find(|(is_started, _)| *is_started).or(packages.first()).map(|(_, build)| build.clone())
 }
 
 /// What `orders-db` and `order_service` have in common.

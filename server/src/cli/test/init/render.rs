@@ -30,15 +30,16 @@ pub(super) fn text(system: &System, name: &str, from: &Path) -> String {
     ];
     let mut blocks = vec![head.join("\n")];
     blocks.push(Vec::from_iter(system.notes.iter().map(|note| comment(note))).join("\n"));
-    blocks.push(
-        r#"# faults = ["crash", "lost-response"]  # each is tried at every step; also "lost-call""#.into(),
-    );
+    blocks.push(format!(
+        "# Each fault is tried at every step. Add \"expire\" for leases and rebalances.\nfaults = {:?}",
+        system.faults()
+    ));
     blocks.push(build(&system.builds));
     blocks.extend(system.databases.iter().map(|store| database(store, from)));
 
     let (services, workers): (Vec<_>, Vec<_>) =
         system.processes.iter().partition(|process| process.serves_http);
-    blocks.extend(services.iter().chain(&workers).map(|one| process(one)));
+    blocks.extend(services.iter().chain(&workers).map(|one| process(one, system.is_guarded)));
     blocks.extend(system.captures.iter().map(capture));
     blocks.push(match services.iter().find(|service| service.is_enabled) {
         Some(service) => format!(
@@ -117,17 +118,27 @@ fn build(builds: &[String]) -> String {
     format!("# It runs before everything else.{hint}\nbuild = {}", string(&commands))
 }
 
-fn process(process: &Process) -> String {
+fn process(process: &Process, is_guarded: bool) -> String {
     let mut lines = Vec::from_iter(process.notes.iter().map(|note| comment(note)));
     lines.push(if process.serves_http { "[[service]]" } else { "[[worker]]" }.into());
     lines.push(format!("name = {}", string(&process.name)));
     lines.push(format!("command = {}", string(&process.command)));
     lines.push(format!("database = {}", process.database.as_deref().map_or_else(|| "false".into(), string)));
-    lines.extend(
-        process
-            .fixed_port
-            .map(|port| format!("port = {port}  # the one in its code; the test moves it to a free one")),
-    );
+    if let Some(port) = process.fixed_port {
+        let remark = if is_guarded { "the test moves it to a free one" } else { "it must be free" };
+        lines.push(format!("port = {port}  # the one in its code; {remark}"));
+        if !is_guarded && process.serves_http {
+            lines.push(
+                "processes = 1  # for replicas, have it listen on PORT, and remove these two keys".into(),
+            );
+        }
+    }
+    if !process.serves_http {
+        lines.push(
+            if process.has_two_copies { "copies = 2  # they race, as replicas do" } else { "# copies = 2" }
+                .into(),
+        );
+    }
     lines.extend(process.is_slow_to_start.then(|| format!("start_seconds = {SLOW_START_SECONDS}")));
     let is_given = |name: &str, value: &str| {
         matches!((name, value), ("PORT", "{{port}}") | ("DATABASE_URL", "{{database_url}}"))

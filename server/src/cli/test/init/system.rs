@@ -17,6 +17,8 @@ use super::{debezium, process, unsupported};
 const DATABASES_MAX: usize = 8;
 const SERVICES_MAX: usize = 8;
 const WORKERS_MAX: usize = 8;
+/// Copies of all workers, beside the two sessions of the example.
+const COPIES_MAX: usize = 10;
 const NAME_CHARACTERS_MAX: usize = 36;
 /// Names that a test file or SQL would not take.
 const RESERVED: [&str; 10] =
@@ -30,8 +32,40 @@ pub(super) struct System {
     pub databases: Vec<Store>,
     pub processes: Vec<Process>,
     pub captures: Vec<Capture>,
+    /// The guard can move a fixed port, so that several processes of its program can run.
+    pub is_guarded: bool,
     /// What the user should know before the first run.
     pub notes: Vec<String>,
+}
+
+impl System {
+    /// The faults that have something to strike.
+    pub fn faults(&self) -> Vec<&'static str> {
+        let enabled = || self.processes.iter().filter(|process| process.is_enabled);
+        let uses = |starts: &[&str]| {
+            enabled()
+                .flat_map(|process| process.env.values())
+                .any(|value| starts.iter().any(|start| value.contains(start)))
+        };
+        let all = [
+            ("crash", true),
+            ("lost-response", enabled().any(|process| process.serves_http)),
+            ("lost-call", uses(&["{{outside", "{{service"])),
+        ];
+        all.into_iter().filter(|(_, applies)| *applies).map(|(fault, _)| fault).collect()
+    }
+
+    /// One relay has nothing to race with.
+    fn double_relays(&mut self) {
+        let workers = Vec::from_iter(
+            self.processes.iter_mut().filter(|process| process.is_enabled && !process.serves_http),
+        );
+        let room = COPIES_MAX.saturating_sub(workers.len());
+        let relays = workers
+            .into_iter()
+            .filter(|worker| worker.is_relay && (self.is_guarded || worker.fixed_port.is_none()));
+        relays.take(room).for_each(|relay| relay.has_two_copies = true);
+    }
 }
 
 /// A `[[database]]`.
@@ -49,9 +83,12 @@ pub(super) struct Process {
     pub name: String,
     pub serves_http: bool,
     pub is_slow_to_start: bool,
+    /// A worker that takes rows from a table.
+    pub is_relay: bool,
+    pub has_two_copies: bool,
     /// It shows no way to be given another port.
     pub fixed_port: Option<u16>,
-    /// A worker or a service that is beyond the limits stands in comments.
+    /// A worker or a service that is beyond the limits, or in a profile that is off, stands in comments.
     pub is_enabled: bool,
     pub command: String,
     pub database: Option<String>,
@@ -68,14 +105,22 @@ pub(super) struct Capture {
 }
 
 /// None if the compose file only has the servers of one program, for which the plain template says more.
-pub(super) fn plan(compose: &Compose, from: &Path) -> Result<Option<System>, Problem> {
-    let containers = compose.containers()?;
-    containers.iter().try_for_each(|container| check_build(container, from))?;
+pub(super) fn plan(compose: &Compose, from: &Path, is_guarded: bool) -> Result<Option<System>, Problem> {
+    let mut containers = compose.containers()?;
+    let profile = choose_profile(&mut containers);
+    containers
+        .iter()
+        .filter(|container| !container.is_off)
+        .try_for_each(|container| check_build(container, from))?;
     let mut system = System {
         sources: compose.files.iter().map(|file| files::relative(from, file)).collect(),
         notes: unsupported::notices(&compose.root, &containers, from),
+        is_guarded,
         ..System::default()
     };
+    system.notes.extend(profile.map(|name| {
+        format!("Every program has a profile, so {name} was chosen; COMPOSE_PROFILES in .env chooses others.")
+    }));
     let mut programs = programs::find(&compose.root, &containers);
     programs.retain(|program| {
         system
@@ -93,12 +138,30 @@ pub(super) fn plan(compose: &Compose, from: &Path) -> Result<Option<System>, Pro
     let planner = Planner::new(&network, &compose.root, from);
     planner.add_databases(&mut system);
     planner.add_programs(&mut system);
+    system.double_relays();
     planner.add_tables(&mut system);
     planner.add_captures(&mut system, has_debezium);
     let missing = BTreeSet::from_iter(containers.iter().flat_map(|container| &container.missing_files));
     let missing = missing.into_iter().map(|file| files::relative(from, file));
     system.notes.extend(missing.map(|file| format!("{file} does not exist, so its variables are missing.")));
     Ok((!system.processes.is_empty()).then_some(system))
+}
+
+/// If no program would start, switches on the profile that builds the most, and returns its name.
+fn choose_profile(containers: &mut [Container]) -> Option<String> {
+    let programs = Vec::from_iter(
+        containers.iter().filter(|container| container.build.is_some() && container.kind() == Kind::Other),
+    );
+    if programs.iter().any(|program| !program.is_off) {
+        return None;
+    }
+    let weight = |name: &&String| {
+        let members = || programs.iter().filter(|program| program.profiles.contains(name));
+        (members().any(|program| !program.ports.is_empty()), members().count())
+    };
+    let chosen = programs.iter().flat_map(|program| &program.profiles).rev().max_by_key(weight)?.clone();
+    containers.iter_mut().for_each(|container| container.is_off &= !container.profiles.contains(&chosen));
+    Some(chosen)
 }
 
 fn check_build(container: &Container, from: &Path) -> Result<(), Problem> {
@@ -168,9 +231,9 @@ impl<'a> Planner<'a> {
                 .enumerate()
                 .any(|(caller, draft)| caller != index && draft.calls.contains(&index))
         };
-        let serves = Vec::from_iter(
-            (0..programs.len()).map(|index| programs[index].serves_http() || is_called(index)),
-        );
+        let serves = Vec::from_iter((0..programs.len()).map(|index| {
+            programs[index].serves_http() && !programs[index].is_named_relay() || is_called(index)
+        }));
         let mut taken = BTreeSet::new();
         let names = Vec::from_iter(
             programs.iter().map(|program| free_name(plain_name(&program.name, "-"), "-", "app", &mut taken)),
@@ -180,8 +243,10 @@ impl<'a> Planner<'a> {
         let store_of = |database: &Database| {
             stores.iter().find(|(origin, _)| origin == database).map(|(_, name)| name.clone())
         };
-        let fits =
-            |index: usize| self.own[index].as_ref().is_none_or(|database| store_of(database).is_some());
+        let fits = |index: usize| {
+            programs[index].unchosen_profiles().is_empty()
+                && self.own[index].as_ref().is_none_or(|database| store_of(database).is_some())
+        };
         let is_enabled = |index: usize| {
             let before = (0..index).filter(|other| serves[*other] == serves[index] && fits(*other)).count();
             fits(index) && before < if serves[index] { SERVICES_MAX } else { WORKERS_MAX }
@@ -207,13 +272,15 @@ impl<'a> Planner<'a> {
             }
             let commands = commands::of(program, serves[index], self.root, self.from);
             let database = self.own[index].as_ref().and_then(store_of);
-            if let Some(build) =
-                commands.build.clone().filter(|build| is_enabled(index) && !system.builds.contains(build))
-            {
-                system.builds.push(build);
-            }
             let store = system.databases.iter_mut().find(|store| Some(&store.name) == database.as_ref());
-            if Self::add_migration(program, &wiring, &commands, store) {
+            let only_migrates = Self::add_migration(program, &wiring, &commands, store);
+            match commands.build {
+                Some(build) if system.builds.contains(&build) => {}
+                Some(build) if is_enabled(index) || only_migrates => system.builds.push(build),
+                Some(build) => wiring.notes.push(format!("To use it, add to build: {build}")),
+                None => {}
+            }
+            if only_migrates {
                 continue;
             }
             let mut process = process::plan(
@@ -227,10 +294,7 @@ impl<'a> Planner<'a> {
             (process.name, process.database, process.is_enabled) =
                 (names[index].clone(), database, is_enabled(index));
             if !process.is_enabled {
-                system.notes.push(format!(
-                    "{} is commented out: a test has at most {SERVICES_MAX} services, {WORKERS_MAX} workers and {DATABASES_MAX} databases.",
-                    process.name
-                ));
+                system.notes.push(format!("{} is commented out: {}.", process.name, why_disabled(program)));
             }
             system.processes.push(process);
             calls.insert(index, kept);
@@ -247,6 +311,13 @@ impl<'a> Planner<'a> {
         let is_named = pattern!(r"(?i)(^|[-_])migrat").is_match(&program.name);
         let only_migrates =
             is_named || commands.start.is_none() && commands.migrate.is_some() && program.container.is_some();
+        // A job in a profile is often how a project migrates, but it may also be the way back.
+        let is_needed = only_migrates
+            && store.as_ref().is_some_and(|store| store.migrate.is_none())
+            && !pattern!(r"(?i)down|rollback|revert|reset|create|status").is_match(&program.name);
+        if !program.unchosen_profiles().is_empty() && !is_needed {
+            return false;
+        }
         let command = if only_migrates {
             commands.start.as_ref().or(commands.migrate.as_ref())
         } else {
@@ -284,9 +355,11 @@ impl<'a> Planner<'a> {
                 self.network.containers.iter().filter(|container| container.kind() == Kind::Migrator)
             {
                 if self.database_of_migrator(migrator).as_ref() == Some(&store.origin) {
-                    store
-                        .sql
-                        .extend(migrator.places().iter().flat_map(|(local, _)| tables::migrations(local)));
+                    for sql in tables::migrations_of(migrator) {
+                        if store.sql.iter().all(|known| known.file() != sql.file()) {
+                            store.sql.push(sql);
+                        }
+                    }
                 }
             }
             let users = self
@@ -325,6 +398,19 @@ impl<'a> Planner<'a> {
         self.network.wire(None, &settings, &NO_NAMES).databases.into_iter().next()
     }
 
+    /// The SQL of a database's setup, and that in the folders of its programs.
+    fn schema_of(&self, store: &Store) -> impl Iterator<Item = String> {
+        let users = self
+            .network
+            .programs
+            .iter()
+            .zip(&self.own)
+            .filter(|(_, own)| own.as_ref() == Some(&store.origin));
+        let scripts = users.flat_map(|(program, _)| files::below(&program.home, files::DEPTH_MAX));
+        let scripts = scripts.filter(|file| files::extension(file) == "sql").map(|file| files::read(&file));
+        store.sql.iter().map(Sql::text).chain(scripts)
+    }
+
     fn add_captures(&self, system: &mut System, has_debezium: bool) {
         let connectors = debezium::connectors(self.root, self.network.containers);
         for connector in &connectors {
@@ -341,10 +427,18 @@ impl<'a> Planner<'a> {
                 system.notes.push(format!("The connector in {source} is left out: {reason}."));
                 continue;
             };
-            if connector.uses_registry() {
-                system.notes.push(format!("The connector in {source} encodes by a schema registry; [[cdc]] publishes the payload as it is."));
+            let mut differences = connector.differences();
+            let created = Vec::from_iter(self.schema_of(store).flat_map(|sql| tables::created_in(&sql)));
+            let mut captured = Vec::new();
+            for pattern in connector.table_patterns() {
+                let found = debezium::tables_matching(&pattern, &created);
+                if found.is_empty() {
+                    differences.push(format!("takes the tables that match {pattern}, and no SQL file creates one; add a [[cdc]] for each"));
+                }
+                captured.extend(found);
             }
-            for table in connector.tables() {
+            system.notes.extend(differences.iter().map(|rest| format!("The connector in {source} {rest}.")));
+            for table in captured {
                 if !system
                     .captures
                     .iter()
@@ -363,17 +457,7 @@ impl<'a> Planner<'a> {
             return;
         }
         for store in &system.databases {
-            let users = self
-                .network
-                .programs
-                .iter()
-                .zip(&self.own)
-                .filter(|(_, own)| own.as_ref() == Some(&store.origin));
-            let scripts = users.flat_map(|(program, _)| files::below(&program.home, files::DEPTH_MAX));
-            let scripts =
-                scripts.filter(|file| files::extension(file) == "sql").map(|file| files::read(&file));
-            let table =
-                store.sql.iter().map(Sql::text).chain(scripts).find_map(|sql| tables::outbox_in(&sql));
+            let table = self.schema_of(store).find_map(|sql| tables::outbox_in(&sql));
             let capture = |table| Capture {
                 source: "the table's name".into(),
                 database: store.name.clone(),
@@ -386,6 +470,15 @@ impl<'a> Planner<'a> {
             true => "Debezium has no connector in the project's files; add a [[cdc]] with the database and the table of each outbox.".into(),
             false => "Debezium has no connector in the project's files, so [[cdc]] has its default topic and columns.".into(),
         });
+    }
+}
+
+fn why_disabled(program: &Program<'_>) -> String {
+    match program.unchosen_profiles() {
+        [] => format!(
+            "a test has at most {SERVICES_MAX} services, {WORKERS_MAX} workers and {DATABASES_MAX} databases"
+        ),
+        profiles => format!("Compose starts it only with the profile {}", profiles.join(" or ")),
     }
 }
 

@@ -110,6 +110,34 @@ pub(super) fn migrations(folder: &Path) -> Vec<Sql> {
     found.into_iter().map(sql).collect()
 }
 
+/// The migrations that a tool's container applies: those in the folders that its command or its variables name, or else
+/// all that it is given.
+pub(super) fn migrations_of(migrator: &Container) -> Vec<Sql> {
+    let variables = migrator
+        .variables()
+        .into_iter()
+        .filter(|(name, _)| pattern!(r"DIR|PATH|LOCATIONS|SOURCE").is_match(name));
+    let text =
+        Vec::from_iter(migrator.words().into_iter().chain(variables.map(|(_, value)| value))).join(" ");
+    let paths = text
+        .split([' ', '=', ',', '"', '\'', '\n'])
+        .map(|word| word.trim_start_matches("file://").trim_start_matches("filesystem:"));
+    let given = Vec::from_iter(migrator.places().into_iter().map(|(local, _)| local));
+    let is_given = |folder: &PathBuf| folder.is_dir() && given.iter().any(|local| folder.starts_with(local));
+    let named = Vec::from_iter(
+        paths.filter(|path| !path.is_empty()).filter_map(|path| migrator.local(path)).filter(is_given),
+    );
+    let folders = if named.is_empty() { given } else { named };
+    folders.iter().flat_map(|folder| migrations(folder)).collect()
+}
+
+/// The tables that a text of SQL creates, each with its schema.
+pub(super) fn created_in(sql: &str) -> Vec<String> {
+    let create = pattern!(r#"(?i)create\s+table\s+(?:if\s+not\s+exists\s+)?([\w."]+)"#);
+    let names = create.captures_iter(sql).map(|parts| parts[1].replace('"', ""));
+    names.map(|name| if name.contains('.') { name } else { format!("public.{name}") }).collect()
+}
+
 /// The folder of a program's migrations.
 pub(super) fn migrations_folder(home: &Path) -> Option<PathBuf> {
     let scripts = files::below(home, MIGRATIONS_DEPTH_MAX).filter(|file| files::extension(file) == "sql");

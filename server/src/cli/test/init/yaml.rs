@@ -3,16 +3,21 @@
 use std::collections::BTreeMap;
 use std::rc::Rc;
 
-use granit_parser::{Event, Parser, ScalarStyle};
+use granit_parser::{Event, Parser, ScalarStyle, Tag};
 
 const DEPTH_MAX: usize = 64;
 /// With each alias counted as what it stands for.
 const VALUES_MAX: usize = 200_000;
+/// Of the texts that the aliases stand for.
+const BYTES_MAX: usize = 16 * 1024 * 1024;
 
 #[derive(Clone, Default)]
 pub(super) struct Node {
     pub line: usize,
     pub value: Value,
+    pub merge: Merge,
+    /// The size of the texts that it contains.
+    bytes: usize,
     /// How many values it contains.
     size: usize,
     depth: usize,
@@ -25,6 +30,27 @@ pub(super) enum Value {
     Text(Rc<str>),
     List(Rc<[Node]>),
     Map(Rc<[(String, Node)]>),
+}
+
+/// What a value does to that of an earlier compose file.
+#[derive(Clone, Copy, Default, PartialEq, Eq)]
+pub(super) enum Merge {
+    #[default]
+    Extend,
+    /// The tag `!override`.
+    Replace,
+    /// The tag `!reset`. The value itself does not count.
+    Remove,
+}
+
+impl Merge {
+    fn of(event: &Event<'_>) -> Self {
+        match event.tag().map(Tag::suffix) {
+            Some("override") => Self::Replace,
+            Some("reset") => Self::Remove,
+            _ => Self::Extend,
+        }
+    }
 }
 
 pub(super) struct Error {
@@ -53,12 +79,17 @@ impl Node {
 
     pub fn get(&self, key: &str) -> Option<&Self> {
         let (_, node) = self.entries().iter().find(|(own, _)| own == key)?;
-        (!matches!(node.value, Value::Null)).then_some(node)
+        (!matches!(node.value, Value::Null) && node.merge != Merge::Remove).then_some(node)
     }
 
     /// The items of a key, which may be missing.
     pub fn list(&self, key: &str) -> &[Self] {
         self.get(key).map_or(&[], Self::items)
+    }
+
+    /// The keys whose earlier values it replaces or removes.
+    pub fn discarded_keys(&self) -> impl Iterator<Item = &str> {
+        self.entries().iter().filter(|(_, node)| node.merge != Merge::Extend).map(|(key, _)| key.as_str())
     }
 
     pub fn is_map(&self) -> bool {
@@ -70,6 +101,7 @@ impl Node {
 struct Open {
     line: usize,
     anchor: usize,
+    merge: Merge,
     children: Vec<Node>,
 }
 
@@ -77,14 +109,15 @@ pub(super) fn documents(text: &str) -> Result<Vec<Node>, Error> {
     let mut documents = Vec::new();
     let mut anchors = BTreeMap::<usize, Node>::new();
     let mut open = Vec::<Open>::new();
-    let mut values = 0;
+    let (mut values, mut aliased_bytes) = (0, 0);
     for event in Parser::new_from_str(text) {
         let (event, span) = event.map_err(|error| Error {
             line: error.marker().line(),
             message: format!("this is not YAML ({}); check its indentation and quotes", error.info()),
         })?;
         let line = span.start.line();
-        let scalar = |value| Node { line, value, size: 1, depth: 0 };
+        let merge = Merge::of(&event);
+        let scalar = |value| Node { line, value, merge, bytes: 0, size: 1, depth: 0 };
         let (node, anchor) =
             match &event {
                 Event::Scalar {
@@ -97,33 +130,42 @@ pub(super) fn documents(text: &str) -> Result<Vec<Node>, Error> {
                     return Err(Error { line, message });
                 }
                 Event::Scalar { value: text, anchor_id: anchor, .. } => {
-                    (scalar(Value::Text((**text).into())), *anchor)
+                    (Node { bytes: text.len(), ..scalar(Value::Text((**text).into())) }, *anchor)
                 }
                 Event::Alias { anchor_id: anchor, .. } => {
                     let message = "this alias stands inside its own anchor; remove it".into();
                     let node = anchors.get(anchor).cloned().ok_or(Error { line, message })?;
                     values += node.size;
+                    aliased_bytes += node.bytes;
+                    if aliased_bytes > BYTES_MAX {
+                        let message = format!(
+                            "its aliases stand for more than {} MiB; use a smaller file",
+                            BYTES_MAX >> 20
+                        );
+                        return Err(Error { line, message });
+                    }
                     (node, 0)
                 }
                 Event::SequenceStart { anchor_id: anchor, .. }
                 | Event::MappingStart { anchor_id: anchor, .. } => {
-                    open.push(Open { line, anchor: *anchor, children: Vec::new() });
+                    open.push(Open { line, anchor: *anchor, merge, children: Vec::new() });
                     if open.len() > DEPTH_MAX {
                         return Err(too_large(line));
                     }
                     continue;
                 }
                 Event::SequenceEnd { .. } | Event::MappingEnd { .. }
-                    if let Some(Open { line, anchor, children }) = open.pop() =>
+                    if let Some(Open { line, anchor, merge, children }) = open.pop() =>
                 {
                     let size = 1 + children.iter().map(|child| child.size).sum::<usize>();
+                    let bytes = children.iter().map(|child| child.bytes).sum();
                     let depth = 1 + children.iter().map(|child| child.depth).max().unwrap_or(0);
                     let value = if matches!(event, Event::MappingEnd { .. }) {
                         map(&children)?
                     } else {
                         Value::List(children.into())
                     };
-                    (Node { line, value, size, depth }, anchor)
+                    (Node { line, value, merge, bytes, size, depth }, anchor)
                 }
                 _ => continue,
             };

@@ -43,7 +43,7 @@ fn try_init(files: Files<'_>) -> Result<Option<Written>, String> {
         fs::create_dir_all(files::parent(&root.join(name))).unwrap();
         fs::write(root.join(name), text).unwrap();
     }
-    let planned = plan(&Compose::find(&root, Some(&root)).unwrap(), &root);
+    let planned = plan(&Compose::find(&root, Some(&root)).unwrap(), &root, true);
     let system = planned.map_err(|Problem(place, message)| format!("{}: {message}", place.shown(&root)))?;
     Ok(system.map(|system| {
         let text = render::text(&system, "a.toml", &root);
@@ -229,6 +229,7 @@ curl -d '{"connector.class": "io.debezium.connector.postgresql.PostgresConnector
         "[[cdc]]\ndatabase = \"orders_db\"\ntable = \"shop.events\"\ntopic = \"{{aggregatetype}}.v1\"\n\
          type_column = \"kind\"\nconverter = \"json-with-schema\"\nexpand_json = true\nheaders = { eventType = \"type\" }\n",
         "docker/register.sh, line 7 is left out",
+"puts at into an envelope",
     ]);
 }
 
@@ -360,6 +361,9 @@ fn what_is_not_supported_is_named_with_its_place() {
 fn a_compose_file_that_cannot_be_used_gets_its_line() {
     let doubling = (1..30).map(|level| format!("a{level}: &a{level} [*a{0}, *a{0}]\n", level - 1));
     let huge = format!("a0: &a0 x\n{}", String::from_iter(doubling));
+    let long = format!("a: &a {}\nb: [{}]", "x".repeat(300_000), "*a, ".repeat(8_000));
+    let copies = String::from_iter((0..150).map(|number| format!(", b{number}: {{ extends: a }}")));
+    let extended = format!("services: {{ a: {{ image: {} }}{copies} }}", "x".repeat(300_000));
     let cases = [
         ("services:\n  a:\n    image: a\n   ports: []", 4, "not YAML"),
         ("services:\n  a:\n    <<: *missing", 3, "not YAML"),
@@ -377,6 +381,8 @@ fn a_compose_file_that_cannot_be_used_gets_its_line() {
         ("include: [compose.yml]", 1, "circle"),
         ("include:\n  - gone.yml", 2, "no file"),
         (&huge, 17, "smaller file"),
+        (&long, 2, "aliases stand for more"),
+        (&extended, 1, "add up to more"),
     ];
     for (compose, line, cause) in cases {
         let error = try_init(&[("compose.yml", compose)]).err().expect(compose);
@@ -385,4 +391,120 @@ fn a_compose_file_that_cannot_be_used_gets_its_line() {
             "{error}"
         );
     }
+}
+
+#[test]
+fn a_relay_gets_two_copies_with_the_faults_that_apply_and_no_telemetry() {
+    let compose = "services:
+  db: { image: postgres }
+  relay: { build: ., ports: [9000], environment: [OTEL_SERVICE_NAME=relay, TRACING_ENABLED=1] }
+  beat: { build: . }";
+    let system = init(&[("compose.yml", compose), ("package.json", NODE), ("a.js", "poll('outbox')")]);
+    assert!(system.process("relay").has_two_copies && !system.process("beat").has_two_copies);
+    assert_eq!(
+        (system.env("relay", "OTEL_SDK_DISABLED"), system.env("relay", "TRACING_ENABLED")),
+        ("true", "0")
+    );
+    system.assert_has(&["\nfaults = [\"crash\"]\n", "\nport = 9000 ", "\ncopies = 2 "]);
+    assert!(shop(SHOP).system.faults().starts_with(&["crash", "lost-response", "lost-call"]));
+}
+
+#[test]
+fn without_the_guard_a_fixed_port_has_one_process() {
+    let mut system =
+        init(&[("compose.yml", "services: { api: { build: ., ports: [80] } }"), ("package.json", NODE)])
+            .system;
+    system.is_guarded = false;
+    assert!(render::text(&system, "a.toml", Path::new("/")).contains("\nprocesses = 1 "));
+}
+
+#[test]
+fn each_database_gets_its_own_migrations_and_a_build_its_tags() {
+    let compose = "services:
+  db: { image: postgres }
+  up-a: { image: migrate/migrate, volumes: ['./sql:/sql'], command: '-path=/sql/a -database postgres://db/a up' }
+  down-a: { extends: up-a, profiles: [tools] }
+  up-b: { extends: up-a, command: '-source file:///sql/b -database postgres://db/b up' }
+  api: { build: ., environment: ['A_URL=postgres://db/a', 'B_URL=postgres://db/b', ADMIN_PORT=9090] }";
+    let system = init(&[
+        ("compose.yml", compose),
+        ("Dockerfile", "FROM golang\nCOPY . .\nRUN go build -tags sql -o /app ./cmd/api"),
+        ("go.mod", ""),
+        ("cmd/api/main.go", GO_MAIN),
+        ("sql/a/1.up.sql", "a"),
+        ("sql/b/1.up.sql", "b"),
+    ]);
+    let sql = system.system.databases.iter().map(|store| String::from_iter(store.sql.iter().map(Sql::text)));
+    assert_eq!(Vec::from_iter(sql), ["a", "b"]);
+    assert_eq!(system.system.builds, ["go build -tags sql -o .interleave/api ./cmd/api"]);
+    assert_eq!(system.env("api", "ADMIN_PORT"), "0");
+}
+
+#[test]
+fn a_program_in_a_profile_is_off_until_the_profile_is_chosen() {
+    let enabled = |profiles: &str, dotenv: &str| {
+        let compose = format!(
+            "services:\n  purge: {{ build: ., profiles: [tools] }}\n  api: {{ build: ., ports: [80], profiles: [{profiles}] }}"
+        );
+        let system = init(&[("compose.yml", &compose), (".env", dotenv), ("package.json", NODE)]);
+        ["api", "purge"].map(|name| system.process(name).is_enabled)
+    };
+    assert_eq!(enabled("", ""), [true, false]);
+    assert_eq!(enabled("app", ""), [true, false]);
+    assert_eq!(enabled("", "COMPOSE_PROFILES=debug,tools"), [true, true]);
+}
+
+#[test]
+fn an_override_file_can_remove_and_replace() {
+    let compose = "services:
+  a: &a { build: ., ports: [80], environment: { OLD: x, KEPT: x } }
+  b: *a
+  c: *a";
+    let changes = "services:
+  a: { ports: !reset [], environment: { OLD: !reset null } }
+  b: { ports: !override [81], environment: !override { NEW: x } }
+  c: !reset null";
+    let system = init(&[("compose.yml", compose), ("compose.override.yml", changes), ("package.json", NODE)]);
+    let processes = system
+        .system
+        .processes
+        .iter()
+        .map(|one| (one.fixed_port, Vec::from_iter(one.env.keys().map(String::as_str))));
+    assert_eq!(Vec::from_iter(processes), [(None, vec!["KEPT"]), (Some(81), vec!["NEW"])]);
+}
+
+#[test]
+fn an_included_project_has_its_own_folder_and_variables() {
+    let service =
+        |name: &str| format!("services: {{ {name}: {{ build: ., environment: [VALUE=$INNER-$OUTER] }} }}");
+    let system = init(&[
+        ("compose.yml", "include: [a/part.yml, { path: part.yml, project_directory: b, env_file: b.env }]"),
+        (".env", "OUTER=top"),
+        ("a/part.yml", &service("a")),
+        ("a/.env", "INNER=a\nOUTER=a"),
+        ("a/package.json", NODE),
+        ("part.yml", &service("b")),
+        ("b.env", "INNER=b"),
+        ("b/package.json", NODE),
+    ]);
+    assert_eq!((system.env("a", "VALUE"), system.env("b", "VALUE")), ("a-top", "b-top"));
+    assert_eq!(system.process("b").command, "cd b && npm start");
+}
+
+#[test]
+fn a_connector_gets_the_tables_of_its_pattern_and_a_note_for_what_is_lacking() {
+    let connector = r#"{"connector.class": "io.debezium.connector.postgresql.PostgresConnector",
+  "table.include.list": "public\\.outbox_.*,audit\\..*", "transforms.a.type": "io.debezium.transforms.outbox.EventRouter",
+  "transforms.a.route.topic.regex": "(.*)Event", "transforms.a.table.fields.additional.placement": "shard:partition"}"#;
+    let system = init(&[
+        ("compose.yml", "services: { db: { image: postgres }, api: { build: . } }"),
+        ("package.json", NODE),
+        ("connector.json", connector),
+        ("schema.sql", "create table outbox_a (); create table sale (); create table public.outbox_b ();"),
+    ]);
+    assert_eq!(
+        Vec::from_iter(system.system.captures.iter().map(|capture| &capture.table)),
+        ["outbox_a", "outbox_b"]
+    );
+    system.assert_has(&["route.topic.regex", "the partition from shard", r"match audit\..*"]);
 }
