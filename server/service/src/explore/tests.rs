@@ -1,6 +1,9 @@
 //! Whole searches against scripted systems, in virtual time.
 
+mod brokers;
 mod load;
+mod locks;
+mod redis;
 mod rest;
 mod systems;
 mod time;
@@ -32,6 +35,7 @@ struct Case {
     system: System,
     /// The search may be given up for sampling.
     may_sample: bool,
+    has_redis: bool,
 }
 
 #[derive(Debug)]
@@ -40,6 +44,8 @@ struct Outcome {
     reasons: Vec<Reason>,
     notes: String,
     runs: u64,
+    /// A step of the counterexample waited for a lock.
+    has_lock_wait: bool,
     #[expect(dead_code, reason = "a failed assertion prints it")]
     counterexample: Vec<String>,
 }
@@ -48,7 +54,7 @@ impl Case {
     fn new(sql: &str, invariant: &str, system: System) -> Self {
         let tables =
             format!("[setup]\nsql = {sql:?}\n[[invariant]]\nname = 'the rule'\nsql = {invariant:?}\n");
-        Self { keys: String::new(), tables, system, may_sample: false }
+        Self { tables, system, ..Self::default() }
     }
 
     fn key(mut self, line: &str) -> Self {
@@ -83,13 +89,20 @@ impl Case {
         Self { system: self.system.under_load(seed), ..self }
     }
 
-    fn run(self) -> Outcome {
+    fn with_redis(self) -> Self {
+        Self { has_redis: true, ..self }
+    }
+
+    fn run(mut self) -> Outcome {
         let file =
             TestFile::parse(&(self.keys + &self.tables), Path::new("."), |_| Err(String::new())).unwrap().0;
         let test = async {
             let (cast, options) = (Cast::of(&file), Options::new(String::new(), CancellationToken::new()));
             let options = Options { may_sample: self.may_sample, ..options };
             let links = Links::new(&cast, start_brokers(&file));
+            if self.has_redis {
+                self.system.start_redis().await;
+            }
             let driver = self.system.driver(&cast, &links);
             let mut world = World::new(Arc::clone(&file), &options, links, driver);
             let set_up = world.set_up().await;
@@ -101,10 +114,19 @@ impl Case {
             let reasons = doubts.iter().map(|doubt| doubt.reason.clone()).collect();
             let counterexample =
                 report.counterexample.iter().map(|step| format!("{}: {}", step.session, step.sql)).collect();
-            Outcome { verdict, reasons, notes: report.notes.join("\n"), runs: report.runs, counterexample }
+            let has_lock_wait = report.counterexample.iter().any(|step| step.waits_for.is_some());
+            world.close().await;
+            Outcome {
+                verdict,
+                has_lock_wait,
+                reasons,
+                notes: report.notes.join("\n"),
+                runs: report.runs,
+                counterexample,
+            }
         };
         times::STOPPED_CLOCK.set(Some(times::now()));
-        let runtime = tokio::runtime::Builder::new_current_thread().enable_time().start_paused(true).build();
+        let runtime = tokio::runtime::Builder::new_current_thread().enable_all().start_paused(true).build();
         tokio::task::LocalSet::new().block_on(&runtime.unwrap(), test)
     }
 

@@ -1,5 +1,8 @@
 //! Serves `{{amqp_url}}`, `{{kafka_brokers}}` and `{{sqs_url}}`: it moves bytes between sockets and the crate `broker`.
 
+#[cfg(test)]
+pub mod scripted;
+
 use std::cell::{Cell, Ref, RefCell};
 use std::collections::BTreeSet;
 use std::rc::Rc;

@@ -13,6 +13,8 @@ mod libraries;
 mod link;
 mod queues;
 mod request;
+#[cfg(test)]
+pub mod scripted;
 mod scripts;
 mod server;
 mod values;

@@ -1,10 +1,11 @@
 //! A system for the scheduler's tests: its processes are async functions, and its database is in memory.
 //!
 //! Under tokio's paused clock, every wait takes no real time. A seed adds the delays of a busy machine. Each statement is a
-//! transaction of its own, so there are no lock waits; those, Redis and the brokers have tests with the real servers.
+//! transaction of its own, and only an advisory lock makes one wait. SQS and Redis are reached through the real transports.
 
 mod channel;
 mod database;
+mod lock;
 mod process;
 
 use std::cell::Cell;
@@ -15,9 +16,11 @@ use std::time::Duration;
 
 pub use process::Process;
 
+use super::slot::free_port;
 use super::{Driver, Guard, Links};
 use crate::file::cast::Cast;
 use crate::step::hash;
+use crate::transport::redis::Server;
 
 type Program = Rc<dyn Fn(Process) -> Pin<Box<dyn Future<Output = u16>>>>;
 
@@ -26,6 +29,7 @@ pub struct System {
     /// By a command, or by the path of a request.
     programs: BTreeMap<String, Program>,
     load: Rc<Load>,
+    redis: Option<Rc<Server>>,
 }
 
 /// The time that a process or the database must wait for a core.
@@ -84,6 +88,12 @@ impl System {
     pub fn under_load(self, seed: u64) -> Self {
         self.load.seed.set(Some(seed));
         self
+    }
+
+    pub async fn start_redis(&mut self) {
+        let server =
+            Server::start(free_port().unwrap(), uuid::Uuid::new_v4().to_string(), ".".as_ref()).await;
+        self.redis = Some(Rc::new(server.unwrap()));
     }
 
     pub fn driver(self, cast: &Cast, links: &Links) -> Driver {

@@ -7,12 +7,14 @@ use serde_json::json;
 use tokio::sync::oneshot;
 
 use super::database::{Memory, Outcome};
+use super::lock::{LOCK, UNLOCK};
 use crate::step::rows::Row;
 use crate::step::{Http, Statement, StepBody, TransactionEnd, hash};
 use crate::transport::outside::CallLog;
 use crate::transport::postgres::SqlProbe;
 use crate::transport::{
-    Backend, Channel, ChannelId, Effect, Finished, Operation, OperationKind, Probe, Recording, Stage,
+    Backend, Channel, ChannelId, Effect, Finished, Operation, OperationKind, Probe, Recording, Reporter,
+    Stage,
 };
 
 pub struct Exchange {
@@ -22,10 +24,11 @@ pub struct Exchange {
     pub text: Rc<str>,
     pub stage: Stage,
     pub outcome: Outcome,
-    /// It is dropped if the operation fails.
+    /// Dropped if the operation fails.
     pub answer: Option<oneshot::Sender<Vec<Row>>>,
     pub memory: Rc<Memory>,
     pub calls: CallLog,
+    pub reporter: Reporter,
 }
 
 impl Exchange {
@@ -41,14 +44,23 @@ impl Exchange {
 
 impl Channel for Exchange {
     fn stage(&self) -> Stage {
-        self.stage
+        match (self.stage, self.memory.lock.place_of(self.id)) {
+            (Stage::Done, Some(1..)) => Stage::Running,
+            // The holder's connection stays open, so that a waiter can name its blocker.
+            (Stage::Closed, Some(_)) => Stage::Idle,
+            (stage, _) => stage,
+        }
     }
 
     fn operation(&self) -> Option<Operation> {
         let shape = hash(self.text.replace(|letter: char| letter.is_ascii_digit(), ""));
         let kind = if self.is_call() { OperationKind::Call } else { OperationKind::Statement };
-        let effect = if self.text.starts_with("select") { Effect::Reads } else { Effect::Durable };
-        (self.stage != Stage::Idle).then_some(Operation { number: 1, kind, shape, key: shape, effect })
+        let effect = match &*self.text {
+            LOCK | UNLOCK => Effect::Tentative,
+            text if text.starts_with("select") => Effect::Reads,
+            _ => Effect::Durable,
+        };
+        (self.stage() != Stage::Idle).then_some(Operation { number: 1, kind, shape, key: shape, effect })
     }
 
     fn step(&self) -> Option<StepBody> {
@@ -93,6 +105,10 @@ impl Channel for Exchange {
         if self.is_call() {
             self.calls.borrow_mut().push(json!({ "path": *self.text }));
             self.outcome.has_written = true;
+        } else if &*self.text == LOCK {
+            self.memory.lock.request(self.id, self.process, self.reporter.clone());
+        } else if &*self.text == UNLOCK {
+            self.memory.lock.unlock();
         } else {
             self.outcome = self.memory.run(&self.text, self.process);
         }

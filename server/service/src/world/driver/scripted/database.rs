@@ -13,6 +13,7 @@ use script::{Failure, InvariantResult, StepError, Table};
 use serde_json::{Value as Json, json};
 
 use super::Load;
+use super::lock::Lock;
 use crate::analysis::access::Schema;
 use crate::database::{Loaded, SetupKey, Tables, Traces};
 use crate::file::Invariant;
@@ -33,8 +34,9 @@ pub struct Memory {
     tables: RefCell<Tables>,
     saved: RefCell<Vec<Vec<Row>>>,
     written: RefCell<BTreeSet<u32>>,
-    /// The process that holds the one advisory lock.
+    /// The process that holds the leader's advisory lock.
     pub leader: Cell<Option<usize>>,
+    pub lock: Lock,
 }
 
 #[derive(Default)]
@@ -63,8 +65,8 @@ fn text(value: ValueRef<'_>) -> Option<String> {
 
 impl Memory {
     pub fn new() -> Self {
-        let (tables, saved, written, leader) = Default::default();
-        Self { connection: RefCell::new(connect()), tables, saved, written, leader }
+        let (tables, saved, written, leader, lock) = Default::default();
+        Self { connection: RefCell::new(connect()), tables, saved, written, leader, lock }
     }
 
     fn query(&self, sql: &str) -> rusqlite::Result<Vec<Row>> {
@@ -268,7 +270,7 @@ impl Store for Database {
     }
 
     async fn waits(&mut self, _: Vec<(ChannelId, i32)>) -> Result<Waits, Failure> {
-        Ok(Vec::new())
+        Ok(self.memory.lock.waits())
     }
 
     async fn end_backends(&mut self, _: &[i32]) -> Result<(), Failure> {

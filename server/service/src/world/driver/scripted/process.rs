@@ -9,17 +9,23 @@ use std::time::Duration;
 use async_trait::async_trait;
 use hyper::HeaderMap;
 use hyper::header::{HeaderValue, LOCATION};
+use serde_json::Value as Json;
 use tokio::sync::oneshot;
 use tokio_util::sync::CancellationToken;
 
 use super::channel::Exchange;
 use super::database::{Memory, Outcome};
+use super::lock::{LOCK, UNLOCK};
 use super::{Load, System};
 use crate::file::Launch;
 use crate::process::{Activity, Log};
 use crate::step::rows::Row;
+use crate::transport::brokers::Brokers;
+use crate::transport::brokers::scripted::call_sqs;
 use crate::transport::http::{Outgoing, Response, SendError};
 use crate::transport::outside::CallLog;
+use crate::transport::redis::Server;
+use crate::transport::redis::scripted::call_redis;
 use crate::transport::{Event, Ports, Reporter, Stage};
 use crate::world::driver::{Addresses, Links, Processes, Sending};
 
@@ -38,6 +44,8 @@ struct Start {
     progress: Cell<u64>,
     memory: Rc<Memory>,
     calls: CallLog,
+    brokers: Rc<Brokers>,
+    redis: Option<Rc<Server>>,
     load: Rc<Load>,
 }
 
@@ -58,6 +66,28 @@ impl Process {
 
     pub async fn try_advisory_lock(&self) -> bool {
         self.send("select pg_try_advisory_lock(1)").await == Some(vec![vec![Some("true".into())]])
+    }
+
+    /// Waits for the advisory lock.
+    pub async fn lock(&self) {
+        self.send(LOCK).await;
+    }
+
+    pub async fn unlock(&self) {
+        self.send(UNLOCK).await;
+    }
+
+    pub async fn sqs(&self, operation: &str, request: Json) -> Json {
+        let response = call_sqs(&self.0.brokers, &self.0.reporter, operation, &request).await;
+        self.run().await;
+        response
+    }
+
+    /// Returns the last line of the reply, such as `+OK` or a value.
+    pub async fn redis(&self, command: &str) -> String {
+        let reply = call_redis(self.0.redis.as_ref().unwrap(), &self.0.reporter, command).await;
+        self.run().await;
+        reply.unwrap()
     }
 
     pub fn exit(&self) {
@@ -125,6 +155,7 @@ impl Process {
             answer: Some(answer),
             memory: Rc::clone(memory),
             calls: Rc::clone(calls),
+            reporter: reporter.clone(),
         };
         reporter.send(Event::Opened(id, Rc::new(RefCell::new(exchange)))).await;
         answered
@@ -136,6 +167,7 @@ pub struct Scripted {
     memory: Rc<Memory>,
     ports: Vec<Ports>,
     calls: CallLog,
+    brokers: Rc<Brokers>,
     running: Vec<Option<Process>>,
     starts: usize,
     log: Log,
@@ -145,7 +177,8 @@ impl Scripted {
     pub fn new(system: System, memory: Rc<Memory>, links: &Links) -> Self {
         let (ports, calls, running) =
             (links.ports.clone(), Rc::clone(&links.calls), vec![None; links.ports.len()]);
-        Self { system, memory, ports, calls, running, starts: 0, log: Log::default() }
+        let brokers = Rc::clone(&links.brokers);
+        Self { system, memory, ports, calls, brokers, running, starts: 0, log: Log::default() }
     }
 }
 
@@ -162,6 +195,8 @@ impl Processes for Scripted {
             progress: Cell::new(0),
             memory: Rc::clone(&self.memory),
             calls: Rc::clone(&self.calls),
+            brokers: Rc::clone(&self.brokers),
+            redis: self.system.redis.clone(),
             load: Rc::clone(&self.system.load),
         }));
         let (main, own) = (self.system.programs.get(&launch.command.text).cloned(), started.clone());
@@ -178,10 +213,14 @@ impl Processes for Scripted {
     async fn kill(&mut self, process: usize) {
         self.running[process].take().inspect(|running| running.0.killed.cancel());
         self.memory.leader.update(|leader| leader.filter(|leader| *leader != process));
+        self.memory.lock.end_process(process);
     }
 
     async fn close(&mut self) {
         self.running.drain(..).flatten().for_each(|running| running.0.killed.cancel());
+        if let Some(redis) = self.redis() {
+            redis.stop().await;
+        }
     }
 
     fn exit(&self, process: usize) -> Option<ExitStatus> {
@@ -220,5 +259,9 @@ impl Processes for Scripted {
 
     fn addresses(&self, _: usize) -> Addresses {
         Addresses::default()
+    }
+
+    fn redis(&self) -> Option<&Server> {
+        self.system.redis.as_deref()
     }
 }
