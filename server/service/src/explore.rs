@@ -133,7 +133,7 @@ pub async fn with_world<T: Send + 'static>(
         let test = async {
             let mut world = World::open(file, &options).await?;
             let result = match options.cancel.run_until_cancelled(world.set_up()).await {
-                Some(Err(failure)) if world.obstacle().is_none() => Err(failure),
+                Some(Err(failure)) if world.rig.obstacle().is_none() => Err(failure),
                 Some(_) => work(&mut world, &options, started).await,
                 None => Err(Failure::Cancelled),
             };
@@ -195,7 +195,9 @@ impl<'w> Explorer<'w> {
 
     /// A search that fails in a world that cannot be tested is undecided, and no fault of the user's.
     fn excuse_by_obstacle(&mut self, result: Result<(), Failure>) -> Result<(), Failure> {
-        let Some(obstacle) = self.runner.world.obstacle().filter(|_| result.is_err()) else { return result };
+        let Some(obstacle) = self.runner.world.rig.obstacle().filter(|_| result.is_err()) else {
+            return result;
+        };
         self.attempt = Attempt::default();
         self.attempt.doubts.add(obstacle);
         Ok(())
@@ -255,16 +257,18 @@ impl<'w> Explorer<'w> {
 
     /// Begins an attempt: takes the baseline unless it still holds, and finds the generated values.
     async fn prepare(&mut self) -> Result<(), Halt> {
-        if let Some(obstacle) = self.runner.world.obstacle() {
+        if let Some(obstacle) = self.runner.world.rig.obstacle() {
             return Err(Failure::from(obstacle.to_error()).into());
         }
         let is_retaken = std::mem::replace(&mut self.has_begun, true);
         self.attempt = Attempt::default();
-        let rounds = self.runner.world.router.background.rounds.len();
+        let rounds = self.runner.world.rig.background().rounds.len();
         if self.baseline.is_none() || rounds != self.baseline_rounds || !self.runner.timing.is_warm {
             self.baseline = None;
             // The first run must meet new processes. What the setup's requests left in memory would not survive that.
-            self.runner.world.needs_restart |= is_retaken && self.runner.world.file.setup.requests.is_empty();
+            if is_retaken {
+                self.runner.world.prefer_restart();
+            }
             self.baseline = Some(Baseline::take(&mut self.runner, &mut self.attempt.activity).await?);
             self.baseline_rounds = rounds;
         } else if let Some(baseline) = &self.baseline {
@@ -334,7 +338,10 @@ impl<'w> Explorer<'w> {
     /// commits by itself it is put off until all else holds.
     async fn watch_for_auto_commits(&mut self) -> Result<(), Halt> {
         let world = &self.runner.world;
-        if !self.knows_auto_commits && world.has_kafka() && world.file.faults.contains(&FaultKind::Crash) {
+        if !self.knows_auto_commits
+            && world.rig.brokers.has_kafka()
+            && world.file.faults.contains(&FaultKind::Crash)
+        {
             let mut run = self.runner.begin(&Variation::default()).await?;
             run.watch_for_auto_commits().await?;
             run.finish(Reading::Invariants).await?;
@@ -384,7 +391,7 @@ impl<'w> Explorer<'w> {
         }
         self.runs += 1;
         if self.runs.is_power_of_two() {
-            self.runner.world.check_connections()?;
+            self.runner.world.rig.fleet.check_connections()?;
         }
         self.busy += began.elapsed();
         debug!(run = self.runs, cost = plan.cost(), steps = record.steps.len(), diverged = plan.has_diverged(), took = ?began.elapsed(), "run made");
@@ -420,7 +427,7 @@ impl<'w> Explorer<'w> {
 
     async fn judge(&mut self, record: Record) -> Result<Judged, Halt> {
         if record.stall().is_none() {
-            self.runner.world.fallback.note_progress();
+            self.runner.world.rig.fallback.note_progress();
         }
         self.attempt.judge.get_or_insert(Judge { serial: None }).judge(&mut self.runner, record).await
     }
@@ -459,7 +466,7 @@ impl<'w> Explorer<'w> {
                     .contains(&index)
                     .then(|| "it is a whole transaction in one query string".to_owned())
             };
-            if let Some(clause) = self.runner.world.analysis.hides_steps(statement).or_else(batch) {
+            if let Some(clause) = self.runner.world.rig.analysis.hides_steps(statement).or_else(batch) {
                 self.attempt.has_hidden_steps = true;
                 let statement = clip_to(&one_line(&statement.source), 80);
                 let doubt = Reason::StepsInsideStatement { statement, clause }.at(step.line);
@@ -499,7 +506,7 @@ impl<'w> Explorer<'w> {
         if let Some(baseline) = self.baseline.as_mut().filter(|_| !has_stalled) {
             baseline.repeat(&mut self.runner, &mut self.attempt.activity).await?;
         }
-        self.runner.world.check_connections()?;
+        self.runner.world.rig.fleet.check_connections()?;
         self.explain_finding().await?;
         let (world, attempt) = (&*self.runner.world, &mut self.attempt);
         // Neither says anything about the code under test.

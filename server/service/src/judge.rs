@@ -70,7 +70,7 @@ impl Judged {
 
 /// Fails if an entry of `ignore` names no table or column.
 fn check_ignored(world: &World) -> Result<(), Failure> {
-    let tables = world.database.tables();
+    let tables = world.rig.database.tables();
     let mut known = Vec::new();
     for table in tables.all() {
         known.push(table.name.clone());

@@ -57,7 +57,7 @@ use crate::step::{Actor, ActorId, ActorKind, Step, StepBody, outline_of, times};
 use crate::transport::ChannelId;
 use crate::world::Renewal;
 use crate::world::router::Surprise;
-use crate::world::{Phase, World};
+use crate::world::{Phase, Readiness, Rig, World};
 
 /// A session, and the index of one of its requests.
 pub type RequestId = (ActorId, usize);
@@ -128,7 +128,7 @@ struct ActorState {
 }
 
 pub struct Run<'r> {
-    world: &'r mut World,
+    rig: &'r mut Rig,
     timing: &'r mut Timing,
     variation: Variation,
     actors: Vec<ActorState>,
@@ -186,12 +186,16 @@ impl<'w> Runner<'w> {
             return Err(self.give_up_renewal().await);
         }
         if variation.advances_sequences {
-            self.world.database.advance_sequences().await?;
+            self.world.rig.database.advance_sequences().await?;
         }
         Ok(self.new_run(variation))
     }
 
     fn new_run(&mut self, variation: &Variation) -> Run<'_> {
+        let id_of =
+            |actor: ActorId| self.world.file.sessions.get(actor).map_or(0, |session| session.client_id);
+        let clients =
+            (0..self.world.cast.actors.len()).map(|actor| self.world.new_client(id_of(actor))).collect();
         let mut run = Run {
             actors: self.world.cast.actors.iter().map(|_| ActorState::default()).collect(),
             record: Record::new(self.world, variation),
@@ -200,7 +204,7 @@ impl<'w> Runner<'w> {
                 self.world.file.reach(),
                 self.fixed_columns.clone(),
             ),
-            world: self.world,
+            rig: &mut self.world.rig,
             timing: &mut self.timing,
             variation: variation.clone(),
             last: None,
@@ -218,9 +222,9 @@ impl<'w> Runner<'w> {
             job_of_turn: BTreeMap::new(),
             connection_lanes: BTreeMap::new(),
         };
-        let (rows, read) = &run.world.timed_rows;
-        run.leases.seed(rows, times::since(*read));
-        run.prepare_clients();
+        let saved = &self.world.timed_rows;
+        run.leases.seed(&saved.rows, saved.read_at.map(times::since).unwrap_or_default());
+        run.prepare_clients(clients);
         run
     }
 }
@@ -246,21 +250,21 @@ impl Run<'_> {
 
     /// Says that the actor's work goes on where this channel's operation leads.
     fn move_with(&mut self, actor: ActorId, channel: ChannelId) {
-        if let Some(line) = self.world.router.line(channel) {
+        if let Some(line) = self.rig.router().line(channel) {
             self.actors[actor].place = Some(line.receiver());
             self.actors[actor].callees.extend(line.call().map(|call| call.callee));
         }
     }
 
     fn has_open_call(&self, actor: ActorId) -> bool {
-        self.world.callees_of(actor).next().is_some()
+        self.rig.router().callees_of(actor).next().is_some()
     }
 
     /// The line of the file that the actor's present work belongs to.
     fn line_of(&self, actor: ActorId) -> usize {
         match self.request_of(actor) {
             Some((_, request)) => request.line,
-            None => self.world.line_of(self.process_of(actor)),
+            None => self.rig.cast.line_of(self.process_of(actor)),
         }
     }
 
@@ -284,8 +288,8 @@ impl Run<'_> {
 
     /// The same for one of a consumer's jobs, which may overlap.
     fn release_job(&mut self, actor: ActorId, job: u32) {
-        let turn = self.world.router.release(actor, self.place_of(actor));
-        self.world.router.visited.clone_from(&self.actors[actor].callees);
+        let place = self.place_of(actor);
+        let turn = self.rig.gate().begin_turn(actor, place, self.actors[actor].callees.clone());
         if self.actors[actor].open_deliveries > 0 {
             self.job_of_turn.insert(turn, job);
         }
@@ -317,7 +321,7 @@ impl Run<'_> {
             self.note_mover(actor);
         }
         self.record.moves.push(choice);
-        self.world.end_closed_backends().await?;
+        self.rig.end_closed_backends().await?;
         self.actors[actor].place = None;
         match choice.action {
             Action::Send => self.send(actor).await?,
@@ -367,9 +371,9 @@ impl Run<'_> {
 
     /// Waits for a crashed process to be ready again, unless its start waits for a lock of a paused actor.
     async fn restart_crashed(&mut self) -> Result<(), Failure> {
-        for process in self.world.cast.processes() {
-            if self.world.router.phase(process) == Phase::Starting && self.record.abort.is_none() {
-                self.world.await_ready(process).await?;
+        for process in self.rig.cast.processes() {
+            if self.rig.router().phase(process) == Phase::Starting && self.record.abort.is_none() {
+                Readiness::of(process).wait(self.rig).await?;
                 self.doubt_recovery(process);
                 self.add_unscheduled_steps();
             }
@@ -380,32 +384,32 @@ impl Run<'_> {
     /// What a process does as it starts is one block. If it reads rows of the run without a lock and then acts, another
     /// process could have come in between.
     fn doubt_recovery(&mut self, process: usize) {
-        let reads = std::mem::take(&mut self.world.router.start_reads);
-        let has_acted = self.world.router.unscheduled.iter().any(|(writer, _)| *writer == process);
+        let reads = self.rig.gate().take_start_reads();
+        let has_acted = self.rig.router().has_acted_unscheduled(process);
         let is_rival = |actor: ActorId| self.process_of(actor) != process && self.is_under_way(actor);
-        let is_atomic = self.world.file.assume.contains(&Assumption::AtomicRoutines);
+        let is_atomic = self.rig.file.assume.contains(&Assumption::AtomicRoutines);
         if !has_acted || is_atomic || !(0..self.actors.len()).any(is_rival) {
             return;
         }
         let of_user = self.leases.rows().filter(|row| !is_library_table(&row.table));
         let written = BTreeSet::from_iter(of_user.map(|row| row.table.oid));
-        let analysis = &mut self.world.analysis;
+        let analysis = &mut self.rig.analysis;
         let is_racy = |(database, read): &&(usize, Rc<str>)| {
             analysis.tables_read(*database, read).is_some_and(|tables| !tables.is_disjoint(&written))
         };
         if let Some((_, read)) = reads.iter().find(is_racy) {
             let reason = Reason::RecoveryNotInterleaved {
-                process: self.world.cast.title(process),
+                process: self.rig.cast.title(process),
                 read: outline_of(read),
             };
-            self.doubt(self.world.cast.worker_in(process), reason);
+            self.doubt(self.rig.cast.worker_in(process), reason);
         }
     }
 
     /// Shows what a process wrote or called as it started.
     fn add_unscheduled_steps(&mut self) {
-        for (process, body) in std::mem::take(&mut self.world.router.unscheduled) {
-            let step = self.add_step(self.world.cast.worker_in(process), body);
+        for (process, body) in self.rig.gate().take_unscheduled() {
+            let step = self.add_step(self.rig.cast.worker_in(process), body);
             self.record.steps[step].process = process;
             self.leases.record(&self.record.steps, step, 0);
         }

@@ -105,7 +105,7 @@ pub(super) fn candidates(
     baseline: Option<&Baseline>,
     finding: &mut Finding,
 ) -> Vec<Candidate> {
-    finding.conflicts = world.analysis.conflicts(&finding.judged.record.steps);
+    finding.conflicts = world.rig.analysis.conflicts(&finding.judged.record.steps);
     finding.missed = missed_writes(world, &finding.judged.record, &finding.conflicts);
     let record = &finding.judged.record;
     let control_of = |test: CauseTest| match test {

@@ -8,7 +8,7 @@ use crate::world::World;
 
 /// Pairs of indexes into the run's moves.
 pub fn between_moves(world: &mut World, record: &Record) -> Vec<(usize, usize)> {
-    let mut steps = world.analysis.races(&record.steps);
+    let mut steps = world.rig.analysis.races(&record.steps);
     steps.extend(with_expiry(world, record));
     steps.extend(with_crash(record));
     steps.extend(within_a_process(world, record));
@@ -25,7 +25,7 @@ fn with_expiry(world: &mut World, record: &Record) -> Vec<(usize, usize)> {
         let aged = BTreeSet::from_iter(aged);
         for (index, other) in record.steps.iter().enumerate() {
             let Some(statement) = other.statement() else { continue };
-            let tables = world.analysis.tables_read(statement.database, &statement.source);
+            let tables = world.rig.analysis.tables_read(statement.database, &statement.source);
             if tables.is_none_or(|tables| !tables.is_disjoint(&aged)) {
                 pairs.push((fault, index));
             }
@@ -47,7 +47,7 @@ fn with_crash(record: &Record) -> Vec<(usize, usize)> {
 /// service's only process.
 fn within_a_process(world: &World, record: &Record) -> Vec<(usize, usize)> {
     let (file, cast) = (&world.file, &world.cast);
-    let has_consumer = |process: usize| !cast.has_twin(process) && world.consumes(process);
+    let has_consumer = |process: usize| !cast.has_twin(process) && world.rig.brokers.consumes(process);
     let mut shared = BTreeSet::new();
     for (index, service) in file.services.iter().enumerate() {
         let is_shared = service.processes < file.clients_of(index).count() || file.is_called(index);
@@ -109,7 +109,7 @@ pub fn missed_writes(
             let last = if read.has_snapshot { record.steps.len() - 1 } else { reader };
             for reader in (reader..=last).filter(is_in(read.transaction)) {
                 let Some(read) = record.steps[reader].statement() else { continue };
-                if changes.iter().any(|change| world.analysis.may_read(read, change)) {
+                if changes.iter().any(|change| world.rig.analysis.may_read(read, change)) {
                     missed.insert((reader, writer));
                 }
             }

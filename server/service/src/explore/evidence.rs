@@ -61,12 +61,9 @@ impl Explorer<'_> {
 
     /// A serial run in which all work belongs to a request shows a plain bug, whatever else the service talks to.
     fn may_get_work_elsewhere(&self, record: &Record) -> bool {
-        !record.is_serial() || self.has_background_work() || self.runner.timing.has_seen_late_work()
-    }
-
-    fn has_background_work(&self) -> bool {
-        let world = &*self.runner.world;
-        !world.file.workers.is_empty() || !world.router.background.rounds.is_empty() || world.has_brokers()
+        !record.is_serial()
+            || self.runner.world.has_background_work()
+            || self.runner.timing.has_seen_late_work()
     }
 
     /// A finding may come from keys that would never meet on the user's servers.
@@ -96,7 +93,8 @@ impl Explorer<'_> {
             .extend(self.attempt.judge.as_ref().and_then(|judge| judge.serial.as_ref()?.doubt(&self.runner)));
         // Work may come from such a connection, or be lost in it.
         doubts.extend(
-            self.other_connections().filter(|_| self.has_background_work() || world.file.has_faults()),
+            self.other_connections()
+                .filter(|_| self.runner.world.has_background_work() || world.file.has_faults()),
         );
         doubts.extend(self.merged_servers());
         doubts

@@ -91,8 +91,9 @@ impl Explorer<'_> {
         // Only new processes get offsets from 0 and the first ids, and a service that only some orders call may remember
         // earlier runs. What the setup's requests left in memory would not survive a restart.
         let world = &mut *self.runner.world;
-        world.needs_restart |= (world.has_kafka() || world.has_id_blocks() || world.file.services.len() > 1)
-            && world.file.setup.requests.is_empty();
+        if world.rig.brokers.has_kafka() || world.has_id_blocks() || world.file.services.len() > 1 {
+            world.prefer_restart();
+        }
         let (schedule, mut excused) = (Schedule::of(&judged.record), None);
         for _ in 0..REPLAYS_MAX {
             self.warm_up().await?;
@@ -132,7 +133,7 @@ impl Explorer<'_> {
         broken: &[String],
     ) -> Result<Violation, Halt> {
         let missed_work = self.runner.rest(record, self.settle_time(broken)).await?;
-        self.runner.world.check_connections()?;
+        self.runner.world.rig.fleet.check_connections()?;
         Ok(self.rested_violation(record, broken, missed_work))
     }
 
@@ -157,7 +158,7 @@ impl Explorer<'_> {
         match world.file.settle {
             _ if broken.iter().all(|name| is_final(name)) => waits::OUTPUT,
             Some(settle) => settle,
-            None if is_always_broken && world.router.background.rounds.is_empty() => {
+            None if is_always_broken && world.rig.background().rounds.is_empty() => {
                 waits::SETTLE_IF_ALWAYS_BROKEN
             }
             None => waits::SETTLE,

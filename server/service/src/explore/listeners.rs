@@ -7,7 +7,6 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use broker::Act;
-use tokio::time::Instant;
 use tracing::info;
 
 use super::Explorer;
@@ -140,7 +139,7 @@ impl Explorer<'_> {
         while let Some(trial) = self.attempt.listener_trials.take_next() {
             info!(cases = trial.cases.len(), "a run is repeated with real rebalances");
             let first = self.play(&trial.schedule, self.reading()).await?;
-            self.runner.world.pump_until(Instant::now() + waits::CLOCK_TICK, |_| false).await?;
+            self.runner.world.rig.wait_until(waits::CLOCK_TICK, |_| false).await?;
             let second = self.play(&trial.schedule, self.reading()).await?;
             self.warm_up().await?;
             let (rebalanced, _) =
@@ -160,8 +159,10 @@ impl Explorer<'_> {
         let world = &mut *self.runner.world;
         let mut is_new = false;
         for consumer in consumers {
-            is_new |=
-                world.change_broker(|broker| broker.activate_listeners(world.cast.actors[consumer].process));
+            is_new |= world
+                .rig
+                .brokers
+                .change(|broker| broker.activate_listeners(world.cast.actors[consumer].process));
         }
         if !is_new {
             return Ok(());

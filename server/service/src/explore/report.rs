@@ -56,7 +56,9 @@ impl Explorer<'_> {
             doubts: &doubts,
         });
         if verdict == Verdict::Undecided && !doubts.is_empty() {
-            doubts.extend(world.sql_error.clone().map(|(line, error)| Reason::SqlError(error).at(line)));
+            doubts.extend(
+                world.rig.fleet.sql_error().cloned().map(|(line, error)| Reason::SqlError(error).at(line)),
+            );
         }
         (verdict, doubts)
     }
@@ -208,9 +210,8 @@ impl Explorer<'_> {
     fn memory_notes(&self, has_finding: bool) -> Vec<String> {
         let (world, mut notes) = (&*self.runner.world, Vec::new());
         let holds_ids = self.baseline.as_ref().is_some_and(|baseline| baseline.held_ids.has_any());
-        if world.restarts_for_each_run {
-            notes
-                .push(format!("The processes were restarted for each run, because {}.", world.restart_cause));
+        if let Some(cause) = world.rig.restarts.cause() {
+            notes.push(format!("The processes were restarted for each run, because {cause}."));
         } else if self
             .baseline
             .as_ref()
@@ -259,13 +260,13 @@ impl Explorer<'_> {
             .or(attempt.serial_finding.as_ref())
             .map(|finding| &finding.judged.record);
         // Otherwise it is the first doubt.
-        let sql_error = world.sql_error.iter().filter(|_| verdict != Verdict::Undecided);
+        let sql_error = world.rig.fleet.sql_error().into_iter().filter(|_| verdict != Verdict::Undecided);
         let mut notes = Vec::from_iter(sql_error.map(|(_, error)| error.to_string()));
         notes.extend(
             [
                 world.guard.notes(),
-                world.notes.clone(),
-                world.broker_notes(),
+                world.remarks.notes.clone(),
+                world.rig.brokers.notes(),
                 world.system_notes(),
                 self.time_notes(),
             ]
@@ -299,13 +300,13 @@ impl Explorer<'_> {
             None => {}
         }
         self.memory_notes(finding.is_some()).iter().for_each(|note| add(true, note));
-        let has_polls = world.router.background.rounds.iter().any(|round| round.has_worked);
+        let has_polls = world.rig.background().rounds.iter().any(|round| round.has_worked);
         add(
             has_polls && finding.is_none(),
             "Background work was scheduled like the requests, one job at a time in each process.",
         );
         add(
-            world.router.background.rounds.is_empty()
+            world.rig.background().rounds.is_empty()
                 && !world.has_brokers()
                 && world.file.settle.is_none()
                 && finding.is_none_or(|record| !record.is_concurrent),

@@ -22,7 +22,6 @@ use crate::report::doubt::{Doubt, Doubts, Reason, span};
 use crate::run::record::{Abort, Record};
 use crate::run::sampling::{Guide, Plan, Sample};
 use crate::run::{Halt, Timing};
-use crate::world::fallback::Patience;
 
 /// Runs in which a violation must happen again once.
 const REPEATS_MAX: usize = 2;
@@ -61,18 +60,18 @@ impl Explorer<'_> {
         let result = self.run(progress).await;
         self.excuse_by_obstacle(result)?;
         let ((verdict, reasons), world) = (self.decide(), &mut *self.runner.world);
-        let (was_cut_short, error) = (world.fallback.was_cut_short, world.fallback.error.take());
+        let (was_cut_short, error) = (world.rig.fallback.was_cut_short(), world.rig.fallback.take_error());
         let end = world.first_ready.unwrap_or(self.started) + self.options.max_time;
         let has_own_error = reasons.iter().any(|doubt| matches!(doubt.reason, Reason::JobAlwaysFails { .. }));
         let is_wanted =
             verdict == Verdict::Undecided && reasons.iter().any(calls_for_sampling) && !has_own_error;
-        if !is_wanted || !self.options.may_sample || !world.can_be_sampled() || Instant::now() >= end {
+        if !is_wanted || !self.options.may_sample || !world.rig.can_be_sampled() || Instant::now() >= end {
             return error.map_or(Ok(()), Err);
         }
         if let Some(notify) = &self.options.on_notice {
             notify("The search cannot schedule the background work, so runs are sampled in real time.");
         }
-        world.fallback.patience = Patience::Unlimited;
+        world.rig.fallback.stop_watching();
         self.first_run.get_or_insert_with(Instant::now);
         (self.attempt, self.runs, self.bursts, self.baseline) = (Attempt::default(), 0, 0, None);
         self.runner.timing = Timing::default();
@@ -93,7 +92,7 @@ impl Explorer<'_> {
                 if was_cut_short && self.attempt.finding.is_none() && Instant::now() < end =>
             {
                 self.search_again(end, progress).await?;
-                self.runner.world.fallback.error.take().filter(|_| !has_right_run).map_or(Ok(()), Err)
+                self.runner.world.rig.fallback.take_error().filter(|_| !has_right_run).map_or(Ok(()), Err)
             }
             (Err(Failure::Script(error)), _) => {
                 self.attempt.doubts.add(Reason::Unsupported(error.message).at(error.line));
@@ -111,7 +110,7 @@ impl Explorer<'_> {
             let workers = world.cast.service_processes..world.cast.setup_process();
             for process in workers.filter(|process| world.cast.first_twin(*process) == *process) {
                 let title = format!("That run included {}.", world.cast.title(process));
-                notice += &format!("\n{}", world.explain(process, &title));
+                notice += &format!("\n{}", world.rig.fleet.explain(process, &title));
             }
             world.secrets.mask(&mut notice);
             notify(&notice);
@@ -178,7 +177,7 @@ impl Explorer<'_> {
             return Ok(false);
         }
         self.sampled.get_or_insert_default().serial = Some(first.record);
-        let plans = guide.plans(self.runner.world);
+        let plans = guide.plans(&self.runner.world.rig);
         for (index, plan) in plans.iter().enumerate() {
             progress(Progress { runs: self.runs, pending: (plans.len() - index) as u64, stress_runs: 0 });
             let is_late = Instant::now() >= if index < LIKELIEST_PLANS { end } else { until };
@@ -275,12 +274,12 @@ impl Explorer<'_> {
                 let repair = self.possible_repair(&mut record).await?;
                 violation.excuses.extend(repair.map(|reason| reason.at(self.runner.world.line_of(0))));
             }
-            self.runner.world.kill_processes().await?;
+            self.runner.world.rig.kill_processes().await?;
             let judged = self.judge(record).await?;
             self.keep_sampled(judged, violation);
             return Ok(());
         }
-        self.runner.world.kill_processes().await?;
+        self.runner.world.rig.kill_processes().await?;
         if excuses.is_empty() {
             self.attempt
                 .doubts
@@ -318,7 +317,7 @@ impl Explorer<'_> {
                 return None;
             };
             let has_fired = record.steps.iter().any(|step| step.body.outline().trim() == statement.trim());
-            (!has_fired && guide.is_about(self.runner.world, statement))
+            (!has_fired && guide.is_about(&self.runner.world.rig, statement))
                 .then(|| Reason::SlowTimer { statement: statement.clone() }.at(doubt.line))
         })
     }
@@ -334,7 +333,7 @@ impl Explorer<'_> {
             self.attempt.unconfirmed.get_or_insert(finding);
             return;
         }
-        finding.conflicts = world.analysis.conflicts(&finding.judged.record.steps);
+        finding.conflicts = world.rig.analysis.conflicts(&finding.judged.record.steps);
         finding.missed = missed_writes(world, &finding.judged.record, &finding.conflicts);
         // No rerun tells a library's keys from a cache, so a cause in the database comes first.
         let is_command = |step: &usize| finding.judged.record.steps[*step].command().is_some();
@@ -348,7 +347,8 @@ impl Explorer<'_> {
     /// What a report of samples says in place of the search's notes.
     pub(super) fn sampling_notes(&self, verdict: Verdict) -> Option<Vec<String>> {
         let (sampled, world) = (self.sampled.as_ref()?, &*self.runner.world);
-        let mut notes = [world.guard.notes(), world.notes.clone(), world.broker_notes()].concat();
+        let mut notes =
+            [world.guard.notes(), world.remarks.notes.clone(), world.rig.brokers.notes()].concat();
         notes.push(match sampled.reasons.iter().find(|doubt| calls_for_sampling(doubt)) {
             Some(Doubt { line, .. }) if verdict == Verdict::Broken => format!(
                 "Sampling found this, since the search cannot schedule the background work of line {line}. It happened \

@@ -106,7 +106,7 @@ impl Case {
             let driver = self.system.driver(&cast, &links);
             let mut world = World::new(Arc::clone(&file), &options, links, driver);
             let set_up = world.set_up().await;
-            assert!(set_up.is_ok() || world.obstacle().is_some(), "{set_up:?}");
+            assert!(set_up.is_ok() || world.rig.obstacle().is_some(), "{set_up:?}");
             let mut explorer = Explorer::new(&mut world, &options, Instant::now());
             let result = explorer.run(&mut |_| ()).await;
             explorer.excuse_by_obstacle(result).unwrap();

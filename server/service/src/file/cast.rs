@@ -9,7 +9,7 @@ use std::rc::Rc;
 use crate::file::{Launch, Parts, Service, Worker, name_of_copy, template};
 use crate::step::{AFTER, Actor, ActorId, ActorKind, BACKGROUND};
 
-#[derive(Clone)]
+#[derive(Clone, Default)]
 pub struct Cast {
     pub actors: Rc<[Actor]>,
     pub sessions: usize,
@@ -19,6 +19,8 @@ pub struct Cast {
     programs: Rc<[usize]>,
     /// By service, if there are several.
     service_names: Rc<[String]>,
+    /// For each process: the line of its command in the file.
+    lines: Rc<[usize]>,
 }
 
 impl Cast {
@@ -27,11 +29,11 @@ impl Cast {
         let of_workers = file.workers.iter().enumerate().flat_map(|(index, it)| vec![index; it.copies]);
         let service_names = file.services.iter().map(|service| service.name.clone());
         let mut cast = Self {
-            actors: Rc::default(),
             sessions: file.sessions.len(),
             service_processes: of_services.clone().count(),
             programs: of_services.chain(of_workers).collect(),
             service_names: service_names.filter(|_| file.services.len() > 1).collect(),
+            ..Self::default()
         };
         let mut actors = Vec::new();
         for (index, session) in file.sessions.iter().enumerate() {
@@ -47,6 +49,8 @@ impl Cast {
         actors.extend(workers.map(|(name, process)| Actor { name, kind: ActorKind::Worker, process }));
         actors.push(Actor { name: AFTER.into(), kind: ActorKind::After, process: 0 });
         cast.actors = actors.into();
+        cast.lines =
+            (0..=cast.setup_process()).map(|process| cast.launch(file, process).command.line).collect();
         cast
     }
 
@@ -92,6 +96,15 @@ impl Cast {
         self.sessions + process
     }
 
+    pub fn workers(&self) -> Range<ActorId> {
+        self.sessions..self.after()
+    }
+
+    /// The line of a process's command.
+    pub fn line_of(&self, process: usize) -> usize {
+        self.lines[process]
+    }
+
     pub fn after(&self) -> ActorId {
         self.actors.len() - 1
     }
@@ -126,9 +139,13 @@ impl Cast {
         self.processes().find(is_twin).unwrap_or(0)
     }
 
+    pub fn are_twins(&self, one: usize, other: usize) -> bool {
+        self.first_twin(one) == self.first_twin(other)
+    }
+
     /// Whether another process runs the same command.
     pub fn has_twin(&self, process: usize) -> bool {
-        self.processes().any(|other| other != process && self.first_twin(other) == self.first_twin(process))
+        self.processes().any(|other| other != process && self.are_twins(other, process))
     }
 
     /// How a process is started. The setup's command has the environment of the first process.

@@ -150,7 +150,10 @@ impl Activity {
             world.cast.first_twin(*process) == *process && !self.have_worked.contains(process)
         });
         let doubt = |process| {
-            world.doubt_about(process, Reason::WorkerWithoutWork { worker: world.cast.title(process) })
+            world
+                .rig
+                .fleet
+                .doubt_about(process, Reason::WorkerWithoutWork { worker: world.cast.title(process) })
         };
         idle.map(doubt).collect()
     }

@@ -55,7 +55,7 @@ impl Backlog {
 
     /// The name of such a table, unless the file says how slow its timers are.
     pub fn table(&self, world: &World) -> Option<&str> {
-        let is_polled = |oid: u32| world.router.background.is_polled(oid);
+        let is_polled = |oid: u32| world.rig.background().is_polled(oid);
         let mut filled = self.filled.iter().filter(|_| world.file.settle.is_none());
         let is_captured = |table: &TableInfo| world.file.cdc.iter().any(|cdc| cdc.may_name(table));
         filled

@@ -48,11 +48,14 @@ impl Baseline {
         let mut cold = run(runner).await?;
         let horizon_note = horizon::fit(runner, &cold).await?;
         if runner.horizon != Horizon::of(&runner.world.file) {
-            runner.world.needs_restart |= runner.world.file.setup.requests.is_empty();
+            runner.world.prefer_restart();
             cold = run(runner).await?;
         }
-        runner.world.check_connections()?;
-        if !runner.world.has_connected() && !runner.world.was_refused() && cold.abort.is_none() {
+        runner.world.rig.fleet.check_connections()?;
+        if !runner.world.rig.fleet.has_connected()
+            && !runner.world.rig.fleet.was_refused()
+            && cold.abort.is_none()
+        {
             // All its work may follow its responses.
             runner.rest(&cold, runner.world.file.settle.unwrap_or(waits::SETTLE)).await?;
         }
@@ -70,8 +73,8 @@ impl Baseline {
         let difference = first.difference(&signature(runner.world, &warm));
         let has_counter = small_numbers(runner.world, &warm, &held_ids) != counters;
         let mut doubt = None;
-        if !runner.world.restarts_for_each_run && (difference.is_some() || has_counter) {
-            runner.world.needs_restart = true;
+        if runner.world.rig.restarts.cause().is_none() && (difference.is_some() || has_counter) {
+            runner.world.rig.restarts.request();
             let restarted = run(runner).await?;
             let is_repeated = signature(runner.world, &restarted) == first;
             match difference {
@@ -95,9 +98,9 @@ impl Baseline {
             restart_for_each_run(runner, cause.clone());
         }
         runner.timing.is_warm = true;
-        runner.world.has_cold_process = false;
-        let needs_warming = cold.shapes != warm.shapes && !runner.world.restarts_for_each_run;
-        let record = if runner.world.restarts_for_each_run { cold } else { warm };
+        runner.world.rig.restarts.set_warm(true);
+        let needs_warming = cold.shapes != warm.shapes && runner.world.rig.restarts.cause().is_none();
+        let record = if runner.world.rig.restarts.cause().is_some() { cold } else { warm };
         activity.add(runner.world, &record);
         Ok(Self { signature: first, record, needs_warming, held_ids, doubt, horizon_note })
     }
@@ -109,9 +112,9 @@ impl Baseline {
 
     /// Warms up the processes that have started since the last time.
     pub async fn warm_up(&self, runner: &mut Runner<'_>) -> Result<(), Halt> {
-        if self.needs_warming && (runner.world.has_cold_process || runner.world.needs_restart) {
+        if self.needs_warming && runner.world.rig.restarts.is_cold() {
             run(runner).await?;
-            runner.world.has_cold_process = false;
+            runner.world.rig.restarts.set_warm(true);
         }
         Ok(())
     }
@@ -144,8 +147,8 @@ impl Baseline {
             activity.add(runner.world, &record);
             return Ok(());
         };
-        if !runner.world.restarts_for_each_run && record.doubts.is_empty() {
-            runner.world.needs_restart = true;
+        if runner.world.rig.restarts.cause().is_none() && record.doubts.is_empty() {
+            runner.world.rig.restarts.request();
             let restarted = self::run(runner).await?;
             if signature(runner.world, &restarted) == self.signature && record.abort.is_none() {
                 restart_for_each_run(runner, without_restart(&difference));
@@ -183,8 +186,7 @@ impl Signature {
 
 /// A restart ends the timers of the last run, so each new path must wait for its own.
 fn restart_for_each_run(runner: &mut Runner<'_>, cause: String) {
-    runner.world.restart_cause = cause;
-    runner.world.restarts_for_each_run = true;
+    runner.world.rig.restarts.set_cause(Some(cause));
     runner.timing.wait_for_timers(runner.world.file.settle.unwrap_or(waits::TIMER));
 }
 
@@ -206,34 +208,38 @@ fn hidden_state(world: &World, difference: &str) -> Doubt {
 fn refuse_unusable(world: &mut World, first: &mut Record) -> Result<(), Failure> {
     world.secrets.extend(&first.secrets);
     if let Some(Abort::Stall { doubt, process }) = &first.abort {
-        let error = failure_at(doubt.line, world.explain(*process, &format!("{}.", doubt.reason)));
+        let error = failure_at(doubt.line, world.rig.fleet.explain(*process, &format!("{}.", doubt.reason)));
         return Err(if doubt.reason.calls_for_sampling() {
-            world.cannot_schedule(*process, error)
+            world.rig.cannot_schedule(*process, error)
         } else {
             error
         });
     }
     let has_got_through = first.answers.values().any(|answer| !(300..500).contains(&answer.status.code));
     // A service without a database may hand all its work to a worker. An idle worker is a doubt of its own.
-    let hands_over = !world.file.workers.is_empty() && (world.redis().is_some() || world.has_brokers());
+    let hands_over =
+        !world.file.workers.is_empty() && (world.rig.fleet.redis().is_some() || world.has_brokers());
     let needs_none =
         world.guard.decides && hands_over || world.file.launches().all(|launch| launch.has_no_database);
-    if !world.has_connected() && (has_got_through && !needs_none || world.was_refused()) {
-        let advice = match world.was_refused() {
+    if !world.rig.fleet.has_connected() && (has_got_through && !needs_none || world.rig.fleet.was_refused()) {
+        let advice = match world.rig.fleet.was_refused() {
             true => "",
             false => {
                 " It must take its database from DATABASE_URL or the PG variables; env can pass {{database_url}} under \
                  another name. If it has used another database, check that one."
             }
         };
-        return Err(world.failure_of(0, &format!("the service never connected through the proxy.{advice}")));
+        return Err(world
+            .rig
+            .fleet
+            .failure_of(0, &format!("the service never connected through the proxy.{advice}")));
     }
     first.failed_capture.take().map_or(Ok(()), Err)
 }
 
 fn matters(world: &World, table: &TableInfo) -> bool {
     let is_ignored = world.file.ignore.iter().any(|entry| entry.text == table.name);
-    !is_ignored && !is_library_table(table) && !world.router.heartbeats.has_table(table)
+    !is_ignored && !is_library_table(table) && !world.rig.router().heartbeats.has_table(table)
 }
 
 /// The changes to tables that matter.

@@ -60,12 +60,12 @@ pub struct Serial {
 
 impl Serial {
     pub async fn new(runner: &mut Runner<'_>) -> Result<Self, Halt> {
-        let (file, tables) = (runner.world.file.clone(), runner.world.database.tables());
+        let (file, tables) = (runner.world.file.clone(), runner.world.rig.database.tables());
         let of_libraries = tables
             .all()
             .iter()
             .filter(|table| {
-                is_library_table(table) || runner.world.router.background.is_heartbeat_table(table.oid)
+                is_library_table(table) || runner.world.rig.background().is_heartbeat_table(table.oid)
             })
             .map(|table| table.name.clone());
         let ignored = Vec::from_iter(file.ignore.iter().map(|entry| entry.text.clone()).chain(of_libraries));
@@ -166,7 +166,7 @@ impl Serial {
         if record.is_serial() && has_all_once {
             self.serial_states.insert(orders.state.clone());
         }
-        let has_workers = !runner.world.router.background.rounds.is_empty()
+        let has_workers = !runner.world.rig.background().rounds.is_empty()
             || !file.workers.is_empty()
             || runner.world.has_brokers();
         if self.serial_states.contains(&orders.state) && has_all_once && (record.is_serial() || has_workers) {
@@ -243,9 +243,9 @@ impl Serial {
         if self.outcomes.len() > CACHED_MAX {
             self.outcomes.clear();
         }
-        let has_workers = !runner.world.router.background.rounds.is_empty()
+        let has_workers = !runner.world.rig.background().rounds.is_empty()
             || runner.world.has_brokers()
-            || runner.world.cast.processes().any(|process| runner.world.listens(process));
+            || runner.world.cast.processes().any(|process| runner.world.rig.router().listens(process));
         let mut candidates = candidates(as_ended(&file, record, skipped), has_workers);
         for order in candidates.by_ref().take(SERIAL_ORDERS_MAX) {
             if !self.outcomes.contains_key(&order) {

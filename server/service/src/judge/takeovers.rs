@@ -29,8 +29,8 @@ impl Takeovers {
         let world = &*runner.world;
         let is_missed = |claim: &&Claim| {
             !claim.is_taken_over
-                && world.router.background.is_polled(claim.table.oid)
-                && !world.router.background.is_heartbeat_table(claim.table.oid)
+                && world.rig.background().is_polled(claim.table.oid)
+                && !world.rig.background().is_heartbeat_table(claim.table.oid)
                 && runner.timing.is_passing_state(claim.table.oid, claim.shape)
         };
         let claim = self

@@ -5,6 +5,17 @@
 
 use std::time::Duration;
 
+use tokio::time::Instant;
+
+/// A point in time, which is the present by default.
+pub struct Moment(pub Instant);
+
+impl Default for Moment {
+    fn default() -> Self {
+        Self(Instant::now())
+    }
+}
+
 const fn ms(milliseconds: u64) -> Duration {
     Duration::from_millis(milliseconds)
 }

@@ -24,7 +24,7 @@ impl Run<'_> {
     /// The same message, and with it the next of its partition or FIFO group.
     fn choice_with_next(&self, single: &Choice, deliveries: &[Delivery]) -> Option<Choice> {
         let Action::Deliver(index) = single.action else { return None };
-        self.world.ask_broker(|broker| broker.successor(&deliveries[index]))?;
+        self.rig.brokers.ask(|broker| broker.successor(&deliveries[index]))?;
         let mut choice = Choice { action: Action::DeliverWithNext(index), ..*single };
         choice.offered.shape = hash(("with the next", single.offered.shape));
         Some(choice)
@@ -33,7 +33,7 @@ impl Run<'_> {
     /// The indexes of each two messages that can share a batch, and between which the broker promises no order.
     fn unordered_pairs(&self, actor: ActorId, deliveries: &[Delivery]) -> impl Iterator<Item = [usize; 2]> {
         let can_share = move |one: usize, other: usize| {
-            self.world.ask_broker(|broker| broker.can_share_a_batch(&deliveries[one], &deliveries[other]))
+            self.rig.brokers.ask(|broker| broker.can_share_a_batch(&deliveries[one], &deliveries[other]))
         };
         let comes_in_batches = move |index: &usize| can_share(*index, *index);
         let is_wanted =
@@ -50,7 +50,7 @@ impl Run<'_> {
         let deliveries = self.deliveries(actor);
         let has_more = self.unordered_pairs(actor, &deliveries).nth(BATCH_PAIRS_MAX).is_some();
         if has_more && !self.variation.floods_consumers {
-            self.record.doubts.add(Reason::TooManyBatches.at(self.world.line_of(self.process_of(actor))));
+            self.record.doubts.add(Reason::TooManyBatches.at(self.rig.cast.line_of(self.process_of(actor))));
         }
     }
 }

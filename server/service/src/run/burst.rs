@@ -11,7 +11,7 @@ use crate::limits::waits;
 use crate::report::doubt::{Reason, Stall};
 use crate::step::{Actor, ActorId, ActorKind, StepBody};
 use crate::transport::{ChannelId, OperationKind, Stage};
-use crate::world::World;
+use crate::world::Rig;
 use crate::world::router::{Line, Mode, Owner};
 
 impl Run<'_> {
@@ -19,8 +19,8 @@ impl Run<'_> {
     pub async fn burst(&mut self) -> Result<(), Halt> {
         self.record.is_burst = true;
         self.record.is_concurrent = true;
-        self.world.router.set_mode(Mode::Watching);
-        let sessions = 0..self.world.cast.sessions;
+        self.rig.gate().set_mode(Mode::Watching);
+        let sessions = 0..self.rig.cast.sessions;
         let mut last_progress = Instant::now();
         while self.record.abort.is_none() && !self.notice_exit() {
             let steps = self.record.steps.len();
@@ -35,8 +35,8 @@ impl Run<'_> {
             // A timer that is due by now has woken its process, which is then not idle before it has sent its work.
             let are_timers_due = last_progress.elapsed() >= self.timing.longest_delay();
             // A worker that listens takes part too.
-            for process in self.world.cast.processes() {
-                self.world.await_idle(process).await?;
+            for process in self.rig.cast.processes() {
+                self.rig.await_idle(process).await?;
             }
             let has_open_work = self.run_wave().await?;
             let is_waiting = sessions.clone().any(|actor| self.is_in_flight(actor));
@@ -46,14 +46,14 @@ impl Run<'_> {
                 break;
             } else if last_progress.elapsed() > self.stall_limit() + self.timing.longest_delay() {
                 let doubt = Reason::Stall { actor: "a burst".into(), stall: Stall::EndlessBurst }
-                    .at(self.world.line_of(0));
+                    .at(self.rig.cast.line_of(0));
                 self.record.abort = Some(Abort::Stall { doubt, process: 0 });
-            } else if !self.world.pump(Instant::now() + waits::DISMISS_PAUSE).await? {
-                (0..self.world.cast.service_processes)
-                    .for_each(|process| self.world.router.dismiss_all(process));
+            } else if !self.rig.pump(Instant::now() + waits::DISMISS_PAUSE).await? {
+                (0..self.rig.cast.service_processes)
+                    .for_each(|process| self.rig.gate().dismiss_polls(process));
             }
         }
-        self.world.router.set_mode(Mode::Scheduled);
+        self.rig.gate().set_mode(Mode::Scheduled);
         self.actors.iter_mut().for_each(|state| state.place = None);
         self.outdate_trials();
         Ok(())
@@ -61,28 +61,28 @@ impl Run<'_> {
 
     /// Starts everything that is held, and passes on the results that come soon. Tells whether work is left.
     async fn run_wave(&mut self) -> Result<bool, Halt> {
-        let is_work = |id: &ChannelId| self.world.router.stage(*id) == Stage::Held;
+        let is_work = |id: &ChannelId| self.rig.router().stage(*id) == Stage::Held;
         let wave =
-            Vec::from_iter(self.world.router.held(Owner::Unexpected).map(|(id, _)| id).filter(is_work));
+            Vec::from_iter(self.rig.router().held(Owner::Unexpected).map(|(id, _)| id).filter(is_work));
         for id in &wave {
             let is_call = self
-                .world
-                .router
+                .rig
+                .router()
                 .operation(*id)
                 .is_some_and(|operation| operation.kind == OperationKind::Call);
-            self.world.router.start(*id);
+            self.rig.gate().start(*id);
             if is_call && let Some(actor) = self.lane_of(*id) {
                 self.label_last_call(actor);
             }
         }
-        let has_ended = |world: &World| wave.iter().all(|id| world.router.stage(*id) != Stage::Running);
-        self.world.pump_until(Instant::now() + waits::WAVE, has_ended).await?;
-        let done = self.world.router.lines().filter(|(_, line)| line.stage() == Stage::Done);
+        let has_ended = |rig: &Rig| wave.iter().all(|id| rig.router().stage(*id) != Stage::Running);
+        self.rig.wait_until(waits::WAVE, has_ended).await?;
+        let done = self.rig.router().lines().filter(|(_, line)| line.stage() == Stage::Done);
         for id in Vec::from_iter(done.map(|(id, _)| id)) {
-            let (lane, operation) = (self.lane_of(id), self.world.router.operation(id));
+            let (lane, operation) = (self.lane_of(id), self.rig.router().operation(id));
             lane.into_iter().for_each(|actor| self.move_with(actor, id));
             let (Some(finished), Some(actor), Some(operation)) =
-                (self.world.router.finish(id), lane, operation)
+                (self.rig.gate().finish(id), lane, operation)
             else {
                 continue;
             };
@@ -96,18 +96,18 @@ impl Run<'_> {
         let is_open = |line: &Line| {
             matches!(line.stage(), Stage::Held | Stage::Running | Stage::Done) || line.call().is_some()
         };
-        Ok(self.world.router.lines().any(|(_, line)| line.owner == Some(Owner::Unexpected) && is_open(line)))
+        Ok(self.rig.router().lines().any(|(_, line)| line.owner == Some(Owner::Unexpected) && is_open(line)))
     }
 
     /// The only session of the channel's process, or else a lane for the channel's connection.
     fn lane_of(&mut self, id: ChannelId) -> Option<ActorId> {
-        let process = self.world.router.line(id)?.process;
+        let process = self.rig.router().line(id)?.process;
         let sessions =
-            Vec::from_iter((0..self.world.cast.sessions).filter(|actor| self.process_of(*actor) == process));
+            Vec::from_iter((0..self.rig.cast.sessions).filter(|actor| self.process_of(*actor) == process));
         let connection = match (&sessions[..], self.step_of(id)?) {
             ([only], _) => return Some(*only),
             ([_, ..], StepBody::Statement(statement)) => statement.connection,
-            _ => return Some(self.world.cast.worker_in(process)),
+            _ => return Some(self.rig.cast.worker_in(process)),
         };
         let count = self.connection_lanes.len();
         let lane = *self.connection_lanes.entry(connection).or_insert(self.record.actors.len());

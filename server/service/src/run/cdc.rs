@@ -1,17 +1,18 @@
 //! Change data capture in a run. Its messages are steps of the actor that has committed, in the same move.
 
-use broker::Draft;
 use script::Failure;
 
 use super::Run;
+use crate::database::Inserted;
 use crate::report::doubt::Reason;
 use crate::step::{ActorId, Fault, Step, StepBody};
 use crate::transport::{ChannelId, Effect};
+use crate::world::cdc;
 
 impl Run<'_> {
     /// Call it right after a statement has finished.
     pub(super) async fn publish_changes(&mut self, actor: ActorId) -> Result<(), Failure> {
-        let messages = self.world.take_changes().await?;
+        let messages = self.rig.take_outbox_rows().await?;
         self.add_publishes(actor, &messages)?;
         if !messages.is_empty() && std::mem::take(&mut self.cdc_will_crash) {
             self.add_step(actor, StepBody::Fault(Fault::CdcCrash));
@@ -21,10 +22,11 @@ impl Run<'_> {
         Ok(())
     }
 
-    fn add_publishes(&mut self, actor: ActorId, messages: &[(usize, Draft)]) -> Result<(), Failure> {
+    fn add_publishes(&mut self, actor: ActorId, messages: &[Inserted]) -> Result<(), Failure> {
         for message in messages {
-            let step = self.add_step(actor, self.world.publish_change(message.clone())?.into());
-            self.cdc_lines.insert(step, message.0);
+            let step = self
+                .add_step(actor, cdc::publish(&self.rig.file.cdc[message.cdc], message, &self.rig.brokers)?);
+            self.cdc_lines.insert(step, self.rig.file.cdc[message.cdc].line);
         }
         Ok(())
     }
@@ -45,8 +47,8 @@ impl Run<'_> {
     /// Whether a held operation commits rows that are then published.
     pub(super) fn commits_changes(&self, channel: ChannelId) -> bool {
         let is_commit =
-            self.world.router.operation(channel).is_some_and(|held| held.effect == Effect::Durable);
-        let cdc = &self.world.file.cdc;
+            self.rig.router().operation(channel).is_some_and(|held| held.effect == Effect::Durable);
+        let cdc = &self.rig.file.cdc;
         let Some(StepBody::Statement(commit)) =
             self.step_of(channel).filter(|_| is_commit && !cdc.is_empty())
         else {

@@ -47,19 +47,18 @@ pub fn reply_of(response: &Result<Response, SendError>) -> Reply {
 }
 
 impl Run<'_> {
-    pub(super) fn prepare_clients(&mut self) {
-        for actor in 0..self.actors.len() {
-            let client_id = self.world.file.sessions.get(actor).map_or(0, |session| session.client_id);
-            self.actors[actor].client.client = self.world.new_client(client_id);
-            self.world.router.has_ended[actor] = false;
+    pub(super) fn prepare_clients(&mut self, clients: Vec<Client>) {
+        for (actor, client) in clients.into_iter().enumerate() {
+            self.actors[actor].client.client = client;
+            self.rig.gate().set_answered(actor, false);
             self.pass_skipped(actor);
         }
     }
 
     fn requests(&self, actor: ActorId) -> &[Request] {
         match self.actor(actor).kind {
-            ActorKind::Client | ActorKind::Delivery => &self.world.file.program(actor).requests,
-            ActorKind::After => &self.world.file.after,
+            ActorKind::Client | ActorKind::Delivery => &self.rig.file.program(actor).requests,
+            ActorKind::After => &self.rig.file.after,
             ActorKind::Worker => &[],
         }
     }
@@ -125,21 +124,21 @@ impl Run<'_> {
             true => self.actors[other].client.repeats >= turn(actor),
             false => !self.has_request_left(other) || turn(other) >= turn(actor),
         };
-        turn(actor) == 0 || (0..self.world.cast.sessions).all(lets_it_go)
+        turn(actor) == 0 || (0..self.rig.cast.sessions).all(lets_it_go)
     }
 
     /// The process that gets the actor's next request.
     fn next_process(&self, actor: ActorId) -> usize {
         let service = self.requests(actor)[self.actors[actor].client.request].service;
         match self.variation.shares_one_process {
-            true => self.world.cast.processes_of(service).start,
-            false => self.world.cast.process_for(&self.world.file, actor, service),
+            true => self.rig.cast.processes_of(service).start,
+            false => self.rig.cast.process_for(&self.rig.file, actor, service),
         }
     }
 
     /// The step of sending the actor's next request.
     pub fn request_step(&self, actor: ActorId, request: &Outgoing) -> StepBody {
-        let service = self.world.cast.service_name(self.next_process(actor)).map(str::to_owned);
+        let service = self.rig.cast.service_name(self.next_process(actor)).map(str::to_owned);
         StepBody::Request(Http { service, ..request.shown() })
     }
 
@@ -147,14 +146,14 @@ impl Run<'_> {
         let may_send = !self.is_in_flight(actor)
             && self.has_request_left(actor)
             && self.is_due(actor)
-            && self.world.router.phase(self.next_process(actor)) == Phase::Ready;
+            && self.rig.router().phase(self.next_process(actor)) == Phase::Ready;
         may_send
             .then(|| Choice::step(actor, Action::Send, hash(("request", self.actors[actor].client.request))))
     }
 
     /// Whether neither has begun, and it makes no difference which does.
     pub(super) fn are_clients_alike(&self, one: ActorId, other: ActorId) -> bool {
-        let (file, cast) = (&self.world.file, &self.world.cast);
+        let (file, cast) = (&self.rig.file, &self.rig.cast);
         let is_new =
             |actor: ActorId| self.actors[actor].client.sent.is_none() && self.has_request_left(actor);
         let is_placed_alike = |(index, service): (usize, &Service)| {
@@ -173,8 +172,8 @@ impl Run<'_> {
         let state = &self.actors[actor].client;
         let outgoing = Outgoing::new(&self.requests(actor)[state.request], &state.client.variables)?;
         let keeps_cookies = match self.actor(actor).kind {
-            ActorKind::After => self.world.file.keeps_cookies(),
-            _ => self.world.file.program(actor).keeps_cookies,
+            ActorKind::After => self.rig.file.keeps_cookies(),
+            _ => self.rig.file.program(actor).keeps_cookies,
         };
         Ok(if keeps_cookies { outgoing.with_cookies(&state.client.cookies) } else { outgoing })
     }
@@ -196,10 +195,10 @@ impl Run<'_> {
         state.sent = Some((index, outgoing.uri().clone()));
         state.accepted_before = self.accepted;
         state.refused_at = None;
-        self.world.router.has_ended[actor] = false;
+        self.rig.gate().set_answered(actor, false);
         self.record.answers.entry((actor, index)).or_default();
         self.add_step(actor, self.request_step(actor, &outgoing));
-        self.actors[actor].client.pending = Some(self.world.send(self.process_of(actor), outgoing));
+        self.actors[actor].client.pending = Some(self.rig.fleet.send(self.process_of(actor), outgoing));
         Ok(())
     }
 
@@ -209,7 +208,7 @@ impl Run<'_> {
         else {
             return Ok(());
         };
-        let (file, index) = (self.world.file.clone(), self.actors[actor].client.request);
+        let (file, index) = (self.rig.file.clone(), self.actors[actor].client.request);
         let request = if actor < file.sessions.len() {
             &file.program(actor).requests[index]
         } else {
@@ -224,7 +223,7 @@ impl Run<'_> {
             return Err(failure_at(request.line, cause).into());
         }
         let step = self.add_step(actor, StepBody::Response(reply_of(&response)));
-        self.world.router.has_ended[actor] = true;
+        self.rig.gate().set_answered(actor, true);
         self.note_end_of_work(actor);
         self.actors[actor].is_last_step_undone = false;
         self.actors[actor].client.waits_for_worker = false;
@@ -290,7 +289,7 @@ impl Run<'_> {
         }));
         client.cookies.store(uri, response);
         self.record.secrets.learn_cookies(response);
-        let Err(failure) = self.world.capture(request, response, client, &mut self.record.secrets).await?
+        let Err(failure) = client.capture(request, response, self.rig, &mut self.record.secrets).await?
         else {
             return Ok(true);
         };

@@ -191,13 +191,13 @@ impl Run<'_> {
         if aging.is_shared {
             self.clock.now += aging.by;
             self.clock.last_step = aging.by;
-            for step in self.world.change_broker(|broker| broker.age(aging.by)) {
+            for step in self.rig.brokers.change(|broker| broker.age(aging.by)) {
                 self.add_step(actor, step.into());
             }
         }
         self.mark_periodic_rounds(&changes.iter().map(|change| change.table.oid).collect(), &BTreeSet::new());
         self.allow_retries(Retry::AfterChange, None);
-        self.world.change_broker(|broker| broker.note_effect(None));
+        self.rig.brokers.change(|broker| broker.note_effect(None));
         self.outdate_trials();
         self.may_have_notified = true;
         Ok(changes)
@@ -207,13 +207,13 @@ impl Run<'_> {
     async fn age_rows(&mut self, aging: Aging) -> Result<Vec<RowChange>, Failure> {
         let mut changes = Vec::new();
         for edit in self.row_edits(aging) {
-            changes.extend(self.world.database.edit(&[edit]).await?.unwrap_or_default());
+            changes.extend(self.rig.database.edit(&[edit]).await?.unwrap_or_default());
         }
-        for edit in self.world.router.heartbeats.refresh() {
-            drop(self.world.database.edit(&[edit]).await?);
+        for edit in self.rig.heartbeats_mut().refresh() {
+            drop(self.rig.database.edit(&[edit]).await?);
         }
         for (database, reaper) in self.reapers(aging.holder) {
-            match self.world.database.edit(&[Edit::Sql(database, reaper.text)]).await? {
+            match self.rig.database.edit(&[Edit::Sql(database, reaper.text)]).await? {
                 Ok(changed) => changes.extend(changed),
                 Err(error) if error.is_lock_timeout => {}
                 Err(error) => {
@@ -229,7 +229,7 @@ impl Run<'_> {
     pub(super) fn trial_edits(&mut self, aging: Aging) -> Vec<Edit> {
         let mut edits = self.row_edits(aging);
         if !edits.is_empty() {
-            edits.extend(self.world.router.heartbeats.refresh());
+            edits.extend(self.rig.heartbeats_mut().refresh());
         }
         edits.extend(
             self.reapers(aging.holder).into_iter().map(|(database, reaper)| Edit::Sql(database, reaper.text)),
@@ -239,18 +239,18 @@ impl Run<'_> {
 
     /// While a request may follow, the setup's rows that no worker polls stay as they are, since they may be its login.
     pub(super) fn row_edits(&self, aging: Aging) -> Vec<Edit> {
-        let has_requests = !self.world.file.after.is_empty()
-            || (0..self.world.cast.sessions).any(|actor| self.has_more_to_do(actor));
-        self.leases.edits(aging, |table| !has_requests || self.world.router.background.is_polled(table.oid))
+        let has_requests = !self.rig.file.after.is_empty()
+            || (0..self.rig.cast.sessions).any(|actor| self.has_more_to_do(actor));
+        self.leases.edits(aging, |table| !has_requests || self.rig.background().is_polled(table.oid))
     }
 
     /// The times near the present in the run's messages, each with its destination.
     fn times_in_messages(&self) -> Vec<(String, Found)> {
-        self.world.ask_broker(|broker| {
+        self.rig.brokers.ask(|broker| {
             let mut all = Vec::new();
             for message in broker.published().iter().map(|published| &published.message) {
                 let body = String::from_utf8_lossy(message.body.as_deref().unwrap_or_default());
-                let near = times::find(&body).filter(|time| time.is_within(self.world.file.reach()));
+                let near = times::find(&body).filter(|time| time.is_within(self.rig.file.reach()));
                 all.extend(near.map(|time| (message.address.destination().to_owned(), time)));
             }
             all
@@ -270,12 +270,12 @@ impl Run<'_> {
         };
         if let Some((destination, _)) = self.times_in_messages().into_iter().find(|(_, found)| matters(found))
         {
-            self.record.excuses.add(Reason::TimeInMessage { destination }.at(self.world.line_of(0)));
+            self.record.excuses.add(Reason::TimeInMessage { destination }.at(self.rig.cast.line_of(0)));
         }
     }
 
     pub(super) fn reaper_of(&self, actor: ActorId) -> Option<&Located> {
-        let worker = self.world.cast.declared_worker(&self.world.file, self.process_of(actor))?;
+        let worker = self.rig.cast.declared_worker(&self.rig.file, self.process_of(actor))?;
         worker.reaper.as_ref().filter(|_| self.is_worker(actor))
     }
 
@@ -284,8 +284,12 @@ impl Run<'_> {
         if holder == Holder::Finished {
             return Vec::new();
         }
-        let reaper =
-            |owner| Some((self.world.database_of(self.process_of(owner)), self.reaper_of(owner)?.clone()));
+        let reaper = |owner| {
+            Some((
+                self.rig.cast.launch(&self.rig.file, self.process_of(owner)).database.unwrap_or(0),
+                self.reaper_of(owner)?.clone(),
+            ))
+        };
         self.leases.owners(holder).into_iter().filter_map(reaper).collect()
     }
 
@@ -295,7 +299,7 @@ impl Run<'_> {
         let is_freed =
             |change: &RowChange| has_optional_reaper(&change.table) && was_struck(change.table.oid);
         if changes.iter().any(is_freed) && self.reapers(Holder::AnyStruck).is_empty() {
-            self.record.doubts.add(Reason::OptionalReaper.at(self.world.line_of(0)));
+            self.record.doubts.add(Reason::OptionalReaper.at(self.rig.cast.line_of(0)));
         }
     }
 }

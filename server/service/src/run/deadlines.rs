@@ -81,7 +81,7 @@ impl Run<'_> {
         } else if !self.has_abandoned_lease() {
             return Ok(None);
         }
-        let horizon = self.world.file.horizon();
+        let horizon = self.rig.file.horizon();
         let is_lease = |kind| kind == DeadlineKind::Lease;
         let ended = self.record.passages.iter().filter(|passage| is_lease(passage.deadline.kind)).count();
         let mut found = None;
@@ -136,10 +136,10 @@ impl Run<'_> {
 
     /// In a file with `horizon_seconds`, the fault `expire` may pause a request until a poll finds work.
     pub(super) async fn look_for_poll_deadline(&mut self) -> Result<(), Failure> {
-        let file = &self.world.file;
+        let file = &self.rig.file;
         let can_pause =
             file.horizon.is_some() && file.faults.contains(&FaultKind::Expire) && !self.record.has_fault;
-        let has_request = (0..self.world.cast.sessions).any(|actor| self.is_in_flight(actor));
+        let has_request = (0..self.rig.cast.sessions).any(|actor| self.is_in_flight(actor));
         if can_pause && has_request && self.clock.poll_deadline.is_none() {
             let mut deadlines = Vec::new();
             for poller in self.pollers_of_timed_rows().await? {
@@ -153,7 +153,7 @@ impl Run<'_> {
     /// A trigger or a constraint may keep a row from getting older, and then no trial finds its deadline.
     async fn doubt_refused_aging(&mut self, pollers: &[Poller]) -> Result<(), Failure> {
         for poller in pollers {
-            let round = &self.world.router.background.rounds[poller.round];
+            let round = &self.rig.background().rounds[poller.round];
             let edits = if round.may_read_clock {
                 round.relevant(&self.row_edits(shared(USUAL_AGES[1])))
             } else {
@@ -163,7 +163,7 @@ impl Run<'_> {
                 let Edit::Replace(Cells { table, .. }) = &edit else { continue };
                 let is_accepted = match self.timing.accepts_aging.get(&table.oid) {
                     Some(known) => *known,
-                    None => self.world.database.accepts(&edit).await?,
+                    None => self.rig.database.accepts(&edit).await?,
                 };
                 self.timing.accepts_aging.insert(table.oid, is_accepted);
                 if !is_accepted {
@@ -180,12 +180,12 @@ impl Run<'_> {
     /// A worker that was slow once seems to ignore what its poll found, and then time no longer passes for that job.
     async fn excuse_ignored_work(&mut self, pollers: &[Poller], remaining: Duration) -> Result<(), Failure> {
         for poller in pollers {
-            if self.world.router.background.rounds[poller.round].quiet_answers.len() < 2 {
+            if self.rig.background().rounds[poller.round].quiet_answers.len() < 2 {
                 continue;
             }
             let edits = self.trial_edits(shared(Duration::from_secs(remaining.as_secs())));
-            let later = self.world.trial(self.process_of(poller.actor), poller.round, &edits).await?;
-            let round = &self.world.router.background.rounds[poller.round];
+            let later = self.rig.trial(self.process_of(poller.actor), poller.round, &edits).await?;
+            let round = &self.rig.background().rounds[poller.round];
             if later.counts != poller.now.counts && round.was_ignored(later) {
                 let reason = Reason::DueWorkIgnored { subject: self.subject_of(poller) };
                 self.record.excuses.add(reason.at(self.line_of(poller.actor)));
@@ -198,7 +198,7 @@ impl Run<'_> {
     pub(super) async fn hides_work(&mut self, aging: Aging) -> Result<bool, Failure> {
         let edits = self.trial_edits(aging);
         for Poller { actor, round, now, .. } in self.pollers(|_, _| true).await? {
-            let later = self.world.trial(self.process_of(actor), round, &edits).await?;
+            let later = self.rig.trial(self.process_of(actor), round, &edits).await?;
             if self.work_in(actor, round, now).is_some() && self.work_in(actor, round, later).is_none() {
                 return Ok(true);
             }
@@ -207,7 +207,7 @@ impl Run<'_> {
     }
 
     fn retry_deadline(&self) -> Option<Deadline> {
-        (0..self.world.cast.sessions).find_map(|actor| {
+        (0..self.rig.cast.sessions).find_map(|actor| {
             let waited = self.clock.now() - self.actors[actor].client.waits_since?;
             let after = self.leases.client_lease(actor).saturating_sub(waited);
             Some(Deadline { after, actor, kind: DeadlineKind::Retry, subject: "a client's retry".into() })
@@ -215,8 +215,8 @@ impl Run<'_> {
     }
 
     fn message_deadline(&self) -> Option<Deadline> {
-        let broker::Deadline { after, subject, .. } = self.world.ask_broker(broker::Broker::next_deadline)?;
-        let consumer = self.workers().find(|worker| self.world.consumes(self.process_of(*worker)))?;
+        let broker::Deadline { after, subject, .. } = self.rig.brokers.ask(broker::Broker::next_deadline)?;
+        let consumer = self.workers().find(|worker| self.rig.brokers.consumes(self.process_of(*worker)))?;
         Some(Deadline { after, actor: consumer, kind: DeadlineKind::Message, subject })
     }
 
@@ -225,12 +225,12 @@ impl Run<'_> {
         let mut pollers: Vec<Poller> = Vec::new();
         for actor in self.workers() {
             for round in self.rounds_of(actor) {
-                let known = &self.world.router.background.rounds[round];
+                let known = &self.rig.background().rounds[round];
                 if !known.is_heartbeat
                     && is_wanted(self, round)
                     && !pollers.iter().any(|poller| self.is_equal(poller, actor, round))
                 {
-                    let now = self.world.trial(self.process_of(actor), round, &[]).await?;
+                    let now = self.rig.trial(self.process_of(actor), round, &[]).await?;
                     pollers.push(Poller { actor, round, now, shows_times: false });
                 }
             }
@@ -240,7 +240,7 @@ impl Run<'_> {
 
     /// Whether a worker sends the same poll as another, with the same values.
     fn is_equal(&self, poller: &Poller, actor: ActorId, round: RoundId) -> bool {
-        let senders = &self.world.router.background.rounds[round].senders;
+        let senders = &self.rig.background().rounds[round].senders;
         let latest = |actor: ActorId| senders.get(&self.process_of(actor))?.as_ref();
         poller.round == round
             && latest(actor)
@@ -254,25 +254,25 @@ impl Run<'_> {
             self.pollers(|run, round| has_lease || run.timed_rows(round).next().is_some()).await?;
         let edits = self.trial_edits(shared(SECOND));
         for poller in &mut pollers {
-            let later = self.world.trial(self.process_of(poller.actor), poller.round, &edits).await?;
+            let later = self.rig.trial(self.process_of(poller.actor), poller.round, &edits).await?;
             poller.shows_times = later.counts == poller.now.counts && later.rows != poller.now.rows;
         }
         Ok(pollers)
     }
 
     fn timed_rows(&self, round: RoundId) -> impl Iterator<Item = &Written> {
-        let round = &self.world.router.background.rounds[round];
+        let round = &self.rig.background().rounds[round];
         self.leases.timed_rows().filter(|row| round.may_touch(row.table.oid))
     }
 
     async fn finds_more(&mut self, poller: &Poller, aging: Aging) -> Result<bool, Failure> {
         let edits = self.trial_edits(aging);
-        let round = &self.world.router.background.rounds[poller.round];
+        let round = &self.rig.background().rounds[poller.round];
         if round.relevant(&edits).is_empty() {
             return Ok(false);
         }
         let compares_rows = round.has_steady_rows && !poller.shows_times;
-        let later = self.world.trial(self.process_of(poller.actor), poller.round, &edits).await?;
+        let later = self.rig.trial(self.process_of(poller.actor), poller.round, &edits).await?;
         let differs = later.counts != poller.now.counts || compares_rows && later.rows != poller.now.rows;
         Ok(differs && self.work_in(poller.actor, poller.round, later).is_some())
     }
@@ -294,7 +294,7 @@ impl Run<'_> {
             None => None,
         };
         // A trial tells nothing about a round that compares times in its process, or that writes each time.
-        let is_opaque = poller.shows_times || self.world.router.background.rounds[poller.round].is_periodic;
+        let is_opaque = poller.shows_times || self.rig.background().rounds[poller.round].is_periodic;
         let explicit = written.first().filter(|_| is_opaque).map(|ahead| {
             (*ahead, if *ahead <= SHORT_DELAY_MAX { DeadlineKind::ShortDelay } else { DeadlineKind::Poll })
         });
@@ -345,7 +345,7 @@ impl Run<'_> {
     fn subject_of(&self, poller: &Poller) -> String {
         let tables = BTreeSet::from_iter(self.timed_rows(poller.round).map(|row| row.table.name.as_str()));
         let place = tables.first().map(|table| format!(" in the table {table}")).unwrap_or_default();
-        format!("a job of {}{place}", self.world.cast.title(self.process_of(poller.actor)))
+        format!("a job of {}{place}", self.rig.cast.title(self.process_of(poller.actor)))
     }
 
     async fn postponed_work(&mut self, pollers: &[Poller]) -> Result<Option<Postponed>, Failure> {

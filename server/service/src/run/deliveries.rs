@@ -22,13 +22,13 @@ use crate::transport::OperationKind;
 use crate::transport::brokers::{commit_key, shape_of};
 use crate::transport::http::json_of;
 use crate::world::router::Owner;
-use crate::world::{Phase, World};
+use crate::world::{Phase, Rig};
 
 impl Run<'_> {
     pub(super) fn deliveries(&self, actor: ActorId) -> Vec<Delivery> {
         let process = self.process_of(actor);
-        let is_ready = self.world.router.phase(process) == Phase::Ready;
-        self.world.ask_broker(|broker| if is_ready { broker.deliveries(process) } else { Vec::new() })
+        let is_ready = self.rig.router().phase(process) == Phase::Ready;
+        self.rig.brokers.ask(|broker| if is_ready { broker.deliveries(process) } else { Vec::new() })
     }
 
     fn choices_among(&self, actor: ActorId, is_offered: impl Fn(&Delivery) -> bool) -> Vec<Choice> {
@@ -64,9 +64,9 @@ impl Run<'_> {
             return false;
         } else if self.variation.floods_consumers {
             return !delivery.is_deferred
-                && self.world.ask_broker(|broker| broker.can_deliver(std::slice::from_ref(delivery)));
+                && self.rig.brokers.ask(|broker| broker.can_deliver(std::slice::from_ref(delivery)));
         }
-        !self.world.leaves_waiting(self.process_of(actor), state.busy_with, delivery)
+        !self.rig.brokers.leaves_waiting(self.process_of(actor), state.busy_with, delivery)
             && self.is_only_taker(actor, delivery)
     }
 
@@ -95,7 +95,7 @@ impl Run<'_> {
     fn batch_of(&self, actor: ActorId, action: Action) -> Vec<Delivery> {
         let possible = self.deliveries(actor);
         let at = |index: usize| possible.get(index).cloned();
-        let next_of = |index: usize| self.world.ask_broker(|broker| broker.successor(possible.get(index)?));
+        let next_of = |index: usize| self.rig.brokers.ask(|broker| broker.successor(possible.get(index)?));
         let batch = match action {
             Action::Deliver(index) => [at(index), None],
             Action::DeliverBatch(first, second) => [at(first), at(second)],
@@ -120,7 +120,7 @@ impl Run<'_> {
             .await?;
         let is_learning = is_overlap && !self.variation.floods_consumers;
         let (before, since) = (self.progress_of(actor), Instant::now());
-        let mut steps = self.world.change_broker(|broker| broker.deliver(&batch));
+        let mut steps = self.rig.brokers.change(|broker| broker.deliver(&batch));
         if self.variation.floods_consumers {
             steps.extend(self.fill_prefetch(actor));
             self.record.is_concurrent |= steps.len() > 1;
@@ -143,11 +143,11 @@ impl Run<'_> {
         self.record.is_concurrent |= batch.len() > 1 && self.held_work(actor).len() > 1;
         if !is_overlap {
             self.actors[actor].busy_with = shape_of(&first.step);
-            let arrivals = self.world.router.held(Owner::Actor(actor)).map(|(_, line)| line.arrived - since);
+            let arrivals = self.rig.router().held(Owner::Actor(actor)).map(|(_, line)| line.arrived - since);
             self.timing.longest_reaction =
                 self.timing.longest_reaction.max(arrivals.min().unwrap_or_default());
         } else if is_learning && self.progress_of(actor) == before && self.record.abort.is_none() {
-            self.world.note_left_waiting(process, self.actors[actor].busy_with, first);
+            self.rig.brokers.note_left_waiting(process, self.actors[actor].busy_with, first);
             return Err(Halt::Learned);
         }
         Ok(())
@@ -161,9 +161,9 @@ impl Run<'_> {
         is_overlap: bool,
     ) -> Result<(), Halt> {
         let (process, since) = (self.process_of(actor), Instant::now());
-        let can_deliver = |world: &World| world.ask_broker(|broker| broker.can_deliver(batch));
-        let limit = self.world.file.timeout + POLL_ALLOWANCE;
-        while !can_deliver(self.world) && !self.notice_exit() {
+        let can_deliver = |rig: &Rig| rig.brokers.ask(|broker| broker.can_deliver(batch));
+        let limit = self.rig.file.timeout + POLL_ALLOWANCE;
+        while !can_deliver(self.rig) && !self.notice_exit() {
             if since.elapsed() > limit {
                 self.stall(actor, Stall::NoFetch(limit));
                 break;
@@ -171,9 +171,9 @@ impl Run<'_> {
             if is_overlap && since.elapsed() > TIMER {
                 break;
             }
-            self.world.change_broker(|broker| broker.dismiss_polls(process));
-            self.world.router.dismiss_all(process);
-            self.world.pump_until(Instant::now() + DISMISS_PAUSE, can_deliver).await?;
+            self.rig.brokers.change(|broker| broker.dismiss_polls(process));
+            self.rig.gate().dismiss_polls(process);
+            self.rig.wait_until(DISMISS_PAUSE, can_deliver).await?;
         }
         Ok(())
     }
@@ -187,33 +187,33 @@ impl Run<'_> {
         is_new_state: bool,
     ) -> Result<(), Halt> {
         let process = self.process_of(actor);
-        let debt = |world: &World| world.ask_broker(|broker| broker.debt(process));
-        let has_ended = |world: &World| {
-            let has_polled = !is_new_state || world.is_subscribed(process);
-            let is_paid = debt(world).is_none_or(|debt| debt == Debt::Delete && !is_new_state);
-            has_polled && is_paid && !Self::has_open_transaction(world, actor)
+        let debt = |rig: &Rig| rig.brokers.ask(|broker| broker.debt(process));
+        let has_ended = |rig: &Rig| {
+            let has_polled = !is_new_state || rig.brokers.is_subscribed(process);
+            let is_paid = debt(rig).is_none_or(|debt| debt == Debt::Delete && !is_new_state);
+            has_polled && is_paid && !rig.router().has_open_transaction(actor)
         };
         if self.actors[actor].open_deliveries > 1 {
             // One handler may have acknowledged the message of another, which then owes nothing.
-            self.world.await_idle(process).await?;
+            self.rig.await_idle(process).await?;
         }
-        self.world.change_broker(|broker| broker.expect_fetch(process));
+        self.rig.brokers.change(|broker| broker.expect_fetch(process));
         let (since, mut pause) = (Instant::now(), DISMISS_PAUSE);
         while !self.await_progress_or(actor, before, pause, has_ended).await? {
-            let limit = match debt(self.world) {
+            let limit = match debt(self.rig) {
                 Some(Debt::Commit) if since.elapsed() > AUTO_COMMIT => {
                     return self.learn_timer(process);
                 }
                 Some(Debt::Delete) if since.elapsed() > DELETE => return Ok(()),
-                Some(Debt::Ack) => self.world.file.timeout,
-                _ => self.world.file.timeout + POLL_ALLOWANCE,
+                Some(Debt::Ack) => self.rig.file.timeout,
+                _ => self.rig.file.timeout + POLL_ALLOWANCE,
             };
             if since.elapsed() > limit {
-                self.stall(actor, silence(debt(self.world), limit));
+                self.stall(actor, silence(debt(self.rig), limit));
                 return Ok(());
             }
-            self.world.router.dismiss_all(process);
-            self.world.change_broker(|broker| broker.dismiss_fetches(process));
+            self.rig.gate().dismiss_polls(process);
+            self.rig.brokers.change(|broker| broker.dismiss_fetches(process));
             pause = FETCH_PAUSE_MAX.min(2 * pause);
         }
         let has_commit = self.held_work(actor).iter().any(|(_, operation)| operation.key == commit_key());
@@ -221,7 +221,7 @@ impl Run<'_> {
     }
 
     fn learn_timer(&mut self, process: usize) -> Result<(), Halt> {
-        self.world.change_broker(|broker| broker.learn_timer(process));
+        self.rig.brokers.change(|broker| broker.learn_timer(process));
         self.timing.forget();
         Err(Halt::Learned)
     }
@@ -230,7 +230,7 @@ impl Run<'_> {
     pub(super) fn end_delivery(&mut self, actor: ActorId) -> bool {
         let was_open = std::mem::take(&mut self.actors[actor].open_deliveries) > 0;
         if was_open {
-            self.world.change_broker(|broker| broker.end_job(self.process_of(actor)));
+            self.rig.brokers.change(|broker| broker.end_job(self.process_of(actor)));
         }
         was_open
     }
@@ -238,24 +238,24 @@ impl Run<'_> {
     /// Many consumers end when their commit is refused, and rely on being restarted.
     pub(super) fn has_ended_by_eviction(&self, actor: ActorId) -> bool {
         let process = self.process_of(actor);
-        self.world.ask_broker(|broker| broker.was_evicted(process)) && self.world.exit_of(process).is_some()
+        self.rig.brokers.ask(|broker| broker.was_evicted(process))
+            && self.rig.fleet.exit_of(process).is_some()
     }
 
     pub(super) async fn restart_evicted(&mut self, actor: ActorId) -> Result<(), Halt> {
-        let status = self.world.exit_of(self.process_of(actor)).map(|status| status.to_string());
+        let status = self.rig.fleet.exit_of(self.process_of(actor)).map(|status| status.to_string());
         let status = format!("{}; it is restarted", status.unwrap_or_default());
         self.add_step(actor, StepBody::Response(Reply::Exited(status)));
         Ok(self.restart(actor).await?)
     }
 
     pub(super) fn can_lose_messages(&self, actor: ActorId) -> bool {
-        self.is_worker(actor) && self.world.ask_broker(|broker| broker.can_expire(self.process_of(actor)))
+        self.is_worker(actor) && self.rig.brokers.ask(|broker| broker.can_expire(self.process_of(actor)))
     }
 
     pub(super) async fn lose_messages(&mut self, actor: ActorId) -> Result<(), Halt> {
         let process = self.process_of(actor);
-        let step =
-            self.world.change_broker(|broker| self.is_worker(actor).then(|| broker.expire(process))?);
+        let step = self.rig.brokers.change(|broker| self.is_worker(actor).then(|| broker.expire(process))?);
         let Some(step) = step else { return Ok(()) };
         self.add_step(actor, step.into());
         if self.is_under_way(actor) {
@@ -270,12 +270,12 @@ impl Run<'_> {
 
     pub(super) fn can_commit_before_crash(&self, actor: ActorId) -> bool {
         self.is_worker(actor)
-            && self.world.ask_broker(|broker| broker.can_commit_before_crash(self.process_of(actor)))
+            && self.rig.brokers.ask(|broker| broker.can_commit_before_crash(self.process_of(actor)))
     }
 
     pub(super) fn auto_commit(&mut self, actor: ActorId, is_before_crash: bool) {
         let process = self.process_of(actor);
-        let step = self.world.change_broker(|broker| match is_before_crash {
+        let step = self.rig.brokers.change(|broker| match is_before_crash {
             true => broker.commit_before_crash(process),
             false => broker.run_timer(process),
         });
@@ -285,7 +285,7 @@ impl Run<'_> {
     /// When all is done, a timer may still have offsets to commit. That is a step only so that a fault can precede it.
     pub(super) fn last_commit(&self) -> Option<Choice> {
         let awaits_timer =
-            |actor: &ActorId| self.world.ask_broker(|broker| broker.awaits_timer(self.process_of(*actor)));
+            |actor: &ActorId| self.rig.brokers.ask(|broker| broker.awaits_timer(self.process_of(*actor)));
         let actor =
             self.workers().find(awaits_timer).filter(|_| self.can_redeliver() && !self.record.has_fault)?;
         let mut choice = Choice::step(actor, Action::AutoCommit, hash("auto-commit"));
@@ -295,7 +295,7 @@ impl Run<'_> {
 
     fn can_redeliver(&self) -> bool {
         let redelivers = |fault: &FaultKind| matches!(fault, FaultKind::Crash | FaultKind::Expire);
-        self.variation.offers_other_faults || self.world.file.faults.iter().any(redelivers)
+        self.variation.offers_other_faults || self.rig.file.faults.iter().any(redelivers)
     }
 
     /// Makes a serial run in which the first handler of each consumer is paused until a timer has had its time. If one
@@ -306,15 +306,15 @@ impl Run<'_> {
             let (choices, offer) = self.offer().await?;
             let Some(choice) = plan.choose(&offer).map(|index| choices[index]) else { return Ok(()) };
             let process = self.process_of(choice.actor());
-            let is_open = |world: &World| world.ask_broker(|broker| broker.has_uncommitted_record(process));
+            let is_open = |rig: &Rig| rig.brokers.ask(|broker| broker.has_uncommitted_record(process));
             let is_work =
-                |channel| self.world.router.operation(channel).is_some_and(|held| held.key != commit_key());
-            let kind = self.world.cast.first_twin(process);
+                |channel| self.rig.router().operation(channel).is_some_and(|held| held.key != commit_key());
+            let kind = self.rig.cast.first_twin(process);
             let is_paused = matches!(choice.action, Action::Release(channel) if is_work(channel));
-            if is_paused && is_open(self.world) && !watched.contains(&kind) {
+            if is_paused && is_open(self.rig) && !watched.contains(&kind) {
                 watched.push(kind);
-                let has_fired = |world: &World| !is_open(world) || world.router.surprise.is_some();
-                self.world.pump_until(Instant::now() + AUTO_COMMIT, has_fired).await?;
+                let has_fired = |rig: &Rig| !is_open(rig) || rig.router().surprise.is_some();
+                self.rig.wait_until(AUTO_COMMIT, has_fired).await?;
                 self.check_for_surprise()?;
             }
             self.take(choice).await?;
@@ -338,30 +338,30 @@ impl Run<'_> {
                 "body": message.body.as_deref().map(json_of),
             })
         };
-        self.world.ask_broker(|broker| broker.published().iter().map(row).collect())
+        self.rig.brokers.ask(|broker| broker.published().iter().map(row).collect())
     }
 
     /// Notes why this run proves nothing, and why what it breaks may be our doing.
     pub(super) fn note_broker_doubts(&mut self) {
-        let line = self.world.line_of(0);
-        self.world.note_unread_messages();
-        let silent = self.world.ask_broker(|broker| broker.group_without_commits().map(str::to_owned));
+        let line = self.rig.cast.line_of(0);
+        self.rig.brokers.note_unread_messages();
+        let silent = self.rig.brokers.ask(|broker| broker.group_without_commits().map(str::to_owned));
         let silent = silent
             .filter(|_| self.record.has_fault)
             .map(|group| Reason::GroupWithoutCommits { group }.at(line));
         let ignored =
-            self.world.ask_broker(Broker::has_ignored_a_commit).then(|| Reason::CommitIgnored.at(line));
+            self.rig.brokers.ask(Broker::has_ignored_a_commit).then(|| Reason::CommitIgnored.at(line));
         self.record.excuses.extend(silent.clone().or(ignored));
         self.record.doubts.extend(silent);
-        let doubts = Vec::from_iter(self.world.broker_doubts().into_iter().map(|reason| reason.at(line)));
+        let doubts = Vec::from_iter(self.rig.brokers.doubts().into_iter().map(|reason| reason.at(line)));
         // Without a race or a fault, a wrong result is likely to come from what the stand-in lacks.
         if self.record.is_serial() {
             self.record.excuses.extend(doubts.clone());
         }
         self.record.doubts.extend(doubts);
-        let file = &self.world.file;
+        let file = &self.rig.file;
         let may_fail = file.has_faults() && !file.assume.contains(&Assumption::NoFailedEntries);
-        if may_fail && self.world.ask_broker(Broker::has_sent_a_batch) {
+        if may_fail && self.rig.brokers.ask(Broker::has_sent_a_batch) {
             self.record.doubts.add(Reason::BatchEntriesNeverFail.at(line));
         }
     }

@@ -26,25 +26,25 @@ pub enum Reading {
 
 impl Run<'_> {
     pub fn read_output(&mut self) {
-        self.record.output = self.world.output();
+        self.record.output = self.rig.fleet.output();
     }
 
     /// Runs on to the end, and reads what the run has left.
     pub async fn finish(mut self, reading: Reading) -> Result<Record, Halt> {
         self.complete().await?;
         while self.record.abort.is_none()
-            && self.world.cast.processes().any(|process| self.world.router.phase(process) == Phase::Starting)
+            && self.rig.cast.processes().any(|process| self.rig.router().phase(process) == Phase::Starting)
         {
             self.restart_crashed().await?;
         }
         if self.record.abort.is_none() {
             self.come_to_rest().await?;
-            self.world.fallback.note_run();
+            self.rig.fallback.note_run();
         }
         if self.record.server_error.is_some() {
             // Its last lines may still be on their way.
-            for process in self.world.cast.processes() {
-                self.world.await_idle(process).await?;
+            for process in self.rig.cast.processes() {
+                self.rig.await_idle(process).await?;
             }
         }
         self.read_ending(reading).await
@@ -54,20 +54,20 @@ impl Run<'_> {
     pub(super) async fn read_ending(mut self, reading: Reading) -> Result<Record, Halt> {
         self.read_output();
         if self.record.abort.is_some() {
-            self.world.kill_processes().await?;
-            self.world.needs_restart = true;
+            self.rig.kill_processes().await?;
+            self.rig.restarts.request();
         } else {
             self.read_invariants().await?;
         }
         self.add_failures();
-        self.record.calls = self.world.calls().borrow().len()
-            + self.world.ask_broker(|broker| broker.published().len()).saturating_sub(self.repeated_changes);
+        self.record.calls = self.rig.calls.borrow().len()
+            + self.rig.brokers.ask(|broker| broker.published().len()).saturating_sub(self.repeated_changes);
         let reading = if self.record.breaks_an_invariant() { Reading::Tables } else { reading };
         if reading >= Reading::Changes {
-            self.world.note_written();
-            let differences = self.world.database.differences().await?;
+            self.rig.note_written();
+            let differences = self.rig.database.differences().await?;
             for difference in differences.iter().filter(|_| reading == Reading::Tables) {
-                self.record.tables.push(self.world.database.rows_of(&difference.table).await?);
+                self.record.tables.push(self.rig.database.rows_of(&difference.table).await?);
             }
             self.record.ended = Some(Ended { differences, started: self.record.began, ended: times::now() });
         }
@@ -83,21 +83,21 @@ impl Run<'_> {
     }
 
     async fn come_to_rest(&mut self) -> Result<(), Halt> {
-        let line = self.world.line_of(0);
-        if self.world.quiesce().await? {
+        let line = self.rig.cast.line_of(0);
+        if self.rig.quiesce().await? {
             self.record.doubts.add(Reason::TransactionLeftOpen.at(line));
         }
         self.check_for_surprise()?;
-        if let Some(read) = self.world.take_outdated_read() {
+        if let Some(read) = self.rig.take_outdated_read() {
             return Err(Halt::Surprised(read));
         }
-        if self.world.calls().borrow().len() >= CALLS_MAX {
+        if self.rig.calls.borrow().len() >= CALLS_MAX {
             self.record.doubts.add(Reason::TooManyCalls.at(line));
         }
         for actor in 0..self.actors.len() {
             if let Some(error) = self.actors[actor].worker.failure.take() {
                 let reason = Reason::JobAlwaysFails { worker: self.actor(actor).name.clone(), error };
-                self.record.doubts.add(self.world.doubt_about(self.process_of(actor), reason));
+                self.record.doubts.add(self.rig.fleet.doubt_about(self.process_of(actor), reason));
             }
         }
         self.add_unscheduled_steps();
@@ -111,7 +111,7 @@ impl Run<'_> {
         let while_older = if self.leases.has_aged() { self.invariants().await?.0 } else { Vec::new() };
         for edit in self.leases.rejuvenating_edits() {
             // A constraint may refuse the old time, and then the row keeps the new one.
-            drop(self.world.database.edit(&[edit]).await?);
+            drop(self.rig.database.edit(&[edit]).await?);
         }
         (self.record.invariants, self.record.values) = self.invariants().await?;
         for (result, earlier) in self.record.invariants.iter_mut().zip(while_older) {
@@ -119,7 +119,7 @@ impl Run<'_> {
                 *result = earlier;
             } else if result.holds() && !self.clock.now().is_zero() {
                 let reason = Reason::WrongOnlyWhileOlder { invariant: earlier.name };
-                self.record.doubts.add(reason.at(self.world.line_of(0)));
+                self.record.doubts.add(reason.at(self.rig.cast.line_of(0)));
             }
         }
         if !self.record.breaks_an_invariant() {
@@ -141,13 +141,13 @@ impl Run<'_> {
     pub(super) async fn invariants(
         &mut self,
     ) -> Result<(Vec<InvariantResult>, Vec<InvariantValue>), Failure> {
-        if self.world.file.invariants.is_empty() {
+        if self.rig.file.invariants.is_empty() {
             return Ok(Default::default());
         }
-        let calls = self.world.calls().borrow().clone();
+        let calls = self.rig.calls.borrow().clone();
         let published = self.published();
-        self.world.database.set_lists(&self.record.responses, &calls, &published).await?;
-        self.world.invariants().await
+        self.rig.database.set_lists(&self.record.responses, &calls, &published).await?;
+        self.rig.invariants().await
     }
 
     /// Adds a 5xx and an exit to the invariants.
@@ -156,7 +156,7 @@ impl Run<'_> {
             Some(Abort::Exit(exit)) if self.record.has_fault => {
                 self.record
                     .doubts
-                    .add(Reason::ExitAfterFault { exit: exit.clone() }.at(self.world.line_of(0)));
+                    .add(Reason::ExitAfterFault { exit: exit.clone() }.at(self.rig.cast.line_of(0)));
                 None
             }
             Some(Abort::Exit(exit)) => Some((EXIT_INVARIANT, exit.clone())),
@@ -189,15 +189,15 @@ impl Run<'_> {
         if self.record.calls > self.timing.usual_calls {
             self.record.has_done_too_much = true;
             return;
-        } else if self.world.file.assume.contains(&Assumption::NoRedelivery) {
+        } else if self.rig.file.assume.contains(&Assumption::NoRedelivery) {
             return;
         }
         let left = self.leases.of(Holder::AnyStruck).find(|row| {
-            let is_polled = self.world.router.background.is_polled(row.table.oid);
+            let is_polled = self.rig.background().is_polled(row.table.oid);
             self.timing.is_passing_state(row.table.oid, row.shape)
                 && (row.has_times() || !row.was_retried && !is_polled)
         });
         let reason = left.map(|row| Reason::WorkLeftUnfinished { table: row.table.name.clone() });
-        self.record.excuses.extend(reason.map(|reason| reason.at(self.world.line_of(0))));
+        self.record.excuses.extend(reason.map(|reason| reason.at(self.rig.cast.line_of(0))));
     }
 }

@@ -4,7 +4,6 @@ use std::rc::Rc;
 use std::time::Duration;
 
 use script::Failure;
-use tokio::time::Instant;
 
 use super::clients::reply_of;
 use super::deadlines::ages_up_to;
@@ -15,13 +14,13 @@ use crate::report::doubt::Reason;
 use crate::step::{ActorId, Fault, StepBody, hash};
 use crate::transport::ChannelId;
 use crate::transport::calls::Ends;
-use crate::world::World;
+use crate::world::Rig;
 
 impl Run<'_> {
     /// Kills the process that has sent the actor's next step. If that is the answer to a call, it is lost.
     pub(super) async fn crash_before_next_step(&mut self, actor: ActorId) -> Result<(), Halt> {
         let next = self.steps_of(actor).first().and_then(|next| match next.action {
-            Action::Release(id) => Some((id, self.world.router.line(id)?)),
+            Action::Release(id) => Some((id, self.rig.router().line(id)?)),
             _ => None,
         });
         let answer = next.filter(|(_, line)| line.call().is_some_and(|call| call.is_sent)).map(|(id, _)| id);
@@ -46,7 +45,8 @@ impl Run<'_> {
     /// Ends the work of every actor in the actor's process, and starts a new process.
     pub(super) async fn restart(&mut self, actor: ActorId) -> Result<(), Failure> {
         let process = self.place_of(actor);
-        let is_caller = |other: &ActorId| self.world.callees_of(*other).any(|callee| callee == process);
+        let is_caller =
+            |other: &ActorId| self.rig.router().callees_of(*other).any(|callee| callee == process);
         let callers = Vec::from_iter((0..self.actors.len()).filter(is_caller));
         for caller in
             callers.iter().chain([&actor]).filter(|other| self.record.actors[**other].process != process)
@@ -55,7 +55,7 @@ impl Run<'_> {
         }
         let victims =
             Vec::from_iter((0..self.actors.len()).filter(|other| self.process_of(*other) == process));
-        self.pause_heartbeat(self.world.cast.worker_in(process)).await?;
+        self.pause_heartbeat(self.rig.cast.worker_in(process)).await?;
         for victim in &victims {
             if self.is_under_way(*victim) {
                 self.note_struck_job(*victim, FaultKind::Crash, false);
@@ -72,14 +72,14 @@ impl Run<'_> {
             self.actors[victim].worker.forget_job();
         }
         self.outdate_trials();
-        if let Some(standby) = self.world.replace(process).await? {
+        if let Some(standby) = self.rig.replace(process).await? {
             self.doubt_recovery(standby);
             self.add_unscheduled_steps();
         }
         // The calls to it fail. Each of their callers is told in a step of its own.
         let have_failed =
-            |world: &World| callers.iter().all(|it| world.callees_of(*it).all(|callee| callee != process));
-        self.world.pump_until(Instant::now() + self.world.file.timeout, have_failed).await.map(drop)
+            |rig: &Rig| callers.iter().all(|it| rig.router().callees_of(*it).all(|callee| callee != process));
+        self.rig.wait_until(self.rig.file.timeout, have_failed).await.map(drop)
     }
 
     pub(super) fn lose_response(&mut self, actor: ActorId) {
@@ -102,18 +102,17 @@ impl Run<'_> {
 
     /// The call takes effect, and its caller's connection closes.
     async fn end_without_answer(&mut self, actor: ActorId, id: ChannelId) -> Result<(), Halt> {
-        let Some(channel) = self.world.router.channel(id) else { return Ok(()) };
-        let is_outside = channel.borrow().call().is_none();
+        let Some(line) = self.rig.router().line(id) else { return Ok(()) };
+        let is_outside = line.call().is_none();
         self.move_with(actor, id);
         self.extend_history(actor, hash("lost call"));
         self.note_effect(actor, is_outside);
         self.release(actor);
-        channel.borrow_mut().start();
+        self.rig.gate().start(id);
         if is_outside {
             self.label_last_call(actor);
         }
-        channel.borrow_mut().lose_answer();
-        self.world.router.route(id);
+        self.rig.gate().lose_answer(id);
         self.actors[actor].is_last_step_undone = false;
         self.actors[actor].worker.note_interruption();
         // If the actor gives up, its lease runs out as after a crash.
@@ -124,7 +123,7 @@ impl Run<'_> {
     /// Whether the actor's present work has written something that may be a lease.
     pub(super) fn holds_a_lease(&self, actor: ActorId) -> bool {
         let has_heartbeat =
-            self.is_worker(actor) && self.world.router.heartbeats.stands_in_for(self.process_of(actor));
+            self.is_worker(actor) && self.rig.router().heartbeats.stands_in_for(self.process_of(actor));
         let any_row_will_do = has_heartbeat || self.reaper_of(actor).is_some();
         self.has_keys(Holder::AtWork(actor))
             || self.leases.of(Holder::AtWork(actor)).any(|row| any_row_will_do || row.can_expire())
@@ -140,7 +139,7 @@ impl Run<'_> {
     /// Everything gets older if a poll shows how long that is. Otherwise only the actor's own rows do, since the whole
     /// horizon would also end logins and retention periods.
     pub(super) async fn expire(&mut self, actor: ActorId) -> Result<(), Halt> {
-        let (holder, horizon) = (Holder::AtWork(actor), self.world.file.horizon());
+        let (holder, horizon) = (Holder::AtWork(actor), self.rig.file.horizon());
         let longest = if self.variation.expires_beyond_horizon { FAR } else { horizon };
         let mut aging = Aging { by: longest, holder, is_shared: false };
         if let Some(pause) = self.pause_of(actor) {
@@ -164,7 +163,9 @@ impl Run<'_> {
 
     /// The rows of a worker's heartbeat become leases of its job.
     async fn pause_heartbeat(&mut self, worker: ActorId) -> Result<(), Failure> {
-        let rows = self.world.pause_heartbeat(self.process_of(worker)).await?;
+        let process = self.process_of(worker);
+        self.rig.refresh_heartbeats(true).await?;
+        let rows = self.rig.heartbeats_mut().pause(process);
         self.leases.adopt(&rows, worker);
         Ok(())
     }
@@ -182,23 +183,20 @@ impl Run<'_> {
         let holder = Holder::AtWork(actor);
         let ends_later = !has_ended && self.age_that_wakes(holder, &[FAR]).await?.is_some();
         let is_long = |row: &&Written| row.has_long_deadline() || ends_later && row.has_times();
-        let long = self
-            .leases
-            .of(holder)
-            .filter(is_long)
-            .find(|row| self.world.router.background.is_polled(row.table.oid));
+        let long =
+            self.leases.of(holder).filter(is_long).find(|row| self.rig.background().is_polled(row.table.oid));
         self.leases.long_lease = long.map(|row| Rc::clone(&row.table)).or(self.leases.long_lease.take());
         Ok(())
     }
 
     pub(super) fn doubt_long_lease(&mut self) {
-        let file = &self.world.file;
+        let file = &self.rig.file;
         let has_expired = self.record.moves.iter().any(|choice| choice.action == Action::Expire);
         let is_tried = has_expired || file.faults.contains(&FaultKind::Expire);
         let matters = is_tried && !file.assume.contains(&Assumption::NoTimeouts);
         if let Some(table) = self.leases.long_lease.as_ref().filter(|_| matters) {
             let reason = Reason::LeaseBeyondHorizon { table: table.name.clone(), horizon: file.horizon() };
-            self.record.doubts.add(reason.at(self.world.line_of(0)));
+            self.record.doubts.add(reason.at(self.rig.cast.line_of(0)));
         }
     }
 }

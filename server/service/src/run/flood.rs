@@ -23,7 +23,7 @@ impl Run<'_> {
     pub(super) fn fill_prefetch(&mut self, actor: ActorId) -> Vec<broker::Step> {
         let push_next = || {
             let mut waiting = self.deliveries(actor).into_iter().filter(|delivery| !delivery.is_deferred);
-            waiting.find_map(|delivery| self.world.change_broker(|broker| broker.deliver(&[delivery])).pop())
+            waiting.find_map(|delivery| self.rig.brokers.change(|broker| broker.deliver(&[delivery])).pop())
         };
         std::iter::from_fn(push_next).collect()
     }

@@ -64,7 +64,7 @@ impl Run<'_> {
     }
 
     pub(super) fn has_keys(&self, holder: Holder) -> bool {
-        self.world.redis().is_some()
+        self.rig.fleet.redis().is_some()
             && !(self.expiring_keys(holder).is_empty() && self.keys_with_times(holder).is_empty())
     }
 
@@ -82,7 +82,7 @@ impl Run<'_> {
         let is_own = |step: &&Step| step.actor == actor && !matches!(step.body, StepBody::Fault(_));
         let last =
             self.record.steps.iter().rfind(is_own).and_then(Step::command).filter(|last| is_read(last));
-        let (Some(server), Some(last)) = (self.world.redis(), last) else { return Vec::new() };
+        let (Some(server), Some(last)) = (self.rig.fleet.redis(), last) else { return Vec::new() };
         let next_read = |(channel, _)| match self.step_of(channel)? {
             StepBody::Command(next) if is_read(&next) => Some(next.keys),
             _ => None,
@@ -100,7 +100,7 @@ impl Run<'_> {
 
     /// When the first lease ends that a worker's crash has left behind.
     pub(super) fn key_deadline(&self) -> Option<Deadline> {
-        let server = self.world.redis()?;
+        let server = self.rig.fleet.redis()?;
         let deadline = |(key, taken): (Key, usize)| {
             let actor = Some(self.record.steps[taken].actor).filter(|actor| self.is_worker(*actor))?;
             let after = server.time_to_live(&key)?;
@@ -114,7 +114,7 @@ impl Run<'_> {
 
     /// Only what the run has written gets older, as with rows.
     pub(super) fn age_keys(&mut self, actor: ActorId, aging: Aging) {
-        let Some(server) = self.world.redis() else { return };
+        let Some(server) = self.rig.fleet.redis() else { return };
         let is_struck = !aging.is_shared || aging.holder != Holder::AnyStruck;
         let mut expired = if is_struck { self.expiring_keys(aging.holder) } else { BTreeSet::new() };
         let mut timed = self.keys_with_times(aging.holder);
@@ -129,7 +129,7 @@ impl Run<'_> {
             timed.clone_from(&self.keys.with_times);
         }
         let (timed, reach) =
-            (BTreeSet::from_iter(timed.into_iter().map(|(key, _)| key)), self.world.file.reach());
+            (BTreeSet::from_iter(timed.into_iter().map(|(key, _)| key)), self.rig.file.reach());
         let older =
             Vec::from_iter(timed.difference(&expired).flat_map(|key| server.age_times(key, aging.by, reach)));
         let expired = Vec::from_iter(expired);
@@ -142,11 +142,12 @@ impl Run<'_> {
 
     /// Takes in a step that has finished. Time passes if it keeps asking for the lease of a process that has crashed.
     pub(super) fn note_command(&mut self, actor: ActorId, step: usize, shape: u64) {
-        let (Some(server), Some(command)) = (self.world.redis(), self.record.steps[step].command()) else {
+        let (Some(server), Some(command)) = (self.rig.fleet.redis(), self.record.steps[step].command())
+        else {
             return;
         };
         for key in command.changes.iter().map(|change| &change.key) {
-            match server.has_times(key, self.world.file.reach()) {
+            match server.has_times(key, self.rig.file.reach()) {
                 true => self.keys.with_times.push((key.clone(), step)),
                 false => self.keys.with_times.retain(|(known, _)| known != key),
             }
@@ -164,7 +165,7 @@ impl Run<'_> {
         let abandoned = [self.leased_keys(holder), self.keys_with_times(holder)].concat();
         if abandoned.iter().any(|(key, _)| command.keys.contains(key)) {
             let lives = abandoned.iter().map(|(key, _)| server.time_to_live(key));
-            let by = lives.map(|life| life.unwrap_or(self.world.file.horizon())).max().unwrap_or_default();
+            let by = lives.map(|life| life.unwrap_or(self.rig.file.horizon())).max().unwrap_or_default();
             self.add_step(actor, StepBody::Fault(Fault::TimePasses(Vec::new(), by)));
             self.age_keys(actor, Aging { by, holder, is_shared: false });
             self.keys.abandoned.clear();
@@ -175,8 +176,8 @@ impl Run<'_> {
 
     /// Notes why this run proves nothing, and why what it breaks may be our doing.
     pub(super) fn note_redis_doubts(&mut self) {
-        let Some(server) = self.world.redis() else { return };
-        let (file, line) = (&self.world.file, self.world.line_of(0));
+        let Some(server) = self.rig.fleet.redis() else { return };
+        let (file, line) = (&self.rig.file, self.rig.cast.line_of(0));
         let unscheduled = self.unscheduled_in_redis(server);
         let mut reasons = unscheduled.clone();
         if let Some(key) = server.changed_key().filter(|_| file.invariants.is_empty()) {
@@ -191,7 +192,7 @@ impl Run<'_> {
 
     fn unscheduled_in_redis(&self, server: &Server) -> Vec<Reason> {
         let mut reasons = Vec::from_iter(server.doubts().into_iter().map(Reason::Unsupported));
-        let mut polls = self.world.router.background.rounds.iter().flat_map(|round| &round.replies);
+        let mut polls = self.rig.background().rounds.iter().flat_map(|round| &round.replies);
         reasons.extend(
             polls.find_map(|(key, _)| server.name_of(*key)).map(|command| Reason::TimerInRedis { command }),
         );
@@ -199,7 +200,7 @@ impl Run<'_> {
         let is_worker_crash = |step: &Step| {
             matches!(step.body, StepBody::Fault(Fault::Crash { .. })) && self.is_worker(step.actor)
         };
-        let may_come_again = !self.world.file.assume.contains(&Assumption::NoRedelivery);
+        let may_come_again = !self.rig.file.assume.contains(&Assumption::NoRedelivery);
         if server.has_celery() && may_come_again && self.record.steps.iter().any(is_worker_crash) {
             reasons.push(Reason::CeleryRedelivery);
         } else if let Some(key) = server.open_job().filter(|_| may_come_again && self.record.abort.is_none())

@@ -102,7 +102,7 @@ impl Choice {
 impl Run<'_> {
     /// What the actor's process has sent and we hold. The order does not depend on that of arrival.
     pub(super) fn held(&self, actor: ActorId) -> Vec<(ChannelId, Operation)> {
-        let router = &self.world.router;
+        let router = self.rig.router();
         let held = router.held(Owner::Actor(actor)).filter_map(|(id, _)| Some((id, router.operation(id)?)));
         let mut held = Vec::from_iter(held);
         if held.len() > 1 {
@@ -125,7 +125,7 @@ impl Run<'_> {
     }
 
     pub fn step_of(&self, channel: ChannelId) -> Option<StepBody> {
-        self.world.router.channel(channel)?.borrow().step()
+        self.rig.router().step(channel)
     }
 
     pub(super) fn is_blocked(&self, actor: ActorId) -> bool {
@@ -158,7 +158,7 @@ impl Run<'_> {
                 break;
             };
             // A timeout of the server or the process may change that.
-            if !self.world.pump(deadline).await? {
+            if !self.rig.pump(deadline).await? {
                 self.stall_waiting(waiting);
             }
             self.collect(self.record.steps.len().saturating_sub(1)).await?;
@@ -178,7 +178,7 @@ impl Run<'_> {
 
     fn choices(&self) -> Vec<Choice> {
         // Its requests run alone.
-        let after = self.world.cast.after();
+        let after = self.rig.cast.after();
         if self.is_under_way(after)
             && let Some(step) = self.steps_of(after).first()
         {
@@ -255,8 +255,8 @@ impl Run<'_> {
             return Vec::new();
         }
         let is_call = |channel| {
-            self.world
-                .router
+            self.rig
+                .router()
                 .operation(channel)
                 .is_some_and(|held| matches!(held.kind, OperationKind::Call | OperationKind::ServiceAnswer))
         };
@@ -292,9 +292,9 @@ impl Run<'_> {
             crash.offered.shape = hash("auto-commit and crash");
             faults.push(crash);
         }
-        for caller in self.world.callers_of(actor).filter(|_| crash.is_some()) {
+        for caller in self.rig.router().callers_of(actor).filter(|_| crash.is_some()) {
             let mut orphan = Choice::fault(actor, Action::CrashCaller(caller), FaultKind::Crash);
-            orphan.offered.shape = hash(("crash of a caller", self.world.cast.first_twin(caller)));
+            orphan.offered.shape = hash(("crash of a caller", self.rig.cast.first_twin(caller)));
             if faults.iter().all(|known| known.offered.shape != orphan.offered.shape) {
                 faults.push(orphan);
             }
@@ -311,11 +311,11 @@ impl Run<'_> {
 
     /// Those of the file come first. Unless the file says so, a request's row with a recent time is not taken for a lease.
     fn fault_kinds(&self, actor: ActorId) -> Vec<FaultKind> {
-        let mut kinds = self.world.file.faults.clone();
+        let mut kinds = self.rig.file.faults.clone();
         if self.variation.offers_other_faults {
             let own = if self.is_worker(actor) { FaultKind::Expire } else { FaultKind::LostResponse };
             let others = [FaultKind::Crash, own].into_iter();
-            kinds.extend(others.filter(|kind| !self.world.file.faults.contains(kind)));
+            kinds.extend(others.filter(|kind| !self.rig.file.faults.contains(kind)));
         }
         kinds
     }
@@ -328,13 +328,13 @@ impl Run<'_> {
         let last = self.deferred_delivery().or_else(|| self.last_commit());
         Ok(match last {
             Some(last) => [vec![last], self.faults_before(&last)].concat(),
-            None => Vec::from_iter(self.send_choice(self.world.cast.after())),
+            None => Vec::from_iter(self.send_choice(self.rig.cast.after())),
         })
     }
 
     /// Actors of one class run the same code.
     pub(super) fn class_of(&self, actor: ActorId) -> usize {
-        let (file, cast) = (&self.world.file, &self.world.cast);
+        let (file, cast) = (&self.rig.file, &self.rig.cast);
         match self.actor(actor).kind {
             ActorKind::Worker => cast.worker_in(cast.first_twin(self.process_of(actor))),
             ActorKind::After => actor,

@@ -8,7 +8,7 @@ use crate::limits::waits::{DISMISS_PAUSE, POLL_ALLOWANCE};
 use crate::report::doubt::Stall;
 use crate::step::ActorId;
 use crate::transport::brokers::shape_of;
-use crate::world::World;
+use crate::world::Rig;
 
 impl Run<'_> {
     /// Whether a consumer that has lost its partitions rejoins its group in this move.
@@ -19,18 +19,18 @@ impl Run<'_> {
 
     /// Makes each takeover of a partition call the rebalance listeners. That costs a heartbeat or two.
     pub fn rebalance_at_takeovers(&mut self) {
-        self.world.change_broker(Broker::rebalance_at_takeovers);
+        self.rig.brokers.change(Broker::rebalance_at_takeovers);
     }
 
     /// Lets a consumer of Kafka join its group again if the broker asks for that. Tells whether that was the whole move.
     pub(super) async fn rebalance(&mut self, actor: ActorId, batch: &[Delivery]) -> Result<bool, Halt> {
         let is_takeover =
-            self.world.ask_broker(|broker| batch.iter().any(|delivery| broker.is_silent_takeover(delivery)));
+            self.rig.brokers.ask(|broker| batch.iter().any(|delivery| broker.is_silent_takeover(delivery)));
         if is_takeover {
             self.record.silent_takeovers.entry(actor).or_insert(self.record.steps.len());
         }
         let Some(cause) =
-            batch.iter().find(|delivery| self.world.change_broker(|broker| broker.begin_rebalance(delivery)))
+            batch.iter().find(|delivery| self.rig.brokers.change(|broker| broker.begin_rebalance(delivery)))
         else {
             return Ok(false);
         };
@@ -42,11 +42,11 @@ impl Run<'_> {
             self.add_step(actor, cause.step.clone().into());
         }
         self.release(actor);
-        let is_back = |world: &World| world.ask_broker(|broker| broker.debt(process)) != Some(Debt::Rejoin);
-        let limit = self.world.file.timeout + POLL_ALLOWANCE;
+        let is_back = |rig: &Rig| rig.brokers.ask(|broker| broker.debt(process)) != Some(Debt::Rejoin);
+        let limit = self.rig.file.timeout + POLL_ALLOWANCE;
         loop {
-            self.world.change_broker(|broker| broker.dismiss_fetches(process));
-            self.world.router.dismiss_all(process);
+            self.rig.brokers.change(|broker| broker.dismiss_fetches(process));
+            self.rig.gate().dismiss_polls(process);
             if self.await_progress_or(actor, before, DISMISS_PAUSE, is_back).await? {
                 break;
             } else if since.elapsed() > limit {
@@ -58,14 +58,14 @@ impl Run<'_> {
             return self.await_actor(actor).await.map(|()| true);
         }
         // Some clients call their listener while they already fetch.
-        self.world.await_idle(process).await?;
+        self.rig.await_idle(process).await?;
         if self.notice_exit() {
             return Ok(true);
         }
         let has_acted = self.progress_of(actor) != before;
-        self.world.change_broker(|broker| broker.learn_listener(process, has_acted));
+        self.rig.brokers.change(|broker| broker.learn_listener(process, has_acted));
         let has_sought = is_takeover && !self.is_still_next(actor, &batch[0]);
-        if has_acted || has_sought && self.world.change_broker(|broker| broker.activate_listeners(process)) {
+        if has_acted || has_sought && self.rig.brokers.change(|broker| broker.activate_listeners(process)) {
             self.timing.forget();
             return Err(Halt::Learned);
         }

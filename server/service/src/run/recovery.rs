@@ -11,6 +11,7 @@ use crate::limits::waits;
 use crate::report::doubt::Reason;
 use crate::transport::Effect;
 use crate::transport::brokers::commit_key;
+use crate::world::Study;
 use crate::world::router::Surprise;
 
 /// After this many surprises by one operation, it passes unscheduled.
@@ -23,34 +24,40 @@ impl Runner<'_> {
     }
 
     pub(super) async fn await_surprise(&mut self, deadline: Instant) -> Result<(), Halt> {
-        self.world.pump_until(deadline, |world| world.router.surprise.is_some()).await?;
+        self.world.rig.wait_until(deadline - Instant::now(), |rig| rig.router().surprise.is_some()).await?;
         // On a busy machine, a timer may have fired in a process that has had no core since.
-        for process in self.world.cast.processes() {
-            self.world.await_idle(process).await?;
-        }
-        if std::mem::take(&mut self.world.router.background.has_news) {
+        self.world.rig.await_all_idle().await?;
+        if std::mem::take(&mut self.world.rig.background_mut().has_news) {
             return Err(Halt::Learned);
         }
-        let surprise = self.world.take_surprise().or_else(|| self.world.take_outdated_read());
+        let surprise = self.world.rig.gate().take_surprise().or_else(|| self.world.rig.take_outdated_read());
         surprise.map_or(Ok(()), |surprise| Err(Halt::Surprised(surprise)))
     }
 
     /// Ends the run that was halted. Tells whether the moves that runs offer may have changed.
     pub async fn recover(&mut self, mut surprise: Option<Surprise>) -> Result<bool, Failure> {
-        surprise.iter().for_each(|surprise| self.world.note_surprise(surprise));
+        if let Some(surprise) = &surprise {
+            let (rig, process) = (&mut self.world.rig, surprise.process);
+            let is_worker =
+                rig.cast.is_declared(process) || rig.router().rounds_of_copies(process).next().is_some();
+            rig.fallback.note_surprise(surprise, is_worker);
+        }
         let since_new_path = self.timing.last_new_path.elapsed();
         let since_last_timer = since_new_path.min(self.timing.last_broken_run.elapsed());
-        let (age, since_ready) = (self.world.age(), self.world.ready_since.elapsed());
+        let since_ready = self.world.ready_since.elapsed();
+        // No timer of a process can have been running for longer.
+        let uptimes = self.world.cast.processes().map(|process| self.world.rig.fleet.uptime(process));
+        let age = uptimes.fold(since_ready, Duration::max);
         if let Some(commit) = surprise.as_ref().filter(|surprise| surprise.key == commit_key()) {
-            self.world.change_broker(|broker| broker.learn_timer(commit.process));
+            self.world.rig.brokers.change(|broker| broker.learn_timer(commit.process));
             self.timing.forget();
             surprise = None;
         }
         self.world.abandon_run().await?;
-        self.world.take_broker_news();
+        self.world.rig.brokers.take_news();
         let Some(surprise) = surprise else {
-            self.world.run_free(self.timing.patience).await?;
-            self.world.router.background.has_news = false;
+            self.world.rig.run_free(self.timing.patience).await?;
+            self.world.rig.background_mut().has_news = false;
             return Ok(true);
         };
         let count = self.timing.surprises.entry(surprise.key).and_modify(|count| *count += 1).or_insert(1);
@@ -59,10 +66,11 @@ impl Runner<'_> {
         let longest = waits::longest_timer(self.world.file.settle);
         if count == 1 && surprise.owner.is_none() {
             // Each run so far may have set the same timer. Firing one after another, they would look like a poller.
-            self.world.run_free(since_ready.min(longest)).await?;
-            self.world.quiesce().await?;
+            self.world.rig.run_free(since_ready.min(longest)).await?;
+            self.world.rig.quiesce().await?;
             self.world.restore().await?;
-            if self.world.study(Some(surprise.key), waits::for_repeat(age, longest)).await? {
+            let mut study = Study::new(&mut self.world.rig, self.world.ready_since);
+            if study.watch(Some(surprise.key), waits::for_repeat(age, longest)).await? {
                 self.world.keep_queued_work().await?;
                 self.timing.forget();
                 return Ok(true);
@@ -78,7 +86,7 @@ impl Runner<'_> {
             let patience = waits::for_missed_timer(self.timing.patience, since_new_path);
             self.timing.wait_for_timers(patience.min(longest));
         }
-        self.world.run_free(self.timing.patience).await?;
+        self.world.rig.run_free(self.timing.patience).await?;
         // The first runs may have ended before their work had.
         self.timing.is_warm &= surprise.owner.is_some();
         self.timing.is_rewritten.clear();
@@ -86,7 +94,7 @@ impl Runner<'_> {
     }
 
     fn give_up_on(&mut self, surprise: &Surprise) {
-        self.world.router.background.give_up_on(surprise.key);
+        self.world.rig.background_mut().give_up_on(surprise.key);
         // With settle_ms the user has said how long to wait, which excuses a read.
         if surprise.effect == Effect::Reads && self.world.file.settle.is_some() {
             return;

@@ -20,16 +20,16 @@ impl Runner<'_> {
     /// wait is saved only if a run with the same steps has had it.
     pub async fn rest(&mut self, record: &Record, settle: Duration) -> Result<Option<Doubt>, Halt> {
         let key = hash((record.shapes, settle));
-        self.world.router.unscheduled.clear();
-        self.world.router.free_polls();
+        self.world.rig.gate().take_unscheduled();
+        self.world.rig.gate().free_polls();
         if !record.is_burst && self.timing.settled.contains(&key) {
             self.await_timers(settle).await?;
         } else {
             self.timing.last_broken_run = Instant::now();
             self.await_surprise(Instant::now() + settle).await?;
         }
-        self.world.quiesce().await?;
-        let passed = std::mem::take(&mut self.world.router.unscheduled);
+        self.world.rig.quiesce().await?;
+        let passed = self.world.rig.gate().take_unscheduled();
         let missed = passed.iter().find(|(_, step)| self.is_new_work(step));
         if missed.is_none() && self.timing.settled.len() < CACHED_MAX {
             self.timing.settled.insert(key);
@@ -42,7 +42,7 @@ impl Runner<'_> {
     /// Whether a step writes more than its round does when there is no work.
     fn is_new_work(&self, step: &StepBody) -> bool {
         let StepBody::Statement(statement) = step else { return false };
-        let rounds = &self.world.router.background.rounds;
+        let rounds = &self.world.rig.background().rounds;
         let is_usual = |change: &RowChange| {
             is_library_table(&change.table)
                 || rounds.iter().any(|round| round.idle_writes.contains(&change.table.oid))

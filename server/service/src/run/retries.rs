@@ -67,9 +67,9 @@ impl Run<'_> {
         channel: ChannelId,
         has_other_moves: bool,
     ) -> Option<Choice> {
-        let shape = self.world.router.operation(channel)?.shape;
+        let shape = self.rig.router().operation(channel)?.shape;
         let never_gives_up = self.timing.endless_loops.contains(&shape)
-            || self.world.file.assume.contains(&Assumption::NoTimeouts);
+            || self.rig.file.assume.contains(&Assumption::NoTimeouts);
         if never_gives_up && has_other_moves {
             return None;
         }
@@ -84,7 +84,7 @@ impl Run<'_> {
         channel: ChannelId,
     ) -> Result<(), Halt> {
         let (began, first_step) = (Instant::now(), self.record.steps.len());
-        let shape = self.world.router.operation(channel).map_or(0, |operation| operation.shape);
+        let shape = self.rig.router().operation(channel).map_or(0, |operation| operation.shape);
         while self.actors[actor].repeats.is_looping
             && self.record.abort.is_none()
             && !self.has_response(actor)

@@ -33,9 +33,9 @@ use crate::report::doubt::Stall;
 use crate::step::rows::RowChange;
 use crate::step::{ActorId, ActorKind, Fault, Step, StepBody, TransactionEnd};
 use crate::transport::{ChannelId, Effect, Operation, OperationKind, Stage};
-use crate::world::World;
-use crate::world::fallback::{IdleClock, Readiness};
+use crate::world::fallback::IdleClock;
 use crate::world::router::Owner;
+use crate::world::{Readiness, Rig};
 
 /// How often a transcript shows a read of a process that finds nothing.
 const IDLE_READS_SHOWN: usize = 2;
@@ -119,19 +119,14 @@ impl Guide {
     }
 
     /// Whether the outline of a statement names a table that the invariants read.
-    pub fn is_about(&self, world: &World, outline: &str) -> bool {
+    pub fn is_about(&self, rig: &Rig, outline: &str) -> bool {
         let words = outline.split(|letter: char| !letter.is_alphanumeric() && letter != '_');
-        let named = subject::tables_named(world, words.map(str::to_owned));
-        world
-            .database
-            .tables()
-            .all()
-            .iter()
-            .any(|table| named.contains(&table.oid) && self.subject.has(table))
+        let named = subject::tables_named(rig, words.map(str::to_owned));
+        rig.database.tables().all().iter().any(|table| named.contains(&table.oid) && self.subject.has(table))
     }
 
-    pub fn plans(&self, world: &World) -> Vec<Plan> {
-        plan::plans(&self.seen, &self.effects, &world.file.faults, world.cast.sessions)
+    pub fn plans(&self, rig: &Rig) -> Vec<Plan> {
+        plan::plans(&self.seen, &self.effects, &rig.file.faults, rig.cast.sessions)
     }
 }
 
@@ -139,10 +134,11 @@ impl Runner<'_> {
     /// Makes a run. If it `rests`, it waits after a violation, and its processes live on for [`Self::find_repair`].
     pub async fn sample(&mut self, plan: Plan, guide: &Guide, rests: bool) -> Result<Sample, Halt> {
         self.world.reset_for_sample().await?;
-        let subject = if plan == Plan::Serial { Subject::of(self.world) } else { guide.subject.clone() };
+        let subject =
+            if plan == Plan::Serial { Subject::of(&mut self.world.rig) } else { guide.subject.clone() };
         let run = self.new_run(&Variation::default());
         let mut sampler = Sampler {
-            processes: run.world.cast.processes().map(|_| Process::default()).collect(),
+            processes: run.rig.cast.processes().map(|_| Process::default()).collect(),
             run,
             plan,
             guide,
@@ -172,9 +168,9 @@ impl Runner<'_> {
 impl Sampler<'_, '_> {
     async fn follow(&mut self) -> Result<(), Halt> {
         while self.run.record.abort.is_none() && !self.run.notice_exit() {
-            self.run.world.pump(Instant::now() + sampling::LOOK).await?;
-            self.clock.advance(self.run.world);
-            self.run.world.offer_pops()?;
+            self.run.rig.pump(Instant::now() + sampling::LOOK).await?;
+            self.clock.advance(self.run.rig);
+            self.run.rig.offer_pops()?;
             self.watch_starts().await?;
             self.serve_clients().await?;
             self.watch_hold().await?;
@@ -194,9 +190,9 @@ impl Sampler<'_, '_> {
     }
 
     async fn finish(mut self) -> Result<Sample, Halt> {
-        self.run.world.check_connections()?;
+        self.run.rig.fleet.check_connections()?;
         if !self.rests {
-            self.run.world.kill_processes().await?;
+            self.run.rig.kill_processes().await?;
         }
         let reasons = [self.older_time_used(), self.lapsed_lease()];
         reasons.into_iter().flatten().for_each(|reason| self.excuse(reason));
@@ -238,13 +234,13 @@ impl Sampler<'_, '_> {
 
     /// Starts the stopped processes of the service, and the first or all copies of each worker.
     fn start_processes(&mut self, all_copies: bool) -> Result<(), Failure> {
-        let cast = self.run.world.cast.clone();
+        let cast = self.run.rig.cast.clone();
         for (index, process) in self.processes.iter_mut().enumerate() {
             let is_wanted = all_copies || !cast.is_declared(index) || cast.first_twin(index) == index;
             if is_wanted && matches!(process.start, Start::Stopped) {
-                self.run.world.spawn_watched(index)?;
+                self.run.rig.spawn_watched(index)?;
                 *process = Process {
-                    start: Start::Starting(Box::default()),
+                    start: Start::Starting(Box::new(Readiness::of(index))),
                     starts: process.starts + 1,
                     ..Process::default()
                 };
@@ -254,10 +250,10 @@ impl Sampler<'_, '_> {
     }
 
     async fn watch_starts(&mut self) -> Result<(), Failure> {
-        for (index, process) in self.processes.iter_mut().enumerate() {
+        for process in &mut self.processes {
             let Start::Starting(readiness) = &mut process.start else { continue };
             self.last_news = self.clock.now();
-            if self.run.world.is_up(index, readiness).await? {
+            if readiness.is_up(self.run.rig).await? {
                 process.start = Start::Up;
             }
         }
@@ -266,7 +262,7 @@ impl Sampler<'_, '_> {
 
     /// The sessions run side by side in a race, and otherwise one after another.
     async fn serve_clients(&mut self) -> Result<(), Halt> {
-        let (sessions, after) = (self.run.world.cast.sessions, self.run.world.cast.after());
+        let (sessions, after) = (self.run.rig.cast.sessions, self.run.rig.cast.after());
         for actor in (0..sessions).chain(self.effects_before_after.as_ref().map(|_| after)) {
             if self.run.has_response(actor) {
                 self.note_news();
@@ -276,7 +272,7 @@ impl Sampler<'_, '_> {
                     self.run.respond(actor).await?;
                 }
             }
-            let services = &self.processes[..self.run.world.cast.service_processes];
+            let services = &self.processes[..self.run.rig.cast.service_processes];
             let is_up = services.iter().all(|process| matches!(process.start, Start::Up));
             let is_its_turn = self.plan.is_race()
                 || (0..sessions).all(|other| !self.run.is_in_flight(other))
@@ -294,20 +290,20 @@ impl Sampler<'_, '_> {
         let waits = |actor: &ActorId| self.run.process_of(*actor) == process && self.run.is_in_flight(*actor);
         match Vec::from_iter((0..self.run.actors.len()).filter(waits))[..] {
             [only] => only,
-            _ => self.run.world.cast.worker_in(process),
+            _ => self.run.rig.cast.worker_in(process),
         }
     }
 
     /// Starts every step that has come, unless the plan holds it.
     fn start_steps(&mut self) {
         let held =
-            self.run.world.router.held(Owner::Unexpected).filter(|(_, line)| line.stage() == Stage::Held);
+            self.run.rig.router().held(Owner::Unexpected).filter(|(_, line)| line.stage() == Stage::Held);
         let mut held = Vec::from_iter(held.map(|(id, line)| (line.arrived, id, line.process)));
         held.sort_unstable();
         for (_, id, process) in held {
-            let Some(operation) = self.run.world.router.operation(id) else { continue };
+            let Some(operation) = self.run.rig.router().operation(id) else { continue };
             if !self.must_wait(id, process, operation) {
-                self.run.world.router.start(id);
+                self.run.rig.gate().start(id);
                 if operation.kind == OperationKind::Call {
                     self.run.label_last_call(self.lane_of(process));
                 }
@@ -317,22 +313,21 @@ impl Sampler<'_, '_> {
 
     /// Passes on the results that have come, and tells whether there were any.
     async fn finish_steps(&mut self) -> Result<bool, Failure> {
-        let router = &self.run.world.router;
+        let router = self.run.rig.router();
         self.open.retain(|id, _| router.line(*id).is_some());
         let done = router.lines().filter(|(_, line)| line.stage() == Stage::Done);
         let done = Vec::from_iter(done.map(|(id, line)| (id, line.process)));
         for (id, process) in &done {
-            let Some(operation) = self.run.world.router.operation(*id) else { continue };
+            let Some(operation) = self.run.rig.router().operation(*id) else { continue };
             let loses_answer = self.loses_answer(operation);
-            let body = match self.run.step_of(*id).zip(self.run.world.router.channel(*id)) {
-                Some((StepBody::Call(call), channel)) if loses_answer => {
-                    channel.borrow_mut().lose_answer();
-                    self.run.world.router.route(*id);
+            let body = match self.run.step_of(*id) {
+                Some(StepBody::Call(call)) if loses_answer => {
+                    self.run.rig.gate().lose_answer(*id);
                     self.trail.struck.push(self.writer(*process));
                     self.start_processes(true)?;
                     Some(StepBody::Fault(Fault::LostCall(call)))
                 }
-                _ => self.run.world.router.finish(*id).map(|finished| finished.step),
+                _ => self.run.rig.gate().finish(*id).map(|finished| finished.step),
             };
             let is_shown = |body: &StepBody| {
                 operation.kind != OperationKind::Preparation && !matches!(body, StepBody::Notification { .. })
@@ -354,7 +349,7 @@ impl Sampler<'_, '_> {
         operation: Operation,
         body: StepBody,
     ) -> Vec<(u64, usize)> {
-        let touches_subject = self.subject.is_touched(self.run.world, operation.shape, &body);
+        let touches_subject = self.subject.is_touched(self.run.rig, operation.shape, &body);
         let count = *self.processes[process]
             .shapes
             .entry(operation.shape)
@@ -427,8 +422,8 @@ impl Sampler<'_, '_> {
             changes.iter().for_each(|change| {
                 self.trail.add_row(&self.guide.usual, change, write, first_effect.is_some())
             });
-            if let Some((command, server)) = step.command().zip(self.run.world.redis()) {
-                let has_times = |key: &_| server.has_times(key, self.run.world.file.reach());
+            if let Some((command, server)) = step.command().zip(self.run.rig.fleet.redis()) {
+                let has_times = |key: &_| server.has_times(key, self.run.rig.file.reach());
                 self.trail.add_keys(&self.guide.usual, &command.changes, write, has_times);
             }
             let is_effect = self.is_effect(index);

@@ -43,10 +43,10 @@ impl Run<'_> {
         {
             return Ok(());
         }
-        let rounds = &self.world.router.background.rounds;
+        let rounds = &self.rig.background().rounds;
         let is_polled =
             |table: u32| rounds.iter().any(|round| round.may_read_clock && round.may_touch(table));
-        let has_rival = (0..self.world.cast.sessions).any(|actor| self.has_more_to_do(actor))
+        let has_rival = (0..self.rig.cast.sessions).any(|actor| self.has_more_to_do(actor))
             || self.workers().any(|worker| self.is_under_way(worker) || !self.deliveries(worker).is_empty());
         if !has_rival
             || !self.leases.of(Holder::Finished).any(|row| row.has_times() && is_polled(row.table.oid))

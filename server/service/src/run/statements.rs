@@ -13,7 +13,7 @@ use crate::limits::waits::{EXECUTE_PREPARED, LOCK_LOOK, LOCK_LOOK_MAX};
 use crate::report::doubt::{Reason, Stall};
 use crate::step::{ActorId, ActorKind, Statement, StepBody, TransactionEnd, hash};
 use crate::transport::{ChannelId, Effect, Finished, Operation, OperationKind, Stage};
-use crate::world::World;
+use crate::world::Rig;
 use crate::world::router::Owner;
 
 /// Looks without a pause, for a statement that is likely to wait or to have been woken.
@@ -30,8 +30,8 @@ pub struct Sent {
     step: usize,
 }
 
-fn is_running(world: &World, channel: ChannelId) -> bool {
-    world.router.stage(channel) == Stage::Running
+fn is_running(rig: &Rig, channel: ChannelId) -> bool {
+    rig.router().stage(channel) == Stage::Running
 }
 
 fn has_succeeded(finished: Option<&Finished>) -> bool {
@@ -57,14 +57,14 @@ impl Run<'_> {
         // A waiter looks for a deadlock once, a millisecond into its wait. After that, the victim is the one that closes
         // the cycle.
         let may_lock = self
-            .world
-            .router
+            .rig
+            .router()
             .operation(channel)
             .is_some_and(|operation| operation.effect == Effect::Tentative);
         if may_lock && !self.sent.is_empty() {
             tokio::time::sleep(2 * LOCK_LOOK).await;
         }
-        let (Some(operation), Some(body)) = (self.world.router.operation(channel), self.step_of(channel))
+        let (Some(operation), Some(body)) = (self.rig.router().operation(channel), self.step_of(channel))
         else {
             return;
         };
@@ -73,7 +73,7 @@ impl Run<'_> {
         }
         self.move_with(actor, channel);
         let step = self.add_step(actor, body);
-        if let Some(job) = self.world.router.line(channel).and_then(|line| self.job_of_turn.get(&line.turn)) {
+        if let Some(job) = self.rig.router().line(channel).and_then(|line| self.job_of_turn.get(&line.turn)) {
             self.record.steps[step].attempt = *job;
         }
         self.record.batches.extend((operation.kind == OperationKind::Batch).then_some(step));
@@ -84,7 +84,7 @@ impl Run<'_> {
     fn start_now(&mut self, actor: ActorId, channel: ChannelId, operation: Operation) {
         self.actors[actor].is_last_step_undone =
             matches!(operation.effect, Effect::Reads | Effect::Tentative);
-        self.world.router.start(channel);
+        self.rig.gate().start(channel);
         if operation.kind == OperationKind::Call {
             self.label_last_call(actor);
         }
@@ -92,9 +92,8 @@ impl Run<'_> {
 
     /// All background work of the service has one name in `interleave.calls`.
     pub(super) fn label_last_call(&mut self, actor: ActorId) {
-        let is_background =
-            self.is_worker(actor) && self.process_of(actor) < self.world.cast.service_processes;
-        if !is_background && let Some(call) = self.world.calls().borrow_mut().last_mut() {
+        let is_background = self.is_worker(actor) && self.process_of(actor) < self.rig.cast.service_processes;
+        if !is_background && let Some(call) = self.rig.calls.borrow_mut().last_mut() {
             call["session"] = self.actor(actor).name.as_str().into();
         }
     }
@@ -115,8 +114,7 @@ impl Run<'_> {
     pub(super) async fn collect(&mut self, cause: usize) -> Result<(), Halt> {
         while !self.sent.is_empty() && self.record.abort.is_none() {
             self.await_database().await?;
-            let ended =
-                self.sent.iter().enumerate().filter(|(_, sent)| !is_running(self.world, sent.channel));
+            let ended = self.sent.iter().enumerate().filter(|(_, sent)| !is_running(self.rig, sent.channel));
             let Some((index, &sent)) =
                 ended.min_by_key(|(_, sent)| (sent.step != cause, sent.actor, sent.step))
             else {
@@ -124,14 +122,14 @@ impl Run<'_> {
             };
             self.actors[sent.actor].place = Some(self.record.steps[sent.step].process);
             self.release_job(sent.actor, self.record.steps[sent.step].attempt);
-            let finished = self.world.router.finish(sent.channel);
+            let finished = self.rig.gate().finish(sent.channel);
             if sent.operation.kind == OperationKind::Preparation
                 && self.execute_prepared(index, finished.as_ref()).await?
             {
                 continue;
             }
             self.sent.remove(index);
-            let overtook = |other: &Sent| other.step < sent.step && is_running(self.world, other.channel);
+            let overtook = |other: &Sent| other.step < sent.step && is_running(self.rig, other.channel);
             self.record.was_unusual |= sent.step != cause && self.sent.iter().any(overtook);
             self.note_result(sent, finished, cause);
             self.publish_changes(sent.actor).await?;
@@ -149,15 +147,15 @@ impl Run<'_> {
             return Ok(false);
         }
         let (pending, had_response) = (self.actors[actor].client.pending.clone(), self.has_response(actor));
-        let has_next = |world: &World| {
+        let has_next = |rig: &Rig| {
             let has_new_response =
                 !had_response && pending.as_ref().is_some_and(|pending| pending.has_come());
-            matches!(world.router.stage(channel), Stage::Held | Stage::Closed) || has_new_response
+            matches!(rig.router().stage(channel), Stage::Held | Stage::Closed) || has_new_response
         };
-        self.world.pump_until(Instant::now() + EXECUTE_PREPARED, has_next).await?;
-        let is_own = self.world.router.held(Owner::Actor(actor)).any(|(id, _)| id == channel);
+        self.rig.wait_until(EXECUTE_PREPARED, has_next).await?;
+        let is_own = self.rig.router().held(Owner::Actor(actor)).any(|(id, _)| id == channel);
         let next =
-            self.world.router.operation(channel).filter(|next| is_own && next.shape == operation.shape);
+            self.rig.router().operation(channel).filter(|next| is_own && next.shape == operation.shape);
         let (Some(next), Some(StepBody::Statement(mut statement))) = (next, self.step_of(channel)) else {
             return Ok(false);
         };
@@ -172,7 +170,7 @@ impl Run<'_> {
     /// them that only prepare do that at once. Tells whether there were any.
     pub(super) async fn reveal_parameters(&mut self, actor: ActorId) -> Result<bool, Failure> {
         let held = self.held_work(actor);
-        let turn = |channel: ChannelId| self.world.router.line(channel).map(|line| line.turn);
+        let turn = |channel: ChannelId| self.rig.router().line(channel).map(|line| line.turn);
         let is_ambiguous = |&(channel, operation): &(ChannelId, Operation)| {
             let is_alike = |&(id, other): &(ChannelId, Operation)| {
                 id != channel && other.shape == operation.shape && turn(id) == turn(channel)
@@ -191,7 +189,7 @@ impl Run<'_> {
     }
 
     fn would_take_snapshot(&self, channel: ChannelId) -> bool {
-        let is_first = self.world.router.line(channel).is_some_and(|line| !line.is_in_transaction());
+        let is_first = self.rig.router().line(channel).is_some_and(|line| !line.is_in_transaction());
         is_first && matches!(self.step_of(channel), Some(StepBody::Statement(held)) if held.has_snapshot)
     }
 
@@ -203,20 +201,20 @@ impl Run<'_> {
         operation: Operation,
     ) -> Result<(), Failure> {
         let Some(body) = self.step_of(channel) else { return Ok(()) };
-        let limit = self.world.file.timeout;
-        self.world.router.start(channel);
-        if !self.world.pump_until(Instant::now() + limit, |world| !is_running(world, channel)).await? {
+        let limit = self.rig.file.timeout;
+        self.rig.gate().start(channel);
+        if !self.rig.wait_until(limit, |rig| !is_running(rig, channel)).await? {
             self.stall(actor, Stall::SlowStatement(limit));
             return Ok(());
         }
-        let finished = self.world.router.finish(channel);
+        let finished = self.rig.gate().finish(channel);
         if !has_succeeded(finished.as_ref()) {
             let sent = Sent { actor, channel, operation, step: self.add_step(actor, body) };
             self.note_result(sent, finished, sent.step);
             return self.check_for_sql_error(sent).await;
         }
-        let has_next = |world: &World| matches!(world.router.stage(channel), Stage::Held | Stage::Closed);
-        self.world.pump_until(Instant::now() + EXECUTE_PREPARED, has_next).await.map(drop)
+        let has_next = |rig: &Rig| matches!(rig.router().stage(channel), Stage::Held | Stage::Closed);
+        self.rig.wait_until(EXECUTE_PREPARED, has_next).await.map(drop)
     }
 
     /// Waits until every statement has ended or waits for a lock, and the server has resolved any deadlock.
@@ -228,21 +226,21 @@ impl Run<'_> {
         let mut quick_looks = if pause.is_zero() { QUICK_LOOKS } else { 0 };
         loop {
             let channels = self.sent.iter().map(|sent| sent.channel);
-            let running = Vec::from_iter(channels.filter(|channel| is_running(self.world, *channel)));
-            let has_one_ended = |world: &World| running.iter().any(|channel| !is_running(world, *channel));
+            let running = Vec::from_iter(channels.filter(|channel| is_running(self.rig, *channel)));
+            let has_one_ended = |rig: &Rig| running.iter().any(|channel| !is_running(rig, *channel));
             if running.is_empty() {
                 return Ok(());
             } else if pause.is_zero() {
-                self.world.poll_sockets().await?;
+                self.rig.poll_sockets().await?;
             } else {
-                self.world.pump_until(Instant::now() + pause, has_one_ended).await?;
+                self.rig.wait_until(pause, has_one_ended).await?;
             }
-            if has_one_ended(self.world) {
+            if has_one_ended(self.rig) {
                 earlier = None;
                 pause = Duration::ZERO;
                 continue;
             }
-            let mut waits = self.world.waits().await?;
+            let mut waits = self.rig.waits().await?;
             waits.retain(|(channel, _)| running.contains(channel));
             let is_deadlock = has_cycle(&waits);
             self.record.was_contended |= is_deadlock || waits.len() > 1;
@@ -254,13 +252,13 @@ impl Run<'_> {
                 }
                 earlier = Some(waits);
                 pause = Duration::ZERO;
-            } else if started.elapsed() > self.world.file.timeout {
+            } else if started.elapsed() > self.rig.file.timeout {
                 let slow = self
                     .sent
                     .iter()
                     .rfind(|sent| running.contains(&sent.channel))
                     .map_or(0, |sent| sent.actor);
-                self.stall(slow, Stall::SlowStatement(self.world.file.timeout));
+                self.stall(slow, Stall::SlowStatement(self.rig.file.timeout));
                 return Ok(());
             } else {
                 quick_looks = quick_looks.saturating_sub(1);
@@ -278,19 +276,19 @@ impl Run<'_> {
     fn may_wait(&self, sent: &Sent) -> bool {
         let has_waited =
             self.record.steps[sent.step].statement().is_some_and(|statement| statement.waits_for.is_some());
-        let mut others = self.world.router.lines().filter(|(id, _)| *id != sent.channel);
+        let mut others = self.rig.router().lines().filter(|(id, _)| *id != sent.channel);
         let are_locks_held =
             others.any(|(_, line)| line.backend().is_some_and(|backend| backend.may_hold_locks));
         has_waited
-            || !is_running(self.world, sent.channel)
+            || !is_running(self.rig, sent.channel)
             || sent.operation.effect == Effect::Tentative && are_locks_held
     }
 
     /// Such a wait ends by itself.
     fn waits_for_passing_work(&self, waits: &[(ChannelId, Vec<ChannelId>)]) -> bool {
         let is_passing = |id: &ChannelId| {
-            self.world
-                .router
+            self.rig
+                .router()
                 .line(*id)
                 .is_some_and(|line| line.owner == Some(Owner::Unscheduled) && line.is_in_transaction())
         };
@@ -304,10 +302,10 @@ impl Run<'_> {
             };
             // A connection keeps its last owner, whose advisory lock may outlive its transactions.
             let owner = |id: &ChannelId| {
-                let line = self.world.router.line(*id)?;
+                let line = self.rig.router().line(*id)?;
                 Some(match line.owner {
                     Some(Owner::Actor(actor)) => actor,
-                    _ => self.world.cast.worker_in(line.process),
+                    _ => self.rig.cast.worker_in(line.process),
                 })
             };
             let mut actors = Vec::from_iter(blockers.iter().filter_map(owner));
@@ -324,9 +322,9 @@ impl Run<'_> {
     }
 
     fn doubt_lock_timeout(&mut self, sent: Sent) {
-        let backend = self.world.router.line(sent.channel).and_then(|line| line.backend());
+        let backend = self.rig.router().line(sent.channel).and_then(|line| line.backend());
         if backend.is_some_and(|backend| backend.has_lock_timeout)
-            && !self.world.file.assume.contains(&Assumption::NoTimeouts)
+            && !self.rig.file.assume.contains(&Assumption::NoTimeouts)
         {
             let statement = self.record.steps[sent.step].body.outline();
             self.doubt(sent.actor, Reason::LockTimeoutNotTried { statement });
@@ -340,17 +338,10 @@ impl Run<'_> {
         else {
             return;
         };
-        let variables = self.world.guard.databases.merged_variables();
-        if let Some(variables) = variables.filter(|_| self.world.file.databases.is_empty()) {
-            return self.doubt(sent.actor, Reason::MergedDatabases { variables });
-        }
-        let Some(backend) = self.world.router.line(sent.channel).and_then(|line| line.backend()) else {
-            return;
-        };
-        if *self.world.advisory_lock_databases.entry(database).or_insert(backend.asked_database)
-            != backend.asked_database
+        let backend = self.rig.router().line(sent.channel).and_then(|line| line.backend());
+        if let Some(reason) = self.rig.fleet.note_advisory_lock(database, backend.map(|it| it.asked_database))
         {
-            self.doubt(sent.actor, Reason::MergedAdvisoryLocks);
+            self.doubt(sent.actor, reason);
         }
     }
 
@@ -361,7 +352,7 @@ impl Run<'_> {
         let statement = self.record.steps[step]
             .statement()
             .filter(|_| !self.timing.is_warm && !self.record.is_concurrent);
-        let Some(doubt) = statement.and_then(|statement| self.world.note_sql_error(process, statement))
+        let Some(doubt) = statement.and_then(|statement| self.rig.fleet.note_sql_error(process, statement))
         else {
             return Ok(());
         };
@@ -371,7 +362,7 @@ impl Run<'_> {
         let is_repeat =
             self.actors[actor].worker.sql_error.replace(doubt.clone()).is_some_and(|last| last == doubt);
         let has_gone_on = !is_repeat && self.await_progress_after_error(actor, before).await?;
-        if has_gone_on { Ok(()) } else { Err(self.world.give_up(doubt)) }
+        if has_gone_on { Ok(()) } else { Err(self.rig.give_up(doubt)) }
     }
 
     /// `finished` is none if the connection has closed.
@@ -413,7 +404,7 @@ impl Run<'_> {
         if has_effect {
             self.actors[actor].worker.sql_error = None;
             let consumer = self.is_worker(actor).then(|| self.process_of(actor));
-            self.world.change_broker(|broker| broker.note_effect(consumer));
+            self.rig.brokers.change(|broker| broker.note_effect(consumer));
         }
         if self.actor(actor).kind != ActorKind::Worker
             && let Some((request, _)) = self.request_of(actor)

@@ -17,7 +17,7 @@ use crate::limits::waits::{self, DISMISS_PAUSE};
 use crate::report::doubt::{Reason, Silence, Stall};
 use crate::step::{ActorId, Reply, StepBody, hash};
 use crate::transport::Stage;
-use crate::world::World;
+use crate::world::Rig;
 use crate::world::router::{Line, Owner};
 
 /// How often a request may seem to wait for a poll's answer by chance.
@@ -50,7 +50,7 @@ impl Run<'_> {
 
     /// The longest that an actor may be silent. Once the service is warm, it is a part of the file's limit.
     pub(super) fn stall_limit(&self) -> Duration {
-        let limit = self.world.file.timeout;
+        let limit = self.rig.file.timeout;
         if self.timing.is_warm { waits::for_silence(self.timing.longest_silence, limit) } else { limit }
     }
 
@@ -61,7 +61,7 @@ impl Run<'_> {
         if self.reveal_parameters(actor).await? {
             self.await_silence(actor).await?;
         }
-        self.world.router.awaited = None;
+        self.rig.gate().end_turn();
         let is_answered = !self.is_worker(actor) && (self.has_response(actor) || !self.is_in_flight(actor));
         if is_answered && !self.held_work(actor).is_empty() {
             self.timing.longest_follow_up = self.timing.longest_follow_up.max(released.elapsed());
@@ -130,18 +130,19 @@ impl Run<'_> {
     /// have.
     fn is_waiting_for_callee(&self, actor: ActorId) -> bool {
         let place = self.place_of(actor);
-        let mut lines = self.world.router.lines().filter(|(_, line)| line.owner == Some(Owner::Actor(actor)));
+        let mut lines = self.rig.router().lines().filter(|(_, line)| line.owner == Some(Owner::Actor(actor)));
         let is_pending = |line: &Line| {
             line.process == place
                 && (line.is_waiting()
                     || line.stage() == Stage::Running
                     || line.call().is_some() && !line.is_orphan)
         };
-        self.world.callees_of(actor).any(|callee| callee == place) && !lines.any(|(_, line)| is_pending(line))
+        self.rig.router().callees_of(actor).any(|callee| callee == place)
+            && !lines.any(|(_, line)| is_pending(line))
     }
 
     fn works_in_several_calls(&self, actor: ActorId) -> bool {
-        let own = self.world.router.lines().filter(|(_, line)| line.owner == Some(Owner::Actor(actor)));
+        let own = self.rig.router().lines().filter(|(_, line)| line.owner == Some(Owner::Actor(actor)));
         own.filter(|(_, line)| line.call().is_some())
             .map(|(_, line)| 1 + usize::from(line.is_orphan))
             .sum::<usize>()
@@ -155,9 +156,9 @@ impl Run<'_> {
         before: (u64, bool),
         path: Option<u64>,
     ) -> Result<(), Failure> {
-        self.world.await_idle(self.place_of(actor)).await?;
+        self.rig.await_idle(self.place_of(actor)).await?;
         let Some(path) = path.filter(|_| self.progress_of(actor) == before) else { return Ok(()) };
-        let least = if self.world.has_kafka() { waits::PRODUCER_BATCH } else { waits::AFTER_NEW_PATH };
+        let least = if self.rig.brokers.has_kafka() { waits::PRODUCER_BATCH } else { waits::AFTER_NEW_PATH };
         // Another way to the same end sets the same timers.
         let wait = match self.timing.continuation(path) {
             _ if self.timing.note_path(path) => least.max(self.timing.patience),
@@ -167,7 +168,7 @@ impl Run<'_> {
         let since = Instant::now();
         if !self.await_progress(actor, before, wait).await? {
             // The timer may have fired, and its work may still wait for a core or for a connection.
-            self.world.await_idle(self.place_of(actor)).await?;
+            self.rig.await_idle(self.place_of(actor)).await?;
         }
         if self.progress_of(actor) != before {
             self.timing.note(path, Continuation::More(since.elapsed()));
@@ -177,7 +178,7 @@ impl Run<'_> {
 
     /// It changes when the actor sends an operation or answers.
     pub(super) fn progress_of(&self, actor: ActorId) -> (u64, bool) {
-        (self.world.router.arrivals(actor), self.has_response(actor))
+        (self.rig.router().arrivals(actor), self.has_response(actor))
     }
 
     pub(super) async fn await_progress(
@@ -196,15 +197,15 @@ impl Run<'_> {
         actor: ActorId,
         before: (u64, bool),
         wait: Duration,
-        is_reached: impl Fn(&World) -> bool,
+        is_reached: impl Fn(&Rig) -> bool,
     ) -> Result<bool, Failure> {
         let (process, pending) = (self.place_of(actor), self.actors[actor].client.pending.clone());
-        let has_come = |world: &World| {
+        let has_come = |rig: &Rig| {
             let progress =
-                (world.router.arrivals(actor), pending.as_ref().is_some_and(|pending| pending.has_come()));
-            progress != before || world.exit_of(process).is_some() || is_reached(world)
+                (rig.router().arrivals(actor), pending.as_ref().is_some_and(|pending| pending.has_come()));
+            progress != before || rig.fleet.exit_of(process).is_some() || is_reached(rig)
         };
-        self.world.pump_until(Instant::now() + wait, has_come).await
+        self.rig.wait_until(wait, has_come).await
     }
 
     /// Tells whether a worker sends something more after the server has refused its statement, or asks for new work.
@@ -214,45 +215,50 @@ impl Run<'_> {
         before: (u64, bool),
     ) -> Result<bool, Failure> {
         let (process, is_delivery) = (self.process_of(actor), self.actors[actor].open_deliveries > 0);
-        self.world.await_idle(process).await?;
-        let has_ended = |world: &World| {
-            let owes_nothing = world.ask_broker(|broker| broker.debt(process)).is_none();
-            !is_delivery || owes_nothing || world.router.held(Owner::Actor(actor)).next().is_some()
+        self.rig.await_idle(process).await?;
+        let has_ended = |rig: &Rig| {
+            let owes_nothing = rig.brokers.ask(|broker| broker.debt(process)).is_none();
+            !is_delivery || owes_nothing || rig.router().held(Owner::Actor(actor)).next().is_some()
         };
         let has_come = self.await_progress_or(actor, before, waits::AFTER_SQL_ERROR, has_ended).await?;
-        Ok(has_come && self.world.exit_of(process).is_none())
+        Ok(has_come && self.rig.fleet.exit_of(process).is_none())
     }
 
     /// Waits for a request that has nothing held, so that something must come.
     async fn await_owed(&mut self, actor: ActorId, state: u64) -> Result<bool, Halt> {
         let (process, before, since) = (self.place_of(actor), self.progress_of(actor), Instant::now());
         if self.timing.continuation(state) == Some(Continuation::AwaitsWorker) {
-            self.world.await_idle(process).await?;
+            self.rig.await_idle(process).await?;
             self.actors[actor].client.waits_for_worker = self.progress_of(actor) == before;
             return Ok(self.progress_of(actor) != before);
         }
         let (limit, mut pause) = (self.stall_limit(), DISMISS_PAUSE);
-        let mut made_up = self.world.router.made_up_replies(actor);
+        let mut made_up = self.rig.router().made_up_replies(actor);
         while since.elapsed() < limit {
-            let has_got_one = move |world: &World| world.router.made_up_replies(actor) > made_up;
+            let has_got_one = move |rig: &Rig| rig.router().made_up_replies(actor) > made_up;
             let wait = pause.min(limit.saturating_sub(since.elapsed()));
             let has_timed_out = !self.await_progress_or(actor, before, wait, has_got_one).await?;
             if self.progress_of(actor) == before {
                 // On a busy machine it may only be slow.
-                self.world.await_idle(process).await?;
+                self.rig.await_idle(process).await?;
             }
-            if self.progress_of(actor) != before || self.world.exit_of(process).is_some() {
+            if self.progress_of(actor) != before || self.rig.fleet.exit_of(process).is_some() {
                 self.timing.longest_silence = self.timing.longest_silence.max(since.elapsed());
-                self.note_made_up_reply(actor, state, has_got_one(self.world));
+                self.note_made_up_reply(actor, state, has_got_one(self.rig));
                 return Ok(true);
             }
-            made_up = self.world.router.made_up_replies(actor);
+            made_up = self.rig.router().made_up_replies(actor);
             if has_timed_out {
-                self.world.router.dismiss_all(process);
+                self.rig.gate().dismiss_polls(process);
                 pause *= 2;
             }
         }
-        if let Some(cycle) = self.world.cycle_of(Some(Owner::Actor(actor))) {
+        if let Some(cycle) = crate::world::calls::cycle_of(
+            &self.rig.file,
+            &self.rig.cast,
+            self.rig.router(),
+            Some(Owner::Actor(actor)),
+        ) {
             return Err(cycle.into());
         }
         self.actors[actor].client.waits_for_worker = self.can_a_worker_move().await?;
@@ -278,16 +284,12 @@ impl Run<'_> {
 
     /// A caller that hangs up may only have waited for us, while other actors moved.
     pub(super) fn excuse_abandoned_calls(&mut self) {
-        for (_, line) in self
-            .world
-            .router
-            .lines()
-            .filter(|(_, line)| !line.is_orphan && line.channel.borrow().is_abandoned())
+        for (_, line) in self.rig.router().lines().filter(|(_, line)| !line.is_orphan && line.is_abandoned())
         {
             // A call to the outside that was never held back is one whose answer its caller does not want.
             if line.call().is_some() || self.record.is_concurrent {
-                let reason = Reason::CallTimedOut { caller: self.world.cast.title(line.process) };
-                self.record.excuses.add(reason.at(self.world.line_of(line.process)));
+                let reason = Reason::CallTimedOut { caller: self.rig.cast.title(line.process) };
+                self.record.excuses.add(reason.at(self.rig.cast.line_of(line.process)));
             }
         }
     }
@@ -314,10 +316,10 @@ impl Run<'_> {
 
     /// Halts the run if something has come unexpectedly, since its choices were then made too early.
     pub(super) fn check_for_surprise(&mut self) -> Result<(), Halt> {
-        if std::mem::take(&mut self.world.router.background.has_news) || self.world.take_broker_news() {
+        if std::mem::take(&mut self.rig.background_mut().has_news) || self.rig.brokers.take_news() {
             return Err(Halt::Learned);
         }
-        let Some(mut surprise) = self.world.take_surprise() else { return Ok(()) };
+        let Some(mut surprise) = self.rig.gate().take_surprise() else { return Ok(()) };
         let in_process = (0..self.actors.len()).filter(|actor| {
             self.place_of(*actor) == surprise.process
                 || self.actors[*actor].callees.contains(&surprise.process)
@@ -338,28 +340,20 @@ impl Run<'_> {
         Err(Halt::Surprised(surprise))
     }
 
-    /// Whether an operation of the actor's transaction must still come.
-    pub(super) fn has_open_transaction(world: &World, actor: ActorId) -> bool {
-        world
-            .router
-            .lines()
-            .any(|(_, line)| line.owner == Some(Owner::Actor(actor)) && line.is_in_transaction())
-    }
-
     /// Gives the actor's process a moment to end, after it has dropped a request.
     pub(super) async fn await_exit(&mut self, actor: ActorId) -> Result<(), Failure> {
         let process = self.process_of(actor);
-        self.world.pump_until(Instant::now() + waits::EXIT, |world| world.exit_of(process).is_some()).await?;
+        self.rig.wait_until(waits::EXIT, |rig| rig.fleet.exit_of(process).is_some()).await?;
         self.notice_exit();
         Ok(())
     }
 
     /// Ends the run if a process has ended by itself, and tells whether one has.
     pub(super) fn notice_exit(&mut self) -> bool {
-        let Some((process, status)) = self.world.first_exit() else { return false };
+        let Some((process, status)) = self.rig.fleet.first_exit() else { return false };
         if self.record.abort.is_none() {
             let last = self.record.steps.iter().rfind(|step| step.process == process);
-            let actor = last.map_or(self.world.cast.worker_in(process), |step| step.actor);
+            let actor = last.map_or(self.rig.cast.worker_in(process), |step| step.actor);
             self.actors[actor].place = Some(process);
             self.add_step(actor, StepBody::Response(Reply::Exited(status.to_string())));
             self.record.abort =

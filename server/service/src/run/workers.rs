@@ -18,8 +18,7 @@ use crate::step::{ActorId, Step, StepBody, TransactionEnd, hash};
 use crate::transport::postgres::Trial;
 use crate::transport::{ChannelId, Effect, Operation, OperationKind, Stage};
 use crate::world::background::RoundId;
-use crate::world::router::Owner;
-use crate::world::{Phase, World};
+use crate::world::{Phase, Rig};
 
 /// The answer that stands for "its tables were used since it last ran".
 const DUE: u64 = 0;
@@ -84,7 +83,7 @@ impl WorkerState {
 
 impl Run<'_> {
     pub(super) fn workers(&self) -> std::ops::Range<ActorId> {
-        self.world.cast.sessions..self.world.cast.after()
+        self.rig.cast.sessions..self.rig.cast.after()
     }
 
     /// Says that what the polls would find may have changed.
@@ -97,15 +96,15 @@ impl Run<'_> {
     /// Finds out which idle workers have work.
     pub(super) async fn try_polls(&mut self) -> Result<(), Failure> {
         if std::mem::take(&mut self.may_have_notified) {
-            self.world.fetch_notifications().await?;
+            self.rig.fetch_notifications().await?;
         }
-        self.world.offer_pops()?;
-        self.world.refresh_heartbeats().await?;
+        self.rig.offer_pops()?;
+        self.rig.refresh_heartbeats(false).await?;
         self.end_short_delays().await?;
         self.look_for_poll_deadline().await?;
         for actor in self.workers() {
             self.notice_concurrent_jobs(actor).await?;
-            let is_ready = self.world.router.phase(self.process_of(actor)) == Phase::Ready;
+            let is_ready = self.rig.router().phase(self.process_of(actor)) == Phase::Ready;
             if is_ready && self.actors[actor].worker.findings.is_none() && self.may_poll(actor) {
                 self.actors[actor].worker.findings = Some(self.findings_of(actor).await?);
             }
@@ -124,41 +123,39 @@ impl Run<'_> {
             return Ok(());
         };
         let process = self.process_of(actor);
-        let has_polled = |world: &World| world.router.parked(process, round).is_some();
-        let known = &mut self.world.router.background.rounds[round];
+        let has_polled = |rig: &Rig| rig.router().parked(process, round).is_some();
+        let known = &mut self.rig.background_mut().rounds[round];
         if is_taken && !known.is_periodic && !std::mem::replace(&mut known.was_watched_in_a_job, true) {
-            let deadline = Instant::now() + waits::for_handover(known.interval);
-            self.world.pump_until(deadline, has_polled).await?;
-            self.world.await_idle(process).await?;
+            let limit = waits::for_handover(known.interval);
+            self.rig.wait_until(limit, has_polled).await?;
+            self.rig.await_idle(process).await?;
         }
-        if has_polled(self.world) {
-            self.world.router.background.note_handover(round);
+        if has_polled(self.rig) {
+            self.rig.background_mut().note_handover(round);
         }
         Ok(())
     }
 
     /// Finds out, once for each state of a job, whether the worker can take a second job there.
     async fn watch_for_second_poll(&mut self, actor: ActorId, round: RoundId) -> Result<(), Failure> {
-        let known = &self.world.router.background.rounds[round];
+        let known = &self.rig.background().rounds[round];
         if known.overlaps || !self.is_under_way(actor) {
             return Ok(());
         }
         let (process, state) = (self.process_of(actor), self.state_of_job(actor));
-        let has_polled = |world: &World| world.router.parked(process, round).is_some();
+        let has_polled = |rig: &Rig| rig.router().parked(process, round).is_some();
         let is_new = !known.polls_in_state.contains_key(&state);
         if is_new {
             let deadline = Instant::now() + waits::for_next_round(known.interval);
-            while !self.world.pump_until(Instant::now() + DISMISS_PAUSE, has_polled).await?
-                && Instant::now() < deadline
-            {
+            while !self.rig.wait_until(DISMISS_PAUSE, has_polled).await? && Instant::now() < deadline {
                 // Another parked poll may keep this one from its connection.
-                self.world.router.dismiss_all(process);
+                self.rig.gate().dismiss_polls(process);
             }
-            self.world.await_idle(process).await?;
+            self.rig.await_idle(process).await?;
         }
-        let has_polled = has_polled(self.world);
+        let has_polled = has_polled(self.rig);
         if is_new || has_polled {
-            self.world.router.background.note_poll_in_state(round, state, has_polled);
+            self.rig.background_mut().note_poll_in_state(round, state, has_polled);
         }
         Ok(())
     }
@@ -171,14 +168,14 @@ impl Run<'_> {
 
     /// The rounds that a worker sends. A standby sends none.
     pub(super) fn rounds_of(&self, actor: ActorId) -> Vec<RoundId> {
-        let (router, process) = (&self.world.router, self.process_of(actor));
+        let (router, process) = (self.rig.router(), self.process_of(actor));
         let rounds = router.background.rounds_of(process).filter(|_| !router.standbys.contains(process));
         rounds.map(|(id, _)| id).collect()
     }
 
     /// The answer of a trial, unless the worker is known to do nothing on it.
     pub(super) fn work_in(&self, actor: ActorId, round: RoundId, trial: Trial) -> Option<u64> {
-        let answer = self.world.router.background.rounds[round].work_in(trial);
+        let answer = self.rig.background().rounds[round].work_in(trial);
         answer.filter(|answer| !self.actors[actor].worker.fruitless.contains_key(&(round, *answer)))
     }
 
@@ -186,13 +183,13 @@ impl Run<'_> {
     async fn findings_of(&mut self, actor: ActorId) -> Result<BTreeMap<RoundId, u64>, Failure> {
         let (process, mut findings) = (self.process_of(actor), BTreeMap::new());
         for round in self.rounds_of(actor) {
-            let known = &self.world.router.background.rounds[round];
-            let answer = if known.is_heartbeat && self.world.router.heartbeats.stands_in_for(process) {
+            let known = &self.rig.background().rounds[round];
+            let answer = if known.is_heartbeat && self.rig.router().heartbeats.stands_in_for(process) {
                 None
             } else if known.is_periodic {
                 self.actors[actor].worker.due.contains(&round).then_some(DUE)
             } else {
-                let trial = self.world.trial(process, round, &[]).await?;
+                let trial = self.rig.trial(process, round, &[]).await?;
                 self.work_in(actor, round, trial)
             };
             findings.extend(answer.map(|answer| (round, answer)));
@@ -205,7 +202,7 @@ impl Run<'_> {
     fn races_with_itself(&self, actor: ActorId, round: RoundId) -> bool {
         let mut copies =
             self.workers().filter(|other| *other != actor && self.class_of(*other) == self.class_of(actor));
-        self.world.router.background.rounds[round].races_with_itself()
+        self.rig.background().rounds[round].races_with_itself()
             && copies.all(|copy| self.actors[copy].worker.jobs == 0)
     }
 
@@ -215,7 +212,7 @@ impl Run<'_> {
             let is_taken = job.has_commit || job.has_done_more;
             let can_send = |round: RoundId| {
                 self.races_with_itself(actor, round)
-                    && (self.world.router.background.rounds[round].overlaps || is_taken)
+                    && (self.rig.background().rounds[round].overlaps || is_taken)
             };
             !job.is_second && self.rounds_of(actor).into_iter().any(can_send)
         };
@@ -224,7 +221,7 @@ impl Run<'_> {
 
     /// The text of a round's poll, for a user to choose.
     pub fn poll_text(&self, round: RoundId) -> String {
-        let mut text = self.world.router.background.rounds[round].text.clone();
+        let mut text = self.rig.background().rounds[round].text.clone();
         self.record.secrets.mask(&mut text);
         text
     }
@@ -239,13 +236,13 @@ impl Run<'_> {
 
     pub(super) fn poll_choices(&self, actor: ActorId) -> Vec<Choice> {
         let waits_for_job = |round: RoundId| {
-            let known = &self.world.router.background.rounds[round];
+            let known = &self.rig.background().rounds[round];
             self.is_under_way(actor)
                 && !known.overlaps
                 && known.polls_in_state.get(&self.state_of_job(actor)) == Some(&false)
         };
         let choice = |round: &RoundId| {
-            let entry = self.world.router.background.rounds[*round].replies.first().map(|(key, _)| *key);
+            let entry = self.rig.background().rounds[*round].replies.first().map(|(key, _)| *key);
             let mut choice = Choice::step(actor, Action::Poll(*round), hash(("poll", entry)));
             choice.offered.is_durable = true;
             choice
@@ -265,9 +262,9 @@ impl Run<'_> {
 
     /// Whether neither has worked yet, and it makes no difference which takes the next job.
     pub(super) fn are_workers_alike(&self, one: ActorId, other: ActorId) -> bool {
-        let can_crash = self.world.file.faults.contains(&FaultKind::Crash) && !self.record.has_fault;
+        let can_crash = self.rig.file.faults.contains(&FaultKind::Crash) && !self.record.has_fault;
         let is_new = |actor: ActorId| {
-            let mut sessions = (0..self.world.cast.sessions)
+            let mut sessions = (0..self.rig.cast.sessions)
                 .filter(|session| self.process_of(*session) == self.process_of(actor));
             // A crash would strike its process's request too.
             self.actors[actor].worker.jobs == 0
@@ -282,7 +279,7 @@ impl Run<'_> {
     }
 
     pub(super) fn begin_job(&mut self, actor: ActorId, round: Option<RoundId>, cause: u64) {
-        let mut entry = round.map_or(cause, |round| self.world.router.background.rounds[round].shape);
+        let mut entry = round.map_or(cause, |round| self.rig.background().rounds[round].shape);
         if round.is_some() && self.is_under_way(actor) {
             // Otherwise a step that the first job has held would pass for one of the second.
             entry = hash((entry, self.actors[actor].history));
@@ -319,7 +316,7 @@ impl Run<'_> {
             self.actors[actor].worker.findings.as_ref().and_then(|findings| findings.get(&round).copied());
         let Some(channel) = self.await_poll(actor, round).await? else { return Ok(()) };
         self.begin_job(actor, Some(round), answer.unwrap_or(DUE));
-        self.world.router.assign(channel, Owner::Actor(actor));
+        self.rig.gate().unpark(channel, actor);
         self.start(actor, channel).await;
         Ok(())
     }
@@ -327,28 +324,27 @@ impl Run<'_> {
     /// Waits until the worker's poll is parked, and is as it would be if the worker sent it now.
     async fn await_poll(&mut self, actor: ActorId, round: RoundId) -> Result<Option<ChannelId>, Failure> {
         let process = self.process_of(actor);
-        let limit = 3 * self.world.router.background.rounds[round].interval + self.stall_limit();
+        let limit = 3 * self.rig.background().rounds[round].interval + self.stall_limit();
         let deadline = Instant::now() + limit;
-        let parked = |world: &World| {
-            world.router.parked(process, round).filter(|id| world.router.stage(*id) == Stage::Held)
+        let parked = |rig: &Rig| {
+            rig.router().parked(process, round).filter(|id| rig.router().stage(*id) == Stage::Held)
         };
         let mut is_refreshed = false;
         while Instant::now() < deadline && !self.notice_exit() {
-            self.world.pump_until(Instant::now() + DISMISS_PAUSE, |world| parked(world).is_some()).await?;
-            let Some(line) = parked(self.world).and_then(|id| Some((id, self.world.router.line(id)?))) else {
-                if self.world.router.parked(process, round).is_none() {
-                    self.world.router.dismiss_all(process);
+            self.rig.wait_until(DISMISS_PAUSE, |rig| parked(rig).is_some()).await?;
+            let Some(line) = parked(self.rig).and_then(|id| Some((id, self.rig.router().line(id)?))) else {
+                if self.rig.router().parked(process, round).is_none() {
+                    self.rig.gate().dismiss_polls(process);
                 }
                 continue;
             };
             let (channel, line) = line;
             if line.arrived > self.last_change || std::mem::replace(&mut is_refreshed, true) {
                 return Ok(Some(channel));
-            } else if !line.channel.borrow_mut().refresh() {
-                self.world.router.dismiss(channel);
             }
+            self.rig.gate().refresh_poll(channel);
         }
-        let poll = self.world.router.background.rounds[round].text.clone();
+        let poll = self.rig.background().rounds[round].text.clone();
         self.stall(actor, Stall::NoPoll { poll, waited: limit });
         Ok(None)
     }
@@ -363,12 +359,12 @@ impl Run<'_> {
     ) -> Result<(), Failure> {
         let process = self.process_of(actor);
         let round = self.actors[actor].worker.job.as_ref().and_then(|job| job.round);
-        let known = round.map(|round| &self.world.router.background.rounds[round]);
+        let known = round.map(|round| &self.rig.background().rounds[round]);
         let must_poll = round.filter(|_| is_new_state || known.is_some_and(|round| round.has_cursor));
-        let limit = known.map_or(Duration::ZERO, |round| 2 * round.interval) + self.world.file.timeout;
-        let has_ended = |world: &World| {
-            let has_polled = must_poll.is_none_or(|round| world.router.parked(process, round).is_some());
-            has_polled && !world.owes_a_pop(process) && !Self::has_open_transaction(world, actor)
+        let limit = known.map_or(Duration::ZERO, |round| 2 * round.interval) + self.rig.file.timeout;
+        let has_ended = |rig: &Rig| {
+            let has_polled = must_poll.is_none_or(|round| rig.router().parked(process, round).is_some());
+            has_polled && !rig.fleet.owes_a_pop(process) && !rig.router().has_open_transaction(actor)
         };
         let (since, mut pause) = (Instant::now(), DISMISS_PAUSE);
         while !self.await_progress_or(actor, before, pause, has_ended).await? {
@@ -376,7 +372,7 @@ impl Run<'_> {
                 self.stall(actor, Stall::SilentJob(limit));
                 break;
             }
-            self.world.router.dismiss_all(process);
+            self.rig.gate().dismiss_polls(process);
             pause = (2 * pause).min(DISMISS_PAUSE_MAX);
         }
         Ok(())
@@ -385,7 +381,7 @@ impl Run<'_> {
     /// Whether a worker has done nothing so far on an answer that seemed to be work.
     pub(super) fn seems_idle(&self, actor: ActorId) -> bool {
         let is_idle = |job: &Job| {
-            let round = job.round.map(|round| &self.world.router.background.rounds[round]);
+            let round = job.round.map(|round| &self.rig.background().rounds[round]);
             !job.has_effect
                 && !job.has_done_more
                 && round.is_some_and(|round| !round.is_periodic && round.heartbeats.is_empty())
@@ -397,11 +393,11 @@ impl Run<'_> {
         let process = self.process_of(actor);
         let is_another_paused = (0..self.actors.len()).any(|other| self.is_under_way(other));
         let was_a_delivery = self.end_delivery(actor);
-        self.world.router.heartbeats.resume(process);
+        self.rig.heartbeats_mut().resume(process);
         self.note_end_of_work(actor);
         let worker = &mut self.actors[actor].worker;
         let Some(job) = worker.job.take().filter(|_| !was_a_delivery) else { return Ok(()) };
-        let background = &mut self.world.router.background;
+        let background = self.rig.background_mut();
         let Some(round) = job.round else {
             let only_wakes = !job.has_done_more && background.rounds_of(process).next().is_some();
             if only_wakes {
@@ -440,7 +436,7 @@ impl Run<'_> {
         let statement = self.record.steps[step].statement();
         let mut is_periodic = false;
         if let Some(job) = &mut self.actors[actor].worker.job {
-            let round = job.round.map(|round| &self.world.router.background.rounds[round]);
+            let round = job.round.map(|round| &self.rig.background().rounds[round]);
             let is_usual =
                 round.is_some_and(|round| round.replies.iter().any(|(key, _)| *key == operation.key));
             let is_commit = statement.is_some_and(|statement| statement.role == Role::Commit);
@@ -496,29 +492,29 @@ impl Run<'_> {
 
     /// An advisory lock looks like a read of no table.
     fn may_take_a_lock(&mut self, step: usize) -> bool {
-        let has_polls = !self.world.router.background.rounds.is_empty();
+        let has_polls = !self.rig.background().rounds.is_empty();
         let Some(statement) = self.record.steps[step].statement().filter(|_| has_polls) else { return false };
         statement.source.contains("advisory")
-            || self.world.analysis.tables_read(statement.database, &statement.source).is_none()
+            || self.rig.analysis.tables_read(statement.database, &statement.source).is_none()
     }
 
     fn note_for_periodic_rounds(&mut self, step: usize) {
-        let has_one = self.world.router.background.rounds.iter().any(|round| round.is_periodic);
+        let has_one = self.rig.background().rounds.iter().any(|round| round.is_periodic);
         if let Some(statement) = self.record.steps[step].statement().filter(|_| has_one) {
             let read =
-                self.world.analysis.tables_read(statement.database, &statement.source).unwrap_or_default();
+                self.rig.analysis.tables_read(statement.database, &statement.source).unwrap_or_default();
             self.mark_periodic_rounds(&self.leases.committed_by(step), &read);
         }
     }
 
     /// A periodic round runs after its tables have changed, and once if they were only read.
     pub(super) fn mark_periodic_rounds(&mut self, changed: &BTreeSet<u32>, read: &BTreeSet<u32>) {
-        let rounds = self.world.router.background.rounds.iter().enumerate();
+        let rounds = self.rig.background().rounds.iter().enumerate();
         for (id, round) in rounds.filter(|(_, round)| round.is_periodic) {
             let is_changed = changed.iter().any(|table| round.may_touch(*table));
             let is_read = read.iter().any(|table| round.may_touch(*table));
             for process in round.senders.keys() {
-                let worker = &mut self.actors[self.world.cast.worker_in(*process)].worker;
+                let worker = &mut self.actors[self.rig.cast.worker_in(*process)].worker;
                 if (is_changed || is_read && !worker.has_run.contains(&id)) && worker.due.insert(id) {
                     worker.findings = None;
                 }
@@ -530,7 +526,7 @@ impl Run<'_> {
     pub async fn check_trials(&mut self) -> Result<(), Halt> {
         for actor in self.workers() {
             for round in self.rounds_of(actor) {
-                let known = &self.world.router.background.rounds[round];
+                let known = &self.rig.background().rounds[round];
                 if known.is_periodic || !known.heartbeats.is_empty() {
                     continue;
                 }
@@ -548,7 +544,7 @@ impl Run<'_> {
                 if self.record.steps[first..].iter().any(has_worked)
                     && self.actors[actor].worker.failure.is_none()
                 {
-                    let poll = self.world.router.background.rounds[round].text.clone();
+                    let poll = self.rig.background().rounds[round].text.clone();
                     self.doubt(actor, Reason::PollFoundMore { poll });
                 } else {
                     self.record.truncate(first);

@@ -11,10 +11,12 @@ use super::registrations::Values;
 use super::router::Surprise;
 use crate::analysis::access::words;
 use crate::limits::CACHED_MAX;
+use crate::report::doubt::Reason;
 use crate::step::edits::Edit;
 use crate::step::rows::TableInfo;
 use crate::step::{StepBody, queues};
 use crate::transport::postgres::Trial;
+use crate::transport::redis::Server;
 use crate::transport::{Probe, Recording};
 
 /// Answers that are learned to mean "nothing to do", besides the idle one. A gauge has one for each value.
@@ -22,6 +24,7 @@ const QUIET_ANSWERS_MAX: usize = 8;
 
 pub type RoundId = usize;
 
+#[derive(Default)]
 pub struct Round {
     /// The poll, for a message.
     pub text: String,
@@ -63,7 +66,7 @@ pub struct Round {
     /// By the state of a job that is handed over: whether the next poll comes while the job is paused there. A library may
     /// wait for the handler, and not for the statement or the publish that follows it.
     pub polls_in_state: BTreeMap<u64, bool>,
-    /// It has committed a write or made a call in some run.
+    /// A job of this round has committed a write or made a call in some run.
     pub has_worked: bool,
     /// The processes that send it, each with its latest poll.
     pub senders: BTreeMap<usize, Option<Probe>>,
@@ -147,6 +150,14 @@ impl Background {
 
     pub fn rounds_of(&self, process: usize) -> impl Iterator<Item = (RoundId, &Round)> {
         self.rounds.iter().enumerate().filter(move |(_, round)| round.senders.contains_key(&process))
+    }
+
+    /// The sender of a round that has a command of Redis, and the doubt about that command.
+    pub fn timer_in(&self, server: &Server) -> Option<(usize, Reason)> {
+        self.rounds.iter().find_map(|round| {
+            let command = round.replies.iter().find_map(|(key, _)| server.name_of(*key))?;
+            Some((*round.senders.keys().next()?, Reason::TimerInRedis { command }))
+        })
     }
 
     pub fn add(&mut self, round: Round) {

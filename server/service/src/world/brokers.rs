@@ -1,19 +1,23 @@
-//! Keeps the stand-in brokers in step with the database, and knows when a consumer is ready.
+//! The stand-in brokers, and what their consumers have shown over all runs.
+//!
+//! Touches only the brokers' model, and never waits. A proxy to a real broker would not do, because that makes choices of
+//! its own, and runs could not be replayed.
 
+use std::collections::{BTreeMap, BTreeSet};
 use std::rc::Rc;
+use std::sync::Arc;
 
 use broker::{Address, Broker, Debt, Delivery, Draft, Protocol};
-use script::Failure;
 use script::text::clip;
-use tokio::time::Instant;
 
-use super::{Cast, World};
-use crate::file::template::{fill, fill_json};
+use crate::file::cast::Cast;
+use crate::file::template::{Variables, fill, fill_json};
 use crate::file::{Body, Destination, Message, Parts};
-use crate::limits::waits;
 use crate::report::doubt::{Doubt, Reason};
+use crate::step::hash;
 use crate::transport::brokers::{Brokers, PLACEHOLDERS, shape_of};
 
+/// After a consumer has left this many messages of one source waiting, it is taken to leave them all waiting.
 const CASES_OF_A_RULE: usize = 3;
 /// Destinations without a consumer that a report names.
 const UNREAD_MAX: usize = 3;
@@ -39,139 +43,116 @@ pub fn start(file: &Parts) -> Rc<Brokers> {
     Rc::new(brokers)
 }
 
-impl World {
-    pub fn ask_broker<T>(&self, question: impl FnOnce(&Broker) -> T) -> T {
-        question(&self.links.brokers.read())
+pub struct StandIns {
+    file: Arc<Parts>,
+    cast: Cast,
+    shared: Rc<Brokers>,
+    /// By process: the most queues and topics that it has consumed.
+    subscriptions: Vec<usize>,
+    /// The names of the messages that were left waiting, by [`Self::overlap`].
+    left_waiting: BTreeMap<u64, Vec<Option<String>>>,
+    /// Where runs have published without a consumer.
+    unread: BTreeSet<String>,
+}
+
+impl StandIns {
+    pub(super) fn new(file: Arc<Parts>, shared: Rc<Brokers>) -> Self {
+        let cast = Cast::of(&file);
+        let subscriptions = vec![0; cast.setup_process() + 1];
+        Self { file, cast, shared, subscriptions, left_waiting: BTreeMap::new(), unread: BTreeSet::new() }
     }
 
-    pub fn change_broker<T>(&self, work: impl FnOnce(&mut Broker) -> T) -> T {
-        self.links.brokers.change(work)
+    pub(super) fn forget_consumers(&mut self) {
+        self.subscriptions.fill(0);
+        self.left_waiting.clear();
+    }
+
+    pub fn ask<T>(&self, question: impl FnOnce(&Broker) -> T) -> T {
+        question(&self.shared.read())
+    }
+
+    pub fn change<T>(&self, work: impl FnOnce(&mut Broker) -> T) -> T {
+        self.shared.change(work)
+    }
+
+    /// The ack, commit or fetch that a process must still send before its job has ended.
+    pub fn debt(&self, process: usize) -> Option<Debt> {
+        self.ask(|broker| broker.debt(process))
     }
 
     /// Whether the file implies a broker, or a process has connected to one.
-    pub fn has_brokers(&self) -> bool {
-        !self.links.brokers.protocols.borrow().is_empty() || !self.file.messages.is_empty()
-    }
-
-    pub fn has_broker(&self, protocol: Protocol) -> bool {
-        self.links.brokers.protocols.borrow().contains(&protocol)
+    pub fn are_used(&self) -> bool {
+        !self.shared.protocols.borrow().is_empty() || !self.file.messages.is_empty()
     }
 
     pub fn has_kafka(&self) -> bool {
-        self.has_broker(Protocol::Kafka)
+        self.shared.protocols.borrow().contains(&Protocol::Kafka)
     }
 
     /// Whether a run has shown how offsets are committed, which changes the moves.
-    pub fn take_broker_news(&self) -> bool {
-        self.ask_broker(Broker::has_news) && self.change_broker(Broker::take_news)
+    pub fn take_news(&self) -> bool {
+        self.ask(Broker::has_news) && self.change(Broker::take_news)
     }
 
     /// Whether a process gets messages from a broker.
     pub fn consumes(&self, process: usize) -> bool {
-        self.slots[process].subscriptions > 0 || self.ask_broker(|broker| broker.subscriptions(process) > 0)
+        self.subscriptions[process] > 0 || self.ask(|broker| broker.subscriptions(process) > 0)
     }
 
     /// Whether a process is ready for all the queues and topics that it has consumed before.
     pub fn is_subscribed(&self, process: usize) -> bool {
-        self.ask_broker(|broker| broker.subscriptions(process)) >= self.slots[process].subscriptions
+        self.ask(|broker| broker.subscriptions(process)) >= self.subscriptions[process]
     }
 
     /// Tells whether a process consumes more than before.
     pub(super) fn note_subscriptions(&mut self, process: usize) -> bool {
-        let count = self.ask_broker(|broker| broker.subscriptions(process));
-        let known = &mut self.slots[process].subscriptions;
+        let count = self.ask(|broker| broker.subscriptions(process));
+        let known = &mut self.subscriptions[process];
         count > std::mem::replace(known, count.max(*known))
     }
 
-    /// Whether a process is known to leave this message waiting while it handles one from the source `busy_with`. That
-    /// may depend on the message, as with a mutex for each key, so only several cases make a rule. Copies share them.
-    pub fn leaves_waiting(&self, process: usize, busy_with: u64, delivery: &Delivery) -> bool {
-        let source = shape_of(&delivery.step);
-        let cases = self.slots[self.cast.first_twin(process)]
-            .left_waiting
-            .iter()
-            .filter(|case| case.0 == busy_with && case.1 == source);
-        let names = Vec::from_iter(cases.map(|(.., name)| name));
-        names.len() >= CASES_OF_A_RULE || names.contains(&&delivery.name)
+    /// A hash of a consumer's program, the source of the message that it handles, and the source of the next.
+    fn overlap(&self, process: usize, busy_with: u64, next: &Delivery) -> u64 {
+        hash((self.cast.first_twin(process), busy_with, shape_of(&next.step)))
     }
 
-    pub fn note_left_waiting(&mut self, process: usize, busy_with: u64, delivery: &Delivery) {
-        self.slots[self.cast.first_twin(process)].left_waiting.push((
-            busy_with,
-            shape_of(&delivery.step),
-            delivery.name.clone(),
-        ));
+    /// Whether a process is known to leave this message waiting while it handles one from the source `busy_with`. The
+    /// answer may depend on the message, as with a mutex for each key, so only several cases make a rule.
+    pub fn leaves_waiting(&self, process: usize, busy_with: u64, next: &Delivery) -> bool {
+        let names = self.left_waiting.get(&self.overlap(process, busy_with, next));
+        names.is_some_and(|names| names.len() >= CASES_OF_A_RULE || names.contains(&next.name))
     }
 
-    /// Whether every consumer of a run that was halted has come to the end of its message.
+    pub fn note_left_waiting(&mut self, process: usize, busy_with: u64, next: &Delivery) {
+        self.left_waiting.entry(self.overlap(process, busy_with, next)).or_default().push(next.name.clone());
+    }
+
+    /// Whether every consumer of a halted run has come to the end of its message.
     pub(super) fn are_consumers_done(&self) -> bool {
-        let is_done = |process| {
-            !matches!(self.ask_broker(|broker| broker.debt(process)), Some(Debt::Ack | Debt::Rejoin))
-        };
-        self.cast.processes().all(is_done)
+        self.cast.processes().all(|process| !matches!(self.debt(process), Some(Debt::Ack | Debt::Rejoin)))
     }
 
     /// Whether a consumer has been turned away, or has partitions that it must not keep for the next run.
     pub(super) fn has_lost_a_consumer(&self) -> bool {
-        self.ask_broker(Broker::needs_new_consumers)
-            || self
-                .cast
-                .processes()
-                .any(|process| self.ask_broker(|broker| broker.debt(process)) == Some(Debt::Rejoin))
+        self.ask(Broker::needs_new_consumers)
+            || self.cast.processes().any(|process| self.debt(process) == Some(Debt::Rejoin))
     }
 
-    /// Why the test cannot go on: a client has asked for something that the stand-in lacks, or a message has no consumer.
-    pub fn obstacle(&self) -> Option<Doubt> {
-        let refusal =
-            self.ask_broker(|broker| broker.refusal().map(|(process, cause)| (process, cause.to_owned())));
-        let refusal = refusal.map(|(process, cause)| Reason::Unsupported(cause).at(self.line_of(process)));
-        refusal.or_else(|| self.dead_end.clone())
+    /// Present if a client has asked for something that a stand-in lacks.
+    pub(super) fn refusal(&self) -> Option<Doubt> {
+        let broker = self.shared.read();
+        let (process, cause) = broker.refusal()?;
+        Some(Reason::Unsupported(cause.to_owned()).at(self.cast.line_of(process)))
     }
 
-    /// Whether a client was told that a queue, an exchange or a topic is missing, and does not create it.
-    pub(super) async fn has_missing_declarations(&mut self) -> Result<bool, Failure> {
-        let deadline = Instant::now() + waits::DECLARE;
-        while self.ask_broker(Broker::has_missing) && Instant::now() < deadline && self.first_exit().is_none()
-        {
-            self.run_free(waits::START_LOOK).await?;
-        }
-        Ok(self.ask_broker(Broker::has_missing))
-    }
-
-    /// Waits until each message of the file has a consumer.
-    pub(super) async fn await_consumers(&mut self) -> Result<(), Failure> {
-        let file = self.file.clone();
-        let longest = file.launches().map(|launch| launch.start_timeout).max().unwrap_or_default();
-        let mut deadline = Instant::now() + longest;
-        let is_consumed = |world: &Self, message: &Message| {
-            world.ask_broker(|broker| broker.is_consumed(&world.address_of(message)))
-        };
-        while let Some(message) = file.messages.iter().find(|message| !is_consumed(self, message)) {
-            if self.has_missing_declarations().await? {
-                return Err(self.give_up(Reason::Unsupported(unconsumed(message, true)).at(message.line)));
-            }
-            self.check_exits("while it was idle")?;
-            if self.cast.processes().any(|process| self.consumes(process)) {
-                deadline = deadline.min(Instant::now() + waits::SUBSCRIBE);
-            }
-            if Instant::now() > deadline {
-                let is_served =
-                    self.cast.processes().any(|process| self.ask_broker(|broker| broker.has_served(process)));
-                return Err(
-                    self.give_up(Reason::Unsupported(unconsumed(message, is_served)).at(message.line))
-                );
-            }
-            self.run_free(waits::START_LOOK).await?;
-        }
-        for process in self.cast.processes() {
-            self.note_subscriptions(process);
-        }
-        Ok(())
+    pub(super) fn is_consumed(&self, message: &Message) -> bool {
+        self.ask(|broker| broker.is_consumed(&self.address_of(message)))
     }
 
     fn address_of(&self, message: &Message) -> Address {
         let is_amqp = |name: &str| {
-            !self.has_broker(Protocol::Sqs) || self.ask_broker(|broker| broker.has_amqp_queue(name))
+            !self.shared.protocols.borrow().contains(&Protocol::Sqs)
+                || self.ask(|broker| broker.has_amqp_queue(name))
         };
         match &message.destination {
             Destination::Topic { name, partition } => {
@@ -185,12 +166,12 @@ impl World {
         }
     }
 
-    /// Publishes the messages of the file, as a run begins.
-    pub(super) fn publish_messages(&mut self) {
+    /// Publishes the messages of the file, as a run begins. Tells whether a process consumes more than before.
+    pub(super) fn begin_run(&mut self, variables: &Variables) -> bool {
+        let mut has_news = false;
         for process in self.cast.processes() {
-            self.router.background.has_news |= self.note_subscriptions(process);
+            has_news |= self.note_subscriptions(process);
         }
-        let variables = &self.client.variables;
         let draft = |message: &Message| {
             let body = match &message.body {
                 Body::Json(json) => fill_json(json, variables).to_string(),
@@ -200,33 +181,28 @@ impl World {
             let mut draft = Draft::new(self.address_of(message), body.into());
             draft.name = Some(message.name.clone());
             draft.key = message.key.as_ref().map(|key| fill(key, variables).into());
-            draft.headers = message
-                .headers
-                .iter()
-                .map(|(name, value)| (name.clone(), fill(value, variables).into()))
-                .collect();
+            for (name, value) in &message.headers {
+                draft.headers.push((name.clone(), fill(value, variables).into()));
+            }
             draft
         };
         let drafts = Vec::from_iter(self.file.messages.iter().map(draft));
-        self.change_broker(|broker| broker.begin_run(drafts));
+        self.change(|broker| broker.begin_run(drafts));
+        has_news
     }
 
     /// Remembers, for the report, where a run has published without a consumer.
     pub fn note_unread_messages(&mut self) {
-        let unread = self.ask_broker(|broker| {
-            let addresses = broker.published().iter().map(|published| &published.message.address);
-            let unread = addresses.filter(|address| !broker.is_consumed(address));
-            Vec::from_iter(unread.map(|address| clip(address.destination())))
-        });
-        for destination in unread {
-            if self.unread.len() < UNREAD_MAX {
-                self.unread.insert(destination);
+        let broker = self.shared.read();
+        for address in broker.published().iter().map(|published| &published.message.address) {
+            if !broker.is_consumed(address) && self.unread.len() < UNREAD_MAX {
+                self.unread.insert(clip(address.destination()));
             }
         }
     }
 
-    /// What the report says about the stand-ins.
-    pub fn broker_notes(&self) -> Vec<String> {
+    /// The report's notes about the stand-ins.
+    pub fn notes(&self) -> Vec<String> {
         let stand_in = |protocol: &Protocol| {
             let proof = match protocol {
                 Protocol::Amqp => "Our tests compare its traces with those of RabbitMQ 3.10",
@@ -235,18 +211,17 @@ impl World {
             };
             format!("{} was a stand-in. {proof}.", protocol.name())
         };
-        let mut notes = Vec::from_iter(self.links.brokers.protocols.borrow().iter().map(stand_in));
+        let mut notes = Vec::from_iter(self.shared.protocols.borrow().iter().map(stand_in));
         let unread = Vec::from_iter(self.unread.iter().map(String::as_str)).join(", ");
-        notes.extend(
-            (!unread.is_empty())
-                .then(|| format!("No process of the test consumes what was published to {unread}.")),
-        );
+        if !unread.is_empty() {
+            notes.push(format!("No process of the test consumes what was published to {unread}."));
+        }
         notes
     }
 
     /// Why runs with these brokers prove nothing.
-    pub fn broker_doubts(&self) -> Vec<Reason> {
-        let brokers = &self.links.brokers;
+    pub fn doubts(&self) -> Vec<Reason> {
+        let brokers = &self.shared;
         let mut reasons =
             Vec::from_iter(brokers.read().doubts().map(|text| Reason::Unsupported(text.into())));
         reasons.extend(brokers.has_unscheduled_step.get().then_some(Reason::PublishOnTimer));
@@ -257,8 +232,8 @@ impl World {
     }
 }
 
-/// `is_served` says that some process has connected to a stand-in.
-fn unconsumed(message: &Message, is_served: bool) -> String {
+/// The doubt about a message without a consumer. `is_served` says that some process has connected to a stand-in.
+pub fn unconsumed(message: &Message, is_served: bool) -> Doubt {
     let (place, advice) = match &message.destination {
         Destination::Topic { name, .. } => (format!("the topic {}", clip(name)), "check its name"),
         Destination::Queue(name) => (format!("the queue {}", clip(name)), "check its name"),
@@ -273,8 +248,8 @@ fn unconsumed(message: &Message, is_served: bool) -> String {
             "none has connected to a broker. Give it {{amqp_url}}, {{kafka_brokers}} or {{sqs_url}} in its env"
         }
     };
-    format!(
-        "no process consumes {place}, so the message {:?} would never be delivered; {advice}",
-        message.name
-    )
+    let name = &message.name;
+    let cause =
+        format!("no process consumes {place}, so the message {name:?} would never be delivered; {advice}");
+    Reason::Unsupported(cause).at(message.line)
 }

@@ -1,35 +1,43 @@
-//! Takes a request's captures from its response, from the database, or from the last call.
+//! The cookies and captures that a client carries from one request to the next.
+//!
+//! A capture is read from the response, the database or the last call to `{{outside}}`, and changes none of them.
 
 use script::Failure;
 use script::text::clip_to;
 use serde_json::Value as Json;
 
-use super::{Client, World};
-use crate::file::template::fill_sql;
+use super::Rig;
+use crate::file::template::{Variables, fill_sql};
 use crate::file::{Capture, Request, Source, failure_at};
 use crate::report::secrets::Secrets;
-use crate::transport::http::{Response, json_of};
+use crate::transport::http::{Jar, Response, json_of};
 
 /// Characters of a list of names in a message.
 const NAMES_CHARACTERS_MAX: usize = 300;
 
-impl World {
+#[derive(Clone, Default)]
+pub struct Client {
+    pub variables: Variables,
+    pub cookies: Jar,
+}
+
+impl Client {
     /// Adds the captures to the client's variables, and to the secrets. The inner error says which found nothing.
     pub async fn capture(
         &mut self,
         request: &Request,
         response: &Response,
-        client: &mut Client,
+        rig: &mut Rig,
         secrets: &mut Secrets,
     ) -> Result<Result<(), Failure>, Failure> {
         for capture in &request.captures {
-            let found = self.find(capture, request, response, client).await?;
+            let found = self.find(capture, request, response, rig).await?;
             let value = found
                 .and_then(|value| capture.extract(value).ok_or_else(|| "its pattern does not match".into()));
             match value {
                 Ok(value) => {
                     secrets.add_capture(&capture.name, &value);
-                    client.variables.insert(capture.name.clone(), value);
+                    self.variables.insert(capture.name.clone(), value);
                 }
                 Err(lack) => {
                     let cause = format!("the capture {} finds nothing: {lack}", capture.name);
@@ -42,27 +50,25 @@ impl World {
 
     /// The inner error says what is lacking. A value may be a secret, so it shows only names.
     async fn find(
-        &mut self,
+        &self,
         capture: &Capture,
         request: &Request,
         response: &Response,
-        client: &Client,
+        rig: &mut Rig,
     ) -> Result<Result<Json, String>, Failure> {
         let lack = match &capture.source {
             Source::Sql(sql) => {
-                let database = self.file.services[request.service].launch.database.unwrap_or(0);
-                let rows = self.database.query(database, &fill_sql(sql, &client.variables)).await?;
+                let database = rig.file.services[request.service].launch.database.unwrap_or(0);
+                let rows = rig.database.query(database, &fill_sql(sql, &self.variables)).await?;
                 let rows = rows.map_err(|error| {
-                    failure_at(
-                        capture.line,
-                        format!("the capture {} failed: {}", capture.name, error.message),
-                    )
+                    let cause = format!("the capture {} failed: {}", capture.name, error.message);
+                    failure_at(capture.line, cause)
                 })?;
                 let cell = rows.into_iter().next().and_then(|row| row.into_iter().next()?);
                 return Ok(cell.map(typed).ok_or_else(|| "its query returns no row, or NULL".into()));
             }
             Source::Call(pointer) => {
-                let calls = self.calls().borrow();
+                let calls = rig.calls.borrow();
                 let Some(body) = calls.last().map(|call| &call["body"]) else {
                     return Ok(Err("nothing has called {{outside}} yet".into()));
                 };
@@ -72,16 +78,12 @@ impl World {
             source if let Some(value) = response.capture(source) => return Ok(Ok(value)),
             Source::Pointer(pointer) => lack_in_json(pointer, &json_of(&response.body)),
             Source::Header(name) => {
-                format!(
-                    "no header {name}; its headers are {}",
-                    list(response.headers.keys().map(|name| name.as_str()))
-                )
+                let names = list(response.headers.keys().map(|name| name.as_str()));
+                format!("no header {name}; its headers are {names}")
             }
             Source::Cookie(name) => {
-                format!(
-                    "no cookie {name}; its cookies are {}",
-                    list(response.cookies().map(|(name, _)| name))
-                )
+                let names = list(response.cookies().map(|(name, _)| name));
+                format!("no cookie {name}; its cookies are {names}")
             }
         };
         Ok(Err(format!("the response {} to {} has {lack}", response.status, request.title())))

@@ -9,50 +9,18 @@ use bytes::Bytes;
 use script::Failure;
 use serde_json::{Value as Json, json};
 
-use super::World;
+use super::StandIns;
 use crate::database::Inserted;
 use crate::file::template::{Variables, fill};
 use crate::file::{Cdc, Converter, failure_at};
-use crate::limits::CALLS_MAX;
+use crate::step::StepBody;
 
-impl World {
-    /// The messages for the rows that were committed since the last call, each with the line of its `[[cdc]]`.
-    pub async fn take_changes(&mut self) -> Result<Vec<(usize, Draft)>, Failure> {
-        if self.file.cdc.is_empty() || self.router.last_committer.take().is_none() {
-            return Ok(Vec::new());
-        }
-        let rows = self.database.take_inserted().await?;
-        Ok(rows
-            .iter()
-            .map(|row| (self.file.cdc[row.cdc].line, message(&self.file.cdc[row.cdc], row)))
-            .collect())
-    }
-
-    pub fn publish_change(&self, (line, message): (usize, Draft)) -> Result<broker::Step, Failure> {
-        let mut step =
-            self.change_broker(|broker| broker.publish(message)).map_err(|cause| failure_at(line, cause))?;
-        step.title.insert_str(0, "CDC ");
-        Ok(step)
-    }
-
-    /// Publishes what was committed outside the moves of a run.
-    pub(super) async fn publish_unscheduled_changes(&mut self) -> Result<(), Failure> {
-        let Some(process) = self.router.last_committer else { return Ok(()) };
-        for message in self.take_changes().await? {
-            let step = self.publish_change(message)?;
-            if self.router.unscheduled.len() < CALLS_MAX && process < self.cast.setup_process() {
-                self.router.unscheduled.push((process, step.into()));
-            }
-        }
-        Ok(())
-    }
-
-    /// Publishes the rows that the tables have, and from then on each new one.
-    pub(super) async fn start_cdc(&mut self) -> Result<(), Failure> {
-        self.database.watch_inserts().await?;
-        self.router.last_committer = Some(self.cast.setup_process());
-        self.publish_unscheduled_changes().await
-    }
+/// Publishes a committed row of an outbox, and returns that step.
+pub fn publish(cdc: &Cdc, row: &Inserted, brokers: &StandIns) -> Result<StepBody, Failure> {
+    let published = brokers.change(|broker| broker.publish(message(cdc, row)));
+    let mut step = published.map_err(|cause| failure_at(cdc.line, cause))?;
+    step.title.insert_str(0, "CDC ");
+    Ok(step.into())
 }
 
 fn message(cdc: &Cdc, row: &Inserted) -> Draft {

@@ -159,6 +159,15 @@ pub trait Store {
     /// Commits edits with the role of the processes, and returns what they changed.
     async fn edit(&mut self, edits: &[Edit]) -> Result<Result<Vec<RowChange>, Refusal>, Failure>;
 
+    /// Commits each edit by itself, and skips those that a lock or a constraint refuses.
+    async fn edit_each(&mut self, edits: Vec<Edit>) -> Result<Vec<RowChange>, Failure> {
+        let mut changes = Vec::new();
+        for edit in edits {
+            changes.extend(self.edit(&[edit]).await?.unwrap_or_default());
+        }
+        Ok(changes)
+    }
+
     /// Whether the server would accept an edit. Nothing takes effect.
     async fn accepts(&mut self, edit: &Edit) -> Result<bool, Failure>;
 

@@ -7,12 +7,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::rc::Rc;
 use std::time::{Duration, SystemTime};
 
-use script::Failure;
 use tokio::time::Instant;
 
-use super::router::{Mode, Owner};
-use super::{Phase, World};
-use crate::limits::waits;
 use crate::step::edits::{Cells, Edit};
 use crate::step::rows::{Row, RowChange, TableInfo};
 use crate::step::{StepBody, times};
@@ -111,7 +107,8 @@ impl Heartbeats {
         self.rows_of(process).next().is_some()
     }
 
-    fn pause(&mut self, process: usize) -> Vec<RowChange> {
+    /// Stops the heartbeat of a process, and returns its rows as if they had just been inserted.
+    pub fn pause(&mut self, process: usize) -> Vec<RowChange> {
         self.paused.insert(process);
         let inserted = |written: &Written| RowChange {
             table: Rc::clone(&written.table),
@@ -139,6 +136,15 @@ impl Heartbeats {
         rows.map(|written| Edit::Insert(Rc::clone(&written.table), written.row.clone())).collect()
     }
 
+    /// The edits of [`Self::refresh`], or none if the last ones are younger than `interval`.
+    pub fn refresh_every(&mut self, interval: Duration) -> Vec<Edit> {
+        if self.refreshed.is_some_and(|last| last.elapsed() < interval) {
+            return Vec::new();
+        }
+        self.refreshed = Some(Instant::now());
+        self.refresh()
+    }
+
     /// The edits that make the rows of all running processes fresh.
     pub fn refresh(&mut self) -> Vec<Edit> {
         let mut edits = Vec::new();
@@ -149,69 +155,5 @@ impl Heartbeats {
         }
         edits.retain(|edit| !matches!(edit, Edit::Overwrite(cells) if cells.values.is_empty()));
         edits
-    }
-}
-
-impl World {
-    fn heartbeat_interval(&self, process: usize) -> Option<Duration> {
-        self.rounds_of_copies(process)
-            .filter(|(_, round)| round.is_heartbeat)
-            .map(|(_, round)| round.interval)
-            .min()
-    }
-
-    /// Makes the rows fresh if a heartbeat is due. One that a paused actor has locked stays as it is.
-    pub async fn refresh_heartbeats(&mut self) -> Result<(), Failure> {
-        let Some(interval) =
-            self.cast.processes().filter_map(|process| self.heartbeat_interval(process)).min()
-        else {
-            return Ok(());
-        };
-        if self.router.heartbeats.refreshed.is_none_or(|last| last.elapsed() >= interval) {
-            self.router.heartbeats.refreshed = Some(Instant::now());
-            for edit in self.router.heartbeats.refresh() {
-                drop(self.database.edit(&[edit]).await?);
-            }
-        }
-        Ok(())
-    }
-
-    /// Stops the heartbeat of a process after a last beat, and returns its rows as if they had just been inserted.
-    pub async fn pause_heartbeat(&mut self, process: usize) -> Result<Vec<RowChange>, Failure> {
-        self.router.heartbeats.refreshed = None;
-        self.refresh_heartbeats().await?;
-        Ok(self.router.heartbeats.pause(process))
-    }
-
-    /// Whether a process that starts should have more time to show which row is its own. Rows are reported only once the
-    /// state is saved.
-    pub(super) fn owes_first_heartbeat(&self, process: usize) -> bool {
-        let has_time = |interval| self.slots[process].started.elapsed() < waits::for_next_round(interval);
-        self.router.setup_answers.is_none()
-            && !self.router.heartbeats.stands_in_for(process)
-            && self.heartbeat_interval(process).is_some_and(has_time)
-    }
-
-    /// Lets a heartbeat of each process pass whose row is not known.
-    pub(super) async fn await_first_heartbeats(&mut self) -> Result<(), Failure> {
-        for process in self.cast.processes() {
-            let Some(interval) = self.heartbeat_interval(process) else { continue };
-            let is_known = |world: &Self| world.router.heartbeats.stands_in_for(process);
-            if is_known(self) || std::mem::replace(&mut self.slots[process].was_awaited_for_heartbeat, true) {
-                continue;
-            }
-            self.is_fresh = false;
-            self.router.set_mode(Mode::Free);
-            // The heartbeats of a process that starts pass.
-            self.router.set_phase(process, Phase::Starting);
-            let beats = self.router.background.rounds_of(process).filter(|(_, round)| round.is_heartbeat);
-            for id in Vec::from_iter(beats.filter_map(|(round, _)| self.router.parked(process, round))) {
-                self.router.assign(id, Owner::Unscheduled);
-            }
-            self.pump_until(Instant::now() + waits::for_next_round(interval), is_known).await?;
-            self.await_idle(process).await?;
-            self.router.set_phase(process, Phase::Ready);
-        }
-        Ok(())
     }
 }

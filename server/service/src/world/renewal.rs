@@ -9,7 +9,7 @@ use script::Failure;
 use tracing::info;
 
 use super::router::Mode;
-use super::{Client, World};
+use super::{Client, TimedRows, World};
 use crate::limits::waits;
 
 #[derive(Clone, Copy, Default, PartialEq, Eq)]
@@ -44,13 +44,13 @@ impl World {
 
     /// Whether a database has a sequence that hands out blocks of ids.
     pub fn has_id_blocks(&self) -> bool {
-        let tables = self.database.tables();
+        let tables = self.rig.database.tables();
         tables.all().iter().flat_map(|table| &table.columns).any(|column| column.highest_saved_id.is_some())
     }
 
     /// Polls and deliveries are held between runs, so the work that the requests queue would be left to the run.
-    fn has_background_work(&self) -> bool {
-        !self.file.workers.is_empty() || self.has_brokers() || !self.router.background.rounds.is_empty()
+    pub fn has_background_work(&self) -> bool {
+        !self.file.workers.is_empty() || self.has_brokers() || !self.rig.background().rounds.is_empty()
     }
 
     /// Sets up again, and tries the requests once. Afterwards the renewal is on, or has failed.
@@ -59,12 +59,12 @@ impl World {
         let trial = async {
             self.set_up_again().await?;
             self.send_setup_again().await?;
-            self.note_written();
-            let calls = self.calls().borrow().len();
-            self.run_free(self.file.settle.unwrap_or(waits::TIMER)).await?;
-            self.quiesce().await?;
+            self.rig.note_written();
+            let calls = self.rig.calls.borrow().len();
+            self.rig.run_free(self.file.settle.unwrap_or(waits::TIMER)).await?;
+            self.rig.quiesce().await?;
             let has_late_work =
-                !self.database.take_written().is_empty() || self.calls().borrow().len() > calls;
+                !self.rig.database.take_written().is_empty() || self.rig.calls.borrow().len() > calls;
             self.restore().await?;
             Ok(!has_late_work)
         };
@@ -85,8 +85,8 @@ impl World {
         }
         let result = async {
             self.send_setup_again().await?;
-            self.quiesce().await?;
-            self.read_timed_rows().await?;
+            self.rig.quiesce().await?;
+            self.timed_rows = TimedRows::read(&mut *self.rig.database, self.file.reach()).await?;
             Ok(!self.has_background_work())
         };
         let result = result.await;
@@ -94,12 +94,12 @@ impl World {
     }
 
     async fn send_setup_again(&mut self) -> Result<(), Failure> {
-        self.router.set_mode(Mode::Free);
+        self.rig.router.set_mode(Mode::Free);
         self.client = Client::default();
         for request in &self.file.clone().setup.requests {
             self.send_setup_request(request).await?;
         }
-        self.run_free(Duration::ZERO).await
+        self.rig.run_free(Duration::ZERO).await
     }
 
     /// The user has not asked for a renewal, so its failure is no fault of the test file.

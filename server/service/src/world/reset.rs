@@ -1,52 +1,50 @@
-//! Brings the world to rest after a run, and back to the saved state before the next.
+//! Brings the world back to the saved state before a run. Rows are restored under the open connections.
 
-use std::rc::Rc;
 use std::time::Duration;
 
 use broker::Broker;
 use script::Failure;
 use tokio::time::Instant;
 
-use super::router::{Line, Mode, Owner, Surprise};
-use super::{Phase, World};
+use super::router::{Mode, Owner, Router};
+use super::{Phase, Rig, World};
 use crate::file::failure_at;
 use crate::limits::waits;
 use crate::report::doubt::Reason;
-use crate::transport::Stage;
 use crate::transport::redis::Server;
-use crate::world::driver::Waits;
 
 impl World {
     /// Restores the saved state, with every process ready and every step held.
     pub async fn reset(&mut self) -> Result<(), Failure> {
-        self.needs_restart |= self.has_lost_a_consumer();
-        if self.needs_restart || self.first_exit().is_some() || self.restarts_for_each_run && !self.is_fresh {
-            self.kill_processes().await?;
+        if self.rig.brokers.has_lost_a_consumer() {
+            self.rig.restarts.request();
+        }
+        if self.rig.restarts.is_due() || self.rig.fleet.first_exit().is_some() {
+            self.rig.kill_processes().await?;
             // A process may read the tables when it starts, and may write them.
-            self.database.keep_id_blocks(false);
+            self.rig.database.keep_id_blocks(false);
             self.restore().await?;
-            self.database.keep_id_blocks(!self.restarts_for_each_run);
-            self.router.set_mode(Mode::Free);
-            self.start(self.cast.processes()).await?;
-            self.is_fresh = false;
-        } else if !self.is_fresh {
+            self.rig.database.keep_id_blocks(self.rig.restarts.cause().is_none());
+            self.rig.router.set_mode(Mode::Free);
+            self.rig.start(self.cast.processes()).await?;
+            self.rig.restarts.note_use();
+        } else if self.rig.restarts.is_used() {
             self.restart_memory_stores().await?;
         }
         self.renew_pops().await?;
         self.await_first_heartbeats().await?;
-        self.quiesce().await?;
-        if !std::mem::take(&mut self.is_fresh) {
+        self.rig.quiesce().await?;
+        if self.rig.restarts.is_used() {
             self.restore().await?;
         }
+        self.rig.restarts.note_use();
         self.renew_tokens().await?;
-        self.publish_messages();
-        self.clear_output();
-        self.calls().borrow_mut().clear();
-        self.router.unscheduled.clear();
-        self.router.start_reads.clear();
-        self.router.heartbeats.resume_all();
-        self.refresh_heartbeats().await?;
-        self.needs_restart = false;
+        self.begin_run();
+        self.rig.router.unscheduled.clear();
+        self.rig.gate().take_start_reads();
+        self.rig.router.heartbeats.resume_all();
+        self.rig.refresh_heartbeats(true).await?;
+        self.rig.restarts.note_known_state(true);
         Ok(())
     }
 
@@ -57,30 +55,31 @@ impl World {
             let launch = self.cast.launch(&self.file, *process);
             let reaches_others = |name: String| name.starts_with("service") || name.starts_with("redis");
             self.cast.service_name(*process).is_some()
-                && !self.slots[*process].has_connected
-                && !self.ask_broker(|broker| broker.has_served(*process))
+                && !self.rig.fleet.slot(*process).has_connected
+                && !self.rig.brokers.ask(|broker| broker.has_served(*process))
                 && !launch.placeholders().any(reaches_others)
         };
-        let (filled, stores): (Vec<_>, Vec<_>) =
-            self.cast.processes().filter(is_store).partition(|process| self.slots[*process].has_served_setup);
+        let is_filled = |process: &usize| self.rig.fleet.slot(*process).has_served_setup;
+        let (filled, stores): (Vec<_>, Vec<_>) = self.cast.processes().filter(is_store).partition(is_filled);
         for process in filled {
             self.doubts
                 .add(Reason::MemoryNotReset { process: self.cast.title(process) }.at(self.line_of(process)));
         }
-        let was_cold = self.has_cold_process;
+        // These restarts call for no warm-up run.
+        let restarts = self.rig.restarts.clone();
         for process in &stores {
-            self.kill(*process).await?;
+            self.rig.kill(*process).await?;
         }
-        self.start(stores.into_iter()).await?;
-        self.has_cold_process = was_cold;
+        self.rig.start(stores.into_iter()).await?;
+        self.rig.restarts = restarts;
         Ok(())
     }
 
     pub async fn restore(&mut self) -> Result<(), Failure> {
-        self.note_written();
-        self.with_redis(Server::restore)?;
-        self.change_broker(Broker::restore);
-        if self.database.restore().await? {
+        self.rig.note_written();
+        self.rig.fleet.with_redis(Server::restore)?;
+        self.rig.brokers.change(Broker::restore);
+        if self.rig.database.restore().await? {
             return self.restore_registrations().await;
         }
         let cause = "the service creates, alters or drops tables while it runs, so the database cannot be reset; do that \
@@ -89,10 +88,10 @@ impl World {
     }
 
     async fn restore_registrations(&mut self) -> Result<(), Failure> {
-        let mut edits = self.router.registrations.edits(self.database.tables().all());
-        edits.extend(self.router.heartbeats.restore());
+        let mut edits = self.rig.router.registrations.edits(self.rig.database.tables().all());
+        edits.extend(self.rig.router.heartbeats.restore());
         if !edits.is_empty()
-            && let Err(refusal) = self.database.edit(&edits).await?
+            && let Err(refusal) = self.rig.database.edit(&edits).await?
         {
             let cause = format!(
                 "the row that a worker inserted as it started could not be put back after a reset: {}",
@@ -103,96 +102,82 @@ impl World {
         Ok(())
     }
 
-    /// Tells the database what the proxy has seen written.
-    pub fn note_written(&mut self) {
-        self.written.extend(self.database.take_written());
-        for (database, connection, source) in self.database.take_preparations() {
-            self.analysis.note_local(database, connection, &source);
-        }
-    }
-
-    /// A read that was ignored, and whose table a run has written since.
-    pub fn take_outdated_read(&mut self) -> Option<Surprise> {
-        self.note_written();
-        self.router.background.take_outdated(&self.written)
-    }
-
-    /// Holds all further steps, waits for work that is passing, and drops what is left open. Tells whether a transaction
-    /// that had written was left open.
-    pub async fn quiesce(&mut self) -> Result<bool, Failure> {
-        self.router.set_mode(Mode::Scheduled);
-        self.notice_standbys().await?;
-        let is_passing = |line: &Line| {
-            let may_lock =
-                line.backend().is_some_and(|backend| backend.is_in_transaction && backend.may_hold_locks);
-            matches!(line.stage(), Stage::Running | Stage::Busy) && line.owner != Some(Owner::Standby)
-                || line.owner == Some(Owner::Unscheduled) && may_lock
-        };
-        let is_quiet = |world: &Self| !world.router.lines().any(|(_, line)| is_passing(line));
-        self.pump_until(Instant::now() + waits::QUIESCE, is_quiet).await?;
-        let has_writes = |line: &Line| line.backend().is_some_and(|backend| backend.has_uncommitted_writes);
-        let was_left_open = self.router.lines().any(|(_, line)| has_writes(line));
-        let at_work = self.router.lines().filter(|(_, line)| line.owner != Some(Owner::Standby));
-        for id in Vec::from_iter(at_work.map(|(id, _)| id)) {
-            self.router.channel(id).inspect(|channel| channel.borrow_mut().end_run());
-            self.router.route(id);
-        }
-        self.pump_until(Instant::now() + waits::QUIESCE, is_quiet).await?;
-        self.end_closed_backends().await?;
-        Ok(was_left_open)
-    }
-
     /// Lets the requests of a run that was halted come to their end.
     pub async fn abandon_run(&mut self) -> Result<(), Failure> {
-        self.router.set_mode(Mode::Free);
-        let is_answered = |world: &Self| Rc::strong_count(&world.requests) == 1 && world.are_consumers_done();
+        self.rig.router.set_mode(Mode::Free);
+        let is_answered = |rig: &Rig| !rig.fleet.has_open_request() && rig.brokers.are_consumers_done();
         let deadline = Instant::now() + waits::QUIESCE;
-        while !self.pump_until(Instant::now() + waits::FREE_DISMISS_PAUSE, is_answered).await?
-            && Instant::now() < deadline
+        while !self.rig.wait_until(waits::FREE_DISMISS_PAUSE, is_answered).await? && Instant::now() < deadline
         {
-            self.cast.processes().for_each(|process| self.router.dismiss_all(process));
+            self.cast.processes().for_each(|process| self.rig.gate().dismiss_polls(process));
         }
-        let is_starting = self.cast.processes().any(|process| self.router.phase(process) != Phase::Ready);
-        self.run_free(Duration::ZERO).await?;
-        if !is_answered(self) || is_starting || self.first_exit().is_some() {
-            self.needs_restart = true;
+        let is_starting = self.cast.processes().any(|process| self.rig.router.phase(process) != Phase::Ready);
+        self.rig.run_free(Duration::ZERO).await?;
+        if !is_answered(&self.rig) || is_starting || self.rig.fleet.first_exit().is_some() {
+            self.rig.restarts.request();
             return self.reset().await;
         }
-        self.quiesce().await.map(drop)
+        self.rig.quiesce().await.map(drop)
     }
 
-    /// Lets everything but known polls pass, until the processes are idle and `linger` has gone by.
-    pub async fn run_free(&mut self, linger: Duration) -> Result<(), Failure> {
-        self.is_fresh = false;
-        self.router.set_mode(Mode::Free);
-        self.pump_until(Instant::now() + linger, |_| false).await?;
+    /// Restores the saved state with no process running. From then on, every step is held for the sampler.
+    pub async fn reset_for_sample(&mut self) -> Result<(), Failure> {
+        self.rig.kill_processes().await?;
+        self.rig.router = Router::new(self.cast.clone());
+        self.rig.database.keep_id_blocks(false);
+        self.restore().await?;
+        self.begin_run();
+        self.rig.router.set_mode(Mode::Watching);
+        Ok(())
+    }
+
+    /// Lets old pops time out between two runs, so that no client gives up on its connection during one.
+    async fn renew_pops(&mut self) -> Result<(), Failure> {
+        let channels = self.rig.fleet.redis().map(Server::time_out_pops).unwrap_or_default();
+        let all_pop = |rig: &Rig| {
+            let is_late =
+                |process: usize| rig.router.phase(process) == Phase::Ready && rig.fleet.owes_a_pop(process);
+            !(rig.cast.service_processes..rig.cast.setup_process()).any(is_late)
+        };
+        if channels.is_empty() && all_pop(&self.rig) {
+            return Ok(());
+        }
+        self.rig.restarts.note_use();
+        self.rig.router.set_mode(Mode::Free);
+        channels.into_iter().for_each(|id| self.rig.router.route(id));
+        self.rig.wait_until(waits::NEXT_POP, all_pop).await?;
+        self.rig.run_free(Duration::ZERO).await
+    }
+
+    /// Lets a heartbeat of each process pass whose row is not known.
+    async fn await_first_heartbeats(&mut self) -> Result<(), Failure> {
         for process in self.cast.processes() {
-            self.await_idle(process).await?;
+            let Some(interval) = self.rig.router.heartbeat_interval(process) else { continue };
+            let is_known = |rig: &Rig| rig.router.heartbeats.stands_in_for(process);
+            if is_known(&self.rig)
+                || std::mem::replace(&mut self.rig.fleet.slot_mut(process).was_awaited_for_heartbeat, true)
+            {
+                continue;
+            }
+            self.rig.restarts.note_use();
+            self.rig.router.set_mode(Mode::Free);
+            // The heartbeats of a process that starts pass.
+            self.rig.router.set_phase(process, Phase::Starting);
+            let beats = self.rig.router.background.rounds_of(process).filter(|(_, round)| round.is_heartbeat);
+            for id in Vec::from_iter(beats.filter_map(|(round, _)| self.rig.router.parked(process, round))) {
+                self.rig.router.assign(id, Owner::Unscheduled);
+            }
+            self.rig.wait_until(waits::for_next_round(interval), is_known).await?;
+            self.rig.await_idle(process).await?;
+            self.rig.router.set_phase(process, Phase::Ready);
         }
         Ok(())
     }
 
-    /// Waits until the backends of closed connections are gone, and their locks with them.
-    pub async fn end_closed_backends(&mut self) -> Result<(), Failure> {
-        let closed = self.router.take_closed();
-        if closed.is_empty() { Ok(()) } else { self.database.end_backends(&closed).await }
-    }
-
-    pub async fn waits(&mut self) -> Result<Waits, Failure> {
-        self.end_closed_backends().await?;
-        let backends = self.router.lines().filter_map(|(id, line)| Some((id, line.backend()?.pid)));
-        let mut waits = self.database.waits(backends.collect()).await?;
-        waits.iter_mut().for_each(|(_, blockers)| blockers.sort_unstable());
-        Ok(waits)
-    }
-
-    /// Waits until every notification that a commit has sent is held.
-    pub async fn fetch_notifications(&mut self) -> Result<(), Failure> {
-        let listeners = self.router.lines().filter(|(_, line)| line.channel.borrow().listens());
-        let listeners = Vec::from_iter(listeners.map(|(id, line)| (id, line.channel.clone())));
-        listeners.iter().for_each(|(_, channel)| channel.borrow_mut().fetch_notifications());
-        let have_answered =
-            |world: &Self| listeners.iter().all(|(id, _)| world.router.stage(*id) != Stage::Busy);
-        self.pump_until(Instant::now() + waits::QUIESCE, have_answered).await.map(drop)
+    /// Publishes the file's messages, and drops the output and the calls of earlier runs.
+    fn begin_run(&mut self) {
+        self.rig.router.background.has_news |= self.rig.brokers.begin_run(&self.client.variables);
+        self.rig.fleet.clear_output();
+        self.rig.calls.borrow_mut().clear();
     }
 }

@@ -10,15 +10,18 @@
 //! 5. Only one actor is released at a time, so what its process sends then is that actor's.
 //! 6. Anything else is unexpected: a timer has fired.
 
+mod gate;
+
 use std::collections::{BTreeMap, BTreeSet, HashSet, VecDeque};
 use std::rc::Rc;
+use std::time::Duration;
 
+pub use gate::Gate;
 use script::external::Role;
 use tokio::time::Instant;
 use tracing::debug;
 
-use super::Phase;
-use super::background::{Background, RoundId};
+use super::background::{Background, Round, RoundId};
 use super::heartbeats::Heartbeats;
 use super::registrations::{Registrations, Values};
 use super::standbys::{Standbys, has_lost_election};
@@ -43,14 +46,23 @@ pub enum Owner {
     Unexpected,
 }
 
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub enum Mode {
     /// Everything but known polls passes.
+    #[default]
     Free,
     /// Steps are held for their actors.
     Scheduled,
     /// The steps of every process are held, and none counts as unexpected.
     Watching,
+}
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Phase {
+    Stopped,
+    /// The process takes no work yet, or is the setup's command.
+    Starting,
+    Ready,
 }
 
 /// An operation that came while no actor was expected to send one.
@@ -66,13 +78,13 @@ pub struct Surprise {
 
 pub struct Line {
     pub process: usize,
-    pub channel: SharedChannel,
+    pub(super) channel: SharedChannel,
     pub owner: Option<Owner>,
     /// When its operation came, and how many releases there had been by then.
     pub arrived: Instant,
     pub turn: u64,
     /// The actor that was awaited in its process at that time.
-    pub came_during: Option<ActorId>,
+    came_during: Option<ActorId>,
     /// The number of that operation.
     routed: u64,
     /// The port of `{{outside}}` that all processes share has carried it.
@@ -96,6 +108,11 @@ impl Line {
 
     pub fn is_in_transaction(&self) -> bool {
         self.backend().is_some_and(|backend| backend.is_in_transaction)
+    }
+
+    /// Whether the process has hung up on its call.
+    pub fn is_abandoned(&self) -> bool {
+        self.channel.borrow().is_abandoned()
     }
 
     pub fn call(&self) -> Option<Ends> {
@@ -132,28 +149,29 @@ impl Line {
     }
 }
 
+#[derive(Default)]
 pub struct Router {
     pub background: Background,
-    pub registrations: Registrations,
+    pub(super) registrations: Registrations,
     pub heartbeats: Heartbeats,
     pub standbys: Standbys,
     /// Known polls go to the database.
     frees_polls: bool,
     pub surprise: Option<Surprise>,
     /// The actor that was released last, with its process, while we wait for what it sends.
-    pub awaited: Option<(ActorId, usize)>,
+    pub(super) awaited: Option<(ActorId, usize)>,
     /// The other processes in which that actor's present work has been. They may go on after their answers.
-    pub visited: BTreeSet<usize>,
+    visited: BTreeSet<usize>,
     /// While a round is studied: the key with which it began.
-    pub followed: Option<u64>,
+    pub(super) followed: Option<u64>,
     /// The writes and calls that have passed, with their process, since this was last cleared.
-    pub unscheduled: Vec<(usize, StepBody)>,
+    pub(super) unscheduled: Vec<(usize, StepBody)>,
     /// The statements that have returned rows to a process that starts, with their databases, since this was last cleared.
-    pub start_reads: Vec<(usize, Rc<str>)>,
+    start_reads: Vec<(usize, Rc<str>)>,
     /// The process of the latest commit that change data capture has not looked at.
-    pub last_committer: Option<usize>,
+    pub(super) last_committer: Option<usize>,
     /// The keys and answers of what passed before the state was saved; none afterwards.
-    pub setup_answers: Option<HashSet<(u64, u64)>>,
+    pub(super) setup_answers: Option<HashSet<(u64, u64)>>,
     cast: Cast,
     mode: Mode,
     lines: BTreeMap<ChannelId, Line>,
@@ -165,7 +183,7 @@ pub struct Router {
     /// For each actor: how many operations from its turns have got an idle answer of ours.
     made_up_replies: Vec<u64>,
     /// For each actor: it has ended, so a transaction that it left open may have gone back to a pool.
-    pub has_ended: Vec<bool>,
+    has_ended: Vec<bool>,
     turn: u64,
     unexpected: Vec<ChannelId>,
     /// Backends whose connection has closed.
@@ -176,30 +194,13 @@ impl Router {
     pub fn new(cast: Cast) -> Self {
         let processes = cast.setup_process() + 1;
         Self {
-            background: Background::default(),
-            registrations: Registrations::default(),
-            heartbeats: Heartbeats::default(),
-            standbys: Standbys::default(),
-            frees_polls: false,
-            surprise: None,
-            awaited: None,
-            visited: BTreeSet::new(),
-            followed: None,
-            unscheduled: Vec::new(),
-            start_reads: Vec::new(),
-            last_committer: None,
-            setup_answers: None,
-            mode: Mode::Free,
-            lines: BTreeMap::new(),
             phases: vec![Phase::Stopped; processes],
             dismissals: vec![BTreeMap::new(); processes],
             arrivals: vec![0; cast.actors.len()],
             made_up_replies: vec![0; cast.actors.len()],
             has_ended: vec![false; cast.actors.len()],
-            turn: 0,
-            unexpected: Vec::new(),
-            closed: Vec::new(),
             cast,
+            ..Self::default()
         }
     }
 
@@ -211,7 +212,7 @@ impl Router {
         self.lines.get(&id)
     }
 
-    pub fn channel(&self, id: ChannelId) -> Option<SharedChannel> {
+    pub(super) fn channel(&self, id: ChannelId) -> Option<SharedChannel> {
         self.lines.get(&id).map(|line| SharedChannel::clone(&line.channel))
     }
 
@@ -221,6 +222,65 @@ impl Router {
 
     pub fn operation(&self, id: ChannelId) -> Option<Operation> {
         self.lines.get(&id)?.channel.borrow().operation()
+    }
+
+    /// A channel's present operation as a step.
+    pub fn step(&self, id: ChannelId) -> Option<StepBody> {
+        self.lines.get(&id)?.channel.borrow().step()
+    }
+
+    pub fn ids_where(&self, is_wanted: impl Fn(&Line) -> bool) -> Vec<ChannelId> {
+        self.lines().filter(|(_, line)| is_wanted(line)).map(|(id, _)| id).collect()
+    }
+
+    /// The channels whose latest operation is this actor's.
+    pub fn lines_of(&self, actor: ActorId) -> impl Iterator<Item = &Line> {
+        self.lines.values().filter(move |line| line.owner == Some(Owner::Actor(actor)))
+    }
+
+    pub fn has_open_transaction(&self, actor: ActorId) -> bool {
+        self.lines_of(actor).any(Line::is_in_transaction)
+    }
+
+    /// Whether a write or a call of this process has passed without being a move.
+    pub fn has_acted_unscheduled(&self, process: usize) -> bool {
+        self.unscheduled.iter().any(|(writer, _)| *writer == process)
+    }
+
+    pub fn is_connected(&self, process: usize) -> bool {
+        self.lines.values().any(|line| line.process == process)
+    }
+
+    /// The rounds that a process or a copy of it sends.
+    pub fn rounds_of_copies(&self, process: usize) -> impl Iterator<Item = (RoundId, &Round)> {
+        let is_copy = move |sender: &usize| self.cast.are_twins(*sender, process);
+        self.background.rounds.iter().enumerate().filter(move |(_, round)| round.senders.keys().any(is_copy))
+    }
+
+    /// Whether a process gets work without asking for it.
+    pub fn listens(&self, process: usize) -> bool {
+        self.lines().any(|(_, line)| line.process == process && line.channel.borrow().listens())
+    }
+
+    pub(super) fn heartbeat_interval(&self, process: usize) -> Option<Duration> {
+        let beats = self.rounds_of_copies(process).filter(|(_, round)| round.is_heartbeat);
+        beats.map(|(_, round)| round.interval).min()
+    }
+
+    /// The processes that owe an actor an answer.
+    pub fn callees_of(&self, actor: ActorId) -> impl Iterator<Item = usize> {
+        self.open_calls(Some(Owner::Actor(actor))).map(|call| call.callee)
+    }
+
+    /// The processes that wait for those answers.
+    pub fn callers_of(&self, actor: ActorId) -> impl Iterator<Item = usize> {
+        self.open_calls(Some(Owner::Actor(actor))).map(|call| call.caller)
+    }
+
+    /// The calls of this owner on which a callee is at work.
+    pub fn open_calls(&self, owner: Option<Owner>) -> impl Iterator<Item = Ends> {
+        let own = self.lines.values().filter(move |line| line.owner == owner);
+        own.filter_map(Line::call).filter(|call| call.is_open())
     }
 
     /// The channels that hold an operation of this owner.
@@ -276,14 +336,6 @@ impl Router {
         }
     }
 
-    /// Says that what the process sends next is this actor's. Returns the turn that those operations have.
-    pub fn release(&mut self, actor: ActorId, process: usize) -> u64 {
-        self.awaited = Some((actor, process));
-        self.visited.clear();
-        self.turn += 1;
-        self.turn
-    }
-
     pub fn set_mode(&mut self, mode: Mode) {
         self.mode = mode;
         self.awaited = None;
@@ -300,15 +352,7 @@ impl Router {
         let stays = |line: &Line| {
             line.is_parked() || line.owner == Some(Owner::Standby) && line.stage() == Stage::Running
         };
-        let others = Vec::from_iter(self.lines().filter(|(_, line)| !stays(line)).map(|(id, _)| id));
-        others.into_iter().for_each(|id| self.assign(id, Owner::Unscheduled));
-    }
-
-    /// Lets known polls go to the database, until the mode is set again.
-    pub fn free_polls(&mut self) {
-        self.frees_polls = true;
-        let parked = Vec::from_iter(self.lines().filter(|(_, line)| line.is_parked()).map(|(id, _)| id));
-        parked.into_iter().for_each(|id| self.assign(id, Owner::Unscheduled));
+        self.ids_where(|line| !stays(line)).into_iter().for_each(|id| self.assign(id, Owner::Unscheduled));
     }
 
     pub fn open(&mut self, process: usize, id: ChannelId, channel: SharedChannel) {
@@ -347,7 +391,7 @@ impl Router {
                 line.is_orphan = true;
             }
         }
-        for id in Vec::from_iter(self.lines().filter(|(_, line)| line.process == process).map(|(id, _)| id)) {
+        for id in self.ids_where(|line| line.process == process) {
             self.remove(id);
         }
     }
@@ -390,29 +434,6 @@ impl Router {
         }
     }
 
-    /// Lets a held operation take effect.
-    pub fn start(&mut self, id: ChannelId) {
-        self.channel(id).inspect(|channel| channel.borrow_mut().start());
-        self.route(id);
-    }
-
-    /// Gives the process the result.
-    pub fn finish(&mut self, id: ChannelId) -> Option<Finished> {
-        let line = self.lines.get(&id)?;
-        let (process, receiver, owner) = (line.process, line.receiver(), line.owner);
-        let is_call = line.call().is_some();
-        let finished = line.channel.borrow_mut().finish();
-        if let Some((actor, place)) = &mut self.awaited
-            && is_call
-            && owner == Some(Owner::Actor(*actor))
-        {
-            *place = receiver;
-        }
-        finished.iter().for_each(|finished| self.note_commit(process, &finished.step));
-        self.route(id);
-        finished
-    }
-
     /// Before the state is saved, a statement does not show what it has changed. A procedure may commit at any time.
     fn note_commit(&mut self, process: usize, step: &StepBody) {
         if let StepBody::Statement(statement) = step
@@ -423,7 +444,7 @@ impl Router {
     }
 
     /// Answers a parked poll as if there were no work, so that it frees its connection and comes again.
-    pub fn dismiss(&mut self, id: ChannelId) {
+    fn dismiss(&mut self, id: ChannelId) {
         let Some(Line { process, owner: Some(Owner::Poll(round)), channel, came_during, .. }) =
             self.lines.get(&id)
         else {
@@ -435,13 +456,6 @@ impl Router {
         replies.pop_front().inspect(|(_, reply)| channel.borrow_mut().dismiss(reply));
         self.dismissals[*process].insert(*round, replies);
         self.route(id);
-    }
-
-    pub fn dismiss_all(&mut self, process: usize) {
-        let is_its_poll =
-            |line: &Line| line.process == process && line.is_parked() && line.stage() == Stage::Held;
-        let parked = Vec::from_iter(self.lines().filter(|(_, line)| is_its_poll(line)).map(|(id, _)| id));
-        parked.into_iter().for_each(|id| self.dismiss(id));
     }
 
     /// Lets a channel go on until it waits for its server, its process or the scheduler.
@@ -658,8 +672,7 @@ impl Router {
         if !self.background.rounds[round].is_periodic {
             self.standbys.note_poll(process);
         }
-        if let Some(StepBody::Statement(poll)) = self.channel(id).and_then(|channel| channel.borrow().step())
-        {
+        if let Some(StepBody::Statement(poll)) = self.step(id) {
             self.registrations
                 .note_poll(process, &Values::of(&poll).beyond(&self.background.rounds[round].values));
         }

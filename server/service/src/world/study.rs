@@ -1,6 +1,8 @@
-//! Watches the idle processes, one round at a time, and learns those that repeat.
+//! Watches the idle processes, one round at a time, and learns the rounds that repeat.
+//!
+//! A study lets the processes' own work take effect, and adds to the router's background. The caller restores the rows.
 
-use std::collections::{BTreeMap, BTreeSet, HashMap};
+use std::collections::{BTreeSet, HashMap};
 use std::time::Duration;
 
 use script::Failure;
@@ -8,15 +10,14 @@ use script::external::Role;
 use tokio::time::Instant;
 use tracing::info;
 
-use super::World;
-use super::background::Round;
+use super::Rig;
+use super::background::{Round, RoundId};
 use super::heartbeats::is_beat;
 use super::registrations::Values;
 use super::router::{Mode, Owner};
 use crate::analysis::access::{names_the_clock, words};
 use crate::limits::STEPS_MAX;
 use crate::limits::waits;
-use crate::step::queues::reaper_of;
 use crate::step::rows::{Row, RowChange};
 use crate::step::{StepBody, hash, times};
 use crate::transport::{ChannelId, Finished, Operation, OperationKind, Probe, Stage};
@@ -52,12 +53,8 @@ impl Observed {
                 rows.extend(statement.rows.iter().cloned());
             }
             for change in &statement.changes {
-                rows.extend(
-                    change
-                        .old
-                        .as_ref()
-                        .map(|old| change.table.key.iter().map(|index| old[*index].clone()).collect()),
-                );
+                let key_of = |old: &Row| change.table.key.iter().map(|index| old[*index].clone()).collect();
+                rows.extend(change.old.as_ref().map(key_of));
             }
         }
         hash(rows)
@@ -106,37 +103,56 @@ impl Observed {
     }
 }
 
-impl World {
+pub struct Study<'r> {
+    rig: &'r mut Rig,
+    /// When the processes became ready.
+    ready_since: Instant,
+    /// The first keys of the observed rounds that had an effect.
+    writes: BTreeSet<u64>,
+}
+
+impl<'r> Study<'r> {
+    pub fn new(rig: &'r mut Rig, ready_since: Instant) -> Self {
+        Self { rig, ready_since, writes: BTreeSet::new() }
+    }
+
+    /// Whether a write was seen that belongs to no round.
+    pub fn has_seen_single_write(&self) -> bool {
+        self.writes.iter().any(|key| !self.rig.background().is_in_a_round(*key))
+    }
+
+    /// The failure of a process that cannot be scheduled. `cause` follows its name.
+    fn refuse(&mut self, process: usize, cause: &str) -> Failure {
+        let error = self.rig.fleet.failure_of(process, &format!("{} {cause}", self.rig.cast.title(process)));
+        self.rig.cannot_schedule(process, error)
+    }
+
     /// Watches until `suspect` and everything else that comes has repeated, or has not for `window`. Tells whether a
     /// round was learned. The database is left as the background work leaves it.
-    pub async fn study(&mut self, suspect: Option<u64>, window: Duration) -> Result<bool, Failure> {
-        let (known, began) = (self.router.background.rounds.len(), Instant::now());
+    pub async fn watch(&mut self, suspect: Option<u64>, window: Duration) -> Result<bool, Failure> {
+        let (known, began) = (self.rig.background().rounds.len(), Instant::now());
         let mut seen: HashMap<(usize, u64), Observed> = HashMap::new();
         let mut open: HashMap<u64, Instant> = suspect.into_iter().map(|key| (key, began + window)).collect();
-        let mut writes = BTreeSet::new();
-        self.fallback.study_began = Some(began);
-        self.router.set_mode(Mode::Watching);
-        self.is_fresh = false;
+        self.rig.fallback.note_study(Some(began));
+        self.rig.router.set_mode(Mode::Watching);
+        self.rig.restarts.note_use();
         loop {
-            open.retain(|key, until| !self.router.background.is_in_a_round(*key) && Instant::now() < *until);
-            self.check_exits("while it was idle")?;
+            open.retain(|key, until| !self.rig.background().is_in_a_round(*key) && Instant::now() < *until);
+            self.rig.fleet.check_exits("while it was idle")?;
             if open.is_empty() && !self.lacks_a_poll(began)? {
                 break;
             }
             let Some(id) = self.next_wake_up().await? else { continue };
-            let process = self.router.line(id).map_or(0, |line| line.process);
+            let process = self.rig.router.line(id).map_or(0, |line| line.process);
             let mut round = self.follow(id, process).await?;
             let Some(key) = round.keys().next() else { continue };
-            writes.extend(round.has_effect().then_some(key));
+            self.writes.extend(round.has_effect().then_some(key));
             let earlier = seen.remove(&(process, key));
             round.count += earlier.as_ref().map_or(0, |earlier| earlier.count);
             if began.elapsed() > waits::DRAIN + 3 * window && round.has_effect() {
-                let cause = format!(
-                    "{} works for ever: it still wrote after {:.0?} without a request.",
-                    self.cast.title(process),
-                    began.elapsed()
-                );
-                return Err(self.cannot_schedule(process, self.failure_of(process, &cause)));
+                let time = began.elapsed();
+                let cause = format!("works for ever: it still wrote after {time:.0?} without a request.");
+                return Err(self.refuse(process, &cause));
             }
             let repeated = earlier.filter(|earlier| round.repeats(earlier));
             round.first_began = repeated.as_ref().map_or(round.began, |earlier| earlier.first_began);
@@ -153,120 +169,96 @@ impl World {
                 }
             }
         }
-        self.fallback.study_began = None;
-        self.has_written_once = writes.iter().any(|key| !self.router.background.is_in_a_round(*key));
+        self.rig.fallback.note_study(None);
         self.await_other_senders(known).await?;
-        self.quiesce().await?;
-        for round in known..self.router.background.rounds.len() {
+        self.rig.quiesce().await?;
+        for round in known..self.rig.background().rounds.len() {
             self.learn_idle_answer(round).await?;
         }
-        self.router.background.has_news = false;
-        Ok(self.router.background.rounds.len() > known)
+        self.rig.router.background.has_news = false;
+        Ok(self.rig.background().rounds.len() > known)
     }
 
     /// Whether a declared worker has not shown yet how it gets work.
     fn lacks_a_poll(&mut self, began: Instant) -> Result<bool, Failure> {
-        for process in self.cast.service_processes..self.cast.setup_process() {
-            let has_poll = self.rounds_of_copies(process).any(|(_, round)| !round.is_periodic);
+        for process in self.rig.cast.service_processes..self.rig.cast.setup_process() {
+            let has_poll = self.rig.router.rounds_of_copies(process).any(|(_, round)| !round.is_periodic);
             // The libraries that we know all poll, also those that listen.
-            let has_library = self.database.tables().all().iter().any(|table| reaper_of(table).is_some());
-            let window = if has_library { waits::LIBRARY_STUDY } else { waits::LISTENER_STUDY };
+            let window =
+                if self.rig.has_job_library() { waits::LIBRARY_STUDY } else { waits::LISTENER_STUDY };
             let has_waited = self.ready_since.elapsed() > window;
-            let is_fed = self.listens(process) || self.consumes(process);
-            if has_poll || is_fed && has_waited || self.router.standbys.contains(process) {
+            let is_fed = self.rig.router.listens(process) || self.rig.brokers.consumes(process);
+            if has_poll || is_fed && has_waited || self.rig.router.standbys.contains(process) {
                 continue;
             }
-            let launch = self.cast.launch(&self.file, process);
+            let launch = self.rig.cast.launch(&self.rig.file, process);
             if began.elapsed() < launch.start_timeout {
                 return Ok(true);
             }
-            if self.router.background.rounds_of(process).next().is_some() {
-                let cause = format!(
-                    "{} works for ever: for {} s it wrote each time that it woke up, and never found its queue empty.",
-                    self.cast.title(process),
-                    launch.start_timeout.as_secs()
-                );
-                return Err(self.cannot_schedule(process, self.failure_of(process, &cause)));
-            }
-            let cause = format!(
-                "{} never asks for work: within {} s it repeated no statement, listened for no notification and consumed \
-                 no queue or topic. If it polls less often, raise start_seconds.",
-                self.cast.title(process),
-                launch.start_timeout.as_secs()
-            );
-            return Err(self.cannot_schedule(process, self.failure_of(process, &cause)));
+            let seconds = launch.start_timeout.as_secs();
+            let cause = match self.rig.background().rounds_of(process).next() {
+                Some(_) => format!(
+                    "works for ever: for {seconds} s it wrote each time that it woke up, and never found its queue empty."
+                ),
+                None => format!(
+                    "never asks for work: within {seconds} s it repeated no statement, listened for no notification and \
+                     consumed no queue or topic. If it polls less often, raise start_seconds."
+                ),
+            };
+            return Err(self.refuse(process, &cause));
         }
         Ok(false)
     }
 
     async fn next_wake_up(&mut self) -> Result<Option<ChannelId>, Failure> {
-        let oldest = |world: &Self| {
-            world.router.held(Owner::Unexpected).min_by_key(|(_, line)| line.arrived).map(|(id, _)| id)
+        let oldest = |rig: &Rig| {
+            rig.router.held(Owner::Unexpected).min_by_key(|(_, line)| line.arrived).map(|(id, _)| id)
         };
-        if !self.pump_until(Instant::now() + waits::STUDY_LOOK, |world| oldest(world).is_some()).await? {
+        if !self.rig.wait_until(waits::STUDY_LOOK, |rig| oldest(rig).is_some()).await? {
             // A parked poll may keep the next one from its connection.
-            self.cast.processes().for_each(|process| self.router.dismiss_all(process));
+            self.rig.cast.processes().for_each(|process| self.rig.gate().dismiss_polls(process));
         }
-        Ok(oldest(self))
+        Ok(oldest(self.rig))
     }
 
     /// Lets one operation pass, and everything that it leads to.
     async fn follow(&mut self, first: ChannelId, process: usize) -> Result<Observed, Failure> {
-        let began = self.router.line(first).map_or_else(Instant::now, |line| line.arrived);
+        let began = self.rig.router.line(first).map_or_else(Instant::now, |line| line.arrived);
         let mut observed = Observed { began, steps: Vec::new(), count: 1, first_began: began };
-        let worker = self.cast.worker_in(process);
+        let worker = self.rig.cast.worker_in(process);
         // Whatever else the same tick sends begins a round of its own.
-        self.await_idle(process).await?;
-        self.router.assign(first, Owner::Actor(worker));
-        self.router.release(worker, process);
+        self.rig.await_idle(process).await?;
+        self.rig.router.assign(first, Owner::Actor(worker));
+        self.rig.gate().begin_turn(worker, process, BTreeSet::new());
+        let timeout = self.rig.file.timeout;
+        let is_open = |rig: &Rig| {
+            rig.router.has_open_transaction(worker) || rig.router.callees_of(worker).next().is_some()
+        };
+        let next = |rig: &Rig| rig.router.held(Owner::Actor(worker)).next().map(|(id, _)| id);
         for _ in 0..STEPS_MAX {
-            let is_open = |world: &Self| {
-                world
-                    .router
-                    .lines()
-                    .any(|(_, line)| line.owner == Some(Owner::Actor(worker)) && line.is_in_transaction())
-                    || world.callees_of(worker).next().is_some()
-            };
-            let next = |world: &Self| world.router.held(Owner::Actor(worker)).next().map(|(id, _)| id);
-            self.pump_until(Instant::now() + self.file.timeout, |world| {
-                next(world).is_some() || !is_open(world)
-            })
-            .await?;
-            let Some(id) = next(self) else { break };
-            self.pump_until(Instant::now() + self.file.timeout, |world| {
-                world.router.stage(id) != Stage::Busy
-            })
-            .await?;
-            let operation =
-                self.router.operation(id).filter(|operation| operation.kind != OperationKind::Preparation);
-            let probe = self.router.channel(id).and_then(|channel| channel.borrow().probe());
-            self.router.followed = self.router.followed.or(operation.map(|operation| operation.key));
-            self.router.start(id);
-            if !self
-                .pump_until(Instant::now() + self.file.timeout, |world| {
-                    world.router.stage(id) != Stage::Running
-                })
-                .await?
-            {
-                let cause = format!(
-                    "{} waits inside a statement while it is idle, as in a long poll. Make it poll without waiting.",
-                    self.cast.title(process)
-                );
-                return Err(self.cannot_schedule(process, self.failure_of(process, &cause)));
+            self.rig.wait_until(timeout, |rig| next(rig).is_some() || !is_open(rig)).await?;
+            let Some(id) = next(self.rig) else { break };
+            self.rig.wait_until(timeout, |rig| rig.router.stage(id) != Stage::Busy).await?;
+            let operation = self
+                .rig
+                .router
+                .operation(id)
+                .filter(|operation| operation.kind != OperationKind::Preparation);
+            let probe = self.rig.router.channel(id).and_then(|channel| channel.borrow().probe());
+            self.rig.router.followed = self.rig.router.followed.or(operation.map(|operation| operation.key));
+            self.rig.gate().start(id);
+            if !self.rig.wait_until(timeout, |rig| rig.router.stage(id) != Stage::Running).await? {
+                let cause = "waits inside a statement while it is idle, as in a long poll. Make it poll without waiting.";
+                return Err(self.refuse(process, cause));
             }
-            if let Some((operation, finished)) = operation.zip(self.router.finish(id)) {
-                self.router.note_election(process, operation, &finished.step);
+            if let Some((operation, finished)) = operation.zip(self.rig.gate().finish(id)) {
+                self.rig.router.note_election(process, operation, &finished.step);
                 observed.steps.push((operation, probe, finished));
             }
-            self.await_idle(self.router.awaited.map_or(process, |(_, place)| place)).await?;
+            self.rig.await_idle(self.rig.router.awaited.map_or(process, |(_, place)| place)).await?;
         }
-        self.router.awaited = None;
-        self.router.followed = None;
-        let is_woken = observed
-            .steps
-            .first()
-            .is_some_and(|(operation, ..)| operation.kind == OperationKind::Notification);
-        if is_woken {
+        self.rig.gate().end_turn();
+        if observed.steps.first().is_some_and(|(first, ..)| first.kind == OperationKind::Notification) {
             observed.steps.clear();
         }
         Ok(observed)
@@ -274,15 +266,16 @@ impl World {
 
     /// Fails if the server refuses the only poll of a declared worker.
     fn check_for_sql_error(&mut self, process: usize, observed: &Observed) -> Result<(), Failure> {
-        let has_other_work = !self.cast.is_declared(process)
-            || self.listens(process)
-            || self.consumes(process)
-            || self.rounds_of_copies(process).any(|(_, round)| !round.is_periodic);
+        let has_other_work = !self.rig.cast.is_declared(process)
+            || self.rig.router.listens(process)
+            || self.rig.brokers.consumes(process)
+            || self.rig.router.rounds_of_copies(process).any(|(_, round)| !round.is_periodic);
         for (.., finished) in &observed.steps {
             if let StepBody::Statement(statement) = &finished.step
-                && let Some(doubt) = self.note_sql_error(process, statement).filter(|_| !has_other_work)
+                && let Some(doubt) =
+                    self.rig.fleet.note_sql_error(process, statement).filter(|_| !has_other_work)
             {
-                return Err(self.give_up(doubt));
+                return Err(self.rig.give_up(doubt));
             }
         }
         Ok(())
@@ -293,12 +286,12 @@ impl World {
         let heartbeats = observed.heartbeats_beside_a_poll();
         let is_periodic = observed.has_effect() && heartbeats.is_empty();
         let Some((entry, first_probe, first)) = observed.steps.first() else { return Ok(()) };
-        if self.router.background.round_with_entry(entry.key).is_some() {
+        if self.rig.background().round_with_entry(entry.key).is_some() {
             return Ok(());
         }
         let is_heartbeat = is_periodic && observed.only_beats();
         if is_heartbeat {
-            observed.changes().for_each(|beat| self.router.heartbeats.learn(beat));
+            observed.changes().for_each(|beat| self.rig.router.heartbeats.learn(beat));
         }
         let values = match &first.step {
             StepBody::Statement(statement) => Values::of(statement),
@@ -308,9 +301,6 @@ impl World {
             values,
             text: first.step.outline(),
             shape: entry.shape,
-            replies: Vec::new(),
-            answers: Vec::new(),
-            probes: Vec::new(),
             tables: Some(BTreeSet::new()),
             interval,
             is_periodic,
@@ -318,16 +308,9 @@ impl World {
             may_read_clock: observed.may_read_clock(),
             idle_writes: observed.changes().map(|change| change.table.oid).collect(),
             heartbeats,
-            rolls_back: false,
             has_steady_rows: true,
-            quiet_answers: Vec::new(),
-            has_cursor: false,
-            overlaps: false,
-            hands_over: false,
-            was_watched_in_a_job: false,
-            polls_in_state: BTreeMap::new(),
-            has_worked: false,
             senders: [(process, first_probe.clone())].into(),
+            ..Round::default()
         };
         for (operation, probe, finished) in observed.steps {
             if let StepBody::Statement(statement) = &finished.step {
@@ -335,49 +318,50 @@ impl World {
                 if matches!(statement.role, Role::Commit | Role::Rollback | Role::RollbackTo) {
                     continue;
                 }
-                let named = self.analysis.tables_read(statement.database, &statement.source);
+                let named = self.rig.analysis.tables_read(statement.database, &statement.source);
                 let changed = statement.changes.iter().map(|change| change.table.oid);
-                round.tables = round
-                    .tables
-                    .zip(named)
-                    .map(|(known, named)| known.into_iter().chain(named).chain(changed).collect());
+                let both = round.tables.zip(named);
+                round.tables =
+                    both.map(|(known, named)| known.into_iter().chain(named).chain(changed).collect());
             }
             round.replies.push((operation.key, finished.reply));
             round.answers.push((operation.key, finished.answer));
             round.probes.extend(probe);
         }
-        info!(
-            process,
-            ?interval,
-            is_periodic,
-            statements = round.replies.len(),
-            poll = round.text,
-            "round learned"
-        );
-        self.router.background.add(round);
+        let statements = round.replies.len();
+        info!(process, ?interval, is_periodic, statements, poll = round.text, "round learned");
+        self.rig.router.background.add(round);
         // Its other instances, which are held as unexpected, are polls too.
-        self.router.admit_again();
+        self.rig.router.admit_again();
         Ok(())
     }
 
     /// Gives the other copies one interval to send the new polls, which only a leader may do.
     async fn await_other_senders(&mut self, first_new: usize) -> Result<(), Failure> {
-        self.router.set_mode(Mode::Free);
-        let rounds = &self.router.background.rounds[first_new..];
+        self.rig.router.set_mode(Mode::Free);
+        let rounds = &self.rig.router.background.rounds[first_new..];
         let longest = rounds.iter().map(|round| round.interval).max().unwrap_or_default();
-        let has_all = |world: &Self| {
-            world.router.background.rounds[first_new..].iter().all(|round| {
-                let is_twin = |process: &usize| {
-                    round
-                        .senders
-                        .keys()
-                        .any(|sender| world.cast.first_twin(*sender) == world.cast.first_twin(*process))
-                };
+        let has_all = |rig: &Rig| {
+            rig.router.background.rounds[first_new..].iter().all(|round| {
+                let is_twin =
+                    |process| round.senders.keys().any(|sender| rig.cast.are_twins(*sender, process));
                 let mut at_work =
-                    world.cast.processes().filter(|process| !world.router.standbys.contains(*process));
-                at_work.all(|process| !is_twin(&process) || round.senders.contains_key(&process))
+                    rig.cast.processes().filter(|process| !rig.router.standbys.contains(*process));
+                at_work.all(|process| !is_twin(process) || round.senders.contains_key(&process))
             })
         };
-        self.pump_until(Instant::now() + longest + 10 * waits::STUDY_LOOK, has_all).await.map(drop)
+        self.rig.wait_until(longest + 10 * waits::STUDY_LOOK, has_all).await.map(drop)
+    }
+
+    async fn learn_idle_answer(&mut self, round: RoundId) -> Result<(), Failure> {
+        let Some(process) = self.rig.router.background.rounds[round].senders.keys().next().copied() else {
+            return Ok(());
+        };
+        let first = self.rig.trial(process, round, &[]).await?;
+        let second = self.rig.trial(process, round, &[]).await?;
+        let round = &mut self.rig.router.background.rounds[round];
+        round.has_steady_rows = first == second;
+        round.quiet_answers = vec![round.answer_of(second)];
+        Ok(())
     }
 }

@@ -48,7 +48,7 @@ impl Desk {
     ) -> Self {
         let roles = Vec::from_iter((0..world.cast.actors.len()).map(|actor| role_of(world, actor)));
         let topics = world.file.topics.iter().map(|topic| (topic.name.clone(), topic.partitions));
-        let topics = world.has_kafka().then(|| BTreeMap::from_iter(topics));
+        let topics = world.rig.brokers.has_kafka().then(|| BTreeMap::from_iter(topics));
         let map = FlowMap::new(roles.clone(), topics).with_services(services(world));
         Self {
             purpose,
@@ -70,9 +70,10 @@ impl Desk {
 
     /// The flow of a finished run.
     pub(super) fn draw(&mut self, world: &mut World, record: &Record) -> Flow {
-        let tables = world.database.tables();
+        let tables = world.rig.database.tables();
         self.map.learn_polls(&record.steps, |statement: &Statement| {
-            let read = world.analysis.tables_read(statement.database, &statement.source).unwrap_or_default();
+            let read =
+                world.rig.analysis.tables_read(statement.database, &statement.source).unwrap_or_default();
             read.into_iter().filter_map(|oid| Some(tables.get(oid)?.name.clone())).collect()
         });
         self.map.draw(&record.steps)
@@ -127,9 +128,9 @@ impl Explorer<'_> {
         while !updates.is_closed() {
             self.until_undisturbed(async |explorer| explorer.serve_requests().await).await?;
             // Held for long, an unknown poller could use up the service's pool.
-            self.runner.world.run_free(Duration::ZERO).await?;
+            self.runner.world.rig.run_free(Duration::ZERO).await?;
             while !updates.is_closed() && self.desk.as_ref().is_some_and(|desk| desk.requests.is_empty()) {
-                self.runner.world.pump(Instant::now() + IDLE_PAUSE).await?;
+                self.runner.world.rig.pump(Instant::now() + IDLE_PAUSE).await?;
             }
         }
         Ok(())
@@ -141,7 +142,7 @@ impl Explorer<'_> {
         self.excuse_by_obstacle(result)?;
         let (tested, counterexample) = (self.report(), self.counterexample());
         drop(updates.send(Update::Searched(Box::new(tested), counterexample.map(Box::new))).await);
-        self.runner.world.obstacle().map_or(Ok(()), |obstacle| Err(obstacle.to_error().into()))
+        self.runner.world.rig.obstacle().map_or(Ok(()), |obstacle| Err(obstacle.to_error().into()))
     }
 
     /// Repeats `work` with what each surprise teaches.

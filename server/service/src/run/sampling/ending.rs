@@ -14,8 +14,8 @@ const FIRST_PATIENCES_MAX: u32 = 3;
 
 impl Sampler<'_, '_> {
     pub(super) fn excuse(&mut self, reason: Reason) {
-        let world = &self.run.world;
-        self.run.record.excuses.add(reason.at(world.line_of(world.cast.setup_process() - 1)));
+        let rig = &self.run.rig;
+        self.run.record.excuses.add(reason.at(rig.cast.line_of(rig.cast.setup_process() - 1)));
     }
 
     pub(super) fn lapsed_lease(&self) -> Option<Reason> {
@@ -41,17 +41,17 @@ impl Sampler<'_, '_> {
 
     /// Whether a request, a held step or a transaction on the subject is under way.
     fn is_under_way(&self) -> bool {
-        let sessions = 0..self.run.world.cast.sessions;
+        let sessions = 0..self.run.rig.cast.sessions;
         let mut clients =
-            sessions.chain(self.effects_before_after.as_ref().map(|_| self.run.world.cast.after()));
+            sessions.chain(self.effects_before_after.as_ref().map(|_| self.run.rig.cast.after()));
         let is_on_subject = |shape: u64| self.subject.tables_of(shape).next().is_some();
-        let mut running = self.run.world.router.lines().filter(|(_, line)| line.stage() == Stage::Running);
+        let mut running = self.run.rig.router().lines().filter(|(_, line)| line.stage() == Stage::Running);
         self.is_holding()
-            || self.run.world.router.lines().any(|(_, line)| line.call().is_some())
+            || self.run.rig.router().lines().any(|(_, line)| line.call().is_some())
             || clients.any(|actor| self.run.is_in_flight(actor) || self.run.send_choice(actor).is_some())
             || self.open.values().any(|open| open.writes.iter().any(|(_, step)| self.is_effect(*step)))
             || running.any(|(id, _)| {
-                self.run.world.router.operation(id).is_some_and(|step| is_on_subject(step.shape))
+                self.run.rig.router().operation(id).is_some_and(|step| is_on_subject(step.shape))
             })
     }
 
@@ -67,9 +67,9 @@ impl Sampler<'_, '_> {
             self.note_news();
             return Ok(false);
         }
-        let (settle, is_patient) = (self.run.world.file.settle.unwrap_or_default(), quiet < patience);
+        let (settle, is_patient) = (self.run.rig.file.settle.unwrap_or_default(), quiet < patience);
         let unfinished = self.trail.unfinished(&self.guide.usual, self.has_extra_effect());
-        let awaits_after = !self.run.world.file.after.is_empty() && self.effects_before_after.is_none();
+        let awaits_after = !self.run.rig.file.after.is_empty() && self.effects_before_after.is_none();
         let is_done =
             self.has_done(if awaits_after { &self.guide.effects_before_after } else { &self.guide.effects });
         let is_unknown = self.plan == Plan::Serial || self.run.record.has_fault && !self.has_extra_effect();

@@ -95,7 +95,7 @@ impl Spacing {
 
 impl Sampler<'_, '_> {
     pub(super) fn is_holding(&self) -> bool {
-        let is_waiting = |id: &ChannelId| self.run.world.router.stage(*id) == Stage::Held;
+        let is_waiting = |id: &ChannelId| self.run.rig.router().stage(*id) == Stage::Held;
         self.hold.present().is_some()
             || self.spacing.has_effect && self.spacing.waiting.iter().any(is_waiting)
     }
@@ -105,9 +105,9 @@ impl Sampler<'_, '_> {
             // A paused process may finish its other transactions, whose locks would stop the other copies.
             let is_paused = matches!(self.plan, Plan::Expire(_))
                 && held.process == process
-                && self.run.world.cast.is_declared(process)
-                && self.run.world.cast.has_twin(process)
-                && !self.run.world.router.line(id).is_some_and(|line| line.is_in_transaction());
+                && self.run.rig.cast.is_declared(process)
+                && self.run.rig.cast.has_twin(process)
+                && !self.run.rig.router().line(id).is_some_and(|line| line.is_in_transaction());
             return held.channel == id || is_paused;
         }
         if self.hold.is_over
@@ -137,17 +137,17 @@ impl Sampler<'_, '_> {
         let is_within_job = self.open.get(&id).is_some_and(|open| open.touches_subject);
         let Some(step) = self.run.step_of(id).filter(|_| !is_within_job) else { return false };
         let is_job_open = self.open.values().any(|open| open.touches_subject);
-        self.subject.is_touched(self.run.world, operation.shape, &step)
+        self.subject.is_touched(self.run.rig, operation.shape, &step)
             && self.spacing.must_wait(id, operation.shape, self.clock.now(), is_job_open)
     }
 
     /// Ends the held step's leases if that is the plan, and lets it go once no conflicting step can be expected.
     pub(super) async fn watch_hold(&mut self) -> Result<(), Failure> {
         let Some(&Held { channel, process, has_rival, .. }) = self.hold.present() else { return Ok(()) };
-        let (router, quiet) = (&self.run.world.router, self.clock.now() - self.last_news);
+        let (router, quiet) = (self.run.rig.router(), self.clock.now() - self.last_news);
         let others = || router.lines().filter(|(id, _)| *id != channel);
         let is_expiry = matches!(self.plan, Plan::Expire(_));
-        if router.line(channel).is_none_or(|line| line.channel.borrow().is_abandoned()) {
+        if router.line(channel).is_none_or(|line| line.is_abandoned()) {
             self.excuse(Reason::GaveUpOnHeldStep);
             self.hold.is_over = true;
         } else if is_expiry && self.fault.is_none() {
@@ -183,7 +183,7 @@ impl Sampler<'_, '_> {
 
     /// How long work that is missing is awaited.
     pub(super) fn patience(&self) -> Duration {
-        PATIENCE.max(self.run.world.file.settle.unwrap_or_default())
+        PATIENCE.max(self.run.rig.file.settle.unwrap_or_default())
     }
 
     pub(super) fn loses_answer(&mut self, operation: Operation) -> bool {
@@ -217,14 +217,14 @@ impl Sampler<'_, '_> {
         let fault = self.run.add_step(actor, StepBody::Fault(Fault::Crash { was_answered: false }));
         self.run.record.steps[fault].process = process;
         self.fault = Some((fault, Some(struck)));
-        self.run.world.kill(process).await?;
+        self.run.rig.kill(process).await?;
         for client in 0..self.run.actors.len() {
             if self.run.process_of(client) == process {
                 self.run.drop_response(client);
             }
         }
         let changes = self.end_leases(process).await?;
-        self.run.add_step(actor, StepBody::Fault(Fault::TimePasses(changes, self.run.world.file.horizon())));
+        self.run.add_step(actor, StepBody::Fault(Fault::TimePasses(changes, self.run.rig.file.horizon())));
         self.processes[process].start = Start::Stopped;
         self.start_processes(true)
     }

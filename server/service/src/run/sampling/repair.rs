@@ -12,7 +12,8 @@ use crate::limits::waits::{SETTLE, sampling};
 use crate::report::doubt::Reason;
 use crate::run::record::Record;
 use crate::run::{Run, Runner, Variation};
-use crate::world::fallback::{IdleClock, Readiness};
+use crate::world::Readiness;
+use crate::world::fallback::IdleClock;
 use crate::world::router::Mode;
 
 struct Watch<'r> {
@@ -37,7 +38,7 @@ impl Runner<'_> {
 
 impl Watch<'_> {
     async fn find_repair(&mut self, wait: Duration) -> Result<Option<Reason>, Failure> {
-        self.run.world.router.set_mode(Mode::Free);
+        self.run.rig.gate().set_mode(Mode::Free);
         let since = Instant::now();
         let mut is_last_look = wait.is_zero();
         while !is_last_look {
@@ -49,21 +50,19 @@ impl Watch<'_> {
         }
         self.restart().await?;
         self.run_free(SETTLE).await?;
-        self.run.world.kill_processes().await?;
+        self.run.rig.kill_processes().await?;
         Ok(self.is_repaired().await?.then_some(Reason::RepairedByRestart))
     }
 
     /// Starts one copy of each program anew.
     async fn restart(&mut self) -> Result<(), Failure> {
-        self.run.world.kill_processes().await?;
-        let cast = self.run.world.cast.clone();
+        self.run.rig.kill_processes().await?;
+        let cast = self.run.rig.cast.clone();
         let firsts = || cast.processes().filter(|process| cast.first_twin(*process) == *process);
-        firsts().try_for_each(|process| self.run.world.spawn_watched(process))?;
+        firsts().try_for_each(|process| self.run.rig.spawn_watched(process))?;
         for process in firsts() {
-            let mut readiness = Readiness::default();
-            while self.run.world.first_exit().is_none()
-                && !self.run.world.is_up(process, &mut readiness).await?
-            {
+            let mut readiness = Readiness::of(process);
+            while self.run.rig.fleet.first_exit().is_none() && !readiness.is_up(self.run.rig).await? {
                 self.pass_on().await?;
             }
         }
@@ -74,14 +73,14 @@ impl Watch<'_> {
         let mut clock = IdleClock::default();
         while clock.now() < idle_time {
             self.pass_on().await?;
-            clock.advance(self.run.world);
+            clock.advance(self.run.rig);
         }
         Ok(())
     }
 
     async fn pass_on(&mut self) -> Result<(), Failure> {
-        self.run.world.pump_until(Instant::now() + sampling::LOOK, |_| false).await?;
-        self.run.world.offer_pops()
+        self.run.rig.wait_until(sampling::LOOK, |_| false).await?;
+        self.run.rig.offer_pops()
     }
 
     async fn is_repaired(&mut self) -> Result<bool, Failure> {

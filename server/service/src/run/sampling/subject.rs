@@ -7,7 +7,7 @@ use crate::analysis::access::words;
 use crate::limits::CACHED_MAX;
 use crate::step::StepBody;
 use crate::step::rows::TableInfo;
-use crate::world::World;
+use crate::world::Rig;
 
 #[derive(Clone, Default)]
 pub struct Subject {
@@ -16,32 +16,25 @@ pub struct Subject {
     used: HashMap<u64, BTreeSet<u32>>,
 }
 
-pub fn tables_named(world: &World, words: impl Iterator<Item = String>) -> BTreeSet<u32> {
+pub fn tables_named(rig: &Rig, words: impl Iterator<Item = String>) -> BTreeSet<u32> {
     let words = BTreeSet::from_iter(words.map(|word| word.to_lowercase()));
     let is_named = |name: &str| {
         words.contains(&name.rsplit('.').next().unwrap_or(name).trim_matches('"').to_lowercase())
     };
-    world
-        .database
-        .tables()
-        .all()
-        .iter()
-        .filter(|table| is_named(&table.name))
-        .map(|table| table.oid)
-        .collect()
+    rig.database.tables().all().iter().filter(|table| is_named(&table.name)).map(|table| table.oid).collect()
 }
 
-fn tables_in(world: &mut World, database: usize, sql: &Rc<str>) -> BTreeSet<u32> {
-    &world.analysis.tables_read(database, sql).unwrap_or_default() | &tables_named(world, words(sql))
+fn tables_in(rig: &mut Rig, database: usize, sql: &Rc<str>) -> BTreeSet<u32> {
+    &rig.analysis.tables_read(database, sql).unwrap_or_default() | &tables_named(rig, words(sql))
 }
 
 impl Subject {
-    pub fn of(world: &mut World) -> Self {
-        let file = world.file.clone();
+    pub fn of(rig: &mut Rig) -> Self {
+        let file = rig.file.clone();
         let tables = file
             .invariants
             .iter()
-            .flat_map(|invariant| tables_in(world, invariant.database, &invariant.sql.text.as_str().into()));
+            .flat_map(|invariant| tables_in(rig, invariant.database, &invariant.sql.text.as_str().into()));
         Self { tables: tables.collect(), used: HashMap::new() }
     }
 
@@ -53,7 +46,7 @@ impl Subject {
         self.used.get(&shape).into_iter().flatten().copied()
     }
 
-    pub fn is_touched(&mut self, world: &mut World, shape: u64, step: &StepBody) -> bool {
+    pub fn is_touched(&mut self, rig: &mut Rig, shape: u64, step: &StepBody) -> bool {
         let StepBody::Statement(statement) = step else { return step.is_outgoing() };
         if self.used.len() >= CACHED_MAX {
             self.used.clear();
@@ -61,7 +54,7 @@ impl Subject {
         let used = self
             .used
             .entry(shape)
-            .or_insert_with(|| &tables_in(world, statement.database, &statement.source) & &self.tables);
+            .or_insert_with(|| &tables_in(rig, statement.database, &statement.source) & &self.tables);
         // All commits have one shape, and only some fire deferred triggers.
         let written =
             statement.changes.iter().filter(|_| statement.end.is_none()).map(|change| change.table.oid);

@@ -1,0 +1,315 @@
+//! The processes under test: starts and kills them, sends them requests, and explains their failures.
+//!
+//! The fleet remembers what each process has shown over all its starts. Their operations are the router's business, and
+//! nothing here waits for one.
+
+use std::cell::RefCell;
+use std::collections::BTreeMap;
+use std::process::ExitStatus;
+use std::rc::Rc;
+use std::sync::Arc;
+use std::time::Duration;
+
+use script::Failure;
+
+use super::driver::{Guard, Processes};
+use crate::file::cast::Cast;
+use crate::file::{Launch, Parts, failure_at};
+use crate::limits::waits::Moment;
+use crate::process::Activity;
+use crate::report::Output;
+use crate::report::doubt::{Doubt, Reason, SqlError};
+use crate::step::{Actor, ActorKind, Statement, outline_of};
+use crate::transport::http::{Outgoing, Response, SendError};
+use crate::transport::redis::Server;
+use crate::transport::{Event, Origin, Ports};
+
+/// The response to a request, once it has come.
+#[derive(Clone, Default)]
+pub struct Pending(Rc<RefCell<Option<Result<Response, SendError>>>>);
+
+impl Pending {
+    pub fn has_come(&self) -> bool {
+        self.0.borrow().is_some()
+    }
+
+    pub fn get(&self) -> Option<Result<Response, SendError>> {
+        self.0.borrow().clone()
+    }
+}
+
+/// The facts about one process, over all its starts.
+#[derive(Default)]
+pub(super) struct Slot {
+    started: Moment,
+    /// The number of connections that have not logged in yet.
+    pub connecting: usize,
+    /// The process has reached the scratch database.
+    pub has_connected: bool,
+    /// A request of the setup has reached the process.
+    pub has_served_setup: bool,
+    pub has_listened: bool,
+    /// Since its latest start, the process has had its time for a first heartbeat.
+    pub was_awaited_for_heartbeat: bool,
+    /// False if another program serves the port, as with a container. Then `/proc` says nothing about the process.
+    pub is_visible: Option<bool>,
+    /// How often in a row the process did not become idle.
+    pub idle_timeouts: u32,
+}
+
+pub struct Fleet {
+    file: Arc<Parts>,
+    cast: Cast,
+    processes: Box<dyn Processes>,
+    guard: Rc<Guard>,
+    ports: Vec<Ports>,
+    slots: Vec<Slot>,
+    /// Each request that has no response yet holds a clone.
+    requests: Rc<()>,
+    /// The line of the setup's command that was started last.
+    setup_line: usize,
+    /// Why the latest connection that failed could not be opened.
+    refusal: Option<String>,
+    sql_error: Option<(usize, SqlError)>,
+    /// By scratch database: the `asked_database` of the connection that took the first advisory lock.
+    advisory_locks: BTreeMap<usize, u64>,
+}
+
+impl Fleet {
+    pub(super) fn new(
+        file: Arc<Parts>,
+        processes: Box<dyn Processes>,
+        guard: Rc<Guard>,
+        ports: Vec<Ports>,
+    ) -> Self {
+        Self {
+            cast: Cast::of(&file),
+            slots: ports.iter().map(|_| Slot::default()).collect(),
+            file,
+            processes,
+            guard,
+            ports,
+            requests: Rc::default(),
+            setup_line: 1,
+            refusal: None,
+            sql_error: None,
+            advisory_locks: BTreeMap::new(),
+        }
+    }
+
+    pub(super) fn slot(&self, process: usize) -> &Slot {
+        &self.slots[process]
+    }
+
+    pub(super) fn slot_mut(&mut self, process: usize) -> &mut Slot {
+        &mut self.slots[process]
+    }
+
+    pub(super) fn spawn(&mut self, process: usize, launch: &Launch) -> Result<(), Failure> {
+        if process == self.cast.setup_process() {
+            self.setup_line = launch.command.line;
+        }
+        self.slots[process].started = Moment::default();
+        self.slots[process].was_awaited_for_heartbeat = false;
+        let failure =
+            |error| failure_at(launch.command.line, format!("the command cannot be started: {error}"));
+        self.processes.spawn(process, launch).map_err(failure)
+    }
+
+    pub(super) async fn accepts(&mut self, process: usize) -> bool {
+        self.processes.accepts(process).await
+    }
+
+    pub(super) fn note_ready(&mut self, process: usize) {
+        if process < self.cast.service_processes {
+            self.slots[process].is_visible.get_or_insert_with(|| self.processes.serves_its_port(process));
+        }
+    }
+
+    pub(super) async fn kill(&mut self, process: usize) {
+        self.processes.kill(process).await;
+        self.ports[process].next_start();
+        self.slots[process].connecting = 0;
+    }
+
+    pub(super) async fn close(&mut self) {
+        self.processes.close().await;
+    }
+
+    /// Forgets everything about the processes but whether they have reached the database.
+    pub(super) fn forget(&mut self) {
+        for slot in &mut self.slots {
+            *slot = Slot { has_connected: slot.has_connected, ..Slot::default() };
+        }
+        self.clear_output();
+    }
+
+    /// Follows the logins of a process. Returns false for an event of an earlier start, which must be dropped.
+    pub(super) fn note_event(&mut self, origin: Origin, event: &Event) -> bool {
+        let slot = &mut self.slots[origin.process];
+        match event {
+            // A call outlives its caller.
+            Event::Changed(_) => {}
+            _ if self.ports[origin.process].origin() != origin => return false,
+            Event::Connecting => slot.connecting += 1,
+            Event::Connected { refusal } => {
+                slot.connecting = slot.connecting.saturating_sub(1);
+                self.refusal = refusal.clone().or(self.refusal.take());
+            }
+            Event::Opened(_, channel) => slot.has_connected |= channel.borrow().backend().is_some(),
+            Event::Cancel(_) | Event::Woken => {}
+        }
+        true
+    }
+
+    /// The driver, for questions about a process such as its ports or its output.
+    pub(super) fn driver(&self) -> &dyn Processes {
+        &*self.processes
+    }
+
+    pub(super) fn activity(&mut self, process: usize) -> Option<Activity> {
+        self.processes.activity(process)
+    }
+
+    pub fn uptime(&self, process: usize) -> Duration {
+        self.slots[process].started.0.elapsed()
+    }
+
+    pub(super) fn has_open_request(&self) -> bool {
+        Rc::strong_count(&self.requests) > 1
+    }
+
+    /// Sends a request to a process.
+    pub fn send(&self, process: usize, request: Outgoing) -> Pending {
+        let (sending, reporter) = (self.processes.send(process, request), self.ports[process].reporter());
+        let pending = Pending::default();
+        let (response, in_flight) = (Rc::clone(&pending.0), Rc::clone(&self.requests));
+        tokio::task::spawn_local(async move {
+            response.replace(Some(sending.await));
+            drop(in_flight);
+            reporter.send(Event::Woken).await;
+        });
+        pending
+    }
+
+    /// Present if the process has ended without our doing.
+    pub fn exit_of(&self, process: usize) -> Option<ExitStatus> {
+        self.processes.exit(process)
+    }
+
+    pub fn first_exit(&self) -> Option<(usize, ExitStatus)> {
+        self.cast.processes().find_map(|process| Some((process, self.exit_of(process)?)))
+    }
+
+    pub(super) fn check_exits(&self, moment: &str) -> Result<(), Failure> {
+        let Some((process, status)) = self.first_exit() else { return Ok(()) };
+        Err(self.failure_of(process, &format!("{} ended {moment} ({status}).", self.cast.title(process))))
+    }
+
+    pub fn has_connected(&self) -> bool {
+        self.slots.iter().any(|slot| slot.has_connected)
+    }
+
+    pub fn was_refused(&self) -> bool {
+        self.refusal.is_some()
+    }
+
+    /// A fault of a process, with what its connections and its output tell.
+    pub fn failure_of(&self, process: usize, cause: &str) -> Failure {
+        failure_at(self.cast.line_of(process), self.explain(process, cause))
+    }
+
+    pub fn explain(&self, process: usize, cause: &str) -> String {
+        let error = self.sql_error.as_ref().map(|(_, error)| format!("{error} Then ")).unwrap_or_default();
+        format!("{error}{}{}", cause.trim_end(), self.circumstances(process))
+    }
+
+    /// The doubt about a process, with what its connections and its output tell.
+    pub fn doubt_about(&self, process: usize, reason: Reason) -> Doubt {
+        reason.at(self.cast.line_of(process)).with_output(self.circumstances(process))
+    }
+
+    /// Sentences about a process's connections and output, to follow a message.
+    fn circumstances(&self, process: usize) -> String {
+        let refusal = self.refusal.as_ref().map(|refusal| format!(" {refusal}")).unwrap_or_default();
+        let output = self.processes.log(process).last_output();
+        format!("{refusal}{} {output}", self.guard.privilege_advice(&output))
+    }
+
+    /// If the server has refused a statement whatever the rows are, keeps that for the report and returns it as a doubt.
+    pub fn note_sql_error(&mut self, process: usize, statement: &Statement) -> Option<Doubt> {
+        let message = statement.coding_error()?.to_owned();
+        let error =
+            SqlError { sender: self.cast.title(process), statement: outline_of(&statement.source), message };
+        let line = self.cast.line_of(process);
+        self.sql_error.get_or_insert((line, error.clone()));
+        Some(Reason::SqlError(error).at(line))
+    }
+
+    /// Fails if a process is connected to one of the user's servers, and notes its other connections.
+    pub fn check_connections(&mut self) -> Result<(), Failure> {
+        self.processes.watch_connections();
+        self.check_guard()
+    }
+
+    /// Fails if the guard has ended the test.
+    pub(super) fn check_guard(&self) -> Result<(), Failure> {
+        let Some((process, cause)) = self.guard.stopped() else { return Ok(()) };
+        let line =
+            if process == self.cast.setup_process() { self.setup_line } else { self.cast.line_of(process) };
+        Err(failure_at(line, format!("{} {cause}", self.cast.title(process))))
+    }
+
+    pub(super) fn clear_output(&self) {
+        (0..self.slots.len()).for_each(|process| self.processes.log(process).clear());
+    }
+
+    /// The output of the processes since the last reset.
+    pub fn output(&self) -> Vec<Output> {
+        let outputs = self.cast.processes().map(|process| {
+            let is_service =
+                process < self.cast.service_processes && self.cast.service_name(process).is_none();
+            let actors =
+                if is_service { &self.cast.actors[..self.cast.sessions] } else { &self.cast.actors[..] };
+            let is_shown =
+                |actor: &&Actor| actor.process == process && (is_service || actor.kind == ActorKind::Worker);
+            let names = actors.iter().filter(is_shown).map(|actor| &*actor.name);
+            Output { process: Vec::from_iter(names).join(", "), text: self.processes.log(process).text() }
+        });
+        outputs.filter(|output| !output.text.trim().is_empty()).collect()
+    }
+
+    pub fn redis(&self) -> Option<&Server> {
+        self.processes.redis()
+    }
+
+    /// Does something with the test's Redis if there is one. Fails if that server has failed, now or before.
+    pub fn with_redis(&self, work: impl FnOnce(&Server)) -> Result<(), Failure> {
+        let Some(server) = self.redis() else { return Ok(()) };
+        work(server);
+        server.failure().map_or(Ok(()), |cause| {
+            Err(failure_at(self.cast.line_of(0), format!("the test's Redis failed: {cause}.")))
+        })
+    }
+
+    pub fn owes_a_pop(&self, process: usize) -> bool {
+        self.redis().is_some_and(|server| server.owes_a_pop(process))
+    }
+
+    /// The first SQL error that a poll or a serial run has met, with the line of its process.
+    pub fn sql_error(&self) -> Option<&(usize, SqlError)> {
+        self.sql_error.as_ref()
+    }
+
+    /// Takes in an advisory lock. PostgreSQL keeps those of each database apart, so there is a doubt if several databases
+    /// have become one scratch database. `asked` is the database that the client means.
+    pub fn note_advisory_lock(&mut self, database: usize, asked: Option<u64>) -> Option<Reason> {
+        let merged = self.guard.databases.merged_variables();
+        if let Some(variables) = merged.filter(|_| self.file.databases.is_empty()) {
+            return Some(Reason::MergedDatabases { variables });
+        }
+        let asked = asked?;
+        (*self.advisory_locks.entry(database).or_insert(asked) != asked)
+            .then_some(Reason::MergedAdvisoryLocks)
+    }
+}

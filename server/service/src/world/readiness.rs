@@ -1,0 +1,175 @@
+//! Decides when a process that was started can take work, and says why if it never can.
+//!
+//! A service is ready when it listens and answers its `ready` path, and a worker when it asks for work. Waiting lets the
+//! process's operations pass, and changes no other process.
+
+use script::Failure;
+use tokio::time::Instant;
+
+use super::{Pending, Phase, Rig};
+use crate::limits::waits;
+use crate::transport::http::Outgoing;
+
+/// How far one start of one process has come.
+#[derive(Default)]
+pub struct Readiness {
+    process: usize,
+    listening_since: Option<Instant>,
+    request: Option<Pending>,
+    last_answer: Option<Result<u16, String>>,
+}
+
+impl Readiness {
+    pub fn of(process: usize) -> Self {
+        Self { process, ..Self::default() }
+    }
+
+    /// Waits until the process is ready, and returns true. Returns false if its start waits for a lock.
+    pub async fn wait(mut self, rig: &mut Rig) -> Result<bool, Failure> {
+        let process = self.process;
+        let (mut looked, mut connected) = (Instant::now(), None);
+        while !self.is_ready(rig).await {
+            if let Some(status) = rig.fleet.exit_of(process) {
+                rig.fleet.check_connections()?;
+                let advice = if status.success() { "It must keep running in the foreground." } else { "" };
+                let cause =
+                    format!("{} ended before it was ready ({status}). {advice}", rig.cast.title(process));
+                return Err(rig.fleet.failure_of(process, &cause));
+            }
+            if self.is_hopeless() || self.is_late(rig) {
+                let error = self.not_ready(rig);
+                return Err(if connected.is_some() { rig.cannot_schedule(process, error) } else { error });
+            }
+            rig.wait_until(waits::READY_LOOK, |_| false).await?;
+            if looked.elapsed() > waits::START_LOOK {
+                rig.fleet.check_connections()?;
+                rig.notice_standbys().await?;
+                if rig.cast.is_declared(process) && rig.router.is_connected(process) {
+                    rig.fallback.note_wait_for_poll(
+                        &rig.router,
+                        process,
+                        connected.get_or_insert(looked).elapsed(),
+                    );
+                }
+                let waits = if rig.router.is_busy(process) { rig.waits().await? } else { Vec::new() };
+                if waits
+                    .iter()
+                    .any(|(id, _)| rig.router.line(*id).is_some_and(|line| line.process == process))
+                {
+                    return Ok(false);
+                }
+                // The start of a service may await its first poll. A worker that has sent one is ready.
+                if process < rig.cast.service_processes {
+                    rig.gate().dismiss_polls(process);
+                }
+                looked = Instant::now();
+            }
+        }
+        rig.fleet.note_ready(process);
+        rig.await_idle(process).await?;
+        rig.router.set_phase(process, Phase::Ready);
+        Ok(true)
+    }
+
+    async fn is_ready(&mut self, rig: &mut Rig) -> bool {
+        let process = self.process;
+        if rig.router.standbys.contains(process) {
+            return true;
+        } else if !rig.brokers.is_subscribed(process) || self.owes_first_heartbeat(rig) {
+            return false;
+        }
+        if rig.cast.is_declared(process) {
+            // A standby that takes over has not sent the polls of its leader before.
+            let mut polls =
+                rig.router.rounds_of_copies(process).filter(|(_, round)| !round.is_periodic).peekable();
+            return match polls.peek() {
+                Some(_) => polls.any(|(round, _)| rig.router.parked(process, round).is_some()),
+                None if rig.fleet.slot(process).has_listened => rig.router.listens(process),
+                None => rig.router.is_connected(process),
+            };
+        }
+        if let Some(answer) = self.request.as_ref().and_then(Pending::get) {
+            self.request = None;
+            self.last_answer =
+                Some(answer.map(|response| response.status).map_err(|error| error.to_string()));
+            return matches!(self.last_answer, Some(Ok(..400)));
+        }
+        if self.request.is_some() || !rig.fleet.accepts(process).await {
+            return false;
+        }
+        let path = rig.cast.service(&rig.file, process).and_then(|service| service.ready.as_deref());
+        let Some(request) = path.and_then(Outgoing::get) else { return true };
+        self.listening_since.get_or_insert(Instant::now());
+        self.request = Some(rig.fleet.send(process, request));
+        false
+    }
+
+    fn not_ready(&self, rig: &Rig) -> Failure {
+        let process = self.process;
+        let seconds = rig.cast.launch(&rig.file, process).start_timeout.as_secs();
+        let service = rig.cast.service(&rig.file, process);
+        let path = service.and_then(|service| service.ready.as_deref()).unwrap_or_default();
+        let title = rig.cast.title(process);
+        let cause = match &self.last_answer {
+            _ if !rig.brokers.is_subscribed(process) => {
+                format!(
+                    "{title} did not consume its queues and topics again within {seconds} s of its restart."
+                )
+            }
+            _ if process >= rig.cast.service_processes && !rig.fleet.slot(process).has_connected => format!(
+                "{title} did not connect within {seconds} s. It must take its database from DATABASE_URL or the PG \
+                 variables. If it only starts slowly, raise start_seconds."
+            ),
+            _ if process >= rig.cast.service_processes => {
+                format!("{title} did not ask for work within {seconds} s of its start.")
+            }
+            Some(Ok(status)) => {
+                format!("{title} is not ready: GET {path} answers {status}. Check the key ready.")
+            }
+            Some(Err(error)) => {
+                format!("{title} is not ready: GET {path} fails ({error}). It must speak plain HTTP.")
+            }
+            None if self.listening_since.is_some() => {
+                format!("{title} did not answer GET {path} within {seconds} s.")
+            }
+            None => format!(
+                "{title} did not listen on its port within {seconds} s. It must use the variable PORT (it was {}), \
+                 or put {{{{port}}}} into the command. If it only starts slowly, raise start_seconds. A process without \
+                 HTTP is a [[worker]].",
+                rig.fleet.driver().addresses(process).port
+            ),
+        };
+        rig.fleet.failure_of(process, &cause)
+    }
+
+    /// Whether a service takes requests, or a worker has connected or has had its time for that. Never waits.
+    pub async fn is_up(&mut self, rig: &mut Rig) -> Result<bool, Failure> {
+        let (process, is_late) = (self.process, self.is_late(rig));
+        if rig.cast.is_declared(process) {
+            return Ok(is_late || rig.router.is_connected(process));
+        }
+        match self.is_ready(rig).await {
+            false if is_late => Err(self.not_ready(rig)),
+            is_ready => Ok(is_ready),
+        }
+    }
+
+    /// Whether the `ready` path has been unknown or forbidden for too long.
+    fn is_hopeless(&self) -> bool {
+        let is_unknown = matches!(self.last_answer, Some(Ok(401 | 403..=405)));
+        is_unknown && self.listening_since.is_some_and(|since| since.elapsed() > waits::NOT_FOUND)
+    }
+
+    fn is_late(&self, rig: &Rig) -> bool {
+        rig.fleet.uptime(self.process) > rig.cast.launch(&rig.file, self.process).start_timeout
+    }
+
+    /// Whether the process should have more time to show which heartbeat row is its own. Row changes are reported only
+    /// once the state is saved.
+    fn owes_first_heartbeat(&self, rig: &Rig) -> bool {
+        let has_time = |interval| rig.fleet.uptime(self.process) < waits::for_next_round(interval);
+        rig.router.setup_answers.is_none()
+            && !rig.router.heartbeats.stands_in_for(self.process)
+            && rig.router.heartbeat_interval(self.process).is_some_and(has_time)
+    }
+}

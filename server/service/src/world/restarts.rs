@@ -1,0 +1,59 @@
+//! Decides whether the next run needs new processes. No I/O.
+//!
+//! A reset restores rows, keys and messages, but not a process's memory. So the processes are restarted after a run that
+//! has left them in no known state, and before each run once they have been seen to remember.
+
+#[derive(Clone, Default)]
+pub struct Restarts {
+    is_requested: bool,
+    cause: Option<String>,
+    /// Something has run since the state was saved.
+    is_used: bool,
+    /// No process has started since the last warm-up run.
+    is_warm: bool,
+}
+
+impl Restarts {
+    /// Asks for new processes for the next run.
+    pub fn request(&mut self) {
+        self.is_requested = true;
+    }
+
+    /// With a cause, asks for new processes for every run. Without one, ends that.
+    pub fn set_cause(&mut self, cause: Option<String>) {
+        self.cause = cause;
+    }
+
+    /// Why every run gets new processes, if it does.
+    pub fn cause(&self) -> Option<&str> {
+        self.cause.as_deref()
+    }
+
+    pub(super) fn is_due(&self) -> bool {
+        self.is_requested || self.cause.is_some() && self.is_used
+    }
+
+    /// Whether the state differs from the saved one.
+    pub(super) fn is_used(&self) -> bool {
+        self.is_used
+    }
+
+    pub(super) fn note_use(&mut self) {
+        self.is_used = true;
+    }
+
+    /// Says that the processes are in a known state: after a save, or after a reset for a run.
+    pub(super) fn note_known_state(&mut self, begins_run: bool) {
+        self.is_requested = false;
+        self.is_used = begins_run;
+    }
+
+    pub fn set_warm(&mut self, is_warm: bool) {
+        self.is_warm = is_warm;
+    }
+
+    /// Whether the next run would be the first of some process.
+    pub fn is_cold(&self) -> bool {
+        !self.is_warm || self.is_requested
+    }
+}

@@ -1,0 +1,528 @@
+//! The running system under test, and the event loop that moves its traffic.
+//!
+//! Nothing that a process sends is seen until someone pumps. A run gets the rig: it may wait, kill and start processes and
+//! edit rows, but cannot set up, save or reset. Outside `world` the router is read-only, except through its [`Gate`].
+
+use std::collections::BTreeSet;
+use std::sync::Arc;
+use std::time::Duration;
+
+use script::text::clip;
+use script::{Failure, InvariantResult, InvariantValue};
+use tokio::sync::mpsc::Receiver;
+use tokio::time::Instant;
+use tracing::debug;
+
+use super::background::{Background, RoundId};
+use super::driver::{Driver, Links, Store, Waits};
+use super::fallback::Fallback;
+use super::heartbeats::Heartbeats;
+use super::restarts::Restarts;
+use super::router::{Gate, Line, Mode, Owner, Router, Surprise};
+use super::standbys::awaits_election;
+use super::{Fleet, Phase, Readiness, StandIns, calls, cdc};
+use crate::analysis::access::Analysis;
+use crate::database::Inserted;
+use crate::file::cast::Cast;
+use crate::file::{Launch, Parts, failure_at};
+use crate::limits::waits::{self, IDLE, IDLE_LOOK, QUIET, sampling};
+use crate::limits::{CALLS_MAX, EVENTS_MAX};
+use crate::report::doubt::Doubt;
+use crate::step::StepBody;
+use crate::step::edits::Edit;
+use crate::step::queues::{is_library_table, reaper_of};
+use crate::transport::outside::CallLog;
+use crate::transport::postgres::Trial;
+use crate::transport::{ChannelId, Effect, Event, Origin, Stage};
+
+/// Turns of the event loop in which bytes on a socket become an event: accept, read, parse and report.
+const TURNS: usize = 4;
+const SHORT_PAUSES_MAX: u32 = 12;
+/// After this many timeouts in a row, a process is taken to have a thread that never sleeps.
+const TIMEOUTS_MAX: u32 = 2;
+
+pub struct Rig {
+    pub file: Arc<Parts>,
+    pub cast: Cast,
+    pub fleet: Fleet,
+    pub database: Box<dyn Store>,
+    pub brokers: StandIns,
+    /// The calls to `{{outside}}` since the last reset.
+    pub calls: CallLog,
+    pub analysis: Analysis,
+    pub restarts: Restarts,
+    pub fallback: Fallback,
+    pub(super) router: Router,
+    /// The tables that any run has written.
+    pub(super) written: BTreeSet<u32>,
+    /// Why the test cannot go on.
+    pub(super) dead_end: Option<Doubt>,
+    pub(super) is_in_setup_request: bool,
+    events: Receiver<(Origin, Event)>,
+}
+
+/// The event loop.
+impl Rig {
+    pub(super) fn new(file: Arc<Parts>, links: Links, driver: Driver, fallback: Fallback) -> Self {
+        Self {
+            cast: Cast::of(&file),
+            fleet: Fleet::new(Arc::clone(&file), driver.processes, driver.guard, links.ports),
+            database: driver.store,
+            brokers: StandIns::new(Arc::clone(&file), links.brokers),
+            calls: links.calls,
+            analysis: Analysis::new(Default::default(), &[]),
+            restarts: Restarts::default(),
+            fallback,
+            router: Router::new(Cast::of(&file)),
+            written: BTreeSet::new(),
+            dead_end: None,
+            is_in_setup_request: false,
+            events: links.events,
+            file,
+        }
+    }
+
+    pub fn router(&self) -> &Router {
+        &self.router
+    }
+
+    pub fn gate(&mut self) -> Gate<'_> {
+        Gate(&mut self.router)
+    }
+
+    pub fn background(&self) -> &Background {
+        &self.router.background
+    }
+
+    pub fn background_mut(&mut self) -> &mut Background {
+        &mut self.router.background
+    }
+
+    pub fn heartbeats_mut(&mut self) -> &mut Heartbeats {
+        &mut self.router.heartbeats
+    }
+
+    /// Ends the search with this doubt alone.
+    pub fn give_up(&mut self, doubt: Doubt) -> Failure {
+        self.dead_end.get_or_insert(doubt).to_error().into()
+    }
+
+    /// Why the test cannot go on, such as a request that a stand-in lacks or a message without a consumer.
+    pub fn obstacle(&self) -> Option<Doubt> {
+        self.brokers.refusal().or_else(|| self.dead_end.clone())
+    }
+
+    /// Handles what the processes send, and tells whether something came before the deadline.
+    pub async fn pump(&mut self, deadline: Instant) -> Result<bool, Failure> {
+        let (origin, event) = loop {
+            let is_watched = self.check_patience()?;
+            let until = if is_watched { deadline.min(Instant::now() + sampling::LOOK) } else { deadline };
+            match tokio::time::timeout_at(until, self.events.recv()).await {
+                Ok(Some(event)) => break event,
+                Err(_) if until < deadline => {}
+                Ok(None) | Err(_) => return Ok(false),
+            }
+        };
+        self.handle(origin, event).await?;
+        self.drain().await?;
+        Ok(Instant::now() < deadline)
+    }
+
+    /// Pumps until `is_met`, and tells whether that happened within the limit.
+    pub async fn wait_until(
+        &mut self,
+        limit: Duration,
+        is_met: impl Fn(&Self) -> bool,
+    ) -> Result<bool, Failure> {
+        let deadline = Instant::now() + limit;
+        while !is_met(self) && self.pump(deadline).await? {}
+        Ok(is_met(self))
+    }
+
+    /// Writes what is queued and reads what has come, without waiting. Tells whether something has.
+    pub async fn poll_sockets(&mut self) -> Result<bool, Failure> {
+        for _ in 0..TURNS {
+            tokio::task::yield_now().await;
+        }
+        self.drain().await
+    }
+
+    /// Handles the events that have already come, and tells whether there were any.
+    async fn drain(&mut self) -> Result<bool, Failure> {
+        let mut count = 0;
+        while count < EVENTS_MAX
+            && let Ok((origin, event)) = self.events.try_recv()
+        {
+            self.handle(origin, event).await?;
+            count += 1;
+        }
+        self.sort_out_unexpected();
+        self.publish_unscheduled_changes().await?;
+        calls::check_for_endless_calls(&self.file, &self.cast, &self.router)?;
+        self.fleet.check_guard()?;
+        self.obstacle().map_or(Ok(count > 0), |obstacle| Err(obstacle.to_error().into()))
+    }
+
+    async fn handle(&mut self, origin: Origin, event: Event) -> Result<(), Failure> {
+        if !self.fleet.note_event(origin, &event) {
+            return Ok(());
+        }
+        match event {
+            Event::Opened(id, channel) => {
+                if let Some(call) = channel.borrow().call() {
+                    self.fleet.slot_mut(call.callee).has_served_setup |= self.is_in_setup_request;
+                }
+                self.router.open(origin.process, id, channel);
+            }
+            Event::Changed(id) => self.router.route(id),
+            Event::Cancel(pid) if self.router.is_running_on(pid) => self.database.cancel(pid).await?,
+            _ => {}
+        }
+        Ok(())
+    }
+
+    /// Lets pass what no actor sent and what cannot matter: a read of tables that no run has written.
+    fn sort_out_unexpected(&mut self) {
+        for id in self.router.take_unexpected() {
+            let Some(surprise) = self.router.surprise_of(id) else { continue };
+            let tables = match self.router.step(id) {
+                Some(StepBody::Statement(read)) => self.analysis.tables_read(read.database, &read.source),
+                _ => None,
+            };
+            let is_unwritten = |tables: &BTreeSet<u32>| tables.is_disjoint(&self.written);
+            if surprise.effect == Effect::Reads && tables.as_ref().is_some_and(is_unwritten) {
+                debug!(channel = id, reason = "no run writes what it reads", "statement passes");
+                self.router.background.ignore(surprise, tables.unwrap_or_default());
+                self.router.assign(id, Owner::Unscheduled);
+            } else if tables.is_some_and(|tables| self.is_maintenance(surprise.process, &tables)) {
+                debug!(channel = id, reason = "maintenance of a job queue", "statement passes");
+                self.router.assign(id, Owner::Unscheduled);
+            } else {
+                self.router.surprise.get_or_insert(surprise);
+            }
+        }
+    }
+
+    /// Whether a worker whose poll is known touches only the tables of its queue's library. We stand in for its reaper.
+    fn is_maintenance(&self, process: usize, tables: &BTreeSet<u32>) -> bool {
+        let all = self.database.tables();
+        let is_library =
+            |oid: &u32| all.all().iter().any(|table| table.oid == *oid && is_library_table(table));
+        !tables.is_empty()
+            && tables.iter().all(is_library)
+            && self.router.background.rounds_of(process).next().is_some()
+    }
+
+    /// Waits until a process has sent everything that it will send without a timer.
+    ///
+    /// A process is idle when all its threads sleep, none has run between two looks, and nothing of it is in the proxy. This
+    /// rule holds on a busy machine too. Without `/proc`, a quiet time stands in.
+    pub async fn await_idle(&mut self, process: usize) -> Result<(), Failure> {
+        let began = Instant::now();
+        let mut quiet_since = began;
+        let mut asleep_at = None;
+        for look in 0.. {
+            let has_sent = self.poll_sockets().await?;
+            if self.router.phase(process) == Phase::Stopped || self.fleet.exit_of(process).is_some() {
+                break;
+            }
+            let activity = self.fleet.activity(process);
+            let slot = self.fleet.slot_mut(process);
+            let is_waiting = slot.connecting > 0 || self.router.is_busy(process);
+            let is_visible = slot.is_visible != Some(false) && slot.idle_timeouts < TIMEOUTS_MAX;
+            let activity = activity.filter(|_| is_visible);
+            if has_sent || is_waiting {
+                quiet_since = Instant::now();
+            }
+            let progress = activity
+                .filter(|activity| activity.is_asleep && !is_waiting)
+                .map(|activity| activity.progress);
+            if activity.is_none() && quiet_since.elapsed() > QUIET {
+                break;
+            } else if progress.is_some() && progress == asleep_at && !has_sent {
+                slot.idle_timeouts = 0;
+                break;
+            } else if began.elapsed() > IDLE {
+                slot.idle_timeouts += u32::from(quiet_since.elapsed() > IDLE / 2);
+                break;
+            }
+            asleep_at = progress;
+            if progress.is_none() && look < SHORT_PAUSES_MAX {
+                self.fleet.driver().pause_briefly();
+            } else if progress.is_none() {
+                self.pump(Instant::now() + IDLE_LOOK).await?;
+            }
+        }
+        Ok(())
+    }
+
+    pub async fn await_all_idle(&mut self) -> Result<(), Failure> {
+        for process in self.cast.processes() {
+            self.await_idle(process).await?;
+        }
+        Ok(())
+    }
+
+    /// Lets everything but known polls pass, until the processes are idle and `linger` has gone by.
+    pub async fn run_free(&mut self, linger: Duration) -> Result<(), Failure> {
+        self.restarts.note_use();
+        self.router.set_mode(Mode::Free);
+        self.wait_until(linger, |_| false).await?;
+        self.await_all_idle().await
+    }
+
+    /// Holds all further steps, waits for work that is passing, and drops what is left open. Tells whether a transaction
+    /// that had written was left open.
+    pub async fn quiesce(&mut self) -> Result<bool, Failure> {
+        self.router.set_mode(Mode::Scheduled);
+        self.notice_standbys().await?;
+        let is_passing = |line: &Line| {
+            let may_lock =
+                line.backend().is_some_and(|backend| backend.is_in_transaction && backend.may_hold_locks);
+            matches!(line.stage(), Stage::Running | Stage::Busy) && line.owner != Some(Owner::Standby)
+                || line.owner == Some(Owner::Unscheduled) && may_lock
+        };
+        let is_quiet = |rig: &Self| !rig.router.lines().any(|(_, line)| is_passing(line));
+        self.wait_until(waits::QUIESCE, is_quiet).await?;
+        let has_writes = |line: &Line| line.backend().is_some_and(|backend| backend.has_uncommitted_writes);
+        let was_left_open = self.router.lines().any(|(_, line)| has_writes(line));
+        for id in self.router.ids_where(|line| line.owner != Some(Owner::Standby)) {
+            self.router.channel(id).inspect(|channel| channel.borrow_mut().end_run());
+            self.router.route(id);
+        }
+        self.wait_until(waits::QUIESCE, is_quiet).await?;
+        self.end_closed_backends().await?;
+        Ok(was_left_open)
+    }
+
+    /// Waits until every notification that a commit has sent is held.
+    pub async fn fetch_notifications(&mut self) -> Result<(), Failure> {
+        let listeners = self.router.lines().filter(|(_, line)| line.channel.borrow().listens());
+        let listeners = Vec::from_iter(listeners.map(|(id, line)| (id, line.channel.clone())));
+        listeners.iter().for_each(|(_, channel)| channel.borrow_mut().fetch_notifications());
+        let have_answered = |rig: &Self| listeners.iter().all(|(id, _)| rig.router.stage(*id) != Stage::Busy);
+        self.wait_until(waits::QUIESCE, have_answered).await.map(drop)
+    }
+
+    /// Holds, as a step of its worker, each parked pop that would find something and each message that has come.
+    pub fn offer_pops(&mut self) -> Result<(), Failure> {
+        let mut channels = Vec::new();
+        self.fleet.with_redis(|server| {
+            channels = server.offer(|process| self.router.phase(process) == Phase::Ready)
+        })?;
+        channels.into_iter().for_each(|id| self.router.route(id));
+        Ok(())
+    }
+}
+
+/// Starts and kills, which concern the fleet, the router, the brokers and the database alike.
+impl Rig {
+    fn spawn(&mut self, process: usize) -> Result<(), Failure> {
+        let file = self.file.clone();
+        self.spawn_as(process, self.cast.launch(&file, process))
+    }
+
+    pub(super) fn spawn_as(&mut self, process: usize, launch: &Launch) -> Result<(), Failure> {
+        self.restarts.set_warm(false);
+        self.router.set_phase(process, Phase::Starting);
+        self.fleet.spawn(process, launch)
+    }
+
+    /// Starts a process, and holds its steps from the first one on.
+    pub fn spawn_watched(&mut self, process: usize) -> Result<(), Failure> {
+        self.spawn(process)?;
+        self.router.set_phase(process, Phase::Ready);
+        Ok(())
+    }
+
+    /// Starts those of these processes that are stopped, side by side. If copies elect a leader, they start in turn, so
+    /// that it is always the first.
+    pub(super) async fn start(&mut self, processes: impl Iterator<Item = usize>) -> Result<(), Failure> {
+        let stopped =
+            Vec::from_iter(processes.filter(|process| self.router.phase(*process) == Phase::Stopped));
+        let together = if self.router.standbys.has_had_one() { 1 } else { stopped.len().max(1) };
+        for group in stopped.chunks(together) {
+            group.iter().try_for_each(|process| self.spawn(*process))?;
+            for process in group {
+                while !Readiness::of(*process).wait(self).await? {}
+            }
+        }
+        Ok(())
+    }
+
+    /// Kills a process. When it returns, the process's locks are free.
+    pub async fn kill(&mut self, process: usize) -> Result<(), Failure> {
+        self.stop(process).await;
+        self.end_closed_backends().await
+    }
+
+    pub async fn kill_processes(&mut self) -> Result<(), Failure> {
+        for process in self.cast.processes() {
+            self.stop(process).await;
+        }
+        self.end_closed_backends().await
+    }
+
+    async fn stop(&mut self, process: usize) {
+        // The server may finish a statement whose row changes we then never hear of.
+        if self.router.is_busy(process) || self.router.has_running(process) {
+            self.database.suspect_all();
+            self.router.last_committer = Some(process);
+        }
+        self.fleet.slot_mut(process).has_listened |= self.router.listens(process);
+        self.brokers.note_subscriptions(process);
+        self.fleet.kill(process).await;
+        self.brokers.change(|broker| broker.end_process(process));
+        self.router.close(process);
+    }
+
+    /// Kills a process and starts it again. If it has a standby, that gets the lock first. Returns the standby.
+    pub async fn replace(&mut self, process: usize) -> Result<Option<usize>, Failure> {
+        let is_its_standby = |other: &usize| {
+            *other != process && self.router.standbys.contains(*other) && self.cast.are_twins(*other, process)
+        };
+        let standby = self.cast.processes().find(is_its_standby);
+        if let Some(standby) = standby {
+            self.router.set_phase(standby, Phase::Starting);
+        }
+        self.kill(process).await?;
+        if let Some(standby) = standby {
+            self.router.standbys.remove(standby);
+            let is_election = |line: &Line| line.process == standby && line.owner == Some(Owner::Standby);
+            for id in self.router.ids_where(is_election) {
+                self.router.assign(id, Owner::Unscheduled);
+            }
+            Readiness::of(standby).wait(self).await?;
+            // The next run must have the first leader again.
+            self.restarts.request();
+        }
+        self.spawn(process)?;
+        Ok(standby)
+    }
+
+    /// Finds the workers that wait inside `pg_advisory_lock` for a copy that has finished its start.
+    pub(super) async fn notice_standbys(&mut self) -> Result<(), Failure> {
+        let asking = self.router.ids_where(|line| {
+            line.stage() == Stage::Running
+                && line.owner == Some(Owner::Unscheduled)
+                && self.cast.is_declared(line.process)
+                && line.channel.borrow().step().is_some_and(|step| awaits_election(&step))
+        });
+        if asking.is_empty() {
+            return Ok(());
+        }
+        for (id, blockers) in self.waits().await?.into_iter().filter(|(id, _)| asking.contains(id)) {
+            let process_of = |id: ChannelId| self.router.line(id).map(|line| line.process);
+            let is_ready = |process| self.router.phase(process) == Phase::Ready;
+            if let Some((process, operation)) = process_of(id).zip(self.router.operation(id))
+                && blockers.iter().all(|blocker| process_of(*blocker).is_some_and(is_ready))
+            {
+                self.router.standbys.add(process, operation);
+                self.router.assign(id, Owner::Standby);
+            }
+        }
+        Ok(())
+    }
+}
+
+/// Work on the database that needs what the router has seen.
+impl Rig {
+    /// Waits until the backends of closed connections are gone, and their locks with them.
+    pub async fn end_closed_backends(&mut self) -> Result<(), Failure> {
+        let closed = self.router.take_closed();
+        if closed.is_empty() { Ok(()) } else { self.database.end_backends(&closed).await }
+    }
+
+    /// The lock waits of all connections.
+    pub async fn waits(&mut self) -> Result<Waits, Failure> {
+        self.end_closed_backends().await?;
+        let backends = self.router.lines().filter_map(|(id, line)| Some((id, line.backend()?.pid)));
+        let mut waits = self.database.waits(backends.collect()).await?;
+        waits.iter_mut().for_each(|(_, blockers)| blockers.sort_unstable());
+        Ok(waits)
+    }
+
+    /// Collects the tables that were written, and the statements that were prepared.
+    pub fn note_written(&mut self) {
+        self.written.extend(self.database.take_written());
+        for (database, connection, source) in self.database.take_preparations() {
+            self.analysis.note_local(database, connection, &source);
+        }
+    }
+
+    /// A read that was ignored, and whose table a run has written since.
+    pub fn take_outdated_read(&mut self) -> Option<Surprise> {
+        self.note_written();
+        self.router.background.take_outdated(&self.written)
+    }
+
+    /// Tries a round out: what it would find if its process sent it now, after these edits. Nothing takes effect.
+    pub async fn trial(&mut self, process: usize, round: RoundId, edits: &[Edit]) -> Result<Trial, Failure> {
+        let round = &self.router.background.rounds[round];
+        if round.is_periodic {
+            return Ok(Trial::default());
+        }
+        let mut probes = round.probes.clone();
+        if let (Some(first), Some(Some(latest))) = (probes.first_mut(), round.senders.get(&process)) {
+            *first = latest.clone();
+        }
+        self.database.try_out(process, &round.relevant(edits), &probes).await
+    }
+
+    /// Writes the heartbeats that we stand in for, if one is due or `is_forced`.
+    pub async fn refresh_heartbeats(&mut self, is_forced: bool) -> Result<(), Failure> {
+        let intervals = self.cast.processes().filter_map(|process| self.router.heartbeat_interval(process));
+        let Some(interval) = intervals.min() else { return Ok(()) };
+        let edits = self.router.heartbeats.refresh_every(if is_forced { Duration::ZERO } else { interval });
+        self.database.edit_each(edits).await.map(drop)
+    }
+
+    /// The rows that were committed to the tables of `[[cdc]]` since the last call.
+    pub async fn take_outbox_rows(&mut self) -> Result<Vec<Inserted>, Failure> {
+        let has_commit = !self.file.cdc.is_empty() && self.router.last_committer.take().is_some();
+        if has_commit { self.database.take_inserted().await } else { Ok(Vec::new()) }
+    }
+
+    /// Publishes the outbox rows that were committed outside the moves of a run.
+    pub(super) async fn publish_unscheduled_changes(&mut self) -> Result<(), Failure> {
+        let Some(process) = self.router.last_committer else { return Ok(()) };
+        for row in self.take_outbox_rows().await? {
+            let step = cdc::publish(&self.file.cdc[row.cdc], &row, &self.brokers)?;
+            if self.router.unscheduled.len() < CALLS_MAX && process < self.cast.setup_process() {
+                self.router.unscheduled.push((process, step));
+            }
+        }
+        Ok(())
+    }
+
+    /// Whether the database has the job table of a queue library that we know.
+    pub(super) fn has_job_library(&self) -> bool {
+        self.database.tables().all().iter().any(|table| reaper_of(table).is_some())
+    }
+
+    pub async fn invariants(&mut self) -> Result<(Vec<InvariantResult>, Vec<InvariantValue>), Failure> {
+        let (mut results, mut values) = (Vec::new(), Vec::new());
+        for (index, invariant) in self.file.clone().invariants.iter().enumerate() {
+            let error = match self.database.invariant(index, invariant).await? {
+                Ok((result, value)) => {
+                    results.push(result);
+                    values.extend(value);
+                    continue;
+                }
+                Err(error) => error,
+            };
+            let advice = match error.lacks_table && !self.fleet.has_connected() {
+                true => ". Nothing has connected through DATABASE_URL yet; create the tables in [setup]",
+                false if error.lacks_table && self.file.databases.len() > 1 => &format!(
+                    ". Name a table as DATABASE.table; the databases are {}",
+                    self.file.database_names().join(", ")
+                ),
+                false => "",
+            };
+            let cause =
+                format!("the invariant {:?} failed: {}{advice}", clip(&invariant.name), error.message);
+            return Err(failure_at(self.file.line_within(&invariant.sql, error.lines_before), cause));
+        }
+        Ok((results, values))
+    }
+}

@@ -1,0 +1,105 @@
+//! Everything that a run may change in the router: whose turn it is, and what becomes of a held operation.
+//!
+//! Channels, phases and the rules of ownership cannot be changed from here.
+
+use std::collections::BTreeSet;
+use std::rc::Rc;
+
+use super::{Line, Mode, Owner, Router, Surprise};
+use crate::step::{ActorId, StepBody};
+use crate::transport::{ChannelId, Finished, Stage};
+
+pub struct Gate<'r>(pub(in crate::world) &'r mut Router);
+
+impl Gate<'_> {
+    pub fn set_mode(self, mode: Mode) {
+        self.0.set_mode(mode);
+    }
+
+    /// Says that what `process` and the `visited` processes send next is this actor's. Returns the number of the turn.
+    pub fn begin_turn(self, actor: ActorId, process: usize, visited: BTreeSet<usize>) -> u64 {
+        self.0.awaited = Some((actor, process));
+        self.0.visited = visited;
+        self.0.turn += 1;
+        self.0.turn
+    }
+
+    /// From now on, a new operation is unexpected.
+    pub fn end_turn(self) {
+        self.0.awaited = None;
+        self.0.followed = None;
+    }
+
+    /// Says whether a client has its response. A transaction that it leaves open may then go back to a pool.
+    pub fn set_answered(self, actor: ActorId, is_answered: bool) {
+        self.0.has_ended[actor] = is_answered;
+    }
+
+    /// Makes a parked poll an operation of its worker.
+    pub fn unpark(self, id: ChannelId, worker: ActorId) {
+        self.0.assign(id, Owner::Actor(worker));
+    }
+
+    /// Lets a held operation take effect.
+    pub fn start(self, id: ChannelId) {
+        self.0.channel(id).inspect(|channel| channel.borrow_mut().start());
+        self.0.route(id);
+    }
+
+    /// Gives the process the result.
+    pub fn finish(self, id: ChannelId) -> Option<Finished> {
+        let line = self.0.lines.get(&id)?;
+        let (process, receiver, owner) = (line.process, line.receiver(), line.owner);
+        let is_call = line.call().is_some();
+        let finished = line.channel.borrow_mut().finish();
+        if let Some((actor, place)) = &mut self.0.awaited
+            && is_call
+            && owner == Some(Owner::Actor(*actor))
+        {
+            *place = receiver;
+        }
+        finished.iter().for_each(|finished| self.0.note_commit(process, &finished.step));
+        self.0.route(id);
+        finished
+    }
+
+    /// Ends a call that has taken effect, and closes its caller's connection in place of an answer.
+    pub fn lose_answer(self, id: ChannelId) {
+        self.0.channel(id).inspect(|channel| channel.borrow_mut().lose_answer());
+        self.0.route(id);
+    }
+
+    /// Gives a parked poll the present time, or else dismisses it so that its process sends a new one.
+    pub fn refresh_poll(self, id: ChannelId) {
+        if self.0.channel(id).is_some_and(|channel| !channel.borrow_mut().refresh()) {
+            self.0.dismiss(id);
+        }
+    }
+
+    /// Answers the parked polls of a process as if there were no work, which frees their connections.
+    pub fn dismiss_polls(self, process: usize) {
+        let is_its_poll =
+            |line: &Line| line.process == process && line.is_parked() && line.stage() == Stage::Held;
+        self.0.ids_where(is_its_poll).into_iter().for_each(|id| self.0.dismiss(id));
+    }
+
+    /// Lets known polls go to the database, until the mode is set again.
+    pub fn free_polls(self) {
+        self.0.frees_polls = true;
+        self.0.ids_where(Line::is_parked).into_iter().for_each(|id| self.0.assign(id, Owner::Unscheduled));
+    }
+
+    pub fn take_surprise(self) -> Option<Surprise> {
+        self.0.surprise.take()
+    }
+
+    /// The writes and calls that have passed unscheduled since the last call, each with its process.
+    pub fn take_unscheduled(self) -> Vec<(usize, StepBody)> {
+        std::mem::take(&mut self.0.unscheduled)
+    }
+
+    /// The statements that have returned rows to a starting process since the last call, each with its database.
+    pub fn take_start_reads(self) -> Vec<(usize, Rc<str>)> {
+        std::mem::take(&mut self.0.start_reads)
+    }
+}

@@ -1,0 +1,75 @@
+//! The facts about the saved state that the database's snapshot lacks: its timed rows, and the work that it has queued.
+//!
+//! The processes start before the state is saved, so a worker may take a job that was meant for the runs. Such a loss is
+//! noticed here, and the caller then sets up again.
+
+use std::collections::{BTreeMap, HashSet};
+use std::rc::Rc;
+use std::time::{Duration, SystemTime};
+
+use script::Failure;
+
+use super::background::Round;
+use super::driver::Store;
+use crate::step::commands::Key;
+use crate::step::queues::{is_library_table, reaper_of};
+use crate::step::rows::{Row, TableInfo};
+use crate::step::times;
+use crate::transport::redis::Server;
+
+/// Rows of the setup that get older in a run. A table with more stays as it is.
+const TIMED_ROWS_MAX: usize = 100;
+
+/// The saved rows with a time near the present.
+#[derive(Default)]
+pub struct TimedRows {
+    pub rows: Vec<(Rc<TableInfo>, Row)>,
+    pub read_at: Option<SystemTime>,
+}
+
+impl TimedRows {
+    pub(super) async fn read(database: &mut dyn Store, reach: Duration) -> Result<Self, Failure> {
+        let (tables, mut rows) = (database.tables(), Vec::new());
+        for table in
+            tables.all().iter().filter(|table| !is_library_table(table) || reaper_of(table).is_some())
+        {
+            let found = database.timed_rows(table, reach, TIMED_ROWS_MAX - rows.len()).await?;
+            rows.extend(found.into_iter().map(|row| (Rc::clone(table), row)));
+        }
+        Ok(Self { rows, read_at: Some(times::now()) })
+    }
+}
+
+#[derive(Default)]
+pub struct QueuedWork {
+    /// The keys and answers of the statements before the state was saved.
+    answers: HashSet<(u64, u64)>,
+    /// The lists and sorted sets that the setup's command has left in Redis, with their lengths.
+    queues: Vec<(Key, u64)>,
+}
+
+impl QueuedWork {
+    pub fn new(answers: HashSet<(u64, u64)>, queues: Vec<(Key, u64)>) -> Self {
+        Self { answers, queues }
+    }
+
+    /// Says that the known polls were parked during the setup, so none has taken work.
+    pub fn forget_answers(&mut self) {
+        self.answers.clear();
+    }
+
+    /// Whether a statement of this round has got another answer than its idle one.
+    pub fn was_taken_by(&self, round: &Round) -> bool {
+        let differs = |(key, idle): &(u64, u64)| {
+            self.answers.iter().any(|(seen, answer)| seen == key && answer != idle)
+        };
+        !round.is_periodic && round.has_steady_rows && round.answers.iter().any(differs)
+    }
+
+    /// The queues in Redis from which something was taken.
+    pub fn shortened_queues(&self, redis: Option<&Server>) -> Vec<Key> {
+        let now = BTreeMap::from_iter(redis.map(Server::queues).unwrap_or_default());
+        let is_shorter = |(key, length): &&(Key, u64)| now.get(key).is_none_or(|left| left < length);
+        self.queues.iter().filter(is_shorter).map(|(key, _)| key.clone()).collect()
+    }
+}

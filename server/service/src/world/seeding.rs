@@ -1,0 +1,243 @@
+//! Fills the empty databases from the setup's command and SQL, or from the cache of an earlier setup.
+//!
+//! The processes are started only if the SQL needs tables that they create. Saving the state is left to the caller.
+
+use std::time::{Duration, SystemTime};
+
+use broker::Broker;
+use script::Failure;
+use script::text::{clip_to, one_line};
+
+use super::{Phase, Rig};
+use crate::Options;
+use crate::database::{Loaded, SetupKey, Traces};
+use crate::file::{Launch, Located, Parts, Setup, failure_at};
+use crate::limits::{SETUP_TIMEOUT, waits};
+use crate::report::secrets::Secrets;
+use crate::transport::redis::Server;
+
+/// Characters of a response, or of a line of output, in a message.
+pub const RESPONSE_CHARACTERS_MAX: usize = 300;
+
+/// The messages that all setups of a test have for its report.
+#[derive(Default)]
+pub struct Remarks {
+    pub notes: Vec<String>,
+    pub warnings: Vec<String>,
+}
+
+pub struct Seeder<'w> {
+    rig: &'w mut Rig,
+    options: &'w Options,
+    secrets: &'w Secrets,
+    remarks: &'w mut Remarks,
+}
+
+impl<'w> Seeder<'w> {
+    pub fn new(
+        rig: &'w mut Rig,
+        options: &'w Options,
+        secrets: &'w Secrets,
+        remarks: &'w mut Remarks,
+    ) -> Self {
+        Self { rig, options, secrets, remarks }
+    }
+
+    /// The build runs only before the first setup.
+    pub async fn fill_databases(&mut self, is_first: bool) -> Result<(), Failure> {
+        let file = self.rig.file.clone();
+        if is_first {
+            self.run_setup(0, &file.build).await?;
+        }
+        for (place, (database, setup)) in file.setups().enumerate() {
+            // Beside a `[[database]]`, `[setup]` finds tables, and a cached state needs an empty database.
+            let is_empty = place == database && self.rig.router.phase(0) == Phase::Stopped;
+            let key = is_empty.then(|| setup_key(&file, database, setup)).transpose()?;
+            if let Some(key) = &key {
+                match self.rig.database.load_setup(database, key).await? {
+                    Loaded::Hit => {
+                        let note = format!("The setup came from the cache, which covers {}.", key.describe());
+                        self.remarks.notes.extend((is_first && !setup.cache.is_empty()).then_some(note));
+                        continue;
+                    }
+                    Loaded::Damaged(cause) => {
+                        let line = setup.cache.first().map_or(1, |pattern| pattern.line);
+                        self.remarks.warnings.push(format!(
+                            "The cache of line {line} was not used, and the setup ran again: {cause}."
+                        ));
+                    }
+                    Loaded::Miss => {}
+                }
+            }
+            let command_began = setup.command.is_some().then(SystemTime::now);
+            self.run_setup(database, setup).await?;
+            if let Some(key) = key.filter(|_| self.can_cache(setup)) {
+                let ports = self.rig.fleet.driver().addresses(self.rig.cast.setup_process()).all_ports;
+                let note =
+                    self.rig.database.store_setup(database, &key, &Traces { command_began, ports }).await;
+                self.remarks.notes.extend(note);
+            }
+        }
+        Ok(())
+    }
+
+    async fn run_setup(&mut self, database: usize, setup: &Setup) -> Result<(), Failure> {
+        let file = self.rig.file.clone();
+        if let Some(command) = &setup.command {
+            self.run_command(database, setup, command).await?;
+        }
+        if let Some((name, sql)) = &setup.sql_file {
+            let place = |lines_before| (name.line, format!("{}, line {}", name.text, lines_before + 1));
+            self.run_sql(database, sql, place).await?;
+        }
+        if let Some(sql) = &setup.sql {
+            let place = |lines_before| (file.line_within(sql, lines_before), "the setup's SQL".into());
+            self.run_sql(database, &sql.text, place).await?;
+        }
+        Ok(())
+    }
+
+    /// The command has the variables of the first process of its database.
+    async fn run_command(
+        &mut self,
+        database: usize,
+        setup: &Setup,
+        command: &Located,
+    ) -> Result<(), Failure> {
+        let (file, process) = (self.rig.file.clone(), self.rig.cast.setup_process());
+        let first = file.launches().find(|launch| launch.database.unwrap_or(0) == database);
+        let launch = Launch {
+            command: command.clone(),
+            env: first.map(|first| first.env.clone()).unwrap_or_default(),
+            folder: setup.folder.clone(),
+            start_timeout: SETUP_TIMEOUT,
+            database: Some(database),
+            has_no_database: false,
+            fixed_port: None,
+        };
+        self.rig.spawn_as(process, &launch)?;
+        let mut next_notice = waits::SLOW_SETUP;
+        while self.rig.fleet.exit_of(process).is_none() && self.rig.fleet.uptime(process) < SETUP_TIMEOUT {
+            if self.rig.fleet.uptime(process) > next_notice {
+                self.show_slow_setup(next_notice);
+                next_notice *= 2;
+            }
+            self.rig.fleet.check_connections()?;
+            self.rig.wait_until(waits::SETUP_LOOK, |rig| rig.fleet.exit_of(process).is_some()).await?;
+        }
+        let cause = match self.rig.fleet.exit_of(process) {
+            Some(status) if status.success() => {
+                // Its last publish may have needed no answer.
+                self.rig.poll_sockets().await?;
+                return self.rig.kill(process).await;
+            }
+            Some(status) => format!("the setup's command failed ({status})."),
+            None => format!("the setup's command did not end within {} s.", SETUP_TIMEOUT.as_secs()),
+        };
+        Err(failure_at(command.line, self.rig.fleet.explain(process, &cause)))
+    }
+
+    /// `place` gives the line of the file and the name of the SQL, for a fault after so many of its lines.
+    async fn run_sql(
+        &mut self,
+        database: usize,
+        sql: &str,
+        place: impl Fn(usize) -> (usize, String),
+    ) -> Result<(), Failure> {
+        loop {
+            let Ok(answer) =
+                tokio::time::timeout(SETUP_TIMEOUT, self.rig.database.set_up(database, sql)).await
+            else {
+                let (line, name) = place(0);
+                let seconds = SETUP_TIMEOUT.as_secs();
+                return Err(failure_at(line, format!("{name} did not end within {seconds} s")));
+            };
+            let Some(error) = answer? else { return Ok(()) };
+            // Some services create their tables when they start.
+            let is_stopped = self.rig.router.phase(0) == Phase::Stopped;
+            if error.lacks_table && is_stopped && start_first_time(self.rig).await.is_ok() {
+                continue;
+            }
+            if error.lacks_table {
+                check_for_bypass(self.rig).await?;
+            }
+            self.rig.fleet.check_connections()?;
+            let (line, name) = place(error.lines_before);
+            return Err(failure_at(line, format!("{name} failed: {}", error.message)));
+        }
+    }
+
+    fn can_cache(&self, setup: &Setup) -> bool {
+        let has_started = self.rig.router.phase(0) != Phase::Stopped;
+        // The cache holds no keys, messages, queues or schemas.
+        let has_other_state = self.rig.fleet.redis().is_some_and(Server::has_keys)
+            || self.rig.brokers.ask(|broker| broker.has_served(self.rig.cast.setup_process()))
+            || setup.command.is_some() && self.rig.file.names("schema_registry");
+        (self.options.setups.is_some() || !setup.cache.is_empty()) && !has_started && !has_other_state
+    }
+
+    fn show_slow_setup(&self, time: Duration) {
+        let Some(notify) = &self.options.on_notice else { return };
+        let mut output = self.rig.fleet.driver().log(self.rig.cast.setup_process()).text();
+        self.secrets.mask(&mut output);
+        let last = match output.rsplit(['\n', '\r']).find(|line| !line.trim().is_empty()) {
+            Some(line) => format!("Its last line: {}", clip_to(&one_line(line), RESPONSE_CHARACTERS_MAX)),
+            None => "It has printed nothing.".to_owned(),
+        };
+        notify(&format!("The setup's command has run for {} s. {last}", time.as_secs()));
+    }
+}
+
+fn setup_key(file: &Parts, database: usize, setup: &Setup) -> Result<SetupKey, Failure> {
+    let patterns = Vec::from_iter(setup.cache.iter().map(|pattern| pattern.text.clone()));
+    let line = setup.cache.first().map_or(1, |pattern| pattern.line);
+    let mut parts = vec![file.setup_fingerprint.as_str()];
+    parts.extend(file.databases.get(database).map(|declared| declared.name.as_str()));
+    SetupKey::new(&setup.folder, &parts, &patterns).map_err(|cause| failure_at(line, cause))
+}
+
+/// Starts all processes. Copies that all create the schema may get in each other's way, so without tables, or after an
+/// exit, one of each kind starts first.
+pub async fn start_first_time(rig: &mut Rig) -> Result<(), Failure> {
+    let cast = rig.cast.clone();
+    let mut has_schema = true;
+    for database in 0..rig.file.databases.len().max(1) {
+        has_schema = has_schema && has_tables(rig, database).await?;
+    }
+    if has_schema {
+        match rig.start(cast.processes()).await {
+            Err(failure) if rig.brokers.ask(Broker::has_missing) => return Err(failure),
+            Err(_) if rig.fleet.first_exit().is_some() && cast.processes().len() > 1 => {
+                rig.kill_processes().await?;
+                rig.fleet.clear_output();
+            }
+            result => return result,
+        }
+    }
+    for first in cast.processes().filter(|process| cast.first_twin(*process) == *process) {
+        rig.start(first..first + 1).await?;
+    }
+    rig.start(cast.processes()).await
+}
+
+/// Fails if there are no tables, and the setup's command has not used the proxy: it may have migrated another database.
+pub async fn check_for_bypass(rig: &mut Rig) -> Result<(), Failure> {
+    let (file, process) = (rig.file.clone(), rig.cast.setup_process());
+    for (database, setup) in file.setups() {
+        let Some(command) = setup.command.as_ref().filter(|_| !rig.fleet.slot(process).has_connected) else {
+            continue;
+        };
+        if !has_tables(rig, database).await? {
+            let cause = "the setup's command never connected through the proxy, and the tables are missing. If it \
+                             runs migrations, another database may have changed; check it. The command must take its \
+                             database from DATABASE_URL or the PG variables, and no file may override them.";
+            return Err(failure_at(command.line, rig.fleet.explain(process, cause)));
+        }
+    }
+    Ok(())
+}
+
+async fn has_tables(rig: &mut Rig, database: usize) -> Result<bool, Failure> {
+    let tables = rig.database.query(database, "select 1 from pg_catalog.pg_stat_user_tables limit 1").await?;
+    Ok(tables.is_ok_and(|rows| !rows.is_empty()))
+}
