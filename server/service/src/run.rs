@@ -1,63 +1,76 @@
 //! One run: the steps of clients and workers, released one at a time in the order that the caller chooses.
 //!
-//! [`Run::offer`] lists what can happen next, [`Run::take`] makes one of those moves and waits until every actor is held
-//! again, and [`Run::finish`] reads what the run has left.
+//! [`Run::follow`] is the loop: [`Run::offer`] lists what can happen next, and [`Run::take`] makes one of those moves and
+//! waits until every actor is held again. [`Run::finish`] reads what the run has left.
+//!
+//! Each concern keeps its state in a type of its own, which works on the [`Scene`] and changes no other. A move that
+//! concerns several of them is a method of `Run`, in `steps` or `faults`.
 
-mod batches;
 mod burst;
 mod cdc;
+mod choice;
 mod clients;
 pub mod clock;
 mod deadlines;
 mod deliveries;
+mod doubts;
 mod ending;
 mod faults;
-mod flood;
+mod inbox;
+mod job;
 mod keys;
 mod leases;
 mod moves;
-mod rebalances;
+mod probes;
+mod reapers;
 pub mod record;
 mod recovery;
 mod rest;
 mod retries;
 pub mod sampling;
-mod short_delays;
+mod scene;
 mod statements;
+mod steps;
 mod timing;
 mod waiting;
 mod workers;
 
-use std::collections::{BTreeMap, BTreeSet};
-use std::rc::Rc;
+use std::collections::BTreeSet;
+use std::time::Duration;
 
-use clients::ClientState;
-use clock::{Clock, Horizon};
+use broker::Broker;
+use cdc::Connector;
+pub use choice::{Action, Choice};
+use clients::Clients;
+use clock::{Clock, Deadline, Horizon, SHORT_DELAY};
+use deadlines::Deadlines;
+use deliveries::Deliveries;
 pub use ending::Reading;
+use inbox::Inbox;
 use keys::KeyLeases;
 pub use leases::Claim;
-use leases::Leases;
-pub use moves::{Action, Choice};
-use record::{Abort, Record};
-use retries::Repeats;
+use leases::{Aging, Holder, Leases};
+use moves::Moves;
+use record::Record;
+use retries::Loops;
+use scene::Scene;
 use script::Failure;
 use search::Offer;
-use statements::Sent;
+use statements::Statements;
 pub use timing::Timing;
 use tokio::time::Instant;
 use tracing::trace;
-use workers::WorkerState;
+use waiting::Waiter;
+use workers::Workers;
 
-use crate::file::Assumption;
-use crate::limits::STEPS_MAX;
-use crate::report::doubt::{Doubt, Reason, Stall};
-use crate::step::queues::is_library_table;
+use crate::file::FaultKind;
+use crate::limits::{CALLS_MAX, STEPS_MAX};
+use crate::report::doubt::{Reason, Stall};
 use crate::step::rows::ColumnId;
-use crate::step::{Actor, ActorId, ActorKind, Step, StepBody, outline_of, times};
-use crate::transport::ChannelId;
-use crate::world::Renewal;
+use crate::step::{ActorId, StepBody, hash, times};
+use crate::world::background::RoundId;
 use crate::world::router::Surprise;
-use crate::world::{Phase, Readiness, Rig, World};
+use crate::world::{Phase, Renewal, Rig, World};
 
 /// A session, and the index of one of its requests.
 pub type RequestId = (ActorId, usize);
@@ -103,76 +116,34 @@ pub struct Variation {
     pub expires_beyond_horizon: bool,
 }
 
-/// What every kind of actor has.
-#[derive(Default)]
-struct ActorState {
-    /// A hash of its steps since its request or job began, in any order.
-    history: u64,
-    /// The same, with each kind of step counted once.
-    path: BTreeSet<u64>,
-    /// A crash after its last step leaves what a crash before it does.
-    is_last_step_undone: bool,
-    repeats: Repeats,
-    /// The state in which it was last taken to have sent everything.
-    quiet: Option<waiting::Quiet>,
-    /// The process in which its work last went on, if a call or an earlier request has taken it elsewhere.
-    place: Option<usize>,
-    /// The processes that its present request or job has called.
-    callees: BTreeSet<usize>,
-    /// The messages of a broker that its present job has got.
-    open_deliveries: u32,
-    /// The source of the first of them.
-    busy_with: u64,
-    client: ClientState,
-    worker: WorkerState,
-}
-
 pub struct Run<'r> {
-    rig: &'r mut Rig,
-    timing: &'r mut Timing,
-    variation: Variation,
-    actors: Vec<ActorState>,
-    /// The actor that moved last, without counting steps that no other can notice.
-    last: Option<ActorId>,
-    /// Operations that were started and whose results their process has not got.
-    sent: Vec<Sent>,
-    /// Responses with 2xx so far.
-    accepted: usize,
+    scene: Scene<'r>,
+    clients: Clients,
+    workers: Workers,
+    deliveries: Deliveries,
+    statements: Statements,
+    waiter: Waiter,
+    loops: Loops,
+    cdc: Connector,
+    clock: Clock,
     leases: Leases,
     keys: KeyLeases,
-    /// When a step last changed what a poll may find.
-    last_change: Instant,
-    /// Something has committed since the listeners were last asked.
-    may_have_notified: bool,
-    clock: Clock,
-    /// An invariant was false at the horizon's checkpoint.
-    wrong_before_deadline: Option<Doubt>,
-    /// Polls are made although their trials find nothing.
-    is_checking_trials: bool,
-    /// Change data capture repeats what the next commit makes it send.
-    cdc_will_crash: bool,
-    /// By step: the line of the `[[cdc]]` that has published it.
-    cdc_lines: BTreeMap<usize, usize>,
-    /// The messages that it has repeated.
-    repeated_changes: usize,
-    /// For the router's turns: the consumer's job that sent what came then.
-    job_of_turn: BTreeMap<u64, u32>,
-    /// In a burst: the lanes of connections that several sessions may use.
-    connection_lanes: BTreeMap<usize, ActorId>,
-    pub record: Record,
+    /// The actor that moved last, without counting steps that no other can notice.
+    last: Option<ActorId>,
+    /// The deadline behind the move [`Action::PassTime`] of the latest offer.
+    offered_deadline: Option<(Deadline, Aging)>,
+    /// How long it is until a poll finds work, and at which of the [`Workers::changes`] that was measured.
+    time_until_work: Option<Duration>,
+    measured_at: Option<u64>,
 }
 
 impl<'w> Runner<'w> {
     pub fn new(world: &'w mut World) -> Self {
-        Self {
-            horizon: Horizon::of(&world.file),
-            world,
-            timing: Timing::default(),
-            fixed_columns: BTreeSet::new(),
-        }
+        let horizon = Horizon::of(&world.file);
+        Self { world, horizon, timing: Timing::default(), fixed_columns: BTreeSet::new() }
     }
 
-    /// The search must then begin again.
+    /// Stops sending the setup's requests before each run. The search must then begin again.
     pub async fn give_up_renewal(&mut self) -> Halt {
         self.timing.is_warm = false;
         self.world.give_up_renewal().await.map_or_else(Halt::from, |()| Halt::Learned)
@@ -192,109 +163,34 @@ impl<'w> Runner<'w> {
     }
 
     fn new_run(&mut self, variation: &Variation) -> Run<'_> {
-        let id_of =
-            |actor: ActorId| self.world.file.sessions.get(actor).map_or(0, |session| session.client_id);
-        let clients =
-            (0..self.world.cast.actors.len()).map(|actor| self.world.new_client(id_of(actor))).collect();
-        let mut run = Run {
-            actors: self.world.cast.actors.iter().map(|_| ActorState::default()).collect(),
-            record: Record::new(self.world, variation),
-            leases: Leases::new(
-                self.world.file.horizon(),
-                self.world.file.reach(),
-                self.fixed_columns.clone(),
-            ),
-            rig: &mut self.world.rig,
-            timing: &mut self.timing,
-            variation: variation.clone(),
-            last: None,
-            sent: Vec::new(),
-            accepted: 0,
-            keys: KeyLeases::default(),
-            last_change: Instant::now(),
-            may_have_notified: false,
+        let (world, actors) = (&*self.world, self.world.cast.actors.len());
+        let mut leases = Leases::new(world.file.horizon(), world.file.reach(), self.fixed_columns.clone());
+        leases.seed(&world.timed_rows.rows, world.timed_rows.read_at.map(times::since).unwrap_or_default());
+        let id_of = |actor: ActorId| world.file.sessions.get(actor).map_or(0, |session| session.client_id);
+        let clients = (0..actors).map(|actor| world.new_client(id_of(actor))).collect();
+        let record = Record::new(world, variation);
+        let mut scene = Scene::new(&mut self.world.rig, &mut self.timing, record);
+        Run {
+            clients: Clients::new(&mut scene, clients),
+            scene,
+            workers: Workers::new(actors),
+            deliveries: Deliveries::default(),
+            statements: Statements::default(),
+            waiter: Waiter::default(),
+            loops: Loops::default(),
+            cdc: Connector::default(),
             clock: Clock::new(self.horizon.clone()),
-            wrong_before_deadline: None,
-            is_checking_trials: false,
-            cdc_will_crash: false,
-            cdc_lines: BTreeMap::new(),
-            repeated_changes: 0,
-            job_of_turn: BTreeMap::new(),
-            connection_lanes: BTreeMap::new(),
-        };
-        let saved = &self.world.timed_rows;
-        run.leases.seed(&saved.rows, saved.read_at.map(times::since).unwrap_or_default());
-        run.prepare_clients(clients);
-        run
+            leases,
+            keys: KeyLeases::default(),
+            last: None,
+            offered_deadline: None,
+            time_until_work: None,
+            measured_at: None,
+        }
     }
 }
 
-impl Run<'_> {
-    fn actor(&self, actor: ActorId) -> &Actor {
-        &self.record.actors[actor]
-    }
-
-    fn is_worker(&self, actor: ActorId) -> bool {
-        self.actor(actor).kind == ActorKind::Worker
-    }
-
-    /// The process of a worker, or of a client's latest request.
-    fn process_of(&self, actor: ActorId) -> usize {
-        self.actor(actor).process
-    }
-
-    /// The process in which the actor's work goes on.
-    fn place_of(&self, actor: ActorId) -> usize {
-        self.actors[actor].place.unwrap_or_else(|| self.process_of(actor))
-    }
-
-    /// Says that the actor's work goes on where this channel's operation leads.
-    fn move_with(&mut self, actor: ActorId, channel: ChannelId) {
-        if let Some(line) = self.rig.router().line(channel) {
-            self.actors[actor].place = Some(line.receiver());
-            self.actors[actor].callees.extend(line.call().map(|call| call.callee));
-        }
-    }
-
-    fn has_open_call(&self, actor: ActorId) -> bool {
-        self.rig.router().callees_of(actor).next().is_some()
-    }
-
-    /// The line of the file that the actor's present work belongs to.
-    fn line_of(&self, actor: ActorId) -> usize {
-        match self.request_of(actor) {
-            Some((_, request)) => request.line,
-            None => self.rig.cast.line_of(self.process_of(actor)),
-        }
-    }
-
-    /// Returns the step's index.
-    fn add_step(&mut self, actor: ActorId, body: StepBody) -> usize {
-        let state = &self.actors[actor];
-        let attempt = if self.is_worker(actor) { state.worker.jobs.max(1) } else { state.client.repeats + 1 };
-        self.record.add(Step {
-            actor,
-            line: self.line_of(actor),
-            attempt,
-            process: self.place_of(actor),
-            body,
-        })
-    }
-
-    /// Says that what the actor's process sends next is the actor's.
-    fn release(&mut self, actor: ActorId) {
-        self.release_job(actor, self.actors[actor].worker.jobs);
-    }
-
-    /// The same for one of a consumer's jobs, which may overlap.
-    fn release_job(&mut self, actor: ActorId, job: u32) {
-        let place = self.place_of(actor);
-        let turn = self.rig.gate().begin_turn(actor, place, self.actors[actor].callees.clone());
-        if self.actors[actor].open_deliveries > 0 {
-            self.job_of_turn.insert(turn, job);
-        }
-    }
-
+impl<'r> Run<'r> {
     /// Makes the moves that `choose` picks, until it picks none or none is left.
     pub async fn follow(
         &mut self,
@@ -308,125 +204,201 @@ impl Run<'_> {
         }
     }
 
+    /// Makes a move, and waits until every actor is held, waits for a lock or has ended.
+    pub async fn take(&mut self, choice: Choice) -> Result<(), Halt> {
+        let (actor, cause) = (choice.actor(), self.scene.record.steps.len());
+        if !choice.offered.is_forced && self.last.replace(actor) != Some(actor) {
+            for paused in self.scene.rivals(actor) {
+                self.scene.record.is_concurrent = true;
+                self.workers.note_interruption(paused);
+            }
+            self.loops = Loops::default();
+        }
+        self.scene.record.moves.push(choice);
+        self.scene.rig.end_closed_backends().await?;
+        self.scene.set_place(actor, None);
+        self.act(actor, choice.action).await?;
+        self.collect(cause).await?;
+        self.restart_crashed().await?;
+        if self.scene.record.steps.len() >= STEPS_MAX {
+            self.scene.stall(actor, Stall::TooManySteps);
+        }
+        Ok(())
+    }
+
+    async fn act(&mut self, actor: ActorId, action: Action) -> Result<(), Halt> {
+        match action {
+            Action::Send => self.send(actor).await?,
+            Action::Respond => self.respond(actor).await?,
+            Action::Release(channel) => self.start(actor, channel).await,
+            Action::Repeat(channel) => self.repeat(actor, channel).await?,
+            Action::Poll(round) => self.poll(actor, round).await?,
+            Action::Deliver(_) | Action::DeliverBatch(..) | Action::DeliverWithNext(_) => {
+                self.deliver(actor, action).await?
+            }
+            Action::AutoCommit => self.auto_commit(actor, Broker::run_timer),
+            Action::AutoCommitAndCrash => {
+                self.auto_commit(actor, Broker::commit_before_crash);
+                self.crash(actor).await?;
+            }
+            Action::PassTime => self.pass_time(actor).await?,
+            Action::Crash => self.crash_before_next_step(actor).await?,
+            Action::CrashCaller(process) => {
+                self.scene.set_place(actor, Some(process));
+                self.crash(actor).await?;
+            }
+            Action::CrashCdc(channel) => {
+                self.cdc.plan_crash();
+                self.scene.record.has_fault = true;
+                self.start(actor, channel).await;
+            }
+            Action::LoseResponse => self.clients.lose_response(&mut self.scene, actor),
+            Action::LoseCall(channel) => self.lose_call(actor, channel).await?,
+            Action::Expire => self.expire(actor).await?,
+        }
+        Ok(())
+    }
+
+    /// The moves that are possible now. There are none once the run has ended.
+    pub async fn offer(&mut self) -> Result<(Vec<Choice>, Offer), Halt> {
+        let (mut choices, scene) = (self.await_choices().await?, &self.scene);
+        choices.iter_mut().for_each(|choice| choice.offered.class = scene.class_of(choice.actor()));
+        // Only this actor can go on without a preemption. Between two requests or jobs there is none.
+        let can_go_on = |actor: ActorId| scene.has_response(actor) || !scene.held_work(actor).is_empty();
+        let current = self.last.filter(|last| !self.loops.is_looping(*last) && can_go_on(*last));
+        let offer = Offer::new(choices.iter().map(|choice| choice.offered).collect(), current);
+        Ok((choices, offer))
+    }
+
+    async fn await_choices(&mut self) -> Result<Vec<Choice>, Halt> {
+        let deadline = Instant::now() + self.scene.stall_limit();
+        while self.scene.record.abort.is_none() {
+            self.waiter.check_for_surprise(&mut self.scene)?;
+            doubts::check_abandoned_calls(&mut self.scene);
+            self.look_for_work().await?;
+            self.waiter.check_for_surprise(&mut self.scene)?;
+            let choices =
+                self.moves().all(&|actor| self.holds_a_lease(actor) || self.pause_of(actor).is_some());
+            if !choices.is_empty() {
+                return Ok(choices);
+            }
+            let Some(stuck) = self.scene.actors().find(|actor| self.scene.is_under_way(*actor)) else {
+                self.offered_deadline = self.deadlines().next().await?;
+                let Some((next, _)) = &self.offered_deadline else { return Ok(self.moves().last()) };
+                return Ok(vec![Choice::step(next.actor, Action::PassTime, hash("time passes"))]);
+            };
+            // A timeout of the server or the process may still free the actor.
+            if !self.scene.rig.pump(deadline).await? {
+                let is_blocked = self.scene.lane(stuck).is_blocked;
+                self.scene
+                    .stall(stuck, if is_blocked { Stall::LockNeverReleased } else { Stall::NoWorkerLeft });
+            }
+            self.collect(self.scene.record.steps.len().saturating_sub(1)).await?;
+        }
+        Ok(Vec::new())
+    }
+
+    /// Finds out which workers have work now, or would have after a pause.
+    async fn look_for_work(&mut self) -> Result<(), Failure> {
+        self.workers.wake_listeners(self.scene.rig).await?;
+        if self.clock.may_end_short_delay()
+            && let Some(worker) = self.deadlines().worker_after_short_delay().await?
+        {
+            self.clock.note_short_delay();
+            self.age(worker, Aging { by: SHORT_DELAY, holder: Holder::Finished, is_shared: false }).await?;
+        }
+        // In a file with `horizon_seconds`, the fault `expire` may pause a request until a poll finds work.
+        let (scene, changes) = (&self.scene, self.workers.changes());
+        let can_pause = scene.rig.file.horizon.is_some()
+            && scene.rig.file.faults.contains(&FaultKind::Expire)
+            && !scene.record.has_fault
+            && (0..scene.rig.cast.sessions).any(|actor| scene.is_in_flight(actor));
+        if can_pause && self.measured_at.replace(changes) != Some(changes) {
+            self.time_until_work = self.deadlines().time_until_work().await?;
+        }
+        self.workers.try_polls(&mut self.scene).await
+    }
+
+    fn moves(&self) -> Moves<'_> {
+        let Self { scene, clients, workers, deliveries, loops, .. } = self;
+        Moves { scene, clients, workers, deliveries, loops }
+    }
+
+    fn deadlines(&mut self) -> Deadlines<'_, 'r> {
+        let Self { scene, clock, leases, keys, clients, workers, .. } = self;
+        Deadlines { scene, clock, leases, keys, clients, workers }
+    }
+
     /// Runs on to the end without a preemption or a fault.
     pub async fn complete(&mut self) -> Result<(), Halt> {
         let mut plan = search::Plan::serial();
         self.follow(|_, offer| plan.choose(offer)).await
     }
 
-    /// Makes a move, and waits until every actor is held, waits for a lock or has ended.
-    pub async fn take(&mut self, choice: Choice) -> Result<(), Halt> {
-        let (actor, cause) = (choice.actor(), self.record.steps.len());
-        if !choice.offered.is_forced {
-            self.note_mover(actor);
+    /// Runs on to the end, and reads what the run has left.
+    pub async fn finish(mut self, reading: Reading) -> Result<Record, Halt> {
+        self.complete().await?;
+        let is_starting =
+            |rig: &Rig| rig.cast.processes().any(|id| rig.router().phase(id) == Phase::Starting);
+        while self.scene.record.abort.is_none() && is_starting(self.scene.rig) {
+            self.restart_crashed().await?;
         }
-        self.record.moves.push(choice);
-        self.rig.end_closed_backends().await?;
-        self.actors[actor].place = None;
-        match choice.action {
-            Action::Send => self.send(actor).await?,
-            Action::Respond => self.respond(actor).await?,
-            Action::Release(channel) => self.start(actor, channel).await,
-            Action::Repeat(channel) => self.repeat_until_it_changes(actor, channel).await?,
-            Action::Poll(round) => self.poll(actor, round).await?,
-            Action::Deliver(_) | Action::DeliverBatch(..) | Action::DeliverWithNext(_) => {
-                self.deliver(actor, choice.action).await?
-            }
+        if self.scene.record.abort.is_none() {
+            self.come_to_rest().await?;
+            self.scene.rig.fallback.note_run();
+        }
+        if self.scene.record.server_error.is_some() {
+            // The last lines about the error may still be on their way.
+            self.scene.rig.await_all_idle().await?;
+        }
+        Ok(ending::read(self.scene, self.leases, &self.cdc, &self.clock, reading).await?)
+    }
 
-            Action::AutoCommit => self.auto_commit(actor, false),
-            Action::AutoCommitAndCrash => {
-                self.auto_commit(actor, true);
-                self.crash(actor).await?;
-            }
-            Action::PassTime => self.pass_time(actor).await?,
-            Action::Crash => self.crash_before_next_step(actor).await?,
-            Action::CrashCaller(process) => {
-                self.actors[actor].place = Some(process);
-                self.crash(actor).await?;
-            }
-            Action::CrashCdc(channel) => self.commit_and_crash_cdc(actor, channel).await,
-            Action::LoseResponse => self.lose_response(actor),
-            Action::LoseCall(channel) => self.lose_call(actor, channel).await?,
-            Action::Expire => self.expire(actor).await?,
+    async fn come_to_rest(&mut self) -> Result<(), Halt> {
+        if self.scene.rig.quiesce().await? {
+            self.scene.doubt_run(Reason::TransactionLeftOpen);
         }
-        self.collect(cause).await?;
-        self.restart_crashed().await?;
-        if self.record.steps.len() >= STEPS_MAX {
-            self.stall(actor, Stall::TooManySteps);
+        self.waiter.check_for_surprise(&mut self.scene)?;
+        if let Some(read) = self.scene.rig.take_outdated_read() {
+            return Err(Halt::Surprised(read));
         }
+        if self.scene.rig.calls.borrow().len() >= CALLS_MAX {
+            self.scene.doubt_run(Reason::TooManyCalls);
+        }
+        self.workers.doubt_failing_jobs(&mut self.scene);
+        self.add_unscheduled_steps();
+        self.scene.notice_exit();
         Ok(())
     }
 
-    fn note_mover(&mut self, actor: ActorId) {
-        if self.last.replace(actor) == Some(actor) {
-            return;
-        }
-        let others = (0..self.actors.len()).filter(|other| *other != actor);
-        for other in Vec::from_iter(others.filter(|other| self.is_under_way(*other))) {
-            self.record.is_concurrent = true;
-            self.actors[other].worker.note_interruption();
-        }
-        self.actors.iter_mut().for_each(|state| state.repeats = Repeats::default());
+    pub fn record(&self) -> &Record {
+        &self.scene.record
     }
 
-    /// Waits for a crashed process to be ready again, unless its start waits for a lock of a paused actor.
-    async fn restart_crashed(&mut self) -> Result<(), Failure> {
-        for process in self.rig.cast.processes() {
-            if self.rig.router().phase(process) == Phase::Starting && self.record.abort.is_none() {
-                Readiness::of(process).wait(self.rig).await?;
-                self.doubt_recovery(process);
-                self.add_unscheduled_steps();
-            }
-        }
-        Ok(())
+    /// Adds the output of the processes so far to the record.
+    pub fn read_output(&mut self) {
+        self.scene.record.output = self.scene.rig.fleet.output();
     }
 
-    /// What a process does as it starts is one block. If it reads rows of the run without a lock and then acts, another
-    /// process could have come in between.
-    fn doubt_recovery(&mut self, process: usize) {
-        let reads = self.rig.gate().take_start_reads();
-        let has_acted = self.rig.router().has_acted_unscheduled(process);
-        let is_rival = |actor: ActorId| self.process_of(actor) != process && self.is_under_way(actor);
-        let is_atomic = self.rig.file.assume.contains(&Assumption::AtomicRoutines);
-        if !has_acted || is_atomic || !(0..self.actors.len()).any(is_rival) {
-            return;
-        }
-        let of_user = self.leases.rows().filter(|row| !is_library_table(&row.table));
-        let written = BTreeSet::from_iter(of_user.map(|row| row.table.oid));
-        let analysis = &mut self.rig.analysis;
-        let is_racy = |(database, read): &&(usize, Rc<str>)| {
-            analysis.tables_read(*database, read).is_some_and(|tables| !tables.is_disjoint(&written))
-        };
-        if let Some((_, read)) = reads.iter().find(is_racy) {
-            let reason = Reason::RecoveryNotInterleaved {
-                process: self.rig.cast.title(process),
-                read: outline_of(read),
-            };
-            self.doubt(self.rig.cast.worker_in(process), reason);
+    /// Makes each takeover of a partition call the rebalance listeners, which costs a heartbeat or two.
+    pub fn rebalance_at_takeovers(&mut self) {
+        self.scene.rig.brokers.change(Broker::rebalance_at_takeovers);
+    }
+
+    /// The step that a request, a response, a held operation or a single delivery would be, for a user to choose.
+    pub fn preview(&self, actor: ActorId, action: Action) -> Option<StepBody> {
+        match action {
+            Action::Send => self.clients.next_request(&self.scene, actor).ok().map(|(_, step)| step),
+            Action::Respond => clients::reply_to(&self.scene, actor).map(StepBody::Response),
+            Action::Release(channel) | Action::Repeat(channel) => self.scene.router().step(channel),
+            _ => Inbox::of(&self.scene, actor).batch(action).pop().map(|message| message.step.into()),
         }
     }
 
-    /// Shows what a process wrote or called as it started.
-    fn add_unscheduled_steps(&mut self) {
-        for (process, body) in self.rig.gate().take_unscheduled() {
-            let step = self.add_step(self.rig.cast.worker_in(process), body);
-            self.record.steps[step].process = process;
-            self.leases.record(&self.record.steps, step, 0);
-        }
-    }
-
-    /// Ends the run, because an actor makes no progress.
-    fn stall(&mut self, actor: ActorId, stall: Stall) {
-        let work = match self.request_of(actor) {
-            Some((_, request)) => format!("{} of {}", request.title(), self.actor(actor).name),
-            None => format!("the worker {}", self.actor(actor).name),
-        };
-        let doubt = Reason::Stall { actor: work, stall }.at(self.line_of(actor));
-        let process = self.place_of(actor);
-        self.record.abort.get_or_insert(Abort::Stall { doubt, process });
-    }
-
-    fn doubt(&mut self, actor: ActorId, reason: Reason) {
-        self.record.doubts.add(reason.at(self.line_of(actor)));
+    /// The text of a round's poll, for a user to choose.
+    pub fn poll_text(&self, round: RoundId) -> String {
+        let mut text = self.scene.round(round).text.clone();
+        self.scene.record.secrets.mask(&mut text);
+        text
     }
 }

@@ -191,6 +191,12 @@ impl From<broker::Step> for StepBody {
     }
 }
 
+impl From<Fault> for StepBody {
+    fn from(fault: Fault) -> Self {
+        Self::Fault(fault)
+    }
+}
+
 impl StepBody {
     /// Whether it reaches beyond the database: a call or a publish.
     pub fn is_outgoing(&self) -> bool {

@@ -20,7 +20,7 @@ use crate::judge::verdict::{Ending, Violation};
 use crate::limits::waits::{longest_search, sampling};
 use crate::report::doubt::{Doubt, Doubts, Reason, span};
 use crate::run::record::{Abort, Record};
-use crate::run::sampling::{Guide, Plan, Sample};
+use crate::run::sampling::{Guide, Plan, Sample, find_repair};
 use crate::run::{Halt, Timing};
 
 /// Runs in which a violation must happen again once.
@@ -256,7 +256,7 @@ impl Explorer<'_> {
         let may_repeat = excuses.iter().all(|doubt| matches!(doubt.reason, Reason::LeaseRanOut { .. }));
         let mut is_repeated = excuses.is_empty();
         for repeats_left in (0..REPEATS_MAX).rev().filter(|_| may_repeat) {
-            let mut record = self.make(plan, guide, true).await?.record;
+            let record = self.make(plan, guide, true).await?.record;
             if !self.broken_by(&record).iter().any(|name| broken.contains(name)) {
                 continue;
             }
@@ -271,7 +271,7 @@ impl Explorer<'_> {
             }
             violation.excuses.extend(self.missed_timer(guide, &record));
             if violation.is_proven() {
-                let repair = self.possible_repair(&mut record).await?;
+                let repair = self.possible_repair(&record).await?;
                 violation.excuses.extend(repair.map(|reason| reason.at(self.runner.world.line_of(0))));
             }
             self.runner.world.rig.kill_processes().await?;
@@ -291,9 +291,9 @@ impl Explorer<'_> {
     }
 
     /// With `settle_ms`, the user has named the slowest timer, and the run has rested for that long.
-    async fn possible_repair(&mut self, record: &mut Record) -> Result<Option<Reason>, Failure> {
+    async fn possible_repair(&mut self, record: &Record) -> Result<Option<Reason>, Failure> {
         if self.runner.world.file.settle.is_some() {
-            return self.runner.find_repair(record, Duration::ZERO).await;
+            return find_repair(&mut self.runner.world.rig, record, Duration::ZERO).await;
         } else if self.time_used() + sampling::SLOW_TIMER + sampling::PATIENCE
             > longest_search(self.options.max_time)
         {
@@ -305,7 +305,7 @@ impl Explorer<'_> {
                 span(sampling::SLOW_TIMER)
             ));
         }
-        self.runner.find_repair(record, sampling::SLOW_TIMER).await
+        find_repair(&mut self.runner.world.rig, record, sampling::SLOW_TIMER).await
     }
 
     /// A timer on the subject that the search has met, and that has not fired in this run. It may be a repair.

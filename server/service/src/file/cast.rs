@@ -54,7 +54,7 @@ impl Cast {
         cast
     }
 
-    /// Those of the services and the workers.
+    /// The processes of the services and the workers.
     pub fn processes(&self) -> Range<usize> {
         0..self.setup_process()
     }
@@ -158,7 +158,7 @@ impl Cast {
         }
     }
 
-    /// As a message names a process.
+    /// The name of a process in a message.
     pub fn title(&self, process: usize) -> String {
         if let Some(name) = self.service_name(process) {
             format!("the service {name}")

@@ -31,7 +31,7 @@ impl Takeovers {
             !claim.is_taken_over
                 && world.rig.background().is_polled(claim.table.oid)
                 && !world.rig.background().is_heartbeat_table(claim.table.oid)
-                && runner.timing.is_passing_state(claim.table.oid, claim.shape)
+                && runner.timing.passing_states.contains(claim.table.oid, claim.shape)
         };
         let claim = self
             .0

@@ -1,68 +1,82 @@
-//! Change data capture in a run. Its messages are steps of the actor that has committed, in the same move.
+//! Change data capture in a run. The messages are steps of the actor that has committed, in the same move.
+//!
+//! Only publishes: the rows come from the database, and the scheduler decides when a consumer gets them.
+
+use std::collections::BTreeMap;
 
 use script::Failure;
 
-use super::Run;
+use super::Scene;
+use super::record::Record;
 use crate::database::Inserted;
 use crate::report::doubt::Reason;
 use crate::step::{ActorId, Fault, Step, StepBody};
 use crate::transport::{ChannelId, Effect};
-use crate::world::cdc;
+use crate::world::cdc::publish;
 
-impl Run<'_> {
-    /// Call it right after a statement has finished.
-    pub(super) async fn publish_changes(&mut self, actor: ActorId) -> Result<(), Failure> {
-        let messages = self.rig.take_outbox_rows().await?;
-        self.add_publishes(actor, &messages)?;
-        if !messages.is_empty() && std::mem::take(&mut self.cdc_will_crash) {
-            self.add_step(actor, StepBody::Fault(Fault::CdcCrash));
-            self.repeated_changes = messages.len();
-            self.add_publishes(actor, &messages)?;
+#[derive(Default)]
+pub struct Connector {
+    will_crash: bool,
+    /// By step: the line of the `[[cdc]]` that has published it.
+    lines: BTreeMap<usize, usize>,
+    repeated: usize,
+}
+
+impl Connector {
+    /// Makes the connector crash after its next messages, and publish them again.
+    pub fn plan_crash(&mut self) {
+        self.will_crash = true;
+    }
+
+    /// How many messages the crash has repeated.
+    pub fn repeated(&self) -> usize {
+        self.repeated
+    }
+
+    /// Publishes the outbox rows that the actor has just committed.
+    pub async fn publish(&mut self, scene: &mut Scene<'_>, actor: ActorId) -> Result<(), Failure> {
+        let rows = scene.rig.take_outbox_rows().await?;
+        self.add_steps(scene, actor, &rows)?;
+        if !rows.is_empty() && std::mem::take(&mut self.will_crash) {
+            scene.add_step(actor, Fault::CdcCrash);
+            self.repeated = rows.len();
+            self.add_steps(scene, actor, &rows)?;
         }
         Ok(())
     }
 
-    fn add_publishes(&mut self, actor: ActorId, messages: &[Inserted]) -> Result<(), Failure> {
-        for message in messages {
-            let step = self
-                .add_step(actor, cdc::publish(&self.rig.file.cdc[message.cdc], message, &self.rig.brokers)?);
-            self.cdc_lines.insert(step, self.rig.file.cdc[message.cdc].line);
+    fn add_steps(&mut self, scene: &mut Scene, actor: ActorId, rows: &[Inserted]) -> Result<(), Failure> {
+        for row in rows {
+            let step = publish(&scene.rig.file.cdc[row.cdc], row, &scene.rig.brokers)?;
+            self.lines.insert(scene.add_step(actor, step), scene.rig.file.cdc[row.cdc].line);
         }
         Ok(())
     }
 
     /// A late delivery stands for a connector's lag only if nothing else publishes to its partitions.
-    pub(super) fn doubt_shared_partitions(&mut self) {
-        let steps = self.record.steps.iter().enumerate().filter(|(_, step)| step.body.is_outgoing());
-        let publishes = Vec::from_iter(
-            steps.filter_map(|(index, step)| Some((self.cdc_lines.get(&index), step.broker()?))),
-        );
-        for (line, own) in publishes.iter().filter_map(|(line, step)| Some(((*line)?, step))) {
-            if publishes.iter().any(|(other, step)| *other != Some(line) && step.places == own.places) {
-                self.record.doubts.add(Reason::CdcLagNotTried { topic: own.subject.clone() }.at(*line));
+    pub fn doubt_shared_partitions(&self, record: &mut Record) {
+        for (index, line) in &self.lines {
+            let publish_at =
+                |index: usize| record.steps.get(index).filter(|step| step.body.is_outgoing())?.broker();
+            let Some(own) = publish_at(*index) else { continue };
+            let others = (0..record.steps.len()).filter(|other| self.lines.get(other) != Some(line));
+            if others.filter_map(publish_at).any(|other| other.places == own.places) {
+                record.doubts.add(Reason::CdcLagNotTried { topic: own.subject.clone() }.at(*line));
             }
         }
     }
+}
 
-    /// Whether a held operation commits rows that are then published.
-    pub(super) fn commits_changes(&self, channel: ChannelId) -> bool {
-        let is_commit =
-            self.rig.router().operation(channel).is_some_and(|held| held.effect == Effect::Durable);
-        let cdc = &self.rig.file.cdc;
-        let Some(StepBody::Statement(commit)) =
-            self.step_of(channel).filter(|_| is_commit && !cdc.is_empty())
-        else {
-            return false;
-        };
-        let earlier = self.record.steps.iter().filter_map(Step::statement);
-        let own = earlier.filter(|statement| statement.transaction == commit.transaction);
-        let mut inserts = own.flat_map(|statement| &statement.changes).filter(|change| change.old.is_none());
-        inserts.any(|change| cdc.iter().any(|cdc| cdc.may_name(&change.table)))
-    }
-
-    pub(super) async fn commit_and_crash_cdc(&mut self, actor: ActorId, channel: ChannelId) {
-        self.cdc_will_crash = true;
-        self.record.has_fault = true;
-        self.start(actor, channel).await;
-    }
+/// Whether a held operation commits rows that are then published.
+pub fn commits_changes(scene: &Scene, channel: ChannelId) -> bool {
+    let is_commit = scene.router().operation(channel).is_some_and(|held| held.effect == Effect::Durable);
+    let cdc = &scene.rig.file.cdc;
+    let held = scene.router().step(channel).filter(|_| is_commit && !cdc.is_empty());
+    let Some(StepBody::Statement(commit)) = held else {
+        return false;
+    };
+    let earlier = scene.record.steps.iter().filter_map(Step::statement);
+    let own = earlier.filter(|statement| statement.transaction == commit.transaction);
+    let mut inserts = own.flat_map(|statement| &statement.changes).filter(|change| change.old.is_none());
+    inserts.any(|change| cdc.iter().any(|cdc| cdc.may_name(&change.table)))
 }

@@ -1,17 +1,19 @@
 //! Finds the next moment at which time alone lets something happen.
 //!
-//! Brokers and Redis know their deadlines. That of a row may be in a poll's SQL, so it is the least age at which the poll's
-//! trial finds work.
+//! Brokers and Redis know their deadlines. The deadline of a row may be only in a poll's SQL, so it is the least age at which
+//! the poll's trial finds work. Trials are rolled back: nothing here changes a row or the clock, only the record's doubts.
 
 use std::collections::BTreeSet;
 use std::time::Duration;
 
 use script::Failure;
 
-use super::Run;
-use super::clock::{Deadline, DeadlineKind, EXACT_PASSAGES, Postponed};
+use super::clock::{Deadline, DeadlineKind, EXACT_PASSAGES, Postponed, SHORT_DELAY};
+use super::inbox::{Inbox, deferred_delivery};
 use super::leases::{Aging, FAR, Holder, Written};
-use crate::file::FaultKind;
+use super::reapers::Reaper;
+use super::workers::rounds_of;
+use super::{Clients, Clock, KeyLeases, Leases, Scene, Workers};
 use crate::report::doubt::Reason;
 use crate::step::edits::{Cells, Edit};
 use crate::step::{ActorId, hash};
@@ -27,13 +29,14 @@ const SECOND: Duration = Duration::from_secs(1);
 /// A worker's poll, and what it finds now.
 struct Poller {
     actor: ActorId,
+    process: usize,
     round: RoundId,
     now: Trial,
-    /// Its answer has the times of rows in it, so only the number of its rows tells whether it finds more.
+    /// The answer has the times of rows in it, so only the number of its rows tells whether it finds more.
     shows_times: bool,
 }
 
-/// The usual ages below `longest`, and then that.
+/// The usual ages below `longest`, and then `longest` itself.
 pub fn ages_up_to(longest: Duration) -> Vec<Duration> {
     let longest = Duration::from_secs(longest.as_secs());
     USUAL_AGES
@@ -47,76 +50,88 @@ fn shared(by: Duration) -> Aging {
     Aging { by, holder: Holder::AnyStruck, is_shared: true }
 }
 
-impl Run<'_> {
+/// The parts of a run that tell what waits for time.
+pub struct Deadlines<'a, 'r> {
+    pub scene: &'a mut Scene<'r>,
+    pub clock: &'a Clock,
+    pub leases: &'a Leases,
+    pub keys: &'a KeyLeases,
+    pub clients: &'a Clients,
+    pub workers: &'a Workers,
+}
+
+impl Deadlines<'_, '_> {
+    /// The next deadline, and the step of time that reaches it. For a run in which no actor can move.
+    pub async fn next(&mut self) -> Result<Option<(Deadline, Aging)>, Failure> {
+        let Some(deadline) = self.next_deadline().await? else { return self.lease_beyond_the_clock().await };
+        let by = self.clock.step_to(deadline.after, self.scene.record.passages.len());
+        let is_retry = deadline.kind == DeadlineKind::Retry;
+        let holder = if is_retry { Holder::Struck(deadline.actor) } else { Holder::AnyStruck };
+        Ok(Some((deadline, Aging { by, holder, is_shared: true })))
+    }
+
     /// The earliest deadline within the horizon. Without one, notes what lies beyond it.
-    pub(super) async fn next_deadline(&mut self) -> Result<Option<Deadline>, Failure> {
-        self.record.postponed = None;
+    async fn next_deadline(&mut self) -> Result<Option<Deadline>, Failure> {
+        self.scene.record.postponed = None;
         let remaining = self.clock.remaining();
-        let mut deadlines = Vec::from_iter(self.retry_deadline().into_iter().chain(self.key_deadline()));
+        let mut deadlines =
+            Vec::from_iter(self.retry_deadline().into_iter().chain(self.keys.deadline(self.scene)));
         deadlines.extend(self.message_deadline());
         let pollers = self.pollers_of_timed_rows().await?;
         for poller in &pollers {
             deadlines.extend(self.poll_deadline(poller, remaining).await?);
         }
         let earliest = deadlines.into_iter().min_by_key(|deadline| deadline.after);
-        if let Some(deadline) =
-            earliest.filter(|deadline| deadline.after <= remaining && !remaining.is_zero())
-        {
-            return Ok(Some(deadline));
+        if earliest.as_ref().is_some_and(|deadline| deadline.after <= remaining && !remaining.is_zero()) {
+            return Ok(earliest);
         }
-        self.record.postponed = self.postponed_work(&pollers).await?;
+        self.scene.record.postponed = self.postponed_work(&pollers).await?;
         self.doubt_refused_aging(&pollers).await?;
         self.excuse_ignored_work(&pollers, remaining).await?;
         Ok(None)
     }
 
     /// A lease that a fault has left behind ends even if the clock cannot go that far. Only its rows then get older.
-    pub(super) async fn lease_beyond_the_clock(&mut self) -> Result<Option<(Deadline, Aging)>, Failure> {
+    async fn lease_beyond_the_clock(&mut self) -> Result<Option<(Deadline, Aging)>, Failure> {
         let alone = |by, holder| Aging { by, holder, is_shared: false };
         if let Some(retry) = self.retry_deadline() {
             let aging = alone(self.leases.client_lease(retry.actor), Holder::Struck(retry.actor));
             return Ok(Some((retry, aging)));
-        } else if let Some(key) = self.key_deadline() {
+        } else if let Some(key) = self.keys.deadline(self.scene) {
             return Ok(Some((key, alone(USUAL_AGES[0], Holder::AnyStruck))));
         } else if !self.has_abandoned_lease() {
             return Ok(None);
         }
-        let horizon = self.rig.file.horizon();
-        let is_lease = |kind| kind == DeadlineKind::Lease;
-        let ended = self.record.passages.iter().filter(|passage| is_lease(passage.deadline.kind)).count();
+        let horizon = self.scene.rig.file.horizon();
+        let ended = self.scene.record.count_passages(DeadlineKind::Lease);
         let mut found = None;
         if self.clock.remaining() + USUAL_AGES[0] < horizon && ended < EXACT_PASSAGES {
             found = self.age_that_wakes(Holder::AnyStruck, &ages_up_to(horizon)).await?;
         }
-        // Its lease may be in a table that a worker reads only once its poll has found work.
-        let waiting = self.waiting_worker().filter(|_| ended == 0).map(|worker| (horizon, worker));
-        Ok(found.or(waiting).map(|(after, actor)| {
-            (
-                Deadline { after, actor, kind: DeadlineKind::Lease, subject: "a lease".into() },
-                alone(after, Holder::AnyStruck),
-            )
-        }))
+        // The lease may be in a table that a worker reads only once its poll has found work.
+        let waiting = self.workers.first_waiting().or_else(|| Some(deferred_delivery(self.scene)?.actor()));
+        let waiting = waiting.filter(|_| ended == 0).map(|worker| (horizon, worker));
+        let Some((after, actor)) = found.or(waiting) else { return Ok(None) };
+        let deadline = Deadline { after, actor, kind: DeadlineKind::Lease, subject: "a lease".into() };
+        Ok(Some((deadline, alone(after, Holder::AnyStruck))))
     }
 
     fn has_abandoned_lease(&self) -> bool {
-        let has_reaper =
-            self.leases.owners(Holder::AnyStruck).into_iter().any(|owner| self.reaper_of(owner).is_some());
-        has_reaper
+        !Reaper::all(self.scene, self.leases, Holder::AnyStruck).is_empty()
             || self.leases.of(Holder::AnyStruck).any(Written::can_expire)
-            || self.has_keys(Holder::AnyStruck)
+            || self.keys.has_any(self.scene, Holder::AnyStruck)
     }
 
     /// The least of the ages at which a worker finds something new in the holder's rows, and that worker.
-    pub(super) async fn age_that_wakes(
+    pub async fn age_that_wakes(
         &mut self,
         holder: Holder,
         ages: &[Duration],
     ) -> Result<Option<(Duration, ActorId)>, Failure> {
-        let pollers = self.pollers(|_, _| true).await?;
+        let pollers = self.pollers(false).await?;
         for by in ages {
             for poller in &pollers {
-                let poller = Poller { shows_times: false, ..*poller };
-                if self.finds_more(&poller, Aging { by: *by, holder, is_shared: false }).await? {
+                if self.finds_more(poller, Aging { by: *by, holder, is_shared: false }).await? {
                     return Ok(Some((*by, poller.actor)));
                 }
             }
@@ -124,53 +139,66 @@ impl Run<'_> {
         Ok(None)
     }
 
-    /// A worker that would find more. The times that its poll returns do not count.
-    pub(super) async fn worker_woken_by(&mut self, aging: Aging) -> Result<Option<ActorId>, Failure> {
-        for poller in self.pollers(|run, round| run.timed_rows(round).next().is_some()).await? {
-            if self.finds_more(&Poller { shows_times: true, ..poller }, aging).await? {
-                return Ok(Some(poller.actor));
+    /// A worker for which finished work has left a job with a short delay, if that job could race with other work.
+    pub async fn worker_after_short_delay(&mut self) -> Result<Option<ActorId>, Failure> {
+        let (scene, rounds) = (&*self.scene, &self.scene.rig.background().rounds);
+        let is_polled = |table| rounds.iter().any(|round| round.may_read_clock && round.may_touch(table));
+        let has_job = self.leases.of(Holder::Finished).any(|row| row.has_times() && is_polled(row.table.oid));
+        let has_work = |worker| scene.is_under_way(worker) || !Inbox::of(scene, worker).messages().is_empty();
+        if has_job && (self.clients.have_more_to_do(scene) || scene.rig.cast.workers().any(has_work)) {
+            let aging = Aging { by: SHORT_DELAY, holder: Holder::Finished, is_shared: false };
+            for poller in self.pollers(true).await? {
+                if self.finds_more(&Poller { shows_times: true, ..poller }, aging).await? {
+                    return Ok(Some(poller.actor));
+                }
             }
         }
         Ok(None)
     }
 
-    /// In a file with `horizon_seconds`, the fault `expire` may pause a request until a poll finds work.
-    pub(super) async fn look_for_poll_deadline(&mut self) -> Result<(), Failure> {
-        let file = &self.rig.file;
-        let can_pause =
-            file.horizon.is_some() && file.faults.contains(&FaultKind::Expire) && !self.record.has_fault;
-        let has_request = (0..self.rig.cast.sessions).any(|actor| self.is_in_flight(actor));
-        if can_pause && has_request && self.clock.poll_deadline.is_none() {
-            let mut deadlines = Vec::new();
-            for poller in self.pollers_of_timed_rows().await? {
-                deadlines.extend(self.least_age(&poller, self.clock.remaining()).await?);
-            }
-            self.clock.poll_deadline = Some(deadlines.into_iter().min());
+    /// How much time must pass until some poll finds work.
+    pub async fn time_until_work(&mut self) -> Result<Option<Duration>, Failure> {
+        let mut ages = Vec::new();
+        for poller in self.pollers_of_timed_rows().await? {
+            ages.extend(self.least_age(&poller, self.clock.remaining()).await?);
         }
-        Ok(())
+        Ok(ages.into_iter().min())
+    }
+
+    /// The edits that make rows older. While a request may follow, the setup's rows that no worker polls stay as they are,
+    /// since they may be its login.
+    pub fn row_edits(&self, aging: Aging) -> Vec<Edit> {
+        let has_requests = !self.scene.rig.file.after.is_empty() || self.clients.have_more_to_do(self.scene);
+        self.leases.edits(aging, |table| !has_requests || self.scene.rig.background().is_polled(table.oid))
+    }
+
+    /// All edits of a step of time: older rows, fresh heartbeats, and the reapers.
+    fn trial_edits(&mut self, aging: Aging) -> Vec<Edit> {
+        let mut edits = self.row_edits(aging);
+        if !edits.is_empty() {
+            edits.extend(self.scene.rig.heartbeats_mut().refresh());
+        }
+        edits.extend(Reaper::all(self.scene, self.leases, aging.holder).iter().map(Reaper::edit));
+        edits
     }
 
     /// A trigger or a constraint may keep a row from getting older, and then no trial finds its deadline.
     async fn doubt_refused_aging(&mut self, pollers: &[Poller]) -> Result<(), Failure> {
         for poller in pollers {
-            let round = &self.rig.background().rounds[poller.round];
-            let edits = if round.may_read_clock {
-                round.relevant(&self.row_edits(shared(USUAL_AGES[1])))
-            } else {
-                Vec::new()
-            };
-            for edit in edits {
+            let round = self.scene.round(poller.round);
+            let edits = round.may_read_clock.then(|| round.relevant(&self.row_edits(shared(USUAL_AGES[1]))));
+            for edit in edits.unwrap_or_default() {
                 let Edit::Replace(Cells { table, .. }) = &edit else { continue };
-                let is_accepted = match self.timing.accepts_aging.get(&table.oid) {
+                let is_accepted = match self.scene.timing.accepts_aging.get(&table.oid) {
                     Some(known) => *known,
-                    None => self.rig.database.accepts(&edit).await?,
+                    None => self.scene.rig.database.accepts(&edit).await?,
                 };
-                self.timing.accepts_aging.insert(table.oid, is_accepted);
+                self.scene.timing.accepts_aging.insert(table.oid, is_accepted);
                 if !is_accepted {
-                    let doubt =
-                        Reason::RowCannotAge { table: table.name.clone() }.at(self.line_of(poller.actor));
-                    self.record.excuses.add(doubt.clone());
-                    self.record.doubts.add(doubt);
+                    let doubt = Reason::RowCannotAge { table: table.name.clone() }
+                        .at(self.scene.line_of(poller.actor));
+                    self.scene.record.excuses.add(doubt.clone());
+                    self.scene.record.doubts.add(doubt);
                 }
             }
         }
@@ -180,26 +208,27 @@ impl Run<'_> {
     /// A worker that was slow once seems to ignore what its poll found, and then time no longer passes for that job.
     async fn excuse_ignored_work(&mut self, pollers: &[Poller], remaining: Duration) -> Result<(), Failure> {
         for poller in pollers {
-            if self.rig.background().rounds[poller.round].quiet_answers.len() < 2 {
+            if self.scene.round(poller.round).quiet_answers.len() < 2 {
                 continue;
             }
             let edits = self.trial_edits(shared(Duration::from_secs(remaining.as_secs())));
-            let later = self.rig.trial(self.process_of(poller.actor), poller.round, &edits).await?;
-            let round = &self.rig.background().rounds[poller.round];
+            let later = self.scene.rig.trial(poller.process, poller.round, &edits).await?;
+            let round = self.scene.round(poller.round);
             if later.counts != poller.now.counts && round.was_ignored(later) {
                 let reason = Reason::DueWorkIgnored { subject: self.subject_of(poller) };
-                self.record.excuses.add(reason.at(self.line_of(poller.actor)));
+                self.scene.record.excuses.add(reason.at(self.scene.line_of(poller.actor)));
             }
         }
         Ok(())
     }
 
     /// Whether a poll would lose sight of work. A cursor in a process's memory does not get older with the rows.
-    pub(super) async fn hides_work(&mut self, aging: Aging) -> Result<bool, Failure> {
+    pub async fn hides_work(&mut self, aging: Aging) -> Result<bool, Failure> {
         let edits = self.trial_edits(aging);
-        for Poller { actor, round, now, .. } in self.pollers(|_, _| true).await? {
-            let later = self.rig.trial(self.process_of(actor), round, &edits).await?;
-            if self.work_in(actor, round, now).is_some() && self.work_in(actor, round, later).is_none() {
+        for Poller { actor, process, round, now, .. } in self.pollers(false).await? {
+            let later = self.scene.rig.trial(process, round, &edits).await?;
+            let has_work = |trial| self.workers.work_in(self.scene, actor, round, trial).is_some();
+            if has_work(now) && !has_work(later) {
                 return Ok(true);
             }
         }
@@ -207,122 +236,97 @@ impl Run<'_> {
     }
 
     fn retry_deadline(&self) -> Option<Deadline> {
-        (0..self.rig.cast.sessions).find_map(|actor| {
-            let waited = self.clock.now() - self.actors[actor].client.waits_since?;
-            let after = self.leases.client_lease(actor).saturating_sub(waited);
-            Some(Deadline { after, actor, kind: DeadlineKind::Retry, subject: "a client's retry".into() })
-        })
+        let (actor, since) = self.clients.first_waiting()?;
+        let after = self.leases.client_lease(actor).saturating_sub(self.clock.now() - since);
+        Some(Deadline { after, actor, kind: DeadlineKind::Retry, subject: "a client's retry".into() })
     }
 
     fn message_deadline(&self) -> Option<Deadline> {
-        let broker::Deadline { after, subject, .. } = self.rig.brokers.ask(broker::Broker::next_deadline)?;
-        let consumer = self.workers().find(|worker| self.rig.brokers.consumes(self.process_of(*worker)))?;
-        Some(Deadline { after, actor: consumer, kind: DeadlineKind::Message, subject })
+        let (cast, brokers) = (&self.scene.rig.cast, &self.scene.rig.brokers);
+        let broker::Deadline { after, subject, .. } = brokers.ask(broker::Broker::next_deadline)?;
+        let consumer = cast.processes().find(|process| brokers.consumes(*process))?;
+        Some(Deadline { after, actor: cast.worker_in(consumer), kind: DeadlineKind::Message, subject })
     }
 
-    /// The polls for which `is_wanted`, each of its first sender that could send it.
-    async fn pollers(&mut self, is_wanted: impl Fn(&Self, RoundId) -> bool) -> Result<Vec<Poller>, Failure> {
+    /// Each distinct poll with its first sender. With `needs_timed_rows`, only those whose tables have rows that get older.
+    async fn pollers(&mut self, needs_timed_rows: bool) -> Result<Vec<Poller>, Failure> {
         let mut pollers: Vec<Poller> = Vec::new();
-        for actor in self.workers() {
-            for round in self.rounds_of(actor) {
-                let known = &self.rig.background().rounds[round];
-                if !known.is_heartbeat
-                    && is_wanted(self, round)
-                    && !pollers.iter().any(|poller| self.is_equal(poller, actor, round))
-                {
-                    let now = self.rig.trial(self.process_of(actor), round, &[]).await?;
-                    pollers.push(Poller { actor, round, now, shows_times: false });
+        for actor in self.scene.rig.cast.workers() {
+            for round in rounds_of(self.scene, actor) {
+                let (process, known) = (self.scene.process_of(actor), self.scene.round(round));
+                let latest = |process: usize| known.senders.get(&process)?.as_ref();
+                let is_equal = |poller: &Poller| {
+                    let both = latest(process).zip(latest(poller.process));
+                    poller.round == round && both.is_some_and(|(one, other)| !one.has_other_values(other))
+                };
+                let is_wanted = !needs_timed_rows || self.timed_rows(round).next().is_some();
+                if !known.is_heartbeat && is_wanted && !pollers.iter().any(is_equal) {
+                    let now = self.scene.rig.trial(process, round, &[]).await?;
+                    pollers.push(Poller { actor, process, round, now, shows_times: false });
                 }
             }
         }
         Ok(pollers)
     }
 
-    /// Whether a worker sends the same poll as another, with the same values.
-    fn is_equal(&self, poller: &Poller, actor: ActorId, round: RoundId) -> bool {
-        let senders = &self.rig.background().rounds[round].senders;
-        let latest = |actor: ActorId| senders.get(&self.process_of(actor))?.as_ref();
-        poller.round == round
-            && latest(actor)
-                .zip(latest(poller.actor))
-                .is_some_and(|(one, other)| !one.has_other_values(other))
-    }
-
     async fn pollers_of_timed_rows(&mut self) -> Result<Vec<Poller>, Failure> {
-        let has_lease = self.has_abandoned_lease();
-        let mut pollers =
-            self.pollers(|run, round| has_lease || run.timed_rows(round).next().is_some()).await?;
+        let mut pollers = self.pollers(!self.has_abandoned_lease()).await?;
         let edits = self.trial_edits(shared(SECOND));
         for poller in &mut pollers {
-            let later = self.rig.trial(self.process_of(poller.actor), poller.round, &edits).await?;
+            let later = self.scene.rig.trial(poller.process, poller.round, &edits).await?;
             poller.shows_times = later.counts == poller.now.counts && later.rows != poller.now.rows;
         }
         Ok(pollers)
     }
 
     fn timed_rows(&self, round: RoundId) -> impl Iterator<Item = &Written> {
-        let round = &self.rig.background().rounds[round];
+        let round = self.scene.round(round);
         self.leases.timed_rows().filter(|row| round.may_touch(row.table.oid))
     }
 
     async fn finds_more(&mut self, poller: &Poller, aging: Aging) -> Result<bool, Failure> {
         let edits = self.trial_edits(aging);
-        let round = &self.rig.background().rounds[poller.round];
+        let round = self.scene.round(poller.round);
         if round.relevant(&edits).is_empty() {
             return Ok(false);
         }
         let compares_rows = round.has_steady_rows && !poller.shows_times;
-        let later = self.rig.trial(self.process_of(poller.actor), poller.round, &edits).await?;
+        let later = self.scene.rig.trial(poller.process, poller.round, &edits).await?;
         let differs = later.counts != poller.now.counts || compares_rows && later.rows != poller.now.rows;
-        Ok(differs && self.work_in(poller.actor, poller.round, later).is_some())
+        Ok(differs && self.workers.work_in(self.scene, poller.actor, poller.round, later).is_some())
     }
 
-    async fn poll_deadline(
-        &mut self,
-        poller: &Poller,
-        remaining: Duration,
-    ) -> Result<Option<Deadline>, Failure> {
+    async fn poll_deadline(&mut self, poller: &Poller, limit: Duration) -> Result<Option<Deadline>, Failure> {
         let written = BTreeSet::from_iter(self.timed_rows(poller.round).flat_map(Written::deadlines));
         let is_short = |after: Duration| {
-            written
-                .iter()
-                .any(|ahead| *ahead <= SHORT_DELAY_MAX && ahead.abs_diff(after) <= 2 * SECOND + after / 50)
+            written.range(..=SHORT_DELAY_MAX).any(|ahead| ahead.abs_diff(after) <= 2 * SECOND + after / 50)
         };
-        let found = match self.least_age(poller, remaining).await? {
+        let found = match self.least_age(poller, limit).await? {
             Some(after) if is_short(after) => Some((after, DeadlineKind::ShortDelay)),
             Some(after) => Some((after, DeadlineKind::Poll)),
             None => None,
         };
         // A trial tells nothing about a round that compares times in its process, or that writes each time.
-        let is_opaque = poller.shows_times || self.rig.background().rounds[poller.round].is_periodic;
+        let is_opaque = poller.shows_times || self.scene.round(poller.round).is_periodic;
         let explicit = written.first().filter(|_| is_opaque).map(|ahead| {
             (*ahead, if *ahead <= SHORT_DELAY_MAX { DeadlineKind::ShortDelay } else { DeadlineKind::Poll })
         });
-        let guess = self.next_guess(remaining).filter(|_| is_opaque && found.is_none() && explicit.is_none());
+        let guess = self.next_guess(limit).filter(|_| is_opaque && found.is_none() && explicit.is_none());
         let candidates = [found, explicit, guess.map(|after| (after, DeadlineKind::Guess))];
         let earliest = candidates.into_iter().flatten().min_by_key(|(after, _)| *after);
-        Ok(earliest.map(|(after, kind)| Deadline {
-            after,
-            actor: poller.actor,
-            kind,
-            subject: self.subject_of(poller),
-        }))
+        let (actor, subject) = (poller.actor, self.subject_of(poller));
+        Ok(earliest.map(|(after, kind)| Deadline { after, actor, kind, subject }))
     }
 
     /// Each of the usual ages is tried once, and the horizon last.
     fn next_guess(&self, remaining: Duration) -> Option<Duration> {
-        let made = self
-            .record
-            .passages
-            .iter()
-            .filter(|passage| passage.deadline.kind == DeadlineKind::Guess)
-            .count();
+        let made = self.scene.record.count_passages(DeadlineKind::Guess);
         let age = (made <= USUAL_AGES.len())
             .then(|| USUAL_AGES.get(made).map_or(remaining, |age| remaining.min(*age)));
-        age.filter(|_| self.clock.horizon.has_guesses)
+        age.filter(|_| self.clock.allows_guesses())
     }
 
-    /// To within a second and a hundredth.
+    /// The least age at which a poll finds more, to within a second and a hundredth.
     async fn least_age(&mut self, poller: &Poller, longest: Duration) -> Result<Option<Duration>, Failure> {
         let mut too_young = Duration::ZERO;
         for mut old_enough in ages_up_to(longest) {
@@ -345,23 +349,21 @@ impl Run<'_> {
     fn subject_of(&self, poller: &Poller) -> String {
         let tables = BTreeSet::from_iter(self.timed_rows(poller.round).map(|row| row.table.name.as_str()));
         let place = tables.first().map(|table| format!(" in the table {table}")).unwrap_or_default();
-        format!("a job of {}{place}", self.rig.cast.title(self.process_of(poller.actor)))
+        format!("a job of {}{place}", self.scene.rig.cast.title(poller.process))
     }
 
+    /// The work that waits for a time beyond the horizon.
     async fn postponed_work(&mut self, pollers: &[Poller]) -> Result<Option<Postponed>, Failure> {
         if let Some(Deadline { actor, subject, .. }) = self.message_deadline() {
-            return Ok(Some(Postponed {
-                line: self.line_of(actor),
-                origins: [hash(&subject)].into(),
-                subject,
-            }));
+            let (line, origins) = (self.scene.line_of(actor), vec![hash(&subject)]);
+            return Ok(Some(Postponed { subject, line, origins }));
         }
         let mut postponed: Option<Postponed> = None;
         for poller in pollers {
             let has_deadline = |row: &Written| row.has_long_deadline() || !row.deadlines().is_empty();
             let may_wait = poller.shows_times && self.timed_rows(poller.round).any(has_deadline);
             if may_wait || self.finds_more(poller, shared(FAR)).await? {
-                let (subject, line) = (self.subject_of(poller), self.line_of(poller.actor));
+                let (subject, line) = (self.subject_of(poller), self.scene.line_of(poller.actor));
                 let all = postponed.get_or_insert(Postponed { subject, line, origins: Vec::new() });
                 all.origins.extend(self.timed_rows(poller.round).map(|row| row.shape));
             }

@@ -1,20 +1,21 @@
-//! Ends a run, and reads what it has left.
+//! Collects the invariants' results, the final rows and the messages of a finished run.
+//!
+//! The only rows that change here are those that time has made older, which get their true times back.
 
+use broker::Act;
 use script::{Failure, InvariantResult, InvariantValue};
+use serde_json::{Value as Json, json};
 
-use super::clock::Deadline;
-use super::leases::Holder;
 use super::record::{Abort, Record};
-use super::{Halt, Run};
+use super::{Clock, Connector, Leases, Scene, doubts};
 use crate::analysis::compare::Ended;
-use crate::file::Assumption;
-use crate::limits::{CACHED_MAX, CALLS_MAX};
 use crate::report::doubt::Reason;
 use crate::report::{EXIT_INVARIANT, STATUS_INVARIANT};
-use crate::step::times;
-use crate::world::Phase;
+use crate::step::{BACKGROUND, times};
+use crate::transport::http::json_of;
+use crate::world::Rig;
 
-/// What is read at the end of a run. If an invariant is false, everything is.
+/// How much is read at the end of a run. If an invariant is false, everything is.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Reading {
     Invariants,
@@ -24,180 +25,110 @@ pub enum Reading {
     Tables,
 }
 
-impl Run<'_> {
-    pub fn read_output(&mut self) {
-        self.record.output = self.rig.fleet.output();
+/// Completes the record. After an aborted run, kills the processes.
+pub async fn read(
+    mut scene: Scene<'_>,
+    leases: Leases,
+    cdc: &Connector,
+    clock: &Clock,
+    reading: Reading,
+) -> Result<Record, Failure> {
+    scene.record.output = scene.rig.fleet.output();
+    if scene.record.abort.is_some() {
+        scene.rig.kill_processes().await?;
+        scene.rig.restarts.request();
+    } else {
+        judge(&mut scene, &leases, clock).await?;
     }
+    add_failures(&mut scene);
+    let Scene { rig, record, timing, .. } = &mut scene;
+    let published = rig.brokers.ask(|broker| broker.published().len());
+    record.calls = rig.calls.borrow().len() + published.saturating_sub(cdc.repeated());
+    let reading = if record.breaks_an_invariant() { Reading::Tables } else { reading };
+    if reading >= Reading::Changes {
+        rig.note_written();
+        let differences = rig.database.differences().await?;
+        for difference in differences.iter().filter(|_| reading == Reading::Tables) {
+            record.tables.push(rig.database.rows_of(&difference.table).await?);
+        }
+        record.ended = record.began.map(|started| Ended { differences, started, ended: times::now() });
+    }
+    let is_usual = !record.has_fault && record.abort.is_none() && record.variation.skipped.is_empty();
+    if is_usual && timing.passing_states.learn(&leases) {
+        timing.usual_calls = timing.usual_calls.max(record.calls);
+    }
+    rig.brokers.note_unread_messages();
+    doubts::check_unfinished_work(&mut scene, &leases);
+    doubts::check_long_lease(&mut scene, &leases);
+    doubts::check_redis(&mut scene);
+    doubts::check_brokers(&mut scene);
+    cdc.doubt_shared_partitions(&mut scene.record);
+    doubts::check_message_timestamps(&mut scene, clock.now());
+    Ok(Record { claims: leases.into_claims(), ..scene.record })
+}
 
-    /// Runs on to the end, and reads what the run has left.
-    pub async fn finish(mut self, reading: Reading) -> Result<Record, Halt> {
-        self.complete().await?;
-        while self.record.abort.is_none()
-            && self.rig.cast.processes().any(|process| self.rig.router().phase(process) == Phase::Starting)
-        {
-            self.restart_crashed().await?;
+/// Puts the times back that were made older, and reads the invariants. A process may have copied an older time, and an
+/// invariant may compare a time with the present, so a violation counts only if it shows both before and after that.
+async fn judge(scene: &mut Scene<'_>, leases: &Leases, clock: &Clock) -> Result<(), Failure> {
+    let Scene { rig, record, .. } = scene;
+    let while_older = if leases.has_aged() { invariants(rig, record).await?.0 } else { Vec::new() };
+    // A constraint may refuse the old time, and then the row keeps the new one.
+    rig.database.edit_each(leases.rejuvenating_edits()).await?;
+    (record.invariants, record.values) = invariants(rig, record).await?;
+    for (result, earlier) in record.invariants.iter_mut().zip(while_older) {
+        if earlier.holds() {
+            *result = earlier;
+        } else if result.holds() && !clock.now().is_zero() {
+            let reason = Reason::WrongOnlyWhileOlder { invariant: earlier.name };
+            record.doubts.add(reason.at(rig.cast.line_of(0)));
         }
-        if self.record.abort.is_none() {
-            self.come_to_rest().await?;
-            self.rig.fallback.note_run();
-        }
-        if self.record.server_error.is_some() {
-            // Its last lines may still be on their way.
-            for process in self.rig.cast.processes() {
-                self.rig.await_idle(process).await?;
-            }
-        }
-        self.read_ending(reading).await
     }
+    if !record.breaks_an_invariant() {
+        record.doubts.extend(record.wrong_before_deadline.take());
+    }
+    Ok(())
+}
 
-    /// Reads what a run has left that has come to its end.
-    pub(super) async fn read_ending(mut self, reading: Reading) -> Result<Record, Halt> {
-        self.read_output();
-        if self.record.abort.is_some() {
-            self.rig.kill_processes().await?;
-            self.rig.restarts.request();
-        } else {
-            self.read_invariants().await?;
-        }
-        self.add_failures();
-        self.record.calls = self.rig.calls.borrow().len()
-            + self.rig.brokers.ask(|broker| broker.published().len()).saturating_sub(self.repeated_changes);
-        let reading = if self.record.breaks_an_invariant() { Reading::Tables } else { reading };
-        if reading >= Reading::Changes {
-            self.rig.note_written();
-            let differences = self.rig.database.differences().await?;
-            for difference in differences.iter().filter(|_| reading == Reading::Tables) {
-                self.record.tables.push(self.rig.database.rows_of(&difference.table).await?);
-            }
-            self.record.ended = Some(Ended { differences, started: self.record.began, ended: times::now() });
-        }
-        self.learn_what_is_usual();
-        self.note_unfinished_work();
-        self.doubt_long_lease();
-        self.note_redis_doubts();
-        self.note_broker_doubts();
-        self.doubt_shared_partitions();
-        self.excuse_time_in_message();
-        self.record.claims = self.leases.claims;
-        Ok(self.record)
+/// Reads the invariants, with the responses, calls and publishes so far.
+pub async fn invariants(
+    rig: &mut Rig,
+    record: &Record,
+) -> Result<(Vec<InvariantResult>, Vec<InvariantValue>), Failure> {
+    if !rig.file.invariants.is_empty() {
+        let (calls, published) = (rig.calls.borrow().clone(), published(rig, record));
+        rig.database.set_lists(&record.responses, &calls, &published).await?;
     }
+    rig.invariants().await
+}
 
-    async fn come_to_rest(&mut self) -> Result<(), Halt> {
-        let line = self.rig.cast.line_of(0);
-        if self.rig.quiesce().await? {
-            self.record.doubts.add(Reason::TransactionLeftOpen.at(line));
-        }
-        self.check_for_surprise()?;
-        if let Some(read) = self.rig.take_outdated_read() {
-            return Err(Halt::Surprised(read));
-        }
-        if self.rig.calls.borrow().len() >= CALLS_MAX {
-            self.record.doubts.add(Reason::TooManyCalls.at(line));
-        }
-        for actor in 0..self.actors.len() {
-            if let Some(error) = self.actors[actor].worker.failure.take() {
-                let reason = Reason::JobAlwaysFails { worker: self.actor(actor).name.clone(), error };
-                self.record.doubts.add(self.rig.fleet.doubt_about(self.process_of(actor), reason));
-            }
-        }
-        self.add_unscheduled_steps();
-        self.notice_exit();
-        Ok(())
-    }
+/// The rows of `interleave.published`.
+fn published(rig: &Rig, record: &Record) -> Vec<Json> {
+    let publisher = |number: usize| {
+        let publishes = |step: &broker::Step| step.act == Act::Publish && step.messages.contains(&number);
+        let step = record.steps.iter().find(|step| step.broker().is_some_and(publishes));
+        step.map_or(BACKGROUND, |step| &record.actors[step.actor].name)
+    };
+    let text = |bytes: &[u8]| String::from_utf8_lossy(bytes).replace('\0', "");
+    let row = |published: &broker::Published| {
+        let message = &published.message;
+        let headers = message.headers.iter().map(|(name, value)| (text(name.as_bytes()), text(value)));
+        json!({
+            "session": publisher(published.number), "destination": text(message.address.destination().as_bytes()),
+            "key": message.key.as_deref().map(text), "headers": Json::from_iter(headers),
+            "body": message.body.as_deref().map(json_of),
+        })
+    };
+    rig.brokers.ask(|broker| broker.published().iter().map(row).collect())
+}
 
-    /// Puts the times back that were made older, and judges. A process may have copied an older time, and an invariant
-    /// may compare a time with the present, so a violation counts only if it shows both before and after that.
-    async fn read_invariants(&mut self) -> Result<(), Failure> {
-        let while_older = if self.leases.has_aged() { self.invariants().await?.0 } else { Vec::new() };
-        for edit in self.leases.rejuvenating_edits() {
-            // A constraint may refuse the old time, and then the row keeps the new one.
-            drop(self.rig.database.edit(&[edit]).await?);
+/// Adds a 5xx or an exit to the invariants.
+fn add_failures(scene: &mut Scene) {
+    let (name, failure) = match scene.record.abort.clone() {
+        Some(Abort::Exit(exit)) if scene.record.has_fault => {
+            return scene.doubt_run(Reason::ExitAfterFault { exit });
         }
-        (self.record.invariants, self.record.values) = self.invariants().await?;
-        for (result, earlier) in self.record.invariants.iter_mut().zip(while_older) {
-            if earlier.holds() {
-                *result = earlier;
-            } else if result.holds() && !self.clock.now().is_zero() {
-                let reason = Reason::WrongOnlyWhileOlder { invariant: earlier.name };
-                self.record.doubts.add(reason.at(self.rig.cast.line_of(0)));
-            }
-        }
-        if !self.record.breaks_an_invariant() {
-            self.record.doubts.extend(self.wrong_before_deadline.take());
-        }
-        Ok(())
-    }
-
-    pub(super) async fn read_invariants_before(&mut self, deadline: &Deadline) -> Result<(), Failure> {
-        let Some(broken) = self.invariants().await?.0.into_iter().find(|result| !result.holds()) else {
-            return Ok(());
-        };
-        let (subject, after) = (deadline.subject.clone(), self.clock.horizon.checkpoint.unwrap_or_default());
-        let reason = Reason::WrongUntilDeadline { invariant: broken.name, subject, after };
-        self.wrong_before_deadline = Some(reason.at(self.line_of(deadline.actor)));
-        Ok(())
-    }
-
-    pub(super) async fn invariants(
-        &mut self,
-    ) -> Result<(Vec<InvariantResult>, Vec<InvariantValue>), Failure> {
-        if self.rig.file.invariants.is_empty() {
-            return Ok(Default::default());
-        }
-        let calls = self.rig.calls.borrow().clone();
-        let published = self.published();
-        self.rig.database.set_lists(&self.record.responses, &calls, &published).await?;
-        self.rig.invariants().await
-    }
-
-    /// Adds a 5xx and an exit to the invariants.
-    fn add_failures(&mut self) {
-        let failure = match &self.record.abort {
-            Some(Abort::Exit(exit)) if self.record.has_fault => {
-                self.record
-                    .doubts
-                    .add(Reason::ExitAfterFault { exit: exit.clone() }.at(self.rig.cast.line_of(0)));
-                None
-            }
-            Some(Abort::Exit(exit)) => Some((EXIT_INVARIANT, exit.clone())),
-            _ => self.record.server_error.take().map(|found| (STATUS_INVARIANT, found)),
-        };
-        self.record
-            .invariants
-            .extend(failure.map(|(name, returned)| InvariantResult { name: name.into(), returned }));
-    }
-
-    /// Learns which rows only pass through a state, such as a job that is pending.
-    fn learn_what_is_usual(&mut self) {
-        let is_usual =
-            !self.record.has_fault && self.record.abort.is_none() && self.variation.skipped.is_empty();
-        if !is_usual || self.timing.is_rewritten.len() >= CACHED_MAX {
-            return;
-        }
-        self.timing.usual_calls = self.timing.usual_calls.max(self.record.calls);
-        for key in &self.leases.rewritten {
-            self.timing.is_rewritten.entry(*key).or_insert(true);
-        }
-        for row in self.leases.rows() {
-            self.timing.is_rewritten.insert((row.table.oid, row.shape), false);
-        }
-    }
-
-    /// A crash may leave a row in a state that runs without a fault only pass through. A sweeper that is too slow for us
-    /// to have seen may then finish the work, unless too much was done already.
-    fn note_unfinished_work(&mut self) {
-        if self.record.calls > self.timing.usual_calls {
-            self.record.has_done_too_much = true;
-            return;
-        } else if self.rig.file.assume.contains(&Assumption::NoRedelivery) {
-            return;
-        }
-        let left = self.leases.of(Holder::AnyStruck).find(|row| {
-            let is_polled = self.rig.background().is_polled(row.table.oid);
-            self.timing.is_passing_state(row.table.oid, row.shape)
-                && (row.has_times() || !row.was_retried && !is_polled)
-        });
-        let reason = left.map(|row| Reason::WorkLeftUnfinished { table: row.table.name.clone() });
-        self.record.excuses.extend(reason.map(|reason| reason.at(self.rig.cast.line_of(0))));
-    }
+        Some(Abort::Exit(exit)) => (EXIT_INVARIANT, Some(exit)),
+        _ => (STATUS_INVARIANT, scene.record.server_error.take()),
+    };
+    scene.record.invariants.extend(failure.map(|returned| InvariantResult { name: name.into(), returned }));
 }

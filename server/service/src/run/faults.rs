@@ -1,30 +1,35 @@
-//! Injects a fault.
+//! The moves that no actor makes: crashes, lost answers, expiry, and the passing of time.
+//!
+//! Each records its step, changes the rig, and tells the parts of the run whose work it has struck.
 
+use std::collections::BTreeSet;
 use std::rc::Rc;
 use std::time::Duration;
 
 use script::Failure;
 
-use super::clients::reply_of;
+use super::clock::{DeadlineKind, Passage};
 use super::deadlines::ages_up_to;
 use super::leases::{Aging, FAR, Holder, Written};
-use super::{Action, Halt, Run};
+use super::reapers::Reaper;
+use super::{Action, Halt, Run, ending};
 use crate::file::{Assumption, FaultKind};
 use crate::report::doubt::Reason;
-use crate::step::{ActorId, Fault, StepBody, hash};
+use crate::step::queues::{has_optional_reaper, is_library_table};
+use crate::step::{ActorId, Fault, StepBody, hash, outline_of};
 use crate::transport::ChannelId;
 use crate::transport::calls::Ends;
-use crate::world::Rig;
+use crate::world::{Phase, Readiness, Rig};
 
 impl Run<'_> {
     /// Kills the process that has sent the actor's next step. If that is the answer to a call, it is lost.
     pub(super) async fn crash_before_next_step(&mut self, actor: ActorId) -> Result<(), Halt> {
-        let next = self.steps_of(actor).first().and_then(|next| match next.action {
-            Action::Release(id) => Some((id, self.rig.router().line(id)?)),
+        let next = self.moves().steps_of(actor).first().and_then(|next| match next.action {
+            Action::Release(id) => Some((id, self.scene.router().line(id)?)),
             _ => None,
         });
         let answer = next.filter(|(_, line)| line.call().is_some_and(|call| call.is_sent)).map(|(id, _)| id);
-        self.actors[actor].place = next.map(|(_, line)| line.call().map_or(line.process, Ends::sender));
+        self.scene.set_place(actor, next.map(|(_, line)| line.call().map_or(line.process, Ends::sender)));
         self.crash(actor).await?;
         let Some(answer) = answer else { return Ok(()) };
         self.restart_crashed().await?;
@@ -33,105 +38,134 @@ impl Run<'_> {
 
     /// Kills the process in which the actor works. [`Self::restart_crashed`] waits for the new one.
     pub(super) async fn crash(&mut self, actor: ActorId) -> Result<(), Failure> {
-        self.add_step(
-            actor,
-            StepBody::Fault(Fault::Crash {
-                was_answered: !self.is_worker(actor) && !self.is_in_flight(actor),
-            }),
-        );
+        let was_answered = !self.scene.is_worker(actor) && !self.scene.is_in_flight(actor);
+        self.scene.add_step(actor, Fault::Crash { was_answered });
         self.restart(actor).await
     }
 
     /// Ends the work of every actor in the actor's process, and starts a new process.
     pub(super) async fn restart(&mut self, actor: ActorId) -> Result<(), Failure> {
-        let process = self.place_of(actor);
-        let is_caller =
-            |other: &ActorId| self.rig.router().callees_of(*other).any(|callee| callee == process);
-        let callers = Vec::from_iter((0..self.actors.len()).filter(is_caller));
-        for caller in
-            callers.iter().chain([&actor]).filter(|other| self.record.actors[**other].process != process)
-        {
-            self.leases.abandon(*caller, self.actors[*caller].client.pending.is_some());
+        let (scene, process) = (&self.scene, self.scene.place_of(actor));
+        let is_calling = |rig: &Rig, other| rig.router().callees_of(other).any(|callee| callee == process);
+        let callers = Vec::from_iter(scene.actors().filter(|other| is_calling(scene.rig, *other)));
+        let victims = Vec::from_iter(scene.actors().filter(|other| scene.process_of(*other) == process));
+        for caller in callers.iter().chain([&actor]).filter(|other| !victims.contains(other)) {
+            self.leases.abandon(*caller, scene.is_in_flight(*caller));
         }
-        let victims =
-            Vec::from_iter((0..self.actors.len()).filter(|other| self.process_of(*other) == process));
-        self.pause_heartbeat(self.rig.cast.worker_in(process)).await?;
-        for victim in &victims {
-            if self.is_under_way(*victim) {
-                self.note_struck_job(*victim, FaultKind::Crash, false);
-                self.abandon_keys(*victim);
-                let is_retried = self.is_in_flight(*victim) || self.actors[*victim].open_deliveries > 0;
-                self.leases.abandon(*victim, is_retried);
-            }
-        }
-        self.abandon_statements(process);
+        self.pause_heartbeat(process).await?;
         for victim in victims {
-            self.drop_response(victim);
-            self.actors[victim].quiet = None;
-            self.actors[victim].open_deliveries = 0;
-            self.actors[victim].worker.forget_job();
+            if self.scene.is_under_way(victim) {
+                self.note_struck_job(victim, FaultKind::Crash, false);
+                self.keys.abandon(&self.scene, victim);
+                self.leases
+                    .abandon(victim, self.scene.is_in_flight(victim) || self.deliveries.is_open(victim));
+            }
+            self.clients.drop_response(&mut self.scene, victim);
+            self.waiter.note_crash(victim);
+            self.deliveries.close(victim);
+            self.workers.note_crash(victim);
         }
-        self.outdate_trials();
-        if let Some(standby) = self.rig.replace(process).await? {
+        self.statements.abandon(&mut self.scene, process);
+        self.workers.outdate_trials();
+        if let Some(standby) = self.scene.rig.replace(process).await? {
             self.doubt_recovery(standby);
             self.add_unscheduled_steps();
         }
-        // The calls to it fail. Each of their callers is told in a step of its own.
-        let have_failed =
-            |rig: &Rig| callers.iter().all(|it| rig.router().callees_of(*it).all(|callee| callee != process));
-        self.rig.wait_until(self.rig.file.timeout, have_failed).await.map(drop)
+        // The calls to the process fail. Each of their callers is told in a step of its own.
+        let have_failed = |rig: &Rig| !callers.iter().any(|caller| is_calling(rig, *caller));
+        self.scene.rig.wait_until(self.scene.rig.file.timeout, have_failed).await.map(drop)
     }
 
-    pub(super) fn lose_response(&mut self, actor: ActorId) {
-        if let Some(response) = self.actors[actor].client.pending.as_ref().and_then(|pending| pending.get()) {
-            self.add_step(actor, StepBody::Fault(Fault::LostResponse(reply_of(&response))));
-            self.drop_response(actor);
+    /// Waits for a crashed process to be ready again, unless its start waits for a lock of a paused actor.
+    pub(super) async fn restart_crashed(&mut self) -> Result<(), Failure> {
+        for process in self.scene.rig.cast.processes() {
+            if self.scene.router().phase(process) == Phase::Starting && self.scene.record.abort.is_none() {
+                Readiness::of(process).wait(self.scene.rig).await?;
+                self.doubt_recovery(process);
+                self.add_unscheduled_steps();
+            }
+        }
+        Ok(())
+    }
+
+    /// The start of a process is one block. If the process reads rows of the run without a lock and then acts, another
+    /// process could have come in between.
+    fn doubt_recovery(&mut self, process: usize) {
+        let scene = &mut self.scene;
+        let reads = scene.rig.gate().take_start_reads();
+        let has_acted = scene.router().has_acted_unscheduled(process);
+        let is_rival = |actor: ActorId| scene.process_of(actor) != process && scene.is_under_way(actor);
+        let is_atomic = scene.rig.file.assume.contains(&Assumption::AtomicRoutines);
+        if !has_acted || is_atomic || !scene.actors().any(is_rival) {
+            return;
+        }
+        let of_user = self.leases.rows().filter(|row| !is_library_table(&row.table));
+        let written = BTreeSet::from_iter(of_user.map(|row| row.table.oid));
+        let analysis = &mut scene.rig.analysis;
+        let is_racy = |(database, read): &&(usize, Rc<str>)| {
+            analysis.tables_read(*database, read).is_some_and(|tables| !tables.is_disjoint(&written))
+        };
+        if let Some((_, read)) = reads.iter().find(is_racy) {
+            let reason = Reason::RecoveryNotInterleaved {
+                process: scene.rig.cast.title(process),
+                read: outline_of(read),
+            };
+            scene.doubt(scene.rig.cast.worker_in(process), reason);
+        }
+    }
+
+    /// Shows what a process wrote or called as it started.
+    pub(super) fn add_unscheduled_steps(&mut self) {
+        for (process, body) in self.scene.rig.gate().take_unscheduled() {
+            let step = self.scene.add_step(self.scene.rig.cast.worker_in(process), body);
+            self.scene.record.steps[step].process = process;
+            self.leases.record(&self.scene.record.steps[step], 0);
         }
     }
 
     pub(super) async fn lose_call(&mut self, actor: ActorId, id: ChannelId) -> Result<(), Halt> {
-        let fault = match self.step_of(id) {
+        let fault = match self.scene.router().step(id) {
             Some(StepBody::Call(call)) => Fault::LostCall(call),
             Some(StepBody::ServiceAnswer(call, _)) => Fault::LostAnswer(call),
             _ => return Ok(()),
         };
-        self.move_with(actor, id);
-        self.add_step(actor, StepBody::Fault(fault));
+        self.scene.move_with(actor, id);
+        self.scene.add_step(actor, fault);
         self.end_without_answer(actor, id).await
     }
 
     /// The call takes effect, and its caller's connection closes.
     async fn end_without_answer(&mut self, actor: ActorId, id: ChannelId) -> Result<(), Halt> {
-        let Some(line) = self.rig.router().line(id) else { return Ok(()) };
-        let is_outside = line.call().is_none();
-        self.move_with(actor, id);
-        self.extend_history(actor, hash("lost call"));
-        self.note_effect(actor, is_outside);
-        self.release(actor);
-        self.rig.gate().start(id);
-        if is_outside {
-            self.label_last_call(actor);
+        let scene = &mut self.scene;
+        let Some(line) = scene.router().line(id) else { return Ok(()) };
+        if line.call().is_none() {
+            scene.note_effect(actor);
         }
-        self.rig.gate().lose_answer(id);
-        self.actors[actor].is_last_step_undone = false;
-        self.actors[actor].worker.note_interruption();
+        scene.move_with(actor, id);
+        scene.extend_history(actor, hash("lost call"));
+        self.deliveries.begin_turn(scene, actor, scene.lane(actor).jobs);
+        scene.start(actor, id);
+        scene.rig.gate().lose_answer(id);
+        scene.set_last_step_undone(actor, false);
+        self.workers.note_interruption(actor);
         // If the actor gives up, its lease runs out as after a crash.
-        self.leases.abandon(actor, self.is_in_flight(actor));
+        self.leases.abandon(actor, scene.is_in_flight(actor));
         self.await_actor(actor).await
     }
 
     /// Whether the actor's present work has written something that may be a lease.
     pub(super) fn holds_a_lease(&self, actor: ActorId) -> bool {
-        let has_heartbeat =
-            self.is_worker(actor) && self.rig.router().heartbeats.stands_in_for(self.process_of(actor));
-        let any_row_will_do = has_heartbeat || self.reaper_of(actor).is_some();
-        self.has_keys(Holder::AtWork(actor))
-            || self.leases.of(Holder::AtWork(actor)).any(|row| any_row_will_do || row.can_expire())
+        let (scene, holder) = (&self.scene, Holder::AtWork(actor));
+        let has_heartbeat = scene.router().heartbeats.stands_in_for(scene.process_of(actor));
+        let any_row_will_do = scene.is_worker(actor) && has_heartbeat || Reaper::of(scene, actor).is_some();
+        self.keys.has_any(scene, holder)
+            || self.leases.of(holder).any(|row| any_row_will_do || row.can_expire())
     }
 
     /// How long a request without a lease may pause, so that a worker gets work meanwhile.
     pub(super) fn pause_of(&self, actor: ActorId) -> Option<Duration> {
-        self.clock.poll_deadline?.filter(|_| self.is_in_flight(actor) && !self.holds_a_lease(actor))
+        let pause = self.time_until_work.filter(|_| self.measured_at == Some(self.workers.changes()));
+        pause.filter(|_| self.scene.is_in_flight(actor) && !self.holds_a_lease(actor))
     }
 
     /// Pauses the actor for so long that its leases end.
@@ -139,64 +173,112 @@ impl Run<'_> {
     /// Everything gets older if a poll shows how long that is. Otherwise only the actor's own rows do, since the whole
     /// horizon would also end logins and retention periods.
     pub(super) async fn expire(&mut self, actor: ActorId) -> Result<(), Halt> {
-        let (holder, horizon) = (Holder::AtWork(actor), self.rig.file.horizon());
-        let longest = if self.variation.expires_beyond_horizon { FAR } else { horizon };
+        let (holder, horizon) = (Holder::AtWork(actor), self.scene.rig.file.horizon());
+        let process = self.scene.process_of(actor);
+        let longest = if self.scene.record.variation.expires_beyond_horizon { FAR } else { horizon };
         let mut aging = Aging { by: longest, holder, is_shared: false };
         if let Some(pause) = self.pause_of(actor) {
             aging = Aging { by: self.clock.step_to(pause, 0), holder, is_shared: true };
-        } else if self.is_worker(actor) {
-            self.pause_heartbeat(actor).await?;
-            let pause = self.age_that_wakes(holder, &ages_up_to(horizon)).await?.map(|(pause, _)| pause);
-            self.look_for_long_lease(actor, pause.is_some()).await?;
+        } else if self.scene.is_worker(actor) {
+            self.pause_heartbeat(process).await?;
+            let pause = self.deadlines().age_that_wakes(holder, &ages_up_to(horizon)).await?;
+            let ends_later =
+                pause.is_none() && self.deadlines().age_that_wakes(holder, &[FAR]).await?.is_some();
+            let background = self.scene.rig.background();
+            self.leases.note_long_lease(actor, ends_later, |table| background.is_polled(table));
             self.note_struck_job(actor, FaultKind::Expire, pause.is_some());
-            if let Some(by) = pause {
+            if let Some((by, _)) = pause {
                 let shared = Aging { by, holder, is_shared: true };
-                let can_share = by < self.clock.remaining() && !self.hides_work(shared).await?;
+                let can_share = by < self.clock.remaining() && !self.deadlines().hides_work(shared).await?;
                 aging = Aging { is_shared: can_share, ..shared };
             }
         }
-        self.record.lease_tables = self.leases.of(holder).map(|row| row.table.oid).collect();
-        self.age(actor, aging, Fault::Expire).await?;
-        self.actors[actor].worker.note_interruption();
-        self.lose_messages(actor).await
+        self.scene.record.lease_tables = self.leases.of(holder).map(|row| row.table.oid).collect();
+        self.age(actor, aging).await?;
+        self.workers.note_interruption(actor);
+        let scene = &mut self.scene;
+        let lost =
+            scene.rig.brokers.change(|broker| scene.is_worker(actor).then(|| broker.expire(process))?);
+        let Some(lost_messages) = lost else { return Ok(()) };
+        scene.add_step(actor, lost_messages);
+        if scene.is_under_way(actor) {
+            return Ok(());
+        }
+        // An idle consumer may have to join its group again.
+        scene.extend_history(actor, hash("lost its partitions"));
+        self.deliveries.open(scene, actor);
+        self.await_actor(actor).await
     }
 
-    /// The rows of a worker's heartbeat become leases of its job.
-    async fn pause_heartbeat(&mut self, worker: ActorId) -> Result<(), Failure> {
-        let process = self.process_of(worker);
-        self.rig.refresh_heartbeats(true).await?;
-        let rows = self.rig.heartbeats_mut().pause(process);
-        self.leases.adopt(&rows, worker);
+    /// Stops the heartbeat of a process after a last beat. The rows of that heartbeat become leases of its worker's job.
+    async fn pause_heartbeat(&mut self, process: usize) -> Result<(), Failure> {
+        let rig = &mut *self.scene.rig;
+        rig.refresh_heartbeats(true).await?;
+        self.leases.adopt(&rig.heartbeats_mut().pause(process), rig.cast.worker_in(process));
         Ok(())
     }
 
     /// A broker repeats a delivery by itself. A job in a table needs another worker to take it over.
     fn note_struck_job(&mut self, actor: ActorId, fault: FaultKind, is_found: bool) {
-        let state = &self.actors[actor];
-        if self.is_worker(actor) && state.open_deliveries == 0 {
-            self.leases.strike(actor, state.worker.jobs, fault, is_found);
+        if self.scene.is_worker(actor) && !self.deliveries.is_open(actor) {
+            self.leases.strike(actor, self.scene.lane(actor).jobs, fault, is_found);
         }
     }
 
-    /// A worker's row in a polled table may be a lease that outlasts the horizon. Its length is in the row or in a poll.
-    async fn look_for_long_lease(&mut self, actor: ActorId, has_ended: bool) -> Result<(), Failure> {
-        let holder = Holder::AtWork(actor);
-        let ends_later = !has_ended && self.age_that_wakes(holder, &[FAR]).await?.is_some();
-        let is_long = |row: &&Written| row.has_long_deadline() || ends_later && row.has_times();
-        let long =
-            self.leases.of(holder).filter(is_long).find(|row| self.rig.background().is_polled(row.table.oid));
-        self.leases.long_lease = long.map(|row| Rc::clone(&row.table)).or(self.leases.long_lease.take());
+    /// Goes to the deadline that was offered.
+    pub(super) async fn pass_time(&mut self, actor: ActorId) -> Result<(), Failure> {
+        let Some((deadline, aging)) = self.offered_deadline.take() else { return Ok(()) };
+        let scene = &mut self.scene;
+        if let Some(after) = self.clock.checkpoint_within(aging.by).filter(|_| aging.is_shared) {
+            let (results, _) = ending::invariants(scene.rig, &scene.record).await?;
+            if let Some(broken) = results.into_iter().find(|result| !result.holds()) {
+                let subject = deadline.subject.clone();
+                let reason = Reason::WrongUntilDeadline { invariant: broken.name, subject, after };
+                scene.record.wrong_before_deadline = Some(reason.at(scene.line_of(actor)));
+            }
+        }
+        if deadline.kind == DeadlineKind::Retry {
+            self.clients.end_wait(actor);
+            self.leases.note_wait(actor);
+        }
+        let (due, step) = (self.clock.now() + deadline.after, scene.record.steps.len());
+        scene.record.passages.push(Passage { deadline, due, step });
+        let changed = self.age(actor, aging).await?;
+        // A job that we have freed may stay stuck for ever in production, unless the file gives its reaper.
+        let is_freed = |row: &Written| has_optional_reaper(&row.table) && changed.contains(&row.table.oid);
+        let has_reaper = !Reaper::all(&self.scene, &self.leases, Holder::AnyStruck).is_empty();
+        if !has_reaper && self.leases.of(Holder::AnyStruck).any(is_freed) {
+            self.scene.doubt_run(Reason::OptionalReaper);
+        }
         Ok(())
     }
 
-    pub(super) fn doubt_long_lease(&mut self) {
-        let file = &self.rig.file;
-        let has_expired = self.record.moves.iter().any(|choice| choice.action == Action::Expire);
-        let is_tried = has_expired || file.faults.contains(&FaultKind::Expire);
-        let matters = is_tried && !file.assume.contains(&Assumption::NoTimeouts);
-        if let Some(table) = self.leases.long_lease.as_ref().filter(|_| matters) {
-            let reason = Reason::LeaseBeyondHorizon { table: table.name.clone(), horizon: file.horizon() };
-            self.record.doubts.add(reason.at(self.rig.cast.line_of(0)));
+    /// Makes a step of time, and returns the tables that it changed. A row that a paused actor has locked stays as it is.
+    pub(super) async fn age(&mut self, actor: ActorId, aging: Aging) -> Result<BTreeSet<u32>, Failure> {
+        let edits = self.deadlines().row_edits(aging);
+        let scene = &mut self.scene;
+        scene.record.first_aging.get_or_insert(scene.record.steps.len());
+        let mut changes = scene.rig.database.edit_each(edits).await?;
+        let heartbeats = scene.rig.heartbeats_mut().refresh();
+        scene.rig.database.edit_each(heartbeats).await?;
+        for reaper in Reaper::all(scene, &self.leases, aging.holder) {
+            changes.extend(reaper.run(scene.rig).await?);
         }
+        self.leases.note_aged(aging, &changes);
+        let tables = changes.iter().map(|change| change.table.oid).collect();
+        match aging.holder {
+            Holder::AtWork(_) => scene.add_step(actor, Fault::Expire(changes)),
+            _ => scene.add_step(actor, Fault::TimePasses(changes, aging.by)),
+        };
+        self.keys.age(scene, actor, aging);
+        if aging.is_shared {
+            self.clock.advance(aging.by);
+            for step in scene.rig.brokers.change(|broker| broker.age(aging.by)) {
+                scene.add_step(actor, step);
+            }
+        }
+        scene.rig.brokers.change(|broker| broker.note_effect(None));
+        self.workers.note_aging(scene.rig, &tables);
+        Ok(tables)
     }
 }

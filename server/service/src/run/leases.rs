@@ -8,6 +8,7 @@ use std::rc::Rc;
 use std::time::Duration;
 
 use crate::file::FaultKind;
+use crate::limits::CACHED_MAX;
 use crate::step::edits::{Cells, Edit};
 use crate::step::queues::reaper_of;
 use crate::step::rows::{ColumnId, ColumnInfo, ColumnKind, Row, RowChange, TableInfo};
@@ -31,7 +32,7 @@ pub enum Holder {
     AtWork(ActorId),
     /// Work of this actor that a fault has ended.
     Struck(ActorId),
-    /// The same of any actor.
+    /// Work of any actor that a fault has ended.
     AnyStruck,
     /// Any request or job that has come to its end.
     Finished,
@@ -48,14 +49,15 @@ pub struct Aging {
 }
 
 /// A row as the run last committed it.
+#[derive(Default)]
 pub struct Written {
     pub table: Rc<TableInfo>,
     row: Row,
     /// The columns in which the run has written a time near the present.
     times: BTreeSet<usize>,
-    /// Those in which it has written a timestamp that is further ahead.
+    /// The columns in which the run has written a timestamp that is further ahead.
     far_times: BTreeSet<usize>,
-    /// Those in which the setup has.
+    /// The columns in which the setup has written a time near the present.
     seeded_times: BTreeSet<usize>,
     /// None if only the setup has written it.
     actor: Option<ActorId>,
@@ -78,7 +80,7 @@ pub struct Written {
 #[derive(Clone)]
 pub struct Claim {
     pub table: Rc<TableInfo>,
-    /// That of the statement which wrote it.
+    /// The shape of the statement that wrote the row.
     pub shape: u64,
     pub fault: FaultKind,
     /// Another job has written the row since, or a poll would find it.
@@ -88,6 +90,7 @@ pub struct Claim {
     job: Option<(ActorId, u32)>,
 }
 
+#[derive(Default)]
 pub struct Leases {
     horizon: Duration,
     /// How far from the present a time may be.
@@ -100,17 +103,36 @@ pub struct Leases {
     open: HashMap<usize, Vec<(RowChange, u64)>>,
     /// By table and identity.
     rows: BTreeMap<(u32, Row), Written>,
-    /// The tables that the last commit changed, with its step.
-    last_commit: (usize, BTreeSet<u32>),
     /// By table and shape: a row that such a statement wrote was written again.
-    pub rewritten: BTreeSet<(u32, u64)>,
+    rewritten: BTreeSet<(u32, u64)>,
     /// A table in which one request or job has set a deadline beyond the horizon and then removed it, as with a lease.
-    pub long_lease: Option<Rc<TableInfo>>,
-    pub claims: Vec<Claim>,
+    long_lease: Option<Rc<TableInfo>>,
+    claims: Vec<Claim>,
     /// Clients for whom time has passed already.
     have_waited: BTreeSet<ActorId>,
-    /// What was made older, the latest last.
+    /// The changes that made rows older, the latest last.
     aged: Vec<RowChange>,
+}
+
+/// By table and shape: whether each row that such a statement wrote in a run without a fault was written again later.
+#[derive(Default)]
+pub struct PassingStates(HashMap<(u32, u64), bool>);
+
+impl PassingStates {
+    /// Takes in a run without a fault. Returns false if there is no room for it.
+    pub fn learn(&mut self, run: &Leases) -> bool {
+        if self.0.len() >= CACHED_MAX {
+            return false;
+        }
+        run.rewritten.iter().for_each(|key| _ = self.0.entry(*key).or_insert(true));
+        self.0.extend(run.rows().map(|row| ((row.table.oid, row.shape), false)));
+        true
+    }
+
+    /// Whether rows only pass through the state that this statement writes, as with a pending job.
+    pub fn contains(&self, table: u32, shape: u64) -> bool {
+        self.0.get(&(table, shape)) == Some(&true)
+    }
 }
 
 impl Written {
@@ -130,7 +152,7 @@ impl Written {
         self.has_times() || !self.far_times.is_empty() || !self.seeded_times.is_empty()
     }
 
-    /// How far ahead its times in the future are. One without a zone may be in any, so it counts twice.
+    /// How far ahead the row's future times are. A time without a zone may be in any, so it counts twice.
     pub fn deadlines(&self) -> Vec<Duration> {
         let mut deadlines = Vec::new();
         for column in &self.times {
@@ -139,11 +161,8 @@ impl Written {
                 deadlines.extend(Duration::try_from_secs_f64(ahead));
                 if self.table.columns[*column].type_oid == ColumnInfo::TIMESTAMP {
                     let in_any_zone = ahead.rem_euclid(ZONE_STEP_SECONDS);
-                    deadlines.extend(
-                        Duration::try_from_secs_f64(in_any_zone)
-                            .into_iter()
-                            .filter(|_| in_any_zone < ZONE_STEP_SECONDS / 2.0),
-                    );
+                    let is_ahead = in_any_zone < ZONE_STEP_SECONDS / 2.0;
+                    deadlines.extend(is_ahead.then(|| Duration::from_secs_f64(in_any_zone)));
                 }
             }
         }
@@ -162,20 +181,7 @@ impl Written {
 
 impl Leases {
     pub fn new(horizon: Duration, reach: Duration, fixed: BTreeSet<ColumnId>) -> Self {
-        Self {
-            fixed,
-            head_start: Duration::ZERO,
-            horizon,
-            reach,
-            open: HashMap::new(),
-            rows: BTreeMap::new(),
-            last_commit: Default::default(),
-            rewritten: BTreeSet::new(),
-            long_lease: None,
-            claims: Vec::new(),
-            have_waited: BTreeSet::new(),
-            aged: Vec::new(),
-        }
+        Self { horizon, reach, fixed, ..Self::default() }
     }
 
     /// Follows rows of the saved state, which were read `age` ago.
@@ -187,40 +193,26 @@ impl Leases {
             let seeded = Written {
                 table: Rc::clone(table),
                 row: row.clone(),
-                times: BTreeSet::new(),
-                far_times: BTreeSet::new(),
                 seeded_times: (0..row.len()).filter(is_near).collect(),
-                actor: None,
-                shape: 0,
-                is_held: false,
-                has_new_deadline: false,
-                long_deadlines: Vec::new(),
-                is_finished: false,
-                is_abandoned: false,
-                was_retried: false,
+                ..Written::default()
             };
             self.rows.insert((table.oid, table.identity(row)), seeded);
         }
     }
 
-    /// Takes in a step that has finished.
-    pub fn record(&mut self, steps: &[Step], index: usize, shape: u64) {
-        let step = &steps[index];
-        let Some(statement) = step.statement() else { return };
+    /// Takes in a step that has finished, and returns the tables that it has changed for everyone.
+    pub fn record(&mut self, step: &Step, shape: u64) -> BTreeSet<u32> {
+        let Some(statement) = step.statement() else { return BTreeSet::new() };
         let open = self.open.entry(statement.transaction).or_default();
         let room = ROWS_MAX.saturating_sub(open.len());
         open.extend(statement.changes.iter().take(room).map(|change| (change.clone(), shape)));
-        let Some(end) = statement.end else { return };
-        let changes = self
-            .open
-            .remove(&statement.transaction)
-            .filter(|_| end == TransactionEnd::Committed)
-            .unwrap_or_default();
-        self.last_commit = (index, changes.iter().map(|(change, _)| change.table.oid).collect());
-        for (change, shape) in changes {
-            self.note_takeover(&change, (step.actor, step.attempt));
-            self.apply(&change, step.actor, shape);
+        let ended = statement.end.and_then(|_| self.open.remove(&statement.transaction));
+        let changes = ended.filter(|_| statement.end == Some(TransactionEnd::Committed)).unwrap_or_default();
+        for (change, shape) in &changes {
+            self.note_takeover(change, (step.actor, step.attempt));
+            self.apply(change, step.actor, *shape);
         }
+        changes.iter().map(|(change, _)| change.table.oid).collect()
     }
 
     /// Follows rows that an actor wrote outside the run as if its present work had.
@@ -266,13 +258,11 @@ impl Leases {
             far_times,
             seeded_times,
             actor: Some(actor),
-            is_finished: false,
             shape,
             is_held: true,
             has_new_deadline,
             long_deadlines,
-            is_abandoned: false,
-            was_retried: false,
+            ..Written::default()
         };
         self.rows.insert((table.oid, table.identity(row)), written);
     }
@@ -286,17 +276,12 @@ impl Leases {
         table.times_in(row, column).iter().any(is_long)
     }
 
-    /// The tables that a step has changed for everyone.
-    pub fn committed_by(&self, step: usize) -> BTreeSet<u32> {
-        if self.last_commit.0 == step { self.last_commit.1.clone() } else { BTreeSet::new() }
-    }
-
-    /// Those that the run has written.
+    /// The rows that the run has written.
     pub fn rows(&self) -> impl Iterator<Item = &Written> {
         self.rows.values().filter(|row| row.actor.is_some())
     }
 
-    /// Those of the setup too.
+    /// The rows that can get older, with those of the setup.
     pub fn timed_rows(&self) -> impl Iterator<Item = &Written> {
         self.rows.values().filter(|row| row.can_get_older())
     }
@@ -317,13 +302,11 @@ impl Leases {
     /// The actor polls again, so what it wrote before is no lease any more. But a job that has just set a deadline may
     /// only be repeating its poll, to look again under its lock.
     pub fn begin_job(&mut self, actor: ActorId) {
-        self.rows
-            .values_mut()
-            .filter(|row| row.actor == Some(actor))
-            .for_each(|row| row.is_held &= row.has_new_deadline);
+        let own = self.rows.values_mut().filter(|row| row.actor == Some(actor));
+        own.for_each(|row| row.is_held &= row.has_new_deadline);
     }
 
-    /// What a client's earlier request wrote, such as a login, is no lease of its next.
+    /// A row of a client's earlier request, such as a login, is no lease of its next.
     pub fn begin_request(&mut self, actor: ActorId) {
         self.rows.values_mut().filter(|row| row.actor == Some(actor)).for_each(|row| row.is_held = false);
     }
@@ -346,6 +329,22 @@ impl Leases {
             job: (fault != FaultKind::Crash).then_some((actor, job)),
         };
         self.claims = self.of(Holder::AtWork(actor)).map(claim).collect();
+    }
+
+    pub fn into_claims(self) -> Vec<Claim> {
+        self.claims
+    }
+
+    /// Notes a row of the actor in a polled table that may be a lease beyond the horizon. The length of such a lease is in
+    /// the row, or in a poll that finds work only later (`ends_later`).
+    pub fn note_long_lease(&mut self, actor: ActorId, ends_later: bool, is_polled: impl Fn(u32) -> bool) {
+        let is_long = |row: &&Written| row.has_long_deadline() || ends_later && row.has_times();
+        let long = self.of(Holder::AtWork(actor)).filter(is_long).find(|row| is_polled(row.table.oid));
+        self.long_lease = long.map(|row| Rc::clone(&row.table)).or(self.long_lease.take());
+    }
+
+    pub fn long_lease(&self) -> Option<&TableInfo> {
+        self.long_lease.as_deref()
     }
 
     fn note_takeover(&mut self, change: &RowChange, job: (ActorId, u32)) {
@@ -387,11 +386,8 @@ impl Leases {
             }
             if aging.is_shared && ages_setup(&table) {
                 let by = aging.by.saturating_sub(self.head_start);
-                values.extend(self.older_cells(
-                    written,
-                    written.seeded_times.iter().filter(|_| !by.is_zero()),
-                    by,
-                ));
+                let columns = written.seeded_times.iter().filter(|_| !by.is_zero());
+                values.extend(self.older_cells(written, columns, by));
             }
             // An actor that is at work may know the row by its key.
             let is_idle = aging.is_shared && !matches!(aging.holder, Holder::AtWork(_));
@@ -452,12 +448,8 @@ impl Leases {
             // A constraint between two columns accepts them only together, and a later write leaves only some.
             let singly = values.iter().map(|value| vec![value.clone()]);
             for values in (values.len() > 1).then(|| values.clone()).into_iter().chain(singly) {
-                edits.push(Edit::Replace(Cells {
-                    table: Rc::clone(table),
-                    row: new.clone(),
-                    values,
-                    is_optional: false,
-                }));
+                let (table, row) = (Rc::clone(table), new.clone());
+                edits.push(Edit::Replace(Cells { table, row, values, is_optional: false }));
             }
         }
         edits

@@ -1,4 +1,4 @@
-//! What is needed to judge, to show and to repeat a run.
+//! The record of a run: plain data with which it is judged, shown and repeated.
 
 use std::collections::BTreeMap;
 use std::time::SystemTime;
@@ -6,14 +6,14 @@ use std::time::SystemTime;
 use script::{Failure, InvariantResult, InvariantValue, Table};
 use serde_json::Value as Json;
 
-use super::clock::{Passage, Postponed};
+use super::clock::{DeadlineKind, Passage, Postponed};
 use super::leases::Claim;
 use super::{Action, Choice, RequestId, Variation};
 use crate::analysis::compare::Ended;
 use crate::report::Output;
 use crate::report::doubt::{Doubt, Doubts, Status};
 use crate::report::secrets::Secrets;
-use crate::step::{Actor, ActorId, Step, StepBody, times};
+use crate::step::{Actor, ActorId, Statement, Step, StepBody, times};
 use crate::world::World;
 
 /// Why a run did not come to its end.
@@ -25,12 +25,12 @@ pub enum Abort {
     Exit(String),
 }
 
-/// What became of a request, over all its attempts.
+/// The outcome of a request, over all its attempts.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Answer {
-    /// The last one.
+    /// The status of the last attempt.
     pub status: Status,
-    /// Its committed writes and its calls.
+    /// The number of committed writes and calls.
     pub effects: u32,
     /// A fault made the client send it again.
     pub was_resent: bool,
@@ -38,6 +38,7 @@ pub struct Answer {
     pub location: Option<String>,
 }
 
+#[derive(Default)]
 pub struct Record {
     pub variation: Variation,
     pub actors: Vec<Actor>,
@@ -58,13 +59,13 @@ pub struct Record {
     pub ended: Option<Ended>,
     /// The tables that changed, if something is broken.
     pub tables: Vec<Table>,
-    /// Its calls and its publishes.
+    /// The number of calls and publishes.
     pub calls: usize,
     pub output: Vec<Output>,
     pub secrets: Secrets,
-    /// Why it proves nothing if it is right.
+    /// Why the run proves nothing if it is right.
     pub doubts: Doubts,
-    /// Why it proves nothing if it is wrong.
+    /// Why the run proves nothing if it is wrong.
     pub excuses: Doubts,
     pub abort: Option<Abort>,
     /// A capture found nothing in a response with 2xx.
@@ -76,22 +77,24 @@ pub struct Record {
     pub claims: Vec<Claim>,
     /// The consumers of Kafka that took a partition over without a step for the assignment, each with its next step.
     pub silent_takeovers: BTreeMap<ActorId, usize>,
-    /// It has made more calls than any run without a fault, which later work cannot undo.
+    /// The run has made more calls than any run without a fault, which later work cannot undo.
     pub has_done_too_much: bool,
     pub has_fault: bool,
-    /// It committed changed rows, or called out.
+    /// The run committed changed rows, or called out.
     pub has_effect: bool,
     /// A job committed a write, and then did more.
     pub has_claim: bool,
     /// The work of two actors overlapped.
     pub is_concurrent: bool,
-    /// It was made without the scheduler.
+    /// The run was made without the scheduler.
     pub is_burst: bool,
     /// The server chose among several waiters, or the victim of a deadlock.
     pub was_contended: bool,
-    /// It woke a waiter before one that had waited longer, or chose a victim that had not closed the cycle.
+    /// The server woke a waiter before one that had waited longer, or chose a victim that had not closed the cycle.
     pub was_unusual: bool,
-    pub(super) began: SystemTime,
+    pub(super) began: Option<SystemTime>,
+    /// Present if an invariant was false at the horizon's checkpoint.
+    pub(super) wrong_before_deadline: Option<Doubt>,
     /// The rows of `interleave.responses`.
     pub(super) responses: Vec<Json>,
     /// The first 5xx that is not allowed, or request without a response.
@@ -106,44 +109,8 @@ impl Record {
                 actor.process = world.cast.first_twin(actor.process);
             }
         }
-        Self {
-            variation: variation.clone(),
-            actors,
-            steps: Vec::new(),
-            move_of_step: Vec::new(),
-            moves: Vec::new(),
-            shapes: 0,
-            answers: BTreeMap::new(),
-            invariants: Vec::new(),
-            values: Vec::new(),
-            ended: None,
-            tables: Vec::new(),
-            calls: 0,
-            output: Vec::new(),
-            secrets: world.secrets.clone(),
-            doubts: Doubts::default(),
-            excuses: Doubts::default(),
-            abort: None,
-            failed_capture: None,
-            passages: Vec::new(),
-            first_aging: None,
-            postponed: None,
-            claims: Vec::new(),
-            silent_takeovers: BTreeMap::new(),
-            has_done_too_much: false,
-            has_fault: false,
-            has_effect: false,
-            has_claim: false,
-            is_concurrent: false,
-            is_burst: false,
-            was_contended: false,
-            was_unusual: false,
-            began: times::now(),
-            responses: Vec::new(),
-            server_error: None,
-            batches: Vec::new(),
-            lease_tables: Vec::new(),
-        }
+        let (variation, secrets) = (variation.clone(), world.secrets.clone());
+        Self { variation, actors, secrets, began: Some(times::now()), ..Self::default() }
     }
 
     /// Returns the step's index.
@@ -152,6 +119,14 @@ impl Record {
         self.steps.push(step);
         self.move_of_step.push(self.moves.len().saturating_sub(1));
         self.steps.len() - 1
+    }
+
+    pub(super) fn statement_mut(&mut self, step: usize) -> Option<&mut Statement> {
+        if let StepBody::Statement(statement) = &mut self.steps[step].body { Some(statement) } else { None }
+    }
+
+    pub(super) fn count_passages(&self, kind: DeadlineKind) -> usize {
+        self.passages.iter().filter(|passage| passage.deadline.kind == kind).count()
     }
 
     /// Present if an actor made no progress.
@@ -185,7 +160,7 @@ impl Record {
         self.moves.iter().any(|choice| matches!(choice.action, Action::Release(_)) && choice.rank > 0)
     }
 
-    /// Whether it needs neither overlapping work nor a fault.
+    /// Whether the run needs neither overlapping work nor a fault.
     pub fn is_serial(&self) -> bool {
         !self.is_concurrent && !self.has_fault
     }

@@ -20,7 +20,7 @@ const SURPRISES_MAX: u32 = 5;
 impl Runner<'_> {
     /// Waits until every timer has had `settle` to fire since the processes became ready and since each path was new.
     pub async fn await_timers(&mut self, settle: Duration) -> Result<(), Halt> {
-        self.await_surprise(self.timing.last_new_path.max(self.world.ready_since) + settle).await
+        self.await_surprise(self.timing.last_new_path.0.max(self.world.ready_since) + settle).await
     }
 
     pub(super) async fn await_surprise(&mut self, deadline: Instant) -> Result<(), Halt> {
@@ -42,8 +42,8 @@ impl Runner<'_> {
                 rig.cast.is_declared(process) || rig.router().rounds_of_copies(process).next().is_some();
             rig.fallback.note_surprise(surprise, is_worker);
         }
-        let since_new_path = self.timing.last_new_path.elapsed();
-        let since_last_timer = since_new_path.min(self.timing.last_broken_run.elapsed());
+        let since_new_path = self.timing.last_new_path.0.elapsed();
+        let since_last_timer = since_new_path.min(self.timing.rests.since_last());
         let since_ready = self.world.ready_since.elapsed();
         // No timer of a process can have been running for longer.
         let uptimes = self.world.cast.processes().map(|process| self.world.rig.fleet.uptime(process));
@@ -89,7 +89,7 @@ impl Runner<'_> {
         self.world.rig.run_free(self.timing.patience).await?;
         // The first runs may have ended before their work had.
         self.timing.is_warm &= surprise.owner.is_some();
-        self.timing.is_rewritten.clear();
+        self.timing.passing_states = Default::default();
         Ok(true)
     }
 

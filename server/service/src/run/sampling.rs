@@ -1,6 +1,6 @@
 //! A sampled run: new processes run in real time, and one step is held or one fault strikes.
 //!
-//! It needs no knowledge of polls. What it knows comes from the first run, the [`Guide`]: the *effects*, which are the
+//! Sampling knows no polls. Its knowledge comes from the first run, the [`Guide`]: the *effects*, which are the
 //! calls and the writes to what the invariants read, and the states that unfinished work has. A false invariant counts
 //! only if the run has done all that work, so a slow worker is never taken for a wrong one.
 
@@ -19,6 +19,7 @@ use std::time::Duration;
 use holds::{Hold, Spacing};
 pub use plan::Plan;
 use plan::Seen;
+pub use repair::find_repair;
 use script::Failure;
 use subject::Subject;
 use tokio::time::Instant;
@@ -26,7 +27,7 @@ use tracing::debug;
 use trail::{Counts, Trail, Usual, Write, Writer, is_renewal};
 
 use super::record::Record;
-use super::{Halt, Reading, Run, Runner, Variation};
+use super::{Clients, Clock, Connector, Halt, Leases, Reading, Run, Runner, Scene, Variation};
 use crate::limits::waits::sampling;
 use crate::limits::{CALLS_MAX, EVENTS_MAX, STEPS_MAX};
 use crate::report::doubt::Stall;
@@ -40,13 +41,13 @@ use crate::world::{Readiness, Rig};
 /// How often a transcript shows a read of a process that finds nothing.
 const IDLE_READS_SHOWN: usize = 2;
 
-/// What the first run has shown.
+/// The facts of the first run, with which later runs are planned and judged.
 #[derive(Default)]
 pub struct Guide {
     subject: Subject,
     usual: Usual,
     seen: Vec<Seen>,
-    /// Its effects: all, and those before `[[after]]`.
+    /// The first run's effects: all, and those before `[[after]]`.
     effects: Counts,
     effects_before_after: Counts,
 }
@@ -54,7 +55,7 @@ pub struct Guide {
 /// A run that has ended.
 pub struct Sample {
     pub record: Record,
-    /// What it has shown, if it is a first run.
+    /// The guide for later runs, if this is a first run.
     pub guide: Guide,
 }
 
@@ -79,14 +80,18 @@ struct Process {
 /// A transaction that has not ended.
 #[derive(Default)]
 struct Open {
-    /// Each with its shape and its step.
+    /// The writes, each with its shape and its step.
     writes: Vec<(u64, usize)>,
     is_shown: bool,
     touches_subject: bool,
 }
 
 struct Sampler<'r, 'g> {
-    run: Run<'r>,
+    scene: Scene<'r>,
+    clients: Clients,
+    cdc: Connector,
+    /// Only for the rows that were made older.
+    leases: Leases,
     plan: Plan,
     guide: &'g Guide,
     /// A violation is given time to be repaired.
@@ -122,7 +127,8 @@ impl Guide {
     pub fn is_about(&self, rig: &Rig, outline: &str) -> bool {
         let words = outline.split(|letter: char| !letter.is_alphanumeric() && letter != '_');
         let named = subject::tables_named(rig, words.map(str::to_owned));
-        rig.database.tables().all().iter().any(|table| named.contains(&table.oid) && self.subject.has(table))
+        let tables = rig.database.tables();
+        tables.all().iter().any(|table| named.contains(&table.oid) && self.subject.has(table))
     }
 
     pub fn plans(&self, rig: &Rig) -> Vec<Plan> {
@@ -131,15 +137,18 @@ impl Guide {
 }
 
 impl Runner<'_> {
-    /// Makes a run. If it `rests`, it waits after a violation, and its processes live on for [`Self::find_repair`].
+    /// Makes a run. If it `rests`, it waits after a violation, and its processes live on for [`find_repair`].
     pub async fn sample(&mut self, plan: Plan, guide: &Guide, rests: bool) -> Result<Sample, Halt> {
         self.world.reset_for_sample().await?;
         let subject =
             if plan == Plan::Serial { Subject::of(&mut self.world.rig) } else { guide.subject.clone() };
-        let run = self.new_run(&Variation::default());
+        let Run { scene, clients, cdc, leases, .. } = self.new_run(&Variation::default());
         let mut sampler = Sampler {
-            processes: run.rig.cast.processes().map(|_| Process::default()).collect(),
-            run,
+            processes: scene.rig.cast.processes().map(|_| Process::default()).collect(),
+            scene,
+            clients,
+            cdc,
+            leases,
             plan,
             guide,
             rests,
@@ -167,10 +176,10 @@ impl Runner<'_> {
 
 impl Sampler<'_, '_> {
     async fn follow(&mut self) -> Result<(), Halt> {
-        while self.run.record.abort.is_none() && !self.run.notice_exit() {
-            self.run.rig.pump(Instant::now() + sampling::LOOK).await?;
-            self.clock.advance(self.run.rig);
-            self.run.rig.offer_pops()?;
+        while self.scene.record.abort.is_none() && !self.scene.notice_exit() {
+            self.scene.rig.pump(Instant::now() + sampling::LOOK).await?;
+            self.clock.advance(self.scene.rig);
+            self.scene.rig.offer_pops()?;
             self.watch_starts().await?;
             self.serve_clients().await?;
             self.watch_hold().await?;
@@ -180,8 +189,8 @@ impl Sampler<'_, '_> {
                     break;
                 }
             }
-            if self.run.record.steps.len() >= STEPS_MAX {
-                self.run.stall(self.run.record.steps[STEPS_MAX - 1].actor, Stall::TooManySteps);
+            if self.scene.record.steps.len() >= STEPS_MAX {
+                self.scene.stall(self.scene.record.steps[STEPS_MAX - 1].actor, Stall::TooManySteps);
             } else if self.has_ended().await? {
                 break;
             }
@@ -190,19 +199,17 @@ impl Sampler<'_, '_> {
     }
 
     async fn finish(mut self) -> Result<Sample, Halt> {
-        self.run.rig.fleet.check_connections()?;
+        self.scene.rig.fleet.check_connections()?;
         if !self.rests {
-            self.run.rig.kill_processes().await?;
+            self.scene.rig.kill_processes().await?;
         }
         let reasons = [self.older_time_used(), self.lapsed_lease()];
         reasons.into_iter().flatten().for_each(|reason| self.excuse(reason));
-        let record = &mut self.run.record;
+        let record = &mut self.scene.record;
         jobs::number(&record.actors, &mut record.steps, &self.subject_steps);
         if let Some((fault, Some(struck))) = self.fault {
-            let (actor, line, attempt) =
-                (record.steps[struck].actor, record.steps[struck].line, record.steps[struck].attempt);
-            (record.steps[fault].actor, record.steps[fault].line, record.steps[fault].attempt) =
-                (actor, line, attempt);
+            let Step { actor, line, attempt, .. } = record.steps[struck];
+            record.steps[fault] = Step { actor, line, attempt, ..record.steps[fault].clone() };
         }
         record.is_concurrent = self.plan.is_race();
         let guide = Guide {
@@ -212,7 +219,9 @@ impl Sampler<'_, '_> {
             effects_before_after: self.effects_before_after.unwrap_or_default(),
             effects: self.changing_effects,
         };
-        let mut record = self.run.read_ending(Reading::Changes).await?;
+        let mut record =
+            super::ending::read(self.scene, self.leases, &self.cdc, &Clock::default(), Reading::Changes)
+                .await?;
         // The tables of a library differ from run to run, and explain nothing.
         let writes = record.steps.iter().filter_map(Step::statement);
         let writes = writes.filter(|write| self.effective_transactions.contains(&write.transaction));
@@ -234,16 +243,13 @@ impl Sampler<'_, '_> {
 
     /// Starts the stopped processes of the service, and the first or all copies of each worker.
     fn start_processes(&mut self, all_copies: bool) -> Result<(), Failure> {
-        let cast = self.run.rig.cast.clone();
+        let cast = self.scene.rig.cast.clone();
         for (index, process) in self.processes.iter_mut().enumerate() {
             let is_wanted = all_copies || !cast.is_declared(index) || cast.first_twin(index) == index;
             if is_wanted && matches!(process.start, Start::Stopped) {
-                self.run.rig.spawn_watched(index)?;
-                *process = Process {
-                    start: Start::Starting(Box::new(Readiness::of(index))),
-                    starts: process.starts + 1,
-                    ..Process::default()
-                };
+                self.scene.rig.spawn_watched(index)?;
+                let start = Start::Starting(Box::new(Readiness::of(index)));
+                *process = Process { start, starts: process.starts + 1, ..Process::default() };
             }
         }
         Ok(())
@@ -253,7 +259,7 @@ impl Sampler<'_, '_> {
         for process in &mut self.processes {
             let Start::Starting(readiness) = &mut process.start else { continue };
             self.last_news = self.clock.now();
-            if readiness.is_up(self.run.rig).await? {
+            if readiness.is_up(self.scene.rig).await? {
                 process.start = Start::Up;
             }
         }
@@ -262,24 +268,25 @@ impl Sampler<'_, '_> {
 
     /// The sessions run side by side in a race, and otherwise one after another.
     async fn serve_clients(&mut self) -> Result<(), Halt> {
-        let (sessions, after) = (self.run.rig.cast.sessions, self.run.rig.cast.after());
+        let (sessions, after) = (self.scene.rig.cast.sessions, self.scene.rig.cast.after());
         for actor in (0..sessions).chain(self.effects_before_after.as_ref().map(|_| after)) {
-            if self.run.has_response(actor) {
+            if self.scene.has_response(actor) {
                 self.note_news();
-                if self.plan == Plan::LoseResponse(actor) && !self.run.record.has_fault {
-                    self.run.lose_response(actor);
+                if self.plan == Plan::LoseResponse(actor) && !self.scene.record.has_fault {
+                    self.clients.lose_response(&mut self.scene, actor);
                 } else {
-                    self.run.respond(actor).await?;
+                    self.clients.receive(&mut self.scene, actor, None).await?;
                 }
             }
-            let services = &self.processes[..self.run.rig.cast.service_processes];
+            let services = &self.processes[..self.scene.rig.cast.service_processes];
             let is_up = services.iter().all(|process| matches!(process.start, Start::Up));
             let is_its_turn = self.plan.is_race()
-                || (0..sessions).all(|other| !self.run.is_in_flight(other))
-                    && (0..actor.min(sessions)).all(|other| self.run.send_choice(other).is_none());
-            if is_up && is_its_turn && self.run.send_choice(actor).is_some() {
+                || (0..sessions).all(|other| !self.scene.is_in_flight(other))
+                    && (0..actor.min(sessions))
+                        .all(|other| self.clients.send_choice(&self.scene, other).is_none());
+            if is_up && is_its_turn && self.clients.send_choice(&self.scene, actor).is_some() {
                 self.note_news();
-                self.run.send_request(actor)?;
+                self.clients.send(&mut self.scene, actor)?;
             }
         }
         Ok(())
@@ -287,54 +294,53 @@ impl Sampler<'_, '_> {
 
     /// The only client that waits for the process, or else the process's worker.
     fn lane_of(&self, process: usize) -> ActorId {
-        let waits = |actor: &ActorId| self.run.process_of(*actor) == process && self.run.is_in_flight(*actor);
-        match Vec::from_iter((0..self.run.actors.len()).filter(waits))[..] {
+        let waits =
+            |actor: &ActorId| self.scene.process_of(*actor) == process && self.scene.is_in_flight(*actor);
+        match Vec::from_iter(self.scene.actors().filter(waits))[..] {
             [only] => only,
-            _ => self.run.rig.cast.worker_in(process),
+            _ => self.scene.rig.cast.worker_in(process),
         }
     }
 
     /// Starts every step that has come, unless the plan holds it.
     fn start_steps(&mut self) {
         let held =
-            self.run.rig.router().held(Owner::Unexpected).filter(|(_, line)| line.stage() == Stage::Held);
+            self.scene.router().held(Owner::Unexpected).filter(|(_, line)| line.stage() == Stage::Held);
         let mut held = Vec::from_iter(held.map(|(id, line)| (line.arrived, id, line.process)));
         held.sort_unstable();
         for (_, id, process) in held {
-            let Some(operation) = self.run.rig.router().operation(id) else { continue };
+            let Some(operation) = self.scene.router().operation(id) else { continue };
             if !self.must_wait(id, process, operation) {
-                self.run.rig.gate().start(id);
-                if operation.kind == OperationKind::Call {
-                    self.run.label_last_call(self.lane_of(process));
-                }
+                self.scene.start(self.lane_of(process), id);
             }
         }
     }
 
     /// Passes on the results that have come, and tells whether there were any.
     async fn finish_steps(&mut self) -> Result<bool, Failure> {
-        let router = self.run.rig.router();
+        let router = self.scene.router();
         self.open.retain(|id, _| router.line(*id).is_some());
         let done = router.lines().filter(|(_, line)| line.stage() == Stage::Done);
         let done = Vec::from_iter(done.map(|(id, line)| (id, line.process)));
         for (id, process) in &done {
-            let Some(operation) = self.run.rig.router().operation(*id) else { continue };
+            let Some(operation) = self.scene.router().operation(*id) else { continue };
             let loses_answer = self.loses_answer(operation);
-            let body = match self.run.step_of(*id) {
+            let body = match self.scene.router().step(*id) {
                 Some(StepBody::Call(call)) if loses_answer => {
-                    self.run.rig.gate().lose_answer(*id);
+                    self.scene.rig.gate().lose_answer(*id);
                     self.trail.struck.push(self.writer(*process));
                     self.start_processes(true)?;
                     Some(StepBody::Fault(Fault::LostCall(call)))
                 }
-                _ => self.run.rig.gate().finish(*id).map(|finished| finished.step),
+                _ => self.scene.rig.gate().finish(*id).map(|finished| finished.step),
             };
             let is_shown = |body: &StepBody| {
                 operation.kind != OperationKind::Preparation && !matches!(body, StepBody::Notification { .. })
             };
             if let Some(body) = body.filter(is_shown) {
                 let committed = self.add(*id, *process, operation, body);
-                self.run.publish_changes(self.lane_of(*process)).await?;
+                let actor = self.lane_of(*process);
+                self.cdc.publish(&mut self.scene, actor).await?;
                 self.after_commit(*id, *process, &committed).await?;
             }
         }
@@ -349,12 +355,9 @@ impl Sampler<'_, '_> {
         operation: Operation,
         body: StepBody,
     ) -> Vec<(u64, usize)> {
-        let touches_subject = self.subject.is_touched(self.run.rig, operation.shape, &body);
-        let count = *self.processes[process]
-            .shapes
-            .entry(operation.shape)
-            .and_modify(|count| *count += 1)
-            .or_insert(1);
+        let touches_subject = self.subject.is_touched(self.scene.rig, operation.shape, &body);
+        let sent = self.processes[process].shapes.entry(operation.shape);
+        let count = *sent.and_modify(|count| *count += 1).or_insert(1);
         if count == 1 {
             self.note_news();
         }
@@ -382,8 +385,8 @@ impl Sampler<'_, '_> {
         }
         if open.is_shown {
             debug!(process, channel = id, step = body.outline(), writes, "sampled step");
-            let step = self.run.add_step(self.lane_of(process), body);
-            self.run.record.steps[step].process = process;
+            let step = self.scene.add_step(self.lane_of(process), body);
+            self.scene.record.steps[step].process = process;
             self.subject_steps.extend(touches_subject.then_some((step, operation.shape)));
             open.writes.extend(writes.then_some((operation.shape, step)));
             if let Some((_, struck @ None)) = self.fault.as_mut().filter(|_| self.hold.was_on(id)) {
@@ -405,11 +408,11 @@ impl Sampler<'_, '_> {
     }
 
     fn changes_of(&self, step: usize) -> &[RowChange] {
-        self.run.record.steps[step].statement().map_or(&[], |statement| &statement.changes)
+        self.scene.record.steps[step].statement().map_or(&[], |statement| &statement.changes)
     }
 
     fn is_effect(&self, step: usize) -> bool {
-        self.run.record.steps[step].body.is_outgoing()
+        self.scene.record.steps[step].body.is_outgoing()
             || self.changes_of(step).iter().any(|change| self.subject.has(&change.table))
     }
 
@@ -417,13 +420,13 @@ impl Sampler<'_, '_> {
         let first_effect = writes.iter().map(|(_, step)| *step).find(|step| self.is_effect(*step));
         for &(shape, index) in writes {
             let (step, write) =
-                (&self.run.record.steps[index], Write { shape, writer: self.writer(process) });
+                (&self.scene.record.steps[index], Write { shape, writer: self.writer(process) });
             let changes = step.statement().map_or(&[][..], |statement| &statement.changes);
             changes.iter().for_each(|change| {
                 self.trail.add_row(&self.guide.usual, change, write, first_effect.is_some())
             });
-            if let Some((command, server)) = step.command().zip(self.run.rig.fleet.redis()) {
-                let has_times = |key: &_| server.has_times(key, self.run.rig.file.reach());
+            if let Some((command, server)) = step.command().zip(self.scene.rig.fleet.redis()) {
+                let has_times = |key: &_| server.has_times(key, self.scene.rig.file.reach());
                 self.trail.add_keys(&self.guide.usual, &command.changes, write, has_times);
             }
             let is_effect = self.is_effect(index);
@@ -443,7 +446,7 @@ impl Sampler<'_, '_> {
                         .iter()
                         .any(|change| self.processes[process].read.contains(&change.table.oid)),
                     is_first: first_effect == Some(index),
-                    is_of_request: self.run.actor(step.actor).kind != ActorKind::Worker,
+                    is_of_request: self.scene.record.actors[step.actor].kind != ActorKind::Worker,
                 });
             }
             if is_effect {
@@ -456,7 +459,7 @@ impl Sampler<'_, '_> {
     fn note_effect(&mut self, process: usize) {
         self.note_news();
         self.spacing.note_effect();
-        // What we took for a delay was a lease, if its writer goes on without taking the job again.
+        // A seeming delay was a lease, if its writer goes on without taking the job again.
         let mut marks = self.trail.marks.iter();
         let skipped =
             marks.find(|(_, mark)| mark.was_hastened && mark.row.is_some() && mark.writer.process == process);

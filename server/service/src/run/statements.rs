@@ -1,4 +1,7 @@
-//! Starts a held operation, watches for lock waits, and passes the results on one actor at a time.
+//! The operations that were started and have not returned: watches for lock waits, and passes the results on.
+//!
+//! Results are held too, and passed on one at a time: a commit wakes a waiter, and two requests would otherwise run at once.
+//! Each operation gets its step in the record here. The meaning of a result for jobs, leases and loops is the caller's.
 
 use std::time::Duration;
 
@@ -6,15 +9,17 @@ use script::Failure;
 use script::external::has_cycle;
 use tokio::time::Instant;
 
-use super::{Halt, Run};
+use super::Scene;
+use super::waiting::Watch;
 use crate::analysis::access::words;
 use crate::file::Assumption;
 use crate::limits::waits::{EXECUTE_PREPARED, LOCK_LOOK, LOCK_LOOK_MAX};
 use crate::report::doubt::{Reason, Stall};
-use crate::step::{ActorId, ActorKind, Statement, StepBody, TransactionEnd, hash};
+use crate::step::{ActorId, StepBody, TransactionEnd, hash};
 use crate::transport::{ChannelId, Effect, Finished, Operation, OperationKind, Stage};
 use crate::world::Rig;
-use crate::world::router::Owner;
+use crate::world::driver::Waits;
+use crate::world::router::{Line, Owner};
 
 /// Looks without a pause, for a statement that is likely to wait or to have been woken.
 const QUICK_LOOKS: u8 = 3;
@@ -24,10 +29,234 @@ const DEADLOCK: &str = "40P01";
 #[derive(Clone, Copy)]
 pub struct Sent {
     pub actor: ActorId,
+    /// The index of its step.
+    pub step: usize,
     channel: ChannelId,
     operation: Operation,
-    /// Its index in the steps.
-    step: usize,
+}
+
+/// An operation whose process has got the result.
+#[derive(Clone, Copy)]
+pub struct Completed {
+    pub actor: ActorId,
+    pub step: usize,
+    pub operation: Operation,
+    /// A hash of the result.
+    pub answer: u64,
+    pub has_effect: bool,
+}
+
+#[derive(Default)]
+pub struct Statements(Vec<Sent>);
+
+impl Statements {
+    /// Starts a held operation, and returns the index of its step.
+    pub async fn start(&mut self, scene: &mut Scene<'_>, actor: ActorId, id: ChannelId) -> Option<usize> {
+        // A waiter looks for a deadlock once, a millisecond into its wait. Later, the victim is the one that closes the cycle.
+        if scene.router().operation(id)?.effect == Effect::Tentative && !self.0.is_empty() {
+            tokio::time::sleep(2 * LOCK_LOOK).await;
+        }
+        let (operation, body) = scene.router().operation(id).zip(scene.router().step(id))?;
+        scene.move_with(actor, id);
+        let step = scene.add_step(actor, body);
+        scene.record.batches.extend((operation.kind == OperationKind::Batch).then_some(step));
+        self.0.push(Sent { actor, channel: id, operation, step }.start(scene));
+        Some(step)
+    }
+
+    fn remove(&mut self, scene: &mut Scene, sent: Sent) {
+        self.0.retain(|other| other.step != sent.step);
+        scene.set_blocked(sent.actor, self.0.iter().any(|other| other.actor == sent.actor));
+    }
+
+    /// Notes that the statements of a process ended with it.
+    pub fn abandon(&mut self, scene: &mut Scene, process: usize) {
+        let last = scene.record.steps.len() - 1;
+        for sent in self.0.clone() {
+            if scene.record.steps[sent.step].process == process {
+                self.remove(scene, sent);
+                let Some(statement) = scene.record.statement_mut(sent.step) else { continue };
+                statement.resumed_after = Some(last);
+                statement.is_finished = true;
+            }
+        }
+    }
+
+    /// The next operation that has ended, or none if all wait for a lock. The step `cause`, which was just taken, goes first.
+    pub async fn next_ended(&self, scene: &mut Scene<'_>, cause: usize) -> Result<Option<Sent>, Failure> {
+        if scene.record.abort.is_some() {
+            return Ok(None);
+        }
+        self.await_database(scene).await?;
+        let ended = self.0.iter().filter(|sent| !is_running(scene.rig, sent.channel));
+        Ok(ended.min_by_key(|sent| (sent.step != cause, sent.actor, sent.step)).copied())
+    }
+
+    /// Gives the process its result. Returns none after a Parse whose Bind goes on as part of the same step.
+    pub async fn finish(
+        &mut self,
+        scene: &mut Scene<'_>,
+        sent: Sent,
+        cause: usize,
+    ) -> Result<Option<Completed>, Failure> {
+        let finished = scene.rig.gate().finish(sent.channel);
+        let is_prepared =
+            sent.operation.kind == OperationKind::Preparation && has_succeeded(finished.as_ref());
+        if is_prepared && let Some(bind) = sent.execute_prepared(scene).await? {
+            self.0.iter_mut().filter(|parse| parse.step == sent.step).for_each(|parse| *parse = bind);
+            return Ok(None);
+        }
+        self.remove(scene, sent);
+        let overtook = |other: &Sent| other.step < sent.step && is_running(scene.rig, other.channel);
+        scene.record.was_unusual |= sent.step != cause && self.0.iter().any(overtook);
+        Ok(Some(sent.record_result(scene, finished, cause)))
+    }
+
+    /// Waits until every statement has ended or waits for a lock, and the server has resolved any deadlock.
+    async fn await_database(&self, scene: &mut Scene<'_>) -> Result<(), Failure> {
+        let (started, mut earlier) = (Instant::now(), None);
+        // A timer takes a millisecond or two, so a statement that is likely to wait is looked at without one.
+        let mut pause =
+            if self.0.iter().all(|sent| sent.may_wait(scene)) { Duration::ZERO } else { LOCK_LOOK };
+        let mut quick_looks = if pause.is_zero() { QUICK_LOOKS } else { 0 };
+        loop {
+            let channels = self.0.iter().map(|sent| sent.channel);
+            let running = Vec::from_iter(channels.filter(|channel| is_running(scene.rig, *channel)));
+            let has_one_ended = |rig: &Rig| running.iter().any(|channel| !is_running(rig, *channel));
+            if running.is_empty() {
+                return Ok(());
+            } else if pause.is_zero() {
+                scene.rig.poll_sockets().await?;
+            } else {
+                scene.rig.wait_until(pause, has_one_ended).await?;
+            }
+            if has_one_ended(scene.rig) {
+                earlier = None;
+                pause = Duration::ZERO;
+                continue;
+            }
+            let mut waits = scene.rig.waits().await?;
+            waits.retain(|(channel, _)| running.contains(channel));
+            let is_deadlock = has_cycle(&waits);
+            scene.record.was_contended |= is_deadlock || waits.len() > 1;
+            if waits.len() == running.len() && !is_deadlock && !waits_for_passing_work(scene.rig, &waits) {
+                // A look is not atomic: one waiter may have moved and released another meanwhile.
+                if waits.len() == 1 || earlier.as_ref() == Some(&waits) {
+                    self.0.iter().for_each(|sent| sent.note_wait(scene, &waits));
+                    return Ok(());
+                }
+                earlier = Some(waits);
+                pause = Duration::ZERO;
+            } else if started.elapsed() > scene.rig.file.timeout {
+                let slow = self.0.iter().rfind(|sent| running.contains(&sent.channel));
+                scene.stall(slow.map_or(0, |sent| sent.actor), Stall::SlowStatement(scene.rig.file.timeout));
+                return Ok(());
+            } else {
+                quick_looks = quick_looks.saturating_sub(1);
+                earlier = None;
+                let longer = (pause * 2).clamp(LOCK_LOOK, LOCK_LOOK_MAX);
+                pause = if quick_looks > 0 { Duration::ZERO } else { longer };
+            }
+        }
+    }
+}
+
+impl Sent {
+    fn start(self, scene: &mut Scene) -> Self {
+        let is_undone = matches!(self.operation.effect, Effect::Reads | Effect::Tentative);
+        scene.set_last_step_undone(self.actor, is_undone);
+        scene.set_blocked(self.actor, true);
+        scene.start(self.actor, self.channel);
+        self
+    }
+
+    /// Waits for the Bind that follows a Parse, and starts it. The driver may ask about types in between.
+    async fn execute_prepared(self, scene: &mut Scene<'_>) -> Result<Option<Self>, Failure> {
+        let Self { actor, channel, operation, step } = self;
+        let watch = Watch::of(scene, actor);
+        scene
+            .rig
+            .wait_until(EXECUTE_PREPARED, |rig| has_next(rig, channel) || watch.has_new_response())
+            .await?;
+        let is_own = scene.router().held(Owner::Actor(actor)).any(|(id, _)| id == channel);
+        let next = scene.router().operation(channel).filter(|next| is_own && next.shape == operation.shape);
+        let (Some(next), Some(StepBody::Statement(mut bind))) = (next, scene.router().step(channel)) else {
+            return Ok(None);
+        };
+        bind.waits_for = scene.record.statement_mut(step).and_then(|parse| parse.waits_for.take());
+        scene.record.steps[step].body = StepBody::Statement(bind);
+        Ok(Some(Self { operation: next, ..self }.start(scene)))
+    }
+
+    /// Whether the statement is waiting already, or locks while another transaction holds locks.
+    fn may_wait(&self, scene: &Scene) -> bool {
+        let has_waited =
+            scene.record.steps[self.step].statement().is_some_and(|statement| statement.waits_for.is_some());
+        let mut others = scene.router().lines().filter(|(id, _)| *id != self.channel);
+        let are_locks_held =
+            others.any(|(_, line)| line.backend().is_some_and(|backend| backend.may_hold_locks));
+        has_waited
+            || !is_running(scene.rig, self.channel)
+            || self.operation.effect == Effect::Tentative && are_locks_held
+    }
+
+    /// Records for which actors the statement waits, the first time that it does.
+    fn note_wait(&self, scene: &mut Scene, waits: &Waits) {
+        let Some((_, blockers)) = waits.iter().find(|(channel, _)| *channel == self.channel) else { return };
+        // A connection keeps its last owner, whose advisory lock may outlive its transactions.
+        let owner = |line: &Line| match line.owner {
+            Some(Owner::Actor(actor)) => actor,
+            _ => scene.rig.cast.worker_in(line.process),
+        };
+        let mut actors = Vec::from_iter(blockers.iter().filter_map(|id| scene.router().line(*id)).map(owner));
+        actors.sort_unstable();
+        actors.dedup();
+        let statement = scene.record.statement_mut(self.step);
+        let Some(statement) = statement.filter(|statement| statement.waits_for.is_none()) else { return };
+        statement.waits_for = Some(actors);
+        let backend = scene.router().line(self.channel).and_then(Line::backend);
+        let may_time_out = backend.is_some_and(|backend| backend.has_lock_timeout);
+        if may_time_out && !scene.rig.file.assume.contains(&Assumption::NoTimeouts) {
+            let statement = scene.record.steps[self.step].body.outline();
+            scene.doubt(self.actor, Reason::LockTimeoutNotTried { statement });
+        }
+    }
+
+    /// `finished` is none if the connection has closed.
+    fn record_result(self, scene: &mut Scene, finished: Option<Finished>, cause: usize) -> Completed {
+        let Self { actor, operation, step, channel } = self;
+        let waits_for = scene.record.statement_mut(step).and_then(|statement| statement.waits_for.take());
+        let (answer, has_effect) =
+            finished.as_ref().map_or((0, false), |finished| (finished.answer, finished.has_effect));
+        let is_closed = finished.is_none();
+        if let Some(finished) = finished {
+            scene.record.steps[step].body = finished.step;
+        }
+        let backend = scene.router().line(channel).and_then(Line::backend);
+        if let Some(lock) =
+            scene.record.steps[step].statement().filter(|sql| takes_advisory_lock(&sql.source))
+            && let Some(reason) = scene.rig.fleet.note_advisory_lock(lock.database, backend)
+        {
+            scene.doubt(actor, reason);
+        }
+        let (mut has_failed, mut is_empty) = (false, false);
+        if let Some(statement) = scene.record.statement_mut(step) {
+            statement.resumed_after = waits_for.as_ref().map(|_| cause.max(step));
+            statement.waits_for = waits_for;
+            statement.is_finished = true;
+            statement.end = statement.end.or(is_closed.then_some(TransactionEnd::RolledBack));
+            has_failed = statement.error.is_some();
+            is_empty = statement.row_count == Some(0);
+            let is_victim = statement.error.as_ref().is_some_and(|error| error.code == DEADLOCK);
+            scene.record.was_contended |= is_victim;
+            scene.record.was_unusual |= is_victim && step != cause;
+        }
+        // The sequel of a script in Redis depends on how much the script has found to do.
+        let changed_keys = scene.record.steps[step].command().map(|command| command.changes.len());
+        scene.extend_history(actor, hash((operation.shape, has_failed, is_empty, changed_keys)));
+        scene.record.shapes = hash((scene.record.shapes, operation.shape));
+        Completed { actor, step, operation, answer, has_effect }
+    }
 }
 
 fn is_running(rig: &Rig, channel: ChannelId) -> bool {
@@ -45,371 +274,52 @@ fn takes_advisory_lock(sql: &str) -> bool {
     sql.contains("advisory") && words(&sql).any(is_lock)
 }
 
-impl Run<'_> {
-    fn statement_mut(&mut self, step: usize) -> Option<&mut Statement> {
-        match &mut self.record.steps[step].body {
-            StepBody::Statement(statement) => Some(statement),
-            _ => None,
-        }
-    }
+fn has_next(rig: &Rig, channel: ChannelId) -> bool {
+    matches!(rig.router().stage(channel), Stage::Held | Stage::Closed)
+}
 
-    pub(super) async fn start(&mut self, actor: ActorId, channel: ChannelId) {
-        // A waiter looks for a deadlock once, a millisecond into its wait. After that, the victim is the one that closes
-        // the cycle.
-        let may_lock = self
-            .rig
-            .router()
-            .operation(channel)
-            .is_some_and(|operation| operation.effect == Effect::Tentative);
-        if may_lock && !self.sent.is_empty() {
-            tokio::time::sleep(2 * LOCK_LOOK).await;
-        }
-        let (Some(operation), Some(body)) = (self.rig.router().operation(channel), self.step_of(channel))
-        else {
-            return;
-        };
-        if operation.kind == OperationKind::Notification {
-            self.begin_job(actor, None, operation.key);
-        }
-        self.move_with(actor, channel);
-        let step = self.add_step(actor, body);
-        if let Some(job) = self.rig.router().line(channel).and_then(|line| self.job_of_turn.get(&line.turn)) {
-            self.record.steps[step].attempt = *job;
-        }
-        self.record.batches.extend((operation.kind == OperationKind::Batch).then_some(step));
-        self.sent.push(Sent { actor, channel, operation, step });
-        self.start_now(actor, channel, operation);
-    }
+/// Whether a statement waits only for unscheduled work, which ends by itself.
+fn waits_for_passing_work(rig: &Rig, waits: &Waits) -> bool {
+    let is_passing = |line: &Line| line.owner == Some(Owner::Unscheduled) && line.is_in_transaction();
+    waits.iter().any(|(_, blockers)| blockers.iter().all(|id| rig.router().line(*id).is_some_and(is_passing)))
+}
 
-    fn start_now(&mut self, actor: ActorId, channel: ChannelId, operation: Operation) {
-        self.actors[actor].is_last_step_undone =
-            matches!(operation.effect, Effect::Reads | Effect::Tentative);
-        self.rig.gate().start(channel);
-        if operation.kind == OperationKind::Call {
-            self.label_last_call(actor);
-        }
+/// The actor's Parses that must run at once: parallel operations with one SQL text are ordered by their parameters, which
+/// only the Bind shows.
+pub fn ambiguous_parses(scene: &Scene, actor: ActorId) -> Vec<ChannelId> {
+    let (held, router) = (scene.held_work(actor), scene.router());
+    let turn = |id: ChannelId| router.line(id).map(|line| line.turn);
+    let takes_snapshot = |id: ChannelId| {
+        router.line(id).is_some_and(|line| !line.is_in_transaction())
+            && matches!(router.step(id), Some(StepBody::Statement(parse)) if parse.has_snapshot)
+    };
+    let mut ambiguous = Vec::new();
+    for &(id, parse) in held.iter().filter(|(_, held)| held.kind == OperationKind::Preparation) {
+        let alike = held.iter().filter(|(other, held)| held.shape == parse.shape && turn(*other) == turn(id));
+        ambiguous.extend((alike.count() > 1 && !takes_snapshot(id)).then_some(id));
     }
+    ambiguous
+}
 
-    /// All background work of the service has one name in `interleave.calls`.
-    pub(super) fn label_last_call(&mut self, actor: ActorId) {
-        let is_background = self.is_worker(actor) && self.process_of(actor) < self.rig.cast.service_processes;
-        if !is_background && let Some(call) = self.rig.calls.borrow_mut().last_mut() {
-            call["session"] = self.actor(actor).name.as_str().into();
-        }
+/// Runs a Parse, and waits for its Bind. Only a Parse that fails is a step, and is returned.
+pub async fn prepare_ahead(
+    scene: &mut Scene<'_>,
+    actor: ActorId,
+    channel: ChannelId,
+) -> Result<Option<Completed>, Failure> {
+    let held = scene.router().operation(channel).zip(scene.router().step(channel));
+    let Some((operation, body)) = held.filter(|_| scene.record.abort.is_none()) else { return Ok(None) };
+    let limit = scene.rig.file.timeout;
+    scene.rig.gate().start(channel);
+    if !scene.rig.wait_until(limit, |rig| !is_running(rig, channel)).await? {
+        scene.stall(actor, Stall::SlowStatement(limit));
+        return Ok(None);
     }
-
-    /// Notes that the statements of a process ended with it.
-    pub(super) fn abandon_statements(&mut self, process: usize) {
-        let (last, steps) = (self.record.steps.len() - 1, &self.record.steps);
-        for sent in Vec::from_iter(self.sent.extract_if(.., |sent| steps[sent.step].process == process)) {
-            if let Some(statement) = self.statement_mut(sent.step) {
-                statement.resumed_after = Some(last);
-                statement.is_finished = true;
-            }
-        }
+    let finished = scene.rig.gate().finish(channel);
+    if !has_succeeded(finished.as_ref()) {
+        let sent = Sent { actor, channel, operation, step: scene.add_step(actor, body) };
+        return Ok(Some(sent.record_result(scene, finished, sent.step)));
     }
-
-    /// Passes on the result of every operation that has ended, until the others all wait for a lock. `cause` is the index
-    /// of the step that was just taken.
-    pub(super) async fn collect(&mut self, cause: usize) -> Result<(), Halt> {
-        while !self.sent.is_empty() && self.record.abort.is_none() {
-            self.await_database().await?;
-            let ended = self.sent.iter().enumerate().filter(|(_, sent)| !is_running(self.rig, sent.channel));
-            let Some((index, &sent)) =
-                ended.min_by_key(|(_, sent)| (sent.step != cause, sent.actor, sent.step))
-            else {
-                break;
-            };
-            self.actors[sent.actor].place = Some(self.record.steps[sent.step].process);
-            self.release_job(sent.actor, self.record.steps[sent.step].attempt);
-            let finished = self.rig.gate().finish(sent.channel);
-            if sent.operation.kind == OperationKind::Preparation
-                && self.execute_prepared(index, finished.as_ref()).await?
-            {
-                continue;
-            }
-            self.sent.remove(index);
-            let overtook = |other: &Sent| other.step < sent.step && is_running(self.rig, other.channel);
-            self.record.was_unusual |= sent.step != cause && self.sent.iter().any(overtook);
-            self.note_result(sent, finished, cause);
-            self.publish_changes(sent.actor).await?;
-            self.check_for_sql_error(sent).await?;
-            self.await_actor(sent.actor).await?;
-        }
-        Ok(())
-    }
-
-    /// Waits for the Bind that follows a Parse, and starts it as part of the same step. Tells whether it came. The driver
-    /// may ask about types in between.
-    async fn execute_prepared(&mut self, index: usize, prepared: Option<&Finished>) -> Result<bool, Failure> {
-        let Sent { actor, channel, operation, step } = self.sent[index];
-        if !has_succeeded(prepared) {
-            return Ok(false);
-        }
-        let (pending, had_response) = (self.actors[actor].client.pending.clone(), self.has_response(actor));
-        let has_next = |rig: &Rig| {
-            let has_new_response =
-                !had_response && pending.as_ref().is_some_and(|pending| pending.has_come());
-            matches!(rig.router().stage(channel), Stage::Held | Stage::Closed) || has_new_response
-        };
-        self.rig.wait_until(EXECUTE_PREPARED, has_next).await?;
-        let is_own = self.rig.router().held(Owner::Actor(actor)).any(|(id, _)| id == channel);
-        let next =
-            self.rig.router().operation(channel).filter(|next| is_own && next.shape == operation.shape);
-        let (Some(next), Some(StepBody::Statement(mut statement))) = (next, self.step_of(channel)) else {
-            return Ok(false);
-        };
-        statement.waits_for = self.statement_mut(step).and_then(|prepared| prepared.waits_for.take());
-        self.record.steps[step].body = StepBody::Statement(statement);
-        self.sent[index].operation = next;
-        self.start_now(actor, channel, next);
-        Ok(true)
-    }
-
-    /// Parallel operations with one SQL text are ordered by their parameters, which a Parse does not show. So those of
-    /// them that only prepare do that at once. Tells whether there were any.
-    pub(super) async fn reveal_parameters(&mut self, actor: ActorId) -> Result<bool, Failure> {
-        let held = self.held_work(actor);
-        let turn = |channel: ChannelId| self.rig.router().line(channel).map(|line| line.turn);
-        let is_ambiguous = |&(channel, operation): &(ChannelId, Operation)| {
-            let is_alike = |&(id, other): &(ChannelId, Operation)| {
-                id != channel && other.shape == operation.shape && turn(id) == turn(channel)
-            };
-            operation.kind == OperationKind::Preparation
-                && held.iter().any(is_alike)
-                && !self.would_take_snapshot(channel)
-        };
-        let ambiguous = Vec::from_iter(held.iter().copied().filter(is_ambiguous));
-        for &(channel, operation) in &ambiguous {
-            if self.record.abort.is_none() {
-                self.prepare_ahead(actor, channel, operation).await?;
-            }
-        }
-        Ok(!ambiguous.is_empty())
-    }
-
-    fn would_take_snapshot(&self, channel: ChannelId) -> bool {
-        let is_first = self.rig.router().line(channel).is_some_and(|line| !line.is_in_transaction());
-        is_first && matches!(self.step_of(channel), Some(StepBody::Statement(held)) if held.has_snapshot)
-    }
-
-    /// Runs a Parse, and waits for its Bind. It is a step only if it fails.
-    async fn prepare_ahead(
-        &mut self,
-        actor: ActorId,
-        channel: ChannelId,
-        operation: Operation,
-    ) -> Result<(), Failure> {
-        let Some(body) = self.step_of(channel) else { return Ok(()) };
-        let limit = self.rig.file.timeout;
-        self.rig.gate().start(channel);
-        if !self.rig.wait_until(limit, |rig| !is_running(rig, channel)).await? {
-            self.stall(actor, Stall::SlowStatement(limit));
-            return Ok(());
-        }
-        let finished = self.rig.gate().finish(channel);
-        if !has_succeeded(finished.as_ref()) {
-            let sent = Sent { actor, channel, operation, step: self.add_step(actor, body) };
-            self.note_result(sent, finished, sent.step);
-            return self.check_for_sql_error(sent).await;
-        }
-        let has_next = |rig: &Rig| matches!(rig.router().stage(channel), Stage::Held | Stage::Closed);
-        self.rig.wait_until(EXECUTE_PREPARED, has_next).await.map(drop)
-    }
-
-    /// Waits until every statement has ended or waits for a lock, and the server has resolved any deadlock.
-    async fn await_database(&mut self) -> Result<(), Failure> {
-        let (started, mut earlier) = (Instant::now(), None);
-        // A timer takes a millisecond or two, so a statement that is likely to wait is looked at without one.
-        let mut pause =
-            if self.sent.iter().all(|sent| self.may_wait(sent)) { Duration::ZERO } else { LOCK_LOOK };
-        let mut quick_looks = if pause.is_zero() { QUICK_LOOKS } else { 0 };
-        loop {
-            let channels = self.sent.iter().map(|sent| sent.channel);
-            let running = Vec::from_iter(channels.filter(|channel| is_running(self.rig, *channel)));
-            let has_one_ended = |rig: &Rig| running.iter().any(|channel| !is_running(rig, *channel));
-            if running.is_empty() {
-                return Ok(());
-            } else if pause.is_zero() {
-                self.rig.poll_sockets().await?;
-            } else {
-                self.rig.wait_until(pause, has_one_ended).await?;
-            }
-            if has_one_ended(self.rig) {
-                earlier = None;
-                pause = Duration::ZERO;
-                continue;
-            }
-            let mut waits = self.rig.waits().await?;
-            waits.retain(|(channel, _)| running.contains(channel));
-            let is_deadlock = has_cycle(&waits);
-            self.record.was_contended |= is_deadlock || waits.len() > 1;
-            if waits.len() == running.len() && !is_deadlock && !self.waits_for_passing_work(&waits) {
-                // A look is not atomic: one waiter may have moved and released another meanwhile.
-                if waits.len() == 1 || earlier.as_ref() == Some(&waits) {
-                    self.note_waits(&waits);
-                    return Ok(());
-                }
-                earlier = Some(waits);
-                pause = Duration::ZERO;
-            } else if started.elapsed() > self.rig.file.timeout {
-                let slow = self
-                    .sent
-                    .iter()
-                    .rfind(|sent| running.contains(&sent.channel))
-                    .map_or(0, |sent| sent.actor);
-                self.stall(slow, Stall::SlowStatement(self.rig.file.timeout));
-                return Ok(());
-            } else {
-                quick_looks = quick_looks.saturating_sub(1);
-                earlier = None;
-                pause = if quick_looks > 0 {
-                    Duration::ZERO
-                } else {
-                    (pause * 2).clamp(LOCK_LOOK, LOCK_LOOK_MAX)
-                };
-            }
-        }
-    }
-
-    /// Whether it is waiting already, or locks while another transaction holds locks.
-    fn may_wait(&self, sent: &Sent) -> bool {
-        let has_waited =
-            self.record.steps[sent.step].statement().is_some_and(|statement| statement.waits_for.is_some());
-        let mut others = self.rig.router().lines().filter(|(id, _)| *id != sent.channel);
-        let are_locks_held =
-            others.any(|(_, line)| line.backend().is_some_and(|backend| backend.may_hold_locks));
-        has_waited
-            || !is_running(self.rig, sent.channel)
-            || sent.operation.effect == Effect::Tentative && are_locks_held
-    }
-
-    /// Such a wait ends by itself.
-    fn waits_for_passing_work(&self, waits: &[(ChannelId, Vec<ChannelId>)]) -> bool {
-        let is_passing = |id: &ChannelId| {
-            self.rig
-                .router()
-                .line(*id)
-                .is_some_and(|line| line.owner == Some(Owner::Unscheduled) && line.is_in_transaction())
-        };
-        waits.iter().any(|(_, blockers)| blockers.iter().all(is_passing))
-    }
-
-    fn note_waits(&mut self, waits: &[(ChannelId, Vec<ChannelId>)]) {
-        for sent in self.sent.clone() {
-            let Some((_, blockers)) = waits.iter().find(|(channel, _)| *channel == sent.channel) else {
-                continue;
-            };
-            // A connection keeps its last owner, whose advisory lock may outlive its transactions.
-            let owner = |id: &ChannelId| {
-                let line = self.rig.router().line(*id)?;
-                Some(match line.owner {
-                    Some(Owner::Actor(actor)) => actor,
-                    _ => self.rig.cast.worker_in(line.process),
-                })
-            };
-            let mut actors = Vec::from_iter(blockers.iter().filter_map(owner));
-            actors.sort_unstable();
-            actors.dedup();
-            let Some(statement) =
-                self.statement_mut(sent.step).filter(|statement| statement.waits_for.is_none())
-            else {
-                continue;
-            };
-            statement.waits_for = Some(actors);
-            self.doubt_lock_timeout(sent);
-        }
-    }
-
-    fn doubt_lock_timeout(&mut self, sent: Sent) {
-        let backend = self.rig.router().line(sent.channel).and_then(|line| line.backend());
-        if backend.is_some_and(|backend| backend.has_lock_timeout)
-            && !self.rig.file.assume.contains(&Assumption::NoTimeouts)
-        {
-            let statement = self.record.steps[sent.step].body.outline();
-            self.doubt(sent.actor, Reason::LockTimeoutNotTried { statement });
-        }
-    }
-
-    /// PostgreSQL keeps the advisory locks of each database apart, and several may have become one scratch database.
-    fn doubt_merged_advisory_locks(&mut self, sent: Sent) {
-        let statement = self.record.steps[sent.step].statement();
-        let Some(database) = statement.filter(|it| takes_advisory_lock(&it.source)).map(|it| it.database)
-        else {
-            return;
-        };
-        let backend = self.rig.router().line(sent.channel).and_then(|line| line.backend());
-        if let Some(reason) = self.rig.fleet.note_advisory_lock(database, backend.map(|it| it.asked_database))
-        {
-            self.doubt(sent.actor, reason);
-        }
-    }
-
-    /// Keeps an error in the SQL of the first runs for the report. If a worker cannot go on after it, the test ends at
-    /// once, since all that it would find follows from that error.
-    async fn check_for_sql_error(&mut self, Sent { actor, step, .. }: Sent) -> Result<(), Failure> {
-        let (process, before) = (self.place_of(actor), self.progress_of(actor));
-        let statement = self.record.steps[step]
-            .statement()
-            .filter(|_| !self.timing.is_warm && !self.record.is_concurrent);
-        let Some(doubt) = statement.and_then(|statement| self.rig.fleet.note_sql_error(process, statement))
-        else {
-            return Ok(());
-        };
-        if !self.is_worker(actor) {
-            return Ok(());
-        }
-        let is_repeat =
-            self.actors[actor].worker.sql_error.replace(doubt.clone()).is_some_and(|last| last == doubt);
-        let has_gone_on = !is_repeat && self.await_progress_after_error(actor, before).await?;
-        if has_gone_on { Ok(()) } else { Err(self.rig.give_up(doubt)) }
-    }
-
-    /// `finished` is none if the connection has closed.
-    fn note_result(&mut self, sent: Sent, finished: Option<Finished>, cause: usize) {
-        let Sent { actor, operation, step, .. } = sent;
-        let waits_for = self.statement_mut(step).and_then(|statement| statement.waits_for.take());
-        let (answer, has_effect) =
-            finished.as_ref().map_or((0, false), |finished| (finished.answer, finished.has_effect));
-        let is_closed = finished.is_none();
-        if let Some(finished) = finished {
-            self.record.steps[step].body = finished.step;
-        }
-        self.doubt_merged_advisory_locks(sent);
-        let (mut has_failed, mut is_empty) = (false, false);
-        if let Some(statement) = self.statement_mut(step) {
-            statement.resumed_after = waits_for.as_ref().map(|_| cause.max(step));
-            statement.waits_for = waits_for;
-            statement.is_finished = true;
-            statement.end = statement.end.or(is_closed.then_some(TransactionEnd::RolledBack));
-            has_failed = statement.error.is_some();
-            is_empty = statement.row_count == Some(0);
-            let is_victim = statement.error.as_ref().is_some_and(|error| error.code == DEADLOCK);
-            self.record.was_contended |= is_victim;
-            self.record.was_unusual |= is_victim && step != cause;
-        }
-        // What a process sends after a script of Redis depends on how much that has found to do.
-        let changed_keys = self.record.steps[step].command().map(|command| command.changes.len());
-        self.extend_history(actor, hash((operation.shape, has_failed, is_empty, changed_keys)));
-        self.record.shapes = hash((self.record.shapes, operation.shape));
-        self.note_effect(actor, has_effect);
-        self.leases.record(&self.record.steps, step, operation.shape);
-        self.note_for_workers(actor, operation, step, has_effect);
-        self.count_repeat(actor, operation, answer, step, has_effect);
-        self.note_command(actor, step, operation.shape);
-    }
-
-    pub(super) fn note_effect(&mut self, actor: ActorId, has_effect: bool) {
-        self.record.has_effect |= has_effect;
-        if has_effect {
-            self.actors[actor].worker.sql_error = None;
-            let consumer = self.is_worker(actor).then(|| self.process_of(actor));
-            self.rig.brokers.change(|broker| broker.note_effect(consumer));
-        }
-        if self.actor(actor).kind != ActorKind::Worker
-            && let Some((request, _)) = self.request_of(actor)
-        {
-            self.record.answers.entry((actor, request)).or_default().effects += u32::from(has_effect);
-        }
-    }
+    scene.rig.wait_until(EXECUTE_PREPARED, |rig| has_next(rig, channel)).await?;
+    Ok(None)
 }

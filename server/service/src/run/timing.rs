@@ -1,23 +1,26 @@
-//! What the runs so far have shown about when the processes send what.
+//! Remembers from run to run when the processes send what, so that only the first visit to a state must wait. No I/O.
 
 use std::collections::{HashMap, HashSet};
 use std::time::Duration;
 
-use tokio::time::Instant;
-
+use super::leases::PassingStates;
+use super::rest::Rests;
+use super::retries::KnownLoops;
 use crate::limits::CACHED_MAX;
+use crate::limits::waits::Moment;
 use crate::report::doubt::Doubts;
 
-/// What comes in a state of an actor after everything that is held there.
+/// The sequel of an actor's state, after everything that is held there.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Continuation {
     Nothing,
-    /// Its request goes on only after a worker has moved.
+    /// The request goes on only after a worker has moved.
     AwaitsWorker,
     /// Another operation, after this long.
     More(Duration),
 }
 
+#[derive(Default)]
 pub struct Timing {
     continuations: HashMap<u64, Continuation>,
     /// By state: how often a request was waiting for what we took for a poll; none if it once was not.
@@ -25,11 +28,8 @@ pub struct Timing {
     /// Hashes of the kinds of step that requests and jobs have ended with.
     paths: HashSet<u64>,
     /// When the last of them was new. A timer that it set has been running since then.
-    pub last_new_path: Instant,
-    /// The shapes of broken runs after which no timer fired.
-    pub(super) settled: HashSet<u64>,
-    /// When a broken run with other shapes last ended.
-    pub(super) last_broken_run: Instant,
+    pub(super) last_new_path: Moment,
+    pub(super) rests: Rests,
     /// How long to wait for a timer at the end of a new path. It grows when one was missed.
     pub patience: Duration,
     pub(super) longest_silence: Duration,
@@ -39,45 +39,16 @@ pub struct Timing {
     pub(super) longest_reaction: Duration,
     /// The first runs are over, in which a request may be slow and may do anything.
     pub is_warm: bool,
-    /// By shape: how often a request that ran alone had the same result.
-    pub(super) repeats_alone: HashMap<u64, u32>,
-    /// The shapes of statements that were repeated for longer than we waited.
-    pub(super) endless_loops: HashSet<u64>,
+    pub(super) loops: KnownLoops,
     /// By key: how often an operation has come unexpectedly.
     pub(super) surprises: HashMap<u64, u32>,
-    /// By table and shape: whether each row that the statement wrote in a run without a fault was written again later.
-    pub(super) is_rewritten: HashMap<(u32, u64), bool>,
+    pub passing_states: PassingStates,
     /// By table: whether the server lets its rows get older.
     pub(super) accepts_aging: HashMap<u32, bool>,
     /// The most calls in a run without a fault.
     pub(super) usual_calls: usize,
-    /// What could not be waited for, each with its line and advice.
+    /// The doubts about timers and loops that could not be waited for.
     pub doubts: Doubts,
-}
-
-impl Default for Timing {
-    fn default() -> Self {
-        Self {
-            continuations: HashMap::new(),
-            dismissals: HashMap::new(),
-            paths: HashSet::new(),
-            last_new_path: Instant::now(),
-            settled: HashSet::new(),
-            last_broken_run: Instant::now(),
-            patience: Duration::ZERO,
-            longest_silence: Duration::ZERO,
-            longest_follow_up: Duration::ZERO,
-            longest_reaction: Duration::ZERO,
-            is_warm: false,
-            repeats_alone: HashMap::new(),
-            endless_loops: HashSet::new(),
-            surprises: HashMap::new(),
-            is_rewritten: HashMap::new(),
-            accepts_aging: HashMap::new(),
-            usual_calls: 0,
-            doubts: Doubts::default(),
-        }
-    }
 }
 
 impl Timing {
@@ -87,10 +58,8 @@ impl Timing {
 
     pub(super) fn note(&mut self, state: u64, continuation: Continuation) {
         if self.continuations.len() < CACHED_MAX || self.continuations.contains_key(&state) {
-            self.continuations
-                .entry(state)
-                .and_modify(|known| *known = continuation.max(*known))
-                .or_insert(continuation);
+            let known = self.continuations.entry(state).or_insert(continuation);
+            *known = continuation.max(*known);
         }
     }
 
@@ -114,11 +83,6 @@ impl Timing {
         self.paths.iter().map(delay).fold(self.longest_follow_up, Duration::max)
     }
 
-    /// Whether runs without a fault always write a row again after a statement of this shape has written it.
-    pub fn is_passing_state(&self, table: u32, shape: u64) -> bool {
-        self.is_rewritten.get(&(table, shape)) == Some(&true)
-    }
-
     /// Whether a request has gone on after its response.
     pub fn has_seen_late_work(&self) -> bool {
         !self.longest_follow_up.is_zero()
@@ -128,7 +92,7 @@ impl Timing {
     pub(super) fn note_path(&mut self, path: u64) -> bool {
         let is_new = self.paths.len() < CACHED_MAX && self.paths.insert(path);
         if is_new {
-            self.last_new_path = Instant::now();
+            self.last_new_path = Moment::default();
         }
         is_new
     }

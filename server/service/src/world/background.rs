@@ -1,4 +1,4 @@
-//! What the processes do without a request, as far as it is known.
+//! The work that the processes do without a request, as far as it is known. No I/O.
 //!
 //! A *round* is what a poller sends each time that it wakes up and finds nothing to do. Its first statement, the *poll*,
 //! is parked, and becomes a move when a trial shows that the round would find something.
@@ -39,19 +39,19 @@ pub struct Round {
     /// The tables that it names; none if it may touch any.
     pub tables: Option<BTreeSet<u32>>,
     pub interval: Duration,
-    /// Its SQL or a parameter has the present time, or it leaves its conditions to a function.
+    /// The SQL or a parameter has the present time, or the poll leaves its conditions to a function.
     pub may_read_clock: bool,
-    /// It writes or calls each time, like a heartbeat, so no trial can tell whether it has work.
+    /// The round writes or calls each time, like a heartbeat, so no trial can tell whether it has work.
     pub is_periodic: bool,
-    /// It is periodic, and changes nothing but the times in a row.
+    /// The round is periodic, and changes nothing but the times in a row.
     pub is_heartbeat: bool,
     /// The tables that it writes even when it has no work.
     pub idle_writes: BTreeSet<u32>,
     /// Beside its poll it writes a heartbeat each time: the keys of those statements.
     pub heartbeats: Vec<u64>,
-    /// It ends with a rollback even when it has found nothing.
+    /// The round ends with a rollback even when it has found nothing.
     pub rolls_back: bool,
-    /// Its idle rows are the same each time. Otherwise only their number counts.
+    /// The idle rows are the same each time. Otherwise only their number counts.
     pub has_steady_rows: bool,
     /// The answers after which it does nothing.
     pub quiet_answers: Vec<u64>,
@@ -77,7 +77,7 @@ impl Round {
         if self.has_steady_rows { trial.rows } else { trial.counts }
     }
 
-    /// Tells whether that is news.
+    /// Learns that an answer means "nothing to do", and tells whether that is news.
     pub fn learn_quiet_answer(&mut self, answer: u64) -> bool {
         let is_news = self.quiet_answers.len() <= QUIET_ANSWERS_MAX && !self.quiet_answers.contains(&answer);
         self.quiet_answers.extend(is_news.then_some(answer));

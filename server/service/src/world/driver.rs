@@ -64,7 +64,7 @@ pub trait Processes {
     /// Present if it has ended without our doing.
     fn exit(&self, process: usize) -> Option<ExitStatus>;
 
-    /// What its threads do. None if that cannot be seen.
+    /// The activity of a process's threads. None if that cannot be seen.
     fn activity(&mut self, process: usize) -> Option<Activity>;
 
     /// Lets the processes run for less time than a timer can measure.
@@ -94,7 +94,7 @@ pub trait Processes {
 pub struct Addresses {
     /// Where the process listens.
     pub port: u16,
-    /// Its `{{outside}}`.
+    /// The process's `{{outside}}`.
     pub outside: String,
     /// The ports on which we listen for it, and its own.
     pub all_ports: Vec<u16>,
@@ -153,7 +153,7 @@ pub trait Store {
     /// Says that row changes may have gone unreported.
     fn suspect_all(&mut self);
 
-    /// What a process's statements would find after the edits. Nothing takes effect.
+    /// Tries a process's statements out after the edits. Nothing takes effect.
     async fn try_out(&mut self, process: usize, edits: &[Edit], probes: &[Probe]) -> Result<Trial, Failure>;
 
     /// Commits edits with the role of the processes, and returns what they changed.
@@ -213,7 +213,7 @@ pub trait Store {
 /// An invariant's result, and if it is false, the values that it compared.
 pub type Checked = (InvariantResult, Option<InvariantValue>);
 
-/// What the scheduler and the transports share.
+/// The state that the scheduler and the transports share.
 pub struct Links {
     /// For each process.
     pub ports: Vec<Ports>,
@@ -238,7 +238,7 @@ pub struct Driver {
     pub guard: Rc<Guard>,
     /// The database server's name and version.
     pub server: String,
-    /// Those of the test's own servers.
+    /// The passwords of the test's own servers.
     pub passwords: Vec<String>,
 }
 

@@ -22,7 +22,7 @@ use crate::report::doubt::{Doubt, Reason, SqlError};
 use crate::step::{Actor, ActorKind, Statement, outline_of};
 use crate::transport::http::{Outgoing, Response, SendError};
 use crate::transport::redis::Server;
-use crate::transport::{Event, Origin, Ports};
+use crate::transport::{Backend, Event, Origin, Ports};
 
 /// The response to a request, once it has come.
 #[derive(Clone, Default)]
@@ -302,13 +302,13 @@ impl Fleet {
     }
 
     /// Takes in an advisory lock. PostgreSQL keeps those of each database apart, so there is a doubt if several databases
-    /// have become one scratch database. `asked` is the database that the client means.
-    pub fn note_advisory_lock(&mut self, database: usize, asked: Option<u64>) -> Option<Reason> {
+    /// have become one scratch database.
+    pub fn note_advisory_lock(&mut self, database: usize, backend: Option<Backend>) -> Option<Reason> {
         let merged = self.guard.databases.merged_variables();
         if let Some(variables) = merged.filter(|_| self.file.databases.is_empty()) {
             return Some(Reason::MergedDatabases { variables });
         }
-        let asked = asked?;
+        let asked = backend?.asked_database;
         (*self.advisory_locks.entry(database).or_insert(asked) != asked)
             .then_some(Reason::MergedAdvisoryLocks)
     }

@@ -35,7 +35,7 @@ pub struct Heartbeats {
     refreshed: Option<Instant>,
 }
 
-/// Whether it updates a row, and changes only cells with a time near the present.
+/// Whether a change updates a row, and changes only cells with a time near the present.
 pub fn is_beat(change: &RowChange) -> bool {
     let (Some(_), Some(row)) = (&change.old, &change.new) else { return false };
     let is_time =

@@ -42,7 +42,7 @@ impl Values {
         Self(counts)
     }
 
-    /// Those that occur more often than in `usual`. A worker's id may equal a constant of its poll, as in `limit 2`.
+    /// The values that occur more often than in `usual`. A worker's id may equal a constant of its poll, as in `limit 2`.
     pub fn beyond(&self, usual: &Self) -> BTreeSet<String> {
         let added = self.0.iter().filter(|(value, count)| usual.0.get(*value) < Some(*count));
         added.map(|(value, _)| value.clone()).collect()
@@ -74,7 +74,7 @@ impl Registrations {
         self.inserted.remove(&process);
     }
 
-    /// What must follow the restoring of the saved state.
+    /// The edits that must follow the restoring of the saved state.
     pub fn edits(&self, tables: &[Rc<TableInfo>]) -> Vec<Edit> {
         let named = self.inserted.values().flatten().filter(|inserted| inserted.is_named);
         let rows = named.map(|inserted| Edit::Insert(Rc::clone(&inserted.table), inserted.row.clone()));

@@ -78,7 +78,7 @@ impl World {
         self.set_up_again().await
     }
 
-    /// Call it when the saved state is restored.
+    /// Sends the setup's requests after a restore, if the renewal is on.
     pub(super) async fn renew_tokens(&mut self) -> Result<(), Failure> {
         if !self.renews_tokens() {
             return Ok(());

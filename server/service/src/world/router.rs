@@ -36,13 +36,13 @@ use crate::transport::{
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Owner {
     Actor(ActorId),
-    /// It is parked until its worker moves.
+    /// A poll, which is parked until its worker moves.
     Poll(RoundId),
-    /// It asks for a leader's lock, and waits until that leader crashes.
+    /// A try for a leader's lock, which waits until that leader crashes.
     Standby,
-    /// It passes.
+    /// The operation passes.
     Unscheduled,
-    /// It is held until we know what it is.
+    /// The operation is held until we know what it is.
     Unexpected,
 }
 
@@ -76,6 +76,7 @@ pub struct Surprise {
     pub owner: Option<ActorId>,
 }
 
+/// A channel, and whose its present operation is.
 pub struct Line {
     pub process: usize,
     pub(super) channel: SharedChannel,
@@ -89,11 +90,11 @@ pub struct Line {
     routed: u64,
     /// The port of `{{outside}}` that all processes share has carried it.
     is_shared: bool,
-    /// Its transaction is the maintenance of a job queue, which no report shows.
+    /// The transaction is the maintenance of a job queue, which no report shows.
     is_maintenance: bool,
-    /// It is a call whose caller was killed. It then counts as a channel of the callee, which works on.
+    /// The caller of this call was killed. The line then counts as a channel of the callee, which works on.
     pub is_orphan: bool,
-    /// Its transaction has done nothing but prepare a statement.
+    /// The transaction has done nothing but prepare a statement.
     has_only_prepared: bool,
 }
 

@@ -127,7 +127,7 @@ impl<'w> Seeder<'w> {
         }
         let cause = match self.rig.fleet.exit_of(process) {
             Some(status) if status.success() => {
-                // Its last publish may have needed no answer.
+                // The command's last publish may have needed no answer.
                 self.rig.poll_sockets().await?;
                 return self.rig.kill(process).await;
             }

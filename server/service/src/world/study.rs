@@ -25,7 +25,7 @@ use crate::transport::{ChannelId, Finished, Operation, OperationKind, Probe, Sta
 /// Rounds with the same statements, each of which writes, after which they count as periodic whatever they read.
 const PERIODIC_AFTER: u32 = 200;
 
-/// What a process sent from one wake-up until it was idle again.
+/// The steps that a process sent from one wake-up until it was idle again.
 struct Observed {
     began: Instant,
     steps: Vec<(Operation, Option<Probe>, Finished)>,
@@ -60,7 +60,7 @@ impl Observed {
         hash(rows)
     }
 
-    /// If it both writes and looks for work: the keys of the statements that wrote.
+    /// If the round both writes and looks for work: the keys of the statements that wrote.
     fn heartbeats_beside_a_poll(&self) -> Vec<u64> {
         let (mut heartbeats, mut has_poll) = (Vec::new(), false);
         for (operation, probe, finished) in &self.steps {
@@ -88,7 +88,7 @@ impl Observed {
         })
     }
 
-    /// Whether it does nothing but renew the times in rows.
+    /// Whether the round does nothing but renew the times in rows.
     fn only_beats(&self) -> bool {
         let is_statement =
             |(.., finished): &(_, _, Finished)| matches!(finished.step, StepBody::Statement(_));
@@ -331,7 +331,7 @@ impl<'r> Study<'r> {
         let statements = round.replies.len();
         info!(process, ?interval, is_periodic, statements, poll = round.text, "round learned");
         self.rig.router.background.add(round);
-        // Its other instances, which are held as unexpected, are polls too.
+        // The round's other instances, which are held as unexpected, are polls too.
         self.rig.router.admit_again();
         Ok(())
     }

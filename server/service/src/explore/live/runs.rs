@@ -20,7 +20,7 @@ use crate::limits::waits;
 use crate::report::{Flow, Move, StepKind, Stepped};
 use crate::run::record::Record;
 use crate::run::{Action, Choice, Halt, Reading, Run};
-use crate::step::{Step, StepBody};
+use crate::step::Step;
 
 /// The least time between two reports of a run's steps so far. Each costs as much as the run is long.
 const STEPS_GAP: Duration = Duration::from_millis(150);
@@ -55,16 +55,16 @@ impl Explorer<'_> {
         let mut next_report = Instant::now();
         loop {
             let (choices, offer) = run.offer().await?;
-            let last = run.record.moves.last().map(Choice::actor);
+            let last = run.record().moves.last().map(Choice::actor);
             let index = follower.choose(&choices).or_else(|| order.choose(&choices, offer.current, last));
             let Some(choice) = index.or_else(|| serial.choose(&offer)).map(|index| choices[index]) else {
                 break;
             };
             // A fault may take long, so the steps before it are reported first.
-            if !run.record.steps.is_empty() && (Instant::now() >= next_report || choice.is_fault()) {
+            if !run.record().steps.is_empty() && (Instant::now() >= next_report || choice.is_fault()) {
                 let began = Instant::now();
-                let shown = Shown::so_far(&run.record, &secrets_of(&run.record));
-                let watched = unjudged(shown, desk.map.draw(&run.record.steps));
+                let shown = Shown::so_far(run.record(), &secrets_of(run.record()));
+                let watched = unjudged(shown, desk.map.draw(&run.record().steps));
                 drop(desk.updates.try_send(Update::Steps(Box::new(watched))));
                 next_report = Instant::now() + STEPS_GAP.max(4 * began.elapsed());
             }
@@ -127,7 +127,7 @@ impl Explorer<'_> {
         }
         let offered = run.offer().await?.0;
         run.read_output();
-        let mut shown = Shown::so_far(&run.record, &secrets_of(&run.record));
+        let mut shown = Shown::so_far(run.record(), &secrets_of(run.record()));
         let moves = Vec::from_iter(offered.iter().map(|choice| move_of(&run, choice, &mut shown.sessions)));
         let record = run.finish(Reading::Tables).await?;
         self.stop_search_if_spoilt(desk, &record);
@@ -217,7 +217,7 @@ fn unjudged(shown: Shown, flow: Flow) -> Watched {
 
 /// Adds the move's actor to the sessions if it has made no step yet.
 fn move_of(run: &Run<'_>, choice: &Choice, sessions: &mut Vec<String>) -> Move {
-    let name = &run.record.actors[choice.actor()].name;
+    let name = &run.record().actors[choice.actor()].name;
     if !sessions.contains(name) {
         sessions.push(name.clone());
     }
@@ -229,11 +229,10 @@ fn move_of(run: &Run<'_>, choice: &Choice, sessions: &mut Vec<String>) -> Move {
 fn describe(run: &Run<'_>, choice: &Choice) -> (StepKind, String) {
     let actor = choice.actor();
     let body = match choice.action {
-        Action::Send => run.next_request(actor).ok().map(|request| run.request_step(actor, &request)),
-        Action::Respond => run.reply(actor).map(StepBody::Response),
-        Action::Release(channel) | Action::Repeat(channel) => run.step_of(channel),
+        Action::Send | Action::Respond | Action::Release(_) | Action::Repeat(_) | Action::Deliver(_) => {
+            run.preview(actor, choice.action)
+        }
         Action::Poll(round) => return (StepKind::Statement, run.poll_text(round)),
-        Action::Deliver(index) => run.delivery_step(actor, index),
         Action::DeliverBatch(..) | Action::DeliverWithNext(_) => {
             return (StepKind::Statement, "receive two messages at once".into());
         }
@@ -248,8 +247,8 @@ fn describe(run: &Run<'_>, choice: &Choice) -> (StepKind, String) {
         Action::Expire => return (StepKind::Fault, "expire the lease".into()),
     };
     let step = body.map(|body| Step { actor, line: 1, attempt: 1, process: 0, body });
-    let (steps, kinds) = transcript(&run.record.actors, step.as_slice());
+    let (steps, kinds) = transcript(&run.record().actors, step.as_slice());
     let mut text = steps.into_iter().next().map(|step| step.sql).unwrap_or_default();
-    secrets_of(&run.record).mask(&mut text);
+    secrets_of(run.record()).mask(&mut text);
     (kinds.first().copied().unwrap_or(StepKind::Request), text)
 }

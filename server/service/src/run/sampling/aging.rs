@@ -10,9 +10,9 @@ use script::Failure;
 
 use super::Sampler;
 use super::trail::{Mark, Place};
-use crate::file::failure_at;
 use crate::report::doubt::Reason;
 use crate::run::leases::{Aging, Holder};
+use crate::run::reapers::Reaper;
 use crate::step::commands::LEASE_MAX;
 use crate::step::edits::{Cells, Edit};
 use crate::step::queues::reaper_of;
@@ -39,14 +39,14 @@ fn older(mark: &Mark, by: Duration) -> Option<Edit> {
 impl Sampler<'_, '_> {
     /// Ends the leases of a process that has crashed or is paused. Returns the rows that this changed.
     pub(super) async fn end_leases(&mut self, process: usize) -> Result<Vec<RowChange>, Failure> {
-        let (file, writer) = (self.run.rig.file.clone(), self.writer(process));
+        let (file, writer) = (self.scene.rig.file.clone(), self.writer(process));
         self.trail.struck.push(writer);
         let mut edits = Vec::new();
         for (place, mark) in
             self.trail.marks.iter().filter(|(_, mark)| mark.writer == writer && !mark.is_receipt)
         {
             let is_schedule = !mark.is_unfinished(&self.guide.usual) && mark.deadline() > Some(HEARTBEAT_MAX);
-            match (place, &mark.row, self.run.rig.fleet.redis()) {
+            match (place, &mark.row, self.scene.rig.fleet.redis()) {
                 (Place::Key(key), _, Some(server))
                     if server.time_to_live(key).is_some_and(|life| life <= LEASE_MAX) =>
                 {
@@ -62,22 +62,15 @@ impl Sampler<'_, '_> {
             }
         }
         let mut changes = self.age_rows(edits, file.horizon()).await?;
-        if let Some(reaper) = self.run.reaper_of(self.run.rig.cast.worker_in(process)).cloned() {
-            let edit = Edit::Sql(self.run.rig.cast.launch(&file, process).database.unwrap_or(0), reaper.text);
-            match self.run.rig.database.edit(&[edit]).await? {
-                Ok(changed) => changes.extend(changed),
-                Err(error) if error.is_lock_timeout => {}
-                Err(error) => {
-                    return Err(failure_at(reaper.line, format!("the reaper failed: {}", error.message)));
-                }
-            }
+        if let Some(reaper) = Reaper::of(&self.scene, self.scene.rig.cast.worker_in(process)) {
+            changes.extend(reaper.run(self.scene.rig).await?);
         }
         Ok(changes)
     }
 
     /// Ends the wait of a job that was put off, such as the backoff before its retry. Tells whether there was one.
     pub(super) async fn hasten_delayed_job(&mut self) -> Result<bool, Failure> {
-        let file = self.run.rig.file.clone();
+        let file = self.scene.rig.file.clone();
         let is_in_reach = |mark: &Mark| mark.deadline().is_none_or(|ahead| ahead < file.horizon());
         let mut marks = self.trail.marks.iter_mut();
         let Some((place, mark)) =
@@ -86,7 +79,7 @@ impl Sampler<'_, '_> {
             return Ok(false);
         };
         mark.was_hastened = true;
-        let by = match (place, self.run.rig.fleet.redis()) {
+        let by = match (place, self.scene.rig.fleet.redis()) {
             (Place::Key(key), Some(server)) => {
                 server.age_times(key, file.horizon(), file.reach());
                 file.horizon()
@@ -94,19 +87,16 @@ impl Sampler<'_, '_> {
             _ if let Some(ahead) = mark.deadline() => ahead + SLACK,
             _ => return Ok(false),
         };
-        let (edit, actor) = (older(mark, by), self.run.rig.cast.worker_in(mark.writer.process));
+        let (edit, actor) = (older(mark, by), self.scene.rig.cast.worker_in(mark.writer.process));
         let changes = self.age_rows(Vec::from_iter(edit), by).await?;
-        self.run.add_step(actor, StepBody::Fault(Fault::TimePasses(changes, by)));
+        self.scene.add_step(actor, Fault::TimePasses(changes, by));
         Ok(true)
     }
 
     /// A row that is locked stays as it is, as it would for a sweeper.
     async fn age_rows(&mut self, edits: Vec<Edit>, by: Duration) -> Result<Vec<RowChange>, Failure> {
-        let mut changes = Vec::new();
-        for edit in edits {
-            changes.extend(self.run.rig.database.edit(&[edit]).await?.unwrap_or_default());
-        }
-        self.run.leases.note_aged(Aging { by, holder: Holder::AnyStruck, is_shared: false }, &changes);
+        let changes = self.scene.rig.database.edit_each(edits).await?;
+        self.leases.note_aged(Aging { by, holder: Holder::AnyStruck, is_shared: false }, &changes);
         self.trail.note_aged(&changes);
         Ok(changes)
     }
@@ -114,7 +104,7 @@ impl Sampler<'_, '_> {
     /// An older time that a process has put into an effect, such as into an idempotency key, is a value of our making.
     pub(super) fn older_time_used(&self) -> Option<Reason> {
         let mut aged = Vec::new();
-        for step in &self.run.record.steps {
+        for step in &self.scene.record.steps {
             let texts = match &step.body {
                 StepBody::Fault(Fault::Expire(changes) | Fault::TimePasses(changes, _)) => {
                     aged.extend(changes.iter().flat_map(seconds_in));

@@ -6,6 +6,7 @@ use super::trail::Counts;
 use super::{Plan, Sampler};
 use crate::limits::waits::sampling::{GAP, LONG_QUIET, QUIET, REST};
 use crate::report::doubt::Reason;
+use crate::run::ending::invariants;
 use crate::transport::Stage;
 
 /// A run lasts at most this many times its patience. The first one, in which no fault must be overcome, gets less.
@@ -14,8 +15,8 @@ const FIRST_PATIENCES_MAX: u32 = 3;
 
 impl Sampler<'_, '_> {
     pub(super) fn excuse(&mut self, reason: Reason) {
-        let rig = &self.run.rig;
-        self.run.record.excuses.add(reason.at(rig.cast.line_of(rig.cast.setup_process() - 1)));
+        let rig = &self.scene.rig;
+        self.scene.record.excuses.add(reason.at(rig.cast.line_of(rig.cast.setup_process() - 1)));
     }
 
     pub(super) fn lapsed_lease(&self) -> Option<Reason> {
@@ -41,17 +42,19 @@ impl Sampler<'_, '_> {
 
     /// Whether a request, a held step or a transaction on the subject is under way.
     fn is_under_way(&self) -> bool {
-        let sessions = 0..self.run.rig.cast.sessions;
+        let sessions = 0..self.scene.rig.cast.sessions;
         let mut clients =
-            sessions.chain(self.effects_before_after.as_ref().map(|_| self.run.rig.cast.after()));
+            sessions.chain(self.effects_before_after.as_ref().map(|_| self.scene.rig.cast.after()));
         let is_on_subject = |shape: u64| self.subject.tables_of(shape).next().is_some();
-        let mut running = self.run.rig.router().lines().filter(|(_, line)| line.stage() == Stage::Running);
+        let mut running = self.scene.router().lines().filter(|(_, line)| line.stage() == Stage::Running);
         self.is_holding()
-            || self.run.rig.router().lines().any(|(_, line)| line.call().is_some())
-            || clients.any(|actor| self.run.is_in_flight(actor) || self.run.send_choice(actor).is_some())
+            || self.scene.router().lines().any(|(_, line)| line.call().is_some())
+            || clients.any(|actor| {
+                self.scene.is_in_flight(actor) || self.clients.send_choice(&self.scene, actor).is_some()
+            })
             || self.open.values().any(|open| open.writes.iter().any(|(_, step)| self.is_effect(*step)))
             || running.any(|(id, _)| {
-                self.run.rig.router().operation(id).is_some_and(|step| is_on_subject(step.shape))
+                self.scene.router().operation(id).is_some_and(|step| is_on_subject(step.shape))
             })
     }
 
@@ -67,12 +70,12 @@ impl Sampler<'_, '_> {
             self.note_news();
             return Ok(false);
         }
-        let (settle, is_patient) = (self.run.rig.file.settle.unwrap_or_default(), quiet < patience);
+        let (settle, is_patient) = (self.scene.rig.file.settle.unwrap_or_default(), quiet < patience);
         let unfinished = self.trail.unfinished(&self.guide.usual, self.has_extra_effect());
-        let awaits_after = !self.run.rig.file.after.is_empty() && self.effects_before_after.is_none();
+        let awaits_after = !self.scene.rig.file.after.is_empty() && self.effects_before_after.is_none();
         let is_done =
             self.has_done(if awaits_after { &self.guide.effects_before_after } else { &self.guide.effects });
-        let is_unknown = self.plan == Plan::Serial || self.run.record.has_fault && !self.has_extra_effect();
+        let is_unknown = self.plan == Plan::Serial || self.scene.record.has_fault && !self.has_extra_effect();
         if is_patient && (unfinished.is_some() || is_unknown && quiet < LONG_QUIET.max(settle)) {
             return Ok(false);
         }
@@ -90,7 +93,8 @@ impl Sampler<'_, '_> {
             return Ok(false);
         }
         self.last_reading = now;
-        let is_right = self.run.invariants().await?.0.iter().all(|result| result.holds());
+        let (results, _) = invariants(self.scene.rig, &self.scene.record).await?;
+        let is_right = results.iter().all(|result| result.holds());
         let has_ended = match self.plan {
             _ if !is_patient => true,
             Plan::Serial => is_done && is_right,

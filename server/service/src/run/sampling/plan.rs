@@ -1,4 +1,4 @@
-//! What a sampled run does differently from the first one, and which such runs are worth making.
+//! How a sampled run differs from the first one, and which such runs are worth making.
 
 use std::collections::BTreeSet;
 
@@ -26,9 +26,9 @@ pub enum Plan {
     Hold(Point),
     /// The commit of its transaction waits.
     HoldCommit(Point),
-    /// Its process is killed once it has taken effect.
+    /// The process is killed once the step has taken effect.
     Crash(Point),
-    /// Its process pauses before it, and its leases end.
+    /// The process pauses before the step, and its leases end.
     Expire(Point),
     LoseCall(Point),
     LoseResponse(ActorId),
@@ -38,10 +38,10 @@ pub enum Plan {
 #[derive(Debug, Clone, Copy)]
 pub struct Seen {
     pub shape: u64,
-    /// It is a call, or changed what an invariant reads.
+    /// The step is a call, or changed what an invariant reads.
     pub is_effect: bool,
     pub is_call: bool,
-    /// Its process had read the table that it wrote.
+    /// The process had read the table that it wrote.
     pub follows_read: bool,
     /// No earlier write of its transaction is an effect.
     pub is_first: bool,

@@ -10,81 +10,60 @@ use tokio::time::Instant;
 
 use crate::limits::waits::{SETTLE, sampling};
 use crate::report::doubt::Reason;
+use crate::run::ending::invariants;
 use crate::run::record::Record;
-use crate::run::{Run, Runner, Variation};
-use crate::world::Readiness;
 use crate::world::fallback::IdleClock;
 use crate::world::router::Mode;
+use crate::world::{Readiness, Rig};
 
-struct Watch<'r> {
-    /// It has the record of the sample, whose responses an invariant may read.
-    run: Run<'r>,
+/// Says how the invariants that the last sample has broken come to hold, if they do. Timers get `wait` to fire.
+pub async fn find_repair(rig: &mut Rig, record: &Record, wait: Duration) -> Result<Option<Reason>, Failure> {
+    rig.gate().set_mode(Mode::Free);
+    let since = Instant::now();
+    let mut is_last_look = wait.is_zero();
+    while !is_last_look {
+        is_last_look = since.elapsed() >= wait;
+        run_free(rig, sampling::QUIET).await?;
+        if is_repaired(rig, record).await? {
+            return Ok(Some(Reason::RepairedByTimer));
+        }
+    }
+    restart(rig).await?;
+    run_free(rig, SETTLE).await?;
+    rig.kill_processes().await?;
+    Ok(is_repaired(rig, record).await?.then_some(Reason::RepairedByRestart))
 }
 
-impl Runner<'_> {
-    /// Says how the invariants that the last sample has broken come to hold, if they do. Timers get `wait` to fire.
-    pub async fn find_repair(
-        &mut self,
-        record: &mut Record,
-        wait: Duration,
-    ) -> Result<Option<Reason>, Failure> {
-        let mut watch = Watch { run: self.new_run(&Variation::default()) };
-        std::mem::swap(&mut watch.run.record, record);
-        let repair = watch.find_repair(wait).await;
-        *record = watch.run.record;
-        repair
+/// Starts one copy of each program anew.
+async fn restart(rig: &mut Rig) -> Result<(), Failure> {
+    rig.kill_processes().await?;
+    let cast = rig.cast.clone();
+    let firsts = || cast.processes().filter(|process| cast.first_twin(*process) == *process);
+    firsts().try_for_each(|process| rig.spawn_watched(process))?;
+    for process in firsts() {
+        let mut readiness = Readiness::of(process);
+        while rig.fleet.first_exit().is_none() && !readiness.is_up(rig).await? {
+            pass_on(rig).await?;
+        }
     }
+    Ok(())
 }
 
-impl Watch<'_> {
-    async fn find_repair(&mut self, wait: Duration) -> Result<Option<Reason>, Failure> {
-        self.run.rig.gate().set_mode(Mode::Free);
-        let since = Instant::now();
-        let mut is_last_look = wait.is_zero();
-        while !is_last_look {
-            is_last_look = since.elapsed() >= wait;
-            self.run_free(sampling::QUIET).await?;
-            if self.is_repaired().await? {
-                return Ok(Some(Reason::RepairedByTimer));
-            }
-        }
-        self.restart().await?;
-        self.run_free(SETTLE).await?;
-        self.run.rig.kill_processes().await?;
-        Ok(self.is_repaired().await?.then_some(Reason::RepairedByRestart))
+async fn run_free(rig: &mut Rig, idle_time: Duration) -> Result<(), Failure> {
+    let mut clock = IdleClock::default();
+    while clock.now() < idle_time {
+        pass_on(rig).await?;
+        clock.advance(rig);
     }
+    Ok(())
+}
 
-    /// Starts one copy of each program anew.
-    async fn restart(&mut self) -> Result<(), Failure> {
-        self.run.rig.kill_processes().await?;
-        let cast = self.run.rig.cast.clone();
-        let firsts = || cast.processes().filter(|process| cast.first_twin(*process) == *process);
-        firsts().try_for_each(|process| self.run.rig.spawn_watched(process))?;
-        for process in firsts() {
-            let mut readiness = Readiness::of(process);
-            while self.run.rig.fleet.first_exit().is_none() && !readiness.is_up(self.run.rig).await? {
-                self.pass_on().await?;
-            }
-        }
-        Ok(())
-    }
+async fn pass_on(rig: &mut Rig) -> Result<(), Failure> {
+    rig.wait_until(sampling::LOOK, |_| false).await?;
+    rig.offer_pops()
+}
 
-    async fn run_free(&mut self, idle_time: Duration) -> Result<(), Failure> {
-        let mut clock = IdleClock::default();
-        while clock.now() < idle_time {
-            self.pass_on().await?;
-            clock.advance(self.run.rig);
-        }
-        Ok(())
-    }
-
-    async fn pass_on(&mut self) -> Result<(), Failure> {
-        self.run.rig.wait_until(sampling::LOOK, |_| false).await?;
-        self.run.rig.offer_pops()
-    }
-
-    async fn is_repaired(&mut self) -> Result<bool, Failure> {
-        let now = self.run.invariants().await?.0;
-        Ok(self.run.record.invariants.iter().zip(now).all(|(before, now)| before.holds() || now.holds()))
-    }
+async fn is_repaired(rig: &mut Rig, record: &Record) -> Result<bool, Failure> {
+    let now = invariants(rig, record).await?.0;
+    Ok(record.invariants.iter().zip(now).all(|(before, now)| before.holds() || now.holds()))
 }

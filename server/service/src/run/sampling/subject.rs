@@ -21,7 +21,8 @@ pub fn tables_named(rig: &Rig, words: impl Iterator<Item = String>) -> BTreeSet<
     let is_named = |name: &str| {
         words.contains(&name.rsplit('.').next().unwrap_or(name).trim_matches('"').to_lowercase())
     };
-    rig.database.tables().all().iter().filter(|table| is_named(&table.name)).map(|table| table.oid).collect()
+    let tables = rig.database.tables();
+    tables.all().iter().filter(|table| is_named(&table.name)).map(|table| table.oid).collect()
 }
 
 fn tables_in(rig: &mut Rig, database: usize, sql: &Rc<str>) -> BTreeSet<u32> {

@@ -41,7 +41,7 @@ pub struct Mark {
     state: State,
     /// The states that its row has had in this run, with the present one.
     visited: BTreeSet<State>,
-    /// It has set a time in the future.
+    /// The write has set a time in the future.
     has_deadline: bool,
     pub writer: Writer,
     at: Instant,
@@ -49,7 +49,7 @@ pub struct Mark {
     pub row: Option<(Rc<TableInfo>, Row, BTreeSet<usize>)>,
     pub has_times: bool,
     is_insert: bool,
-    /// It was inserted in one transaction with an effect, like the entry of an inbox.
+    /// The row was inserted in one transaction with an effect, like the entry of an inbox.
     pub is_receipt: bool,
     /// Unfinished work has gone into a state that the first run did not have, such as that of a retry.
     is_detour: bool,
@@ -59,7 +59,7 @@ pub struct Mark {
     pub was_hastened: bool,
 }
 
-/// What the first run has shown.
+/// The states and transitions of the first run.
 #[derive(Default)]
 pub struct Usual {
     states: BTreeSet<State>,
@@ -87,7 +87,7 @@ pub struct Trail {
     pub lapsed_lease: Option<String>,
 }
 
-/// Whether it only moves times forward, and sets no deadline where none was running: a heartbeat.
+/// Whether a change only moves times forward, and sets no deadline where none was running: a heartbeat.
 pub fn is_renewal(change: &RowChange) -> bool {
     let (Some(old), Some(new)) = (&change.old, &change.new) else { return false };
     change.changed_columns().all(|column| {
@@ -100,7 +100,7 @@ pub fn is_renewal(change: &RowChange) -> bool {
     })
 }
 
-/// Whether it sets a new deadline together with something else, such as the owner of a leader's lease.
+/// Whether a change sets a new deadline together with something else, such as the owner of a leader's lease.
 fn takes_over(change: &RowChange) -> bool {
     let Some(row) = &change.new else { return false };
     let times = Vec::from_iter(change.changed_columns().map(|column| change.table.times_in(row, column)));
@@ -246,7 +246,7 @@ impl Trail {
             && before.at.elapsed() > SHORTEST_LEASE
             && !usual.transitions.contains(&(before.state, state))
             && (is_taken_again || !usual.states.contains(&state));
-        // What we took for a delay was a lease, if it is taken again in the same way.
+        // A seeming delay was a lease, if it is taken again in the same way.
         if has_lapsed || before.was_hastened && before.state == state {
             self.lapsed_lease.get_or_insert_with(|| before.name(place));
         }

@@ -1,0 +1,95 @@
+//! A move of a run, as we make it and as the search sees it.
+
+use std::hash::Hash;
+
+use search::{Kind, Move};
+
+use crate::file::FaultKind;
+use crate::step::{ActorId, hash};
+use crate::transport::ChannelId;
+use crate::world::background::RoundId;
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Action {
+    /// The client sends its next request.
+    Send,
+    /// The client takes the response that has come.
+    Respond,
+    /// A held statement, call or notification goes through.
+    Release(ChannelId),
+    /// A held statement goes through, and then all its repeats until one has another result.
+    Repeat(ChannelId),
+    /// The worker polls, and finds something.
+    Poll(RoundId),
+    /// The worker gets the message with this index among those that it could get.
+    Deliver(usize),
+    /// The worker gets two messages at once, in this order.
+    DeliverBatch(usize, usize),
+    /// The worker gets this message, and at once the next of its partition or group.
+    DeliverWithNext(usize),
+    /// The consumer's timer commits the offsets of what it has handled.
+    AutoCommit,
+    /// Nothing else can happen until a lease or a delay has run out.
+    PassTime,
+    Crash,
+    /// The consumer's timer commits offsets, and then the consumer crashes.
+    AutoCommitAndCrash,
+    /// This process crashes while another service works on its call.
+    CrashCaller(usize),
+    /// The commit goes through, and change data capture crashes after it has published the rows.
+    CrashCdc(ChannelId),
+    LoseResponse,
+    LoseCall(ChannelId),
+    Expire,
+}
+
+impl Action {
+    /// None for an actor's own step.
+    pub fn fault_kind(self) -> Option<FaultKind> {
+        match self {
+            Self::Crash | Self::AutoCommitAndCrash | Self::CrashCdc(_) | Self::CrashCaller(_) => {
+                Some(FaultKind::Crash)
+            }
+            Self::LoseResponse => Some(FaultKind::LostResponse),
+            Self::LoseCall(_) => Some(FaultKind::LostCall),
+            Self::Expire => Some(FaultKind::Expire),
+            _ => None,
+        }
+    }
+}
+
+#[derive(Debug, Clone, Copy)]
+pub struct Choice {
+    pub action: Action,
+    pub offered: Move,
+    /// The move's place among its actor's steps.
+    pub rank: usize,
+}
+
+impl Choice {
+    pub(super) fn step(actor: ActorId, action: Action, shape: u64) -> Self {
+        Self { action, offered: Move::step(actor, shape), rank: 0 }
+    }
+
+    /// A step that a crash does not undo.
+    pub(super) fn durable(actor: ActorId, action: Action, shape: u64) -> Self {
+        let mut choice = Self::step(actor, action, shape);
+        choice.offered.is_durable = true;
+        choice
+    }
+
+    /// Saved runs name a fault by the hash of `name`.
+    pub(super) fn fault(actor: ActorId, action: Action, name: impl Hash) -> Self {
+        let mut offered = Move::fault(actor, hash(name));
+        offered.kind = Kind::Fault { frees_switch: action == Action::Expire };
+        Self { action, offered, rank: 0 }
+    }
+
+    pub fn actor(&self) -> ActorId {
+        self.offered.actor
+    }
+
+    pub fn is_fault(&self) -> bool {
+        self.offered.kind != Kind::Step
+    }
+}

@@ -1,0 +1,131 @@
+//! Looks over a run for reasons why it proves nothing. Adds only to the record.
+//!
+//! A *doubt* keeps a right run from counting towards `holds`. An *excuse* keeps a wrong one from counting as `broken`.
+
+use std::time::Duration;
+
+use broker::Broker;
+
+use super::clock::DeadlineKind;
+use super::leases::{Holder, Leases};
+use super::{Action, Scene};
+use crate::file::{Assumption, FaultKind};
+use crate::report::doubt::Reason;
+use crate::step::times::{self, Found};
+use crate::step::{Fault, Step, StepBody};
+use crate::transport::redis::Server;
+
+/// A crash may leave a row in a state that runs without a fault only pass through. A sweeper that is too slow for us
+/// to have seen may then finish the work, unless too much was done already.
+pub fn check_unfinished_work(scene: &mut Scene, leases: &Leases) {
+    if scene.record.calls > scene.timing.usual_calls {
+        scene.record.has_done_too_much = true;
+        return;
+    } else if scene.rig.file.assume.contains(&Assumption::NoRedelivery) {
+        return;
+    }
+    let left = leases.of(Holder::AnyStruck).find(|row| {
+        let is_polled = scene.rig.background().is_polled(row.table.oid);
+        scene.timing.passing_states.contains(row.table.oid, row.shape)
+            && (row.has_times() || !row.was_retried && !is_polled)
+    });
+    let reason = left.map(|row| Reason::WorkLeftUnfinished { table: row.table.name.clone() });
+    scene.record.excuses.extend(reason.map(|reason| reason.at(scene.rig.cast.line_of(0))));
+}
+
+/// Notes a lease that the fault `expire` could not end within the horizon.
+pub fn check_long_lease(scene: &mut Scene, leases: &Leases) {
+    let file = &scene.rig.file;
+    let has_expired = scene.record.moves.iter().any(|choice| choice.action == Action::Expire);
+    let is_tried = has_expired || file.faults.contains(&FaultKind::Expire);
+    let matters = is_tried && !file.assume.contains(&Assumption::NoTimeouts);
+    if let Some(table) = leases.long_lease().filter(|_| matters) {
+        let reason = Reason::LeaseBeyondHorizon { table: table.name.clone(), horizon: file.horizon() };
+        scene.record.doubts.add(reason.at(scene.rig.cast.line_of(0)));
+    }
+}
+
+/// Notes what the run could not schedule or compare in Redis.
+pub fn check_redis(scene: &mut Scene) {
+    let Some(server) = scene.rig.fleet.redis() else { return };
+    let (file, line) = (&scene.rig.file, scene.rig.cast.line_of(0));
+    let unscheduled = unscheduled_in_redis(scene, server);
+    let mut reasons = unscheduled.clone();
+    if let Some(key) = server.changed_key().filter(|_| file.invariants.is_empty()) {
+        reasons.push(Reason::KeysNotCompared { key: key.to_string() });
+    }
+    if server.has_celery() && file.faults.contains(&FaultKind::Expire) {
+        reasons.push(Reason::CeleryVisibilityTimeout);
+    }
+    scene.record.excuses.extend(unscheduled.into_iter().map(|reason| reason.at(line)));
+    scene.record.doubts.extend(reasons.into_iter().map(|reason| reason.at(line)));
+}
+
+fn unscheduled_in_redis(scene: &Scene, server: &Server) -> Vec<Reason> {
+    let mut reasons = Vec::from_iter(server.doubts().into_iter().map(Reason::Unsupported));
+    reasons.extend(scene.rig.background().timer_in(server).map(|(_, reason)| reason));
+    reasons.extend(server.has_lost_a_key().then_some(Reason::KeyExpiredEarly));
+    let is_worker_crash = |step: &Step| {
+        matches!(step.body, StepBody::Fault(Fault::Crash { .. })) && scene.is_worker(step.actor)
+    };
+    let may_come_again = !scene.rig.file.assume.contains(&Assumption::NoRedelivery);
+    if server.has_celery() && may_come_again && scene.record.steps.iter().any(is_worker_crash) {
+        reasons.push(Reason::CeleryRedelivery);
+    } else if let Some(key) = server.open_job().filter(|_| may_come_again && scene.record.abort.is_none()) {
+        reasons.push(Reason::JobLeftInRedis { key: key.to_string() });
+    }
+    reasons
+}
+
+/// Notes where the stand-ins may have differed from real brokers.
+pub fn check_brokers(scene: &mut Scene) {
+    let line = scene.rig.cast.line_of(0);
+    let silent = scene.rig.brokers.ask(|broker| broker.group_without_commits().map(str::to_owned));
+    let silent =
+        silent.filter(|_| scene.record.has_fault).map(|group| Reason::GroupWithoutCommits { group }.at(line));
+    let ignored = scene.rig.brokers.ask(Broker::has_ignored_a_commit).then(|| Reason::CommitIgnored.at(line));
+    scene.record.excuses.extend(silent.clone().or(ignored));
+    scene.record.doubts.extend(silent);
+    let doubts = Vec::from_iter(scene.rig.brokers.doubts().into_iter().map(|reason| reason.at(line)));
+    // Without a race or a fault, a wrong result is likely to come from what the stand-in lacks.
+    if scene.record.is_serial() {
+        scene.record.excuses.extend(doubts.clone());
+    }
+    scene.record.doubts.extend(doubts);
+    let file = &scene.rig.file;
+    let may_fail = file.has_faults() && !file.assume.contains(&Assumption::NoFailedEntries);
+    if may_fail && scene.rig.brokers.ask(Broker::has_sent_a_batch) {
+        scene.record.doubts.add(Reason::BatchEntriesNeverFail.at(line));
+    }
+}
+
+/// Excuses a run in which time has passed while a message carried a timestamp. The consumer's own clock has not moved, so
+/// it misjudges a deadline that has passed, or any time if the message has waited.
+pub fn check_message_timestamps(scene: &mut Scene, passed: Duration) {
+    let has_waited = scene.record.count_passages(DeadlineKind::Message) > 0;
+    let is_misjudged = |time: Found| {
+        time.is_within(scene.rig.file.reach())
+            && (has_waited || (0.0..passed.as_secs_f64()).contains(&time.seconds_ahead()))
+    };
+    let has_one =
+        |body: &[u8]| !passed.is_zero() && times::find(&String::from_utf8_lossy(body)).any(is_misjudged);
+    let destination = scene.rig.brokers.ask(|broker| {
+        let found =
+            broker.published().iter().find(|sent| sent.message.body.as_deref().is_some_and(has_one))?;
+        Some(found.message.address.destination().to_owned())
+    });
+    if let Some(destination) = destination {
+        scene.excuse_run(Reason::TimeInMessage { destination });
+    }
+}
+
+/// Excuses a run in which a caller has hung up, since it may only have waited for us while other actors moved.
+pub fn check_abandoned_calls(scene: &mut Scene) {
+    for (_, line) in scene.rig.router().lines().filter(|(_, line)| !line.is_orphan && line.is_abandoned()) {
+        // A call to the outside that was never held back is one whose answer its caller does not want.
+        if line.call().is_some() || scene.record.is_concurrent {
+            let reason = Reason::CallTimedOut { caller: scene.rig.cast.title(line.process) };
+            scene.record.excuses.add(reason.at(scene.rig.cast.line_of(line.process)));
+        }
+    }
+}

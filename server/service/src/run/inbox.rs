@@ -1,0 +1,114 @@
+//! The messages that one consumer could get now, and the moves that deliver them. Only reads the broker's model.
+//!
+//! A consumer may commit a whole batch after its first message, and some clients run their handlers side by side only
+//! within one batch. So each two messages that can share a batch are offered too, in both orders.
+
+use broker::Delivery;
+
+use super::{Action, Choice, Scene};
+use crate::limits::BATCH_PAIRS_MAX;
+use crate::step::{ActorId, hash};
+use crate::transport::brokers::shape_of;
+use crate::world::Phase;
+
+pub struct Inbox<'s> {
+    scene: &'s Scene<'s>,
+    actor: ActorId,
+    messages: Vec<Delivery>,
+}
+
+impl<'s> Inbox<'s> {
+    pub fn of(scene: &'s Scene, actor: ActorId) -> Self {
+        let process = scene.process_of(actor);
+        let is_ready = scene.router().phase(process) == Phase::Ready;
+        let messages = is_ready.then(|| scene.rig.brokers.ask(|broker| broker.deliveries(process)));
+        Self { scene, actor, messages: messages.unwrap_or_default() }
+    }
+
+    pub fn messages(&self) -> &[Delivery] {
+        &self.messages
+    }
+
+    /// The moves that deliver one message.
+    pub fn singles(&self, is_offered: impl Fn(&Delivery) -> bool) -> Vec<Choice> {
+        let choice = |(index, message): (usize, &Delivery)| {
+            let shape = hash((shape_of(&message.step), &message.name));
+            is_offered(message).then(|| Choice::durable(self.actor, Action::Deliver(index), shape))
+        };
+        self.messages.iter().enumerate().filter_map(choice).collect()
+    }
+
+    /// The moves of an idle consumer: each message alone, and then the batches.
+    pub fn singles_and_batches(&self) -> Vec<Choice> {
+        let singles = self.singles(|message| !message.is_deferred);
+        let mut ordered = singles.iter().filter_map(|single| {
+            let Action::Deliver(index) = single.action else { return None };
+            let shape = hash(("with the next", single.offered.shape));
+            self.successor(index).map(|_| Choice::durable(self.actor, Action::DeliverWithNext(index), shape))
+        });
+        let unordered = self.pairs().take(BATCH_PAIRS_MAX).flat_map(|pair| self.in_both_orders(pair));
+        // Saved runs count on the ranks of the first batch of each kind.
+        singles.iter().copied().chain(ordered.next()).chain(unordered).chain(ordered).collect()
+    }
+
+    /// The next message of the same partition or FIFO group.
+    fn successor(&self, index: usize) -> Option<Delivery> {
+        self.scene.rig.brokers.ask(|broker| broker.successor(self.messages.get(index)?))
+    }
+
+    /// The indexes of each two messages that can share a batch, and between which the broker promises no order.
+    fn pairs(&self) -> impl Iterator<Item = [usize; 2]> {
+        let (all, brokers) = (&self.messages, &self.scene.rig.brokers);
+        let can_share = move |one: usize, other: usize| {
+            brokers.ask(|broker| broker.can_share_a_batch(&all[one], &all[other]))
+        };
+        let comes_in_batches = move |index: &usize| can_share(*index, *index);
+        let is_wanted =
+            |index: &usize| self.scene.record.variation.floods_consumers || self.is_only_taker(&all[*index]);
+        let partners = Vec::from_iter((1..all.len()).filter(comes_in_batches).filter(is_wanted));
+        (0..all.len()).filter(|index| !all[*index].is_deferred).flat_map(move |older| {
+            let newer = partners.iter().filter(|newer| older < **newer && can_share(older, **newer));
+            Vec::from_iter(newer.map(|newer| [older, *newer]))
+        })
+    }
+
+    /// The batch with ascending partitions comes first.
+    fn in_both_orders(&self, mut pair: [usize; 2]) -> [Choice; 2] {
+        let shape = hash(("batch", &self.messages[pair[0]].name));
+        pair.sort_by_key(|index| &self.messages[*index].step.places);
+        let batch = |first, second| Choice::durable(self.actor, Action::DeliverBatch(first, second), shape);
+        [batch(pair[0], pair[1]), batch(pair[1], pair[0])]
+    }
+
+    pub fn has_omitted_batches(&self) -> bool {
+        !self.scene.record.variation.floods_consumers && self.pairs().nth(BATCH_PAIRS_MAX).is_some()
+    }
+
+    /// Whether no copy of the consumer could get the message, which would show most races of an overlap in one process. A
+    /// copy that has not worked does not count, so that every run with fewer copies is also a run with more.
+    pub fn is_only_taker(&self, message: &Delivery) -> bool {
+        let is_same = |other: &Delivery| {
+            other.step.messages == message.step.messages && other.step.places == message.step.places
+        };
+        let can_take = |copy| Self::of(self.scene, copy).messages.iter().any(is_same);
+        !message.is_deferred && !self.scene.working_copies(self.actor).any(can_take)
+    }
+
+    /// The messages that a move delivers.
+    pub fn batch(&self, action: Action) -> Vec<Delivery> {
+        let at = |index: usize| self.messages.get(index).cloned();
+        let batch = match action {
+            Action::Deliver(index) => [at(index), None],
+            Action::DeliverBatch(first, second) => [at(first), at(second)],
+            Action::DeliverWithNext(index) => [at(index), self.successor(index)],
+            _ => [None, None],
+        };
+        batch.into_iter().flatten().collect()
+    }
+}
+
+/// A message that keeps failing comes again only when nothing else can happen, or it would keep the others waiting.
+pub fn deferred_delivery(scene: &Scene) -> Option<Choice> {
+    let deferred = |actor| Inbox::of(scene, actor).singles(|message| message.is_deferred);
+    scene.rig.cast.workers().flat_map(deferred).next()
+}

@@ -1,0 +1,120 @@
+//! Follows the steps of one job of a worker, to tell work from an idle round. No I/O.
+
+use script::external::Role;
+
+use crate::step::{Statement, TransactionEnd};
+use crate::transport::{Effect, Operation, OperationKind};
+use crate::world::background::{Background, Round, RoundId};
+
+/// When a worker polls again for an answer on which it has done nothing.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub enum Retry {
+    /// The job looked at nothing else.
+    Never,
+    /// The job read other rows, which a commit or time may change.
+    AfterChange,
+    /// Besides, another actor was paused, and may have held a lock.
+    AfterRelease,
+}
+
+/// A job that ended without effect, on this answer of its poll.
+pub struct Fruitless {
+    pub answer: u64,
+    pub retry: Retry,
+    pub failure: Option<String>,
+}
+
+#[derive(Default)]
+pub struct Job {
+    round: Option<RoundId>,
+    /// The answer of the trial, or the key of the notification.
+    cause: u64,
+    has_effect: bool,
+    has_commit: bool,
+    /// The job has changed other rows than those of its heartbeat.
+    has_changes: bool,
+    /// The job has sent more than an idle round does.
+    has_done_more: bool,
+    was_interrupted: bool,
+    /// The job began while another of the same worker was under way.
+    is_second: bool,
+    failure: Option<String>,
+}
+
+impl Job {
+    pub fn new(round: Option<RoundId>, cause: u64, is_second: bool) -> Self {
+        Self { round, cause, is_second, was_interrupted: is_second, ..Self::default() }
+    }
+
+    /// None if a message or a notification began the job.
+    pub fn round(&self) -> Option<RoundId> {
+        self.round
+    }
+
+    pub fn has_commit(&self) -> bool {
+        self.has_commit
+    }
+
+    pub fn note_interruption(&mut self) {
+        self.was_interrupted = true;
+    }
+
+    /// Whether this round may begin a second job now.
+    pub fn allows_second(&self, round: &Round) -> bool {
+        !self.is_second && (round.overlaps || self.has_commit || self.has_done_more)
+    }
+
+    pub fn seems_idle(&self, round: &Round) -> bool {
+        !self.has_effect && !self.has_done_more && !round.is_periodic && round.heartbeats.is_empty()
+    }
+
+    /// Takes in a finished step, and tells whether it has an effect beyond the round's heartbeat.
+    pub fn note_step(
+        &mut self,
+        round: Option<&Round>,
+        operation: Operation,
+        statement: Option<&Statement>,
+        mut has_effect: bool,
+    ) -> bool {
+        let is_usual = round.is_some_and(|round| round.replies.iter().any(|(key, _)| *key == operation.key));
+        let is_end = statement.is_some_and(|statement| statement.role == Role::Commit)
+            || operation.effect == Effect::Releases
+            || operation.kind == OperationKind::Notification;
+        self.has_done_more |= !is_usual && !is_end;
+        if let Some(statement) = statement {
+            let heartbeats = round.map_or(&[][..], |round| &round.heartbeats);
+            self.has_changes |= !heartbeats.contains(&operation.key) && !statement.changes.is_empty();
+            has_effect &= self.has_changes || heartbeats.is_empty();
+            self.has_commit |= has_effect;
+            let is_unusual = self.has_done_more || round.is_some_and(|round| !round.rolls_back);
+            if let Some(error) = &statement.error {
+                self.failure.get_or_insert_with(|| error.message.clone());
+            } else if statement.end == Some(TransactionEnd::RolledBack) && is_unusual {
+                self.failure.get_or_insert_with(|| "it rolls its work back".into());
+            }
+        }
+        self.has_effect |= has_effect;
+        has_effect
+    }
+
+    /// Ends the job of a notification. Tells whether that only woke a poller, which is then learned.
+    pub fn end_of_notification(self, background: &mut Background, process: usize) -> bool {
+        let only_wakes = !self.has_done_more && background.rounds_of(process).next().is_some();
+        if only_wakes {
+            background.learn_wake_up(self.cause);
+        }
+        only_wakes
+    }
+
+    /// Ends the job of a poll. `has_rival` says that another actor is paused.
+    pub fn end_of_poll(self, round: &mut Round, has_rival: bool) -> Option<Fruitless> {
+        round.has_worked |= self.has_effect;
+        let retry = match (self.has_done_more || self.failure.is_some(), has_rival) {
+            (false, _) => Retry::Never,
+            (true, false) => Retry::AfterChange,
+            (true, true) => Retry::AfterRelease,
+        };
+        let is_fruitless = !self.has_effect && !self.was_interrupted && !round.is_periodic;
+        is_fruitless.then_some(Fruitless { answer: self.cause, retry, failure: self.failure })
+    }
+}

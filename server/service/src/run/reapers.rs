@@ -1,0 +1,43 @@
+//! The `reaper` of a `[[worker]]`: SQL that frees abandoned jobs, which we run in place of a slow timer.
+
+use script::Failure;
+
+use super::Scene;
+use super::leases::{Holder, Leases};
+use crate::file::{Located, failure_at};
+use crate::step::ActorId;
+use crate::step::edits::Edit;
+use crate::step::rows::RowChange;
+use crate::world::Rig;
+
+pub struct Reaper {
+    database: usize,
+    sql: Located,
+}
+
+impl Reaper {
+    pub fn of(scene: &Scene, actor: ActorId) -> Option<Self> {
+        let worker = scene.rig.cast.declared_worker(&scene.rig.file, scene.process_of(actor))?;
+        let sql = worker.reaper.clone().filter(|_| scene.is_worker(actor))?;
+        Some(Self { database: worker.launch.database.unwrap_or(0), sql })
+    }
+
+    /// The reapers of the workers that have written the holder's rows. Finished work needs none.
+    pub fn all(scene: &Scene, leases: &Leases, holder: Holder) -> Vec<Self> {
+        let owners = leases.owners(holder).into_iter().filter(|_| holder != Holder::Finished);
+        owners.filter_map(|owner| Self::of(scene, owner)).collect()
+    }
+
+    pub fn edit(&self) -> Edit {
+        Edit::Sql(self.database, self.sql.text.clone())
+    }
+
+    /// Returns the changed rows, which are none if a paused actor holds a lock on one.
+    pub async fn run(&self, rig: &mut Rig) -> Result<Vec<RowChange>, Failure> {
+        match rig.database.edit(&[self.edit()]).await? {
+            Ok(changes) => Ok(changes),
+            Err(error) if error.is_lock_timeout => Ok(Vec::new()),
+            Err(error) => Err(failure_at(self.sql.line, format!("the reaper failed: {}", error.message))),
+        }
+    }
+}

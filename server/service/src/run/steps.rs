@@ -1,0 +1,279 @@
+//! The moves that actors make: a request, a response, a held operation, a poll and a delivery.
+//!
+//! Each lets one thing take effect, tells the parts of the run about it, and waits until the actor is held again.
+
+use std::time::Duration;
+
+use broker::{Broker, Delivery};
+use script::Failure;
+use tokio::time::Instant;
+
+use super::inbox::Inbox;
+use super::leases::{Aging, Holder, Written};
+use super::statements::{Completed, ambiguous_parses, prepare_ahead};
+use super::timing::Continuation;
+use super::waiting::{Watch, stall_silent};
+use super::{Action, Halt, Run, deliveries, retries};
+use crate::limits::waits;
+use crate::report::doubt::Reason;
+use crate::step::{ActorId, Reply, Step, StepBody, hash};
+use crate::transport::brokers::shape_of;
+use crate::transport::{ChannelId, OperationKind};
+use crate::world::Rig;
+use crate::world::background::RoundId;
+
+impl Run<'_> {
+    pub(super) async fn send(&mut self, actor: ActorId) -> Result<(), Halt> {
+        self.leases.begin_request(actor);
+        self.loops.reset(actor);
+        self.clients.send(&mut self.scene, actor)?;
+        self.scene.begin_turn(actor);
+        self.await_actor(actor).await
+    }
+
+    pub(super) async fn respond(&mut self, actor: ActorId) -> Result<(), Failure> {
+        let has_left_lease =
+            self.leases.was_left_by(actor) || self.keys.has_any(&self.scene, Holder::Struck(actor));
+        self.clients.receive(&mut self.scene, actor, has_left_lease.then(|| self.clock.now())).await?;
+        self.note_end_of_work(actor);
+        Ok(())
+    }
+
+    /// Until an actor's work has ended, a time in its rows may be its lease. Afterwards it may be the delay of a job.
+    fn note_end_of_work(&mut self, actor: ActorId) {
+        if !self.scene.is_under_way(actor) {
+            self.leases.finish(actor);
+            self.clock.note_end_of_work();
+        }
+    }
+
+    fn begin_job(&mut self, actor: ActorId, round: Option<RoundId>, cause: u64) {
+        self.leases.begin_job(actor);
+        self.loops.reset(actor);
+        self.workers.begin_job(&mut self.scene, actor, round, cause);
+    }
+
+    pub(super) async fn poll(&mut self, actor: ActorId, round: RoundId) -> Result<(), Failure> {
+        if let Some((channel, answer)) = self.workers.await_poll(&mut self.scene, actor, round).await? {
+            self.begin_job(actor, Some(round), answer);
+            self.scene.rig.gate().unpark(channel, actor);
+            self.start(actor, channel).await;
+        }
+        Ok(())
+    }
+
+    /// Starts a held operation. [`Self::collect`] passes its result on.
+    pub(super) async fn start(&mut self, actor: ActorId, channel: ChannelId) {
+        let router = self.scene.router();
+        let job = router.line(channel).and_then(|line| self.deliveries.job_of_turn(line.turn));
+        if let Some(held) = router.operation(channel).filter(|held| held.kind == OperationKind::Notification)
+        {
+            self.begin_job(actor, None, held.key);
+        }
+        if let Some((step, job)) = self.statements.start(&mut self.scene, actor, channel).await.zip(job) {
+            self.scene.record.steps[step].attempt = job;
+        }
+    }
+
+    /// Lets an actor's loop run until it has another result.
+    pub(super) async fn repeat(&mut self, actor: ActorId, channel: ChannelId) -> Result<(), Halt> {
+        let (began, first_step) = (Instant::now(), self.scene.record.steps.len());
+        let shape = self.scene.router().operation(channel).map_or(0, |operation| operation.shape);
+        while let Some(next) = self.loops.next_repeat(&self.scene, actor) {
+            let cause = self.scene.record.steps.len();
+            if retries::is_endless(began.elapsed(), cause - first_step) {
+                return retries::give_up_on_loop(&mut self.scene, actor, shape);
+            }
+            self.start(actor, next).await;
+            self.collect(cause).await?;
+        }
+        self.loops.reset(actor);
+        Ok(())
+    }
+
+    /// Passes on the result of every operation that has ended, until the others all wait for a lock. `cause` is the index
+    /// of the step that was just taken.
+    pub(super) async fn collect(&mut self, cause: usize) -> Result<(), Halt> {
+        while let Some(sent) = self.statements.next_ended(&mut self.scene, cause).await? {
+            let Step { process, attempt, .. } = self.scene.record.steps[sent.step];
+            self.scene.set_place(sent.actor, Some(process));
+            self.deliveries.begin_turn(&mut self.scene, sent.actor, attempt);
+            if let Some(done) = self.statements.finish(&mut self.scene, sent, cause).await? {
+                self.note_result(done).await?;
+                self.await_actor(sent.actor).await?;
+            }
+        }
+        Ok(())
+    }
+
+    async fn note_result(&mut self, done: Completed) -> Result<(), Failure> {
+        let (scene, Completed { actor, step, operation, .. }) = (&mut self.scene, done);
+        if done.has_effect {
+            scene.note_effect(actor);
+            self.loops.reset(actor);
+        } else if scene.record.steps[step].statement().is_none_or(|statement| statement.changes.is_empty()) {
+            self.loops.count(scene, actor, operation.shape, done.answer);
+        }
+        let committed = self.leases.record(&scene.record.steps[step], operation.shape);
+        self.workers.note_step(scene, done, &committed);
+        self.keys.note_command(scene, actor, step, operation.shape);
+        self.cdc.publish(scene, actor).await?;
+        self.check_for_sql_error(actor, step).await
+    }
+
+    /// Keeps an error in the SQL of the first runs for the report. If a worker neither goes on after it nor asks for new
+    /// work, the test ends at once, since all that it would find follows from that error.
+    async fn check_for_sql_error(&mut self, actor: ActorId, step: usize) -> Result<(), Failure> {
+        let scene = &mut self.scene;
+        let (place, process) = (scene.place_of(actor), scene.process_of(actor));
+        let is_first_run = !scene.timing.is_warm && !scene.record.is_concurrent;
+        let statement = scene.record.steps[step].statement().filter(|_| is_first_run);
+        let error = statement.and_then(|statement| scene.rig.fleet.note_sql_error(place, statement));
+        let Some(error) = error.filter(|_| scene.is_worker(actor)) else { return Ok(()) };
+        if self.workers.repeats_sql_error(actor, &error) {
+            return Err(scene.rig.give_up(error));
+        }
+        let watch = Watch::of(scene, actor);
+        scene.rig.await_idle(process).await?;
+        let has_gone_on = |rig: &Rig| {
+            let owes_broker = self.deliveries.is_open(actor) && rig.brokers.debt(process).is_some();
+            !owes_broker || rig.router().lines_of(actor).any(|line| line.is_waiting())
+        };
+        let is_alive = watch.wait_or(scene.rig, waits::AFTER_SQL_ERROR, has_gone_on).await?
+            && scene.rig.fleet.exit_of(process).is_none();
+        if is_alive { Ok(()) } else { Err(scene.rig.give_up(error)) }
+    }
+
+    /// Waits until the actor, whose turn has just begun, has sent what it will.
+    pub(super) async fn await_actor(&mut self, actor: ActorId) -> Result<(), Halt> {
+        let released = Instant::now();
+        self.await_silence(actor).await?;
+        let parses = ambiguous_parses(&self.scene, actor);
+        for channel in &parses {
+            if let Some(failed) = prepare_ahead(&mut self.scene, actor, *channel).await? {
+                self.note_result(failed).await?;
+            }
+        }
+        if !parses.is_empty() {
+            self.await_silence(actor).await?;
+        }
+        let (process, scene) = (self.scene.process_of(actor), &mut self.scene);
+        scene.rig.gate().end_turn();
+        let is_answered = scene.has_response(actor) || !scene.is_in_flight(actor);
+        if !scene.is_worker(actor) && is_answered && !scene.held_work(actor).is_empty() {
+            scene.timing.longest_follow_up = scene.timing.longest_follow_up.max(released.elapsed());
+        }
+        if let Some(status) = deliveries::exit_after_eviction(scene.rig, process) {
+            scene.add_step(actor, StepBody::Response(Reply::Exited(format!("{status}; it is restarted"))));
+            self.restart(actor).await?;
+        } else if scene.is_worker(actor) && !scene.is_under_way(actor) {
+            let was_a_delivery = self.deliveries.close(actor);
+            if was_a_delivery {
+                scene.rig.brokers.change(|broker| broker.end_job(process));
+            }
+            self.note_end_of_work(actor);
+            self.workers.end_job(&mut self.scene, actor, was_a_delivery)?;
+        }
+        Ok(())
+    }
+
+    /// A request that stays silent is taken to wait for a worker, if one can move.
+    async fn await_silence(&mut self, actor: ActorId) -> Result<(), Halt> {
+        let silent = self.waiter.await_silence(&mut self.scene, actor, &self.workers, &self.deliveries);
+        let Some(state) = silent.await? else { return Ok(()) };
+        self.look_for_work().await?;
+        match self.scene.rig.cast.workers().any(|worker| !self.moves().shapes_of(worker).is_empty()) {
+            true => self.scene.timing.note(state, Continuation::AwaitsWorker),
+            false => stall_silent(&mut self.scene, actor),
+        }
+        Ok(())
+    }
+
+    pub(super) async fn deliver(&mut self, actor: ActorId, action: Action) -> Result<(), Halt> {
+        let (inbox, is_overlap) = (Inbox::of(&self.scene, actor), self.scene.is_under_way(actor));
+        let batch = inbox.batch(action);
+        // A search that can afford one batch here could also afford those that were not offered.
+        if batch.len() > 1 && inbox.has_omitted_batches() {
+            self.scene.doubt(actor, Reason::TooManyBatches);
+        }
+        if batch.is_empty() || !is_overlap && self.rebalance(actor, &batch).await? {
+            return Ok(());
+        }
+        deliveries::await_receiver(&mut self.scene, actor, &batch, is_overlap).await?;
+        // A message with a short delay is delivered without the clock, so the rows must be as old as it expects.
+        let delay = batch.iter().map(|message| message.delay).max().unwrap_or_default();
+        if !delay.is_zero() && self.leases.of(Holder::Finished).any(Written::has_times) {
+            let by = Duration::from_secs(delay.as_secs_f64().ceil() as u64);
+            self.age(actor, Aging { by, holder: Holder::Finished, is_shared: false }).await?;
+        }
+        let is_learning = is_overlap && !self.scene.record.variation.floods_consumers;
+        let watch = Watch::of(&self.scene, actor);
+        let steps = deliveries::hand_over(&mut self.scene, actor, &batch);
+        if !steps.is_empty() {
+            // The work that is under way is still part of the actor's state.
+            let earlier = if is_overlap { self.scene.lane(actor).history } else { 0 };
+            let names = Vec::from_iter(batch.iter().map(|message| (shape_of(&message.step), &message.name)));
+            self.begin_job(actor, None, hash((names, earlier)));
+            steps.into_iter().for_each(|step| _ = self.scene.add_step(actor, step));
+            self.deliveries.open(&mut self.scene, actor);
+            if is_learning {
+                // Nothing else shows whether the handler has begun with a pause, or has not begun.
+                watch.wait(self.scene.rig, waits::TIMER + 2 * self.scene.timing.longest_reaction).await?;
+            }
+            self.await_actor(actor).await?;
+        }
+        self.scene.record.is_concurrent |= batch.len() > 1 && self.scene.held_work(actor).len() > 1;
+        if !is_overlap {
+            self.deliveries.note_first(&mut self.scene, &watch, &batch[0]);
+        } else if is_learning && !watch.has_progress(self.scene.rig) && self.scene.record.abort.is_none() {
+            self.deliveries.note_left_waiting(&mut self.scene, actor, &batch[0]);
+            return Err(Halt::Learned);
+        }
+        Ok(())
+    }
+
+    /// Lets a consumer of Kafka join its group again if the broker asks for that. Tells whether that was the whole move.
+    async fn rebalance(&mut self, actor: ActorId, batch: &[Delivery]) -> Result<bool, Halt> {
+        let brokers = &self.scene.rig.brokers;
+        let is_takeover = brokers.ask(|broker| batch.iter().any(|next| broker.is_silent_takeover(next)));
+        if is_takeover {
+            self.scene.record.silent_takeovers.entry(actor).or_insert(self.scene.record.steps.len());
+        }
+        let cause = batch.iter().find(|next| brokers.change(|broker| broker.begin_rebalance(next)));
+        let Some(cause) = cause else { return Ok(false) };
+        let watch = Watch::of(&self.scene, actor);
+        if !cause.step.is_delivery() {
+            self.begin_job(actor, None, shape_of(&cause.step));
+            self.scene.add_step(actor, cause.step.clone());
+            self.deliveries.open(&mut self.scene, actor);
+            if deliveries::await_rejoin(&mut self.scene, &watch).await? {
+                self.await_actor(actor).await?;
+            }
+            return Ok(true);
+        }
+        self.scene.begin_turn(actor);
+        if !deliveries::await_rejoin(&mut self.scene, &watch).await? {
+            return Ok(true);
+        }
+        // Some clients call their listener while they already fetch.
+        self.scene.rig.await_idle(self.scene.process_of(actor)).await?;
+        if self.scene.notice_exit() {
+            return Ok(true);
+        }
+        deliveries::check_listener(&mut self.scene, &watch, batch.first().filter(|_| is_takeover))?;
+        Ok(false)
+    }
+
+    /// Commits offsets in place of a consumer's timer.
+    pub(super) fn auto_commit(
+        &mut self,
+        actor: ActorId,
+        commit: fn(&mut Broker, usize) -> Option<broker::Step>,
+    ) {
+        if let Some(step) =
+            self.scene.rig.brokers.change(|broker| commit(broker, self.scene.process_of(actor)))
+        {
+            self.scene.add_step(actor, step);
+        }
+    }
+}
