@@ -156,11 +156,8 @@ pub async fn explore(
 ) -> Result<Tested, Failure> {
     let mut explorer = Explorer::new(world, options, started);
     let time_left = waits::longest_search(options.max_time).saturating_sub(explorer.time_used());
-    match options
-        .cancel
-        .run_until_cancelled(tokio::time::timeout(time_left, explorer.search_or_sample(progress)))
-        .await
-    {
+    let search = tokio::time::timeout(time_left, explorer.search_or_sample(progress));
+    match options.cancel.run_until_cancelled(search).await {
         Some(Ok(result)) => result?,
         Some(Err(_)) => {
             explorer.attempt.was_cut_off = true;
@@ -193,6 +190,11 @@ impl<'w> Explorer<'w> {
         }
     }
 
+    /// Notes a doubt that belongs to no process in particular.
+    fn doubt(&mut self, reason: Reason) {
+        self.attempt.doubts.add(reason.at(self.runner.world.line_of(0)));
+    }
+
     /// A search that fails in a world that cannot be tested is undecided, and no fault of the user's.
     fn excuse_by_obstacle(&mut self, result: Result<(), Failure>) -> Result<(), Failure> {
         let Some(obstacle) = self.runner.world.rig.obstacle().filter(|_| result.is_err()) else {
@@ -213,21 +215,13 @@ impl<'w> Explorer<'w> {
     }
 
     fn preemptions(&self) -> usize {
-        self.runner
-            .world
-            .file
-            .preemptions
-            .filter(|_| !self.options.overrides_file)
-            .unwrap_or(self.options.preemptions)
+        let of_file = self.runner.world.file.preemptions.filter(|_| !self.options.overrides_file);
+        of_file.unwrap_or(self.options.preemptions)
     }
 
     async fn run(&mut self, progress: &mut dyn FnMut(Progress)) -> Result<(), Failure> {
-        let saved = self
-            .options
-            .replay
-            .as_deref()
-            .map(|text| SavedRun::read(text, &self.runner.world.file))
-            .transpose()?;
+        let replay = self.options.replay.as_deref();
+        let saved = replay.map(|text| SavedRun::read(text, &self.runner.world.file)).transpose()?;
         for restart in 0..RESTARTS_MAX {
             let result = match &saved {
                 Some(saved) => self.replay(saved).await,
@@ -240,9 +234,7 @@ impl<'w> Explorer<'w> {
             self.recover(halt).await?;
             info!(restart, "the search begins again");
         }
-        self.attempt
-            .doubts
-            .add(Reason::TimersKeptComing { restarts: RESTARTS_MAX }.at(self.runner.world.line_of(0)));
+        self.doubt(Reason::TimersKeptComing { restarts: RESTARTS_MAX });
         Ok(())
     }
 
@@ -328,10 +320,8 @@ impl<'w> Explorer<'w> {
     }
 
     fn has_diverged(&self) -> bool {
-        matches!(
-            self.attempt.search.as_ref().map(Search::end),
-            Some(End::Stopped(search::Reason::Diverged(_)))
-        )
+        let end = self.attempt.search.as_ref().map(Search::end);
+        matches!(end, Some(End::Stopped(search::Reason::Diverged(_))))
     }
 
     /// Finds out whether a timer commits a record while its handler works. That takes seconds, so for a consumer that
@@ -454,17 +444,14 @@ impl<'w> Explorer<'w> {
             }
         }
         self.attempt.has_claim |= record.has_claim;
-        self.attempt.struck.extend(
-            record.moves.iter().filter(|choice| choice.is_fault()).map(|choice| choice.offered.shape),
-        );
+        let faults = record.moves.iter().filter(|choice| choice.is_fault());
+        self.attempt.struck.extend(faults.map(|choice| choice.offered.shape));
         let is_atomic = self.runner.world.file.assume.contains(&Assumption::AtomicRoutines);
         for (index, step) in record.steps.iter().enumerate() {
             let Some(statement) = step.statement() else { continue };
             let batch = || {
-                record
-                    .batches
-                    .contains(&index)
-                    .then(|| "it is a whole transaction in one query string".to_owned())
+                let is_batch = record.batches.contains(&index);
+                is_batch.then(|| "it is a whole transaction in one query string".to_owned())
             };
             if let Some(clause) = self.runner.world.rig.analysis.hides_steps(statement).or_else(batch) {
                 self.attempt.has_hidden_steps = true;

@@ -236,9 +236,9 @@ impl<'r> Run<'r> {
             Action::Deliver(_) | Action::DeliverBatch(..) | Action::DeliverWithNext(_) => {
                 self.deliver(actor, action).await?
             }
-            Action::AutoCommit => self.auto_commit(actor, Broker::run_timer),
+            Action::AutoCommit => deliveries::auto_commit(&mut self.scene, actor, Broker::run_timer),
             Action::AutoCommitAndCrash => {
-                self.auto_commit(actor, Broker::commit_before_crash);
+                deliveries::auto_commit(&mut self.scene, actor, Broker::commit_before_crash);
                 self.crash(actor).await?;
             }
             Action::PassTime => self.pass_time(actor).await?,

@@ -198,6 +198,10 @@ impl From<Fault> for StepBody {
 }
 
 impl StepBody {
+    pub fn statement(&self) -> Option<&Statement> {
+        if let Self::Statement(statement) = self { Some(statement) } else { None }
+    }
+
     /// Whether it reaches beyond the database: a call or a publish.
     pub fn is_outgoing(&self) -> bool {
         match self {
@@ -245,10 +249,7 @@ impl Step {
     }
 
     pub fn statement(&self) -> Option<&Statement> {
-        match &self.body {
-            StepBody::Statement(statement) => Some(statement),
-            _ => None,
-        }
+        self.body.statement()
     }
 }
 

@@ -35,7 +35,7 @@ use fallback::{Fallback, Patience};
 pub use fleet::{Fleet, Pending};
 pub use readiness::Readiness;
 pub use renewal::Renewal;
-pub use rig::Rig;
+pub use rig::{Judgement, Rig};
 pub use router::Phase;
 use saved::{QueuedWork, TimedRows};
 use script::{Failure, ScriptError};
@@ -58,7 +58,7 @@ pub struct World {
     pub server: String,
     pub guard: Rc<Guard>,
     pub secrets: Secrets,
-    pub remarks: Remarks,
+    remarks: Remarks,
     /// Why no run can prove anything.
     pub doubts: Doubts,
     pub renewal: Renewal,
@@ -139,6 +139,11 @@ impl World {
         if self.file.setup.requests.is_empty() {
             self.rig.restarts.request();
         }
+    }
+
+    /// The report's notes about the guard, the setup and the brokers.
+    pub fn notes(&self) -> Vec<String> {
+        [self.guard.notes(), self.remarks.notes.clone(), self.rig.brokers.notes()].concat()
     }
 
     /// The report's notes about the stand-ins for change data capture and the schema registry.

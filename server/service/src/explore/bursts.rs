@@ -51,9 +51,7 @@ impl Explorer<'_> {
             let again = self.burst_until_broken(&variation, MANY_BURSTS).await?;
             violation.is_repeatable = again.is_some_and(|again| again.breaks_any(&broken));
             if !violation.is_repeatable {
-                self.attempt
-                    .doubts
-                    .add(Reason::BurstNotReproduced { invariants: broken }.at(self.runner.world.line_of(0)));
+                self.doubt(Reason::BurstNotReproduced { invariants: broken });
             }
             self.keep(Finding::new(seen, violation, self.runs));
             break;

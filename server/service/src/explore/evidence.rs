@@ -69,10 +69,8 @@ impl Explorer<'_> {
     /// A finding may come from keys that would never meet on the user's servers.
     fn merged_servers(&self) -> Option<Doubt> {
         let world = &*self.runner.world;
-        Some(
-            Reason::MergedRedisServers { addresses: world.guard.merged_redis_servers()? }
-                .at(world.line_of(0)),
-        )
+        let reason = Reason::MergedRedisServers { addresses: world.guard.merged_redis_servers()? };
+        Some(reason.at(world.line_of(0)))
     }
 
     /// What goes on there is neither scheduled nor reset.
@@ -143,11 +141,7 @@ impl Explorer<'_> {
             doubts.extend(with_baseline.idle_workers(world));
         }
         if broken.is_empty() {
-            doubts.extend(
-                [&record.doubts, &world.doubts, &self.runner.timing.doubts]
-                    .into_iter()
-                    .flat_map(|all| all.to_vec()),
-            );
+            doubts.extend([&*record.doubts, &world.doubts, &self.runner.timing.doubts].concat());
             doubts.extend((!with_baseline.has_changed).then(|| Reason::NoEffect.at(world.line_of(0))));
             doubts.extend(self.doubts_about_world());
         } else if broken == [SERIAL_INVARIANT] && !self.knows_job_orders(record) {

@@ -52,12 +52,8 @@ fn is_final(name: &str) -> bool {
 impl Explorer<'_> {
     /// The invariants that a run breaks, and that no serial order is known to break.
     pub(super) fn newly_broken(&self, judged: &Judged) -> Vec<String> {
-        let known = self
-            .attempt
-            .serial_finding
-            .as_ref()
-            .map(|finding| finding.judged.ending.broken())
-            .unwrap_or_default();
+        let serial = self.attempt.serial_finding.as_ref();
+        let known = serial.map(|finding| finding.judged.ending.broken()).unwrap_or_default();
         judged.ending.broken().into_iter().filter(|name| !known.contains(name)).collect()
     }
 
@@ -65,10 +61,8 @@ impl Explorer<'_> {
     pub(super) fn may_find_more(&self) -> bool {
         let Some(finding) = &self.attempt.serial_finding else { return true };
         let (broken, invariants) = (finding.judged.ending.broken(), &self.runner.world.file.invariants);
-        let mut names = invariants
-            .iter()
-            .map(|invariant| invariant.name.as_str())
-            .chain(invariants.is_empty().then_some(SERIAL_INVARIANT));
+        let declared = invariants.iter().map(|invariant| invariant.name.as_str());
+        let mut names = declared.chain(invariants.is_empty().then_some(SERIAL_INVARIANT));
         finding.judged.record.abort.is_none() && names.any(|name| !broken.iter().any(|known| known == name))
     }
 
@@ -114,7 +108,7 @@ impl Explorer<'_> {
         if excused.is_none() {
             let reason =
                 Reason::NotReproduced { invariants: broken, has_invariants: judged.ending.serial.is_none() };
-            self.attempt.doubts.add(reason.at(self.runner.world.line_of(0)));
+            self.doubt(reason);
         }
         self.keep(excused.unwrap_or_else(|| Finding::new(judged, seen, self.runs)));
         Ok(())

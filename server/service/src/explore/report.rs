@@ -41,11 +41,7 @@ impl Explorer<'_> {
         if let Some(Stop::Doubt(doubt)) = self.stop() {
             doubts.add(doubt);
         }
-        doubts.extend(
-            [&attempt.doubts, &world.doubts, &self.runner.timing.doubts]
-                .into_iter()
-                .flat_map(|all| all.to_vec()),
-        );
+        doubts.extend([&*attempt.doubts, &world.doubts, &self.runner.timing.doubts].concat());
         let finding =
             attempt.finding.as_ref().or(attempt.serial_finding.as_ref()).or(attempt.unconfirmed.as_ref());
         let has_all_runs =
@@ -56,9 +52,8 @@ impl Explorer<'_> {
             doubts: &doubts,
         });
         if verdict == Verdict::Undecided && !doubts.is_empty() {
-            doubts.extend(
-                world.rig.fleet.sql_error().cloned().map(|(line, error)| Reason::SqlError(error).at(line)),
-            );
+            let sql_error = world.rig.fleet.sql_error().cloned();
+            doubts.extend(sql_error.map(|(line, error)| Reason::SqlError(error).at(line)));
         }
         (verdict, doubts)
     }
@@ -157,12 +152,7 @@ impl Explorer<'_> {
         Bound {
             preemptions,
             faults: faults.iter().map(|fault| fault.name().to_owned()).collect(),
-            preemptions_with_fault: self
-                .runner
-                .world
-                .file
-                .has_faults()
-                .then(|| preemptions.saturating_sub(1)),
+            preemptions_with_fault: (!faults.is_empty()).then(|| preemptions.saturating_sub(1)),
             short_batches: self.runner.world.has_brokers(),
         }
     }
@@ -242,11 +232,8 @@ impl Explorer<'_> {
             return vec!["No fault was tried, so nothing was delivered twice or lost. Add faults = [\"crash\"] to test that.".into()];
         }
         let is_exhausted = attempt.search.as_ref().is_some_and(|search| search.end() == End::Exhausted);
-        let unused = world
-            .file
-            .faults
-            .iter()
-            .filter(|fault| is_exhausted && !attempt.struck.contains(&hash(fault.name())));
+        let faults = world.file.faults.iter();
+        let unused = faults.filter(|fault| is_exhausted && !attempt.struck.contains(&hash(fault.name())));
         unused
             .map(|fault| format!("The fault {} found nothing to strike in any run.", fault.name()))
             .collect()
@@ -254,24 +241,12 @@ impl Explorer<'_> {
 
     fn notes(&self, verdict: Verdict) -> Vec<String> {
         let (world, attempt) = (&*self.runner.world, &self.attempt);
-        let finding = attempt
-            .finding
-            .as_ref()
-            .or(attempt.serial_finding.as_ref())
-            .map(|finding| &finding.judged.record);
+        let finding = attempt.finding.as_ref().or(attempt.serial_finding.as_ref());
+        let finding = finding.map(|finding| &finding.judged.record);
         // Otherwise it is the first doubt.
         let sql_error = world.rig.fleet.sql_error().into_iter().filter(|_| verdict != Verdict::Undecided);
         let mut notes = Vec::from_iter(sql_error.map(|(_, error)| error.to_string()));
-        notes.extend(
-            [
-                world.guard.notes(),
-                world.remarks.notes.clone(),
-                world.rig.brokers.notes(),
-                world.system_notes(),
-                self.time_notes(),
-            ]
-            .concat(),
-        );
+        notes.extend([world.notes(), world.system_notes(), self.time_notes()].concat());
         let mut add = |applies: bool, note: &str| notes.extend(applies.then(|| note.to_owned()));
         add(
             finding.is_some_and(|record| record.is_serial() && !has_overlap(&record.steps)),
@@ -348,16 +323,11 @@ impl Explorer<'_> {
 fn also_broken(serial: &Finding) -> Vec<String> {
     let sentence = |name: String| {
         let result = serial.judged.ending.invariants.iter().find(|invariant| invariant.name == name);
-        let mut found = result
-            .map(|result| result.returned.clone())
-            .filter(|returned| returned != "false")
-            .unwrap_or_default();
+        let returned = result.map(|result| result.returned.clone());
+        let mut found = returned.filter(|returned| returned != "false").unwrap_or_default();
         serial.judged.record.secrets.mask(&mut found);
-        let found = found
-            .split(" in step ")
-            .next()
-            .filter(|found| !found.is_empty())
-            .map(|found| format!(": {found}"));
+        let before_step = found.split(" in step ").next();
+        let found = before_step.filter(|found| !found.is_empty()).map(|found| format!(": {found}"));
         format!("Even one request after another breaks {name:?}{}.", found.unwrap_or_default())
     };
     serial.judged.ending.broken().into_iter().map(sentence).collect()

@@ -281,9 +281,7 @@ impl Explorer<'_> {
         }
         self.runner.world.rig.kill_processes().await?;
         if excuses.is_empty() {
-            self.attempt
-                .doubts
-                .add(Reason::SampleNotRepeated { invariants: broken }.at(self.runner.world.line_of(0)));
+            self.doubt(Reason::SampleNotRepeated { invariants: broken });
         }
         let judged = self.judge(seen).await?;
         self.keep_sampled(judged, Violation { excuses, ..Violation::default() });
@@ -347,8 +345,7 @@ impl Explorer<'_> {
     /// What a report of samples says in place of the search's notes.
     pub(super) fn sampling_notes(&self, verdict: Verdict) -> Option<Vec<String>> {
         let (sampled, world) = (self.sampled.as_ref()?, &*self.runner.world);
-        let mut notes =
-            [world.guard.notes(), world.remarks.notes.clone(), world.rig.brokers.notes()].concat();
+        let mut notes = world.notes();
         notes.push(match sampled.reasons.iter().find(|doubt| calls_for_sampling(doubt)) {
             Some(Doubt { line, .. }) if verdict == Verdict::Broken => format!(
                 "Sampling found this, since the search cannot schedule the background work of line {line}. It happened \

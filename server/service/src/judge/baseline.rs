@@ -229,10 +229,8 @@ fn refuse_unusable(world: &mut World, first: &mut Record) -> Result<(), Failure>
                  another name. If it has used another database, check that one."
             }
         };
-        return Err(world
-            .rig
-            .fleet
-            .failure_of(0, &format!("the service never connected through the proxy.{advice}")));
+        let cause = format!("the service never connected through the proxy.{advice}");
+        return Err(world.rig.fleet.failure_of(0, &cause));
     }
     first.failed_capture.take().map_or(Ok(()), Err)
 }

@@ -79,10 +79,8 @@ impl Serial {
             refused: None,
         };
         let skipped = duplicates(&file);
-        let sessions = requests(&file)
-            .filter(|request| !skipped.contains(request))
-            .map(|(session, _)| session)
-            .collect();
+        let sent = requests(&file).filter(|request| !skipped.contains(request));
+        let sessions = sent.map(|(session, _)| session).collect();
         serial.probe(runner, &Order { skipped, sessions, has_prompt_workers: false }, Duration::ZERO).await?;
         Ok(serial)
     }
@@ -146,10 +144,8 @@ impl Serial {
             .min_by_key(|(order, cells)| (cells.len(), order.sessions.clone(), order.has_prompt_workers));
         let Some((order, cells)) = nearest else { return Ok((orders, Vec::new())) };
         let cells = cells.iter().take(CELLS_MAX).map(ToString::to_string).collect();
-        orders.expected = play(runner, order, false, Reading::Tables)
-            .await?
-            .map(|serial| serial.tables)
-            .unwrap_or_default();
+        let serial = play(runner, order, false, Reading::Tables).await?;
+        orders.expected = serial.map(|serial| serial.tables).unwrap_or_default();
         Ok((orders, cells))
     }
 
@@ -166,9 +162,7 @@ impl Serial {
         if record.is_serial() && has_all_once {
             self.serial_states.insert(orders.state.clone());
         }
-        let has_workers = !runner.world.rig.background().rounds.is_empty()
-            || !file.workers.is_empty()
-            || runner.world.has_brokers();
+        let has_workers = runner.world.has_background_work();
         if self.serial_states.contains(&orders.state) && has_all_once && (record.is_serial() || has_workers) {
             orders.serial_states.push(orders.state.clone());
             if record.is_serial() || self.search(runner, record, skipped, orders, false).await? {
@@ -189,16 +183,11 @@ impl Serial {
                 || self.is_usual(&file, **request, answer.status);
             answer.status.is_refusal() && answer.effects == 0 && !program.is_message && is_allowed
         };
-        let refused = Vec::from_iter(
-            record.answers.iter().filter(is_excused).map(|(request, answer)| (*request, answer.status)),
-        );
+        let excused = record.answers.iter().filter(is_excused);
+        let refused = Vec::from_iter(excused.map(|(request, answer)| (*request, answer.status)));
         let unsent = requests(&file).filter(|request| !record.answers.contains_key(request));
-        let without = skipped
-            .iter()
-            .copied()
-            .chain(refused.iter().map(|(request, _)| *request))
-            .chain(unsent)
-            .collect();
+        let refusals = refused.iter().map(|(request, _)| *request);
+        let without = skipped.iter().copied().chain(refusals).chain(unsent).collect();
         let is_match = !refused.is_empty() && self.search(runner, record, &without, orders, true).await?;
         self.refused = self.refused.or(refused.first().copied().filter(|_| is_match));
         Ok(is_match)
@@ -216,10 +205,8 @@ impl Serial {
     /// The statuses of a run, for a report: those that no serial order gives, or else all.
     fn odd_statuses(&self, record: &Record, skipped: &BTreeSet<RequestId>) -> String {
         let gives = |request: &RequestId, status: Status| {
-            self.outcomes
-                .values()
-                .flatten()
-                .any(|outcome| outcome.answers.get(request).is_some_and(|answer| answer.status == status))
+            let mut outcomes = self.outcomes.values().flatten();
+            outcomes.any(|outcome| outcome.answers.get(request).is_some_and(|answer| answer.status == status))
         };
         let compared = || record.answers.iter().filter(|(request, _)| !skipped.contains(request));
         let got = |(request, answer): (&RequestId, &Answer)| {
@@ -308,12 +295,8 @@ impl Serial {
 }
 
 fn first_line(runner: &Runner<'_>) -> usize {
-    runner
-        .world
-        .file
-        .programs
-        .first()
-        .map_or_else(|| runner.world.line_of(0), |program| program.requests[0].line)
+    let first = runner.world.file.programs.first();
+    first.map_or_else(|| runner.world.line_of(0), |program| program.requests[0].line)
 }
 
 fn requests(file: &Parts) -> impl Iterator<Item = RequestId> {
@@ -333,9 +316,8 @@ pub fn duplicates(file: &Parts) -> BTreeSet<RequestId> {
 
 /// The order in which the run's sessions ended, which is the likeliest to match.
 fn as_ended(file: &Parts, record: &Record, skipped: &BTreeSet<RequestId>) -> Order {
-    let mut sessions = Vec::from_iter(
-        requests(file).filter(|request| !skipped.contains(request)).map(|(session, _)| session),
-    );
+    let sent = requests(file).filter(|request| !skipped.contains(request));
+    let mut sessions = Vec::from_iter(sent.map(|(session, _)| session));
     sessions.sort_by_key(|session| record.steps.iter().rposition(|step| step.actor == *session));
     Order { skipped: skipped.clone(), sessions, has_prompt_workers: false }
 }

@@ -46,11 +46,8 @@ impl Run<'_> {
             } else if !has_open_work && !is_waiting && are_timers_due {
                 break;
             } else if last_progress.elapsed() > self.scene.stall_limit() + self.scene.timing.longest_delay() {
-                let doubt = Reason::Stall { actor: "a burst".into(), stall: Stall::EndlessBurst }.at(self
-                    .scene
-                    .rig
-                    .cast
-                    .line_of(0));
+                let reason = Reason::Stall { actor: "a burst".into(), stall: Stall::EndlessBurst };
+                let doubt = reason.at(self.scene.rig.cast.line_of(0));
                 self.scene.record.abort = Some(Abort::Stall { doubt, process: 0 });
             } else if !self.scene.rig.pump(Instant::now() + waits::DISMISS_PAUSE).await? {
                 (0..self.scene.rig.cast.service_processes)
@@ -67,9 +64,8 @@ impl Run<'_> {
     async fn run_wave(&mut self, lanes: &mut Lanes) -> Result<bool, Halt> {
         let scene = &mut self.scene;
         let is_unowned = |line: &Line| line.owner == Some(Owner::Unexpected);
-        let wave = scene
-            .router()
-            .ids_where(|line| is_unowned(line) && line.is_waiting() && line.stage() == Stage::Held);
+        let is_held = |line: &Line| is_unowned(line) && line.is_waiting() && line.stage() == Stage::Held;
+        let wave = scene.router().ids_where(is_held);
         for &id in &wave {
             let is_call = scene.router().operation(id).is_some_and(|held| held.kind == OperationKind::Call);
             match is_call.then(|| lanes.lane_of(scene, id)).flatten() {

@@ -39,11 +39,8 @@ struct Poller {
 /// The usual ages below `longest`, and then `longest` itself.
 pub fn ages_up_to(longest: Duration) -> Vec<Duration> {
     let longest = Duration::from_secs(longest.as_secs());
-    USUAL_AGES
-        .into_iter()
-        .filter(|age| *age < longest)
-        .chain((!longest.is_zero()).then_some(longest))
-        .collect()
+    let shorter = USUAL_AGES.into_iter().filter(|age| *age < longest);
+    shorter.chain((!longest.is_zero()).then_some(longest)).collect()
 }
 
 fn shared(by: Duration) -> Aging {

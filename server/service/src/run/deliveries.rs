@@ -10,7 +10,7 @@
 use std::collections::BTreeMap;
 use std::process::ExitStatus;
 
-use broker::{Debt, Delivery};
+use broker::{Broker, Debt, Delivery, Step};
 use tokio::time::Instant;
 
 use super::inbox::Inbox;
@@ -142,13 +142,9 @@ fn learn_timer(scene: &mut Scene, process: usize) -> Result<(), Halt> {
 }
 
 /// Waits until the consumer polls where the messages are. One that is at work may not poll at all.
-pub async fn await_receiver(
-    scene: &mut Scene<'_>,
-    actor: ActorId,
-    batch: &[Delivery],
-    is_overlap: bool,
-) -> Result<(), Halt> {
+pub async fn await_receiver(scene: &mut Scene<'_>, actor: ActorId, batch: &[Delivery]) -> Result<(), Halt> {
     let (process, since) = (scene.process_of(actor), Instant::now());
+    let is_overlap = scene.is_under_way(actor);
     let can_deliver = |rig: &Rig| rig.brokers.ask(|broker| broker.can_deliver(batch));
     let limit = scene.rig.file.timeout + POLL_ALLOWANCE;
     while !can_deliver(scene.rig) && !scene.notice_exit() {
@@ -172,7 +168,7 @@ pub fn exit_after_eviction(rig: &Rig, process: usize) -> Option<ExitStatus> {
 }
 
 /// Sends a batch, and returns its steps. In a flood, all further messages that the consumer has room for follow at once.
-pub fn hand_over(scene: &mut Scene, actor: ActorId, batch: &[Delivery]) -> Vec<broker::Step> {
+pub fn hand_over(scene: &mut Scene, actor: ActorId, batch: &[Delivery]) -> Vec<Step> {
     let deliver = |batch: &[Delivery]| scene.rig.brokers.change(|broker| broker.deliver(batch));
     let mut steps = deliver(batch);
     if scene.record.variation.floods_consumers {
@@ -213,4 +209,11 @@ pub fn check_listener(scene: &mut Scene, watch: &Watch, taken_over: Option<&Deli
         return Err(Halt::Learned);
     }
     Ok(())
+}
+
+/// Commits offsets in place of a consumer's timer, whose own commits come at no fixed point of a run.
+pub fn auto_commit(scene: &mut Scene, actor: ActorId, commit: fn(&mut Broker, usize) -> Option<Step>) {
+    if let Some(step) = scene.rig.brokers.change(|broker| commit(broker, scene.process_of(actor))) {
+        scene.add_step(actor, step);
+    }
 }

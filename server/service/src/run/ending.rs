@@ -3,7 +3,7 @@
 //! The only rows that change here are those that time has made older, which get their true times back.
 
 use broker::Act;
-use script::{Failure, InvariantResult, InvariantValue};
+use script::{Failure, InvariantResult};
 use serde_json::{Value as Json, json};
 
 use super::record::{Abort, Record};
@@ -13,7 +13,7 @@ use crate::report::doubt::Reason;
 use crate::report::{EXIT_INVARIANT, STATUS_INVARIANT};
 use crate::step::{BACKGROUND, times};
 use crate::transport::http::json_of;
-use crate::world::Rig;
+use crate::world::{Judgement, Rig};
 
 /// How much is read at the end of a run. If an invariant is false, everything is.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
@@ -90,10 +90,7 @@ async fn judge(scene: &mut Scene<'_>, leases: &Leases, clock: &Clock) -> Result<
 }
 
 /// Reads the invariants, with the responses, calls and publishes so far.
-pub async fn invariants(
-    rig: &mut Rig,
-    record: &Record,
-) -> Result<(Vec<InvariantResult>, Vec<InvariantValue>), Failure> {
+pub async fn invariants(rig: &mut Rig, record: &Record) -> Result<Judgement, Failure> {
     if !rig.file.invariants.is_empty() {
         let (calls, published) = (rig.calls.borrow().clone(), published(rig, record));
         rig.database.set_lists(&record.responses, &calls, &published).await?;

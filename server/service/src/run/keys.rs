@@ -41,9 +41,8 @@ impl KeyLeases {
 
     /// The holder's keys with a time to live, each with the step that gave it.
     fn leased(&self, scene: &Scene, holder: Holder) -> Vec<(Key, usize)> {
-        let leases = leases(&scene.record.steps)
-            .into_iter()
-            .filter(|(_, taken)| self.is_step_of(scene, *taken, holder));
+        let all = leases(&scene.record.steps).into_iter();
+        let leases = all.filter(|(_, taken)| self.is_step_of(scene, *taken, holder));
         leases.map(|(key, taken)| (key.clone(), taken)).collect()
     }
 

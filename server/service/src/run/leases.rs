@@ -223,9 +223,8 @@ impl Leases {
     fn apply(&mut self, change: &RowChange, actor: ActorId, shape: u64) {
         let RowChange { table, old, new } = change;
         let before = old.as_ref().and_then(|old| self.rows.remove(&(table.oid, table.identity(old))));
-        self.rewritten.extend(
-            before.iter().filter(|before| before.actor.is_some()).map(|before| (table.oid, before.shape)),
-        );
+        let of_run = before.iter().filter(|before| before.actor.is_some());
+        self.rewritten.extend(of_run.map(|before| (table.oid, before.shape)));
         let is_released = |before: &Written| {
             let is_removed =
                 |column: &usize| new.as_ref().is_none_or(|new| !self.is_long_deadline(table, new, *column));
@@ -438,9 +437,8 @@ impl Leases {
         let mut edits = Vec::new();
         for change in self.aged.iter().rev() {
             let RowChange { table, old: Some(old), new: Some(new) } = change else { continue };
-            let mut columns = Vec::from_iter(
-                change.changed_columns().filter(|column| !table.times_in(new, *column).is_empty()),
-            );
+            let has_time = |column: &usize| !table.times_in(new, *column).is_empty();
+            let mut columns = Vec::from_iter(change.changed_columns().filter(has_time));
             // The key comes last, since the row is found by it.
             columns.sort_by_key(|column| table.key.contains(column));
             let values =

@@ -362,19 +362,14 @@ impl Sampler<'_, '_> {
             self.note_news();
         }
         let mut open = self.open.remove(&id).unwrap_or_default();
+        let at_once = Some(TransactionEnd::Committed);
         let (writes, has_result, end) = match &body {
             StepBody::Statement(statement) => {
                 let has_result = !statement.rows.is_empty() || statement.error.is_some();
                 (!statement.changes.is_empty(), has_result, statement.end)
             }
-            StepBody::Command(command) => {
-                (!command.changes.is_empty(), false, Some(TransactionEnd::Committed))
-            }
-            other => (
-                other.is_outgoing() || matches!(other, StepBody::Broker(_)),
-                true,
-                Some(TransactionEnd::Committed),
-            ),
+            StepBody::Command(command) => (!command.changes.is_empty(), false, at_once),
+            other => (other.is_outgoing() || matches!(other, StepBody::Broker(_)), true, at_once),
         };
         // A claim that finds nothing would look like a write whose row count was ignored.
         let is_early_read = count <= IDLE_READS_SHOWN && operation.effect == Effect::Reads;
@@ -438,13 +433,12 @@ impl Sampler<'_, '_> {
                 continue;
             }
             if self.seen.len() < CALLS_MAX {
+                let read = &self.processes[process].read;
                 self.seen.push(Seen {
                     shape,
                     is_effect,
                     is_call: matches!(step.body, StepBody::Call(_)),
-                    follows_read: changes
-                        .iter()
-                        .any(|change| self.processes[process].read.contains(&change.table.oid)),
+                    follows_read: changes.iter().any(|change| read.contains(&change.table.oid)),
                     is_first: first_effect == Some(index),
                     is_of_request: self.scene.record.actors[step.actor].kind != ActorKind::Worker,
                 });

@@ -174,10 +174,8 @@ impl Sent {
     async fn execute_prepared(self, scene: &mut Scene<'_>) -> Result<Option<Self>, Failure> {
         let Self { actor, channel, operation, step } = self;
         let watch = Watch::of(scene, actor);
-        scene
-            .rig
-            .wait_until(EXECUTE_PREPARED, |rig| has_next(rig, channel) || watch.has_new_response())
-            .await?;
+        let has_gone_on = |rig: &Rig| has_next(rig, channel) || watch.has_new_response();
+        scene.rig.wait_until(EXECUTE_PREPARED, has_gone_on).await?;
         let is_own = scene.router().held(Owner::Actor(actor)).any(|(id, _)| id == channel);
         let next = scene.router().operation(channel).filter(|next| is_own && next.shape == operation.shape);
         let (Some(next), Some(StepBody::Statement(mut bind))) = (next, scene.router().step(channel)) else {

@@ -4,7 +4,7 @@
 
 use std::time::Duration;
 
-use broker::{Broker, Delivery};
+use broker::Delivery;
 use script::Failure;
 use tokio::time::Instant;
 
@@ -199,7 +199,7 @@ impl Run<'_> {
         if batch.is_empty() || !is_overlap && self.rebalance(actor, &batch).await? {
             return Ok(());
         }
-        deliveries::await_receiver(&mut self.scene, actor, &batch, is_overlap).await?;
+        deliveries::await_receiver(&mut self.scene, actor, &batch).await?;
         // A message with a short delay is delivered without the clock, so the rows must be as old as it expects.
         let delay = batch.iter().map(|message| message.delay).max().unwrap_or_default();
         if !delay.is_zero() && self.leases.of(Holder::Finished).any(Written::has_times) {
@@ -262,18 +262,5 @@ impl Run<'_> {
         }
         deliveries::check_listener(&mut self.scene, &watch, batch.first().filter(|_| is_takeover))?;
         Ok(false)
-    }
-
-    /// Commits offsets in place of a consumer's timer.
-    pub(super) fn auto_commit(
-        &mut self,
-        actor: ActorId,
-        commit: fn(&mut Broker, usize) -> Option<broker::Step>,
-    ) {
-        if let Some(step) =
-            self.scene.rig.brokers.change(|broker| commit(broker, self.scene.process_of(actor)))
-        {
-            self.scene.add_step(actor, step);
-        }
     }
 }

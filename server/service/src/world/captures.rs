@@ -92,10 +92,8 @@ impl Client {
 
 /// A whole number stays one when it is sent as JSON.
 fn typed(cell: String) -> Json {
-    cell.parse::<i32>()
-        .ok()
-        .filter(|number| number.to_string() == cell)
-        .map_or(Json::String(cell), Json::from)
+    let number = cell.parse::<i32>().ok().filter(|number| number.to_string() == cell);
+    number.map_or(Json::String(cell), Json::from)
 }
 
 fn lack_in_json(pointer: &str, json: &Json) -> String {

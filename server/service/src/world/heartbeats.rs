@@ -55,12 +55,8 @@ impl Written {
                 values.push((*column, cell.clone()));
             }
         }
-        Edit::Overwrite(Cells {
-            table: Rc::clone(&self.table),
-            row: self.row.clone(),
-            values,
-            is_optional: false,
-        })
+        let (table, row) = (Rc::clone(&self.table), self.row.clone());
+        Edit::Overwrite(Cells { table, row, values, is_optional: false })
     }
 }
 
@@ -95,9 +91,8 @@ impl Heartbeats {
 
     fn rows_of(&self, process: usize) -> impl Iterator<Item = &Written> {
         let has_times = |written: &&Written| {
-            self.columns
-                .get(&written.table.id())
-                .is_some_and(|all| all.iter().any(|column| written.row[*column].is_some()))
+            let columns = self.columns.get(&written.table.id());
+            columns.is_some_and(|all| all.iter().any(|column| written.row[*column].is_some()))
         };
         self.rows.get(&process).into_iter().flatten().filter(has_times)
     }

@@ -45,17 +45,12 @@ impl Readiness {
                 rig.fleet.check_connections()?;
                 rig.notice_standbys().await?;
                 if rig.cast.is_declared(process) && rig.router.is_connected(process) {
-                    rig.fallback.note_wait_for_poll(
-                        &rig.router,
-                        process,
-                        connected.get_or_insert(looked).elapsed(),
-                    );
+                    let waited = connected.get_or_insert(looked).elapsed();
+                    rig.fallback.note_wait_for_poll(&rig.router, process, waited);
                 }
                 let waits = if rig.router.is_busy(process) { rig.waits().await? } else { Vec::new() };
-                if waits
-                    .iter()
-                    .any(|(id, _)| rig.router.line(*id).is_some_and(|line| line.process == process))
-                {
+                let mut waiters = waits.iter().filter_map(|(id, _)| rig.router.line(*id));
+                if waiters.any(|line| line.process == process) {
                     return Ok(false);
                 }
                 // The start of a service may await its first poll. A worker that has sent one is ready.

@@ -80,10 +80,8 @@ impl Registrations {
         let rows = named.map(|inserted| Edit::Insert(Rc::clone(&inserted.table), inserted.row.clone()));
         // A worker that starts removes those whose heartbeat is old.
         let refresh = |table: &Rc<TableInfo>| {
-            Some(Edit::Sql(
-                table.database,
-                format!("update {} set {} = now()", table.sql, heartbeat_of(table)?),
-            ))
+            let sql = format!("update {} set {} = now()", table.sql, heartbeat_of(table)?);
+            Some(Edit::Sql(table.database, sql))
         };
         rows.chain(tables.iter().filter_map(refresh)).collect()
     }

@@ -79,15 +79,11 @@ impl World {
         self.rig.note_written();
         self.rig.fleet.with_redis(Server::restore)?;
         self.rig.brokers.change(Broker::restore);
-        if self.rig.database.restore().await? {
-            return self.restore_registrations().await;
+        if !self.rig.database.restore().await? {
+            let cause = "the service creates, alters or drops tables while it runs, so the database cannot be reset; do \
+                         that in [setup], for example with a [[setup.request]]";
+            return Err(failure_at(self.line_of(0), cause));
         }
-        let cause = "the service creates, alters or drops tables while it runs, so the database cannot be reset; do that \
-                     in [setup], for example with a [[setup.request]]";
-        Err(failure_at(self.line_of(0), cause))
-    }
-
-    async fn restore_registrations(&mut self) -> Result<(), Failure> {
         let mut edits = self.rig.router.registrations.edits(self.rig.database.tables().all());
         edits.extend(self.rig.router.heartbeats.restore());
         if !edits.is_empty()

@@ -41,6 +41,9 @@ const SHORT_PAUSES_MAX: u32 = 12;
 /// After this many timeouts in a row, a process is taken to have a thread that never sleeps.
 const TIMEOUTS_MAX: u32 = 2;
 
+/// The invariants' results, and the values that the false ones compared.
+pub type Judgement = (Vec<InvariantResult>, Vec<InvariantValue>);
+
 pub struct Rig {
     pub file: Arc<Parts>,
     pub cast: Cast,
@@ -234,9 +237,8 @@ impl Rig {
             if has_sent || is_waiting {
                 quiet_since = Instant::now();
             }
-            let progress = activity
-                .filter(|activity| activity.is_asleep && !is_waiting)
-                .map(|activity| activity.progress);
+            let asleep = activity.filter(|activity| activity.is_asleep && !is_waiting);
+            let progress = asleep.map(|activity| activity.progress);
             if activity.is_none() && quiet_since.elapsed() > QUIET {
                 break;
             } else if progress.is_some() && progress == asleep_at && !has_sent {
@@ -365,7 +367,7 @@ impl Rig {
 
     async fn stop(&mut self, process: usize) {
         // The server may finish a statement whose row changes we then never hear of.
-        if self.router.is_busy(process) || self.router.has_running(process) {
+        if self.router.lines_in(process).any(|line| matches!(line.stage(), Stage::Busy | Stage::Running)) {
             self.database.suspect_all();
             self.router.last_committer = Some(process);
         }
@@ -500,7 +502,7 @@ impl Rig {
         self.database.tables().all().iter().any(|table| reaper_of(table).is_some())
     }
 
-    pub async fn invariants(&mut self) -> Result<(Vec<InvariantResult>, Vec<InvariantValue>), Failure> {
+    pub async fn invariants(&mut self) -> Result<Judgement, Failure> {
         let (mut results, mut values) = (Vec::new(), Vec::new());
         for (index, invariant) in self.file.clone().invariants.iter().enumerate() {
             let error = match self.database.invariant(index, invariant).await? {

@@ -248,6 +248,10 @@ impl Router {
         self.unscheduled.iter().any(|(writer, _)| *writer == process)
     }
 
+    pub fn lines_in(&self, process: usize) -> impl Iterator<Item = &Line> {
+        self.lines.values().filter(move |line| line.process == process)
+    }
+
     pub fn is_connected(&self, process: usize) -> bool {
         self.lines.values().any(|line| line.process == process)
     }
@@ -260,7 +264,7 @@ impl Router {
 
     /// Whether a process gets work without asking for it.
     pub fn listens(&self, process: usize) -> bool {
-        self.lines().any(|(_, line)| line.process == process && line.channel.borrow().listens())
+        self.lines_in(process).any(|line| line.channel.borrow().listens())
     }
 
     pub(super) fn heartbeat_interval(&self, process: usize) -> Option<Duration> {
@@ -310,23 +314,15 @@ impl Router {
     }
 
     pub fn is_running_on(&self, pid: i32) -> bool {
-        let is_running = |line: &Line| matches!(line.stage(), Stage::Running | Stage::Busy);
-        self.lines
-            .values()
-            .any(|line| line.backend().is_some_and(|backend| backend.pid == pid) && is_running(line))
+        let running = self.lines.values().filter(|line| matches!(line.stage(), Stage::Running | Stage::Busy));
+        running.filter_map(Line::backend).any(|backend| backend.pid == pid)
     }
 
     /// Whether a process waits for an answer that will come without a move.
     pub fn is_busy(&self, process: usize) -> bool {
         let is_passing =
             |line: &Line| line.stage() == Stage::Running && line.owner == Some(Owner::Unscheduled);
-        self.lines
-            .values()
-            .any(|line| line.process == process && (line.stage() == Stage::Busy || is_passing(line)))
-    }
-
-    pub fn has_running(&self, process: usize) -> bool {
-        self.lines.values().any(|line| line.process == process && line.stage() == Stage::Running)
+        self.lines_in(process).any(|line| line.stage() == Stage::Busy || is_passing(line))
     }
 
     /// Looks again at what is held as unexpected, after a round has been learned.
@@ -489,16 +485,10 @@ impl Router {
 
     /// Takes in a step outside a run, which may show that a worker is a standby, or is none any more.
     pub fn note_election(&mut self, process: usize, operation: Operation, step: &StepBody) {
-        let is_heartbeat = self
-            .background
-            .round_with_entry(operation.key)
-            .is_some_and(|round| self.background.rounds[round].is_heartbeat);
-        let is_work = match step {
-            StepBody::Statement(statement) => {
-                statement.role == Role::Data && operation.kind != OperationKind::Preparation
-            }
-            _ => true,
-        };
+        let round = self.background.round_with_entry(operation.key);
+        let is_heartbeat = round.is_some_and(|round| self.background.rounds[round].is_heartbeat);
+        let is_executed = operation.kind != OperationKind::Preparation;
+        let is_work = step.statement().is_none_or(|statement| statement.role == Role::Data && is_executed);
         if self.cast.is_declared(process) && has_lost_election(step) {
             self.standbys.add(process, operation);
         } else if is_work && !is_heartbeat {
@@ -523,8 +513,7 @@ impl Router {
                 self.start_reads.push((read.database, Rc::clone(&read.source)));
             }
         }
-        let has_changes =
-            matches!(&finished.step, StepBody::Statement(statement) if !statement.changes.is_empty());
+        let has_changes = finished.step.statement().is_some_and(|statement| !statement.changes.is_empty());
         if (finished.has_effect || has_changes) && self.unscheduled.len() < CALLS_MAX {
             self.unscheduled.push((process, finished.step));
         }
@@ -534,10 +523,8 @@ impl Router {
     fn admit(&mut self, id: ChannelId, operation: Operation) {
         let Some(line) = self.lines.get(&id) else { return };
         let process = line.process;
-        let awaited = self
-            .awaited
-            .filter(|(_, place)| *place == process || self.visited.contains(&process))
-            .map(|(actor, _)| actor);
+        let turn = self.awaited.filter(|(_, place)| *place == process || self.visited.contains(&process));
+        let awaited = turn.map(|(actor, _)| actor);
         let continued = line.transaction_owner();
         let ends_a_poll = continued.is_none()
             && matches!(line.owner, Some(Owner::Poll(_)))
@@ -557,14 +544,8 @@ impl Router {
             true => (Owner::Unscheduled, "it ends a dismissed poll"),
             false => self.owner(id, operation, continued, awaited),
         };
-        debug!(
-            channel = id,
-            process,
-            ?owner,
-            reason,
-            text = self.surprise_of(id).map(|found| found.text),
-            "attributed"
-        );
+        let text = || self.step(id).map(|step| step.outline());
+        debug!(channel = id, process, ?owner, reason, text = text(), "attributed");
         let is_late = matches!(owner, Owner::Actor(actor) if awaited != Some(actor));
         match owner {
             Owner::Poll(round) => self.park(id, process, round),
@@ -609,10 +590,8 @@ impl Router {
             (Some(owner), _) => return (owner, "open transaction"),
         }
         if self.standbys.is_election(process, operation) {
-            return match self.mode {
-                Mode::Scheduled => (Owner::Standby, "it asks for the leader's lock"),
-                Mode::Free | Mode::Watching => (Owner::Unscheduled, "it asks for the leader's lock"),
-            };
+            let owner = if self.mode == Mode::Scheduled { Owner::Standby } else { Owner::Unscheduled };
+            return (owner, "it asks for the leader's lock");
         }
         if self.frees_polls && self.background.is_in_a_round(operation.key) {
             return (Owner::Unscheduled, "polls run free");

@@ -11,7 +11,7 @@ use script::text::{clip_to, one_line};
 use super::{Phase, Rig};
 use crate::Options;
 use crate::database::{Loaded, SetupKey, Traces};
-use crate::file::{Launch, Located, Parts, Setup, failure_at};
+use crate::file::{Launch, Parts, Setup, failure_at};
 use crate::limits::{SETUP_TIMEOUT, waits};
 use crate::report::secrets::Secrets;
 use crate::transport::redis::Server;
@@ -26,23 +26,15 @@ pub struct Remarks {
     pub warnings: Vec<String>,
 }
 
+/// The parts of the world that one setup uses.
 pub struct Seeder<'w> {
-    rig: &'w mut Rig,
-    options: &'w Options,
-    secrets: &'w Secrets,
-    remarks: &'w mut Remarks,
+    pub rig: &'w mut Rig,
+    pub options: &'w Options,
+    pub secrets: &'w Secrets,
+    pub remarks: &'w mut Remarks,
 }
 
-impl<'w> Seeder<'w> {
-    pub fn new(
-        rig: &'w mut Rig,
-        options: &'w Options,
-        secrets: &'w Secrets,
-        remarks: &'w mut Remarks,
-    ) -> Self {
-        Self { rig, options, secrets, remarks }
-    }
-
+impl Seeder<'_> {
     /// The build runs only before the first setup.
     pub async fn fill_databases(&mut self, is_first: bool) -> Result<(), Failure> {
         let file = self.rig.file.clone();
@@ -83,9 +75,7 @@ impl<'w> Seeder<'w> {
 
     async fn run_setup(&mut self, database: usize, setup: &Setup) -> Result<(), Failure> {
         let file = self.rig.file.clone();
-        if let Some(command) = &setup.command {
-            self.run_command(database, setup, command).await?;
-        }
+        self.run_command(database, setup).await?;
         if let Some((name, sql)) = &setup.sql_file {
             let place = |lines_before| (name.line, format!("{}, line {}", name.text, lines_before + 1));
             self.run_sql(database, sql, place).await?;
@@ -98,12 +88,8 @@ impl<'w> Seeder<'w> {
     }
 
     /// The command has the variables of the first process of its database.
-    async fn run_command(
-        &mut self,
-        database: usize,
-        setup: &Setup,
-        command: &Located,
-    ) -> Result<(), Failure> {
+    async fn run_command(&mut self, database: usize, setup: &Setup) -> Result<(), Failure> {
+        let Some(command) = &setup.command else { return Ok(()) };
         let (file, process) = (self.rig.file.clone(), self.rig.cast.setup_process());
         let first = file.launches().find(|launch| launch.database.unwrap_or(0) == database);
         let launch = Launch {

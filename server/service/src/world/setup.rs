@@ -27,13 +27,13 @@ const SETUPS_FOR_MISSING_MAX: u32 = 2;
 
 impl World {
     pub async fn set_up(&mut self) -> Result<(), Failure> {
-        let mut result = async {
-            self.bring_to_saved_state().await?;
-            self.study_processes().await
-        }
-        .await;
-        for attempt in 1..=SETUPS_FOR_MISSING_MAX {
+        let mut result = self.bring_to_saved_state().await;
+        for attempt in 1.. {
+            if result.is_ok() {
+                result = self.study_processes().await;
+            }
             let is_missing = match result {
+                _ if attempt > SETUPS_FOR_MISSING_MAX => false,
                 Ok(()) => self.has_missing_declarations().await?,
                 Err(_) => self.rig.brokers.ask(Broker::has_missing),
             };
@@ -46,11 +46,7 @@ impl World {
             }
             self.rig.dead_end = None;
             self.rig.fleet.clear_output();
-            result = async {
-                self.set_up_again().await?;
-                self.study_processes().await
-            }
-            .await;
+            result = self.set_up_again().await;
         }
         self.rig.brokers.change(Broker::assume_everything);
         result
@@ -104,8 +100,8 @@ impl World {
         self.rig.fleet.with_redis(Server::clear)?;
         self.rig.brokers.change(Broker::clear);
         let is_first = !std::mem::replace(&mut self.was_filled, true);
-        let mut seeder = Seeder::new(&mut self.rig, &self.options, &self.secrets, &mut self.remarks);
-        seeder.fill_databases(is_first).await?;
+        let Self { rig, options, secrets, remarks, .. } = self;
+        Seeder { rig, options, secrets, remarks }.fill_databases(is_first).await?;
         // The setup's requests may take from a queue on purpose.
         let queues = self.rig.fleet.redis().filter(|_| file.setup.requests.is_empty()).map(Server::queues);
         let hidden =

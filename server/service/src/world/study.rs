@@ -19,7 +19,7 @@ use crate::analysis::access::{names_the_clock, words};
 use crate::limits::STEPS_MAX;
 use crate::limits::waits;
 use crate::step::rows::{Row, RowChange};
-use crate::step::{StepBody, hash, times};
+use crate::step::{Statement, StepBody, hash, times};
 use crate::transport::{ChannelId, Finished, Operation, OperationKind, Probe, Stage};
 
 /// Rounds with the same statements, each of which writes, after which they count as periodic whatever they read.
@@ -40,6 +40,10 @@ impl Observed {
         self.steps.iter().map(|(operation, ..)| operation.key)
     }
 
+    fn statements(&self) -> impl Iterator<Item = &Statement> {
+        self.steps.iter().filter_map(|(.., finished)| finished.step.statement())
+    }
+
     fn has_effect(&self) -> bool {
         self.steps.iter().any(|(.., finished)| finished.has_effect)
     }
@@ -47,8 +51,7 @@ impl Observed {
     /// A hash of the rows that it read, updated and deleted, which differs from one job of a backlog to the next.
     fn subject(&self) -> u64 {
         let mut rows: Vec<Row> = Vec::new();
-        for (.., finished) in &self.steps {
-            let StepBody::Statement(statement) = &finished.step else { continue };
+        for statement in self.statements() {
             if statement.changes.is_empty() {
                 rows.extend(statement.rows.iter().cloned());
             }
@@ -72,15 +75,11 @@ impl Observed {
     }
 
     fn changes(&self) -> impl Iterator<Item = &RowChange> {
-        self.steps.iter().flat_map(|(.., finished)| match &finished.step {
-            StepBody::Statement(statement) => &statement.changes[..],
-            _ => &[],
-        })
+        self.statements().flat_map(|statement| &statement.changes)
     }
 
     fn may_read_clock(&self) -> bool {
-        self.steps.iter().any(|(.., finished)| {
-            let StepBody::Statement(statement) = &finished.step else { return false };
+        self.statements().any(|statement| {
             let words = BTreeSet::from_iter(words(&statement.source));
             let has_time = times::find(&statement.sql).any(|time| time.is_within(times::NEAR));
             statement.role == Role::Data
@@ -90,9 +89,7 @@ impl Observed {
 
     /// Whether the round does nothing but renew the times in rows.
     fn only_beats(&self) -> bool {
-        let is_statement =
-            |(.., finished): &(_, _, Finished)| matches!(finished.step, StepBody::Statement(_));
-        self.has_effect() && self.steps.iter().all(is_statement) && self.changes().all(is_beat)
+        self.has_effect() && self.statements().count() == self.steps.len() && self.changes().all(is_beat)
     }
 
     fn repeats(&self, earlier: &Self) -> bool {
@@ -239,11 +236,8 @@ impl<'r> Study<'r> {
             self.rig.wait_until(timeout, |rig| next(rig).is_some() || !is_open(rig)).await?;
             let Some(id) = next(self.rig) else { break };
             self.rig.wait_until(timeout, |rig| rig.router.stage(id) != Stage::Busy).await?;
-            let operation = self
-                .rig
-                .router
-                .operation(id)
-                .filter(|operation| operation.kind != OperationKind::Preparation);
+            let held = self.rig.router.operation(id);
+            let operation = held.filter(|operation| operation.kind != OperationKind::Preparation);
             let probe = self.rig.router.channel(id).and_then(|channel| channel.borrow().probe());
             self.rig.router.followed = self.rig.router.followed.or(operation.map(|operation| operation.key));
             self.rig.gate().start(id);
@@ -270,10 +264,8 @@ impl<'r> Study<'r> {
             || self.rig.router.listens(process)
             || self.rig.brokers.consumes(process)
             || self.rig.router.rounds_of_copies(process).any(|(_, round)| !round.is_periodic);
-        for (.., finished) in &observed.steps {
-            if let StepBody::Statement(statement) = &finished.step
-                && let Some(doubt) =
-                    self.rig.fleet.note_sql_error(process, statement).filter(|_| !has_other_work)
+        for statement in observed.statements() {
+            if let Some(doubt) = self.rig.fleet.note_sql_error(process, statement).filter(|_| !has_other_work)
             {
                 return Err(self.rig.give_up(doubt));
             }
@@ -293,12 +285,8 @@ impl<'r> Study<'r> {
         if is_heartbeat {
             observed.changes().for_each(|beat| self.rig.router.heartbeats.learn(beat));
         }
-        let values = match &first.step {
-            StepBody::Statement(statement) => Values::of(statement),
-            _ => Values::default(),
-        };
         let mut round = Round {
-            values,
+            values: first.step.statement().map(Values::of).unwrap_or_default(),
             text: first.step.outline(),
             shape: entry.shape,
             tables: Some(BTreeSet::new()),

@@ -119,9 +119,8 @@ impl Sampler<'_, '_> {
                 }
                 _ => continue,
             };
-            let used = BTreeSet::from_iter(
-                texts.into_iter().flat_map(times::find).map(|found| found.time.unix_timestamp()),
-            );
+            let in_texts = texts.into_iter().flat_map(times::find);
+            let used = BTreeSet::from_iter(in_texts.map(|found| found.time.unix_timestamp()));
             if let Some((_, column)) = aged.iter().find(|(second, _)| used.contains(second)) {
                 return Some(Reason::OlderTimeUsed { column: column.clone() });
             }
@@ -137,9 +136,8 @@ fn seconds_in(change: &RowChange) -> Vec<(i64, String)> {
         change.new.iter().flat_map(|row| change.changed_columns().map(move |column| (row, column)))
     {
         let name = format!("{}.{}", table.name, table.columns[column].name);
-        all.extend(
-            table.times_in(row, column).iter().map(|found| (found.time.unix_timestamp(), name.clone())),
-        );
+        let in_cell = table.times_in(row, column);
+        all.extend(in_cell.iter().map(|found| (found.time.unix_timestamp(), name.clone())));
     }
     all
 }

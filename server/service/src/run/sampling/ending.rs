@@ -25,9 +25,8 @@ impl Sampler<'_, '_> {
     }
 
     pub(super) fn has_extra_effect(&self) -> bool {
-        self.changing_effects
-            .iter()
-            .any(|(shape, count)| self.guide.effects.get(shape).is_some_and(|usual| count > usual))
+        let mut effects = self.changing_effects.iter();
+        effects.any(|(shape, count)| self.guide.effects.get(shape).is_some_and(|usual| count > usual))
     }
 
     /// Whether the run has had the effects of the first one. A race may take the place of one by another.
@@ -83,10 +82,9 @@ impl Sampler<'_, '_> {
         let missing = missing.or((!is_done).then_some(Reason::SampleUnfinished { place: None }));
         if awaits_after {
             if is_done || !is_patient {
-                missing
-                    .filter(|_| self.plan != Plan::Serial)
-                    .into_iter()
-                    .for_each(|reason| self.excuse(reason));
+                if let Some(reason) = missing.filter(|_| self.plan != Plan::Serial) {
+                    self.excuse(reason);
+                }
                 self.effects_before_after = Some(self.changing_effects.clone());
                 self.note_news();
             }

@@ -64,20 +64,16 @@ pub fn plans(seen: &[Seen], counts: &Counts, faults: &[FaultKind], sessions: usi
     by_risk.sort_by_key(|seen| !seen.follows_read);
     let with = |fault: FaultKind, plans: Vec<Plan>| if faults.contains(&fault) { plans } else { Vec::new() };
     let commits = Vec::from_iter(effects().filter(|seen| seen.is_first).map(first));
+    let calls = effects().filter(|seen| seen.is_call).map(first);
     let mut kinds = vec![
         with(FaultKind::Crash, commits.iter().copied().map(Plan::Crash).collect()),
         with(FaultKind::Expire, commits.iter().copied().map(Plan::Expire).collect()),
-        with(
-            FaultKind::LostCall,
-            effects().filter(|seen| seen.is_call).map(first).map(Plan::LoseCall).collect(),
-        ),
+        with(FaultKind::LostCall, calls.map(Plan::LoseCall).collect()),
     ];
     // A step that is made only once has no rival, unless another copy makes it too.
     let has_rivals = counts.values().any(|count| *count > 1);
-    kinds.insert(
-        if has_rivals { 0 } else { kinds.len() },
-        by_risk.into_iter().map(first).map(Plan::Hold).collect(),
-    );
+    let place = if has_rivals { 0 } else { kinds.len() };
+    kinds.insert(place, by_risk.into_iter().map(first).map(Plan::Hold).collect());
     let mut plans = in_turns(kinds);
 
     let is_near = |index: &usize| {
@@ -88,17 +84,13 @@ pub fn plans(seen: &[Seen], counts: &Counts, faults: &[FaultKind], sessions: usi
     let last =
         |point: &Point| Point { skipped: counts.get(&point.shape).map_or(0, |count| count - 1), ..*point };
     let of_requests = seen.iter().filter(|seen| seen.is_of_request).map(first);
+    let frequent = commits.iter().map(last).filter(|point| point.skipped > 1);
     plans.extend(in_turns(vec![
         others.map(|(_, seen)| Plan::Hold(first(seen))).collect(),
         with(FaultKind::Crash, of_requests.chain(commits.iter().map(last)).map(Plan::Crash).collect()),
         with(FaultKind::LostResponse, (0..sessions).map(Plan::LoseResponse).collect()),
         effects().filter(|seen| seen.is_first && !seen.is_call).map(first).map(Plan::HoldCommit).collect(),
-        commits
-            .iter()
-            .map(last)
-            .filter(|point| point.skipped > 1)
-            .map(|point| Plan::Hold(Point { skipped: 1, ..point }))
-            .collect(),
+        frequent.map(|point| Plan::Hold(Point { skipped: 1, ..point })).collect(),
     ]));
     let mut plans = without_repeats(plans);
     plans.truncate(PLANS_MAX);

@@ -52,10 +52,8 @@ impl Subject {
         if self.used.len() >= CACHED_MAX {
             self.used.clear();
         }
-        let used = self
-            .used
-            .entry(shape)
-            .or_insert_with(|| &tables_in(rig, statement.database, &statement.source) & &self.tables);
+        let named = || &tables_in(rig, statement.database, &statement.source) & &self.tables;
+        let used = self.used.entry(shape).or_insert_with(named);
         // All commits have one shape, and only some fire deferred triggers.
         let written =
             statement.changes.iter().filter(|_| statement.end.is_none()).map(|change| change.table.oid);
