@@ -16,6 +16,8 @@ mod deliveries;
 mod doubts;
 mod ending;
 mod faults;
+#[cfg(test)]
+mod fixture;
 mod inbox;
 mod job;
 mod keys;
@@ -76,6 +78,7 @@ use crate::world::{Phase, Renewal, Rig, World};
 pub type RequestId = (ActorId, usize);
 
 /// Why a run was not completed.
+#[derive(Debug)]
 pub enum Halt {
     Failed(Failure),
     /// Something came that no actor was expected to send. Call [`Runner::recover`].

@@ -10,6 +10,8 @@ mod captures;
 pub mod cdc;
 pub mod driver;
 pub mod fallback;
+#[cfg(test)]
+pub mod fixture;
 mod fleet;
 mod heartbeats;
 mod readiness;

@@ -21,9 +21,9 @@ use crate::Options;
 use crate::file::TestFile;
 use crate::file::cast::Cast;
 use crate::report::doubt::Reason;
-use crate::step::times;
 use crate::world::driver::Links;
 use crate::world::driver::scripted::System;
+use crate::world::fixture::in_virtual_time;
 use crate::world::{World, start_brokers};
 
 /// A test file in parts, and the system that it runs.
@@ -115,6 +115,8 @@ impl Case {
             let counterexample =
                 report.counterexample.iter().map(|step| format!("{}: {}", step.session, step.sql)).collect();
             let has_lock_wait = report.counterexample.iter().any(|step| step.waits_for.is_some());
+            // With --nocapture, these lines show whether a change to the scheduler has changed any search.
+            println!("{verdict:?} after {} runs and {:?}", report.runs, explorer.started.elapsed());
             world.close().await;
             Outcome {
                 verdict,
@@ -125,9 +127,7 @@ impl Case {
                 counterexample,
             }
         };
-        times::STOPPED_CLOCK.set(Some(times::now()));
-        let runtime = tokio::runtime::Builder::new_current_thread().enable_all().start_paused(true).build();
-        tokio::task::LocalSet::new().block_on(&runtime.unwrap(), test)
+        in_virtual_time(test)
     }
 
     #[track_caller]

@@ -80,3 +80,25 @@ pub fn commits_changes(scene: &Scene, channel: ChannelId) -> bool {
     let mut inserts = own.flat_map(|statement| &statement.changes).filter(|change| change.old.is_none());
     inserts.any(|change| cdc.iter().any(|cdc| cdc.may_name(&change.table)))
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::run::fixture::*;
+
+    #[test]
+    fn a_partition_that_another_publisher_shares_is_a_doubt() {
+        with_run("[[cdc]]\ntable = 'job'\ntopic = 'jobs'", job_queue(0), async |run| {
+            let rows = [Inserted { cdc: 0, cells: BTreeMap::new(), is_binary: false }];
+            let mut connector = Connector::default();
+            connector.add_steps(&mut run.scene, ANN, &rows).unwrap();
+            connector.add_steps(&mut run.scene, BOB, &rows).unwrap();
+            connector.doubt_shared_partitions(&mut run.scene.record);
+            assert!(run.record().doubts.is_empty());
+
+            run.scene.add_step(BOB, run.record().steps[0].body.clone());
+            connector.doubt_shared_partitions(&mut run.scene.record);
+            assert!(matches!(run.record().doubts[0].reason, Reason::CdcLagNotTried { .. }));
+        });
+    }
+}

@@ -284,3 +284,37 @@ impl Session {
         true
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::run::fixture::*;
+
+    #[test]
+    fn a_failure_is_retried_only_after_a_fault_and_only_a_few_times() {
+        let mut session = Session::default();
+        assert!(!session.plan_retry(ActorKind::Client, 500, false, None));
+        while session.plan_retry(ActorKind::Client, 500, true, None) {}
+        assert_eq!(session.repeats, RETRIES_AFTER_FAULT);
+    }
+
+    #[test]
+    fn a_client_that_meets_its_own_lease_waits() {
+        let (mut session, now) = (Session::default(), Some(Duration::from_secs(7)));
+        assert!(!session.plan_retry(ActorKind::Client, 409, false, None));
+        assert!(session.plan_retry(ActorKind::Client, 409, false, now));
+        assert_eq!(session.waits_since, now);
+    }
+
+    #[test]
+    fn a_request_whose_response_is_lost_is_sent_again() {
+        with_run("", job_queue(0), async |run| {
+            play(run, &[ANN, ANN]).await;
+            assert!(run.clients.send_choice(&run.scene, ANN).is_none());
+            run.clients.lose_response(&mut run.scene, ANN);
+            play(run, &[ANN]).await;
+            assert_eq!(run.record().steps.last().unwrap().attempt, 2);
+            assert!(run.record().answers[&(ANN, 0)].was_resent);
+        });
+    }
+}

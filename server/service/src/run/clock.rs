@@ -147,3 +147,36 @@ impl Clock {
         self.short_delays += 1;
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::world::fixture::in_virtual_time;
+
+    const MINUTE: Duration = Duration::from_secs(60);
+
+    fn clock() -> Clock {
+        Clock::new(Horizon { limit: 60 * MINUTE, checkpoint: Some(10 * MINUTE), has_guesses: false })
+    }
+
+    #[test]
+    fn steps_grow_after_many_deadlines_and_end_at_the_horizon() {
+        in_virtual_time(async {
+            let mut clock = clock();
+            clock.advance(MINUTE);
+            assert_eq!(clock.step_to(MINUTE, 1), MINUTE + SLACK);
+            assert_eq!(clock.step_to(MINUTE, EXACT_PASSAGES), GROWTH * MINUTE);
+            clock.advance(50 * MINUTE);
+            assert_eq!(clock.step_to(MINUTE, EXACT_PASSAGES), 9 * MINUTE);
+        });
+    }
+
+    #[test]
+    fn the_checkpoint_is_passed_once() {
+        let mut clock = clock();
+        assert_eq!(clock.checkpoint_within(MINUTE), None);
+        assert_eq!(clock.checkpoint_within(11 * MINUTE), Some(10 * MINUTE));
+        clock.advance(11 * MINUTE);
+        assert_eq!(clock.checkpoint_within(11 * MINUTE), None);
+    }
+}

@@ -368,3 +368,30 @@ impl Deadlines<'_, '_> {
         Ok(postponed)
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::run::fixture::*;
+
+    #[test]
+    fn the_deadline_of_a_row_is_found_without_changing_it() {
+        with_run(WITH_WORKER, job_queue(600), async |run| {
+            assert!(run.deadlines().next().await.unwrap().is_none());
+            play(run, &[ANN, ANN, ANN]).await;
+            let (deadline, aging) = run.deadlines().next().await.unwrap().unwrap();
+            assert_eq!((deadline.actor, deadline.kind), (WORKER, DeadlineKind::Poll));
+            assert!((600..=607).contains(&deadline.after.as_secs()) && aging.by > deadline.after);
+            assert_eq!(run.deadlines().time_until_work().await.unwrap(), Some(deadline.after));
+        });
+    }
+
+    #[test]
+    fn work_beyond_the_horizon_is_postponed() {
+        with_run(WITH_WORKER, job_queue(86_400), async |run| {
+            play(run, &[ANN, ANN, ANN]).await;
+            assert!(run.deadlines().next().await.unwrap().is_none());
+            assert!(run.record().postponed.is_some());
+        });
+    }
+}

@@ -217,3 +217,21 @@ pub fn auto_commit(scene: &mut Scene, actor: ActorId, commit: fn(&mut Broker, us
         scene.add_step(actor, step);
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use crate::run::fixture::*;
+
+    #[test]
+    fn a_delivery_is_open_until_its_message_is_deleted() {
+        with_run(WITH_WORKER, message_queue(), async |run| {
+            assert!(run.deliveries.choices(&run.scene, WORKER).is_empty());
+            play(run, &[ANN, ANN, ANN, BOB, BOB, BOB, WORKER]).await;
+            assert!(run.deliveries.is_open(WORKER));
+            assert!(run.deliveries.choices(&run.scene, WORKER).is_empty());
+            play(run, &[WORKER]).await;
+            assert!(!run.deliveries.is_open(WORKER));
+            assert_eq!(run.deliveries.choices(&run.scene, WORKER).len(), 1);
+        });
+    }
+}

@@ -112,3 +112,20 @@ pub fn deferred_delivery(scene: &Scene) -> Option<Choice> {
     let deferred = |actor| Inbox::of(scene, actor).singles(|message| message.is_deferred);
     scene.rig.cast.workers().flat_map(deferred).next()
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::run::fixture::*;
+
+    #[test]
+    fn two_messages_come_alone_and_then_together_in_both_orders() {
+        with_run(WITH_WORKER, message_queue(), async |run| {
+            play(run, &[ANN, ANN, BOB, BOB]).await;
+            let choices = Inbox::of(&run.scene, WORKER).singles_and_batches();
+            let actions = Vec::from_iter(choices.iter().map(|choice| choice.action));
+            assert_eq!(actions[..2], [Action::Deliver(0), Action::Deliver(1)]);
+            assert_eq!(actions[2..], [Action::DeliverBatch(0, 1), Action::DeliverBatch(1, 0)]);
+        });
+    }
+}

@@ -118,3 +118,35 @@ impl Job {
         is_fruitless.then_some(Fruitless { answer: self.cause, retry, failure: self.failure })
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    const CALL: Operation =
+        Operation { number: 1, kind: OperationKind::Call, shape: 1, key: 1, effect: Effect::Durable };
+
+    #[test]
+    fn a_job_without_effect_is_tried_again_only_if_it_looked_further() {
+        let retry = |looks_further: bool, has_rival: bool| {
+            let (mut job, mut round) = (Job::new(Some(0), 7, false), Round::default());
+            if looks_further {
+                job.note_step(Some(&round), CALL, None, false);
+            }
+            job.end_of_poll(&mut round, has_rival).unwrap().retry
+        };
+        assert_eq!(retry(false, true), Retry::Never);
+        assert_eq!(retry(true, false), Retry::AfterChange);
+        assert_eq!(retry(true, true), Retry::AfterRelease);
+    }
+
+    #[test]
+    fn a_job_with_an_effect_or_an_interruption_is_not_fruitless() {
+        let (mut job, mut round) = (Job::new(Some(0), 7, false), Round::default());
+        job.note_interruption();
+        assert!(job.end_of_poll(&mut round, false).is_none() && !round.has_worked);
+        let mut job = Job::new(Some(0), 7, false);
+        job.note_step(Some(&round), CALL, None, true);
+        assert!(job.end_of_poll(&mut round, false).is_none() && round.has_worked);
+    }
+}

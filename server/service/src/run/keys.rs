@@ -163,3 +163,25 @@ fn keys_read_again(scene: &Scene, actor: ActorId) -> Vec<Key> {
     let next = scene.held_work(actor).into_iter().filter_map(next_read).flatten();
     next.filter(|key| last.keys.contains(key) && is_short_lived(key)).collect()
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::run::fixture::*;
+    use crate::step::commands::KeyChange;
+
+    #[test]
+    fn a_key_with_a_time_to_live_is_a_lease_of_its_request_until_a_crash_leaves_it() {
+        with_run("", job_queue(0), async |run| {
+            let key = Key { database: 0, name: "lock".into() };
+            let set = KeyChange { key: key.clone(), lifetime: Lifetime::Set(LEASE_MAX) };
+            let step = run.scene.add_step(ANN, StepBody::Command(Box::new(Command::aging(vec![set]))));
+            assert!(run.keys.leased(&run.scene, Holder::AtWork(BOB)).is_empty());
+            assert!(run.keys.leased(&run.scene, Holder::AnyStruck).is_empty());
+            run.keys.abandon(&run.scene, ANN);
+            play(run, &[ANN]).await;
+            assert!(run.keys.leased(&run.scene, Holder::AtWork(ANN)).is_empty());
+            assert_eq!(run.keys.leased(&run.scene, Holder::Struck(ANN)), [(key, step)]);
+        });
+    }
+}

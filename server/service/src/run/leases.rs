@@ -453,3 +453,21 @@ impl Leases {
         edits
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::run::fixture::*;
+
+    #[test]
+    fn only_the_rows_of_struck_work_get_older_alone() {
+        with_run("", job_queue(30), async |run| {
+            play(run, &[ANN, ANN]).await;
+            let aging = Aging { by: CLIENT_LEASE, holder: Holder::AnyStruck, is_shared: false };
+            assert!(run.leases.edits(aging, |_| true).is_empty());
+            run.leases.abandon(ANN, true);
+            assert_eq!(run.leases.edits(aging, |_| true).len(), 1);
+            assert!(run.leases.was_left_by(ANN) && !run.leases.was_left_by(BOB));
+        });
+    }
+}

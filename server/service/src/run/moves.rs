@@ -207,3 +207,35 @@ fn fault_kinds(scene: &Scene, actor: ActorId) -> Vec<FaultKind> {
     }
     kinds
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::run::fixture::*;
+
+    #[test]
+    fn a_copy_is_redundant_until_the_first_has_begun() {
+        with_run("", job_queue(0), async |run| {
+            assert!(run.moves().steps_of(BOB)[0].offered.is_redundant);
+            play(run, &[ANN]).await;
+            assert!(!run.moves().steps_of(BOB)[0].offered.is_redundant);
+        });
+    }
+
+    #[test]
+    fn faults_strike_only_work_that_has_begun_and_only_once() {
+        with_run("", job_queue(0), async |run| {
+            run.scene.record.variation.offers_other_faults = true;
+            let faults = |moves: Moves| {
+                Vec::from_iter(
+                    moves.all(&|_| false).into_iter().filter(Choice::is_fault).map(|fault| fault.action),
+                )
+            };
+            assert_eq!(faults(run.moves()), []);
+            play(run, &[ANN, ANN]).await;
+            assert_eq!(faults(run.moves()), [Action::Crash, Action::LoseResponse]);
+            run.scene.record.has_fault = true;
+            assert_eq!(faults(run.moves()), []);
+        });
+    }
+}

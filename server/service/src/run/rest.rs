@@ -64,3 +64,24 @@ fn is_new_work(rounds: &[Round], step: &StepBody) -> bool {
     };
     !statement.changes.iter().all(is_usual)
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::run::fixture::*;
+    use crate::run::{Reading, Variation};
+
+    #[test]
+    fn only_the_first_run_with_the_same_steps_waits() {
+        with_world(WITH_WORKER, job_queue(0), async |world| {
+            let (mut runner, settle) = (Runner::new(world), Duration::from_secs(3));
+            for waits in [true, false] {
+                let run = runner.begin(&Variation::default()).await.unwrap();
+                let record = run.finish(Reading::Invariants).await.unwrap();
+                let began = Instant::now();
+                assert_eq!(runner.rest(&record, settle).await.unwrap(), None);
+                assert_eq!(began.elapsed() >= settle, waits);
+            }
+        });
+    }
+}

@@ -93,3 +93,26 @@ pub fn give_up_on_loop(scene: &mut Scene, actor: ActorId, shape: u64) -> Result<
     scene.timing.doubts.add(reason.at(scene.line_of(actor)));
     Err(Halt::Learned)
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::run::fixture::*;
+
+    #[test]
+    fn a_loop_needs_more_repeats_than_the_actor_makes_alone_and_ends_with_a_new_result() {
+        with_run("", job_queue(0), async |run| {
+            let mut loops = Loops::default();
+            (0..5).for_each(|_| loops.count(&mut run.scene, ANN, 1, 1));
+            loops.reset(ANN);
+            play(run, &[BOB]).await;
+            for _ in 0..5 + LOOP_REPEATS {
+                assert!(!loops.is_looping(ANN));
+                loops.count(&mut run.scene, ANN, 1, 1);
+            }
+            assert!(loops.is_looping(ANN));
+            loops.count(&mut run.scene, ANN, 1, 2);
+            assert!(!loops.is_looping(ANN));
+        });
+    }
+}

@@ -303,3 +303,41 @@ impl<'r> Scene<'r> {
         self.record.excuses.add(reason.at(self.rig.cast.line_of(0)));
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::run::fixture::*;
+
+    #[test]
+    fn a_client_is_under_way_from_its_request_to_its_response() {
+        with_run("", job_queue(0), async |run| {
+            assert!(run.scene.rivals(BOB).is_empty());
+            play(run, &[ANN]).await;
+            assert_eq!(run.scene.rivals(BOB), [ANN]);
+            assert_eq!(run.scene.held_work(ANN).len(), 1);
+            play(run, &[ANN, ANN]).await;
+            assert!(!run.scene.is_under_way(ANN));
+        });
+    }
+
+    #[test]
+    fn a_history_does_not_depend_on_the_order_of_its_steps() {
+        with_run("", job_queue(0), async |run| {
+            for (actor, steps) in [(ANN, [2, 3]), (BOB, [3, 2])] {
+                run.scene.begin_work(actor, 1);
+                steps.into_iter().for_each(|step| run.scene.extend_history(actor, step));
+            }
+            assert_eq!(run.scene.lane(ANN).history, run.scene.lane(BOB).history);
+        });
+    }
+
+    #[test]
+    fn the_first_stall_ends_the_run() {
+        with_run("", job_queue(0), async |run| {
+            run.scene.stall(BOB, Stall::EndlessLoop);
+            run.scene.stall(ANN, Stall::TooManySteps);
+            assert!(matches!(run.scene.record.abort, Some(Abort::Stall { process: 1, .. })));
+        });
+    }
+}

@@ -321,3 +321,25 @@ pub async fn prepare_ahead(
     scene.rig.wait_until(EXECUTE_PREPARED, |rig| has_next(rig, channel)).await?;
     Ok(None)
 }
+
+#[cfg(test)]
+mod tests {
+    use crate::run::fixture::*;
+
+    #[test]
+    fn a_waiter_names_its_blocker_and_resumes_after_the_unlock() {
+        let system = System::default().route("/", async |process: Process| {
+            process.lock().await;
+            process.unlock().await;
+            200
+        });
+        with_run("", system, async |run| {
+            play(run, &[ANN, ANN, BOB, BOB]).await;
+            assert!(run.scene.lane(BOB).is_blocked);
+            play(run, &[ANN]).await;
+            assert!(!run.scene.lane(BOB).is_blocked);
+            let waiter = run.record().steps[3].statement().unwrap();
+            assert_eq!((waiter.waits_for.clone(), waiter.resumed_after), (Some(vec![ANN]), Some(4)));
+        });
+    }
+}

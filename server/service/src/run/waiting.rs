@@ -259,3 +259,34 @@ pub fn stall_silent(scene: &mut Scene, actor: ActorId) {
     };
     scene.stall(actor, Stall::SilentRequest(scene.stall_limit(), silence));
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::run::fixture::*;
+
+    fn working_after_response(milliseconds: u64) -> System {
+        System::default().route("/", async move |process: Process| {
+            process.later(milliseconds, async |process| _ = process.sql("delete from job").await);
+            202
+        })
+    }
+
+    #[test]
+    fn work_right_after_a_response_is_awaited() {
+        with_run("", working_after_response(5), async |run| {
+            play(run, &[ANN]).await;
+            assert!(run.scene.has_response(ANN));
+            assert_eq!(run.scene.held_work(ANN).len(), 1);
+        });
+    }
+
+    #[test]
+    fn later_work_is_a_surprise() {
+        with_run("", working_after_response(500), async |run| {
+            play(run, &[ANN]).await;
+            assert!(!Watch::of(&run.scene, ANN).wait(run.scene.rig, Duration::from_secs(1)).await.unwrap());
+            assert!(matches!(run.waiter.check_for_surprise(&mut run.scene), Err(Halt::Surprised(_))));
+        });
+    }
+}

@@ -423,3 +423,20 @@ fn may_take_a_lock(scene: &mut Scene, step: usize) -> bool {
     statement.source.contains("advisory")
         || scene.rig.analysis.tables_read(statement.database, &statement.source).is_none()
 }
+
+#[cfg(test)]
+mod tests {
+    use crate::run::fixture::*;
+
+    #[test]
+    fn a_poll_is_a_move_only_while_its_trial_finds_work() {
+        with_run(WITH_WORKER, job_queue(0), async |run| {
+            for (actor, polls) in [(ANN, 0), (ANN, 1), (WORKER, 0), (WORKER, 0)] {
+                play(run, &[actor]).await;
+                run.workers.try_polls(&mut run.scene).await.unwrap();
+                assert_eq!(run.workers.poll_choices(&run.scene, WORKER).len(), polls);
+            }
+            assert_eq!(run.scene.lane(WORKER).jobs, 1);
+        });
+    }
+}

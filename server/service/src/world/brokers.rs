@@ -253,3 +253,23 @@ pub fn unconsumed(message: &Message, is_served: bool) -> Doubt {
         format!("no process consumes {place}, so the message {name:?} would never be delivered; {advice}");
     Reason::Unsupported(cause).at(message.line)
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::world::fixture::*;
+
+    #[test]
+    fn a_few_destinations_without_a_consumer_are_remembered() {
+        with_world("", job_queue(0), async |world| {
+            let brokers = &mut world.rig.brokers;
+            brokers.begin_run(&Variables::new());
+            for queue in 0..=UNREAD_MAX {
+                let draft = Draft::new(Address::Queue(format!("queue-{queue}")), "paid".into());
+                brokers.change(|broker| broker.publish(draft)).unwrap();
+            }
+            brokers.note_unread_messages();
+            assert_eq!(brokers.unread.len(), UNREAD_MAX);
+        });
+    }
+}

@@ -210,3 +210,21 @@ impl Rig {
         Err(self.give_up(doubt))
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn trouble_shortens_the_patience_until_a_run_is_judged() {
+        let mut fallback = Fallback::new(Patience::Short);
+        fallback.clock.now = sampling::ATTEMPT + sampling::LOOK;
+        assert!(!fallback.is_out_of_patience(None));
+        fallback.trouble = Some((0, None));
+        fallback.note_run();
+        assert!(fallback.is_out_of_patience(None));
+        assert!(!fallback.is_out_of_patience(Some(sampling::ATTEMPT)));
+        fallback.note_progress();
+        assert!(!fallback.is_out_of_patience(None));
+    }
+}

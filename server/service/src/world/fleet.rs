@@ -313,3 +313,21 @@ impl Fleet {
             .then_some(Reason::MergedAdvisoryLocks)
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::world::fixture::*;
+
+    #[test]
+    fn the_events_of_a_killed_start_are_dropped_except_for_its_calls() {
+        with_world("", job_queue(0), async |world| {
+            let (origin, fleet) = (world.rig.fleet.ports[0].origin(), &mut world.rig.fleet);
+            assert!(fleet.note_event(origin, &Event::Connecting));
+            fleet.kill(0).await;
+            assert!(!fleet.note_event(origin, &Event::Connecting));
+            assert!(fleet.note_event(origin, &Event::Changed(1)));
+            assert_eq!(fleet.slot(0).connecting, 0);
+        });
+    }
+}

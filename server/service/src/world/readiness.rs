@@ -168,3 +168,21 @@ impl Readiness {
             && rig.router.heartbeat_interval(self.process).is_some_and(has_time)
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::world::fixture::*;
+
+    #[test]
+    fn a_restarted_worker_is_ready_once_it_polls() {
+        with_world(WITH_WORKER, job_queue(0), async |world| {
+            let rig = &mut world.rig;
+            rig.replace(WORKER_PROCESS).await.unwrap();
+            assert!(!Readiness::of(WORKER_PROCESS).is_ready(rig).await);
+            assert!(Readiness::of(WORKER_PROCESS).wait(rig).await.unwrap());
+            assert!(rig.router.parked(WORKER_PROCESS, 0).is_some());
+            assert_eq!(rig.router.phase(WORKER_PROCESS), Phase::Ready);
+        });
+    }
+}

@@ -57,3 +57,27 @@ impl Restarts {
         !self.is_warm || self.is_requested
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_request_lasts_for_one_reset() {
+        let mut restarts = Restarts::default();
+        restarts.set_warm(true);
+        restarts.request();
+        assert!(restarts.is_due() && restarts.is_cold());
+        restarts.note_known_state(true);
+        assert!(!restarts.is_due() && !restarts.is_cold());
+    }
+
+    #[test]
+    fn processes_that_remember_are_restarted_unless_nothing_has_run() {
+        let mut restarts = Restarts::default();
+        restarts.set_cause(Some("they count".into()));
+        assert!(!restarts.is_due());
+        restarts.note_known_state(true);
+        assert!(restarts.is_due());
+    }
+}

@@ -73,3 +73,17 @@ impl QueuedWork {
         self.queues.iter().filter(is_shorter).map(|(key, _)| key.clone()).collect()
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_poll_that_got_another_answer_during_the_setup_has_taken_work() {
+        let round =
+            |key, idle| Round { answers: vec![(key, idle)], has_steady_rows: true, ..Round::default() };
+        let work = QueuedWork::new([(1, 10)].into(), Vec::new());
+        assert!(work.was_taken_by(&round(1, 0)));
+        assert!(!work.was_taken_by(&round(1, 10)) && !work.was_taken_by(&round(2, 0)));
+    }
+}

@@ -353,3 +353,19 @@ impl<'r> Study<'r> {
         Ok(())
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::world::fixture::*;
+
+    #[test]
+    fn a_poll_is_learned_once_with_its_interval() {
+        with_world(WITH_WORKER, job_queue(0), async |world| {
+            let [round] = &world.rig.background().rounds[..] else { panic!("one round is expected") };
+            assert_eq!(round.interval, Duration::from_millis(50));
+            assert!(round.may_read_clock && !round.is_periodic);
+            assert!(!Study::new(&mut world.rig, world.ready_since).watch(None, waits::TIMER).await.unwrap());
+        });
+    }
+}

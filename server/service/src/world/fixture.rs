@@ -1,0 +1,64 @@
+//! A scripted world for the unit tests of the scheduler's parts.
+
+use std::path::Path;
+
+use tokio_util::sync::CancellationToken;
+
+use super::driver::Links;
+use super::driver::scripted::{Process, System};
+use super::{World, start_brokers};
+use crate::Options;
+use crate::file::TestFile;
+use crate::file::cast::Cast;
+use crate::step::{ActorId, times};
+
+pub const ANN: ActorId = 0;
+pub const BOB: ActorId = 1;
+/// The actor and the process of the first worker.
+pub const WORKER: ActorId = 4;
+pub const WORKER_PROCESS: usize = 2;
+
+/// Ann and Bob each send one request to a process of their own.
+const FILE: &str = "
+    [setup]
+    sql = 'create table job (id bigint primary key, due bigint)'
+    [service]
+    command = 'service'
+    [[session]]
+    copies = 2
+    [[session.request]]
+    path = '/'
+";
+pub const WITH_WORKER: &str = "[[worker]]\nname = 'payer'\ncommand = 'worker'\n";
+
+/// A request queues a job that is due in so many seconds, and a worker polls for it.
+pub fn job_queue(delay: u64) -> System {
+    let system = System::default().route("/", async move |process: Process| {
+        process.sql(&format!("insert or ignore into job values (1, now() + {delay})")).await;
+        202
+    });
+    system.poller("worker", async |process: Process| {
+        if process.sql("select id from job where due <= now()").await.is_some() {
+            process.sql("delete from job").await;
+        }
+    })
+}
+
+/// Runs a test in virtual time on a world that is set up. `tables` are added to the file.
+pub fn with_world(tables: &str, system: System, test: impl AsyncFnOnce(&mut World)) {
+    let file = TestFile::parse(&format!("{FILE}{tables}"), Path::new("."), |_| Err(String::new())).unwrap().0;
+    in_virtual_time(async {
+        let (cast, options) = (Cast::of(&file), Options::new(String::new(), CancellationToken::new()));
+        let links = Links::new(&cast, start_brokers(&file));
+        let driver = system.driver(&cast, &links);
+        let mut world = World::new(file, &options, links, driver);
+        world.set_up().await.unwrap();
+        test(&mut world).await;
+    });
+}
+
+pub fn in_virtual_time<T>(work: impl Future<Output = T>) -> T {
+    times::STOPPED_CLOCK.set(Some(times::now()));
+    let runtime = tokio::runtime::Builder::new_current_thread().enable_all().start_paused(true).build();
+    tokio::task::LocalSet::new().block_on(&runtime.unwrap(), work)
+}
