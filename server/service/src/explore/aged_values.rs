@@ -147,7 +147,9 @@ impl Explorer<'_> {
             _ => {
                 self.runner.fixed_columns = known;
                 let Trial::StillBroken { suspect } = result? else { return Ok(None) };
-                Ok(suspect.map(|column| Reason::OlderTimeUsed { column }.at(self.runner.world.line_of(0))))
+                Ok(suspect.map(|column| {
+                    Reason::OlderTimeUsed { column }.at(self.runner.world.cast.line_of_system())
+                }))
             }
         }
     }

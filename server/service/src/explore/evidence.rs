@@ -62,12 +62,9 @@ impl Explorer<'_> {
 
     /// A serial run in which all work belongs to a request shows a plain bug, whatever else the service talks to.
     fn may_get_work_elsewhere(&self, record: &Record) -> bool {
-        !record.is_serial() || self.has_background_work() || self.runner.timing.has_seen_late_work()
-    }
-
-    fn has_background_work(&self) -> bool {
-        let world = &*self.runner.world;
-        !world.file.workers.is_empty() || !world.router.background.rounds.is_empty() || world.has_brokers()
+        !record.is_serial()
+            || self.runner.world.has_background_work()
+            || self.runner.timing.has_seen_late_work()
     }
 
     /// A request may have failed because the guard disturbed one of its connections.
@@ -82,10 +79,8 @@ impl Explorer<'_> {
     /// A finding may come from keys that would never meet on the user's servers.
     fn merged_servers(&self) -> Option<Doubt> {
         let world = &*self.runner.world;
-        Some(
-            Reason::MergedRedisServers { addresses: world.guard.merged_redis_servers()? }
-                .at(world.line_of(0)),
-        )
+        let reason = Reason::MergedRedisServers { addresses: world.guard.merged_redis_servers()? };
+        Some(reason.at(world.cast.line_of_system()))
     }
 
     /// What goes on there is neither scheduled nor reset.
@@ -109,7 +104,8 @@ impl Explorer<'_> {
             .extend(self.attempt.judge.as_ref().and_then(|judge| judge.serial.as_ref()?.doubt(&self.runner)));
         // Work may come from such a connection, or be lost in it.
         doubts.extend(
-            self.other_connections().filter(|_| self.has_background_work() || world.file.has_faults()),
+            self.other_connections()
+                .filter(|_| self.runner.world.has_background_work() || world.file.has_faults()),
         );
         doubts.extend(self.merged_servers());
         doubts
@@ -134,7 +130,7 @@ impl Explorer<'_> {
         let has_struck = self.attempt.struck.contains(&hash(FaultKind::Expire.name()));
         let is_blind =
             world.file.faults.contains(&FaultKind::Expire) && !has_struck && self.attempt.has_claim;
-        is_blind.then(|| Reason::NoLeaseFound.at(world.line_of(0)))
+        is_blind.then(|| Reason::NoLeaseFound.at(world.cast.line_of_system()))
     }
 
     /// Why one run's rows may not be believed. It breaks these invariants.
@@ -158,15 +154,13 @@ impl Explorer<'_> {
             doubts.extend(with_baseline.idle_workers(world));
         }
         if broken.is_empty() {
+            doubts.extend([&*record.doubts, &world.doubts, &self.runner.timing.doubts].concat());
             doubts.extend(
-                [&record.doubts, &world.doubts, &self.runner.timing.doubts]
-                    .into_iter()
-                    .flat_map(|all| all.to_vec()),
+                (!with_baseline.has_changed).then(|| Reason::NoEffect.at(world.cast.line_of_system())),
             );
-            doubts.extend((!with_baseline.has_changed).then(|| Reason::NoEffect.at(world.line_of(0))));
             doubts.extend(self.doubts_about_world());
         } else if broken == [SERIAL_INVARIANT] && !self.knows_job_orders(record) {
-            doubts.add(Reason::JobOrdersUnknown.at(world.line_of(0)));
+            doubts.add(Reason::JobOrdersUnknown.at(world.cast.line_of_system()));
         }
         doubts
     }

@@ -74,7 +74,7 @@ fn is_turned_away(file: &Parts, request: &Request, answer: &Answer, is_message: 
 }
 
 /// Why a request has done nothing although its status may have a meaning of its own, such as 409 or 303.
-fn failure_of(file: &Parts, record: &Record, request: &Request, answer: &Answer) -> Option<Reason> {
+fn failure_of(world: &World, record: &Record, request: &Request, answer: &Answer) -> Option<Reason> {
     let is_login =
         |path: &str| path.to_lowercase().split(['/', '.', '?']).any(|part| LOGIN_WORDS.contains(&part));
     match &answer.location {
@@ -83,7 +83,8 @@ fn failure_of(file: &Parts, record: &Record, request: &Request, answer: &Answer)
             Some(Reason::SentToLogin { address: address.clone() })
         }
         _ if (301..400).contains(&answer.status.code) => {
-            is_only_logged(&record.steps, &file.invariants).then(|| always_refused(request, answer.status))
+            is_only_logged(&record.steps, &world.file.invariants, world.rig.database.tables().all())
+                .then(|| always_refused(request, answer.status))
         }
         _ => (400..500).contains(&answer.status.code).then(|| always_refused(request, answer.status)),
     }
@@ -126,7 +127,7 @@ impl Activity {
             {
                 self.logged_out = Some((request.line, status));
             }
-            match failure_of(file, record, request, answer).filter(|_| !has_worked) {
+            match failure_of(world, record, request, answer).filter(|_| !has_worked) {
                 _ if program.is_none() => {}
                 Some(reason) => _ = self.first_failure.get_or_insert(reason.at(request.line)),
                 None => self.has_succeeded = true,
@@ -169,7 +170,10 @@ impl Activity {
             world.cast.first_twin(*process) == *process && !self.have_worked.contains(process)
         });
         let doubt = |process| {
-            world.doubt_about(process, Reason::WorkerWithoutWork { worker: world.cast.title(process) })
+            world
+                .rig
+                .fleet
+                .doubt_about(process, Reason::WorkerWithoutWork { worker: world.cast.title(process) })
         };
         idle.map(doubt).collect()
     }
@@ -208,6 +212,8 @@ impl Activity {
         } else {
             return doubts;
         };
-        vec![reason.at(requests(file).next().map_or_else(|| world.line_of(0), |(_, request)| request.line))]
+        vec![reason.at(
+            requests(file).next().map_or_else(|| world.cast.line_of_system(), |(_, request)| request.line),
+        )]
     }
 }

@@ -29,16 +29,16 @@ impl Takeovers {
         let world = &*runner.world;
         let is_missed = |claim: &&Claim| {
             !claim.is_taken_over
-                && world.router.background.is_polled(claim.table.oid)
-                && !world.router.background.is_heartbeat_table(claim.table.oid)
-                && runner.timing.is_passing_state(claim.table.oid, claim.shape)
+                && world.rig.background().is_polled(claim.table.oid)
+                && !world.rig.background().is_heartbeat_table(claim.table.oid)
+                && runner.timing.passing_states.contains(claim.table.oid, claim.shape)
         };
         let claim = self
             .0
             .values()
             .find(is_missed)
             .filter(|_| !world.file.assume.contains(&Assumption::NoRedelivery))?;
-        let line = world.file.workers.first().map_or(world.line_of(0), |worker| worker.launch.command.line);
+        let line = world.line_of(world.cast.actors[claim.worker].process);
         Some(Reason::JobNotTakenOver { table: claim.table.name.clone(), fault: claim.fault }.at(line))
     }
 }

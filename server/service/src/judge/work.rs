@@ -1,10 +1,12 @@
 //! Tells a request that did its work from one that was only logged, where the status leaves that open.
 
+use std::rc::Rc;
+
 use sqlparser::dialect::PostgreSqlDialect;
 use sqlparser::tokenizer::{Token, Tokenizer};
 
 use crate::file::Invariant;
-use crate::step::rows::RowChange;
+use crate::step::rows::{RowChange, TableInfo};
 use crate::step::{Step, StepBody};
 
 /// These statuses come from a login or a rate limit, which may keep records and ask other servers.
@@ -40,13 +42,15 @@ fn undoes(later: &RowChange, first: &RowChange) -> bool {
 }
 
 /// Whether a run wrote nothing but records that the test does not judge, such as an access log.
-pub fn is_only_logged(steps: &[Step], invariants: &[Invariant]) -> bool {
+pub fn is_only_logged(steps: &[Step], invariants: &[Invariant], tables: &[Rc<TableInfo>]) -> bool {
     let names = Vec::from_iter(invariants.iter().flat_map(|invariant| names_in(&invariant.sql.text)));
     let is_named = |name: &str| names.iter().any(|own| own.eq_ignore_ascii_case(name));
-    // Without an invariant every table is judged, and any write may decide a response.
-    let judges_only_named = !invariants.is_empty() && !is_named("responses");
+    // Without an invariant every table is judged. A view may read any table, and any write may decide a response.
+    let names_data =
+        is_named("calls") || is_named("published") || tables.iter().any(|table| is_named(&short_name(table)));
+    let judges_only_named = names_data && !is_named("responses");
     let is_record = |change: &RowChange| {
-        let table = change.table.name.rsplit('.').next().unwrap_or_default().to_lowercase();
+        let table = short_name(&change.table);
         let last_word = table.rsplit('_').next().unwrap_or_default();
         let is_log = LOG_WORDS.iter().any(|word| [*word, &format!("{word}s")].contains(&last_word));
         !is_named(&table) && (is_log || judges_only_named && change.old.is_none())
@@ -55,6 +59,10 @@ pub fn is_only_logged(steps: &[Step], invariants: &[Invariant]) -> bool {
         StepBody::Command(command) => command.changes.is_empty() || judges_only_named,
         body => !body.is_outgoing() && changes(step).iter().all(is_record),
     })
+}
+
+fn short_name(table: &TableInfo) -> String {
+    table.name.rsplit('.').next().unwrap_or_default().to_lowercase()
 }
 
 fn names_in(sql: &str) -> impl Iterator<Item = String> {

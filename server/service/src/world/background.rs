@@ -1,4 +1,4 @@
-//! What the processes do without a request, as far as it is known.
+//! The work that the processes do without a request, as far as it is known. No I/O.
 //!
 //! A *round* is what a poller sends each time that it wakes up and finds nothing to do. Its first statement, the *poll*,
 //! is parked, and becomes a move when a trial shows that the round would find something.
@@ -11,10 +11,12 @@ use super::registrations::Values;
 use super::router::Surprise;
 use crate::analysis::access::words;
 use crate::limits::CACHED_MAX;
+use crate::report::doubt::Reason;
 use crate::step::edits::Edit;
 use crate::step::rows::TableInfo;
 use crate::step::{StepBody, queues};
 use crate::transport::postgres::Trial;
+use crate::transport::redis::Server;
 use crate::transport::{Probe, Recording};
 
 /// Answers that are learned to mean "nothing to do", besides the idle one. A gauge has one for each value.
@@ -22,6 +24,7 @@ const QUIET_ANSWERS_MAX: usize = 8;
 
 pub type RoundId = usize;
 
+#[derive(Default)]
 pub struct Round {
     /// The poll, for a message.
     pub text: String,
@@ -36,19 +39,19 @@ pub struct Round {
     /// The tables that it names; none if it may touch any.
     pub tables: Option<BTreeSet<u32>>,
     pub interval: Duration,
-    /// Its SQL or a parameter has the present time, or it leaves its conditions to a function.
+    /// The SQL or a parameter has the present time, or the poll leaves its conditions to a function.
     pub may_read_clock: bool,
-    /// It writes or calls each time, like a heartbeat, so no trial can tell whether it has work.
+    /// The round writes or calls each time, like a heartbeat, so no trial can tell whether it has work.
     pub is_periodic: bool,
-    /// It is periodic, and changes nothing but the times in a row.
+    /// The round is periodic, and changes nothing but the times in a row.
     pub is_heartbeat: bool,
     /// The tables that it writes even when it has no work.
     pub idle_writes: BTreeSet<u32>,
     /// Beside its poll it writes a heartbeat each time: the keys of those statements.
     pub heartbeats: Vec<u64>,
-    /// It ends with a rollback even when it has found nothing.
+    /// The round ends with a rollback even when it has found nothing.
     pub rolls_back: bool,
-    /// Its idle rows are the same each time. Otherwise only their number counts.
+    /// The idle rows are the same each time. Otherwise only their number counts.
     pub has_steady_rows: bool,
     /// The answers after which it does nothing.
     pub quiet_answers: Vec<u64>,
@@ -63,7 +66,7 @@ pub struct Round {
     /// By the state of a job that is handed over: whether the next poll comes while the job is paused there. A library may
     /// wait for the handler, and not for the statement or the publish that follows it.
     pub polls_in_state: BTreeMap<u64, bool>,
-    /// It has committed a write or made a call in some run.
+    /// A job of this round has committed a write or made a call in some run.
     pub has_worked: bool,
     /// The processes that send it, each with its latest poll.
     pub senders: BTreeMap<usize, Option<Probe>>,
@@ -74,7 +77,7 @@ impl Round {
         if self.has_steady_rows { trial.rows } else { trial.counts }
     }
 
-    /// Tells whether that is news.
+    /// Learns that an answer means "nothing to do", and tells whether that is news.
     pub fn learn_quiet_answer(&mut self, answer: u64) -> bool {
         let is_news = self.quiet_answers.len() <= QUIET_ANSWERS_MAX && !self.quiet_answers.contains(&answer);
         self.quiet_answers.extend(is_news.then_some(answer));
@@ -147,6 +150,14 @@ impl Background {
 
     pub fn rounds_of(&self, process: usize) -> impl Iterator<Item = (RoundId, &Round)> {
         self.rounds.iter().enumerate().filter(move |(_, round)| round.senders.contains_key(&process))
+    }
+
+    /// The sender of a round that has a command of Redis, and the doubt about that command.
+    pub fn timer_in(&self, server: &Server) -> Option<(usize, Reason)> {
+        self.rounds.iter().find_map(|round| {
+            let command = round.replies.iter().find_map(|(key, _)| server.name_of(*key))?;
+            Some((*round.senders.keys().next()?, Reason::TimerInRedis { command }))
+        })
     }
 
     pub fn add(&mut self, round: Round) {

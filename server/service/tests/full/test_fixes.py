@@ -2,7 +2,7 @@
 
 import json
 
-from consumers import AMQP, WALLET, ConsumerCase, balance_is
+from consumers import AMQP, WALLET, ConsumerCase, balance_is, rule
 from harness import Table, python
 from queues import (
     ADD_JOB,
@@ -131,7 +131,8 @@ class Locks(FixCase):
         self.assert_fixes("SERIALIZABLE", race(REPEATABLE_READ, *book, **keys), fixed)
 
     def test_read_skew(self) -> None:
-        audit = [READ, "select n, n - %(n)s as gap from counter where id = 2", "insert into seat values (%(gap)s)"]
+        audit = ["select id, n from counter where id = 1", "select id, n, n - %(n)s as gap from counter where id = 2"]
+        audit.append("insert into seat values (%(gap)s)")
         both, is_even = transaction(ADD, ADD_SECOND), "select bool_and(id = 0) from seat"
         fixed = pair(both, [REPEATABLE_READ, *audit, "commit"], is_even)
         self.assert_fixes("REPEATABLE READ", pair(both, audit, is_even), fixed)
@@ -233,9 +234,9 @@ class Faults(FixCase):
 
     def test_call_and_commit_share_no_transaction(self) -> None:
         broken = struck("crash", branch(IS_NEW, then=[call(key="a"), ADD]))
-        rule = {"invariant": [{"name": "the rule", "sql": f"select n = 1 or not ({ONE_CALL}) from counter"}]}
+        counted = rule(f"select n = 1 or not ({ONE_CALL}) from counter")
         fixed = struck("crash", IS_NEW, call(key="a"), f"{ADD} and n = 0")
-        self.assert_fixes("make each step safe", broken | rule, fixed | rule)
+        self.assert_fixes("make each step safe", broken | counted, fixed | counted)
 
     def test_lost_event(self) -> None:
         broken = struck("crash", branch(IS_NEW, then=[call()]), invariant="select count(*) > 0 from interleave.calls")
@@ -305,4 +306,8 @@ class Brokers(FixCase, ConsumerCase):
 
     def test_repeated_publish(self) -> None:
         broken, fixed = (self.relay(send("credits"), MARK_SENT, handler=how) for how in ("add", "add once"))
-        self.assert_fixes("under a unique key", broken, fixed)
+        # The invariant is about the publishes, so that the repeated one is the cause.
+        each_once = rule("select (select count(distinct body) from interleave.published) = (select * from total)")
+        for file in (broken, fixed):
+            file["setup"]["sql"] += "; create view total as select balance from wallet"
+        self.assert_fixes("give the event a fixed id", broken | each_once, fixed | each_once)

@@ -1,6 +1,6 @@
 //! Chooses the fix for a cause. A fix is given only if the run shows the conditions under which it works.
 //!
-//! - A lock is advised only if both actors do not hold it already, and a row lock only for a row that the read returned.
+//! - A lock is advised only if the actors do not share it already, and a row lock only for a row that the read returned.
 //! - A rollback undoes no call and no publish. After one of those, neither a retry nor ON CONFLICT is advised.
 //! - `tests/full/test_fixes.py` follows each fix, and expects the test to hold.
 
@@ -9,10 +9,12 @@ use script::{Cause, CauseKind};
 use super::Candidate;
 use super::brokers::delivery_of;
 use super::effects::{self, Effect, EffectBody, verb};
+use super::faults::missing_effect;
 use super::history::History;
 use super::patterns::Pattern;
 use super::races::Race;
 use super::relevance::is_same_row;
+use super::sql::Sql;
 use crate::step::{ActorKind, Fault, Step, StepBody};
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -183,7 +185,7 @@ impl<'a> Case<'_, 'a> {
     fn is_serializable(&self, race: Race) -> bool {
         let first =
             self.history.transaction(race.read).first().and_then(|step| self.history.statement(*step));
-        first.is_some_and(|first| super::sql::Sql::new(&first.sql).has("serializable"))
+        first.is_some_and(|first| Sql::new(&first.sql).has("serializable"))
     }
 
     fn is_one_database(&self, one: usize, other: usize) -> bool {
@@ -264,7 +266,7 @@ impl<'a> Case<'_, 'a> {
     /// One transaction can hold both effects only if they are writes to one database.
     fn for_partial_work(&self) -> Option<Fix> {
         let history = self.history;
-        let missing = super::faults::missing_effect(history, self.crash()?)?;
+        let missing = missing_effect(history, self.crash()?)?;
         let done = history.statement(self.effects().next()?.step);
         let both = done.zip(history.evidence.serial_steps[missing.step].statement());
         match both.is_some_and(|(done, missing)| done.database == missing.database) {
