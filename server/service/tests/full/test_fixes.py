@@ -224,7 +224,9 @@ class Faults(FixCase):
         self.assert_fixes("store an idempotency key", struck("lost-response", ADD), fixed)
 
     def test_repeated_call(self) -> None:
-        keyless, changing, steady = (struck("lost-call", READ, call(2, key), invariant=ONE_KEY) for key in ("none", "", "a"))
+        keyless, changing, steady = (
+            struck("lost-call", READ, call(2, key), invariant=ONE_KEY) for key in ("none", "", "a")
+        )
         self.assert_fixes("send an idempotency key", keyless, steady)
         self.assert_fixes("every attempt sends the same key", changing, steady)
 
@@ -264,7 +266,9 @@ class Workers(FixCase):
         sql = f"{OUTBOX} insert into outbox values (1), (2)"
         in_order = "select string_agg(body->>'id', '' order by number) = '12' from interleave.calls"
         in_turn = transaction(need(f"{NEXT_EVENT} for update"), call(), MARK_SENT)
-        ways = [scripted(sql=sql, invariant=in_order, worker=[worker(job, copies=2)]) for job in (PUBLISHES_FIRST, in_turn)]
+        ways = [
+            scripted(sql=sql, invariant=in_order, worker=[worker(job, copies=2)]) for job in (PUBLISHES_FIRST, in_turn)
+        ]
         self.assert_fixes("one at a time and in order", *ways)
 
     def test_cursor(self) -> None:
@@ -302,7 +306,9 @@ class Brokers(FixCase, ConsumerCase):
         self.assert_fixes("only if it is newer", *(way | balance_is(10) for way in ways))
 
     def test_mark_before_the_publish(self) -> None:
-        self.assert_fixes("only then mark", self.relay(MARK_SENT, send("credits")), self.relay(send("credits"), MARK_SENT))
+        self.assert_fixes(
+            "only then mark", self.relay(MARK_SENT, send("credits")), self.relay(send("credits"), MARK_SENT)
+        )
 
     def test_repeated_publish(self) -> None:
         broken, fixed = (self.relay(send("credits"), MARK_SENT, handler=how) for how in ("add", "add once"))

@@ -8,7 +8,19 @@ import tomllib
 from development import DevelopmentCase, free_port, shop
 from harness import BAD_FILE, HOLDS, UNDECIDED, Table, python
 from queues import ADD_JOB, CLAIM, EACH_JOB_COUNTED, FINISH_ONCE, JOBS, REAP
-from scripted import ADD, COUNTER, SERVICE, ScriptedCase, call, dial, one, request, scripted, service, two
+from scripted import (
+    ADD,
+    COUNTER,
+    SERVICE,
+    ScriptedCase,
+    call,
+    dial,
+    one,
+    request,
+    scripted,
+    service,
+    two,
+)
 
 QUICK: Table = {"settle_ms": 100, "preemptions": 1}
 
