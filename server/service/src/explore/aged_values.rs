@@ -46,11 +46,9 @@ fn aged_columns(record: &Record) -> BTreeMap<ColumnId, (Rc<TableInfo>, Vec<Found
             for column in change.changed_columns() {
                 let (table, times) = (&change.table, change.table.times_in(row, column));
                 if !times.is_empty() {
-                    columns
-                        .entry((table.id(), column))
-                        .or_insert_with(|| (Rc::clone(table), Vec::new()))
-                        .1
-                        .extend(times);
+                    let known = columns.entry((table.id(), column));
+                    let (_, all_times) = known.or_insert_with(|| (Rc::clone(table), Vec::new()));
+                    all_times.extend(times);
                 }
             }
         }

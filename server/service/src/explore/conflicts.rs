@@ -69,10 +69,8 @@ fn within_a_process(world: &World, record: &Record) -> Vec<(usize, usize)> {
         let (one, other) = (&record.steps[*one], &record.steps[*other]);
         one.actor != other.actor && one.process == other.process
     };
-    let pairs = steps
-        .iter()
-        .enumerate()
-        .flat_map(|(place, one)| steps[place + 1..].iter().map(|other| (*one, *other)));
+    let numbered = steps.iter().enumerate();
+    let pairs = numbered.flat_map(|(place, one)| steps[place + 1..].iter().map(|other| (*one, *other)));
     pairs.filter(share_a_process).collect()
 }
 

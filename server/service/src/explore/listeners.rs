@@ -159,10 +159,8 @@ impl Explorer<'_> {
         let world = &mut *self.runner.world;
         let mut is_new = false;
         for consumer in consumers {
-            is_new |= world
-                .rig
-                .brokers
-                .change(|broker| broker.activate_listeners(world.cast.actors[consumer].process));
+            let process = world.cast.actors[consumer].process;
+            is_new |= world.rig.brokers.change(|broker| broker.activate_listeners(process));
         }
         if !is_new {
             return Ok(());

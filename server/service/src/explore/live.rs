@@ -141,11 +141,8 @@ impl Live {
         let work = async move |world: &mut World, options: &Options, started: Instant| {
             let desk = Desk::new(world, purpose, asked, told);
             let mut explorer = Explorer::new(world, options, started);
-            options
-                .cancel
-                .run_until_cancelled(explorer.keep_live(desk))
-                .await
-                .unwrap_or(Err(Failure::Cancelled))
+            let result = options.cancel.run_until_cancelled(explorer.keep_live(desk)).await;
+            result.unwrap_or(Err(Failure::Cancelled))
         };
         let worker = tokio::spawn(async move { with_world(&file, &options, work).await.map(drop) });
         Self { requests, updates, worker: Some(worker), _cancel_on_drop: cancel.clone().drop_guard(), cancel }

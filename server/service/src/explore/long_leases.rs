@@ -57,9 +57,8 @@ impl<'a> Pause<'a> {
         let own = self.after.iter().filter(|step| step.actor == self.expiry.actor);
         let is_aged = |change: &&RowChange| self.aged.iter().any(|aged| aged.table.oid == change.table.oid);
         let mut changes = own.filter_map(Step::statement).flat_map(|statement| &statement.changes);
-        changes
-            .find(|change| change.old.is_some() && is_aged(change))
-            .map(|change| change.table.name.as_str())
+        let rewrite = changes.find(|change| change.old.is_some() && is_aged(change));
+        rewrite.map(|change| change.table.name.as_str())
     }
 
     fn effects(&self) -> usize {

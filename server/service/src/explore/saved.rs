@@ -66,22 +66,14 @@ impl SavedRun {
             let first = record.move_of_step.partition_point(|taken| *taken < index);
             let mut step = record.steps.get(first).map(|step| step.body.outline()).unwrap_or_default();
             record.secrets.mask(&mut step);
-            Choice {
-                actor: name(entry.actor),
-                shape: format!("{:016x}", entry.shape),
-                rank: entry.rank,
-                step,
-            }
+            let shape = format!("{:016x}", entry.shape);
+            Choice { actor: name(entry.actor), shape, rank: entry.rank, step }
         };
+        let skipped = record.variation.skipped.iter();
         let saved = File {
             interleave_run: FORMAT,
             test_file: file.fingerprint.clone(),
-            skipped: record
-                .variation
-                .skipped
-                .iter()
-                .map(|(session, request)| (name(*session), *request))
-                .collect(),
+            skipped: skipped.map(|(session, request)| (name(*session), *request)).collect(),
             floods_consumers: record.variation.floods_consumers,
             assigned: assigned_consumers(record).into_iter().map(name).collect(),
             choices: Schedule::of(record).entries.iter().enumerate().map(choice).collect(),

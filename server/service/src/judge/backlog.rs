@@ -67,10 +67,8 @@ impl Backlog {
     pub fn doubt(&self, world: &World) -> Option<Doubt> {
         let table = self.table(world)?;
         let invariant = world.file.invariants.iter().find(|invariant| self.is_untested(invariant))?;
-        Some(
-            Reason::QueueNotTakenUp { table: table.into(), invariant: invariant.name.clone() }
-                .at(invariant.sql.line),
-        )
+        let reason = Reason::QueueNotTakenUp { table: table.into(), invariant: invariant.name.clone() };
+        Some(reason.at(invariant.sql.line))
     }
 
     fn is_untested(&self, invariant: &Invariant) -> bool {

@@ -40,10 +40,8 @@ fn only_deletes(steps: &[Step]) -> bool {
 
 fn workers_in(record: &Record) -> usize {
     let is_at_work = |actor: &usize| record.steps.iter().any(|step| step.actor == *actor && has_effect(step));
-    (0..record.actors.len())
-        .filter(|actor| record.actors[*actor].kind == ActorKind::Worker)
-        .filter(is_at_work)
-        .count()
+    let workers = (0..record.actors.len()).filter(|actor| record.actors[*actor].kind == ActorKind::Worker);
+    workers.filter(is_at_work).count()
 }
 
 /// Safely before a deadline, which is known only roughly. A guess says only that it lies after the last passage.

@@ -93,15 +93,8 @@ impl Serial {
     ) -> Result<(SerialOrders, Vec<String>), Halt> {
         let file = runner.world.file.clone();
         let Some(ended) = record.ended.clone() else {
-            return Ok((
-                SerialOrders {
-                    state: String::new(),
-                    serial_states: Vec::new(),
-                    complete: false,
-                    expected: Vec::new(),
-                },
-                Vec::new(),
-            ));
+            let (state, serial_states, expected) = Default::default();
+            return Ok((SerialOrders { state, serial_states, complete: false, expected }, Vec::new()));
         };
         self.doubt = self.doubt.take().or_else(|| self.comparison.doubt(&ended));
         let all = BTreeSet::from_iter(

@@ -16,10 +16,8 @@ pub struct Takeovers(BTreeMap<(&'static str, u32, u64), Claim>);
 impl Takeovers {
     pub fn add(&mut self, record: &Record) {
         for claim in record.claims.iter().filter(|_| record.abort.is_none()) {
-            let known = self
-                .0
-                .entry((claim.fault.name(), claim.table.oid, claim.shape))
-                .or_insert_with(|| claim.clone());
+            let key = (claim.fault.name(), claim.table.oid, claim.shape);
+            let known = self.0.entry(key).or_insert_with(|| claim.clone());
             known.is_taken_over |= claim.is_taken_over;
         }
     }
@@ -33,11 +31,8 @@ impl Takeovers {
                 && !world.rig.background().is_heartbeat_table(claim.table.oid)
                 && runner.timing.passing_states.contains(claim.table.oid, claim.shape)
         };
-        let claim = self
-            .0
-            .values()
-            .find(is_missed)
-            .filter(|_| !world.file.assume.contains(&Assumption::NoRedelivery))?;
+        let missed = self.0.values().find(is_missed);
+        let claim = missed.filter(|_| !world.file.assume.contains(&Assumption::NoRedelivery))?;
         let line = world.file.workers.first().map_or(world.line_of(0), |worker| worker.launch.command.line);
         Some(Reason::JobNotTakenOver { table: claim.table.name.clone(), fault: claim.fault }.at(line))
     }

@@ -98,10 +98,9 @@ impl Deliveries {
     /// handler. The next poll of a queue is awaited only in a state that `is_new`.
     pub async fn await_end(&self, scene: &mut Scene<'_>, watch: &Watch, is_new: bool) -> Result<(), Halt> {
         let (actor, process) = (watch.actor(), scene.process_of(watch.actor()));
-        let debt = |rig: &Rig| rig.brokers.debt(process);
         let has_ended = |rig: &Rig| {
             let has_polled = !is_new || rig.brokers.is_subscribed(process);
-            let is_paid = debt(rig).is_none_or(|debt| debt == Debt::Delete && !is_new);
+            let is_paid = rig.brokers.debt(process).is_none_or(|debt| debt == Debt::Delete && !is_new);
             has_polled && is_paid && !rig.router().has_open_transaction(actor)
         };
         if self.open.get(&actor) > Some(&1) {
@@ -111,14 +110,14 @@ impl Deliveries {
         scene.rig.brokers.change(|broker| broker.expect_fetch(process));
         let (since, mut pause) = (Instant::now(), DISMISS_PAUSE);
         while !watch.wait_or(scene.rig, pause, has_ended).await? {
-            let limit = match debt(scene.rig) {
+            let limit = match scene.rig.brokers.debt(process) {
                 Some(Debt::Commit) if since.elapsed() > AUTO_COMMIT => return learn_timer(scene, process),
                 Some(Debt::Delete) if since.elapsed() > DELETE => return Ok(()),
                 Some(Debt::Ack) => scene.rig.file.timeout,
                 _ => scene.rig.file.timeout + POLL_ALLOWANCE,
             };
             if since.elapsed() > limit {
-                let stall = match debt(scene.rig) {
+                let stall = match scene.rig.brokers.debt(process) {
                     Some(Debt::Ack) => Stall::NoAck(limit),
                     Some(Debt::Rejoin) => Stall::NoRejoin(limit),
                     _ => Stall::SilentConsumer(limit),

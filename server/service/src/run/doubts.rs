@@ -41,7 +41,7 @@ pub fn check_long_lease(scene: &mut Scene, leases: &Leases) {
     let matters = is_tried && !file.assume.contains(&Assumption::NoTimeouts);
     if let Some(table) = leases.long_lease().filter(|_| matters) {
         let reason = Reason::LeaseBeyondHorizon { table: table.name.clone(), horizon: file.horizon() };
-        scene.record.doubts.add(reason.at(scene.rig.cast.line_of(0)));
+        scene.doubt_run(reason);
     }
 }
 

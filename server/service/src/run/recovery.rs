@@ -1,4 +1,6 @@
-//! Learns from something that came unexpectedly: it is a poller, or work that a request or a job has put off.
+//! Learns from an unexpected operation, which is a poll or work that a request or a job has put off.
+//!
+//! `/proc` shows no timers, so they are known only once they fire. Recovery ends the run, and may repeat the setup.
 
 use std::time::Duration;
 

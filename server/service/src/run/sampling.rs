@@ -71,9 +71,9 @@ enum Start {
 struct Process {
     start: Start,
     starts: u32,
-    /// How often it has sent each shape since it started.
+    /// How often the process has sent each shape since it started.
     shapes: Counts,
-    /// The tables of the subject that it has read.
+    /// The tables of the subject that the process has read.
     read: BTreeSet<u32>,
 }
 
@@ -126,9 +126,7 @@ impl Guide {
     /// Whether the outline of a statement names a table that the invariants read.
     pub fn is_about(&self, rig: &Rig, outline: &str) -> bool {
         let words = outline.split(|letter: char| !letter.is_alphanumeric() && letter != '_');
-        let named = subject::tables_named(rig, words.map(str::to_owned));
-        let tables = rig.database.tables();
-        tables.all().iter().any(|table| named.contains(&table.oid) && self.subject.has(table))
+        subject::tables_named(rig, words.map(str::to_owned)).into_iter().any(|table| self.subject.has(table))
     }
 
     pub fn plans(&self, rig: &Rig) -> Vec<Plan> {
@@ -219,16 +217,16 @@ impl Sampler<'_, '_> {
             effects_before_after: self.effects_before_after.unwrap_or_default(),
             effects: self.changing_effects,
         };
+        let Self { scene, leases, cdc, .. } = self;
         let mut record =
-            super::ending::read(self.scene, self.leases, &self.cdc, &Clock::default(), Reading::Changes)
-                .await?;
+            super::ending::read(scene, leases, &cdc, &Clock::default(), Reading::Changes).await?;
         // The tables of a library differ from run to run, and explain nothing.
         let writes = record.steps.iter().filter_map(Step::statement);
         let writes = writes.filter(|write| self.effective_transactions.contains(&write.transaction));
         let tables =
             BTreeSet::from_iter(writes.flat_map(|write| &write.changes).map(|change| change.table.oid));
         if let Some(ended) = &mut record.ended {
-            ended.differences.retain(|it| guide.subject.has(&it.table) || tables.contains(&it.table.oid));
+            ended.differences.retain(|it| guide.subject.has(it.table.oid) || tables.contains(&it.table.oid));
         }
         Ok(Sample { record, guide })
     }
@@ -280,11 +278,10 @@ impl Sampler<'_, '_> {
             }
             let services = &self.processes[..self.scene.rig.cast.service_processes];
             let is_up = services.iter().all(|process| matches!(process.start, Start::Up));
-            let is_its_turn = self.plan.is_race()
-                || (0..sessions).all(|other| !self.scene.is_in_flight(other))
-                    && (0..actor.min(sessions))
-                        .all(|other| self.clients.send_choice(&self.scene, other).is_none());
-            if is_up && is_its_turn && self.clients.send_choice(&self.scene, actor).is_some() {
+            let can_send = |client| self.clients.send_choice(&self.scene, client).is_some();
+            let is_next = !(0..sessions)
+                .any(|other| self.scene.is_in_flight(other) || other < actor && can_send(other));
+            if is_up && (self.plan.is_race() || is_next) && can_send(actor) {
                 self.note_news();
                 self.clients.send(&mut self.scene, actor)?;
             }
@@ -408,7 +405,7 @@ impl Sampler<'_, '_> {
 
     fn is_effect(&self, step: usize) -> bool {
         self.scene.record.steps[step].body.is_outgoing()
-            || self.changes_of(step).iter().any(|change| self.subject.has(&change.table))
+            || self.changes_of(step).iter().any(|change| self.subject.has(change.table.oid))
     }
 
     fn commit(&mut self, process: usize, writes: &[(u64, usize)]) {

@@ -3,6 +3,7 @@
 //! Results are held too, and passed on one at a time: a commit wakes a waiter, and two requests would otherwise run at once.
 //! Each operation gets its step in the record here. The meaning of a result for jobs, leases and loops is the caller's.
 
+use std::collections::BTreeSet;
 use std::time::Duration;
 
 use script::Failure;
@@ -206,12 +207,11 @@ impl Sent {
             Some(Owner::Actor(actor)) => actor,
             _ => scene.rig.cast.worker_in(line.process),
         };
-        let mut actors = Vec::from_iter(blockers.iter().filter_map(|id| scene.router().line(*id)).map(owner));
-        actors.sort_unstable();
-        actors.dedup();
+        let actors =
+            BTreeSet::from_iter(blockers.iter().filter_map(|id| scene.router().line(*id)).map(owner));
         let statement = scene.record.statement_mut(self.step);
         let Some(statement) = statement.filter(|statement| statement.waits_for.is_none()) else { return };
-        statement.waits_for = Some(actors);
+        statement.waits_for = Some(Vec::from_iter(actors));
         let backend = scene.router().line(self.channel).and_then(Line::backend);
         let may_time_out = backend.is_some_and(|backend| backend.has_lock_timeout);
         if may_time_out && !scene.rig.file.assume.contains(&Assumption::NoTimeouts) {

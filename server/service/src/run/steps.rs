@@ -242,18 +242,18 @@ impl Run<'_> {
         let cause = batch.iter().find(|next| brokers.change(|broker| broker.begin_rebalance(next)));
         let Some(cause) = cause else { return Ok(false) };
         let watch = Watch::of(&self.scene, actor);
-        if !cause.step.is_delivery() {
+        let is_a_job = !cause.step.is_delivery();
+        if is_a_job {
             self.begin_job(actor, None, shape_of(&cause.step));
             self.scene.add_step(actor, cause.step.clone());
             self.deliveries.open(&mut self.scene, actor);
-            if deliveries::await_rejoin(&mut self.scene, &watch).await? {
-                self.await_actor(actor).await?;
-            }
-            return Ok(true);
+        } else {
+            self.scene.begin_turn(actor);
         }
-        self.scene.begin_turn(actor);
         if !deliveries::await_rejoin(&mut self.scene, &watch).await? {
             return Ok(true);
+        } else if is_a_job {
+            return self.await_actor(actor).await.map(|()| true);
         }
         // Some clients call their listener while they already fetch.
         self.scene.rig.await_idle(self.scene.process_of(actor)).await?;

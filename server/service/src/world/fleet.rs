@@ -76,12 +76,7 @@ pub struct Fleet {
 }
 
 impl Fleet {
-    pub(super) fn new(
-        file: Arc<Parts>,
-        processes: Box<dyn Processes>,
-        guard: Rc<Guard>,
-        ports: Vec<Ports>,
-    ) -> Self {
+    pub fn new(file: Arc<Parts>, processes: Box<dyn Processes>, guard: Rc<Guard>, ports: Vec<Ports>) -> Self {
         Self {
             cast: Cast::of(&file),
             slots: ports.iter().map(|_| Slot::default()).collect(),

@@ -44,12 +44,12 @@ impl World {
         self.rig.gate().take_start_reads();
         self.rig.router.heartbeats.resume_all();
         self.rig.refresh_heartbeats(true).await?;
-        self.rig.restarts.note_known_state(true);
+        self.rig.restarts.note_reset();
         Ok(())
     }
 
-    /// One of several services that stores nothing and calls no other has all its state in its memory, which only a
-    /// restart resets. That would also lose what the setup's requests left there.
+    /// Restarts each service that stores nothing and calls no other, and so has all its state in memory. One that the
+    /// setup's requests have filled would lose that, and gets a doubt instead.
     async fn restart_memory_stores(&mut self) -> Result<(), Failure> {
         let is_store = |process: &usize| {
             let launch = self.cast.launch(&self.file, *process);
@@ -150,11 +150,10 @@ impl World {
         for process in self.cast.processes() {
             let Some(interval) = self.rig.router.heartbeat_interval(process) else { continue };
             let is_known = |rig: &Rig| rig.router.heartbeats.stands_in_for(process);
-            if is_known(&self.rig)
-                || std::mem::replace(&mut self.rig.fleet.slot_mut(process).was_awaited_for_heartbeat, true)
-            {
+            if is_known(&self.rig) || self.rig.fleet.slot(process).was_awaited_for_heartbeat {
                 continue;
             }
+            self.rig.fleet.slot_mut(process).was_awaited_for_heartbeat = true;
             self.rig.restarts.note_use();
             self.rig.router.set_mode(Mode::Free);
             // The heartbeats of a process that starts pass.

@@ -42,10 +42,14 @@ impl Restarts {
         self.is_used = true;
     }
 
-    /// Says that the processes are in a known state: after a save, or after a reset for a run.
-    pub(super) fn note_known_state(&mut self, begins_run: bool) {
+    /// Says that the present state has just been saved.
+    pub(super) fn note_save(&mut self) {
         self.is_requested = false;
-        self.is_used = begins_run;
+        self.is_used = false;
+    }
+
+    pub(super) fn note_reset(&mut self) {
+        self.is_requested = false;
     }
 
     pub fn set_warm(&mut self, is_warm: bool) {
@@ -68,7 +72,7 @@ mod tests {
         restarts.set_warm(true);
         restarts.request();
         assert!(restarts.is_due() && restarts.is_cold());
-        restarts.note_known_state(true);
+        restarts.note_reset();
         assert!(!restarts.is_due() && !restarts.is_cold());
     }
 
@@ -77,7 +81,7 @@ mod tests {
         let mut restarts = Restarts::default();
         restarts.set_cause(Some("they count".into()));
         assert!(!restarts.is_due());
-        restarts.note_known_state(true);
+        restarts.note_use();
         assert!(restarts.is_due());
     }
 }

@@ -145,7 +145,7 @@ impl World {
         self.timed_rows = TimedRows::read(&mut *self.rig.database, self.file.reach()).await?;
         self.ready_since = Instant::now();
         self.first_ready.get_or_insert(self.ready_since);
-        self.rig.restarts.note_known_state(false);
+        self.rig.restarts.note_save();
         // An invariant that is no valid query shows before the first run.
         self.rig.invariants().await.map(drop)
     }

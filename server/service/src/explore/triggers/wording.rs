@@ -67,10 +67,8 @@ pub fn crash_after_auto_commit(name: &str, next: &Step) -> String {
 /// The tables that the transaction of the last step has written.
 pub fn tables_of_commit(steps: &[Step]) -> BTreeSet<&str> {
     let transaction = steps.last().and_then(Step::statement).map(|statement| statement.transaction);
-    let own = steps
-        .iter()
-        .filter_map(Step::statement)
-        .filter(|statement| Some(statement.transaction) == transaction);
+    let statements = steps.iter().filter_map(Step::statement);
+    let own = statements.filter(|statement| Some(statement.transaction) == transaction);
     own.flat_map(|statement| &statement.changes).map(|change| change.table.name.as_str()).collect()
 }
 

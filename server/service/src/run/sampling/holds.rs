@@ -229,3 +229,23 @@ impl Sampler<'_, '_> {
         self.start_processes(true)
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_hold_begins_at_the_planned_occurrence_of_its_shape() {
+        let (mut hold, point) = (Hold::default(), Point { shape: 7, skipped: 1 });
+        assert_eq!([7, 8, 7, 7].map(|shape| hold.reaches(point, shape)), [false, false, true, false]);
+    }
+
+    #[test]
+    fn the_next_job_of_the_first_run_waits_for_a_gap() {
+        let mut spacing = Spacing::default();
+        assert!(!spacing.must_wait(1, 7, Duration::ZERO, false));
+        spacing.note_effect();
+        assert!(spacing.must_wait(2, 7, GAP / 2, false));
+        assert!(!spacing.must_wait(2, 7, GAP, false));
+    }
+}

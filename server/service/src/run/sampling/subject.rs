@@ -6,7 +6,6 @@ use std::rc::Rc;
 use crate::analysis::access::words;
 use crate::limits::CACHED_MAX;
 use crate::step::StepBody;
-use crate::step::rows::TableInfo;
 use crate::world::Rig;
 
 #[derive(Clone, Default)]
@@ -31,16 +30,15 @@ fn tables_in(rig: &mut Rig, database: usize, sql: &Rc<str>) -> BTreeSet<u32> {
 
 impl Subject {
     pub fn of(rig: &mut Rig) -> Self {
-        let file = rig.file.clone();
-        let tables = file
-            .invariants
-            .iter()
-            .flat_map(|invariant| tables_in(rig, invariant.database, &invariant.sql.text.as_str().into()));
-        Self { tables: tables.collect(), used: HashMap::new() }
+        let mut subject = Self::default();
+        for invariant in &rig.file.clone().invariants {
+            subject.tables.extend(tables_in(rig, invariant.database, &invariant.sql.text.as_str().into()));
+        }
+        subject
     }
 
-    pub fn has(&self, table: &TableInfo) -> bool {
-        self.tables.contains(&table.oid)
+    pub fn has(&self, table: u32) -> bool {
+        self.tables.contains(&table)
     }
 
     pub fn tables_of(&self, shape: u64) -> impl Iterator<Item = u32> {

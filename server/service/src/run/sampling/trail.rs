@@ -7,8 +7,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::rc::Rc;
 use std::time::Duration;
 
-use tokio::time::Instant;
-
+use crate::limits::waits::Moment;
 use crate::limits::waits::sampling::SHORTEST_LEASE;
 use crate::step::commands::{Key, KeyChange, Lifetime};
 use crate::step::rows::{Row, RowChange, TableInfo};
@@ -30,13 +29,14 @@ pub enum Place {
 }
 
 /// One start of a process.
-#[derive(Clone, Copy, PartialEq, Eq)]
+#[derive(Clone, Copy, Default, PartialEq, Eq)]
 pub struct Writer {
     pub process: usize,
     pub start: u32,
 }
 
 /// The last write of a row or a key.
+#[derive(Default)]
 pub struct Mark {
     state: State,
     /// The states that its row has had in this run, with the present one.
@@ -44,7 +44,7 @@ pub struct Mark {
     /// The write has set a time in the future.
     has_deadline: bool,
     pub writer: Writer,
-    at: Instant,
+    at: Moment,
     /// For a row: its table, its cells, and the columns in which this writer has put a time near the present.
     pub row: Option<(Rc<TableInfo>, Row, BTreeSet<usize>)>,
     pub has_times: bool,
@@ -113,20 +113,7 @@ fn name_without_ids(key: &Key) -> u64 {
 
 impl Mark {
     fn new(state: State, writer: Writer) -> Self {
-        Self {
-            state,
-            visited: BTreeSet::from([state]),
-            has_deadline: false,
-            writer,
-            at: Instant::now(),
-            row: None,
-            has_times: false,
-            is_insert: false,
-            is_receipt: false,
-            is_detour: false,
-            is_delayed: false,
-            was_hastened: false,
-        }
+        Self { state, visited: BTreeSet::from([state]), writer, ..Self::default() }
     }
 
     /// How far ahead the latest time of its row is.
@@ -243,7 +230,7 @@ impl Trail {
             && (before.visited.contains(&state) || before.is_insert || before.has_deadline);
         let has_lapsed = is_claim
             && !self.struck.contains(&before.writer)
-            && before.at.elapsed() > SHORTEST_LEASE
+            && before.at.0.elapsed() > SHORTEST_LEASE
             && !usual.transitions.contains(&(before.state, state))
             && (is_taken_again || !usual.states.contains(&state));
         // A seeming delay was a lease, if it is taken again in the same way.
