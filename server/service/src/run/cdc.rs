@@ -89,7 +89,7 @@ mod tests {
     #[test]
     fn a_partition_that_another_publisher_shares_is_a_doubt() {
         with_run("[[cdc]]\ntable = 'job'\ntopic = 'jobs'", job_queue(0), async |run| {
-            let rows = [Inserted { cdc: 0, cells: BTreeMap::new(), is_binary: false }];
+            let rows = [Inserted { cdc: 0, cells: BTreeMap::new(), is_binary: false, key_type: "string" }];
             let mut connector = Connector::default();
             connector.add_steps(&mut run.scene, ANN, &rows).unwrap();
             connector.add_steps(&mut run.scene, BOB, &rows).unwrap();
