@@ -9,6 +9,7 @@ mod horizon;
 mod serial;
 pub mod takeovers;
 pub mod verdict;
+mod work;
 
 use script::text::clip;
 use script::{Ending, Failure};
@@ -70,7 +71,7 @@ impl Judged {
 
 /// Fails if an entry of `ignore` names no table or column.
 fn check_ignored(world: &World) -> Result<(), Failure> {
-    let tables = world.database.tables();
+    let tables = world.rig.database.tables();
     let mut known = Vec::new();
     for table in tables.all() {
         known.push(table.name.clone());

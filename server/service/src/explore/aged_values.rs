@@ -46,11 +46,9 @@ fn aged_columns(record: &Record) -> BTreeMap<ColumnId, (Rc<TableInfo>, Vec<Found
             for column in change.changed_columns() {
                 let (table, times) = (&change.table, change.table.times_in(row, column));
                 if !times.is_empty() {
-                    columns
-                        .entry((table.id(), column))
-                        .or_insert_with(|| (Rc::clone(table), Vec::new()))
-                        .1
-                        .extend(times);
+                    let known = columns.entry((table.id(), column));
+                    let (_, all_times) = known.or_insert_with(|| (Rc::clone(table), Vec::new()));
+                    all_times.extend(times);
                 }
             }
         }
@@ -147,7 +145,9 @@ impl Explorer<'_> {
             _ => {
                 self.runner.fixed_columns = known;
                 let Trial::StillBroken { suspect } = result? else { return Ok(None) };
-                Ok(suspect.map(|column| Reason::OlderTimeUsed { column }.at(self.runner.world.line_of(0))))
+                Ok(suspect.map(|column| {
+                    Reason::OlderTimeUsed { column }.at(self.runner.world.cast.line_of_system())
+                }))
             }
         }
     }

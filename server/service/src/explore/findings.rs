@@ -52,12 +52,8 @@ fn is_final(name: &str) -> bool {
 impl Explorer<'_> {
     /// The invariants that a run breaks, and that no serial order is known to break.
     pub(super) fn newly_broken(&self, judged: &Judged) -> Vec<String> {
-        let known = self
-            .attempt
-            .serial_finding
-            .as_ref()
-            .map(|finding| finding.judged.ending.broken())
-            .unwrap_or_default();
+        let serial = self.attempt.serial_finding.as_ref();
+        let known = serial.map(|finding| finding.judged.ending.broken()).unwrap_or_default();
         judged.ending.broken().into_iter().filter(|name| !known.contains(name)).collect()
     }
 
@@ -65,10 +61,8 @@ impl Explorer<'_> {
     pub(super) fn may_find_more(&self) -> bool {
         let Some(finding) = &self.attempt.serial_finding else { return true };
         let (broken, invariants) = (finding.judged.ending.broken(), &self.runner.world.file.invariants);
-        let mut names = invariants
-            .iter()
-            .map(|invariant| invariant.name.as_str())
-            .chain(invariants.is_empty().then_some(SERIAL_INVARIANT));
+        let declared = invariants.iter().map(|invariant| invariant.name.as_str());
+        let mut names = declared.chain(invariants.is_empty().then_some(SERIAL_INVARIANT));
         finding.judged.record.abort.is_none() && names.any(|name| !broken.iter().any(|known| known == name))
     }
 
@@ -91,8 +85,9 @@ impl Explorer<'_> {
         // Only new processes get offsets from 0 and the first ids, and a service that only some orders call may remember
         // earlier runs. What the setup's requests left in memory would not survive a restart.
         let world = &mut *self.runner.world;
-        world.needs_restart |= (world.has_kafka() || world.has_id_blocks() || world.file.services.len() > 1)
-            && world.file.setup.requests.is_empty();
+        if world.rig.brokers.has_kafka() || world.has_id_blocks() || world.file.services.len() > 1 {
+            world.prefer_restart();
+        }
         let (schedule, mut excused) = (Schedule::of(&judged.record), None);
         for _ in 0..REPLAYS_MAX {
             self.warm_up().await?;
@@ -113,7 +108,7 @@ impl Explorer<'_> {
         if excused.is_none() {
             let reason =
                 Reason::NotReproduced { invariants: broken, has_invariants: judged.ending.serial.is_none() };
-            self.attempt.doubts.add(reason.at(self.runner.world.line_of(0)));
+            self.doubt(reason);
         }
         self.keep(excused.unwrap_or_else(|| Finding::new(judged, seen, self.runs)));
         Ok(())
@@ -132,7 +127,7 @@ impl Explorer<'_> {
         broken: &[String],
     ) -> Result<Violation, Halt> {
         let missed_work = self.runner.rest(record, self.settle_time(broken)).await?;
-        self.runner.world.check_connections()?;
+        self.runner.world.rig.fleet.check_connections()?;
         Ok(self.rested_violation(record, broken, missed_work))
     }
 
@@ -157,7 +152,7 @@ impl Explorer<'_> {
         match world.file.settle {
             _ if broken.iter().all(|name| is_final(name)) => waits::OUTPUT,
             Some(settle) => settle,
-            None if is_always_broken && world.router.background.rounds.is_empty() => {
+            None if is_always_broken && world.rig.background().rounds.is_empty() => {
                 waits::SETTLE_IF_ALWAYS_BROKEN
             }
             None => waits::SETTLE,

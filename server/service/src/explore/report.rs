@@ -12,6 +12,7 @@ use crate::analysis::explain::has_overlap;
 use crate::file::FaultKind;
 use crate::judge::verdict::{Evidence, verdict};
 use crate::report::doubt::{Doubt, Doubts, Reason, span};
+use crate::report::secrets::Secrets;
 use crate::report::{Bound, Method, Tested};
 use crate::step::hash;
 
@@ -41,11 +42,7 @@ impl Explorer<'_> {
         if let Some(Stop::Doubt(doubt)) = self.stop() {
             doubts.add(doubt);
         }
-        doubts.extend(
-            [&attempt.doubts, &world.doubts, &self.runner.timing.doubts]
-                .into_iter()
-                .flat_map(|all| all.to_vec()),
-        );
+        doubts.extend([&*attempt.doubts, &world.doubts, &self.runner.timing.doubts].concat());
         let finding =
             attempt.finding.as_ref().or(attempt.serial_finding.as_ref()).or(attempt.unconfirmed.as_ref());
         let has_all_runs =
@@ -56,7 +53,8 @@ impl Explorer<'_> {
             doubts: &doubts,
         });
         if verdict == Verdict::Undecided && !doubts.is_empty() {
-            doubts.extend(world.sql_error.clone().map(|(line, error)| Reason::SqlError(error).at(line)));
+            let sql_error = world.rig.fleet.sql_error().cloned();
+            doubts.extend(sql_error.map(|(line, error)| Reason::SqlError(error).at(line)));
         }
         (verdict, doubts)
     }
@@ -69,7 +67,8 @@ impl Explorer<'_> {
         };
         let world = &*self.runner.world;
         let mut doubts: Vec<ScriptError> = doubts.iter().map(Doubt::to_error).collect();
-        doubts.iter_mut().for_each(|doubt| world.secrets.mask(&mut doubt.message));
+        let secrets = self.secrets();
+        doubts.iter_mut().for_each(|doubt| secrets.mask(&mut doubt.message));
         let confirmed = self.attempt.finding.as_ref().or(self.attempt.serial_finding.as_ref());
         let first_doubt = doubts.first().map(|doubt| format!("of line {}: {}", doubt.line, doubt.message));
         let has_more =
@@ -120,9 +119,17 @@ impl Explorer<'_> {
                 .map(also_broken)
                 .unwrap_or_default(),
             warnings: Vec::new(),
+            connections_unwatched: world.guard.is_blind(),
             replay: self.attempt.replayed,
             saved_run: replayable.map(|record| SavedRun::write(record, &world.file)),
         }
+    }
+
+    /// The test's secrets, with the names that the first run has shown.
+    fn secrets(&self) -> Secrets {
+        let mut secrets = self.runner.world.secrets.clone();
+        self.baseline.iter().for_each(|baseline| secrets.learn_names(&baseline.record.steps));
+        secrets
     }
 
     /// The report without its counterexample.
@@ -155,18 +162,13 @@ impl Explorer<'_> {
         Bound {
             preemptions,
             faults: faults.iter().map(|fault| fault.name().to_owned()).collect(),
-            preemptions_with_fault: self
-                .runner
-                .world
-                .file
-                .has_faults()
-                .then(|| preemptions.saturating_sub(1)),
+            preemptions_with_fault: (!faults.is_empty()).then(|| preemptions.saturating_sub(1)),
             short_batches: self.runner.world.has_brokers(),
         }
     }
 
     fn stop_for(&self, reason: &search::Reason) -> Stop {
-        let doubt = |reason: Reason| Stop::Doubt(reason.at(self.runner.world.line_of(0)));
+        let doubt = |reason: Reason| Stop::Doubt(reason.at(self.runner.world.cast.line_of_system()));
         match reason {
             search::Reason::Runs => Stop::Limit(format!(
                 "the limit of {} runs was reached; raise it with --max-runs",
@@ -186,9 +188,11 @@ impl Explorer<'_> {
                 Stop::Doubt(stall.clone())
             }
             search::Reason::Diverged(name) => {
-                let actor =
-                    self.runner.world.cast.actors.get(name.actor).map_or("an actor", |actor| &actor.name);
-                doubt(Reason::ReplaysDiverged { actor: actor.into(), step: self.attempt.divergence.clone() })
+                let actor = self.runner.world.cast.actors.get(name.actor);
+                let (name, process) = actor.map_or(("an actor", 0), |actor| (&actor.name, actor.process));
+                let reason =
+                    Reason::ReplaysDiverged { actor: name.into(), step: self.attempt.divergence.clone() };
+                Stop::Doubt(reason.at(self.runner.world.line_of(process)))
             }
             search::Reason::Disturbed => doubt(Reason::RunsDisturbed),
             _ => Stop::Limit("it was interrupted".into()),
@@ -208,9 +212,8 @@ impl Explorer<'_> {
     fn memory_notes(&self, has_finding: bool) -> Vec<String> {
         let (world, mut notes) = (&*self.runner.world, Vec::new());
         let holds_ids = self.baseline.as_ref().is_some_and(|baseline| baseline.held_ids.has_any());
-        if world.restarts_for_each_run {
-            notes
-                .push(format!("The processes were restarted for each run, because {}.", world.restart_cause));
+        if let Some(cause) = world.rig.restarts.cause() {
+            notes.push(format!("The processes were restarted for each run, because {cause}."));
         } else if self
             .baseline
             .as_ref()
@@ -241,11 +244,8 @@ impl Explorer<'_> {
             return vec!["No fault was tried, so nothing was delivered twice or lost. Add faults = [\"crash\"] to test that.".into()];
         }
         let is_exhausted = attempt.search.as_ref().is_some_and(|search| search.end() == End::Exhausted);
-        let unused = world
-            .file
-            .faults
-            .iter()
-            .filter(|fault| is_exhausted && !attempt.struck.contains(&hash(fault.name())));
+        let faults = world.file.faults.iter();
+        let unused = faults.filter(|fault| is_exhausted && !attempt.struck.contains(&hash(fault.name())));
         unused
             .map(|fault| format!("The fault {} found nothing to strike in any run.", fault.name()))
             .collect()
@@ -253,24 +253,12 @@ impl Explorer<'_> {
 
     fn notes(&self, verdict: Verdict) -> Vec<String> {
         let (world, attempt) = (&*self.runner.world, &self.attempt);
-        let finding = attempt
-            .finding
-            .as_ref()
-            .or(attempt.serial_finding.as_ref())
-            .map(|finding| &finding.judged.record);
+        let finding = attempt.finding.as_ref().or(attempt.serial_finding.as_ref());
+        let finding = finding.map(|finding| &finding.judged.record);
         // Otherwise it is the first doubt.
-        let sql_error = world.sql_error.iter().filter(|_| verdict != Verdict::Undecided);
+        let sql_error = world.rig.fleet.sql_error().into_iter().filter(|_| verdict != Verdict::Undecided);
         let mut notes = Vec::from_iter(sql_error.map(|(_, error)| error.to_string()));
-        notes.extend(
-            [
-                world.guard.notes(),
-                world.notes.clone(),
-                world.broker_notes(),
-                world.system_notes(),
-                self.time_notes(),
-            ]
-            .concat(),
-        );
+        notes.extend([world.notes(), world.system_notes(), self.time_notes()].concat());
         let mut add = |applies: bool, note: &str| notes.extend(applies.then(|| note.to_owned()));
         add(
             finding.is_some_and(|record| record.is_serial() && !has_overlap(&record.steps)),
@@ -299,13 +287,13 @@ impl Explorer<'_> {
             None => {}
         }
         self.memory_notes(finding.is_some()).iter().for_each(|note| add(true, note));
-        let has_polls = world.router.background.rounds.iter().any(|round| round.has_worked);
+        let has_polls = world.rig.background().rounds.iter().any(|round| round.has_worked);
         add(
             has_polls && finding.is_none(),
             "Background work was scheduled like the requests, one job at a time in each process.",
         );
         add(
-            world.router.background.rounds.is_empty()
+            world.rig.background().rounds.is_empty()
                 && !world.has_brokers()
                 && world.file.settle.is_none()
                 && finding.is_none_or(|record| !record.is_concurrent),
@@ -336,10 +324,11 @@ impl Explorer<'_> {
                 world
                     .guard
                     .other_connections()
-                    .map(|others| format!("Not scheduled and not reset: {others}.")),
+                    .map(|others| format!("Not scheduled and not reset: {}.", others.clause)),
             );
         }
-        notes.iter_mut().for_each(|note| world.secrets.mask(note));
+        let secrets = self.secrets();
+        notes.iter_mut().for_each(|note| secrets.mask(note));
         notes
     }
 }
@@ -347,16 +336,11 @@ impl Explorer<'_> {
 fn also_broken(serial: &Finding) -> Vec<String> {
     let sentence = |name: String| {
         let result = serial.judged.ending.invariants.iter().find(|invariant| invariant.name == name);
-        let mut found = result
-            .map(|result| result.returned.clone())
-            .filter(|returned| returned != "false")
-            .unwrap_or_default();
+        let returned = result.map(|result| result.returned.clone());
+        let mut found = returned.filter(|returned| returned != "false").unwrap_or_default();
         serial.judged.record.secrets.mask(&mut found);
-        let found = found
-            .split(" in step ")
-            .next()
-            .filter(|found| !found.is_empty())
-            .map(|found| format!(": {found}"));
+        let before_step = found.split(" in step ").next();
+        let found = before_step.filter(|found| !found.is_empty()).map(|found| format!(": {found}"));
         format!("Even one request after another breaks {name:?}{}.", found.unwrap_or_default())
     };
     serial.judged.ending.broken().into_iter().map(sentence).collect()

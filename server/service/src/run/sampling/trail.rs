@@ -7,8 +7,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::rc::Rc;
 use std::time::Duration;
 
-use tokio::time::Instant;
-
+use crate::limits::waits::Moment;
 use crate::limits::waits::sampling::SHORTEST_LEASE;
 use crate::step::commands::{Key, KeyChange, Lifetime};
 use crate::step::rows::{Row, RowChange, TableInfo};
@@ -30,26 +29,27 @@ pub enum Place {
 }
 
 /// One start of a process.
-#[derive(Clone, Copy, PartialEq, Eq)]
+#[derive(Clone, Copy, Default, PartialEq, Eq)]
 pub struct Writer {
     pub process: usize,
     pub start: u32,
 }
 
 /// The last write of a row or a key.
+#[derive(Default)]
 pub struct Mark {
     state: State,
     /// The states that its row has had in this run, with the present one.
     visited: BTreeSet<State>,
-    /// It has set a time in the future.
+    /// The write has set a time in the future.
     has_deadline: bool,
     pub writer: Writer,
-    at: Instant,
+    at: Moment,
     /// For a row: its table, its cells, and the columns in which this writer has put a time near the present.
     pub row: Option<(Rc<TableInfo>, Row, BTreeSet<usize>)>,
     pub has_times: bool,
     is_insert: bool,
-    /// It was inserted in one transaction with an effect, like the entry of an inbox.
+    /// The row was inserted in one transaction with an effect, like the entry of an inbox.
     pub is_receipt: bool,
     /// Unfinished work has gone into a state that the first run did not have, such as that of a retry.
     is_detour: bool,
@@ -59,7 +59,7 @@ pub struct Mark {
     pub was_hastened: bool,
 }
 
-/// What the first run has shown.
+/// The states and transitions of the first run.
 #[derive(Default)]
 pub struct Usual {
     states: BTreeSet<State>,
@@ -87,7 +87,7 @@ pub struct Trail {
     pub lapsed_lease: Option<String>,
 }
 
-/// Whether it only moves times forward, and sets no deadline where none was running: a heartbeat.
+/// Whether a change only moves times forward, and sets no deadline where none was running: a heartbeat.
 pub fn is_renewal(change: &RowChange) -> bool {
     let (Some(old), Some(new)) = (&change.old, &change.new) else { return false };
     change.changed_columns().all(|column| {
@@ -100,7 +100,7 @@ pub fn is_renewal(change: &RowChange) -> bool {
     })
 }
 
-/// Whether it sets a new deadline together with something else, such as the owner of a leader's lease.
+/// Whether a change sets a new deadline together with something else, such as the owner of a leader's lease.
 fn takes_over(change: &RowChange) -> bool {
     let Some(row) = &change.new else { return false };
     let times = Vec::from_iter(change.changed_columns().map(|column| change.table.times_in(row, column)));
@@ -113,20 +113,7 @@ fn name_without_ids(key: &Key) -> u64 {
 
 impl Mark {
     fn new(state: State, writer: Writer) -> Self {
-        Self {
-            state,
-            visited: BTreeSet::from([state]),
-            has_deadline: false,
-            writer,
-            at: Instant::now(),
-            row: None,
-            has_times: false,
-            is_insert: false,
-            is_receipt: false,
-            is_detour: false,
-            is_delayed: false,
-            was_hastened: false,
-        }
+        Self { state, visited: BTreeSet::from([state]), writer, ..Self::default() }
     }
 
     /// How far ahead the latest time of its row is.
@@ -243,10 +230,10 @@ impl Trail {
             && (before.visited.contains(&state) || before.is_insert || before.has_deadline);
         let has_lapsed = is_claim
             && !self.struck.contains(&before.writer)
-            && before.at.elapsed() > SHORTEST_LEASE
+            && before.at.0.elapsed() > SHORTEST_LEASE
             && !usual.transitions.contains(&(before.state, state))
             && (is_taken_again || !usual.states.contains(&state));
-        // What we took for a delay was a lease, if it is taken again in the same way.
+        // A seeming delay was a lease, if it is taken again in the same way.
         if has_lapsed || before.was_hastened && before.state == state {
             self.lapsed_lease.get_or_insert_with(|| before.name(place));
         }
