@@ -55,6 +55,7 @@ const FAST: Record<string, string[]> = {
   'live.hydrated': ['each entry is told as it comes'],
   'matrix.hydrated': ['the matrix says where'],
   'own-service.hydrated': ['an oversell is found'],
+  'path.hydrated': ['a mutex fails on two servers', 'Next leads through'],
   'playground.hydrated': ['opens with a race', 'manual mode shows a lock wait'],
   'raft.hydrated': ['a holder whose node is cut off'],
   'recipes.hydrated': ['one click on a symptom'],

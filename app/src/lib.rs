@@ -43,19 +43,19 @@ use crate::pages::route::{Route, Visit};
 use crate::pages::{glossary, home, labs, lost, recipes, runs, search, services, symptoms, workbench};
 use crate::platform::reactive;
 #[cfg(feature = "ssr")]
-use crate::platform::scripts;
+use crate::platform::{embedded, scripts};
 
 /// Renders the whole HTML document on the server. With `is_shared`, every page links to the class.
 #[cfg(feature = "ssr")]
 pub fn html_document(options: LeptosOptions, visit: Visit, is_shared: bool) -> impl IntoView {
     provide_meta_context();
     provide_context(pages::frame::Location::At(visit.route));
-    let outline = use_context::<pages::outline::Outline>().map(|outline| {
-        view! { <script type="application/json" id=pages::outline::ELEMENT nonce=leptos::nonce::use_nonce() inner_html=outline.embedded()></script> }
-    });
-    let tour = home::tour::embedded().map(|json| {
-        view! { <script type="application/json" id=home::tour::ELEMENT nonce=leptos::nonce::use_nonce() inner_html=json></script> }
-    });
+    let embedded = [
+        embedded::script::<pages::outline::Outline>(),
+        embedded::script::<pages::path::LearningPath>(),
+        embedded::script::<pages::lesson::plan::Recording>(),
+        embedded::script::<lab::shop::TourRecording>(),
+    ];
     let has_teachers_system = use_context::<pages::dashboard::TeachersSystem>().is_some();
     let visit_json = visit.to_json();
     let has_files = visit.route == Route::Recipe;
@@ -81,8 +81,7 @@ pub fn html_document(options: LeptosOptions, visit: Visit, is_shared: bool) -> i
                 <scripts::SearchScript />
                 {has_files.then(|| view! { <scripts::CopyScript /> })}
                 {is_shared.then(|| view! { <scripts::RoomScript /> })}
-                {outline}
-                {tour}
+                {embedded}
                 <MetaTags />
             </head>
             <body>

@@ -16,6 +16,7 @@ pub mod lessons;
 pub mod lost;
 pub mod outline;
 pub mod page_data;
+pub mod path;
 pub mod playground;
 pub mod recipes;
 pub mod route;

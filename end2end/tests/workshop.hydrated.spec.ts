@@ -121,13 +121,14 @@ async function vote(room: Room, right: string): Promise<void> {
   await expect(guests[0]!.locator('[aria-pressed=true]')).toHaveCount(1);
   await projector.keyboard.press('r');
   await expect(projector.getByTestId('workbench')).toHaveAttribute('data-run-state', 'finished', { timeout: 60_000 });
-  await room.everyone((phone, index) =>
-    expect(phone.getByText(index === 0 ? 'The result was different' : 'You were right').first()).toBeInViewport(),
-  );
+  await room.everyone((phone) => expect(phone.getByTestId('vote-closed')).toBeVisible());
   await projector.keyboard.press('n');
   await expect(projector.getByRole('heading')).toHaveText('Who was right?');
   await projector.waitForLoadState();
   await expect(projector.locator('.came-out')).toContainText(right);
+  await room.everyone((phone, index) =>
+    expect(phone.getByText(index === 0 ? 'The result was different' : 'You were right').first()).toBeInViewport(),
+  );
 }
 
 /** Sells the proposed number of tickets to all guests at once, and expects this headline. */
@@ -138,7 +139,7 @@ async function sell(room: Room, headline: string): Promise<void> {
   await room.everyone((phone) => expect(phone.getByTestId('dashboard')).toHaveAttribute('data-phase', 'live'));
   await expect(projector.getByTestId('sale-headline')).not.toContainText('hold');
   await room.everyone((phone) => expect(phone.getByTestId('buy')).toBeDisabled());
-  await projector.getByTestId('sale-start').click();
+  await room.desk.getByTestId('room-countdown').click();
   await expect(projector.getByTestId('sale-headline')).toContainText('Buy now');
   await room.everyone((phone) => expect(phone.getByTestId('sale-headline')).toContainText('Buy now'));
   await room.everyone((phone) => expect(phone.getByTestId('buy')).toHaveText('Buy'));
@@ -146,6 +147,7 @@ async function sell(room: Room, headline: string): Promise<void> {
   await room.everyone((phone) => phone.getByTestId('buy').dispatchEvent('click'));
   await room.everyone((phone) => expect(phone.getByTestId('receipt')).not.toBeEmpty());
   await expect(projector.getByTestId('sale-headline')).toContainText(headline);
+  await expect(projector.getByTestId('stage-caption')).toBeHidden();
   for (const screen of [projector.getByTestId('sale'), ...room.guests.map((phone) => phone.locator('main'))]) {
     await expect(screen).not.toContainText(/were lost|between read and write/);
   }
@@ -250,11 +252,12 @@ test('the desk opens the projector, runs a vote and shows who was right', async 
     await room.isListening();
     await desk.getByTestId('room-run').click();
     await expect(room.projector).toHaveURL(/\/runs\//);
-    await expect(phone.getByText('You were right').first()).toBeVisible({ timeout: 60_000 });
+    await expect(phone.getByTestId('vote-closed')).toBeVisible();
     await expect(desk.getByTestId('room-run')).toHaveCount(0);
     await room.isListening();
     await desk.getByTestId('room-next').click();
-    await expect(room.projector.getByRole('heading')).toHaveText('Who was right?');
+    await expect(room.projector.getByRole('heading')).toHaveText('Who was right?', { timeout: 60_000 });
+    await expect(phone.getByText('You were right').first()).toBeVisible();
   });
 });
 
@@ -297,6 +300,7 @@ test('a teacher and five guests go through the whole workshop', async ({ browser
     await expect(projector.getByTestId('sale-holders')).toContainText('<b>Ada</b>');
     await projector.getByTestId('sale-explain').click();
     await expect(projector.getByTestId('sale-stock')).toContainText('lost');
+    await expect(projector.getByTestId('stage-caption')).toBeVisible();
 
     await room.next(3);
     await vote(room, answers.shift()!);
@@ -329,6 +333,7 @@ test('a teacher and five guests go through the whole workshop', async ({ browser
       else if (link.startsWith('/exercises/')) await solve(room, link);
       else if (link.includes('sale=1')) await sell(room, 'Sold out: 2 people hold 2 tickets');
       else await room.everyone((phone) => expect(phone.getByRole('heading', { level: 1 })).toHaveText(title));
+      if (!ask && link.startsWith('/lessons/')) await expect(projector.locator('body[data-hydrated]').getByTestId('scene-trigger')).toBeInViewport();
       if (link.startsWith('/dashboard')) await expect(projector.getByTestId('dashboard')).toHaveAttribute('data-phase', 'live');
     }
 

@@ -2,13 +2,17 @@
 
 mod excerpt;
 pub mod gallery;
+mod lesson_comparison;
+mod lesson_scenes;
 mod pack;
 pub mod samples;
 pub mod site;
 
 use any_spawner::Executor;
 use app::pages::dashboard::TeachersSystem;
+use app::pages::lesson::plan::{COMPARISON, RECORDINGS};
 use app::pages::outline::{ExerciseLink, Outline};
+use app::pages::path::LearningPath;
 use app::pages::route::{Route, Visit};
 use app::state::address::Pairs;
 use axum::extract::{Path, Query, Request, State};
@@ -58,6 +62,10 @@ pub fn router(state: &AppState) -> Router {
         .into_iter()
         .fold(Router::new(), |pages, (path, page)| pages.route(path, page_route(page, state)));
     let pages = pages.route("/rehearsals/{challenge}", get(rehearsal).with_state(state.clone()));
+    let lessons = Router::new()
+        .route(&format!("{RECORDINGS}/{{lesson}}"), get(lesson_scenes::recording))
+        .route(COMPARISON, get(lesson_comparison::read).post(lesson_comparison::repeat));
+    let pages = pages.merge(lessons.with_state(state.clone()));
     let files = site::files(&state.site, Router::new().fallback_service(page_route(Route::Missing, state)));
     // A page contains the catalog, which compresses well. Files that the builder has compressed pass unchanged.
     pages.fallback_service(files).layer(CompressionLayer::new().zstd(false))
@@ -85,6 +93,14 @@ async fn show(state: AppState, page: Route, mut request: Request) -> Response {
     let name = request.extract_parts().await.map_or_else(|_| String::new(), |Path(name)| name);
     let query: Pairs = Query::try_from_uri(request.uri()).map(|Query(pairs)| pairs).unwrap_or_default();
     let parcel = pack(&state, page, &name, &query).await;
+    let scene = if page == Route::Lesson {
+        state.samples.lesson_scenes.for_page(&state.lab, &name).await
+    } else {
+        None
+    };
+    let is_on_path =
+        matches!(page, Route::Home | Route::Lessons | Route::Lesson | Route::Challenge | Route::Exercise);
+    let path = is_on_path.then(|| LearningPath::new(&state.lab.catalog(), &outline(&state)));
     let lists_exercises = matches!(page, Route::Exercises | Route::Exercise | Route::Lessons | Route::Search);
     let outline = lists_exercises.then(|| outline(&state));
     let (options, visit) = (state.site.options(state.address), Visit::new(page, name, query, parcel));
@@ -95,12 +111,10 @@ async fn show(state: AppState, page: Route, mut request: Request) -> Response {
     let tour = if page == Route::Home { Some(state.samples.tour(&state.lab).await) } else { None };
     let context = move || {
         take_nonce();
-        if let Some(tour) = tour.clone() {
-            provide_context(tour);
-        }
-        if let Some(outline) = outline.clone() {
-            provide_context(outline);
-        }
+        provide_if_some(tour.clone());
+        provide_if_some(outline.clone());
+        provide_if_some(scene.clone());
+        provide_if_some(path.clone());
         if has_teachers_system {
             provide_context(TeachersSystem::default());
         }
@@ -108,6 +122,12 @@ async fn show(state: AppState, page: Route, mut request: Request) -> Response {
         provide_context(app::pages::search::index::Gallery::new(gallery::documents));
     };
     leptos_axum::render_app_to_stream_in_order_with_context(context, document)(request).await
+}
+
+fn provide_if_some<T: Send + Sync + 'static>(value: Option<T>) {
+    if let Some(value) = value {
+        provide_context(value);
+    }
 }
 
 /// Lists the server's exercises for the pages that link to them.

@@ -17,6 +17,7 @@ mod offer;
 mod pair;
 mod rows;
 mod sale;
+pub(crate) mod scene_link;
 mod scenes;
 mod session;
 mod settings;
@@ -41,6 +42,7 @@ use leptos::prelude::*;
 use self::card::ResultCard;
 use self::costs::Costs;
 use self::metrics::Metric;
+pub use self::sale::class_sale;
 use self::setup::{BUY_KEY, Request, SALE_KEY, SYSTEM_KEY};
 use self::state::Shop;
 use super::frame::set_title;
@@ -75,6 +77,7 @@ pub fn show(PageData { catalog, .. }: PageData) -> AnyView {
     sync_followers(shop);
     listen_to_keys(shop);
     tour::prepare(shop, has_settings);
+    scene_link::press_named_trigger(shop);
     let costs = Costs::new(shop);
     let shows_sale = Memo::new(move |_| shop.wants_sale.get() || shop.sale.with(Option::is_some));
     view! {

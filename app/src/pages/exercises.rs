@@ -16,6 +16,7 @@ use self::state::Exercise;
 use super::frame::set_title;
 use super::lost::Lost;
 use super::outline::{self, ExerciseLink};
+use super::path::{Kind, links};
 use super::playground::notes;
 use super::route::EXERCISES;
 use crate::parts::widgets::Button;
@@ -72,6 +73,7 @@ pub(crate) fn show(name: &str) -> AnyView {
     set_title(|| crate::words::titled(&title));
     let page = Exercise::new(name, all.get(index + 1).cloned());
     Effect::new(move || untrack(|| page.open()));
+    let trail = links::trail(Kind::Exercise, name);
     let body = move || match (page.about.get(), page.load_failure.get()) {
         (Some(about), _) => view! { <Body page about /> }.into_any(),
         (None, Some(failure)) => {
@@ -91,6 +93,7 @@ pub(crate) fn show(name: &str) -> AnyView {
             <header class="sql-head">
                 <h1>{title}</h1>
                 <a href=EXERCISES>{words::place(index + 1, all.len())}</a>
+                {trail}
                 <p class="exercise-summary">{summary}</p>
             </header>
             <div class="sql-no-script">{notes::note("sql-no-script", words::NO_SCRIPT)}</div>

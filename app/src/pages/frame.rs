@@ -82,7 +82,7 @@ pub fn Footer(
     let links = [
         (labs::PAGE, "to-labs", crate::words::search::LABS),
         (challenge::PAGE, testids::CHALLENGES, crate::words::challenge::TITLE),
-        (Section::Incidents.address(), Section::Incidents.testid(), Section::Incidents.title()),
+        (Section::Symptoms.address(), Section::Symptoms.testid(), Section::Symptoms.title()),
         (recipes::PAGE, "to-recipes", crate::words::recipes::TITLE),
         (glossary::PAGE, "to-glossary", crate::words::glossary::TITLE),
     ];

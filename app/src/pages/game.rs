@@ -18,6 +18,7 @@ use self::state::Game;
 use self::stepper::Stepper;
 use super::frame::set_title;
 use super::lost::{Lost, unreadable};
+use super::path::{Kind, links};
 use crate::pages::page_data::PageData;
 use crate::parts::challenge::{PAGE, address, invariant_title};
 use crate::state::CatalogHandle;
@@ -75,13 +76,15 @@ fn Task(challenge: Challenge, index: usize, shelf: CatalogHandle) -> impl IntoVi
     let all = shelf.with_value(|catalog| catalog.challenges.len());
     let aim = challenge_words::aim(&challenge, &invariant_title(&challenge.invariant, shelf));
     let lab_address = address(&challenge, shelf);
+    let trail = links::trail(Kind::Challenge, &challenge.name);
     let Challenge { title, setting, hint, .. } = challenge;
     view! {
         <section class="game-task" aria-labelledby="game-title" data-testid=testids::CHALLENGE>
-            <p class="game-place quiet">
+            <div class="game-place quiet">
+                {trail}
                 <a href=PAGE>{words::place(index + 1, all)}</a>
                 <a href=lab_address data-testid="game-lab">{words::IN_LAB}</a>
-            </p>
+            </div>
             <h1 id="game-title">{title}</h1>
             <p>{setting}</p>
             <p><strong data-testid=testids::AIM>{aim}</strong></p>

@@ -49,6 +49,7 @@ pub fn show(PageData { catalog, shown, .. }: PageData) -> AnyView {
     });
     let labs: Vec<_> = labs.collect();
     let tour = lazy(LazyPart::Tour, "home-tour");
+    let resume = lazy(LazyPart::Resume, "home-resume");
     let shelf = StoredValue::new(catalog);
     let race = labs.first().map(|(_, scenario, _, shown)| {
         let (spec, shown) = (scenario.classic.clone(), shown.clone());
@@ -56,7 +57,7 @@ pub fn show(PageData { catalog, shown, .. }: PageData) -> AnyView {
         view! {
             <div class="race panel" data-testid="home-race">
                 {fixed("race-steps", move || shelf.with_value(|catalog| race::show(shown.as_ref(), catalog)))}
-                <PlayClassic spec shelf starting class="button primary" testid=testids::PLAY_FIRST />
+                <PlayClassic spec shelf starting class="button" testid=testids::PLAY_FIRST />
                 <p class="fault" role="alert">{piece(move || starting.problem.get())}</p>
             </div>
         }
@@ -72,6 +73,7 @@ pub fn show(PageData { catalog, shown, .. }: PageData) -> AnyView {
                     <h1>{words::PRODUCT}</h1>
                     <p class="quiet">{words::PRODUCT_MORE}</p>
                 </div>
+                {resume}
                 <a class="button primary" href=dashboard::PAGE data-testid=testids::OPEN_DASHBOARD>{words::OPEN_DASHBOARD}</a>
             </div>
             {tour}

@@ -38,6 +38,8 @@ pub enum LazyPart {
     Exercise(String),
     /// The tour on the home page.
     Tour,
+    /// The home page's link to the step at which the learner stopped.
+    Resume,
     /// The live dashboard.
     Dashboard(PageData),
     /// The SQL playground.
@@ -60,6 +62,7 @@ fn show(part: LazyPart) -> AnyView {
         LazyPart::Exercises => exercises::list(),
         LazyPart::Exercise(name) => exercises::show(&name),
         LazyPart::Tour => home::tour::show(),
+        LazyPart::Resume => super::path::links::resume(),
         LazyPart::Dashboard(parcel) => dashboard::show(parcel),
         LazyPart::Playground => playground::show(),
     }

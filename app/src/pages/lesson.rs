@@ -1,34 +1,40 @@
-//! Renders one lesson: its paragraphs, and runs whose outcome the reader predicts.
+//! Renders one lesson: its scene, up to three questions, the way on, and the other questions.
 
+mod comparison;
+mod opening;
+pub mod plan;
 mod prose;
 mod scene;
 
 use std::rc::Rc;
 
 use lab::catalog::Catalog;
-use lab::lesson::{Lesson, LessonPart};
+use lab::lesson::Lesson;
 use leptos::prelude::*;
 
+use self::plan::Plan;
 use self::scene::Scene;
 use super::frame::set_title;
 use super::lessons::PAGE;
 use super::lost::{Lost, unreadable};
+use super::path::{Kind, links, progress};
 use super::recipes;
 use crate::pages::page_data::PageData;
 use crate::parts::{challenge, keys};
-use crate::platform::browser::{self, StoredList};
 use crate::platform::reactive::{Each, effect, flag};
 use crate::state::CatalogHandle;
 use crate::state::address;
 use crate::state::draft::PRESENT_KEY;
 use crate::testids;
-use crate::words::lesson as words;
+use crate::words::{lesson as words, path as path_words};
 
 /// Renders the lesson with this name, or an error page.
 pub fn show(PageData { catalog, problem, .. }: PageData, name: &str) -> AnyView {
     let index = catalog.lessons.iter().position(|lesson| lesson.name == name);
-    match (index, problem) {
-        (Some(index), None) => view! { <Body index shelf=StoredValue::new(catalog) /> }.into_any(),
+    match (index.zip(Plan::of(name)), problem) {
+        (Some((index, plan)), None) => {
+            view! { <Body index plan shelf=StoredValue::new(catalog) /> }.into_any()
+        }
         (None, None) => {
             view! { <Lost title=words::NO_LESSON sentence=words::NO_LESSON_WHY status=404 /> }.into_any()
         }
@@ -37,26 +43,15 @@ pub fn show(PageData { catalog, problem, .. }: PageData, name: &str) -> AnyView 
 }
 
 #[component]
-fn Body(index: usize, shelf: CatalogHandle) -> impl IntoView {
-    let (lesson, all) = shelf.with_value(|catalog| (catalog.lessons[index].clone(), catalog.lessons.len()));
-    let lab = shelf.with_value(|catalog| lab_title(catalog, &lesson.lab));
+fn Body(index: usize, plan: &'static Plan, shelf: CatalogHandle) -> impl IntoView {
+    let lesson = shelf.with_value(|catalog| catalog.lessons[index].clone());
     let played = RwSignal::new(None);
-    let name = lesson.name.clone();
-    // Without a database, a lesson counts as done once its other parts are played.
-    let is_playable =
-        |part: &LessonPart| shelf.with_value(|catalog| catalog.missing_store(&part.spec).is_none());
-    let parts = lesson.parts.iter().zip(1_usize..).filter(|(part, _)| is_playable(part));
-    let parts: Vec<usize> = parts.map(|(_, number)| number).collect();
-    // Each part is stored at once, so that progress survives leaving the page.
     effect(move || {
-        let Some(part) = played.get() else { return };
-        browser::remember(StoredList::Lessons, &part_of(&name, part));
-        let kept = browser::load_list(StoredList::Lessons);
-        if parts.iter().all(|&part| kept.contains(&part_of(&name, part))) {
-            browser::remember(StoredList::Lessons, &name);
+        if let Some(number) = played.get() {
+            progress::answer(plan.lesson, number);
         }
     });
-    let next_links = next_links(index, &lesson, shelf);
+    let other_links = other_links(index, &lesson, shelf);
     let presenting = RwSignal::new(address::value(&address::query(), PRESENT_KEY).is_some());
     keys::listen(Rc::new(move |event| {
         match event.key().as_str() {
@@ -66,41 +61,52 @@ fn Body(index: usize, shelf: CatalogHandle) -> impl IntoView {
         }
         true
     }));
-    let scenes = lesson.parts.into_iter().zip(1_usize..);
-    let scenes = scenes.map(|(part, number)| view! { <Scene part number played presenting shelf /> });
+    let question = |number: usize| {
+        let part = lesson.parts.get(number - 1)?.clone();
+        Some(view! { <Scene part number played presenting shelf /> })
+    };
+    let main = plan.questions.iter().copied().filter_map(question).each();
+    let others = (1..=lesson.parts.len()).filter(|number| !plan.questions.contains(number));
+    let deeper = deeper(others.filter_map(question).each());
     set_title(|| crate::words::titled(&lesson.title));
     view! {
         <article class="lesson" class:presenting=flag(move || presenting.get())>
-            <header class="lesson-head">
-                <p class="quiet">
-                    <a href=PAGE>{words::ALL}</a>
-                    ". "
-                    {words::place(index + 1, all, &lab)}
-                </p>
-                <h1>{lesson.title}</h1>
-                <p class="lesson-aim">{lesson.aim}</p>
-                <p class="quiet">{words::HOW}</p>
-            </header>
-            {scenes.each()}
-            <nav class="lesson-onward panel" aria-label=words::ONWARD>{next_links}</nav>
+            <div class="lesson-start">
+                <header class="lesson-head">
+                    {links::trail(Kind::Lesson, plan.lesson)}
+                    <h1>{lesson.title}</h1>
+                    <div class="lesson-aim">{prose::paragraphs(&[plan.texts.idea.to_owned()])}</div>
+                </header>
+                {opening::show(plan, shelf)}
+            </div>
+            {main}
+            {(plan.lesson == comparison::LESSON).then(comparison::show)}
+            <nav class="lesson-onward" aria-label=words::ONWARD>
+                {links::next(Kind::Lesson, plan.lesson)}
+                <ul class="small-links">{other_links}</ul>
+            </nav>
+            {deeper}
+            <p class="path-aside">{words::HOW}</p>
         </article>
     }
 }
 
-/// The storage name that marks a part as played.
-fn part_of(lesson: &str, part: usize) -> String {
-    format!("{lesson}/{part}")
+fn deeper(questions: Vec<AnyView>) -> Option<AnyView> {
+    let heading = view! {
+        <div class="lesson-deeper"><h2>{path_words::DEEPER}</h2><p class="quiet">{path_words::DEEPER_ABOUT}</p></div>
+    };
+    (!questions.is_empty()).then(|| (heading, questions).into_any())
 }
 
-/// Links to the next lesson, the challenge, the workbench and the recipe.
-fn next_links(index: usize, lesson: &Lesson, shelf: CatalogHandle) -> Vec<AnyView> {
+/// The quiet links below Next: the recipe, the lab, the topic's last challenge and the next lesson.
+fn other_links(index: usize, lesson: &Lesson, shelf: CatalogHandle) -> Vec<AnyView> {
     let link = |testid: &'static str, href: String, words: String| {
-        let is_next = testid == testids::LESSON_NEXT;
-        view! { <a class="button" class:primary=is_next href=href data-testid=testid>{words}</a> }.into_any()
+        view! { <li><a href=href data-testid=testid>{words}</a></li> }.into_any()
     };
     let next = shelf.with_value(|catalog| catalog.lessons.get(index + 1).cloned());
-    let next = next
-        .map(|next| link(testids::LESSON_NEXT, format!("{PAGE}/{}", next.name), words::next(&next.title)));
+    let next = next.map(|next| {
+        link(testids::LESSON_NEXT, format!("{PAGE}/{}", next.name), path_words::skip_to(&next.title))
+    });
     let challenge = shelf.with_value(|catalog| catalog.challenge(&lesson.challenge).cloned());
     let challenge = challenge.map(|challenge| {
         link(
@@ -114,7 +120,7 @@ fn next_links(index: usize, lesson: &Lesson, shelf: CatalogHandle) -> Vec<AnyVie
     let recipe = recipes::links::of_lesson(&lesson.name).map(|name| {
         link("lesson-recipe", recipes::address(name), crate::words::recipes::TAKE_HOME.to_owned())
     });
-    next.into_iter().chain(challenge).chain([lab]).chain(recipe).collect()
+    recipe.into_iter().chain([lab]).chain(challenge).chain(next).collect()
 }
 
 fn lab_title(catalog: &Catalog, name: &str) -> String {

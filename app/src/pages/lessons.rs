@@ -1,19 +1,20 @@
 //! Renders the learning path: the topics by lab, each with its lesson, challenges and exercises, and this browser's progress.
 
-use lab::catalog::{Catalog, LabCard};
-use lab::challenge::Challenge;
+use lab::catalog::LabCard;
 use lab::lesson::Lesson;
 use leptos::prelude::*;
 
 use super::frame::set_title;
 use super::lost::unreadable;
-use super::outline::{self, ExerciseLink};
+use super::outline::Outline;
+use super::path::progress::Progress;
+use super::path::{Kind, LearningPath, Step};
 use super::route::EXERCISES;
 use super::{glossary, labs, runs};
 use crate::pages::page_data::PageData;
 use crate::parts::challenge;
 use crate::parts::icon::{Icon, Sign};
-use crate::platform::browser::{self, StoredList};
+use crate::platform::embedded;
 use crate::state::CatalogHandle;
 use crate::testids;
 use crate::words::{challenge as challenge_words, frame, home, lesson as words};
@@ -21,85 +22,13 @@ use crate::words::{challenge as challenge_words, frame, home, lesson as words};
 /// The path of this page. A lesson's path adds its name.
 pub const PAGE: &str = "/lessons";
 
-/// The built-in exercises, each with the lesson that it practises.
-const EXERCISE_TOPICS: [(&str, &str); 12] = [
-    ("lost-update", "lost-update"),
-    ("oversell", "lost-update"),
-    ("optimistic-retry", "versions"),
-    ("job-queue", "wait-your-turn"),
-    ("deadlock", "wait-your-turn"),
-    ("write-skew", "two-rows"),
-    ("fenced-write", "leases"),
-    ("out-of-order", "out-of-order"),
-    ("inbox", "once-more"),
-    ("get-or-create", "once-more"),
-    ("idempotency-key", "another-service"),
-    ("outbox", "relay"),
-];
-
 /// A lesson, and the challenges and exercises that practise it.
 #[derive(Clone)]
 struct Topic {
-    /// The position on the path, from 1.
-    number: usize,
     lesson: Lesson,
-    challenges: Vec<Task>,
-    exercises: Vec<Task>,
-}
-
-/// A challenge or an exercise.
-#[derive(Clone)]
-struct Task {
-    /// Its name in the stored list of solved tasks.
-    key: String,
-    testid: String,
-    title: String,
-    address: String,
-}
-
-impl Task {
-    fn challenge(Challenge { name, title, .. }: &Challenge) -> Self {
-        let (testid, address) = (format!("challenge-{name}"), challenge::game_address(name));
-        Self { key: name.clone(), testid, title: title.clone(), address }
-    }
-
-    fn exercise(exercise: &ExerciseLink) -> Self {
-        let (key, testid) = (outline::solved_key(&exercise.name), format!("exercise-{}", exercise.name));
-        let title = words::exercise_title(&exercise.title, &exercise.database);
-        Self { key, testid, title, address: exercise.address() }
-    }
-}
-
-/// The names of the lessons and tasks that this browser has completed.
-#[derive(Clone, Copy, Default)]
-struct Progress {
-    lessons: RwSignal<Vec<String>>,
-    tasks: RwSignal<Vec<String>>,
-}
-
-impl Progress {
-    fn is_done(self, lesson: &str) -> bool {
-        self.lessons.with(|names| names.iter().any(|name| name == lesson))
-    }
-
-    fn is_solved(self, key: &str) -> bool {
-        self.tasks.with(|keys| keys.iter().any(|solved| solved == key))
-    }
-
-    fn is_empty(self) -> bool {
-        self.lessons.with(Vec::is_empty) && self.tasks.with(Vec::is_empty)
-    }
-
-    fn load(self) {
-        self.lessons.set(browser::load_list(StoredList::Lessons));
-        self.tasks.set(browser::load_list(StoredList::Solved));
-    }
-
-    fn reset(self) {
-        browser::save_list(StoredList::Lessons, &[]);
-        browser::save_list(StoredList::Solved, &[]);
-        self.load();
-    }
+    step: Step,
+    challenges: Vec<Step>,
+    exercises: Vec<Step>,
 }
 
 /// Renders the path, or the reason why it could not be read.
@@ -107,49 +36,31 @@ pub fn show(PageData { catalog, problem, .. }: PageData) -> AnyView {
     set_title(|| crate::words::titled(words::TITLE));
     match problem {
         Some(sentence) => unreadable(sentence),
-        None => view! { <LearningPath shelf=StoredValue::new(catalog) /> }.into_any(),
+        None => view! { <Topics shelf=StoredValue::new(catalog) /> }.into_any(),
     }
 }
 
-/// Assigns every challenge to one topic. Both lists are in teaching order, and a lesson names the last challenge of its
-/// topic, so a challenge belongs to the first lesson that names it or a later one. The last topic takes the rest.
-fn topics(catalog: &Catalog, exercises: &[ExerciseLink]) -> Vec<Topic> {
-    let topic = |(lesson, number): (&Lesson, usize)| {
-        let here = exercises.iter().filter(|exercise| lesson_of(exercise) == Some(&lesson.name));
-        Topic {
-            number,
+fn topics(lessons: &[Lesson], path: &LearningPath) -> Vec<Topic> {
+    let topic = |(index, lesson): (usize, &Lesson)| {
+        let steps = |kind| path.of_topic(index, kind).cloned();
+        Some(Topic {
             lesson: lesson.clone(),
-            challenges: Vec::new(),
-            exercises: here.map(Task::exercise).collect(),
-        }
+            step: steps(Kind::Lesson).next()?,
+            challenges: steps(Kind::Challenge).collect(),
+            exercises: steps(Kind::Exercise).collect(),
+        })
     };
-    let mut topics: Vec<Topic> = catalog.lessons.iter().zip(1..).map(topic).collect();
-    let mut owner = topics.len().saturating_sub(1);
-    for challenge in catalog.challenges.iter().rev() {
-        owner = catalog.lessons.iter().position(|lesson| lesson.challenge == challenge.name).unwrap_or(owner);
-        if let Some(topic) = topics.get_mut(owner) {
-            topic.challenges.insert(0, Task::challenge(challenge));
-        }
-    }
-    topics
-}
-
-/// The lesson that an exercise practises; `None` for a teacher's own.
-fn lesson_of(exercise: &ExerciseLink) -> Option<&'static str> {
-    EXERCISE_TOPICS.iter().find(|(name, _)| *name == exercise.name).map(|(_, lesson)| *lesson)
+    lessons.iter().enumerate().filter_map(topic).collect()
 }
 
 #[component]
-fn LearningPath(shelf: CatalogHandle) -> impl IntoView {
-    let progress = Progress::default();
-    // Local storage exists only in the browser, so nothing is ticked before hydration.
-    Effect::new(move || progress.load());
-    let exercises = outline::exercises();
-    let (labs, all) = shelf.with_value(|catalog| (catalog.labs.clone(), topics(catalog, &exercises)));
-    let own: Vec<Task> =
-        exercises.iter().filter(|exercise| lesson_of(exercise).is_none()).map(Task::exercise).collect();
-    let tasks = all.iter().flat_map(|topic| topic.challenges.iter().chain(&topic.exercises)).chain(&own);
-    let keys: Vec<String> = tasks.map(|task| task.key.clone()).collect();
+fn Topics(shelf: CatalogHandle) -> impl IntoView {
+    let progress = Progress::stored();
+    let outline = embedded::read().unwrap_or_else(|| Outline::new(Vec::new()));
+    let path =
+        embedded::read().unwrap_or_else(|| shelf.with_value(|catalog| LearningPath::new(catalog, &outline)));
+    let (labs, all) = shelf.with_value(|catalog| (catalog.labs.clone(), topics(&catalog.lessons, &path)));
+    let own: Vec<Step> = path.of_topic(path.topics, Kind::Exercise).cloned().collect();
     let own = (!own.is_empty()).then(|| {
         view! {
             <section class="path panel" aria-labelledby="more-exercises">
@@ -177,7 +88,7 @@ fn LearningPath(shelf: CatalogHandle) -> impl IntoView {
             <div class="home-head">
                 <h1>{words::TITLE}</h1>
                 <p>{words::ABOUT}</p>
-                <Summary keys progress shelf />
+                <Summary path progress />
             </div>
             {labs}
             {own}
@@ -186,27 +97,24 @@ fn LearningPath(shelf: CatalogHandle) -> impl IntoView {
     }
 }
 
-/// The link to the next lesson, and one count of the finished lessons and of the solved tasks among `keys`.
+/// The link to the open step, and the counts of the finished steps and lessons.
 #[component]
-fn Summary(keys: Vec<String>, progress: Progress, shelf: CatalogHandle) -> impl IntoView {
-    let all = shelf.with_value(|catalog| catalog.lessons.len());
-    let done = move || {
-        shelf.with_value(|catalog| {
-            catalog.lessons.iter().filter(|lesson| progress.is_done(&lesson.name)).count()
+fn Summary(path: LearningPath, progress: Progress) -> impl IntoView {
+    let (all, total, path) = (path.topics, path.steps.len(), StoredValue::new(path));
+    let count = move |counts: fn(&Step) -> bool| {
+        path.with_value(|path| {
+            path.steps.iter().filter(|step| counts(step) && progress.is_done(step)).count()
         })
     };
-    let next = move || {
-        shelf.with_value(|catalog| {
-            let open = catalog.lessons.iter().find(|lesson| !progress.is_done(&lesson.name));
-            open.or(catalog.lessons.first()).map(address)
-        })
-    };
-    let total = all + keys.len();
-    let finished = Memo::new(move |_| done() + keys.iter().filter(|key| progress.is_solved(key)).count());
-    let label = move || match done() {
-        0 => words::BEGIN,
-        done if done == all => words::AGAIN,
-        _ => words::CONTINUE,
+    let (done, finished) =
+        (move || count(|step| step.kind == Kind::Lesson), Memo::new(move |_| count(|_| true)));
+    let next =
+        move || path.with_value(|path| progress.open_step(path).or(path.steps.first()).map(Step::address));
+    let label = move || {
+        if progress.is_empty() {
+            return words::BEGIN;
+        }
+        path.with_value(|path| progress.open_step(path).map_or(words::AGAIN, |_| words::CONTINUE))
     };
     view! {
         <p class="challenges-done">
@@ -242,10 +150,9 @@ fn LabTopics(lab: LabCard, topics: Vec<Topic>, progress: Progress) -> impl IntoV
 
 #[component]
 fn TopicRow(topic: Topic, progress: Progress) -> impl IntoView {
-    let Topic { number, lesson, challenges, exercises } = topic;
-    let (href, testid) = (address(&lesson), format!("lesson-{}", lesson.name));
-    let Lesson { name, title, aim, .. } = lesson;
-    let is_done = Signal::derive(move || progress.is_done(&name));
+    let Topic { lesson: Lesson { name, title, aim, .. }, step, challenges, exercises } = topic;
+    let (number, href, testid) = (step.topic + 1, step.address(), format!("lesson-{name}"));
+    let is_done = Signal::derive(move || progress.is_done(&step));
     view! {
         <article class="topic">
             <span class="challenge-number">{number}</span>
@@ -266,9 +173,12 @@ fn TopicRow(topic: Topic, progress: Progress) -> impl IntoView {
 
 /// Links to some challenges or exercises, if there are any.
 #[component]
-fn Tasks(label: &'static str, tasks: Vec<Task>, progress: Progress) -> impl IntoView {
-    let links = tasks.into_iter().map(|Task { key, testid, title, address }| {
-        let is_solved = Signal::derive(move || progress.is_solved(&key));
+fn Tasks(label: &'static str, tasks: Vec<Step>, progress: Progress) -> impl IntoView {
+    let links = tasks.into_iter().map(|step| {
+        let prefix = if step.kind == Kind::Challenge { "challenge" } else { "exercise" };
+        let (testid, title, address) =
+            (format!("{prefix}-{}", step.name), step.title.clone(), step.address());
+        let is_solved = Signal::derive(move || progress.is_done(&step));
         view! {
             <li>
                 <a href=address data-testid=testid>{title}</a>
@@ -292,8 +202,4 @@ fn Tick(when: Signal<bool>, label: &'static str) -> impl IntoView {
             </span>
         </Show>
     }
-}
-
-fn address(lesson: &Lesson) -> String {
-    format!("{PAGE}/{}", lesson.name)
 }

@@ -1,13 +1,10 @@
 //! Lists the server's exercises for the pages that link to them. They are not in the catalog, because a teacher can
 //! load more.
 
-use leptos::prelude::*;
 use serde::{Deserialize, Serialize};
 
 use super::route::EXERCISES;
-
-/// The id of the script element that holds the [`Outline`].
-pub(crate) const ELEMENT: &str = "outline";
+use crate::platform::embedded::{self, Embedded};
 
 /// An exercise, as a list shows it.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -38,30 +35,24 @@ impl ExerciseLink {
 
 /// The exercises in teaching order. The server provides this as a context to the pages that need it, and embeds it in
 /// their documents.
-#[derive(Debug, Clone)]
+#[derive(Debug, Clone, Serialize, Deserialize)]
 #[non_exhaustive]
-pub struct Outline(Vec<ExerciseLink>);
+pub struct Outline(pub(super) Vec<ExerciseLink>);
 
 impl Outline {
     /// Wraps the list.
     pub fn new(exercises: Vec<ExerciseLink>) -> Self {
         Self(exercises)
     }
+}
 
-    /// Returns JSON that is safe inside a script element.
-    #[cfg(feature = "ssr")]
-    pub(crate) fn embedded(&self) -> String {
-        serde_json::to_string(&self.0).unwrap_or_default().replace('<', "\\u003c")
-    }
+impl Embedded for Outline {
+    const ELEMENT: &'static str = "outline";
 }
 
 /// Returns the exercises, or none on a page for which the server provides no [`Outline`].
 pub(crate) fn exercises() -> Vec<ExerciseLink> {
-    if !cfg!(feature = "hydrate") {
-        return use_context::<Outline>().map(|Outline(exercises)| exercises).unwrap_or_default();
-    }
-    let json = document().get_element_by_id(ELEMENT).and_then(|element| element.text_content());
-    json.and_then(|json| serde_json::from_str(&json).ok()).unwrap_or_default()
+    embedded::read().map(|Outline(exercises)| exercises).unwrap_or_default()
 }
 
 /// The name under which a solved exercise is stored, in the list of solved challenges.

@@ -15,6 +15,7 @@ mod storage;
 pub use detail::{is_simple, show_everything};
 pub use focus::{blur_button, focus, focused, is_typing, move_keyboard_focus};
 pub use storage::{StoredList, load_from_tab, load_list, remember, save_in_tab, save_list};
+pub(crate) use storage::{load_text, save_text};
 
 /// The query string of a page that opens as a presentation.
 pub const PRESENTED: &str = "?present=1";

@@ -96,10 +96,6 @@ pub fn progress(solved: usize, all: usize) -> String {
     format!("{solved} of {all} solved")
 }
 
-pub fn next(title: &str) -> String {
-    format!("Next: {title}")
-}
-
 /// Before the first attempt.
 pub fn how_it_is_checked(states: usize, database: &str) -> String {
     let states = count(states as u64, "starting state", "starting states");

@@ -9,7 +9,7 @@ pub(crate) const MORE: &str = "More";
 /// The section of the SQL playground and of testing a service.
 pub const SQL: &str = "Your code";
 /// The section of the symptoms and the recipes.
-pub(crate) const INCIDENTS: &str = "Incidents";
+pub(crate) const SYMPTOMS: &str = "Symptoms";
 /// Precedes the links below the learning path.
 pub(crate) const LISTS: &str = "As lists: ";
 /// The link to the exercises.

@@ -100,7 +100,7 @@ pub const CRASH_POINTS: Shortcut =
 pub const INTERLEAVINGS: Shortcut =
     ["All interleavings", "Run two buyers in every possible order and count the failures."];
 /// The link to the symptoms.
-pub(crate) const INCIDENTS: Shortcut = ["Incidents", "Go from a symptom to its fix."];
+pub(crate) const SYMPTOMS: Shortcut = ["Symptoms", "Go from a symptom to its fix."];
 
 #[doc(hidden)]
 pub use crate::compat::words::home::*;

@@ -3,8 +3,8 @@
 /// The page's title.
 pub const TITLE: &str = "Learn";
 /// The introduction.
-pub const ABOUT: &str = "Each topic builds on the last. In its lesson you predict a run on a real database, \
-    and then watch it. In its challenges you cause the bug, or prevent it. In its exercises you write the fix.";
+pub const ABOUT: &str = "Each topic builds on the last. In its lesson you play a scene, and predict \
+    real runs. In its challenges you cause the bug, or prevent it. In its exercises you write the fix.";
 /// The link to the list.
 pub const ALL: &str = "All lessons";
 /// Opens the first lesson.
@@ -47,8 +47,8 @@ pub const ONWARD: &str = "Next steps";
 pub const NO_LESSON: &str = "No such lesson";
 /// The explanation for an unknown lesson.
 pub const NO_LESSON_WHY: &str = "There is no lesson with this name. See the list of all lessons.";
-/// The note above a lesson's first run.
-pub const HOW: &str = "Every statement below runs on the real database named above each question. The \
+/// The note at the end of a lesson.
+pub const HOW: &str = "The statements of each question run on the real database that it names. The \
     interleaving and the faults are fixed, so every run has the same result. Time is virtual, the broker is a \
     small embedded log, and lost responses and outages are simulated.";
 

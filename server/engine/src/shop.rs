@@ -49,7 +49,7 @@ use crate::runs::{Lab, Priority};
 pub use comparison::COMPARISON_ROW_TIME;
 pub use feed::Watcher;
 pub use instance::System;
-pub use tour::record_tour;
+pub use tour::{record_tour, record_triggers};
 
 /// The most systems on one server. One place is reserved for the teacher.
 pub const SYSTEMS_MAX: usize = 64;
@@ -136,6 +136,8 @@ pub struct Systems(Arc<Registry>);
 struct Registry {
     lab: Lab,
     limits: Limits,
+    /// The duration of a lease on the stock.
+    lease_ms: u64,
     places: Mutex<BTreeMap<String, Slot>>,
     comparing: comparison::Admission,
 }
@@ -156,9 +158,14 @@ impl Systems {
 
     /// The same with other limits.
     pub fn with_limits(lab: Lab, limits: Limits) -> Self {
+        Self::with_lease(lab, limits, state::LEASE_MS)
+    }
+
+    fn with_lease(lab: Lab, limits: Limits, lease_ms: u64) -> Self {
         Self(Arc::new(Registry {
             lab,
             limits,
+            lease_ms,
             places: Mutex::default(),
             comparing: comparison::Admission::default(),
         }))

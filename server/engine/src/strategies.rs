@@ -341,6 +341,8 @@ impl Strategy {
 const ATTEMPTS_MAX: &str = "retry.attempts_max";
 /// Names the database in [`with`].
 const STORE: &str = "store=";
+/// Names the lock service in [`with`].
+const LOCKS: &str = "locks=";
 
 /// Applies changes in the format of [`GuaranteeDecl::witness`] to a spec. `store=postgres` selects another database.
 pub(crate) fn with(spec: &Spec, changes: &[&str]) -> Spec {
@@ -352,6 +354,8 @@ pub(crate) fn with(spec: &Spec, changes: &[&str]) -> Spec {
             spec.hardships.extend(at.and_then(|at| InjectedFault::new(kind, at.into())));
         } else if let Some(store) = word.strip_prefix(STORE) {
             store.clone_into(&mut spec.engine.store);
+        } else if let Some(locks) = word.strip_prefix(LOCKS) {
+            locks.clone_into(&mut spec.engine.locks);
         } else if let Some((knob, value)) = parse_knob(word) {
             if knob == ATTEMPTS_MAX {
                 spec.retry.attempts_max = value;

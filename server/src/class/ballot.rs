@@ -73,6 +73,11 @@ impl Question {
         self.runs.len() < RUNS_MAX
     }
 
+    /// Whether the teacher has shown the room a result of this question.
+    pub(super) fn is_revealed(&self) -> bool {
+        self.shown_result.is_some()
+    }
+
     /// Whether the question still accepts votes.
     pub fn is_open(&self) -> bool {
         self.runs.is_empty()

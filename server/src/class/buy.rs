@@ -1,16 +1,18 @@
 //! Renders the teacher's page that invites the audience to Buy: the address, the join code and their QR code.
+//! Also starts a flash sale from the teacher's desk.
 
+use app::pages::dashboard::class_sale;
 use axum::Router;
 use axum::extract::State;
-use axum::http::{HeaderMap, header};
-use axum::response::{Html, IntoResponse};
-use axum::routing::get;
+use axum::http::{HeaderMap, StatusCode, header};
+use axum::response::{Html, IntoResponse, Redirect, Response};
+use axum::routing::{get, post};
 use leptos::prelude::*;
 
 use super::activity::Activity;
-use super::room::{join_instructions, join_qr_code, not_shared, origin, require_teacher};
+use super::room::{ROOM, join_instructions, join_qr_code, not_shared, origin, require_teacher};
 use super::talk;
-use crate::class::plain::{Layout, LinkButton};
+use crate::class::plain::{Alert, Layout, LinkButton};
 use crate::http::problem::ApiError;
 use crate::state::AppState;
 
@@ -20,9 +22,41 @@ pub(super) const INVITATION: &str = "/room/buy";
 pub(super) const BUY: &str = "/dashboard?buy";
 /// The QR code that the dashboard shows during a flash sale.
 const QR_CODE: &str = "/class/qr.svg";
+/// Starts the countdown of a flash sale.
+const SALE: &str = "/room/sale";
 
 pub(super) fn routes() -> Router<AppState> {
-    Router::new().route(INVITATION, get(invite)).route(QR_CODE, get(qr_code))
+    Router::new().route(INVITATION, get(invite)).route(QR_CODE, get(qr_code)).route(SALE, post(start_sale))
+}
+
+/// The desk's Start countdown button, while the guests wait for a sale.
+pub(super) fn countdown_button(state: &AppState) -> Option<AnyView> {
+    let form = view! {
+        <form method="post" action=SALE class="desk-run">
+            <button id="countdown" class="button primary" data-testid="room-countdown">"Start countdown"</button>
+        </form>
+    };
+    state.room.activity().awaits_sale.then(|| form.into_any())
+}
+
+async fn start_sale(
+    State(state): State<AppState>,
+    layout: Layout,
+    headers: HeaderMap,
+) -> Result<Response, ApiError> {
+    require_teacher(&state, &headers)?;
+    let guests = state.room.guests().iter().filter(|guest| guest.online).count();
+    let text = match state.owners.teachers(&state.systems) {
+        Some(system) => match system.trigger(class_sale(guests as u64)).await {
+            Ok(_) => return Ok(Redirect::to(ROOM).into_response()),
+            Err(error) => error.to_string(),
+        },
+        None => "Your shop is not running yet. It starts when the projector shows this stop's dashboard."
+            .to_owned(),
+    };
+    let body =
+        view! { <Alert text /><div class="actions"><LinkButton href=ROOM label="Back to the room" /></div> };
+    Ok((StatusCode::CONFLICT, layout.page("The sale did not start", body)).into_response())
 }
 
 /// The image contains the join code, which every client that reaches it already has.

@@ -19,6 +19,7 @@ use leptos::prelude::*;
 use serde::Deserialize;
 
 use super::activity::{Activity, CHALLENGES, EXERCISES};
+use super::buy::countdown_button;
 use super::clock;
 use super::follow::leads;
 use super::links::{link_problem, path_of, vote_at};
@@ -304,9 +305,9 @@ fn keep_presenting(response: &mut HeaderMap, is_presented: bool) {
     cookies::set(response, PRESENTATION_COOKIE, if is_presented { "1" } else { "0" }, TALK);
 }
 
-/// The controls of the teacher's desk: Back, Next and the clock if there is a talk, and Run during a vote.
+/// The controls of the teacher's desk: Back, Next and the clock if there is a talk, and the button that starts a run or a sale.
 pub(super) fn desk_controls(state: &AppState) -> AnyView {
-    let run = run_button(state);
+    let run = run_button(state).or_else(|| countdown_button(state));
     let next = if run.is_some() { "button" } else { "button primary" };
     let stops = state.talk.as_ref().map(|_| {
         view! {

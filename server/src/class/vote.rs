@@ -18,7 +18,7 @@ use uuid::Uuid;
 
 use self::views::Answering;
 pub(super) use self::views::lab_address;
-use super::activity::Activity;
+use super::activity::{Activity, Kind};
 use super::ballot::{Question, VoteRejection, choice_of};
 use super::follow::{FOLLOWS, lead};
 use super::judged::judged_entries;
@@ -131,6 +131,10 @@ pub(super) async fn render(
         return Ok((TITLE, body.into_any()));
     };
     let run = answer(state, &question).await?;
+    if !is_teacher && is_withheld(state, &question) {
+        let own_vote = voter_id(headers).and_then(|voter| question.choice(&voter));
+        return Ok((TITLE, views::awaiting_result(&question, own_vote)));
+    }
     let is_answered = run.as_ref().is_some_and(|run| run.right.is_some());
     let catalog = state.lab.catalog();
     let about = match &question.lesson {
@@ -165,6 +169,12 @@ pub(super) async fn render(
         }
     };
     Ok((if is_answered { ANSWERED } else { TITLE }, body))
+}
+
+/// Whether the projector still shows a talk's run. The phones get the answer when the teacher presses Next.
+fn is_withheld(state: &AppState, question: &Question) -> bool {
+    let is_at_run = state.room.activity().kind == Kind::Vote && !state.lead.is_at(VOTE);
+    state.talk.is_some() && is_at_run && !question.is_open() && !question.is_revealed()
 }
 
 /// Asks the question at a lab's or a lesson's address. An answered question starts again only if `anew` is set.

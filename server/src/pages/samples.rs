@@ -13,6 +13,9 @@ use lab::shop::TourRecording;
 use lab::spec::{Pace, Spec};
 use tokio::sync::OnceCell;
 
+use super::lesson_comparison::LessonComparison;
+use super::lesson_scenes::LessonScenes;
+
 /// How long the home page waits for the tour's recording. It is then served without it.
 const TOUR_WAIT_MAX: Duration = Duration::from_secs(20);
 /// The time limit of a challenge's rehearsal, with its wait for the others.
@@ -24,6 +27,8 @@ pub struct Samples {
     /// By scenario.
     journals: Mutex<HashMap<String, Vec<Entry>>>,
     tour: OnceCell<TourRecording>,
+    pub(super) lesson_scenes: LessonScenes,
+    pub(super) lesson_comparison: LessonComparison,
     /// By challenge. The lock is held during a run, so that a class which opens one challenge causes one run.
     rehearsals: tokio::sync::Mutex<HashMap<String, Vec<Entry>>>,
 }

@@ -15,6 +15,7 @@ mod export;
 mod feed;
 mod file_errors;
 mod journal_file;
+mod lessons;
 mod manual_mode;
 mod matrix;
 mod pages;

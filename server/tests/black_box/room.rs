@@ -204,6 +204,31 @@ async fn desk_moves_the_talk_and_the_projector() {
 }
 
 #[tokio::test]
+async fn phones_get_the_answer_only_after_next() {
+    let room = Workshop::open().await;
+    let guest = room.join("").await;
+    room.get(&room.teacher, "/talk/3").await;
+    room.post(&guest, "/vote", "question=1&guess=2").await;
+    let id = room.run(&room.teacher, &room.catalog().await.lessons[0].parts[0].spec).await;
+    room.get(&room.teacher, &format!("/api/v1/runs/{id}?wait=30")).await;
+    let has_answer = async || room.get(&guest, "/class").await.body.contains("class=\"came-out\"");
+    assert!(!has_answer().await);
+    room.get(&room.teacher, "/talk/next?desk").await;
+    assert!(has_answer().await);
+}
+
+#[tokio::test]
+async fn countdown_needs_the_teacher_and_a_shop() {
+    let room = Workshop::open().await;
+    let has_button = async || room.get(&room.teacher, "/room").await.body.contains("room-countdown");
+    assert!(!has_button().await);
+    room.get(&room.teacher, "/talk/2").await;
+    assert!(has_button().await);
+    assert_eq!(room.post(&room.join("").await, "/room/sale", "").await.status, 403);
+    assert_eq!(room.post(&room.teacher, "/room/sale", "").await.status, 409);
+}
+
+#[tokio::test]
 async fn ending_gives_each_guest_their_own_score() {
     let room = Workshop::open().await;
     let (ada, idle) = (room.join("nickname=Ada").await, room.join("").await);

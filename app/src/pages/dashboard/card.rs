@@ -7,7 +7,7 @@ use leptos::prelude::*;
 
 use super::pair::{Pair, guards, is_fixed};
 use super::state::Shop;
-use super::{testids, why};
+use super::{scene_link, testids, why};
 use crate::parts::result_side::{self, ResultSide};
 use crate::parts::widgets::Button;
 use crate::platform::reactive::Each;
@@ -24,6 +24,7 @@ pub fn ResultCard(
         let pair = shop.results.with(|results| Pair::of(results));
         if shop.scenes.is_unfinished() { pair.map(Pair::without_ending) } else { pair }
     });
+    let lesson = Memo::new(move |_| pair.with(|pair| scene_link::lesson_of(&pair.as_ref()?.latest)));
     let of_latest =
         move |read: fn(&ActionResult) -> String| pair.with(|it| it.as_ref().map(|it| read(&it.latest)));
     view! {
@@ -36,6 +37,7 @@ pub fn ResultCard(
         >
             <div class="dash-panel-head">
                 <h2 id="result-title">{move || of_latest(words::title).unwrap_or_else(|| words::TITLE.to_owned())}</h2>
+                {move || lesson.get().map(scene_link::lesson_link)}
             </div>
             {move || pair.with(|it| it.as_ref().map_or_else(invitation, |it| sides(shop, it)))}
         </section>

@@ -32,6 +32,15 @@ fn tickets_for(guests: Option<u64>) -> u64 {
         .map_or(TICKETS_DEFAULT, |guests| (guests / 2).clamp(1, TICKETS_DEFAULT))
 }
 
+/// The sale that the teacher's desk starts for this many guests.
+pub fn class_sale(guests: u64) -> Action {
+    sale_of(tickets_for(Some(guests)))
+}
+
+const fn sale_of(tickets: u64) -> Action {
+    Action::FlashSale { tickets: Some(tickets), countdown_s: Some(COUNTDOWN_S), payment_check_ms: None }
+}
+
 /// Reads what the classroom's script tells the page, anew with each sample (tracked).
 pub fn class_fact(shop: Shop, attribute: &'static str) -> Memo<Option<String>> {
     Memo::new(move |_| {
@@ -89,7 +98,7 @@ pub fn panel(shop: Shop) -> AnyView {
     };
     let explain = move || {
         Button::new("sale-explain", words::EXPLAIN)
-            .class("button quiet-button")
+            .class("button quiet-button dash-explain")
             .on_press(move || is_revealed.set(true))
     };
     view! {
@@ -168,11 +177,7 @@ fn controls(shop: Shop, is_explained: Signal<bool>) -> AnyView {
             return shop.problem.set(Some(words::bad_tickets(&TICKETS)));
         };
         shop.wants_sale.set(true);
-        shop.act(Action::FlashSale {
-            tickets: Some(tickets),
-            countdown_s: Some(COUNTDOWN_S),
-            payment_check_ms: None,
-        });
+        shop.act(sale_of(tickets));
     };
     let label = text(move || if shop.sale.with(Option::is_some) { words::AGAIN } else { words::START });
     let is_protected = move || shop.is_safe(Protection::Stock);

@@ -7,6 +7,8 @@ use lab::shop::{
     RELAY_LIMIT_PER_S, REPLICAS, Settings, Status, Traffic,
 };
 
+use super::scene_link::TRIGGER_KEY;
+use super::triggers;
 use crate::state::address::Pairs;
 use crate::state::draft::PRESENT_KEY;
 use crate::words::dashboard as words;
@@ -17,7 +19,7 @@ pub const SYSTEM_KEY: &str = "system";
 pub const SALE_KEY: &str = "sale";
 /// Opens the customer's view.
 pub const BUY_KEY: &str = "buy";
-const ORDERS_KEY: &str = "orders_per_s";
+pub const ORDERS_KEY: &str = "orders_per_s";
 const PAYMENT_KEY: &str = "payment_check_ms";
 const RELAY_KEY: &str = "relay_limit_per_s";
 const REPLICAS_KEY: &str = "replicas";
@@ -145,6 +147,7 @@ impl Request {
             // The id becomes part of a path.
             SYSTEM_KEY if is_id(value) => self.system = Some(value.to_owned()),
             SYSTEM_KEY => return Err(words::AN_ID.to_owned()),
+            TRIGGER_KEY if triggers::named(value).is_none() => return Err(words::A_TRIGGER.to_owned()),
             port if PORTS.contains(&port) => {
                 self.setup.set_engine(port, value.to_owned());
                 self.has_engine = true;

@@ -91,12 +91,28 @@ fn in_force(shop: Shop, action: &Action) -> Action {
     }
 }
 
-fn testid(action: &Action) -> String {
+/// A trigger's name in an address.
+pub fn name(action: &Action) -> String {
     match action {
-        Action::Crash { target } => format!("trigger-crash-{}", target.name()),
-        Action::Cut { target } => format!("trigger-cut-{}", target.name()),
-        other => format!("trigger-{}", other.kind()),
+        Action::Crash { target } => format!("crash-{}", target.name()),
+        Action::Cut { target } => format!("cut-{}", target.name()),
+        other => other.kind().to_owned(),
     }
+}
+
+/// The trigger of the button with this [`name`].
+pub fn named(wanted: &str) -> Option<Action> {
+    BY_PART
+        .into_iter()
+        .flatten()
+        .chain(AT_CONSUMERS)
+        .cloned()
+        .chain(MORE)
+        .find(|action| name(action) == wanted)
+}
+
+fn testid(action: &Action) -> String {
+    format!("trigger-{}", name(action))
 }
 
 /// Moves the keyboard's focus to a trigger's button, or to the menu that has it.

@@ -7,6 +7,7 @@ use script_report::{ERROR_INVARIANT, Verdict};
 use super::given;
 use super::state::Exercise;
 use crate::client::transport::Failure;
+use crate::pages::path::{Kind, links};
 use crate::pages::playground::notes;
 use crate::pages::playground::shown::Shown;
 use crate::parts::step_view::{Headline, StepView, Trace, wrong_value};
@@ -149,14 +150,14 @@ fn answers(page: Exercise, about: StoredValue<About>, grade: &Grade) -> AnyView 
     let answer = |answer: &TitledSql| view! { <h4>{answer.title.clone()}</h4>{given::code(&answer.sql)} };
     let answers = grade.answers.iter().map(answer).collect_view();
     let next = page.next.get_value().map(|next| {
-        view! { <a class="button primary" href=next.address() data-testid="exercise-next">{words::next(&next.title)}</a> }
+        view! { <a class="path-aside" href=next.address() data-testid="exercise-next">{crate::words::path::skip_to(&next.title)}</a> }
     });
     let recipe = about.with_value(|about| about.recipe.clone()).map(|recipe| {
         view! { <a class="button" href=format!("/recipes/{recipe}") data-testid="exercise-recipe">{words::RECIPE}</a> }
     });
     view! {
         {caveat}
-        <div class="sql-row">{next}{recipe}</div>
+        <div class="sql-row">{links::next(Kind::Exercise, &page.name.get_value())}{recipe}{next}</div>
         <div class="sql-block" data-testid="exercise-answers"><h3>{words::ANSWERS}</h3>{answers}</div>
     }
     .into_any()

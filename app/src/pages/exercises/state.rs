@@ -42,7 +42,7 @@ pub struct Attempt {
 /// The page's signals.
 #[derive(Clone, Copy)]
 pub struct Exercise {
-    name: StoredValue<String>,
+    pub name: StoredValue<String>,
     pub next: StoredValue<Option<ExerciseLink>>,
     pub about: RwSignal<Option<About>>,
     pub load_failure: RwSignal<Option<Failure>>,

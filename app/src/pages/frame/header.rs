@@ -17,11 +17,11 @@ pub(crate) enum Section {
     Dashboard,
     Learn,
     Check,
-    Incidents,
+    Symptoms,
 }
 
 impl Section {
-    /// The sections of the header. The footer links to the incidents.
+    /// The sections of the header. The footer links to the symptoms.
     const IN_HEADER: [Self; 3] = [Self::Dashboard, Self::Learn, Self::Check];
 
     fn of(page: Route) -> Option<Self> {
@@ -40,7 +40,7 @@ impl Section {
             | Route::Run
             | Route::Glossary => Some(Self::Learn),
             Route::Playground | Route::Services => Some(Self::Check),
-            Route::Symptoms | Route::Recipes | Route::Recipe => Some(Self::Incidents),
+            Route::Symptoms | Route::Recipes | Route::Recipe => Some(Self::Symptoms),
             Route::Home | Route::Search | Route::Missing => None,
         }
     }
@@ -50,7 +50,7 @@ impl Section {
             Self::Dashboard => words::dashboard::TITLE,
             Self::Learn => words::lesson::TITLE,
             Self::Check => text::SQL,
-            Self::Incidents => text::INCIDENTS,
+            Self::Symptoms => text::SYMPTOMS,
         }
     }
 
@@ -59,7 +59,7 @@ impl Section {
             Self::Dashboard => dashboard::PAGE,
             Self::Learn => lessons::PAGE,
             Self::Check => playground::PAGE,
-            Self::Incidents => symptoms::PAGE,
+            Self::Symptoms => symptoms::PAGE,
         }
     }
 
@@ -68,14 +68,14 @@ impl Section {
             Self::Dashboard => testids::TO_DASHBOARD,
             Self::Learn => testids::LESSONS,
             Self::Check => "to-sql",
-            Self::Incidents => "to-incidents",
+            Self::Symptoms => "to-incidents",
         }
     }
 
     /// The section's lists, each with its page, address and title.
     fn tabs(self) -> &'static [(Route, &'static str, &'static str)] {
         match self {
-            Self::Incidents => &[
+            Self::Symptoms => &[
                 (Route::Symptoms, symptoms::PAGE, words::symptoms::SHORT),
                 (Route::Recipes, recipes::PAGE, words::recipes::TITLE),
             ],

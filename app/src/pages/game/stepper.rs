@@ -9,6 +9,7 @@ use super::plan::Plan;
 use super::state::Game;
 use super::{moments, panes};
 use crate::pages::lessons;
+use crate::pages::path::{Kind, links};
 use crate::parts::challenge::game_address;
 use crate::parts::step_view::{LATEST, Rows, StepView, colour};
 use crate::parts::timeline::{self, TimelineView};
@@ -158,11 +159,12 @@ fn Moves(game: Game) -> impl IntoView {
 fn Outcome(game: Game, index: usize, ending: Ending) -> impl IntoView {
     let next = game.shelf.with_value(|catalog| {
         let next = catalog.challenges.get(index + 1);
-        next.map(|next| (game_address(&next.name), challenge_words::next(&next.title)))
+        next.map(|next| (game_address(&next.name), crate::words::path::skip_to(&next.title)))
     });
     let (href, label) = next.unwrap_or_else(|| (lessons::PAGE.to_owned(), words::TO_PATH.to_owned()));
     let onward = ending.is_solved.then(|| {
-        view! { <a class="button primary" href=href data-testid=testids::CHALLENGE_NEXT>{label}</a> }
+        let next = game.challenge.with_value(|challenge| links::next(Kind::Challenge, &challenge.name));
+        view! { {next}<a class="path-aside" href=href data-testid=testids::CHALLENGE_NEXT>{label}</a> }
     });
     // On a phone the fields have scrolled away.
     let back = (!ending.is_solved && game.is_given()).then(|| {

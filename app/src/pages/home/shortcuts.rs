@@ -1,4 +1,4 @@
-//! Links the home page to message reordering, the comparison, the crash points, all interleavings and the incidents.
+//! Links the home page to message reordering, the comparison, the crash points, all interleavings and the symptoms.
 
 use lab::catalog::{Catalog, ScenarioCard};
 use lab::schedule::Schedule;
@@ -30,7 +30,7 @@ pub fn Shortcuts(shelf: CatalogHandle) -> impl IntoView {
             (words::COMPARE, testids::TO_COMPARISON, comparison),
             (words::CRASH_POINTS, testids::TO_CRASH_POINTS, section("order-placed", Section::CrashPoints)),
             (words::INTERLEAVINGS, testids::TO_INTERLEAVINGS, section("stock", Section::Interleavings)),
-            (words::INCIDENTS, "to-symptoms", Some(symptoms::PAGE.to_owned())),
+            (words::SYMPTOMS, "to-symptoms", Some(symptoms::PAGE.to_owned())),
         ]
     });
     let links = links.into_iter().filter_map(|(words, testid, address)| {

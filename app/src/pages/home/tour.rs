@@ -5,28 +5,16 @@ use std::time::Duration;
 use lab::shop::{Protections, TOUR, TourRecording};
 use leptos::prelude::*;
 
-use crate::parts::shop_stage::{self, Player, Scene, Subject, Surroundings, Zone};
-use crate::parts::system_flow::Trouble;
+use crate::parts::shop_stage::{self, Player, Scene, Surroundings};
+use crate::platform::embedded::{self, Embedded};
 use crate::platform::reactive::{Each, attribute, effect, press};
-use crate::words::dashboard::{flow, stage as words};
+use crate::words::dashboard::stage as words;
 
-/// The id of the script element that holds the recording.
-pub(crate) const ELEMENT: &str = "tour-recording";
 /// The scene whose last picture the server renders: the conflict and its retry.
 const STILL: usize = 1;
 
-/// Returns the server's recording as JSON that is safe inside a script element.
-#[cfg(feature = "ssr")]
-pub(crate) fn embedded() -> Option<String> {
-    Some(serde_json::to_string(&use_context::<TourRecording>()?).ok()?.replace('<', "\\u003c"))
-}
-
-fn recording() -> TourRecording {
-    if !cfg!(feature = "hydrate") {
-        return use_context().unwrap_or_default();
-    }
-    let json = document().get_element_by_id(ELEMENT).and_then(|element| element.text_content());
-    json.and_then(|json| serde_json::from_str(&json).ok()).unwrap_or_default()
+impl Embedded for TourRecording {
+    const ELEMENT: &'static str = "tour-recording";
 }
 
 /// The tour's scenes, each with the index of its chapter.
@@ -49,7 +37,7 @@ fn scenes(recording: TourRecording) -> Vec<(usize, Scene)> {
 
 /// Renders the stage and the list of chapters.
 pub(crate) fn show() -> AnyView {
-    let scenes = scenes(recording());
+    let scenes = scenes(embedded::read().unwrap_or_default());
     let player = Player::new(
         scenes.get(STILL).map_or_else(|| Scene::idle(Protections::ON), |(_, scene)| scene.clone()),
     );
@@ -70,20 +58,7 @@ pub(crate) fn show() -> AnyView {
             on_cleanup(move || timer.clear());
         }
     });
-    let around = Memo::new(move |_| {
-        player.shown.with(|shown| {
-            let mut around = Surroundings::quiet(shown.protections);
-            around.is_broker_cut = shown.subject == Subject::Outage;
-            around.troubles[Zone::Broker as usize] =
-                around.is_broker_cut.then_some(Trouble::Down(flow::UNREACHABLE));
-            if matches!(shown.subject, Subject::Outage | Subject::Recovery)
-                && shown.protections == Protections::ON
-            {
-                around.figures[Zone::Outbox as usize] = words::figure(shown.unsent as f64, flow::UNSENT);
-            }
-            around
-        })
-    });
+    let around = Memo::new(move |_| player.shown.with(Surroundings::recorded));
     let chapter = |(chapter, (title, about)): (usize, (&'static str, &'static str))| {
         let is_current = move || {
             scenes.with_value(|scenes| scenes.get(current.get()).is_some_and(|scene| scene.0 == chapter))

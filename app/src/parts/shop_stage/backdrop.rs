@@ -6,6 +6,7 @@ use leptos::prelude::*;
 
 use super::layout::{CONSUMERS, OUTBOX_SLOTS, Part, Plan, Point, SIZE, Zone};
 use super::player::Shown;
+use super::script::Subject;
 use crate::parts::system_flow::Trouble;
 use crate::platform::reactive::{Each, Live, attribute, flag, piece, text};
 use crate::words::dashboard::{brokers, flow, stage as words};
@@ -37,6 +38,20 @@ pub struct Surroundings {
 }
 
 impl Surroundings {
+    /// The shop around a recorded scene, which has no other orders.
+    pub fn recorded(shown: &Shown) -> Self {
+        let mut around = Self::quiet(shown.protections);
+        around.is_broker_cut = shown.subject == Subject::Outage;
+        around.troubles[Zone::Broker as usize] =
+            around.is_broker_cut.then_some(Trouble::Down(flow::UNREACHABLE));
+        if matches!(shown.subject, Subject::Outage | Subject::Recovery)
+            && shown.protections.is_on(Protection::Publishing)
+        {
+            around.figures[Zone::Outbox as usize] = words::figure(shown.unsent as f64, flow::UNSENT);
+        }
+        around
+    }
+
     /// A shop without other orders.
     pub fn quiet(protections: Protections) -> Self {
         Self {

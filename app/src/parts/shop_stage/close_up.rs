@@ -2,6 +2,7 @@
 //!
 //! A close-up has x from 84 to 880 and y from 24 to 258; on a phone, x from 0 to 360 and y from 38 to 408.
 
+pub mod attempts;
 pub mod lock_service;
 pub mod payment;
 pub mod replicas;

@@ -1,6 +1,8 @@
 //! Defines a scene: the traces that the stage plays for one trigger, or for one background order.
 
-use lab::shop::{Action, Ordering, Protection, Protections, StepKind, Trace, TraceFrame, TraceStep};
+use lab::shop::{
+    Action, ActionResult, Ordering, Protection, Protections, StepKind, Trace, TraceFrame, TraceStep,
+};
 
 use super::layout::{CONSUMERS, Focus, Plan};
 use super::overview;
@@ -75,6 +77,16 @@ impl Scene {
     /// The scene of a trigger, still without traces.
     pub fn of(action: u64, trigger: &Action, protections: Protections) -> Self {
         Self { action: Some(action), script: scenes::of(trigger), ..Self::idle(protections) }
+    }
+
+    /// The scene with which a lesson opens, still without traces.
+    pub fn for_lesson(result: &ActionResult) -> Self {
+        Self {
+            action: Some(result.action),
+            script: scenes::for_lesson(result),
+            replicas: result.replicas,
+            ..Self::idle(result.protections)
+        }
     }
 
     pub const fn subject(&self) -> Subject {

@@ -16,9 +16,9 @@ mod rebalance;
 mod reorder;
 mod slow_consumer;
 
-use lab::shop::{Action, BURST_CLIENTS_DEFAULT, Link};
+use lab::shop::{Action, ActionResult, BURST_CLIENTS_DEFAULT, Link, StepKind};
 
-use super::script::{Script, Subject};
+use super::script::{Script, Shot, Subject};
 use crate::words::dashboard::stage::openings;
 
 /// The script of a trigger.
@@ -47,6 +47,24 @@ pub fn of(trigger: &Action) -> Script {
         Action::Restore { target: Link::Database } => cut_database::restore(),
         Action::SlowConsumer {} => slow_consumer::script(),
         _ => idle(),
+    }
+}
+
+/// The script of a trigger in a lesson, which shows only the part of the shop that it is about.
+pub fn for_lesson(result: &ActionResult) -> Script {
+    match result.trigger {
+        Action::Burst { clients: Some(2) } => burst::two_orders(),
+        Action::Redrive {} => Script { shot: |_| Shot::Delivery, ..poison::redrive() },
+        Action::AddPartition {}
+        | Action::Duplicate {}
+        | Action::Poison {}
+        | Action::Rebalance {}
+        | Action::Reorder {} => Script {
+            shot: |_| Shot::Delivery,
+            begins_at: |_, step| matches!(step.kind, StepKind::Published | StepKind::Delivered),
+            ..of(&result.trigger)
+        },
+        _ => of(&result.trigger),
     }
 }
 

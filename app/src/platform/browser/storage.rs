@@ -27,19 +27,27 @@ impl StoredList {
     }
 }
 
+/// Reads a value from local storage.
+pub fn load_text(key: &str) -> Option<String> {
+    window().local_storage().ok()??.get_item(key).ok()?
+}
+
+/// Writes a value to local storage. Without storage the page shows no progress, and everything else works.
+pub fn save_text(key: &str, text: &str) {
+    if let Ok(Some(storage)) = window().local_storage() {
+        let _ = storage.set_item(key, text);
+    }
+}
+
 /// Reads a list from local storage.
 pub fn load_list(list: StoredList) -> Vec<String> {
-    let Ok(Some(storage)) = window().local_storage() else { return Vec::new() };
-    let kept = storage.get_item(list.name()).ok().flatten().unwrap_or_default();
+    let kept = load_text(list.name()).unwrap_or_default();
     kept.split(',').filter(|name| !name.is_empty()).map(str::to_owned).collect()
 }
 
 /// Replaces a list in local storage.
 pub fn save_list(list: StoredList, names: &[String]) {
-    // Without storage the page shows no progress, and everything else works.
-    if let Ok(Some(storage)) = window().local_storage() {
-        let _ = storage.set_item(list.name(), &names.join(","));
-    }
+    save_text(list.name(), &names.join(","));
 }
 
 /// Adds a name to a list in local storage, unless it is there.

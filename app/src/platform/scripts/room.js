@@ -11,7 +11,7 @@ addEventListener("DOMContentLoaded", () => {
   // How often the teacher's desk had moved the projector when this tab last heard of it.
   const MOVES_KEY = "class-projector-moves";
   // The teacher's pages that are never on the projector.
-  const DESK = /^\/room$|^\/room\/(attempts|ask|clear|new)|^\/talk\/notes$/;
+  const DESK = /^\/room$|^\/room\/(attempts|ask|clear|new|sale)|^\/talk\/notes$/;
   const path = location.pathname;
   let socket, retry, activity, banner;
   let retryMs = RETRY_MS_MIN;

@@ -231,6 +231,12 @@ pub fn lesson(name: &str) -> String {
         "out-of-order" => "late events",
         "leases" => "leases and fencing",
         "undo" => "compensation",
+        "wait-your-turn" => "pessimistic locking",
+        "dead-letters" => "dead letters",
+        "kafka" => "Kafka",
+        "another-service" => "idempotency keys",
+        "ack-timeout" => "ack timeouts",
+        "relay" => "outbox relays",
         _ => "end to end",
     };
     format!("Lesson: {topic}")

@@ -264,7 +264,7 @@ fn success(result: &ActionResult) -> String {
         (Action::Burst { .. } | Action::FlashSale { .. } | Action::PauseHolder {}, ..) => {
             format!("{} sold, and no update lost", result.counters.orders)
         }
-        (Action::LoseResponse {}, Some(id), _) => format!("One order: {id}"),
+        (Action::LoseResponse {}, Some(id), _) => format!("Only order {id} was placed"),
         (Action::Reorder {} | Action::SlowConsumer {} | Action::AddPartition {}, Some(id), Some(shown)) => {
             format!("The view of order {id} says {shown}")
         }

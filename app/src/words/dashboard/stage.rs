@@ -37,6 +37,7 @@ texts! {
     OVERWRITES = "overwrites";
     WAITS = "waits";
     WAITS_FOR_LOCK = "waits for lock";
+    WAITED_FOR_LOCK = "waited for lock";
     SOLD_OUT = "sold out";
     FAILED = "failed";
     RESPONSE_LOST = "response lost";
@@ -97,6 +98,11 @@ pub const CHAPTERS: [(&str, &str); 4] = [
     ("Duplicate", "With the inbox on, the dashed copy is thrown out."),
     ("Late event", "With the version check on, an older event is stopped."),
 ];
+
+/// The amount and the version that a request has read.
+pub fn read_row(amount: i64, version: i64) -> String {
+    format!("read {amount}, version {version}")
+}
 
 /// An order's status at a version.
 pub const fn status(version: u8) -> &'static str {

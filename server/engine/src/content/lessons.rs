@@ -3,6 +3,9 @@
 //! Each part has a run and several answers, of which the run confirms one. Runs use the embedded engines
 //! unless the part is about another engine. A test checks the facts behind each explanation against the
 //! journal.
+//!
+//! Stored progress, votes and talks name a part by its position, so a new part goes last. The page's order is in
+//! `app/src/pages/lesson/plan/list.rs`.
 
 mod ack_timeout;
 mod another_service;
@@ -110,6 +113,23 @@ pub fn claims(name: &str) -> Vec<Claims> {
     plan.map(|plan| plan.parts.iter().map(claims).collect()).unwrap_or_default()
 }
 
+/// Returns the runs with which a lesson opens, one for each side of its switch; none if it opens with the shop.
+pub fn opening_runs(name: &str) -> Vec<Spec> {
+    let runs = match name {
+        "two-rows" => two_rows::opening_runs(),
+        "levels" => levels::opening_runs(),
+        _ => return Vec::new(),
+    };
+    runs.into_iter().flatten().map(|spec| Spec { pace: Pace::Instant, ..spec }).collect()
+}
+
+/// A scenario's smallest spec, with a strategy and the changes of [`PartDef::given`].
+fn spec(scenario: &str, strategy: &str, given: &[&str]) -> Option<Spec> {
+    let scenario = scenarios::ALL.iter().find(|known| known.name == scenario)?;
+    let spec = Spec { strategy: strategy.into(), pace: Pace::Brisk, ..catalog::smallest_spec(scenario) };
+    Some(strategies::with(&spec, given))
+}
+
 impl LessonDef {
     fn lesson(&self) -> Lesson {
         let parts: Vec<LessonPart> = self.parts.iter().filter_map(PartDef::part).collect();
@@ -126,15 +146,12 @@ impl LessonDef {
 
 impl PartDef {
     fn part(&self) -> Option<LessonPart> {
-        let scenario = scenarios::ALL.iter().find(|scenario| scenario.name == self.scenario)?;
-        let spec =
-            Spec { strategy: self.strategy.into(), pace: Pace::Brisk, ..catalog::smallest_spec(scenario) };
         let answer = |&(text, fact): &(&str, FactDef)| LessonAnswer { text: text.into(), fact: fact.fact() };
         Some(LessonPart {
             text: paragraphs(self.text),
             question: self.question.into(),
             answers: self.answers.iter().map(answer).collect(),
-            spec: strategies::with(&spec, self.given),
+            spec: spec(self.scenario, self.strategy, self.given)?,
             after: paragraphs(self.after),
         })
     }

@@ -18,7 +18,7 @@ use super::feed::{Feed, Watcher};
 use super::health::LOCKS;
 use super::protections::outbox;
 use super::schema::query;
-use super::state::{CONNECTIONS, LEASE_MS, Resources, Shop};
+use super::state::{CONNECTIONS, Resources, Shop};
 use super::switches::{self, Switches};
 use super::tables::unavailable;
 use super::{Registry, SystemError, detached, locked, triggers, validation};
@@ -67,7 +67,7 @@ impl System {
     ) -> Result<Self, SystemError> {
         let Engines { store, broker, locks } = settings.engine.clone();
         let engine_names = lab::spec::Engines { store, broker, locks };
-        let lease = Duration::from_millis(LEASE_MS);
+        let lease = Duration::from_millis(registry.lease_ms);
         let engines = registry.lab.standing_engines(&id, &engine_names, CONNECTIONS, lease).await;
         let engines = engines.map_err(|error| match error {
             StartError::Full(sentence) => SystemError::Limit(sentence),
@@ -84,6 +84,7 @@ impl System {
             switches: switches.clone(),
             feed: feed.clone(),
             limits: registry.limits,
+            lease_ms: registry.lease_ms,
         };
         let shop = match Shop::open(&resources).await {
             Ok(shop) => shop,

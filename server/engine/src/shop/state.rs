@@ -65,6 +65,7 @@ pub(super) struct Resources {
     pub switches: Arc<Switches>,
     pub feed: Arc<Feed>,
     pub limits: Limits,
+    pub lease_ms: u64,
 }
 
 /// How much of a shop runs.
@@ -381,7 +382,7 @@ async fn benches(
         broker: broker.clone(),
         locks: resources.engines.locks.clone(),
         partitions: PARTITIONS,
-        lease_ms: LEASE_MS,
+        lease_ms: resources.lease_ms,
     };
     settings.connect(names, INSPECTOR + 1, recorder, flights).await
 }

@@ -1,4 +1,4 @@
-//! Records the tour on shops of its own, so that the home page can play it without a running system.
+//! Records the tour and the lessons' scenes on shops of their own, so that pages can play them without a running system.
 
 use std::time::Duration;
 
@@ -12,12 +12,39 @@ use tokio::time::{sleep, timeout};
 
 use super::schema::LAST_VERSION;
 use super::tracer::without_sql;
-use super::{System, SystemError, Systems};
+use super::{Limits, System, SystemError, Systems};
 use crate::runs::{Lab, Priority};
 
 /// A recording takes about a second on an idle machine.
 const RECORDING_MAX: Duration = Duration::from_mins(1);
 const LOOK_EVERY: Duration = Duration::from_millis(10);
+
+/// A paused holder outlasts its lease while the first learner waits for the recording, so the lease is short.
+const SCENE_LEASE_MS: u64 = 800;
+
+/// Sends these triggers to a new shop, one after the other, and returns the result and the traces of each.
+///
+/// # Errors
+/// When the shop cannot start, refuses a trigger, or does not settle in time.
+pub async fn record_triggers(
+    lab: Lab,
+    settings: Settings,
+    triggers: &[Action],
+) -> Result<Vec<(ActionResult, Vec<Trace>)>, SystemError> {
+    let systems = Systems::with_lease(lab, Limits::default(), SCENE_LEASE_MS);
+    let record = async {
+        let system = systems.start(settings, Priority::InTurn).await?;
+        let mut recorded = Vec::new();
+        for trigger in triggers {
+            let action = system.trigger(trigger.clone()).await?.action;
+            recorded.push(wait_for_end(&system, action, 1).await?);
+        }
+        Ok(recorded)
+    };
+    let recorded = timeout(RECORDING_MAX, record).await;
+    systems.close().await;
+    recorded.map_err(|_| SystemError::Unavailable("The scene's shop did not settle in time.".into()))?
+}
 
 /// Runs the tour's triggers on SQLite and the embedded broker, and returns their traces.
 ///
@@ -49,31 +76,44 @@ async fn record_stops(systems: &Systems, stops: &[TourStop]) -> Result<Vec<Vec<T
             let product = if let Some(Value::Text(name)) = first { Some(name.into()) } else { None };
             system.order(OrderRequest { product, customer: None }, None).await?;
         }
-        recorded.push(loop {
-            let result = system.action_result(action).ok_or(SystemError::Stopped)?;
-            let traces = traces_of(&system, &result);
-            if has_ended(stop, &result, &traces) {
-                break traces;
-            }
-            sleep(LOOK_EVERY).await;
-        });
+        let (_, traces) = wait_for_end(&system, action, 1 + usize::from(stop.adds_order)).await?;
+        recorded.push(traces);
     }
     Ok(recorded)
 }
 
+/// Waits until the scene of a trigger has ended. An outage must have held up at least `orders_min` orders.
+async fn wait_for_end(
+    system: &System,
+    action: u64,
+    orders_min: usize,
+) -> Result<(ActionResult, Vec<Trace>), SystemError> {
+    loop {
+        let result = system.action_result(action).ok_or(SystemError::Stopped)?;
+        let traces = traces_of(system, &result);
+        if has_ended(&result, &traces, orders_min) {
+            return Ok((result, traces));
+        }
+        sleep(LOOK_EVERY).await;
+    }
+}
+
 fn traces_of(system: &System, result: &ActionResult) -> Vec<Trace> {
     let short = |trace: Trace| Trace::new(trace.order_id, trace.steps.into_iter().map(without_sql).collect());
-    result.orders.iter().filter_map(|order| system.trace(*order)).map(short).collect()
+    // A retry that gets a stored response takes the next id, but becomes no order.
+    let replay =
+        result.orders.last().filter(|_| result.counters.requests_replayed > 0).map(|order| order + 1);
+    result.orders.iter().copied().chain(replay).filter_map(|order| system.trace(order)).map(short).collect()
 }
 
 /// Orders whose events wait in the outbox do not settle, so that scene ends with their last commits.
-fn has_ended(stop: &TourStop, result: &ActionResult, traces: &[Trace]) -> bool {
-    if stop.trigger != (Action::Cut { target: Link::Broker }) || result.settled {
+fn has_ended(result: &ActionResult, traces: &[Trace], orders_min: usize) -> bool {
+    if result.trigger != (Action::Cut { target: Link::Broker }) || result.settled {
         return result.settled;
     }
     let is_in_outbox = |trace: &Trace| {
         let commits = trace.steps.iter().filter(|step| step.kind == StepKind::Committed && step.in_outbox);
         commits.count() as u64 == LAST_VERSION
     };
-    traces.len() > usize::from(stop.adds_order) && traces.iter().all(is_in_outbox)
+    traces.len() >= orders_min && traces.iter().all(is_in_outbox)
 }

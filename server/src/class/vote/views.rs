@@ -13,7 +13,7 @@ use leptos::prelude::*;
 
 use super::super::ballot::{Question, choice_of};
 use super::{ASK, SEE, wording};
-use crate::class::links::{LESSONS, PART, check_engines};
+use crate::class::links::{LESSONS, PART, check_engines, path_of};
 use crate::class::plain::{Alert, Count, LinkButton, with_code};
 
 /// The maximum number of recorded steps to list.
@@ -136,6 +136,13 @@ pub(super) fn voters_part(
     .into_any()
 }
 
+/// Renders a participant's view between the start of the run and the teacher's Next.
+pub(super) fn awaiting_result(question: &Question, own_vote: Option<usize>) -> AnyView {
+    let own_vote = own_vote.map(|own_vote| vote_feedback(question, own_vote, None));
+    let status = view! { <p role="status" data-testid="vote-closed">"Voting is closed. Watch the run on the teacher's screen."</p> };
+    (prompt(question), own_vote, status).into_any()
+}
+
 /// Summarises the previous question, in case a voter missed its result.
 pub(super) fn before(
     question: &Question,
@@ -199,6 +206,10 @@ pub(super) fn teachers_part(
     let is_unanswered =
         run.is_none_or(|Answering { run, .. }| run.verdict.is_some() && outcome(run).is_none());
     let again = (is_unanswered && question.takes_runs()).then(|| run_button("Run it again"));
+    let scene = question.lesson.as_ref().map(|lesson| {
+        let href = format!("{}{PRESENTED}", path_of(&lesson.link));
+        view! { <LinkButton href label="Show the scene" /> }
+    });
     let link = question
         .lesson
         .as_ref()
@@ -209,6 +220,7 @@ pub(super) fn teachers_part(
         {bars(question, run)}
         <form method="post" action=ASK>
             {again}
+            {scene}
             <button name="link" value=link class="button">"Ask it again"</button>
             <LinkButton href=ASK label="Ask another question" />
         </form>

@@ -2,7 +2,7 @@
 
 use lab::shop::{Protection, StepKind, Stock};
 
-use crate::parts::shop_stage::close_up::{replicas, writers};
+use crate::parts::shop_stage::close_up::{attempts, replicas, writers};
 use crate::parts::shop_stage::picture::{Picture, Request};
 use crate::parts::shop_stage::scene::Scene;
 use crate::parts::shop_stage::script::{Cue, Script, Shot, Subject};
@@ -10,6 +10,19 @@ use crate::words::dashboard::stage::{Caption, openings, requests};
 
 pub fn script(clients: u64) -> Script {
     Script { opening: openings::burst(clients), tell, ending, shot, orders: clients, ..flash_sale() }
+}
+
+/// A close-up of two orders. The lesson asks how the database reports a conflict, so no sentence says that.
+pub fn two_orders() -> Script {
+    Script {
+        tell: |cue| match cue.step.kind {
+            StepKind::Conflict => Some(requests::stale_read(cue.order)),
+            _ => tell_race(cue),
+        },
+        ending: |_, _| None,
+        shot: |_| Shot::CloseUp(attempts::draw),
+        ..script(attempts::ORDERS as u64)
+    }
 }
 
 pub fn flash_sale() -> Script {

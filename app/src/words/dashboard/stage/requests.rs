@@ -225,3 +225,7 @@ pub fn stranded(order: u64) -> Caption {
         format!("Nothing returns the unit of order {order}, so it cannot be sold."),
     )
 }
+
+pub fn stale_read(order: u64) -> Caption {
+    Plain.says("Conflict", format!("Conflict: the row has changed since order {order} read it."))
+}

@@ -65,14 +65,15 @@ pub(super) const LESSON: LessonDef = LessonDef {
         },
         PartDef {
             text: &[
-                "The timeout is 500 ms again. While it waits, the consumer now sends a *heartbeat*, which \
-                     restarts the timeout: `ChangeMessageVisibility` in SQS, an in-progress ack in NATS. Kafka's \
-                     heartbeats are different: they do not extend `max.poll.interval.ms`.",
+                "A consumer calls a payment provider, and the ack timeout is 500 ms. While it waits, the \
+                 consumer sends a *heartbeat*, which restarts the timeout: `ChangeMessageVisibility` in \
+                 SQS, an in-progress ack in NATS. Kafka's heartbeats are different: they do not extend \
+                 `max.poll.interval.ms`.",
             ],
             scenario: "payments",
             strategy: "heartbeat",
             given: SLOW_CALL,
-            question: "The provider takes 600 ms. What is the total charged?",
+            question: "The provider takes 600 ms to charge 1000 cents. What is the total charged?",
             answers: TOTALS,
             right: 0,
             after: &[

@@ -11,10 +11,9 @@ pub(super) const LESSON: LessonDef = LessonDef {
     parts: &[
         PartDef {
             text: &[
-                "So far, the charge was a row in the same database as the inbox. Now it is an HTTP call to \
-                 a payment provider.",
-                "The provider is a service built into this lab, with a real ledger and real connections. \
-                 Its lane counts the charges.",
+                "Your service is a caller too. This consumer has an inbox, and charges by an HTTP call to \
+                 a payment provider, without a key.",
+                "The provider is a service built into this lab, with a real ledger and real connections.",
             ],
             scenario: "payments",
             strategy: "inbox",
@@ -36,8 +35,8 @@ pub(super) const LESSON: LessonDef = LessonDef {
             shows: &[Times("called", "consumer-1", 2), Times("call-answered", "consumer-1", 2)],
         },
         PartDef {
-            text: &["Now each call carries an *idempotency key* that identifies the request. The provider \
-                 stores the keys that it has seen."],
+            text: &["Here each call carries an *idempotency key* that is derived from the message. The \
+                 provider stores the keys that it has seen."],
             scenario: "payments",
             strategy: "idempotency-key",
             given: &[
@@ -75,8 +74,8 @@ pub(super) const LESSON: LessonDef = LessonDef {
                 "consumer-1/receive#1",
                 "lost-answer consumer-1/call#1",
             ],
-            question: "The response is lost again, and the message is redelivered. What is the total \
-                       charged?",
+            question: "The provider charges 1000 cents, its response is lost, and the message is redelivered. \
+                 What is the total charged?",
             answers: &[
                 ("1000 cents", AllHold),
                 ("2000 cents", Breaks("no-double-charge")),

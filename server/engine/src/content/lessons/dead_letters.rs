@@ -24,10 +24,9 @@ pub(super) const LESSON: LessonDef = LessonDef {
     challenge: "",
     parts: &[
         PartDef {
-            text: &[
-                "A *poison message* is one that no consumer can handle. Here the first event in a partition \
-                 uses a new format that the consumers cannot parse yet.",
-            ],
+            text: &["A *poison message* is one that no consumer can handle. Here the first event in a \
+                 partition uses a new format that the consumers cannot parse yet. This broker has no \
+                 delivery limit and no dead-letter queue."],
             scenario: "order-status",
             strategy: "partitioned",
             given: &[
@@ -51,8 +50,8 @@ pub(super) const LESSON: LessonDef = LessonDef {
         },
         PartDef {
             text: &[
-                "The usual fix is a delivery limit, here 1. After its last attempt, an event moves to a \
-                 *dead-letter queue* (DLQ), and the partition continues.",
+                "Now there is a delivery limit of 1. After its last attempt, an event moves to a \
+                 *dead-letter queue* (DLQ).",
                 "Once the consumers are fixed, an operator can publish the event again. This is a \
                  *redrive*.",
             ],

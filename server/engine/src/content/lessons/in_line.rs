@@ -46,8 +46,8 @@ pub(super) const LESSON: LessonDef = LessonDef {
         },
         PartDef {
             text: &[
-                "Now the key is the customer ID, which keeps all events of a customer in order. There are \
-                 six orders with two events each. Five of the orders belong to one customer.",
+                "Now the key is the customer ID. There are six orders with two events each. Five of the \
+                 orders belong to one customer.",
             ],
             scenario: "order-status",
             strategy: "partitioned",
@@ -162,10 +162,7 @@ pub(super) const LESSON: LessonDef = LessonDef {
             shows: &[Times("delivered", "consumer-1", 3), Times("published", "", 2)],
         },
         PartDef {
-            text: &[
-                "Add the version check from the previous lesson to the consumer's write: `where version < \
-                 $1`.",
-            ],
+            text: &["Add a version check to the consumer's write: `where version < $1`."],
             scenario: "order-status",
             strategy: "partitioned-versioned",
             given: CRASH_BEFORE_ACK,

@@ -38,8 +38,8 @@ pub(super) const LESSON: LessonDef = LessonDef {
         },
         PartDef {
             text: &[
-                "The other fix is the *idempotent producer*. Set `enable.idempotence=true`: it is off by \
-                 default in librdkafka, and in the Java client up to 3.0.0 and in 3.1.0. It numbers the \
+                "Now the publisher is an *idempotent producer*. Set `enable.idempotence=true`: it is off \
+                 by default in librdkafka, and in the Java client up to 3.0.0 and in 3.1.0. It numbers the \
                  events of each partition, and the broker stores only the next number.",
             ],
             scenario: "order-status",

@@ -7,8 +7,8 @@ use crate::strategies::stock::RELEASES_LATE;
 pub(super) const LESSON: LessonDef = LessonDef {
     name: "leases",
     title: "Distributed locks and fencing tokens",
-    aim: "Why a lease alone does not protect a row, how a fencing token rejects a late write, and why a \
-          release must check its owner.",
+    aim: "Why a lease alone does not protect a row, how a fencing token rejects a late write, and \
+                 why ZooKeeper needs a majority.",
     challenge: "the-late-fence",
     parts: &[
         PartDef {
@@ -47,7 +47,7 @@ pub(super) const LESSON: LessonDef = LessonDef {
             text: &[
                 "A *fencing token* is a number that increases with every lease granted. Each write carries \
                  its token, and the row rejects a token lower than the highest it has stored.",
-                "In this first version, the row stores a token when its holder writes.",
+                "It matters when the row learns of a token. This row stores one when its holder writes.",
             ],
             scenario: "stock",
             strategy: "distributed-lock-fenced-late",
@@ -61,16 +61,19 @@ pub(super) const LESSON: LessonDef = LessonDef {
             right: 1,
             after: &["The row had not seen token 2 yet, so it accepted token 1. Then it accepted buyer 2's \
                  write, because token 2 is higher. That write was based on a stale read, so buyer 1's \
-                 update was lost."],
+                 update was lost. A new holder must store its token before it reads."],
             shows: &[Breaks("no-oversell"), Times("fenced", "", 0), Times("wrote", "", 2)],
         },
         PartDef {
-            text: &["In the second version, a new holder stores its token *before it reads*. It does so in \
-                 every row that its decision depends on, and reads in the same statement or later."],
+            text: &[
+                "Here a new holder stores its token *before it reads*. It does so in every row that its \
+                 decision depends on, and reads in the same statement or later.",
+            ],
             scenario: "stock",
             strategy: "distributed-lock-fenced",
             given: &["pause buyer-1/write#1", "pause buyer-2/write#1"],
-            question: "The same two pauses happen. What happens to buyer 1's late write?",
+            question: "Buyer 1 pauses with token 1. Buyer 2 gets token 2, reads, and pauses too. What happens to \
+                 buyer 1's late write?",
             answers: &[
                 ("It succeeds", Breaks("no-oversell")),
                 ("It is rejected", Times("fenced", "buyer-1", 1)),
@@ -109,7 +112,7 @@ pub(super) const LESSON: LessonDef = LessonDef {
             right: 1,
             after: &[
                 "Buyer 1 released buyer 2's lease. Buyers 2 and 3 then both read `1`, and both sold the \
-                 last unit. Neither of them ran out of time.",
+                 last unit. Neither of them ran out of time. A release must name the grant that it ends.",
             ],
             shows: &[Breaks("no-lost-update"), Times("paused", "", 1), Times("wrote", "", 3)],
         },
@@ -122,7 +125,8 @@ pub(super) const LESSON: LessonDef = LessonDef {
             scenario: "stock",
             strategy: "distributed-lock",
             given: RELEASES_LATE,
-            question: "Buyer 1 sends the same late release, and buyer 3 asks for the lease. What happens?",
+            question: "Buyer 1's lease has expired, and buyer 2 holds it. Buyer 1 sends its release, and buyer 3 \
+                 asks for the lease. What happens?",
             answers: &[
                 ("Buyer 3 waits for buyer 2", Times("lease-refused", "buyer-3", 1)),
                 ("Buyer 3 gets the lease, and three units are sold", Breaks("no-oversell")),
@@ -131,10 +135,40 @@ pub(super) const LESSON: LessonDef = LessonDef {
             after: &[
                 "The late release matched no row, so buyer 2 kept its lease. Buyer 3 waited, and found the \
                  product sold out.",
-                "The owner check protects the lock, not the data. The first part of this lesson had it too, \
-                 and the late write still succeeded. That needs the fencing token.",
+                "The owner check protects the lock, not the data. Only a fencing token stops a late write.",
             ],
             shows: &[AllHold, Times("lease-released", "buyer-1", 1), Times("wrote", "", 2)],
+        },
+        PartDef {
+            text: &[
+                "ZooKeeper can be the lock service. It numbers the clients that ask for a lock, and the \
+                 lowest number holds it. When a client's heartbeats stop, its session expires and the next \
+                 client takes over.",
+                "To survive a crash, ZooKeeper keeps that list on several nodes. This run uses three Raft \
+                 nodes, which replicate a lock in a similar way. The network between them is simulated.",
+            ],
+            scenario: "stock",
+            strategy: "distributed-lock",
+            given: &["locks=raft", "buyer-1/acquire#1", "cut-node buyer-2/acquire#1", "buyer-2/acquire#1"],
+            question: "Node 2 is cut off from the other two nodes, and cannot tell whether they are alive. \
+                       Buyer 2 asks node 2 for the lock. What does node 2 do?",
+            answers: &[
+                ("It grants nothing until it reaches another node", AllHold),
+                ("It decides alone, and grants the lock", Breaks("no-oversell")),
+            ],
+            right: 0,
+            after: &[
+                "A grant counts only when a majority has stored it: two nodes of three. If a node could \
+                 decide alone, each side of a broken network would grant the same lock. Two majorities \
+                 always share a node, so only one side can go on.",
+                "Three nodes therefore survive the loss of one, and five the loss of two. A majority does \
+                 not stop a holder that pauses, so the write still needs its fencing token.",
+            ],
+            shows: &[
+                Times("outage-began", "", 1),
+                Times("lease-granted", "buyer-2", 1),
+                Times("wrote", "", 1),
+            ],
         },
     ],
 };

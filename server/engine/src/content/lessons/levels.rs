@@ -1,7 +1,7 @@
 //! A lesson on how isolation levels differ between databases.
 
 use super::FactDef::{AllHold, Breaks, Times};
-use super::{LessonDef, PartDef};
+use super::{LessonDef, PartDef, Spec, spec};
 
 /// Two buyers have read before either writes, each inside a transaction.
 const BOTH_READ: [&str; 8] = [
@@ -47,8 +47,6 @@ pub(super) const LESSON: LessonDef = LessonDef {
     parts: &[
         PartDef {
             text: &[
-                "The *isolation level* decides how concurrent transactions affect each other. The SQL \
-                 standard names four levels, and databases implement them differently.",
                 "PostgreSQL's default is READ COMMITTED: each statement sees the data that was committed \
                  before the statement began.",
             ],
@@ -77,8 +75,8 @@ pub(super) const LESSON: LessonDef = LessonDef {
         },
         PartDef {
             text: &[
-                "Now run the same program on SQLite. It has one isolation level, unless connections share a \
-                 cache and ask for a weaker one.",
+                "Two buyers want the last unit, each in a transaction on SQLite. SQLite has one isolation \
+                 level, unless connections share a cache and ask for a weaker one.",
                 "SQLite runs in *WAL mode* here, with a write-ahead log. In its other modes, a commit must \
                  wait for all readers to finish.",
             ],
@@ -152,7 +150,10 @@ pub(super) const LESSON: LessonDef = LessonDef {
             shows: &[AllHold, Times("blocked", "", 0), Times("retry-planned", "", 1)],
         },
         PartDef {
-            text: &["Now run the two tellers on SQLite, in WAL mode, with ordinary transactions."],
+            text: &[
+                "Two tellers each take 150 from one of two accounts, whose sum of 200 must not fall below \
+                 zero. They use ordinary transactions on SQLite, in WAL mode.",
+            ],
             scenario: "transfer",
             strategy: "transaction-only",
             given: &PAIR_READ,
@@ -205,4 +206,21 @@ pub(super) const LESSON: LessonDef = LessonDef {
 const fn on_postgres(steps: [&'static str; 8]) -> [&'static str; 9] {
     let [a, b, c, d, e, f, g, h] = steps;
     ["store=postgres", a, b, c, d, e, f, g, h]
+}
+
+/// Session 2 changes two rows between session 1's reads of them, at SQLite's weakest and strongest level.
+pub(super) fn opening_runs() -> [Option<Spec>; 2] {
+    let read_skew = [
+        "anomaly=8",
+        "session-1/begin#1",
+        "session-1/read#1",
+        "session-2/begin#1",
+        "session-2/read#1",
+        "session-2/read#2",
+        "session-2/write#1",
+        "session-2/write#2",
+        "session-2/commit#1",
+        "session-1/read#2",
+    ];
+    ["read-uncommitted", "serializable"].map(|level| spec("anomalies", level, &read_skew))
 }

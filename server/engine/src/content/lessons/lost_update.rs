@@ -9,14 +9,14 @@ const BOTH_READ: &[&str] = &["buyer-1/read#1", "buyer-2/read#1", "buyer-1/write#
 pub(super) const LESSON: LessonDef = LessonDef {
     name: "lost-update",
     title: "Lost updates",
-    aim: "How two correct programs lose an update, why tests miss it, and the simplest fix.",
+    aim: "Why a mutex fails on two servers, why tests miss the lost update, and the simplest fix.",
     challenge: "two-buyers",
     parts: &[
         PartDef {
             text: &[
-                "A shop has one unit in stock. To sell it, the program reads the quantity, subtracts one, \
-                 and writes the result. With one buyer, this is always correct.",
-                "Now two buyers arrive at the same time, each on its own connection. The database executes \
+                "A shop has one unit left. To sell it, the program reads the quantity, subtracts one, and \
+                 writes the result. With one buyer, this is always correct.",
+                "Now two buyers arrive at the same time, each on its own server. The database executes \
                  each statement atomically.",
             ],
             scenario: "stock",
@@ -46,7 +46,7 @@ pub(super) const LESSON: LessonDef = LessonDef {
             ],
         },
         PartDef {
-            text: &["Would a test find this bug? Run the same program, but start buyer 2 a little later."],
+            text: &["A test runs the same program, but buyer 2 happens to start a little later."],
             scenario: "stock",
             strategy: "unprotected",
             given: &["buyer-1/read#1", "buyer-1/write#1", "buyer-2/read#1", "buyer-2/write#1"],
@@ -66,8 +66,8 @@ pub(super) const LESSON: LessonDef = LessonDef {
         },
         PartDef {
             text: &[
-                "The race needs a gap between the read and the write. An *atomic update* has no gap, \
-                 because the database checks and subtracts in one statement:",
+                "All servers share the database, so the protection belongs there. An *atomic update* \
+                 checks and subtracts in one statement:",
                 "`update stock set quantity = quantity - 1 where sku = $1 and quantity >= 1`",
             ],
             scenario: "stock",

@@ -11,8 +11,7 @@ pub(super) const LESSON: LessonDef = LessonDef {
     parts: &[
         PartDef {
             text: &["A message asks a consumer to charge 1000 cents. The consumer writes the charge to a \
-                 ledger, then acknowledges the message. The *ledger* lane in the diagram counts the \
-                 charges."],
+                 ledger, then acknowledges the message. It has no inbox."],
             scenario: "payments",
             strategy: "none",
             given: &["publisher/publish#1", "consumer-1/receive#1", "crash consumer-1/ack#1"],
@@ -32,10 +31,8 @@ pub(super) const LESSON: LessonDef = LessonDef {
             shows: &[Times("published", "", 1), Times("delivered", "consumer-1", 2)],
         },
         PartDef {
-            text: &[
-                "Now the consumer acknowledges first and charges afterwards. Many clients acknowledge on \
-                 receipt by default.",
-            ],
+            text: &["A consumer without an inbox acknowledges first and charges afterwards. Many clients \
+                 acknowledge on receipt by default."],
             scenario: "payments",
             strategy: "none",
             given: &[
@@ -82,12 +79,12 @@ pub(super) const LESSON: LessonDef = LessonDef {
             right: 0,
             after: &[
                 "The message was redelivered, but its ID was already stored, so the consumer skipped it. \
-                 The payment is never charged.",
+                 The payment is never charged. The ID and the charge must commit together.",
             ],
             shows: &[Times("delivered", "consumer-1", 2), Times("crashed", "consumer-1", 1)],
         },
         PartDef {
-            text: &["Reverse the two writes: charge first, then store the ID."],
+            text: &["This consumer charges first, and stores the message's ID in a second transaction."],
             scenario: "payments",
             strategy: "effect-then-dedup",
             given: &["publisher/publish#1", "consumer-1/receive#1", "crash consumer-1/remember#1"],
@@ -139,7 +136,7 @@ pub(super) const LESSON: LessonDef = LessonDef {
             scenario: "payments",
             strategy: "inbox",
             given: &["kept_ms=100", "publisher/publish#1", "consumer-1/receive#1", "crash consumer-1/ack#1"],
-            question: "The same crash happens. What is the final total?",
+            question: "The consumer crashes after the commit and before the ack. What is the final total?",
             answers: &[
                 ("Nothing", Breaks("no-missing-charge")),
                 ("1000 cents", AllHold),

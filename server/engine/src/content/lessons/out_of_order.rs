@@ -83,8 +83,8 @@ pub(super) const LESSON: LessonDef = LessonDef {
         },
         PartDef {
             text: &[
-                "The version check can also be done in the program. This consumer reads the view's version, \
-                 compares it with the event's, and then writes.",
+                "Two consumers share one queue. One receives *placed*, version 1, and the other *paid*, \
+                 version 2. Each reads the view's version, compares it with the event's, and then writes.",
             ],
             scenario: "order-status",
             strategy: "version-read-first",
@@ -105,15 +105,15 @@ pub(super) const LESSON: LessonDef = LessonDef {
             after: &[
                 "Both consumers saw an empty view, so both checks passed. This is the race from the first \
                  lesson: the row changed between the read and the write. Put the comparison in the \
-                 statement that writes.",
+                 statement that writes: `where version < $1`.",
             ],
             shows: &[Breaks("view-never-goes-back"), Times("looked", "", 2), Times("stored", "", 2)],
         },
         PartDef {
             text: &[
                 "Many events are *deltas*: they carry only a change, such as one more item or 50 added. \
-                 Here each event adds one to the order's step count. The consumer uses `where version < $1` \
-                 again.",
+                 Here each event adds one to the order's step count. The consumer writes with `where \
+                 version < $1`.",
             ],
             scenario: "order-status",
             strategy: "version-ignore-stale",

@@ -73,8 +73,10 @@ pub(super) const LESSON: LessonDef = LessonDef {
             shows: &[Times("published", "relay", 2), Times("delivered", "warehouse", 2)],
         },
         PartDef {
-            text: &["Now the broker becomes unreachable for 60 ms of run time, just as a service starts to \
-                 place two orders. The network is simulated; the outbox is a real table."],
+            text: &[
+                "The broker becomes unreachable for 60 ms of run time, just as a service starts to place \
+                 two orders. The network is simulated; the outbox is a real table.",
+            ],
             scenario: "order-placed",
             strategy: "outbox-polling",
             given: &["orders=2", "outage_at_ms=1", "outage_ms=60"],
@@ -123,15 +125,16 @@ pub(super) const LESSON: LessonDef = LessonDef {
         },
         PartDef {
             text: &[
-                "Now each row also stores its transaction's ID, `pg_current_xact_id()`. A snapshot's *xmin* \
-                 is the ID of the oldest transaction that is still running.",
+                "This relay keeps another cursor. Each row also stores its transaction's ID, \
+                 `pg_current_xact_id()`. A snapshot's *xmin* is the ID of the oldest transaction that is \
+                 still running.",
                 "The relay selects `where xid < pg_snapshot_xmin(pg_current_snapshot())`. It sorts by \
                  transaction ID and row ID, and that pair is its cursor.",
             ],
             scenario: "order-placed",
             strategy: "outbox-transaction-id",
             given: COMMITS_LATE,
-            question: "The interleaving is the same. Which rows are published?",
+            question: "Row 2 commits, the relay polls, and then row 1 commits. Which rows are published?",
             answers: &[("Both", AllHold), ("Only row 2", Breaks("no-event-lost"))],
             right: 0,
             after: &[

@@ -1,7 +1,7 @@
 //! A lesson on write skew.
 
 use super::FactDef::{AllHold, Breaks, Times};
-use super::{LessonDef, PartDef};
+use super::{LessonDef, PartDef, Spec, spec};
 
 /// Each teller has read everything before either writes.
 const BOTH_READ: &[&str] = &[
@@ -48,9 +48,8 @@ pub(super) const LESSON: LessonDef = LessonDef {
         },
         PartDef {
             text: &[
-                "A teller must protect every row that its decision depends on, including rows that it does \
-                 not change. With optimistic locking, it checks and increments the versions of both \
-                 accounts.",
+                "Now each teller checks and increments the versions of both accounts, including the one \
+                 that it only reads.",
             ],
             scenario: "transfer",
             strategy: "versions-of-all-read",
@@ -62,8 +61,8 @@ pub(super) const LESSON: LessonDef = LessonDef {
             ],
             right: 1,
             after: &[
-                "The teller expected version 1 and found version 2. On the retry it read a sum of 50, which \
-                 does not cover 150.",
+                "The teller expected version 1 and found version 2. On the retry it read a sum of 50, \
+                 which does not cover 150. Protect every row that a decision depends on.",
                 "Locks also work, if you lock every row that you read, always in the same order. Two \
                  tellers that lock in different orders can wait for each other. That is a *deadlock*, and \
                  the database aborts one of them.",
@@ -75,3 +74,10 @@ pub(super) const LESSON: LessonDef = LessonDef {
         },
     ],
 };
+
+/// Two unprotected transfers: one after the other, and at the same time.
+pub(super) fn opening_runs() -> [Option<Spec>; 2] {
+    let in_turn: &[&str] =
+        &[BOTH_READ[0], BOTH_READ[1], BOTH_READ[2], "teller-1/write#1", "teller-1/write#2"];
+    [in_turn, BOTH_READ].map(|given| spec("transfer", "unprotected", given))
+}

@@ -34,7 +34,10 @@ pub(super) const LESSON: LessonDef = LessonDef {
             shows: &[Times("published", "", 0), Times("committed", "service-1", 1)],
         },
         PartDef {
-            text: &["Reverse the two writes: publish first, then commit."],
+            text: &[
+                "Would the other order be safe without an outbox? This service publishes first, and then \
+                 commits.",
+            ],
             scenario: "order-placed",
             strategy: "publish-before-commit",
             given: &["service-1/begin#1", "crash service-1/commit#1"],
@@ -53,9 +56,8 @@ pub(super) const LESSON: LessonDef = LessonDef {
         },
         PartDef {
             text: &[
-                "Some systems can commit together with *two-phase commit*, at the cost of waiting for each \
-                 other. The more common fix is a *transactional outbox*: the service writes the event to a \
-                 table, in the same transaction as the order.",
+                "With a *transactional outbox*, the service writes the event to a table, in the same \
+                 transaction as the order.",
                 "A separate process, the *relay*, reads that table, publishes each pending row, and marks \
                  it as sent.",
             ],
@@ -70,7 +72,8 @@ pub(super) const LESSON: LessonDef = LessonDef {
             right: 1,
             after: &[
                 "The order and its event were rolled back together, so the relay found an empty outbox. \
-                 There is now one commit, which saves both or neither.",
+                 There is now one commit, which saves both or neither. *Two-phase commit* can do that \
+                 across systems too, but makes them wait for each other.",
             ],
             shows: &[AllHold, Times("crashed", "service-1", 1)],
         },

@@ -17,8 +17,8 @@ pub(super) const LESSON: LessonDef = LessonDef {
                 "To process an order, a *coordinator* calls three services. The warehouse reserves the \
                  goods, the payment service charges the customer, and the carrier ships the parcel. Each \
                  service commits its own transaction.",
-                "Here the services are three tables in one database, and no transaction touches more than \
-                 one of them.",
+                "Here the services are three tables in one database. This coordinator has no \
+                 compensations.",
             ],
             scenario: "checkout",
             strategy: "no-compensation",
@@ -41,7 +41,9 @@ pub(super) const LESSON: LessonDef = LessonDef {
             shows: &[Breaks("no-order-half-way"), Times("stored", "coordinator-1", 3)],
         },
         PartDef {
-            text: &["Now the coordinator compensates. It keeps a list of the completed steps in memory."],
+            text: &[
+                "To know what it must undo, the coordinator keeps a list of the completed steps in memory.",
+            ],
             scenario: "checkout",
             strategy: "compensation-in-memory",
             given: CRASH_BEFORE_RELEASE,
@@ -56,8 +58,8 @@ pub(super) const LESSON: LessonDef = LessonDef {
             shows: &[Times("crashed", "coordinator-1", 1), Times("restarted", "coordinator-1", 1)],
         },
         PartDef {
-            text: &["The same coordinator runs again, without a crash. The payment service charges the \
-                 customer, but its response is lost. The coordinator gives up."],
+            text: &["This coordinator compensates each step that has reported success. The payment service \
+                 charges the customer, but its response is lost. The coordinator gives up."],
             scenario: "checkout",
             strategy: "compensation-in-memory",
             given: &["retry.attempts_max=1", "lost-answer coordinator-1/pay#1"],
@@ -78,8 +80,8 @@ pub(super) const LESSON: LessonDef = LessonDef {
                 "A *saga log* is a table that records each step before the call is made. It also records \
                  the decision to cancel, before the first compensation. The coordinator reads the log when \
                  it starts.",
-                "It cannot know whether its last call succeeded, so it repeats the call. Steps and \
-                 compensations carry the order ID and are *idempotent*: repeating one changes nothing.",
+                "Steps and compensations carry the order ID and are *idempotent*: repeating one changes \
+                 nothing.",
             ],
             scenario: "checkout",
             strategy: "saga-log",
@@ -138,6 +140,29 @@ pub(super) const LESSON: LessonDef = LessonDef {
                  and do not rely on it until the saga ends.",
             ],
             shows: &[AllHold, Found("auditor", "payments", ""), Found("auditor", "parcels", "")],
+        },
+        PartDef {
+            text: &["A *coordinator* calls three services: the warehouse reserves the goods, the payment \
+                 service charges the customer, and the carrier ships. Each commits its own transaction. \
+                 Here they are three tables."],
+            scenario: "checkout",
+            strategy: "compensation-in-memory",
+            given: &["unshippable=100"],
+            question: "The customer is charged. Then the carrier rejects the parcel. What does the saga do \
+                       about the charge?",
+            answers: &[
+                ("It rolls the charge back, as if it had never happened", Times("rolled-back", "", 1)),
+                ("Nothing: only the failed step is undone", Breaks("nobody-charged-for-nothing")),
+                ("It sends a refund, as a new transaction", AllHold),
+            ],
+            right: 2,
+            after: &[
+                "The charge was committed, so no rollback can reach it. The coordinator undid the \
+                 completed steps in reverse order: it refunded the payment, and then released the goods.",
+                "A refund is a *compensation*: a new step that makes up for an earlier one. The customer \
+                 sees both the charge and the refund, and the refund can fail too.",
+            ],
+            shows: &[Times("crashed", "", 0), Times("stored", "coordinator-1", 6)],
         },
     ],
 };

@@ -11,9 +11,8 @@ pub(super) const LESSON: LessonDef = LessonDef {
     parts: &[
         PartDef {
             text: &[
-                "Conflicts are often rare, so locking before every read can be wasteful. With *optimistic \
-                 locking*, each row has a *version*. Every update increments it, and names the version that \
-                 was read:",
+                "Each row has a *version*. Every update increments it, and names the version that was \
+                 read:",
                 "`update stock set quantity = $1, version = version + 1 where sku = $2 and version = $3`",
             ],
             scenario: "stock",
@@ -75,21 +74,19 @@ pub(super) const LESSON: LessonDef = LessonDef {
                 "Before each retry, a buyer waits for a random time whose upper limit doubles with each \
                  attempt. This *exponential backoff with jitter* spreads the retries out.",
                 "Every invariant holds. Optimistic locking is as safe as a lock here, and cheap when \
-                 contention is low. The lab's strategy comparison measures both with 1 to 16 buyers.",
+                 contention is low.",
             ],
             shows: &[AllHold, Times("wrote", "", 8), Times("retry-planned", "", 22)],
         },
         PartDef {
             text: &[
-                "To the database, an update that matches no row is a success. The only sign of a conflict \
-                 is the *row count*. This program does not check it.",
-                "Here a sale is recorded only if its update changed a row.",
+                "This program sends the same update, but never looks at the *row count* that comes back.",
+                "The shop records a sale only if its update changed a row.",
             ],
             scenario: "stock",
             strategy: "your-own",
             given: &["writing=1", "buyer-1/read#1", "buyer-2/read#1", "buyer-1/write#1", "buyer-2/write#1"],
-            question: "The same update runs in the same interleaving as in the first run. What is the \
-                       result for buyer 2?",
+            question: "Both buyers read version 1, and buyer 1 writes first. What is the result for buyer 2?",
             answers: &[
                 ("A sold-out response", AllHold),
                 ("A success response, but no recorded sale", Breaks("every-request-answered")),
@@ -97,9 +94,9 @@ pub(super) const LESSON: LessonDef = LessonDef {
             ],
             right: 1,
             after: &[
-                "No update was lost and no second sale was recorded, but buyer 2 was told that it had \
-                 bought the unit. A program that records the sale in a separate statement would have sold \
-                 the unit twice.",
+                "To the database, an update that matches no row is a success. No second sale was recorded, \
+                 but buyer 2 was told that it had bought the unit. A program that records the sale in a \
+                 separate statement would have sold the unit twice.",
                 "Some frameworks check the row count for you. With a plain driver, you must check it \
                  yourself.",
                 "The lab's *Custom* strategy lets you choose each part: the transaction, the read, the \

@@ -11,9 +11,8 @@ pub(super) const LESSON: LessonDef = LessonDef {
     parts: &[
         PartDef {
             text: &[
-                "Some rules need a read, a decision in the program, and a write. The usual advice is to \
-                 wrap them in a transaction. A transaction is atomic: all its writes commit, or none do. \
-                 But other transactions still run at the same time.",
+                "Would a transaction without the lock be enough? A transaction is atomic: all its writes \
+                 commit, or none do. But other transactions still run at the same time.",
             ],
             scenario: "stock",
             strategy: "transaction-only",
@@ -67,7 +66,7 @@ pub(super) const LESSON: LessonDef = LessonDef {
             after: &[
                 "Buyer 2 waited for the lock and then read what buyer 1 had committed: `0`. The read that \
                  decides must happen under the lock. If you lock after reading, read again.",
-                "The cost is visible in the diagram: buyer 2 is idle for as long as buyer 1 holds the lock.",
+                "The cost is waiting: buyer 2 is idle for as long as buyer 1 holds the lock.",
             ],
             shows: &[
                 AllHold,
@@ -77,10 +76,8 @@ pub(super) const LESSON: LessonDef = LessonDef {
             ],
         },
         PartDef {
-            text: &[
-                "Two buyers still use the lock. Now add a third program, an *unprotected writer*, which \
-                 reads and writes without taking it. Its lane is called *outsider*.",
-            ],
+            text: &["Two buyers take the lock before they read. A third program, an *unprotected writer*, \
+                 reads and writes without taking it. Its lane is called *outsider*."],
             scenario: "stock",
             strategy: "row-lock",
             given: &[

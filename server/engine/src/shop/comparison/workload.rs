@@ -21,7 +21,7 @@ use crate::shop::feed::Feed;
 use crate::shop::instance::TEAR_DOWN_MAX;
 use crate::shop::products::REGULAR;
 use crate::shop::schema::{count, query};
-use crate::shop::state::{LEASE_MS, Resources, SERVICE_CONNECTIONS, Shop};
+use crate::shop::state::{Resources, SERVICE_CONNECTIONS, Shop};
 use crate::shop::switches::Switches;
 use crate::shop::tables::unavailable;
 use crate::shop::{Registry, SystemError, locked};
@@ -42,7 +42,7 @@ pub(super) struct ScratchShop {
 
 impl ScratchShop {
     pub async fn open(registry: &Registry, engines: &Engines) -> Result<Self, SystemError> {
-        let (id, lease) = (Uuid::now_v7().to_string(), Duration::from_millis(LEASE_MS));
+        let (id, lease) = (Uuid::now_v7().to_string(), Duration::from_millis(registry.lease_ms));
         let Engines { store, locks, .. } = engines.clone();
         let engine_names = lab::spec::Engines { store, locks, broker: Engines::default().broker };
         let mut traffic = Traffic::DEFAULT;
@@ -55,6 +55,7 @@ impl ScratchShop {
             switches: Arc::new(Switches::new(Protections::ON, traffic)),
             feed: Arc::new(Feed::new()),
             limits: registry.limits,
+            lease_ms: registry.lease_ms,
         };
         match Shop::open_order_service(&resources).await {
             Ok((shop, journal)) => Ok(Self { resources, shop, journal }),

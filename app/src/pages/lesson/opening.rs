@@ -1,0 +1,60 @@
+//! Shows the scene with which a lesson opens: a recorded picture, one trigger and one switch.
+
+mod runs;
+mod shop;
+
+use std::sync::Arc;
+
+use leptos::prelude::*;
+use leptos::task::spawn_local;
+
+use super::plan::{Plan, RECORDINGS, Recording};
+use crate::client::transport::{Failure, Method, call};
+use crate::parts::switch::Switch;
+use crate::parts::widgets::Button;
+use crate::platform::embedded;
+use crate::platform::reactive::{effect, piece};
+use crate::state::CatalogHandle;
+use crate::words::opening as words;
+
+/// Renders the scene. If the document came without its recording, the page fetches that.
+pub fn show(plan: &'static Plan, shelf: CatalogHandle) -> AnyView {
+    let recording = RwSignal::new(embedded::read::<Recording>().map(Ok::<_, Failure>));
+    effect(move || {
+        if recording.with(Option::is_none) {
+            spawn_local(async move { recording.set(Some(fetch(plan.lesson).await)) });
+        }
+    });
+    let content = piece(move || match recording.get() {
+        Some(Ok(Recording::Shop(sides))) => untrack(|| shop::show(plan, sides)),
+        Some(Ok(Recording::Runs(sides))) => untrack(|| runs::show(plan, sides, shelf)),
+        Some(Err(failure)) => view! {
+            <div class="opening-note" role="alert">
+                <p class="fault">{words::NOT_RECORDED}" "{failure.detail}</p>
+                {Button::new("scene-retry", words::TRY_AGAIN).on_press(move || recording.set(None))}
+            </div>
+        }
+        .into_any(),
+        None => view! { <p class="opening-note" role="status">{words::RECORDING}</p> }.into_any(),
+    });
+    view! { <section class="opening panel" aria-label=words::SCENE data-testid="lesson-scene">{content}</section> }.into_any()
+}
+
+async fn fetch(lesson: &str) -> Result<Recording, Failure> {
+    call(Method::Get, &format!("{RECORDINGS}/{lesson}"), None).await?.parse()
+}
+
+/// Renders the trigger and the switch. Both call `play`, the switch after it has set `side`.
+fn controls(plan: &'static Plan, side: RwSignal<usize>, play: Callback<()>) -> AnyView {
+    let turn = Callback::new(move |index| {
+        side.set(index);
+        play.run(());
+    });
+    view! {
+        <div class="opening-controls">
+            {Button::new("scene-trigger", plan.texts.trigger).primary().on_press(move || play.run(()))}
+            <Switch testid="scene-switch" name=words::SWITCH sides=&plan.texts.sides chosen=Arc::new(move || side.get()) turn />
+        </div>
+    }
+    .into_any()
+}

@@ -1,0 +1,66 @@
+//! Plays a lesson's scene as a timeline, for a topic that the shop has no trigger for.
+
+use std::time::Duration;
+
+use lab::event::{Entry, Event};
+use lab::spec::{Pace, Spec};
+use leptos::prelude::*;
+
+use super::controls;
+use crate::pages::lesson::plan::Plan;
+use crate::parts::play::workbench_of;
+use crate::parts::run_timeline::{RunTimeline, stops};
+use crate::platform::reactive::{attribute, effect, piece, text};
+use crate::state::CatalogHandle;
+use crate::words::{opening as words, summary};
+
+const STEP_EVERY: Duration = Duration::from_millis(600);
+/// The count of shown entries that stands for the whole run.
+const WHOLE: usize = usize::MAX;
+
+/// Renders the whole run of the first side, and the controls.
+pub fn show(plan: &'static Plan, journals: Vec<Vec<Entry>>, shelf: CatalogHandle) -> AnyView {
+    let (journals, side, shown) =
+        (StoredValue::new(journals), RwSignal::new(plan.first_side), RwSignal::new(WHOLE));
+    let journal =
+        move || journals.with_value(|journals| journals.get(side.get()).cloned().unwrap_or_default());
+    let step_from = move |count: usize| {
+        shown.set(stops(&untrack(journal)).into_iter().find(|stop| *stop > count).unwrap_or(WHOLE));
+    };
+    effect(move || {
+        let count = shown.get();
+        if count != WHOLE
+            && let Ok(timer) = set_timeout_with_handle(move || step_from(count), STEP_EVERY)
+        {
+            on_cleanup(move || timer.clear());
+        }
+    });
+    let verdict = move || match journal().pop()?.event {
+        Event::Verdict(verdict) if shown.get() == WHOLE => Some(verdict),
+        _ => None,
+    };
+    let tone = attribute(move || Some(if verdict()?.is_broken() { "bad" } else { "good" }));
+    let sentence = text(move || {
+        let Some(verdict) = verdict() else { return words::PLAYING.to_owned() };
+        let describe = if verdict.is_broken() { summary::breaches } else { summary::verdict };
+        shelf.with_value(|catalog| describe(&verdict, catalog))
+    });
+    let address = attribute(move || match &journal().first()?.event {
+        Event::Header(header) => {
+            Some(workbench_of(&Spec { pace: Pace::Brisk, ..header.spec.clone() }, shelf))
+        }
+        _ => None,
+    });
+    let timeline = piece(move || {
+        let (entries, shown): (_, Signal<usize>) = (journal(), shown.into());
+        view! { <RunTimeline entries shown /> }
+    });
+    view! {
+        {controls(plan, side, Callback::new(move |()| step_from(0)))}
+        <p class="opening-verdict" role="status" data-tone=tone>{sentence}</p>
+        <div>{timeline}</div>
+        <p class="opening-source quiet">{words::RECORDED_RUN}</p>
+        <a class="opening-link live-only" href=address>{words::IN_LAB}</a>
+    }
+    .into_any()
+}

@@ -1,0 +1,87 @@
+//! Reads and resets this browser's progress on the learning path.
+
+use leptos::prelude::*;
+
+use super::{Kind, LearningPath, Step};
+use crate::pages::lesson::plan::Plan;
+use crate::pages::outline::solved_key;
+use crate::platform::browser::{self, StoredList};
+use crate::platform::reactive::effect;
+
+/// The storage key of the address of the step that was visited last.
+const VISITED: &str = "path-visited";
+
+/// The completed lessons and tasks, and the place at which the learner stopped.
+#[derive(Clone, Copy, Default)]
+pub(crate) struct Progress {
+    lessons: RwSignal<Vec<String>>,
+    tasks: RwSignal<Vec<String>>,
+    visited: RwSignal<Option<String>>,
+}
+
+/// Stores that the learner is at this step.
+pub fn visit(step: &Step) {
+    let address = step.address();
+    effect(move || browser::save_text(VISITED, &address));
+}
+
+/// Stores that a question was answered, and that its lesson is done if this was the last main question.
+pub fn answer(lesson: &str, number: usize) {
+    browser::remember(StoredList::Lessons, &answer_key(lesson, number));
+    if has_main_answers(&browser::load_list(StoredList::Lessons), lesson) {
+        browser::remember(StoredList::Lessons, lesson);
+    }
+}
+
+fn answer_key(lesson: &str, number: usize) -> String {
+    format!("{lesson}/{number}")
+}
+
+fn has_main_answers(keys: &[String], lesson: &str) -> bool {
+    Plan::of(lesson)
+        .is_some_and(|plan| plan.questions.iter().all(|number| keys.contains(&answer_key(lesson, *number))))
+}
+
+impl Progress {
+    /// The stored progress. Local storage exists only in the browser, so nothing is done before hydration.
+    pub fn stored() -> Self {
+        let progress = Self::default();
+        effect(move || progress.load());
+        progress
+    }
+
+    pub fn is_done(self, step: &Step) -> bool {
+        match step.kind {
+            // Earlier releases stored a lesson's own key only after all of its questions.
+            Kind::Lesson => {
+                self.lessons.with(|keys| keys.contains(&step.name) || has_main_answers(keys, &step.name))
+            }
+            Kind::Challenge => self.tasks.with(|keys| keys.contains(&step.name)),
+            Kind::Exercise => self.tasks.with(|keys| keys.contains(&solved_key(&step.name))),
+        }
+    }
+
+    pub fn is_empty(self) -> bool {
+        self.lessons.with(Vec::is_empty)
+            && self.tasks.with(Vec::is_empty)
+            && self.visited.with(Option::is_none)
+    }
+
+    /// The step with which the learner goes on; none at the end of the path.
+    pub fn open_step(self, path: &LearningPath) -> Option<&Step> {
+        path.resume(self.visited.get().as_deref(), |step| self.is_done(step))
+    }
+
+    pub fn reset(self) {
+        browser::save_list(StoredList::Lessons, &[]);
+        browser::save_list(StoredList::Solved, &[]);
+        browser::save_text(VISITED, "");
+        self.load();
+    }
+
+    fn load(self) {
+        self.lessons.set(browser::load_list(StoredList::Lessons));
+        self.tasks.set(browser::load_list(StoredList::Solved));
+        self.visited.set(browser::load_text(VISITED).filter(|address| !address.is_empty()));
+    }
+}

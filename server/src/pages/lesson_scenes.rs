@@ -1,0 +1,119 @@
+//! Records the scene with which a lesson opens, once for all learners.
+
+use std::collections::HashMap;
+use std::sync::{Mutex, PoisonError};
+use std::time::Duration;
+
+use app::pages::lesson::plan::{Plan, RECORDINGS, Recording, Side};
+use axum::Json;
+use axum::extract::{Path, State};
+use engine::Lab;
+use engine::shop::{SystemError, record_triggers};
+use futures::future::join_all;
+use lab::event::{Entry, Event};
+use tokio::sync::watch;
+use tokio::time::timeout;
+
+use crate::http::problem::ApiError;
+use crate::state::AppState;
+
+/// How long a lesson's page waits for its recording. The page is then served without it, and fetches it.
+const PAGE_WAIT_MAX: Duration = Duration::from_secs(10);
+/// How long that fetch waits.
+const FETCH_WAIT_MAX: Duration = Duration::from_secs(75);
+
+/// A recording, or the reason why there is none.
+type Outcome = Result<Recording, String>;
+
+/// By lesson, the outcome of its latest recording; `None` while that runs.
+#[derive(Debug, Default)]
+pub(super) struct LessonScenes(Mutex<HashMap<&'static str, watch::Receiver<Option<Outcome>>>>);
+
+impl LessonScenes {
+    /// Returns the recording for a lesson's document, if it is ready in time.
+    pub async fn for_page(&self, lab: &Lab, lesson: &str) -> Option<Recording> {
+        self.wait(lab, Plan::of(lesson)?, PAGE_WAIT_MAX).await.ok()
+    }
+
+    async fn wait(&self, lab: &Lab, plan: &'static Plan, limit: Duration) -> Outcome {
+        let mut recording = self.join_or_start(lab, plan);
+        // Without an outcome after the wait, the recording is late or its task has died.
+        drop(timeout(limit, recording.wait_for(Option::is_some)).await);
+        let outcome = recording.borrow().clone();
+        outcome.unwrap_or_else(|| Err("The recording did not end in time.".to_owned()))
+    }
+
+    /// Starts a recording unless one runs or has succeeded. Its task outlives a learner who leaves, and stops its shops.
+    fn join_or_start(&self, lab: &Lab, plan: &'static Plan) -> watch::Receiver<Option<Outcome>> {
+        let mut recordings = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        if let Some(known) = recordings.get(plan.lesson) {
+            let is_running = known.has_changed().is_ok();
+            if known.borrow().as_ref().map_or(is_running, Result::is_ok) {
+                return known.clone();
+            }
+        }
+        let (lab, (sender, receiver)) = (lab.clone(), watch::channel(None));
+        tokio::spawn(async move {
+            let outcome = record(&lab, plan).await.map_err(|error| error.to_string());
+            if let Err(error) = &outcome {
+                tracing::warn!(lesson = plan.lesson, error, "a lesson has no scene");
+            }
+            sender.send_replace(Some(outcome));
+        });
+        recordings.insert(plan.lesson, receiver.clone());
+        receiver
+    }
+}
+
+/// Answers with a lesson's recording.
+pub(super) async fn recording(
+    State(state): State<AppState>,
+    Path(lesson): Path<String>,
+) -> Result<Json<Recording>, ApiError> {
+    let plan = Plan::of(&lesson).ok_or_else(|| ApiError::NoSuchPath(format!("{RECORDINGS}/{lesson}")))?;
+    let outcome = state.samples.lesson_scenes.wait(&state.lab, plan, FETCH_WAIT_MAX).await;
+    Ok(Json(outcome.map_err(SystemError::Unavailable)?))
+}
+
+async fn record(lab: &Lab, plan: &'static Plan) -> Result<Recording, SystemError> {
+    let specs = engine::lessons::opening_runs(plan.lesson);
+    if specs.is_empty() {
+        return record_shops(lab, plan).await;
+    }
+    let mut journals = Vec::new();
+    for (side, spec) in plan.sides.iter().zip(specs) {
+        let entries = lab.run_headless(spec, |_| ()).await?;
+        check_ending(side, is_broken(&entries))?;
+        journals.push(entries);
+    }
+    Ok(Recording::Runs(journals))
+}
+
+async fn record_shops(lab: &Lab, plan: &'static Plan) -> Result<Recording, SystemError> {
+    let shops =
+        plan.sides.each_ref().map(|side| record_triggers(lab.clone(), side.settings(), side.triggers));
+    let mut sides = Vec::new();
+    for (triggers, side) in join_all(shops).await.into_iter().zip(&plan.sides) {
+        let triggers = triggers?;
+        let result = triggers.last().map(|(result, _)| result).filter(|result| result.error.is_none());
+        check_ending(side, result.map(|result| result.anomalies.total() > 0))?;
+        sides.push(triggers);
+    }
+    Ok(Recording::Shop(sides))
+}
+
+/// Whether a run broke an invariant; `None` if it is undecided.
+fn is_broken(entries: &[Entry]) -> Option<bool> {
+    let Event::Verdict(verdict) = &entries.last()?.event else { return None };
+    (verdict.is_broken() || verdict.holds()).then(|| verdict.is_broken())
+}
+
+/// Refuses a recording in which the fault missed, because every learner would be shown it.
+fn check_ending(side: &Side, is_broken: Option<bool>) -> Result<(), SystemError> {
+    if is_broken == Some(side.breaks()) {
+        return Ok(());
+    }
+    Err(SystemError::Unavailable(
+        "The recording did not end as the lesson describes; the machine may be too busy.".into(),
+    ))
+}

@@ -1,0 +1,70 @@
+//! Tests the lessons' opening scenes, their shared comparison and the learning path.
+
+use std::collections::BTreeSet;
+use std::time::Duration;
+
+use app::pages::lesson::plan::{COMPARISON, Plan, RECORDINGS};
+use futures::future::join_all;
+use lab::catalog::Catalog;
+use lab::shop::comparison::{Comparison, STOCKS, WORKLOADS};
+
+use super::client::Server;
+
+#[tokio::test]
+async fn every_lesson_has_up_to_three_main_questions() {
+    let catalog: Catalog = Server::start().await.get("/api/v1/catalog").await.json();
+    for lesson in &catalog.lessons {
+        let plan = Plan::of(&lesson.name).expect(&lesson.name);
+        let known: BTreeSet<_> =
+            plan.questions.iter().filter(|number| (1..=lesson.parts.len()).contains(number)).collect();
+        assert!((1..=3).contains(&known.len()) && known.len() == plan.questions.len(), "{}", lesson.name);
+        let runs = plan.sides.iter().filter(|side| side.triggers.is_empty()).count();
+        assert_eq!(engine::lessons::opening_runs(&lesson.name).len(), runs, "{}", lesson.name);
+    }
+}
+
+#[tokio::test]
+async fn learners_share_one_recording() {
+    let (server, path) = (Server::start().await, format!("{RECORDINGS}/another-service"));
+    let responses = join_all((0..8).map(|_| server.get(&path))).await;
+    assert_eq!(responses[0].status, 200, "{:?}", responses[0]);
+    assert!(responses[0].body.contains(r#""replayed""#), "the retry is recorded too");
+    // Two recordings would differ in their random products, or in the order of their steps.
+    assert!(responses.iter().all(|response| response.body == responses[0].body));
+    assert_eq!(server.get(&format!("{RECORDINGS}/nothing")).await.status, 404);
+}
+
+/// The server refuses a recording that does not end as its plan says, so this also tests those endings.
+#[tokio::test]
+#[ignore = "slow: ./dev test full rust"]
+async fn every_lesson_has_its_picture_in_the_document() {
+    let server = Server::start().await;
+    let catalog: Catalog = server.get("/api/v1/catalog").await.json();
+    for lesson in &catalog.lessons {
+        let recording = server.get(&format!("{RECORDINGS}/{}", lesson.name)).await;
+        assert_eq!(recording.status, 200, "{}: {}", lesson.name, recording.body);
+        let page = server.get(&format!("/lessons/{}", lesson.name)).await.body;
+        let place = |testid: &str| page.find(&format!("data-testid=\"{testid}\"")).expect(testid);
+        let main = Plan::of(&lesson.name).unwrap().questions;
+        let scene = &page[place("scene-trigger")..place(&format!("scene-{}", main[0]))];
+        assert!(scene.contains("stage-chip") || scene.contains("timeline"), "{}", lesson.name);
+        for number in 1..=lesson.parts.len() {
+            assert_eq!(place(&format!("scene-{number}")) < place("path-next"), main.contains(&number));
+        }
+    }
+}
+
+#[tokio::test]
+#[ignore = "slow: ./dev test full rust"]
+async fn comparison_is_measured_once_until_a_learner_asks_again() {
+    let server = Server::start().await;
+    let read = async || -> Comparison { server.get(COMPARISON).await.json() };
+    while !read().await.finished {
+        tokio::time::sleep(Duration::from_millis(500)).await;
+    }
+    let first = read().await;
+    assert_eq!((&first.error, first.rows.len()), (&None, STOCKS.len() * WORKLOADS.len()));
+    assert_eq!(read().await, first);
+    let again: Comparison = server.send(&format!("POST {COMPARISON}"), &[], b"").await.json();
+    assert!(!again.finished && again.rows.is_empty());
+}
