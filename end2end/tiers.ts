@@ -57,6 +57,7 @@ const FAST: Record<string, string[]> = {
   'own-service.hydrated': ['an oversell is found'],
   'path.hydrated': ['a mutex fails on two servers', 'Next leads through'],
   'playground.hydrated': ['opens with a race', 'manual mode shows a lock wait'],
+  'questions.hydrated': ['a failed recording', 'share one scale'],
   'raft.hydrated': ['a holder whose node is cut off'],
   'recipes.hydrated': ['one click on a symptom'],
   'replay.hydrated': ['the scrubber and the steps'],

@@ -83,6 +83,7 @@ pub fn html_document(options: LeptosOptions, visit: Visit, is_shared: bool) -> i
                 {is_shared.then(|| view! { <scripts::RoomScript /> })}
                 {embedded}
                 <MetaTags />
+                {pages::recording::scripts()}
             </head>
             <body>
                 <Frame page=Some(page(visit)) />

@@ -19,6 +19,7 @@ pub mod page_data;
 pub mod path;
 pub mod playground;
 pub mod recipes;
+pub mod recording;
 pub mod route;
 pub mod run;
 pub mod runs;

@@ -12,7 +12,7 @@ for (const path of QUIET) {
       const words = (page: Document) => {
         const main = page.querySelector('main')!.cloneNode(true) as HTMLElement;
         // A picture is drawn anew, and where there are scripts nobody is told what works without.
-        main.querySelectorAll('svg, canvas, noscript, .shop-stage').forEach((element) => element.remove());
+        main.querySelectorAll('svg, canvas, noscript, .shop-stage, .cost-bars').forEach((element) => element.remove());
         return [...main.querySelectorAll('h1, h2, h3, p, dt, dd, summary, a, label')].map((element) =>
           element.textContent!.replace(/\s+/g, ' ').trim(),
         );

@@ -5,6 +5,7 @@ pub mod gallery;
 mod lesson_comparison;
 mod lesson_scenes;
 mod pack;
+mod recordings;
 pub mod samples;
 pub mod site;
 
@@ -66,6 +67,8 @@ pub fn router(state: &AppState) -> Router {
         .route(&format!("{RECORDINGS}/{{lesson}}"), get(lesson_scenes::recording))
         .route(COMPARISON, get(lesson_comparison::read).post(lesson_comparison::repeat));
     let pages = pages.merge(lessons.with_state(state.clone()));
+    let pages = pages
+        .route("/question-runs/{lesson}/{number}", get(recordings::question_run).with_state(state.clone()));
     let files = site::files(&state.site, Router::new().fallback_service(page_route(Route::Missing, state)));
     // A page contains the catalog, which compresses well. Files that the builder has compressed pass unchanged.
     pages.fallback_service(files).layer(CompressionLayer::new().zstd(false))
@@ -92,12 +95,11 @@ async fn show(state: AppState, page: Route, mut request: Request) -> Response {
     // An unreadable name matches nothing, and the page reports that.
     let name = request.extract_parts().await.map_or_else(|_| String::new(), |Path(name)| name);
     let query: Pairs = Query::try_from_uri(request.uri()).map(|Query(pairs)| pairs).unwrap_or_default();
+    let (scene, recordings) = tokio::join!(
+        state.samples.lesson_scenes.of_page(&state.lab, page, &name),
+        state.samples.recorder.of_page(&state.lab, page, &name)
+    );
     let parcel = pack(&state, page, &name, &query).await;
-    let scene = if page == Route::Lesson {
-        state.samples.lesson_scenes.for_page(&state.lab, &name).await
-    } else {
-        None
-    };
     let is_on_path =
         matches!(page, Route::Home | Route::Lessons | Route::Lesson | Route::Challenge | Route::Exercise);
     let path = is_on_path.then(|| LearningPath::new(&state.lab.catalog(), &outline(&state)));
@@ -119,6 +121,7 @@ async fn show(state: AppState, page: Route, mut request: Request) -> Response {
             provide_context(TeachersSystem::default());
         }
         provide_context(catalog.clone());
+        provide_context(recordings.clone());
         provide_context(app::pages::search::index::Gallery::new(gallery::documents));
     };
     leptos_axum::render_app_to_stream_in_order_with_context(context, document)(request).await

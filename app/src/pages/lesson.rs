@@ -4,6 +4,7 @@ mod comparison;
 mod opening;
 pub mod plan;
 mod prose;
+mod quiz;
 mod scene;
 
 use std::rc::Rc;
@@ -13,6 +14,7 @@ use lab::lesson::Lesson;
 use leptos::prelude::*;
 
 use self::plan::Plan;
+pub use self::quiz::answer_order;
 use self::scene::Scene;
 use super::frame::set_title;
 use super::lessons::PAGE;
@@ -63,7 +65,7 @@ fn Body(index: usize, plan: &'static Plan, shelf: CatalogHandle) -> impl IntoVie
     }));
     let question = |number: usize| {
         let part = lesson.parts.get(number - 1)?.clone();
-        Some(view! { <Scene part number played presenting shelf /> })
+        Some(view! { <Scene lesson=plan.lesson.to_owned() part number played shelf /> })
     };
     let main = plan.questions.iter().copied().filter_map(question).each();
     let others = (1..=lesson.parts.len()).filter(|number| !plan.questions.contains(number));

@@ -5,6 +5,7 @@ use std::sync::{Mutex, PoisonError};
 use std::time::Duration;
 
 use app::pages::lesson::plan::{Plan, RECORDINGS, Recording, Side};
+use app::pages::route::Route;
 use axum::Json;
 use axum::extract::{Path, State};
 use engine::Lab;
@@ -31,8 +32,9 @@ pub(super) struct LessonScenes(Mutex<HashMap<&'static str, watch::Receiver<Optio
 
 impl LessonScenes {
     /// Returns the recording for a lesson's document, if it is ready in time.
-    pub async fn for_page(&self, lab: &Lab, lesson: &str) -> Option<Recording> {
-        self.wait(lab, Plan::of(lesson)?, PAGE_WAIT_MAX).await.ok()
+    pub async fn of_page(&self, lab: &Lab, page: Route, name: &str) -> Option<Recording> {
+        let plan = Plan::of(name).filter(|_| page == Route::Lesson)?;
+        self.wait(lab, plan, PAGE_WAIT_MAX).await.ok()
     }
 
     async fn wait(&self, lab: &Lab, plan: &'static Plan, limit: Duration) -> Outcome {
