@@ -52,8 +52,8 @@ pub fn show(plan: &'static Plan, journals: Vec<Vec<Entry>>, shelf: CatalogHandle
         _ => None,
     });
     let timeline = piece(move || {
-        let (entries, shown): (_, Signal<usize>) = (journal(), shown.into());
-        view! { <RunTimeline entries shown /> }
+        let entries = journal();
+        view! { <RunTimeline entries shown shelf /> }
     });
     view! {
         {controls(plan, side, Callback::new(move |()| step_from(0)))}
