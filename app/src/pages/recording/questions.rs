@@ -2,7 +2,7 @@
 //!
 //! A cut comes after what the question tells, and before anything that shows its answer.
 
-use crate::parts::run_timeline::Emphasis::{Backlogs, Batches, Contention, Holder, Outbox};
+use crate::parts::run_timeline::Emphasis::{Backlogs, Batches, Contention, Holder, Outbox, Reads};
 use crate::parts::run_timeline::Focus;
 
 /// Leaves out the deliveries. A message's arrow then ends at the step that handles it.
@@ -50,7 +50,7 @@ fn of_concurrency(lesson: &str, number: usize) -> Option<Focus> {
             "coordinator-1/release#1",
             "coordinator-1/conclude#1",
         ]),
-        ("undo", 6) => before("auditor/look#1").without(&["auditor/look#3"]),
+        ("undo", 6) => before("auditor/look#1").about(Reads).without(&["auditor/look#3"]),
         ("undo", 7) => after("coordinator-1/ship#1"),
         _ => return None,
     })

@@ -37,6 +37,8 @@ pub(crate) enum Emphasis {
     Holder,
     /// The unsent rows of the outbox.
     Outbox,
+    /// What a reader finds. No value is drawn, because that would be the answer.
+    Reads,
 }
 
 /// The place of a cut in a journal.

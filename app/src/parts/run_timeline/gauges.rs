@@ -112,7 +112,7 @@ fn mark_wrong_from(level: &mut Level, cause: usize) {
         level.changes.push((cause, value));
         level.heights.push(level.heights[first]);
     }
-    level.first_wrong = Some(first);
+    level.first_wrong = (level.changes[first].0 == cause).then_some(first);
 }
 
 fn gauges<'a>(run: &Run<'a>, emphasis: Option<Emphasis>) -> Vec<Gauge<'a>> {
@@ -125,6 +125,7 @@ fn gauges<'a>(run: &Run<'a>, emphasis: Option<Emphasis>) -> Vec<Gauge<'a>> {
     match (emphasis, spec.scenario.as_str()) {
         (Some(Emphasis::Backlogs), _) => (0..spec.knob("partitions") as usize).map(Gauge::Backlog).collect(),
         (Some(Emphasis::Contention), _) => vec![sales, Gauge::Conflicts],
+        (Some(Emphasis::Reads), _) => Vec::new(),
         (Some(Emphasis::Holder), _) => vec![sales, Gauge::Holder],
         (Some(Emphasis::Outbox), _) => vec![Gauge::Unsent, Gauge::Rows(SHIPMENTS)],
         (_, "stock") => amounts.chain([sales]).collect(),

@@ -224,11 +224,11 @@ fn path(
     )
 }
 
-/// A compensation's arrow arches back over the steps between. An arch that spans another is higher.
-fn arch(layout: &Layout, arrow: &Arrow, times: [f64; 2], half: f64, point: fn(f64, f64) -> String) -> String {
+/// A compensation's arrow arches back over the steps between, by about `rise` lanes. An arch that spans another is higher.
+fn arch(layout: &Layout, arrow: &Arrow, times: [f64; 2], half: f64, rise: f64, point: fn(f64, f64) -> String) -> String {
     let edge = |chip: usize| layout.chips[chip].chip.lane as f64 + 0.5 - half;
     let ([start, end], from, to) = (times, edge(arrow.from), edge(arrow.to));
-    let top = from - (0.5 - half) * (0.95 - 1.3 * arrow.track);
+    let top = from - rise * (1.0 - 1.3 * arrow.track);
     format!(
         "M{}L{}C{} {} {}",
         point(end, to),
@@ -277,8 +277,8 @@ fn drawings(layout: &Layout, arrows: &[Arrow], bands: &[Band<'_>], lanes: usize,
         let (middles, rows) =
             (ends.map(|chip| layout.chips[chip].middle()), ends.map(|chip| chip as f64 + 0.5));
         if arrow.is_undo {
-            wide.push(("undo", arch(layout, arrow, middles, HALF_HEIGHT, across)));
-            narrow.push(("undo", arch(layout, arrow, rows, HALF_WIDTH_BESIDE_UNDO, down)));
+            wide.push(("undo", arch(layout, arrow, middles, HALF_HEIGHT, 0.45, across)));
+            narrow.push(("undo", arch(layout, arrow, rows, HALF_WIDTH_BESIDE_UNDO, 0.13, down)));
         } else {
             let kind = if arrow.is_repeat { "repeat" } else { "message" };
             wide.push((kind, path(layout, arrow, middles, HALF_HEIGHT, 1.4, across)));

@@ -185,7 +185,7 @@ fn of_message(run: &Run<'_>, entry: &Entry) -> Option<Label> {
         }
         Event::Published { message, .. } => about("sends", &message.id),
         Event::Delivered { message, .. } if run.is_redelivery(entry) => {
-            about("gets it again", &message.id).or_note(&delay(run, entry))
+            about("receives again", &message.id).or_note(&delay(run, entry))
         }
         Event::Delivered { message, .. } => about("receives", &message.id),
         Event::Acked { .. } => match entry.committed_offset() {
@@ -215,7 +215,7 @@ fn of_call(run: &Run<'_>, entry: &Entry) -> Option<Label> {
     Some(match &entry.event {
         Event::Called { request, to } => {
             let key =
-                request.key.as_ref().and_then(|key| run.key_name(key)).map(|name| format!("key {name}"));
+                request.key.as_ref().and_then(|key| run.key_name(key)).map(|name| format!("key\u{a0}{name}"));
             match (to, key) {
                 (Some(_), key) => {
                     Label::new("orders", key.map(|key| format!("with {key}")).unwrap_or_default())
