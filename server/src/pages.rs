@@ -15,6 +15,7 @@ use app::pages::lesson::plan::{COMPARISON, RECORDINGS};
 use app::pages::outline::{ExerciseLink, Outline};
 use app::pages::path::LearningPath;
 use app::pages::route::{Route, Visit};
+use app::parts::postgres_notice::PendingPostgres;
 use app::state::address::Pairs;
 use axum::extract::{Path, Query, Request, State};
 use axum::http::Method;
@@ -111,12 +112,16 @@ async fn show(state: AppState, page: Route, mut request: Request) -> Response {
     let catalog = state.lab.catalog();
     let has_teachers_system = page == Route::Dashboard && state.owners.teachers(&state.systems).is_some();
     let tour = if page == Route::Home { Some(state.samples.tour(&state.lab).await) } else { None };
+    let is_postgres_pending = state.lab.postgres_state().is_pending();
     let context = move || {
         take_nonce();
         provide_if_some(tour.clone());
         provide_if_some(outline.clone());
         provide_if_some(scene.clone());
         provide_if_some(path.clone());
+        if is_postgres_pending {
+            provide_context(PendingPostgres::default());
+        }
         if has_teachers_system {
             provide_context(TeachersSystem::default());
         }
