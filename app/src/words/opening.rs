@@ -14,6 +14,17 @@ pub const PLAYING: &str = "The run plays, step by step.";
 pub const COMPARED_STORE: &str = "SQLite";
 pub const COMPARED_LOCKS: &str = "a lease table";
 
+/// Says in plain words what the verdict on a lesson's timeline means.
+pub fn ending(lesson: &str, is_broken: bool) -> &'static str {
+    match (lesson, is_broken) {
+        ("two-rows", true) => "Both checks passed, but together the transfers break the rule.",
+        ("two-rows", false) => "The second teller sees the first transfer, and declines.",
+        ("levels", true) => "Session 1 reads the old A and the new B: a sum that was never committed.",
+        ("levels", false) => "Session 1 reads both rows from one snapshot, so its sum is right.",
+        _ => "",
+    }
+}
+
 /// The texts of one lesson's scene.
 #[derive(Debug)]
 pub struct Texts {

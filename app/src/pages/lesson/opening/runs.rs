@@ -43,7 +43,8 @@ pub fn show(plan: &'static Plan, journals: Vec<Vec<Entry>>, shelf: CatalogHandle
     let sentence = text(move || {
         let Some(verdict) = verdict() else { return words::PLAYING.to_owned() };
         let describe = if verdict.is_broken() { summary::breaches } else { summary::verdict };
-        shelf.with_value(|catalog| describe(&verdict, catalog))
+        let headline = shelf.with_value(|catalog| describe(&verdict, catalog));
+        format!("{headline}. {}", words::ending(plan.lesson, verdict.is_broken()))
     });
     let address = attribute(move || match &journal().first()?.event {
         Event::Header(header) => {

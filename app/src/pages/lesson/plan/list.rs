@@ -88,10 +88,10 @@ pub static ALL: [Plan; 17] = [
         lesson: "out-of-order",
         texts: &words::OUT_OF_ORDER,
         sides: [
-            shop("ordering=last-write-wins", &[Action::Reorder {}], Broken),
-            shop("", &[Action::Reorder {}], Intact),
+            shop("routing=shared-queue&ordering=last-write-wins", &[Action::Reorder {}], Broken),
+            shop("routing=shared-queue", &[Action::Reorder {}], Intact),
         ],
-        first_side: 0,
+        first_side: 1,
         questions: &[3, 4, 5],
     },
     Plan {
