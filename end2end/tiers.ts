@@ -56,6 +56,7 @@ const FAST: Record<string, string[]> = {
   'live.hydrated': ['each entry is told as it comes'],
   'matrix.hydrated': ['the matrix says where'],
   'own-service.hydrated': ['an oversell is found'],
+  'path.hydrated': ['a mutex fails on two servers', 'Next leads through'],
   'proxy.hydrated': ['blocked websockets'],
   'playground.hydrated': ['opens with a race', 'manual mode shows a lock wait'],
   'questions.hydrated': ['a failed recording', 'share one scale'],

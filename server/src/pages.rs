@@ -2,6 +2,8 @@
 
 mod excerpt;
 pub mod gallery;
+mod lesson_comparison;
+mod lesson_scenes;
 mod pack;
 mod recordings;
 pub mod samples;
@@ -9,7 +11,9 @@ pub mod site;
 
 use any_spawner::Executor;
 use app::pages::dashboard::TeachersSystem;
+use app::pages::lesson::plan::{COMPARISON, RECORDINGS};
 use app::pages::outline::{ExerciseLink, Outline};
+use app::pages::path::LearningPath;
 use app::pages::route::{Route, Visit};
 use app::parts::postgres_notice::PendingPostgres;
 use app::state::address::Pairs;
@@ -60,6 +64,10 @@ pub fn router(state: &AppState) -> Router {
         .into_iter()
         .fold(Router::new(), |pages, (path, page)| pages.route(path, page_route(page, state)));
     let pages = pages.route("/rehearsals/{challenge}", get(rehearsal).with_state(state.clone()));
+    let lessons = Router::new()
+        .route(&format!("{RECORDINGS}/{{lesson}}"), get(lesson_scenes::recording))
+        .route(COMPARISON, get(lesson_comparison::read).post(lesson_comparison::repeat));
+    let pages = pages.merge(lessons.with_state(state.clone()));
     let pages = pages
         .route("/question-runs/{lesson}/{number}", get(recordings::question_run).with_state(state.clone()));
     let files = site::files(&state.site, Router::new().fallback_service(page_route(Route::Missing, state)));
@@ -88,8 +96,14 @@ async fn show(state: AppState, page: Route, mut request: Request) -> Response {
     // An unreadable name matches nothing, and the page reports that.
     let name = request.extract_parts().await.map_or_else(|_| String::new(), |Path(name)| name);
     let query: Pairs = Query::try_from_uri(request.uri()).map(|Query(pairs)| pairs).unwrap_or_default();
-    let recordings = state.samples.recorder.of_page(&state.lab, page, &name).await;
+    let (scene, recordings) = tokio::join!(
+        state.samples.lesson_scenes.of_page(&state.lab, page, &name),
+        state.samples.recorder.of_page(&state.lab, page, &name)
+    );
     let parcel = pack(&state, page, &name, &query).await;
+    let is_on_path =
+        matches!(page, Route::Home | Route::Lessons | Route::Lesson | Route::Challenge | Route::Exercise);
+    let path = is_on_path.then(|| LearningPath::new(&state.lab.catalog(), &outline(&state)));
     let lists_exercises = matches!(page, Route::Exercises | Route::Exercise | Route::Lessons | Route::Search);
     let outline = lists_exercises.then(|| outline(&state));
     let (options, visit) = (state.site.options(state.address), Visit::new(page, name, query, parcel));
@@ -101,14 +115,12 @@ async fn show(state: AppState, page: Route, mut request: Request) -> Response {
     let is_postgres_pending = state.lab.postgres_state().is_pending();
     let context = move || {
         take_nonce();
+        provide_if_some(tour.clone());
+        provide_if_some(outline.clone());
+        provide_if_some(scene.clone());
+        provide_if_some(path.clone());
         if is_postgres_pending {
             provide_context(PendingPostgres::default());
-        }
-        if let Some(tour) = tour.clone() {
-            provide_context(tour);
-        }
-        if let Some(outline) = outline.clone() {
-            provide_context(outline);
         }
         if has_teachers_system {
             provide_context(TeachersSystem::default());
@@ -118,6 +130,12 @@ async fn show(state: AppState, page: Route, mut request: Request) -> Response {
         provide_context(app::pages::search::index::Gallery::new(gallery::documents));
     };
     leptos_axum::render_app_to_stream_in_order_with_context(context, document)(request).await
+}
+
+fn provide_if_some<T: Send + Sync + 'static>(value: Option<T>) {
+    if let Some(value) = value {
+        provide_context(value);
+    }
 }
 
 /// Lists the server's exercises for the pages that link to them.
