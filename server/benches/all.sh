@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Measures every figure of BENCHMARKS.md with one program, except the page's size and the first build.
+# Measures the figures of BENCHMARKS.md that name a part, and further ones, with one program.
 #
 #   server/benches/all.sh PROGRAM [PART...]
 #

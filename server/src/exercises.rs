@@ -1,4 +1,4 @@
-//! Loads exercises and grades attempts. `docs/exercises.md` describes the file format.
+//! Loads exercises and grades attempts. `docs/teach/exercises.md` describes the file format.
 //!
 //! `file` reads an exercise, `guard` refuses SQL that is more than a handler, `compose` builds one script for each
 //! starting state, and `grade` checks those scripts. `postgres` moves exercises from SQLite to a PostgreSQL.

@@ -14,5 +14,11 @@ mod of_engine;
 #[path = "released/paths/lab.rs"]
 mod of_lab;
 #[rustfmt::skip]
+#[path = "released/paths/script_report.rs"]
+mod of_script_report;
+#[rustfmt::skip]
 #[path = "released/paths/server.rs"]
 mod of_server;
+#[rustfmt::skip]
+#[path = "released/paths/service.rs"]
+mod of_service;

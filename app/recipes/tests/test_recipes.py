@@ -1,6 +1,8 @@
 """Plays every scenario in both languages: with the files that the site shows, and with each mutation of them.
 
-`./dev test recipes` runs this; docs/recipes.md shows how to run a part of it.
+`./dev test recipes` runs this. Afterwards, this runs the tests of one recipe:
+
+    server/engine/throwaway-postgres.sh ~/.cache/interleave/recipes-python/bin/python -B app/recipes/tests/test_recipes.py -k outbox
 """
 
 import importlib

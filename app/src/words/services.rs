@@ -87,7 +87,7 @@ pub const BLIND_ITEMS: [&str; 4] = [
 pub const MORE: &str = "Read on";
 pub const MORE_ITEMS: [&str; 2] = [
     "`examples/` in the repository has this system and a shop in TypeScript and Python, with their bugs and fixes.",
-    "`docs/tutorial.md` leads from your own project to a CI job. `docs/test-file.md` lists every key of the test file.",
+    "`docs/test/tutorial.md` leads from your own project to a CI job. `docs/reference/test-file.md` lists every key of the test file.",
 ];
 pub const PLAYGROUND: &str = "Only have SQL? Use the playground";
 

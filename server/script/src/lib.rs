@@ -1,7 +1,7 @@
 //! Runs a user's SQL script in every interleaving of its sessions.
 //!
 //! [`Script::parse`] reads a script, [`check`] searches for an interleaving that breaks it, and [`play`] runs one
-//! interleaving, or the start of one. `docs/sql.md` describes the format.
+//! interleaving, or the start of one. `docs/test/sql.md` describes the format.
 //!
 //! ```
 //! use script::{Options, Script, Verdict};

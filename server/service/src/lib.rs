@@ -1,9 +1,20 @@
 //! Tests a user's own service, unchanged: concurrent requests, duplicated and reordered messages, and crashes.
 //!
 //! [`TestFile::parse`] reads a test file, [`test()`] searches for a run that breaks it, a [`Stepper`] makes the runs
-//! that a user chooses, and a [`Live`] system does both. `docs/test-file.md` describes the format.
+//! that a user chooses, and a [`Live`] system does both. `docs/reference/test-file.md` describes the format.
 //!
-//! `docs/internals/services.md` describes the layers.
+//! The modules are layers. Each imports only those below it, and `docs/internals.md` explains the design.
+//!
+//! | layer | job |
+//! |---|---|
+//! | `explore` | drives the search, confirms and explains findings, and keeps live systems |
+//! | `judge` | judges runs, and makes the verdict |
+//! | `run` | makes one run: its moves, its fault and its clock |
+//! | `world` | sets the system up, resets it, and knows the owner of each operation |
+//! | `analysis`, `report` | find conflicts and causes, and define doubts and reports |
+//! | `transport` | has the proxies and the brokers' sockets |
+//! | `database`, `process`, `file` | have the scratch database, process groups and test files |
+//! | `step`, `limits` | define steps, and every limit and wait |
 
 mod analysis;
 mod database;

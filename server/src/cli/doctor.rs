@@ -258,7 +258,7 @@ async fn nats_permissions(engines: &Engines) -> Option<Finding> {
     let missing = async { Nats::reach(url).await?.missing_permissions().await };
     let sentence = match missing.await {
         Ok(missing) if missing.is_empty() => return Some(Ok("the NATS user has all permissions".into())),
-        Ok(missing) => format!("the NATS user may not {}; see docs/engines.md", missing.join(", ")),
+        Ok(missing) => format!("the NATS user may not {}; see docs/reference/engines.md", missing.join(", ")),
         Err(error) => error.into_sentence(),
     };
     Some(Err(Failure { exit: Exit::NoEngine, sentence }))

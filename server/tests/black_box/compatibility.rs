@@ -5,9 +5,11 @@
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 
+use engine::script::Options;
 use engine::{Config, Lab};
 use serde_json::{Value, json};
 use server::class::Class;
+use server::exercises::Library;
 use server::pages::site::Site;
 use tokio::net::TcpListener;
 
@@ -20,7 +22,14 @@ struct Release(&'static str);
 
 const FIRST: Release = Release("6c3b9e5f");
 const SECOND: Release = Release("43903271");
-const RELEASES: [Release; 2] = [FIRST, SECOND];
+const THIRD: Release = Release("7b2d08df");
+const FOURTH: Release = Release("b706aa87");
+const FIFTH: Release = Release("b9bbb5d8");
+const RELEASES: [Release; 5] = [FIRST, SECOND, THIRD, FOURTH, FIFTH];
+/// The releases that have SQL scripts and the dashboard.
+const SINCE_SECOND: [Release; 4] = [SECOND, THIRD, FOURTH, FIFTH];
+/// The releases that have exercise files.
+const SINCE_THIRD: [Release; 3] = [THIRD, FOURTH, FIFTH];
 
 impl Release {
     fn path(self, file: &str) -> PathBuf {
@@ -90,6 +99,19 @@ async fn server_on_released_data(release: Release) -> (Server, Folder) {
     let served = server::serve(listener, lab, Site::none(), Class::default(), client.stop.clone());
     client.served = tokio::spawn(served);
     (client, data)
+}
+
+#[test]
+fn every_release_of_the_changelog_has_fixtures() {
+    let changelog = Path::new(env!("CARGO_MANIFEST_DIR")).join("../CHANGELOG.md");
+    let changelog = std::fs::read_to_string(changelog).unwrap();
+    let mut commits = Vec::new();
+    for line in changelog.lines().rev() {
+        if let Some((_, rest)) = line.split_once(" release (commit ") {
+            commits.push(rest.trim_end_matches(')'));
+        }
+    }
+    assert_eq!(commits, RELEASES.map(|release| release.0));
 }
 
 #[test]
@@ -169,8 +191,14 @@ fn journals_are_judged_and_replayed_alike() {
 
 #[test]
 fn scripts_keep_their_verdicts_and_journals() {
+    for release in SINCE_SECOND {
+        check_scripts(release);
+    }
+}
+
+fn check_scripts(release: Release) {
     let folder = Folder::new();
-    for old in items(&SECOND.json("scripts.json")) {
+    for old in items(&release.json("scripts.json")) {
         let name = text(&old["name"]);
         let script = folder.file(&format!("{name}.sql"), text(&old["script"]));
         let output = check(&["check", "--json", show(&script)], exit_code(old, "check"), &[]);
@@ -188,7 +216,38 @@ async fn system_status_keeps_its_fields_and_defaults() {
     let server = Server::start().await;
     let created = server.send("POST /api/v1/systems", &[("Content-Type", "application/json")], b"{}").await;
     assert_eq!(created.status, 201, "{created:?}");
-    assert_kept("status", &SECOND.json("system-status.json"), &created.json());
+    for release in SINCE_SECOND {
+        assert_kept(release.0, &release.json("system-status.json"), &created.json());
+    }
+}
+
+/// Loads a release's built-in exercises as a teacher's own files.
+fn released_exercises(release: Release) -> Library {
+    let folder = Folder::new();
+    let files = release.json("exercises.json");
+    for (name, sql) in files.as_object().unwrap() {
+        folder.file(&format!("released-{name}"), text(sql));
+    }
+    Library::with_folder(&folder.0).unwrap()
+}
+
+#[test]
+fn exercise_files_load() {
+    for release in SINCE_THIRD {
+        let files = release.json("exercises.json").as_object().unwrap().len();
+        let added = released_exercises(release).all().len() - Library::default().all().len();
+        assert_eq!(added, files, "{}", release.0);
+    }
+}
+
+#[tokio::test]
+#[ignore = "slow: ./dev test full rust"]
+async fn exercise_files_keep_their_right_and_wrong_answers() {
+    let postgres = test_support::POSTGRES.optional_url();
+    let options = Options { postgres, untrusted: true, ..Options::default() };
+    for release in SINCE_THIRD {
+        released_exercises(release).verify(&options).await.unwrap();
+    }
 }
 
 /// Writes a released journal to a file, with one text replaced everywhere.
@@ -233,13 +292,12 @@ fn changed_values_or_rulings_fail_a_replay() {
 #[ignore = "slow: ./dev test more"]
 async fn api_fields_and_catalog_names_remain() {
     let server = Server::start().await;
-    for (release, file, path) in [
-        (FIRST, "openapi.json", "openapi.json"),
-        (FIRST, "journal.schema.json", "journal.schema.json"),
-        (FIRST, "catalog.json", "catalog"),
-        (SECOND, "openapi.json", "openapi.json"),
-        (SECOND, "catalog.json", "catalog"),
-    ] {
+    let mut documents = vec![(FIRST, "journal.schema.json", "journal.schema.json")];
+    for release in RELEASES {
+        documents.push((release, "openapi.json", "openapi.json"));
+        documents.push((release, "catalog.json", "catalog"));
+    }
+    for (release, file, path) in documents {
         let mut old = release.json(file);
         // The first release describes two numbers as strings, but it also accepted only numbers.
         let parameters =
@@ -267,9 +325,12 @@ async fn check_routes(release: Release) {
     for (path, methods) in api["paths"].as_object().unwrap() {
         for (method, call) in methods.as_object().unwrap() {
             // The run that is deleted is not the one that the other calls use.
-            let run = if method == "delete" && path.ends_with("{id}") { &runs[2] } else { &runs[3] };
-            let address =
-                path.replace("{id}", text(&run["id"])).replace("{n}", "1").replace("{name}", "stock");
+            let run = if method == "delete" && path.ends_with("{id}") { &runs[2] } else { &runs[1] };
+            let name = if path.contains("/exercises/") { "lost-update" } else { "stock" };
+            let mut address = path.replace("{id}", text(&run["id"])).replace("{name}", name);
+            for number in ["{n}", "{action}", "{order_id}"] {
+                address = address.replace(number, "1");
+            }
             let line = format!("{} {address}", method.to_uppercase());
             let answer = server.send(&line, &[], b"").await;
             let is_documented = call["responses"].get(answer.status.to_string()).is_some();

@@ -8,7 +8,7 @@ use crate::{grade, options};
 
 /// The example in the manual.
 fn example() -> &'static str {
-    let manual = include_str!("../../../docs/exercises.md");
+    let manual = include_str!("../../../docs/teach/exercises.md");
     manual
         .split("```sql\n")
         .find(|block| block.starts_with("-- @title"))

@@ -66,6 +66,19 @@ async fn class_of_the_first_format_is_read() {
 }
 
 #[tokio::test]
+async fn class_of_each_release_keeps_its_code() {
+    for text in
+        [include_str!("../released/b706aa87/class.json"), include_str!("../released/b9bbb5d8/class.json")]
+    {
+        let data = Folder::new();
+        data.file(FILE, text);
+        let stored: Value = serde_json::from_str(text).unwrap();
+        let workshop = Workshop::without_postgres(&data, &[]).await;
+        assert_eq!(workshop.code, stored["keys"]["code"].as_str().unwrap());
+    }
+}
+
+#[tokio::test]
 async fn new_class_has_another_code_and_no_guests() {
     let data = Folder::new();
     let first = Workshop::without_postgres(&data, &[]).await;

@@ -64,7 +64,7 @@ async fn a_server_list_skips_a_stopped_server() {
 
 /// Returns the permissions block of the manual.
 fn documented_permissions() -> &'static str {
-    let manual = include_str!("../../../../docs/engines.md");
+    let manual = include_str!("../../../../docs/reference/engines.md");
     let start = manual.find("permissions: {").expect("the manual lists permissions");
     manual[start..].split("```").next().expect("a block")
 }

@@ -1,4 +1,4 @@
-"""The examples of docs/tutorial.md and docs/frameworks.md work as they are printed."""
+"""The examples of the tutorial, the frameworks and the consumer in docs/test work as they are printed."""
 
 import re
 import shlex
@@ -22,7 +22,7 @@ from harness import (
     session,
 )
 
-DOCS = EXAMPLES.parent / "docs"
+DOCS = EXAMPLES.parent / "docs/test"
 FULL = TESTS / "full"
 
 
@@ -73,6 +73,15 @@ class Frameworks(Case):
         (self.folder / "package.json").write_text('{"scripts": {"migrate": "python3 migrate.py"}}')
         self.assert_broken(self.buyers("Node", "/broken", "select"))
         self.assert_holds(self.buyers("Node", "/fixed", "select"))
+
+
+class Consumer(Case):
+    def test_credit_without_an_inbox_is_handled_twice(self) -> None:
+        shutil.copy(TESTS / "python/with_kafka_python.py", self.folder / "consumer.py")
+        shutil.copy(TESTS / "python/wallet.py", self.folder)
+        [file] = blocks("workers.md", "Test a consumer", "toml")
+        report = self.assert_broken(file, invariant="credited once")
+        self.assertEqual(report["explanation"]["cause"]["kind"], "handled-twice")
 
 
 class Tutorial(Case):

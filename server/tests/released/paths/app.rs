@@ -242,3 +242,80 @@ const _: () = { use app::words::what_if::{MAY_SHIFT, NOT_THE_SAME, WHAT_IF, had}
 const _: () = { use app::words::workbench::{APPLY_FIX, CHECKS, CRASH_POINTS, EXPLANATION, FORM, INTERLEAVINGS, NEXT,
     NO_LAB, OWN_PAGE, PLAY_IT, RUN, RUN_GONE, SAME_MOVES, SECTIONS, SETTINGS, SHOW_EVERYTHING, SIDE_BY_SIDE, STEPS,
     STOP, TABLES, next}; };
+
+// The third, fourth and fifth release added these.
+const _: () = { use app::address::{LivePairs, initial_value, keep_updated, parse_view}; };
+const _: () = { use app::browser::{PRESENTED, StoredList, WASM_FAILED, blur_button, end_navigation, ignore_double_click,
+    is_navigating, is_printing, load_from_tab, load_list, mark_hydrated, move_keyboard_focus, navigate,
+    navigate_in_talk, push_history, random_id, random_seed, reload_on_history_change, save_in_tab, save_list,
+    show_wasm_failure}; };
+const _: () = { use app::client::reading::{read, typed}; };
+const _: () = { use app::following::{follow_presenter, is_follower, publish_changes, send_view}; };
+const _: () = { use app::hand::{ManualMode}; };
+const _: () = { use app::journal::{Appended}; };
+const _: () = { use app::later::{LazyPart}; };
+const _: () = { use app::live::{clear_subscribers}; };
+const _: () = { use app::page_data::{EmbeddedRun, PageData, VISIT_ELEMENT}; };
+const _: () = { use app::pages::crash_points::{ChallengeFault}; };
+const _: () = { use app::pages::dashboard::{TeachersSystem}; };
+const _: () = { use app::pages::frame::{Brand, Footer, Header, Location, RoomScript, ThemeScript, set_title}; };
+const _: () = { use app::pages::later::{Later, LazyPart, Show, WHOLE}; };
+const _: () = { use app::pages::outline::{ExerciseLink, Outline}; };
+const _: () = { use app::pages::page_data::{CARRIER, COMPARED_MAX, EmbeddedRun, Page, PageData, Parcel, Shown,
+    VISIT_ELEMENT, Visit}; };
+const _: () = { use app::pages::recipes::{folded}; };
+const _: () = { use app::pages::search::index::{Gallery, fix, problem}; };
+const _: () = { use app::pages::subpage::{EXERCISES, SERVICES, Subpage}; };
+const _: () = { use app::pages::workbench::{RunDisplay}; };
+const _: () = { use app::parts::{CatalogHandle}; };
+const _: () = { use app::parts::challenge::{invariant_title}; };
+const _: () = { use app::parts::play::{Play, RunStarter, Starting, workbench_of}; };
+const _: () = { use app::parts::result_side::{Outcome, ResultSide}; };
+const _: () = { use app::parts::stage_view::{LegendItems}; };
+const _: () = { use app::parts::step_view::{Cell, Grid, Headline, Kind, Layout, Line, Program, Rows, State, StepView,
+    Trace, colour, with_code, wrong_value}; };
+const _: () = { use app::parts::system_flow::{Trouble, figure, level, node, partitions}; };
+const _: () = { use app::parts::timeline::{ACTORS_MIN, Action, Level, Moment, Timeline, TimelineView}; };
+const _: () = { use app::platform::browser::{FALLEN, Kept, OUTCOME, PRESENTED, StoredList, THEME_EVENT, WASM_FAILED,
+    address, blur_button, came_from_here, draw_id, element, end_navigation, fell, focused, follow_history, go, go_along,
+    hand_focus_to, hold_in_place, hold_still, ignore_double_click, is_above, is_navigating, is_printing, is_revisited,
+    is_simple, is_typing, jump_to_stage, keep, keep_in_tab, kept, kept_in_tab, leave_behind, leaves, let_go_of_button,
+    lives, load_from_tab, load_list, mark_hydrated, move_keyboard_focus, navigate, navigate_in_talk, once, path,
+    prefers_less_motion, prints, push_history, random_id, random_seed, reload_on_history_change, remember,
+    replace_address, reveal_soon, reveal_within, roll_seed, save_in_tab, save_list, scroll_soon, scroll_to_stage,
+    show_everything, show_wasm_failure, stay, toggle_dialog, toggle_theme, width}; };
+const _: () = { use app::platform::reactive::{Each, Live, Piece, Press, Row, attribute, clear_subscribers, effect,
+    fixed, flag, forget_followers, piece, piece_when, press, rows, soon, text}; };
+const _: () = { use app::play::{RunStarter}; };
+const _: () = { use app::replay::{Restart}; };
+const _: () = { use app::sql::{weighted_fragments}; };
+const _: () = { use app::stage::lanes::{LaneBounds, LaneLayout}; };
+const _: () = { use app::stage::marks::{MarkSpace}; };
+const _: () = { use app::stage::picture::{Badge, DiagramOptions, HistogramExtent, Violation}; };
+const _: () = { use app::state::{CatalogHandle, Shelf}; };
+const _: () = { use app::state::address::{LivePairs, Pairs, Says, initial_value, keep, keep_updated, listed, look,
+    pairs, parse_view, provide, query, said, value}; };
+const _: () = { use app::state::draft::{CHALLENGE_KEY, DETAIL_KEY, Draft, PAGE_KEYS, PICKED_KEY, PICTURE_KEY, PRESENTED,
+    PRESENT_KEY, RUN_KEY, SECTION_KEY, SHOWN_KEY, START_KEY, encode, key_of}; };
+const _: () = { use app::state::following::{follow_presenter, follows, go_along, is_follower, lead, publish_changes,
+    send_view}; };
+const _: () = { use app::state::form::{Form}; };
+const _: () = { use app::state::journal::{Appended, ENTRIES_HELD_MAX, Journal, News}; };
+const _: () = { use app::state::manual::{Hand, ManualMode}; };
+const _: () = { use app::state::replay::{Anew, Connection, PICKED, Replay, Restart}; };
+const _: () = { use app::words::challenge::{OTHER_PAUSES}; };
+const _: () = { use app::words::client::{OTHER_VERSION, UNREACHABLE, unexpected_status}; };
+const _: () = { use app::words::code::{paused}; };
+const _: () = { use app::words::compare::{DIVERGENCES, DIVERGENCES_ABOUT, RESULTS}; };
+const _: () = { use app::words::controls::{INJECTED_FAULTS, PROCESS_PAUSE}; };
+const _: () = { use app::words::dashboard::integrity::{short_label}; };
+const _: () = { use app::words::outbox::{summary}; };
+const _: () = { use app::words::playground::{can_fail, doubt, in_doubt, step_numbers}; };
+const _: () = { use app::words::predict::{CANNOT_DECIDE}; };
+const _: () = { use app::words::shells::{DEADLOCK, WAL_MODE, completes_deadlock}; };
+const _: () = { use app::words::stage::{CAPTION, CLIENTS, CONSUMERS, EXTERNAL, SENDERS, SERVICES, SPAN_LEGEND}; };
+const _: () = { use app::words::step_view::{expected, rows_after}; };
+const _: () = { use app::words::symptoms::{DatabaseError, ERRORS, EXAMPLES}; };
+const _: () = { use app::words::timeline::{ANSWER_LOST, COMMITS_OFFSET, COMMIT_REFUSED, CRASHES, GETS_PARTITION,
+    GIVES_UP_PARTITION, IS_NOTIFIED, LEASE_EXPIRES, LOSES_PARTITION, NEW_ROWS, PUBLISHES, RECEIVES, RECEIVES_AGAIN,
+    REJOINS, REQUEUED, ROWS, TIME_PASSES, VISIBLE_AGAIN, WRONG, deletes, inserts, numbered, sets, too_late, updates}; };

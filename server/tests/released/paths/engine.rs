@@ -205,3 +205,64 @@ const _: () = { use engine::strategies::transfer::versions_of_moved::{ABOUT, car
 const _: () = { use engine::system::{Limits, ORDERS_IN_FLIGHT_MAX, ORDERS_KEPT, OUTBOX_DEPTH_MAX, PARTITIONS,
     SYSTEMS_MAX, System, SystemError, Systems, UNWATCHED_MAX, Watcher}; };
 const _: () = { use engine::turn::{Turn}; };
+
+// The third, fourth and fifth release added these.
+const _: () = { use engine::{DeleteResult, FeedError, MoveRefusal, Priority, UserWaitLimits}; };
+const _: () = { use engine::backends::broker::{Availability, BrokerSettings, MessagePosition, PollResult, PublishError};
+    };
+const _: () = { use engine::backends::broker::named::{MessageFaults}; };
+const _: () = { use engine::backends::broker::network::{FaultRates, NackResult}; };
+const _: () = { use engine::backends::broker::shop_brokers::{ShopBrokers}; };
+const _: () = { use engine::backends::broker::standing::{Abilities, Ack}; };
+const _: () = { use engine::backends::broker::tray::{InFlightMessages, MessageActionDone, MessageActionRefused}; };
+const _: () = { use engine::backends::locks::{AcquireResult, ReleaseResult}; };
+const _: () = { use engine::backends::outages::{ActiveOutage, STEP_OUTAGE_US}; };
+const _: () = { use engine::backends::provider::{CallConditions, ProviderResponse}; };
+const _: () = { use engine::backends::store::{BackendError, ChangeCapture, LockNeed, LockWait, OnExisting, RecordFilter,
+    RunDatabase, SlotOp, StatementResult}; };
+const _: () = { use engine::backends::store::cable::{DatabaseLink}; };
+const _: () = { use engine::backends::store::postgres::{PostgresRunDatabase}; };
+const _: () = { use engine::backends::store::slot::{ChangeCapture, SlotOp}; };
+const _: () = { use engine::backends::store::sqlite::{SqliteRunDatabase}; };
+const _: () = { use engine::backends::store::table::{OnExisting, RecordFilter}; };
+const _: () = { use engine::bench::{ActorContext, CausalOrder, CustomerRequest}; };
+const _: () = { use engine::broker::{Availability, BrokerSettings, MessagePosition, PollResult, PublishError}; };
+const _: () = { use engine::broker::named::{MessageFaults}; };
+const _: () = { use engine::broker::network::{FaultRates, NackResult}; };
+const _: () = { use engine::broker::shop_brokers::{ShopBrokers}; };
+const _: () = { use engine::broker::standing::{Abilities, Ack}; };
+const _: () = { use engine::broker::tray::{InFlightMessages, MessageActionDone, MessageActionRefused}; };
+const _: () = { use engine::content::scenarios::{ActorTask}; };
+const _: () = { use engine::journal::{FeedError, NOT_STORED}; };
+const _: () = { use engine::live::{LockWaitSampler, Throttle}; };
+const _: () = { use engine::locks::{AcquireResult, ReleaseResult}; };
+const _: () = { use engine::outages::{ActiveOutage, STEP_OUTAGE_US}; };
+const _: () = { use engine::provider::{CallConditions, ProviderResponse}; };
+const _: () = { use engine::quiet::{Activity, IdleDetector}; };
+const _: () = { use engine::runs::{DeleteResult, Priority}; };
+const _: () = { use engine::scenarios::{ActorTask}; };
+const _: () = { use engine::schedule::chooser::{ChoiceList, SeededPicker}; };
+const _: () = { use engine::schedule::director::{Scheduler}; };
+const _: () = { use engine::schedule::listener::{ControlReceiver, ManualControl, MoveRefusal, MoveResult,
+    UserWaitLimits}; };
+const _: () = { use engine::schedule::live::{LockWaitSampler, Throttle}; };
+const _: () = { use engine::schedule::message::{LockEffect}; };
+const _: () = { use engine::schedule::quiet::{Activity, IdleDetector}; };
+const _: () = { use engine::script::{Cause, CauseKind, Checked, ERROR_INVARIANT, ErrorExample, Explanation,
+    InvariantValue, Played, Pool, SearchOptions, Unfinished, check_with, is_folded, play_explained, without_assumption};
+    };
+const _: () = { use engine::script::external::{Analyzer, Connector, ExternalDatabase, Footprint, Refusal, Role,
+    RowComparison, SetupError, StatementFacts, Upstream, fill_parameters, has_cycle, move_relations, next_permutation,
+    refusal, run_on_thread}; };
+const _: () = { use engine::script::limits::{CALCULATED_BYTES_MAX, FILE_BYTES_MAX, POOLED_BYTES_MAX, PREFIX_BYTES_MAX,
+    SQLITE_HEAP_BYTES_MAX, STRESS_RUNS_DEFAULT, STRESS_TIME_DEFAULT}; };
+const _: () = { use engine::script::text::{clip, clip_to, one_line, row, value}; };
+const _: () = { use engine::store::{BackendError, ChangeCapture, LockNeed, LockWait, OnExisting, RecordFilter,
+    RunDatabase, SlotOp, StatementResult}; };
+const _: () = { use engine::store::cable::{DatabaseLink}; };
+const _: () = { use engine::store::postgres::{PostgresRunDatabase}; };
+const _: () = { use engine::store::slot::{ChangeCapture, SlotOp}; };
+const _: () = { use engine::store::sqlite::{SqliteRunDatabase}; };
+const _: () = { use engine::store::table::{OnExisting, RecordFilter}; };
+const _: () = { use engine::strategies::{GuaranteeDecl, RelayResource}; };
+const _: () = { use engine::system::{record_tour}; };

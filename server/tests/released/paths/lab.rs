@@ -141,3 +141,50 @@ const _: () = { use lab::what_if::{hardships_at, is_always_answered, may_shift, 
     with_live_crashes}; };
 const _: () = { use lab::wire::{Followed, Frame, Look, PROTOCOL, Parting, Problem, RunSummary, State, View}; };
 const _: () = { use lab::without::{beside}; };
+
+// The third, fourth and fifth release added these.
+const _: () = { use lab::catalog::{Guarantee, GuaranteeValue, Setting, SettingOption}; };
+const _: () = { use lab::challenge::{ChallengeResult}; };
+const _: () = { use lab::checks::mail::{MessageHistory, ObservedFault, OrderChange, RecordWrite, RepeatEvidence,
+    SlotChange}; };
+const _: () = { use lab::dice::{NamedRng}; };
+const _: () = { use lab::event::{InFlightAction, OperationKind, OutageMode, OutageTarget}; };
+const _: () = { use lab::explore::{ExploredInterleaving}; };
+const _: () = { use lab::flow::{Channel, FLOW_ENTRIES_MAX, HopEntry, WriteOutcome}; };
+const _: () = { use lab::fold::{ActorActivity, OutboxRowStatus, QueuedMessage}; };
+const _: () = { use lab::hand::{ActiveOutage, ActorState, ActorStatus, InFlightActionKind, InFlightMessage,
+    InFlightMove, InFlightPosition, MANUAL_OUTAGE_S_MAX, ManualMove, MoveAction, OutageMove}; };
+const _: () = { use lab::journal::event::{InFlightAction, OperationKind, OutageMode, OutageTarget}; };
+const _: () = { use lab::journal::hand::{ActiveOutage, ActorState, ActorStatus, InFlightActionKind, InFlightMessage,
+    InFlightMove, InFlightPosition, MANUAL_OUTAGE_S_MAX, ManualMove, MoveAction, OutageMove}; };
+const _: () = { use lab::journal::price::{Metrics}; };
+const _: () = { use lab::journal::wire::{CloseReason, RunState, ViewState}; };
+const _: () = { use lab::lesson::{LessonAnswer, LessonPart}; };
+const _: () = { use lab::matrix::{CrashPointCollector, CrashResult, without_crashes}; };
+const _: () = { use lab::names::{CONDITIONS_NOT_MET, MACHINE_DOWN_LABEL, PAUSED_LABEL, REPEAT_SEPARATOR, RETURN}; };
+const _: () = { use lab::price::{Metrics}; };
+const _: () = { use lab::search::explore::{ExploredInterleaving}; };
+const _: () = { use lab::search::matrix::{CrashPointCollector, CrashResult, without_crashes}; };
+const _: () = { use lab::search::sweep::{SweepPoint}; };
+const _: () = { use lab::search::what_if::{faults_at}; };
+const _: () = { use lab::spec::{DATABASE_OUTAGE_SETTING, DURATION_MS_MAX, DURATION_SEPARATOR, FaultKind, FieldError,
+    FieldErrors, INJECTED_FAULTS_MAX, InjectedFault}; };
+const _: () = { use lab::spec::catalog::{Guarantee, GuaranteeValue, Setting, SettingOption}; };
+const _: () = { use lab::spec::dice::{NamedRng}; };
+const _: () = { use lab::spec::names::{CONDITIONS_NOT_MET, MACHINE_DOWN_LABEL, PAUSED_LABEL, REPEAT_SEPARATOR, RETURN};
+    };
+const _: () = { use lab::story::{Explainer, GuaranteeCheck, GuaranteeOutcome, ProtectionMarker, SUGGESTIONS_MAX,
+    SentenceKind, Suggestion, explain}; };
+const _: () = { use lab::sweep::{SweepPoint}; };
+const _: () = { use lab::system::{Accepted, ActionResult, AnyAction, AuditSummary, BrokerState, DEAD_LETTERS, Finding,
+    Fix, FrameDetails, GroupAction, HELD_ORDERS_MAX, Held, HeldEvent, KAFKA, Lane, ManualAction, MarkedRows, RABBITMQ,
+    RESULTS_KEPT, RESULT_ORDERS_MAX, RowFilter, SHOP_BROKER_PORT, StepKind, StockRow, TOUR, TRACED_TRIGGERS, TableRow,
+    TourRecording, TourStop, Trace, TraceFrame, TraceStep, ViewChange, WrongRow, order_of_row}; };
+const _: () = { use lab::tables::{is_rolled_back}; };
+const _: () = { use lab::teaching::challenge::{ChallengeResult}; };
+const _: () = { use lab::teaching::lesson::{LessonAnswer, LessonPart}; };
+const _: () = { use lab::view::flow::{Channel, FLOW_ENTRIES_MAX, HopEntry, WriteOutcome}; };
+const _: () = { use lab::view::fold::{ActorActivity, OutboxRowStatus, QueuedMessage}; };
+const _: () = { use lab::view::tables::{is_rolled_back}; };
+const _: () = { use lab::what_if::{faults_at}; };
+const _: () = { use lab::wire::{CloseReason, RunState, ViewState}; };

@@ -57,3 +57,36 @@ const _: () = { use server::site::{Site, files}; };
 const _: () = { use server::state::{AppState, FEEDS_MAX, TEACHERS_FEEDS_MAX, WAITING_MAX}; };
 const _: () = { use server::story::{of}; };
 const _: () = { use server::text_file::{TextError, decode, plain_json, read, start_of, stream}; };
+
+// The third, fourth and fifth release added these.
+const _: () = { use server::api::calls::{ALL, Answer, Call, Content, Limit, Parameter, ParameterType, SuccessResponse,
+    Takes, at_root, below}; };
+const _: () = { use server::api::exercises::{ATTEMPT, LIST, PLAY, SHOW}; };
+const _: () = { use server::api::follow::{FOLLOW, LEAD}; };
+const _: () = { use server::api::health::{ALIVE, READY}; };
+const _: () = { use server::api::many_runs::{SearchQueue}; };
+const _: () = { use server::api::metrics::{METRICS, Metrics, count}; };
+const _: () = { use server::api::rate_limit::{RunSlot}; };
+const _: () = { use server::api::systems::{RESULT}; };
+const _: () = { use server::calls::{ParameterType, SuccessResponse}; };
+const _: () = { use server::class::ballot::{VoteRejection}; };
+const _: () = { use server::class::login::{OPEN, check, logged, routes}; };
+const _: () = { use server::class::plain::{COUNT, escaped, is_local_link, is_ours, page}; };
+const _: () = { use server::cli::{Invocation, invoke}; };
+const _: () = { use server::exercises::{Exercise, Handler, Library, SQL_BYTES_MAX}; };
+const _: () = { use server::http::guard::{Hosts, check}; };
+const _: () = { use server::http::headers::{PageNonce, protect}; };
+const _: () = { use server::http::problem::{ApiError, PROBLEMS, PROBLEM_JSON, ScriptProblem, SystemProblem, examples};
+    };
+const _: () = { use server::http::share::{Guest, JOIN, OPEN, Role, Share, TEACHER, TOKEN_HEADER, check, logged, origin,
+    reached_at, routes}; };
+const _: () = { use server::pages::gallery::{documents}; };
+const _: () = { use server::pages::samples::{Samples}; };
+const _: () = { use server::pages::site::{Site, files}; };
+const _: () = { use server::plain::{is_local_link}; };
+const _: () = { use server::share::{Role, TOKEN_HEADER}; };
+const _: () = { use server::support::engines::{Engines, masked}; };
+const _: () = { use server::support::limits::{FEEDS_MAX, TEACHERS_FEEDS_MAX, WAITING_MAX}; };
+const _: () = { use server::support::story::{of}; };
+const _: () = { use server::support::text::{clip}; };
+const _: () = { use server::support::text_file::{TextError, decode, plain_json, read, start_of}; };

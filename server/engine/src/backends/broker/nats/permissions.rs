@@ -16,7 +16,7 @@ const DENIALS_MAX: usize = 32;
 /// How long the client may take to pass on error messages that it has already received.
 const EVENTS_DELAY: Duration = Duration::from_millis(200);
 
-/// Every subject that runs and the dashboard publish to. `docs/engines.md` lists the same.
+/// Every subject that runs and the dashboard publish to. `docs/reference/engines.md` lists the same.
 const PUBLISHED: [&str; 11] = [
     "interleave.run.>",
     "interleave.alive.*",
