@@ -1,20 +1,71 @@
 //! Tests search and the glossary against the real catalog.
 
+use std::sync::LazyLock;
+
 use app::pages::search::index::{Document, documents};
 use app::pages::search::rank::search;
 use app::words::glossary;
 use engine::catalog::{Missing, catalog};
+use regex::Regex;
 
 /// The least share of the reports, in per cent, whose symptom is the first result.
 const FIRST_PERCENT_MIN: usize = 85;
 
+/// The least share of the phrases, in per cent, with a right page among the first three results.
+const TOP_THREE_PERCENT_MIN: usize = 85;
+
+static DOCUMENTS: LazyLock<Vec<Document>> =
+    LazyLock::new(|| [documents(&catalog(Missing::default())), server::pages::gallery::documents()].concat());
+
 fn found(query: &str) -> Vec<String> {
-    let all = [documents(&catalog(Missing::default())), server::pages::gallery::documents()].concat();
-    search(all, query).into_iter().map(|found: Document| found.address).collect()
+    search(DOCUMENTS.clone(), query).into_iter().map(|found| found.address).collect()
 }
 
 #[test]
-#[ignore = "slow: ./dev test full rust"]
+fn phrases_from_bug_reports_find_a_right_page() {
+    let lines: Vec<_> =
+        include_str!("search/phrases.tsv").lines().filter(|line| !line.starts_with('#')).collect();
+    let mut missed = Vec::new();
+    for line in &lines {
+        let columns: Vec<&str> = line.split('\t').collect();
+        let (mut first, right) = (found(columns[0]), Regex::new(columns[1]).expect("a pattern"));
+        first.truncate(3);
+        if !first.iter().any(|address| right.is_match(address)) {
+            missed.push(format!("{}: {first:?}", columns[0]));
+        }
+    }
+    let right = lines.len() - missed.len();
+    println!("{right} of {}; the others: {missed:#?}", lines.len());
+    assert!(right * 100 >= lines.len() * TOP_THREE_PERCENT_MIN, "{missed:#?}");
+}
+
+#[test]
+fn exception_names_are_found_in_any_spelling() {
+    for query in [
+        "OptimisticLockException",
+        "optimisticlockexception",
+        "jakarta.persistence.OptimisticLockException",
+        "ActiveRecord::StaleObjectError",
+        // No document has this name.
+        "OptimisticConcurrencyException",
+    ] {
+        assert_eq!(found(query)[0], "/symptoms#optimistic-lock-exception", "{query}");
+    }
+}
+
+#[test]
+fn recipe_shows_the_pitfall_that_matches() {
+    let first = &search(DOCUMENTS.clone(), "subquery takes more rows than its limit")[0];
+    assert_eq!(first.address, "/recipes/outbox");
+    assert!(first.summary.contains("materialized"), "{}", first.summary);
+}
+
+#[test]
+fn unfinished_word_is_completed() {
+    assert_eq!(found("dead lett")[0], found("dead letter")[0]);
+}
+
+#[test]
 fn reports_find_their_symptom() {
     let reports: Vec<_> =
         include_str!("search/reports.tsv").lines().filter_map(|line| line.split_once('\t')).collect();

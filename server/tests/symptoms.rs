@@ -75,7 +75,7 @@ fn symptom_and_recipe_links_resolve() {
         assert!(names.contains(symptom), "{symptom}");
         assert!(examples::find(example).is_some_and(|it| it.role != Role::Fix), "{example}");
     }
-    for error in symptoms::ERRORS {
+    for error in symptoms::all_in_sql() {
         assert!(!names.contains(error.name) && !error.examples.is_empty(), "{}", error.name);
         assert!(error.examples.iter().all(|(name, _)| examples::find(name).is_some()), "{}", error.name);
         assert!(error.recipe.is_empty() || find(error.recipe).is_some(), "{}", error.name);

@@ -74,9 +74,8 @@ pub fn show(name: &str) -> AnyView {
     };
     set_title(|| crate::words::titled(&words::named(recipe.title)));
     let items = |texts: &[&str]| texts.iter().map(|text| view! { <li>{with_code(text)}</li> }).each();
-    let related = symptom_words::all().filter(|symptom| symptom.recipe == recipe.name);
-    let related =
-        related.map(|symptom| view! { <li><a href=symptoms::address(symptom)>{symptom.title}</a></li> });
+    let related = symptom_words::of_recipe(recipe.name).into_iter();
+    let related = related.map(|(name, title)| view! { <li><a href=symptoms::anchor(name)>{title}</a></li> });
     let try_links = whole_catalog().map(|catalog| ways_to_try(recipe, &catalog));
     let sections = [("sql", words::SQL), ("typescript", words::TYPESCRIPT), ("python", words::PYTHON)];
     let jumps = sections.map(

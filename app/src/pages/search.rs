@@ -3,6 +3,7 @@
 pub mod index;
 pub mod rank;
 mod related;
+mod scores;
 mod terms;
 
 use std::sync::Arc;
@@ -76,6 +77,15 @@ fn examples() -> AnyView {
     .into_any()
 }
 
+/// Removes the backticks around code, and the asterisks around terms.
+fn without_marks(text: &str) -> String {
+    let plain = |(index, piece): (usize, &str)| match index % 2 {
+        0 => piece.replace('*', ""),
+        _ => piece.to_owned(),
+    };
+    text.split('`').enumerate().map(plain).collect()
+}
+
 fn result(document: Document) -> AnyView {
     let link =
         |(href, text): (String, String)| view! { <a href=href data-testid="search-related">{text}</a> };
@@ -88,7 +98,7 @@ fn result(document: Document) -> AnyView {
             <a href=address data-testid=RESULT>
                 <strong>{title}</strong>
                 <small>{kind}</small>
-                <span>{summary.replace('`', "")}</span>
+                <span>{without_marks(&summary)}</span>
             </a>
             {related}
         </li>

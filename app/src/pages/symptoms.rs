@@ -11,7 +11,7 @@ use crate::parts::example_link::EXAMPLE;
 use crate::platform::reactive::Each;
 use crate::state::address::{Pairs, value};
 use crate::state::draft::{START_KEY, SYMPTOM_KEY};
-use crate::words::symptoms::{self as words, DatabaseError, Symptom};
+use crate::words::symptoms::{self as words, SqlSymptom, Symptom};
 
 /// The address of this page.
 pub const PAGE: &str = "/symptoms";
@@ -94,6 +94,7 @@ pub fn show() -> AnyView {
         .map(|(number, (heading, _))| view! { <a href=format!("#group-{number}")>{*heading}</a> });
     let groups = groups.map(|(number, (heading, symptoms))| {
         let cards = symptoms.iter().filter_map(|symptom| Some(card(symptom, catalog.as_deref()?)));
+        let cards = cards.chain(words::in_sql_under(heading).map(sql_card));
         view! {
             <section aria-labelledby=format!("group-{number}")>
                 <h2 id=format!("group-{number}")>{*heading}</h2>
@@ -114,7 +115,7 @@ pub fn show() -> AnyView {
             {groups.each()}
             <section aria-labelledby="errors">
                 <h2 id="errors">{words::ERRORS_HEADING}</h2>
-                <ul class="challenge-cards">{words::ERRORS.iter().map(error_card).each()}</ul>
+                <ul class="challenge-cards">{words::ERRORS.iter().map(sql_card).each()}</ul>
             </section>
         </div>
     }
@@ -133,19 +134,22 @@ fn recipe_link(card: &str, recipe: &str) -> Option<AnyView> {
     Some(link(card, "", "symptom-recipe", recipes::address(recipe.name), &text))
 }
 
-fn error_card(error: &DatabaseError) -> AnyView {
-    let examples = error.examples.iter().enumerate().map(|(index, (example, text))| {
+fn sql_card(symptom: &SqlSymptom) -> AnyView {
+    let examples = symptom.examples.iter().enumerate().map(|(index, (example, text))| {
         let class = if index < BUTTONS_MAX { "button" } else { "" };
-        link(error.name, class, "symptom-example", format!("{EXAMPLE}{example}"), text)
+        link(symptom.name, class, "symptom-example", format!("{EXAMPLE}{example}"), text)
     });
-    let (examples, recipe) = (examples.each(), recipe_link(error.name, error.recipe));
-    let DatabaseError { name, title, source, cause, fix, .. } = *error;
+    let (examples, recipe) = (examples.each(), recipe_link(symptom.name, symptom.recipe));
+    let SqlSymptom { name, title, source, cause, fix, .. } = *symptom;
+    let is_error = !source.is_empty();
+    let testid = if is_error { "symptom-error" } else { "symptom-in-sql" };
+    let title = if is_error { view! { <code>{title}</code> }.into_any() } else { title.into_any() };
     view! {
         <li>
-            <article class="challenge-card symptom panel" id=name data-testid="symptom-error">
-                <h3 id=format!("{name}-title")><code>{title}</code></h3>
+            <article class="challenge-card symptom panel" id=name data-testid=testid>
+                <h3 id=format!("{name}-title")>{title}</h3>
                 <div>
-                    <p class="quiet">{source}</p>
+                    {is_error.then(|| view! { <p class="quiet">{source}</p> })}
                     <p><b>{words::CAUSE}</b>{with_code(cause)}</p>
                     <p><b>{words::FIX}</b>{with_code(fix)}</p>
                 </div>

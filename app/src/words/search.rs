@@ -75,6 +75,11 @@ pub(crate) fn symptom(title: &str) -> String {
     format!("{}: {title}", super::symptoms::KIND)
 }
 
+/// A recipe's pitfall, as a hit shows it.
+pub(crate) fn pitfall(text: &str) -> String {
+    format!("Pitfall: {text}")
+}
+
 /// The kind of a setting hit.
 pub fn setting_in(scenario: &str) -> String {
     format!("Setting in {scenario}")

@@ -1,6 +1,7 @@
 //! Texts for the page that leads from an incident's symptom to its run, its fix and its recipe.
 
 mod errors;
+mod in_sql;
 mod list;
 
 pub use errors::{DatabaseError, ERRORS};
@@ -61,7 +62,28 @@ pub struct Symptom {
     pub recipe: &'static str,
 }
 
-/// Every symptom, in the order of the page.
+/// A symptom that the playground reproduces. Unless it is an error message, its `source` is empty.
+pub(crate) type SqlSymptom = DatabaseError;
+
+/// The symptoms under a heading of [`GROUPS`] that the playground reproduces.
+pub(crate) fn in_sql_under(heading: &str) -> impl Iterator<Item = &'static SqlSymptom> {
+    in_sql::GROUPS.iter().filter(move |(own, _)| *own == heading).flat_map(|(_, symptoms)| symptoms.iter())
+}
+
+/// Every symptom that the playground reproduces, and the database errors.
+pub fn all_in_sql() -> impl Iterator<Item = &'static SqlSymptom> {
+    in_sql::GROUPS.iter().flat_map(|(_, symptoms)| symptoms.iter()).chain(ERRORS)
+}
+
+/// The name and the title of each symptom that leads to a recipe.
+pub(crate) fn of_recipe(recipe: &str) -> Vec<(&'static str, &'static str)> {
+    let in_labs =
+        all().filter(|symptom| symptom.recipe == recipe).map(|symptom| (symptom.name, symptom.title));
+    let in_sql = all_in_sql().filter(|symptom| symptom.recipe == recipe);
+    in_labs.chain(in_sql.map(|symptom| (symptom.name, symptom.title))).collect()
+}
+
+/// Every symptom that a lab reproduces, in the order of the page.
 pub fn all() -> impl Iterator<Item = &'static Symptom> {
     GROUPS.iter().flat_map(|(_, symptoms)| symptoms.iter())
 }

@@ -80,7 +80,7 @@ macro_rules! files {
 /// All problems. Those on SQLite, which need nothing installed, come first.
 pub fn problems() -> &'static [Problem] {
     static PROBLEMS: std::sync::OnceLock<Vec<Problem>> = std::sync::OnceLock::new();
-    PROBLEMS.get_or_init(|| [on_sqlite(), on_postgres(), on_mysql()].concat())
+    PROBLEMS.get_or_init(|| [on_sqlite(), stuck_work_on_sqlite(), on_postgres(), on_mysql()].concat())
 }
 
 /// The examples of all problems.
@@ -159,6 +159,12 @@ fn on_sqlite() -> Vec<Problem> {
             files!["stale-event", "stale-event-read-first", "stale-event-version-check"],
         ),
         problem(
+            "deleted-row-returns",
+            "Deleted row returns",
+            "An update of a customer arrives after the event that deleted it.",
+            files!["deleted-row-returns", "deleted-row-returns-flag", "deleted-row-returns-tombstone"],
+        ),
+        problem(
             "saga-step",
             "Saga step",
             "A paid order is shipped and cancelled at the same time. A table stands for the services.",
@@ -183,6 +189,33 @@ fn on_sqlite() -> Vec<Problem> {
                 "compensation-overtakes-retry",
                 "compensation-overtakes-tombstone"
             ],
+        ),
+    ]
+}
+
+fn stuck_work_on_sqlite() -> Vec<Problem> {
+    vec![
+        problem(
+            "blocked-outbox",
+            "Blocked outbox",
+            "One event is too large to publish. A table stands for the broker.",
+            files!["blocked-outbox", "blocked-outbox-park-row", "blocked-outbox-park-key"],
+        ),
+        problem(
+            "abandoned-idempotency-key",
+            "Abandoned idempotency key",
+            "A payment is sent twice, and one attempt dies. A table stands for the provider.",
+            files![
+                "abandoned-idempotency-key",
+                "abandoned-idempotency-key-start-again",
+                "abandoned-idempotency-key-take-over"
+            ],
+        ),
+        problem(
+            "failed-compensation",
+            "Failed compensation",
+            "A saga must refund while the payment service is down. A table stands for that service.",
+            files!["failed-compensation", "failed-compensation-retry", "failed-compensation-stay-open"],
         ),
     ]
 }
@@ -235,6 +268,12 @@ fn on_postgres() -> Vec<Problem> {
             "Competing outbox relays",
             "Two relays publish two events of one order. A table stands for the broker.",
             files!["outbox-relays", "outbox-relays-skip-locked", "outbox-relays-oldest-per-key"],
+        ),
+        problem(
+            "early-unlock",
+            "Early unlock",
+            "Two buyers take a lock of the application. An advisory lock stands for it.",
+            files!["early-unlock", "early-unlock-read-first", "early-unlock-around-transaction"],
         ),
     ]
 }

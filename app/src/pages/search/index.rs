@@ -8,10 +8,11 @@ use crate::pages::{lessons, outline, recipes, symptoms};
 use crate::parts::challenge::game_address;
 use crate::parts::example_link::EXAMPLE;
 use crate::words::glossary::{self, Term};
+use crate::words::recipes::Recipe;
 use crate::words::search as words;
 
 /// One searchable item.
-#[derive(Debug, Clone)]
+#[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Document {
     /// The kind of item, for display.
     pub kind: String,
@@ -23,7 +24,7 @@ pub struct Document {
     pub address: String,
     /// The item's other names.
     pub names: Vec<String>,
-    /// Further text that is searched and not shown.
+    /// Further text, one passage a line. A result shows the passage that matches best.
     pub body: String,
 }
 
@@ -79,7 +80,7 @@ pub fn documents(catalog: &Catalog) -> Vec<Document> {
         let texts = lesson.parts.iter().flat_map(|part| part.text.iter().chain(&part.after));
         Document {
             names: synonyms(|term| term.lesson == lesson.name),
-            body: texts.map(String::as_str).collect::<Vec<_>>().join(" "),
+            body: texts.map(String::as_str).collect::<Vec<_>>().join("\n"),
             ..document(
                 words::LESSON,
                 &lesson.title,
@@ -104,7 +105,7 @@ pub fn documents(catalog: &Catalog) -> Vec<Document> {
             let mut names = synonyms(|term| term.strategies.contains(&path.as_str()));
             names.push(card.name.clone());
             let address = lab_address(scenario, &[("strategy", &card.name)]);
-            let body = format!("{} {}", card.costs, card.fails);
+            let body = format!("{}\n{}", card.costs, card.fails);
             Document {
                 names,
                 body,
@@ -148,15 +149,30 @@ fn symptoms_and_recipes() -> impl Iterator<Item = Document> {
     });
     let recipes = recipe_words::RECIPES.iter().map(move |recipe| Document {
         names: [owned(recipe.also), owned(&[recipe_words::TAKE_HOME])].concat(),
-        body: [recipe.steps, recipe.pitfalls].concat().join(" "),
+        body: recipe_passages(recipe).join("\n"),
         ..document(recipe_words::KIND, recipe.title, recipe.summary, recipes::address(recipe.name))
     });
-    let errors = symptom_words::ERRORS.iter().map(move |error| Document {
-        names: owned(error.also),
+    let errors = symptom_words::all_in_sql().map(move |error| Document {
+        names: error
+            .also
+            .iter()
+            .copied()
+            .chain(error.source.split_terminator("; "))
+            .map(str::to_owned)
+            .collect(),
         body: error.fix.to_owned(),
         ..document(symptom_words::KIND, error.title, error.cause, symptoms::anchor(error.name))
     });
     symptoms.chain(errors).chain(recipes)
+}
+
+fn recipe_passages(recipe: &Recipe) -> Vec<String> {
+    let mut passages = vec![recipe.when.to_owned()];
+    passages.extend(recipe.steps.iter().map(|step| (*step).to_owned()));
+    passages.extend(recipe.pitfalls.iter().map(|pitfall| words::pitfall(pitfall)));
+    let symptoms = crate::words::symptoms::of_recipe(recipe.name);
+    passages.extend(symptoms.into_iter().map(|(_, title)| words::symptom(title)));
+    passages
 }
 
 /// Each setting once, in the first scenario that has it.

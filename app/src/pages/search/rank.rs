@@ -1,117 +1,145 @@
 //! Ranks documents by how well they match a query.
 //!
-//! Each term of the query adds its rarity (inverse document frequency), times the weight of the best field that has it.
-//! So a report or an error message can be pasted whole: its rare words decide, and unknown ones do no harm.
+//! A document's score is that of its whole text plus that of its best passage, such as one name or one pitfall. So a
+//! report or an error message can be pasted whole: its rare words decide, and unknown ones do no harm.
 
-use std::collections::BTreeSet;
+use std::ops::Range;
+use std::sync::{Arc, Mutex, PoisonError};
 
 use super::index::Document;
-use super::terms::{corrected, terms, words};
-use crate::words::symptoms;
+use super::scores::Texts;
+use super::terms::Dictionary;
+use crate::words::{recipes, search as words, symptoms};
 
-/// Only the first words of a query count.
-const QUERY_WORDS_MAX: usize = 40;
-/// A term at least this long also matches terms that begin with it, with this weight.
-const PREFIX_MIN: usize = 4;
-const PREFIX_WEIGHT: f64 = 0.6;
-/// The weights of a document's fields.
-const TITLE_WEIGHT: f64 = 3.0;
-const NAME_WEIGHT: f64 = 2.5;
-const SUMMARY_WEIGHT: f64 = 1.5;
-const BODY_WEIGHT: f64 = 0.7;
-/// The share of their weight that two terms add if they are neighbours in both the query and a field.
-const PAIR_WEIGHT: f64 = 0.5;
-/// A query with at least this many terms describes an incident, and symptoms then weigh this much more.
+/// Only the first terms of a query count.
+const QUERY_TERMS_MAX: usize = 40;
+/// A query with at least this many terms describes a trouble.
 const REPORT_TERMS_MIN: usize = 3;
-const SYMPTOM_WEIGHT: f64 = 1.4;
+/// For such a query, the weights of the kinds of document that explain and fix a trouble. The others have 1.
+const REPORT_WEIGHTS: [(&str, f32); 3] = [(symptoms::KIND, 1.4), (recipes::KIND, 1.4), (words::LESSON, 1.2)];
 /// Documents that score less than this share of the best one are left out.
-const SCORE_SHARE_MIN: f64 = 0.2;
+const SCORE_SHARE_MIN: f32 = 0.25;
 
-/// One text of a document.
-struct Field {
+/// The index of the latest search. A server's documents rarely change, and indexing takes far longer than a query.
+static LATEST: Mutex<Option<Arc<Index>>> = Mutex::new(None);
+
+/// The place of a passage in its document.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+enum Place {
+    Body { line: usize },
+    Summary,
+    Name,
+    Title,
+}
+
+struct Passage {
+    place: Place,
     terms: Vec<String>,
-    weight: f64,
-    /// Above zero if the field names the document. A query that equals such a field ranks by this before its score.
-    naming: u8,
 }
 
-impl Field {
-    /// Returns the weight with which the field has a term.
-    fn weight_of(&self, wanted: &String) -> f64 {
-        if self.terms.contains(wanted) {
-            self.weight
-        } else if wanted.len() >= PREFIX_MIN && self.terms.iter().any(|term| term.starts_with(wanted)) {
-            self.weight * PREFIX_WEIGHT
-        } else {
-            0.0
-        }
-    }
+struct Index {
+    documents: Vec<Document>,
+    dictionary: Dictionary,
+    passages: Vec<Passage>,
+    /// For each document, its part of `passages`.
+    ranges: Vec<Range<usize>>,
+    whole_texts: Texts,
+    passage_texts: Texts,
 }
 
-/// Splits a document into fields, and adds its words to `known`.
-fn fields(document: &Document, known: &mut BTreeSet<String>) -> Vec<Field> {
-    let names = document.names.iter().map(|name| (name, NAME_WEIGHT, 1));
-    let others = [
-        (&document.title, TITLE_WEIGHT, 2),
-        (&document.summary, SUMMARY_WEIGHT, 0),
-        (&document.body, BODY_WEIGHT, 0),
-    ];
-    let field = |(text, weight, naming): (&String, f64, u8)| {
-        let words = words(text);
-        let terms = terms(&words);
-        known.extend(words);
-        Field { terms, weight, naming }
-    };
-    names.chain(others).map(field).collect()
+/// A document that matches.
+struct Hit<'a> {
+    document: &'a Document,
+    /// The title or the name that equals the query. Such a hit ranks above all others.
+    exact: Option<Place>,
+    score: f32,
+    best_passage: Place,
 }
 
-/// Returns the query's terms. A word that no document has is taken for a typo.
-fn query_terms(query: &str, documents: &[Vec<Field>], known: &BTreeSet<String>) -> Vec<String> {
-    let is_found = |term: &String| documents.iter().flatten().any(|field| field.weight_of(term) > 0.0);
-    let spelled = |word: String| {
-        let is_known = known.contains(&word) || terms(std::slice::from_ref(&word)).iter().all(is_found);
-        if is_known { word } else { corrected(&word, known).cloned().unwrap_or(word) }
-    };
-    terms(&words(query).into_iter().take(QUERY_WORDS_MAX).map(spelled).collect::<Vec<_>>())
-}
-
-/// Returns a document's score. `rarities` has a value for each term of the query.
-fn score(fields: &[Field], query: &[String], rarities: &[f64]) -> f64 {
-    let best = |weight: &dyn Fn(&Field) -> f64| fields.iter().map(weight).fold(0.0, f64::max);
-    let mut score = 0.0;
-    for (index, term) in query.iter().enumerate() {
-        if !query[..index].contains(term) {
-            score += rarities[index] * best(&|field| field.weight_of(term));
-        }
-        if let Some(pair) = query.get(index..index + 2) {
-            let weight =
-                best(&|field| if field.terms.windows(2).any(|own| own == pair) { field.weight } else { 0.0 });
-            score += PAIR_WEIGHT * weight * rarities[index].midpoint(rarities[index + 1]);
-        }
-    }
-    score
-}
-
-/// The documents that match the query, best first.
+/// The documents that match the query, best first. Where a passage of a recipe or a lesson matches best, that passage
+/// replaces the summary.
 pub fn search(documents: Vec<Document>, query: &str) -> Vec<Document> {
-    let mut known = BTreeSet::new();
-    let all: Vec<Vec<Field>> = documents.iter().map(|document| fields(document, &mut known)).collect();
-    let query = query_terms(query, &all, &known);
-    let rarity = |term: &String| {
-        let having = all.iter().filter(|fields| fields.iter().any(|field| field.weight_of(term) > 0.0));
-        (1.0 + all.len() as f64 / (1 + having.count()) as f64).ln()
-    };
-    let rarities: Vec<f64> = query.iter().map(rarity).collect();
-    let rank = |(document, fields): (Document, &Vec<Field>)| {
-        let naming = fields.iter().filter(|field| field.terms == query).map(|field| field.naming).max();
-        let naming = naming.unwrap_or_default();
-        let is_report = naming == 0 && query.len() >= REPORT_TERMS_MIN;
-        let weight = if is_report && document.kind == symptoms::KIND { SYMPTOM_WEIGHT } else { 1.0 };
-        (naming, weight * score(fields, &query, &rarities), document)
-    };
-    let mut ranked: Vec<(u8, f64, Document)> = documents.into_iter().zip(&all).map(rank).collect();
-    let best = ranked.iter().map(|(_, score, _)| *score).fold(0.0, f64::max);
-    ranked.retain(|(_, score, _)| *score > best * SCORE_SHARE_MIN);
-    ranked.sort_by(|one, other| other.0.cmp(&one.0).then(other.1.total_cmp(&one.1)));
-    ranked.into_iter().map(|(_, _, document)| document).collect()
+    let index = Index::shared(documents);
+    let mut hits = index.hits(query);
+    let best = hits.iter().map(|hit| hit.score).fold(0.0, f32::max);
+    hits.retain(|hit| hit.score > best * SCORE_SHARE_MIN);
+    // Exact hits keep the documents' order, so a term's definition comes before its lesson.
+    let score = |hit: &Hit<'_>| if hit.exact.is_some() { best } else { hit.score };
+    hits.sort_by(|one, other| other.exact.cmp(&one.exact).then(score(other).total_cmp(&score(one))));
+    hits.iter().map(Hit::result).collect()
+}
+
+impl Index {
+    fn shared(documents: Vec<Document>) -> Arc<Self> {
+        let mut latest = LATEST.lock().unwrap_or_else(PoisonError::into_inner);
+        latest.take_if(|index| index.documents != documents);
+        latest.get_or_insert_with(|| Arc::new(Self::new(documents))).clone()
+    }
+
+    fn new(documents: Vec<Document>) -> Self {
+        let mut dictionary = Dictionary::default();
+        let (mut passages, mut ranges) = (Vec::new(), Vec::new());
+        let (mut whole_texts, mut passage_texts) = (Vec::new(), Vec::new());
+        for document in &documents {
+            let (title, first) = (dictionary.learn(&document.title), passages.len());
+            // The title counts twice in the whole text.
+            let mut whole = title.clone();
+            for (place, text) in passages_of(document) {
+                let terms = dictionary.learn(text);
+                whole.extend_from_slice(&terms);
+                // A sentence is read under its title, and seldom repeats it.
+                let heading = title.iter().filter(|term| place < Place::Name && !terms.contains(term));
+                passage_texts.push(heading.chain(&terms).cloned().collect());
+                passages.push(Passage { place, terms });
+            }
+            ranges.push(first..passages.len());
+            whole_texts.push(whole);
+        }
+        let (whole_texts, passage_texts) = (Texts::new(&whole_texts), Texts::new(&passage_texts));
+        Self { documents, dictionary, passages, ranges, whole_texts, passage_texts }
+    }
+
+    fn hits(&self, query: &str) -> Vec<Hit<'_>> {
+        let mut query = self.dictionary.read_query(query);
+        query.truncate(QUERY_TERMS_MAX);
+        let (whole_scores, passage_scores) =
+            (self.whole_texts.scores(&query), self.passage_texts.scores(&query));
+        let mut hits = Vec::new();
+        for (index, document) in self.documents.iter().enumerate() {
+            let range = self.ranges[index].clone();
+            let equal = self.passages[range.clone()].iter().filter(|passage| passage.terms == query);
+            let exact = equal.map(|passage| passage.place).filter(|place| *place >= Place::Name).max();
+            let best = range.max_by(|one, other| passage_scores[*one].total_cmp(&passage_scores[*other]));
+            let Some(best) = best else { continue };
+            let score = weight(document, &query) * (whole_scores[index] + passage_scores[best]);
+            hits.push(Hit { document, exact, score, best_passage: self.passages[best].place });
+        }
+        hits
+    }
+}
+
+impl Hit<'_> {
+    fn result(&self) -> Document {
+        let mut document = self.document.clone();
+        if let (None, Place::Body { line }) = (self.exact, self.best_passage)
+            && [recipes::KIND, words::LESSON].contains(&document.kind.as_str())
+            && let Some(passage) = self.document.body.lines().nth(line)
+        {
+            passage.clone_into(&mut document.summary);
+        }
+        document
+    }
+}
+
+fn passages_of(document: &Document) -> Vec<(Place, &str)> {
+    let mut passages =
+        vec![(Place::Title, document.title.as_str()), (Place::Summary, document.summary.as_str())];
+    passages.extend(document.names.iter().map(|name| (Place::Name, name.as_str())));
+    passages.extend(document.body.lines().enumerate().map(|(line, text)| (Place::Body { line }, text)));
+    passages
+}
+
+fn weight(document: &Document, query: &[String]) -> f32 {
+    let listed = REPORT_WEIGHTS.iter().find(|(kind, _)| *kind == document.kind);
+    listed.filter(|_| query.len() >= REPORT_TERMS_MIN).map_or(1.0, |(_, weight)| *weight)
 }

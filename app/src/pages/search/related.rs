@@ -3,7 +3,7 @@
 use super::index::Document;
 use crate::pages::{lessons, recipes, symptoms};
 use crate::parts::example_link::EXAMPLE;
-use crate::words::symptoms::{self as symptom_words, ERRORS, EXAMPLES};
+use crate::words::symptoms::{self as symptom_words, EXAMPLES};
 use crate::words::{recipes as recipe_words, search as words};
 
 /// A symptom of either kind.
@@ -28,7 +28,11 @@ pub fn links(Document { address, .. }: &Document) -> Vec<(String, String)> {
 fn origins() -> impl Iterator<Item = Origin> {
     let observed =
         symptom_words::all().map(|it| Origin { name: it.name, title: it.title, recipe: it.recipe });
-    observed.chain(ERRORS.iter().map(|it| Origin { name: it.name, title: it.title, recipe: it.recipe }))
+    observed.chain(symptom_words::all_in_sql().map(|it| Origin {
+        name: it.name,
+        title: it.title,
+        recipe: it.recipe,
+    }))
 }
 
 /// The symptom at this address, or the first one that leads to the example there.
@@ -36,8 +40,8 @@ fn symptom_of(address: &str) -> Option<Origin> {
     let Some(example) = address.strip_prefix(EXAMPLE) else {
         return origins().find(|origin| symptoms::anchor(origin.name) == address);
     };
-    let of_errors =
-        ERRORS.iter().flat_map(|error| error.examples.iter().map(move |(example, _)| (error.name, *example)));
+    let of_errors = symptom_words::all_in_sql()
+        .flat_map(|error| error.examples.iter().map(move |(example, _)| (error.name, *example)));
     let (name, _) = EXAMPLES.iter().copied().chain(of_errors).find(|(_, known)| *known == example)?;
     origins().find(|origin| origin.name == name)
 }

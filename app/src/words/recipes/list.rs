@@ -91,6 +91,8 @@ pub const RECIPES: &[Recipe] = &[
                 write between the new holder's read and write.",
             "The fence protects this row only. Two workers can run `work` at the same time, so its calls to \
                 other systems need idempotency keys.",
+            "Release the lock only after the work has committed, or the next holder reads the old row.",
+            "A lock without an expiry is never released if its holder crashes, and the other workers wait forever.",
             "A lease does not deduplicate. A job that is delivered again after the release runs again.",
             "Choose a lease that is longer than the work, or renew it. Otherwise workers can keep displacing \
                 each other, and none finishes.",

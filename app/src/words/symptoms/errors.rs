@@ -22,8 +22,8 @@ pub struct DatabaseError {
     pub recipe: &'static str,
 }
 
-const REPRODUCE: &str = "Reproduce it in SQL";
-const FIX: &str = "The fix in SQL";
+pub(super) const REPRODUCE: &str = "Reproduce it in SQL";
+pub(super) const FIX: &str = "The fix in SQL";
 
 /// The errors, in the order of the page.
 pub const ERRORS: &[DatabaseError] = &[
@@ -36,6 +36,10 @@ pub const ERRORS: &[DatabaseError] = &[
             "PostgreSQL deadlock",
             "DeadlockDetected",
             "process waits for ShareLock on transaction",
+            "DeadlockLoserDataAccessException",
+            "ActiveRecord::Deadlocked",
+            "chosen as the deadlock victim",
+            "ORA-00060",
         ],
         cause: "Two transactions locked the same rows in opposite orders, and PostgreSQL aborted one. A foreign \
             key check also locks the parent row.",
@@ -57,6 +61,8 @@ pub const ERRORS: &[DatabaseError] = &[
             "MySQL deadlock",
             "InnoDB gap lock",
             "try restarting transaction",
+            "MySQLTransactionRollbackException",
+            "LockAcquisitionException",
         ],
         cause: "Two transactions wait for each other's locks. At REPEATABLE READ, `for update` on a missing row \
             locks a gap. Both can hold that lock, and it blocks the other's insert.",
@@ -78,6 +84,10 @@ pub const ERRORS: &[DatabaseError] = &[
             "SerializationFailure",
             "could not serialize access due to concurrent update",
             "due to read/write dependencies among transactions",
+            "CannotSerializeTransactionException",
+            "Prisma P2034: transaction failed due to a write conflict",
+            "TransactionRetryWithProtoRefreshError",
+            "ORA-08177",
         ],
         cause: "At REPEATABLE READ or SERIALIZABLE, PostgreSQL aborts a transaction that conflicts with a \
             concurrent one. The isolation level is working as intended.",
@@ -88,6 +98,38 @@ pub const ERRORS: &[DatabaseError] = &[
             ("write-skew-serializable", "A retry at SERIALIZABLE"),
         ],
         recipe: "",
+    },
+    DatabaseError {
+        name: "optimistic-lock-exception",
+        title: "OptimisticLockException",
+        source: "JPA; Rails StaleObjectError; SQLAlchemy StaleDataError; EF Core DbUpdateConcurrencyException",
+        also: &[
+            "ObjectOptimisticLockingFailureException",
+            "StaleObjectStateException",
+            "Hibernate: row was updated or deleted by another transaction",
+            "batch update returned unexpected row count",
+            "ActiveRecord: attempted to update a stale object",
+            "expected to affect 1 row(s), but actually affected 0 row(s)",
+            "ConcurrencyException",
+            "WrongExpectedVersionException when appending to an event stream",
+            "Sequelize OptimisticLockError",
+            "TypeORM OptimisticLockVersionMismatchError",
+            "Mongoose VersionError: no matching document found",
+            "DynamoDB ConditionalCheckFailedException",
+            "Elasticsearch version_conflict_engine_exception",
+            "412 Precondition Failed: ETag mismatch",
+            "Kubernetes: the object has been modified",
+            "workers give up on version conflicts under contention",
+        ],
+        cause: "Another writer changed the row after this one had read it, so the version check matched no row. \
+            The error prevented a lost update.",
+        fix: "Retry from the read, in a new transaction and after a random delay. If the retries run out on a hot \
+            row, use one atomic UPDATE or a row lock.",
+        examples: &[
+            ("optimistic-locking-no-retry", "The conflict in SQL"),
+            ("optimistic-locking-retry", FIX),
+        ],
+        recipe: "optimistic-locking",
     },
     DatabaseError {
         name: "duplicate-key",
@@ -104,6 +146,15 @@ pub const ERRORS: &[DatabaseError] = &[
             "RecordNotUnique in find_or_create_by",
             "duplicate invoice, ticket or order numbers",
             "next number from max + 1 is given out twice",
+            "DataIntegrityViolationException",
+            "DuplicateKeyException",
+            "ConstraintViolationException",
+            "SequelizeUniqueConstraintError",
+            "Prisma P2002 in a concurrent upsert",
+            "ER_DUP_ENTRY",
+            "E11000",
+            "MultipleObjectsReturned",
+            "concurrent requests both check that a user does not exist, and create it",
         ],
         cause: "If it happens only under load, two requests both found no row, and both inserted it. The unique \
             index refused the second.",
@@ -137,6 +188,12 @@ pub const ERRORS: &[DatabaseError] = &[
             "innodb_lock_wait_timeout",
             "canceling statement due to lock timeout",
             "try restarting transaction",
+            "CannotAcquireLockException",
+            "PessimisticLockException",
+            "LockTimeoutException",
+            "LockNotAvailable: could not obtain lock on row",
+            "connection pool exhausted while requests wait for a row lock",
+            "idle in transaction",
         ],
         cause: "Another transaction held a lock for longer than this one may wait. Often it was left open, or \
             calls another service before it commits.",

@@ -2,12 +2,17 @@
 
 use super::Symptom;
 
+pub(super) const WRONG_NUMBERS: &str = "The numbers are wrong";
+pub(super) const OLD_DATA: &str = "Old data replaced new data";
+pub(super) const STUCK_WORK: &str = "Something is stuck";
+
 /// The symptoms under their headings.
 pub const GROUPS: &[(&str, &[Symptom])] = &[
     ("Something happened twice", DUPLICATES),
-    ("The numbers are wrong", NUMBERS),
-    ("Old data replaced new data", ORDER),
+    (WRONG_NUMBERS, NUMBERS),
+    (OLD_DATA, ORDER),
     ("Something is missing", MISSING),
+    (STUCK_WORK, STUCK),
 ];
 
 /// Symptoms, each with the playground's example of a similar race.
@@ -108,6 +113,9 @@ const DUPLICATES: &[Symptom] = &[
             "RabbitMQ consumer_timeout with a large prefetch",
             "Pub/Sub ack deadline",
             "Kafka poll timeout has expired",
+            "MessageLockLostException",
+            "the receipt handle has expired",
+            "PRECONDITION_FAILED: delivery acknowledgement timed out",
         ],
         cause: "The job took longer than the broker's ack timeout, so the broker gave it to another worker.",
         fix: "Extend the timeout with a heartbeat while the job runs. Kafka and RabbitMQ cannot extend it: \
@@ -249,6 +257,7 @@ const NUMBERS: &[Symptom] = &[
             "overdrawn",
             "quota exceeded",
             "concurrent requests bypass the limit",
+            "TOCTOU: time of check to time of use",
         ],
         cause: "The limit spans two rows. Each withdrawal read both and changed a different one, so neither saw \
             a conflict. This is write skew.",
@@ -291,6 +300,8 @@ const NUMBERS: &[Symptom] = &[
             "unlock deletes the key of another process",
             "cannot release a lock that is no longer owned",
             "attempt to unlock lock, not locked by current thread",
+            "LockNotOwnedError",
+            "IllegalMonitorStateException",
         ],
         cause: "A worker's lock expired during a pause. Its late release then deleted the next worker's \
             lock, and a third worker got in.",
@@ -313,6 +324,8 @@ const NUMBERS: &[Symptom] = &[
             "split brain",
             "Kafka CommitFailedException: the group has already rebalanced",
             "two consumers process the same partition after it was revoked",
+            "ProducerFencedException",
+            "RebalanceInProgressException",
         ],
         cause: "The broker moved the partition while its consumer was paused. The consumer then finished the \
             message that it already had.",
@@ -371,6 +384,7 @@ const ORDER: &[Symptom] = &[
             "Kafka producer retry reordered messages",
             "max.in.flight.requests",
             "messages with the same key out of order",
+            "OutOfOrderSequenceException",
         ],
         cause: "A send failed while later ones were in flight, and its retry was stored behind them.",
         fix: "Use an idempotent producer, or allow only one send in flight.",
@@ -455,6 +469,8 @@ const MISSING: &[Symptom] = &[
             "ghost event",
             "DoesNotExist or RecordNotFound in a job for an object just created",
             "job enqueued before the transaction commits",
+            "EntityNotFoundException or ModelNotFoundException in a listener",
+            "ActiveJob::DeserializationError",
         ],
         cause: "The service published inside its transaction, and the transaction then rolled back.",
         fix: "Publish from an outbox, where only committed events are visible.",
@@ -534,6 +550,40 @@ const MISSING: &[Symptom] = &[
         recipe: "inbox",
     },
     Symptom {
+        name: "idempotency-key-reused",
+        title: "A new request was taken for a retry",
+        also: &[
+            "idempotency key reused with a different payload, body or amount",
+            "keys for idempotent requests can only be used with the same parameters",
+            "IdempotentParameterMismatch",
+            "IdempotencyValidationError",
+            "cached response of another request, user or endpoint is returned",
+            "idempotency keys collide",
+        ],
+        cause: "A payment and its correction had the same idempotency key. The provider refused the second \
+            request, because its body differed.",
+        fix: "Give each request a key of its own. If you receive keys, store a fingerprint of the request with each.",
+        run: "scenario=payments&strategy=idempotency-key-reused&effect=provider-call&corrections=100&\
+            choices=publisher/publish#1,consumer-1/receive#1",
+        breaks: "no-missing-charge",
+        fixed_by: "strategy=idempotency-key",
+        recipe: "idempotency-keys",
+    },
+    Symptom {
+        name: "paid-not-shipped",
+        title: "The order was cancelled, but the customer still paid",
+        also: &["paid but never shipped", "no refund", "payment captured but the order failed"],
+        cause: "Shipping refused the order after the payment had succeeded. Nothing undid the earlier steps.",
+        fix: "Give each step a compensation, and run them in reverse order.",
+        run: "scenario=checkout&strategy=no-compensation&unshippable=100&choices=",
+        breaks: "nobody-charged-for-nothing",
+        fixed_by: "strategy=saga-log",
+        recipe: "saga",
+    },
+];
+
+const STUCK: &[Symptom] = &[
+    Symptom {
         name: "stuck-orders",
         title: "Orders are stuck in processing after a restart",
         also: &[
@@ -550,14 +600,23 @@ const MISSING: &[Symptom] = &[
         recipe: "saga",
     },
     Symptom {
-        name: "paid-not-shipped",
-        title: "The order was cancelled, but the customer still paid",
-        also: &["paid but never shipped", "no refund", "payment captured but the order failed"],
-        cause: "Shipping refused the order after the payment had succeeded. Nothing undid the earlier steps.",
-        fix: "Give each step a compensation, and run them in reverse order.",
-        run: "scenario=checkout&strategy=no-compensation&unshippable=100&choices=",
-        breaks: "nobody-charged-for-nothing",
-        fixed_by: "strategy=saga-log",
-        recipe: "saga",
+        name: "poison-message",
+        title: "One message fails forever, and blocks those behind it",
+        also: &[
+            "message is redelivered or requeued in an infinite loop",
+            "consumer is stuck on one offset, and the lag grows",
+            "RecordDeserializationException",
+            "MessageConversionException",
+            "bad message blocks the queue or the partition",
+        ],
+        cause: "The handler can never process this message, and the deliveries have no limit. The partition \
+            keeps its order, so the later messages wait.",
+        fix: "Limit the deliveries, and then move the message to a dead-letter queue. Add a version check before \
+            you replay it.",
+        run: "scenario=order-status&strategy=partitioned&consumers=1&poison=publisher/publish#1&\
+            choices=publisher/publish#1,publisher/publish#2",
+        breaks: "no-event-lost",
+        fixed_by: "deliveries_max=3",
+        recipe: "",
     },
 ];
