@@ -148,7 +148,11 @@ fn symptoms_and_recipes() -> impl Iterator<Item = Document> {
         ..document(symptom_words::KIND, symptom.title, symptom.cause, symptoms::address(symptom))
     });
     let recipes = recipe_words::RECIPES.iter().map(move |recipe| Document {
-        names: [owned(recipe.also), owned(&[recipe_words::TAKE_HOME])].concat(),
+        names: [
+            owned(recipe.also),
+            owned(&[recipe_words::TAKE_HOME, &format!("{} {}", recipe.title, recipe_words::KIND)]),
+        ]
+        .concat(),
         body: recipe_passages(recipe).join("\n"),
         ..document(recipe_words::KIND, recipe.title, recipe.summary, recipes::address(recipe.name))
     });

@@ -3,6 +3,7 @@
 //! A document's score is that of its whole text plus that of its best passage, such as one name or one pitfall. So a
 //! report or an error message can be pasted whole: its rare words decide, and unknown ones do no harm.
 
+use std::collections::HashMap;
 use std::ops::Range;
 use std::sync::{Arc, Mutex, PoisonError};
 
@@ -17,6 +18,11 @@ const QUERY_TERMS_MAX: usize = 40;
 const REPORT_TERMS_MIN: usize = 3;
 /// For such a query, the weights of the kinds of document that explain and fix a trouble. The others have 1.
 const REPORT_WEIGHTS: [(&str, f32); 3] = [(symptoms::KIND, 1.4), (recipes::KIND, 1.4), (words::LESSON, 1.2)];
+/// The weights for a shorter query, which names a subject.
+const SUBJECT_WEIGHTS: [(&str, f32); 4] =
+    [(words::TERM, 1.2), (words::LESSON, 1.2), (symptoms::KIND, 1.1), (recipes::KIND, 1.1)];
+/// Each better hit of the same kind multiplies a score by this, so that similar symptoms leave room for their recipe.
+const SAME_KIND_WEIGHT: f32 = 0.85;
 /// Documents that score less than this share of the best one are left out.
 const SCORE_SHARE_MIN: f32 = 0.25;
 
@@ -26,8 +32,12 @@ static LATEST: Mutex<Option<Arc<Index>>> = Mutex::new(None);
 /// The place of a passage in its document.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 enum Place {
-    Body { line: usize },
+    Body {
+        line: usize,
+    },
     Summary,
+    /// A term's name without its product, such as "ack wait" for "ack wait (NATS)".
+    BareName,
     Name,
     Title,
 }
@@ -63,10 +73,23 @@ pub fn search(documents: Vec<Document>, query: &str) -> Vec<Document> {
     let mut hits = index.hits(query);
     let best = hits.iter().map(|hit| hit.score).fold(0.0, f32::max);
     hits.retain(|hit| hit.score > best * SCORE_SHARE_MIN);
-    // Exact hits keep the documents' order, so a term's definition comes before its lesson.
-    let score = |hit: &Hit<'_>| if hit.exact.is_some() { best } else { hit.score };
-    hits.sort_by(|one, other| other.exact.cmp(&one.exact).then(score(other).total_cmp(&score(one))));
+    sort(&mut hits);
+    let mut weights: HashMap<&str, f32> = HashMap::new();
+    for hit in &mut hits {
+        let weight = weights.entry(&hit.document.kind).or_insert(1.0);
+        hit.score *= *weight;
+        *weight *= SAME_KIND_WEIGHT;
+    }
+    sort(&mut hits);
     hits.iter().map(Hit::result).collect()
+}
+
+/// Exact hits keep the documents' order, so a term's definition comes before its lesson.
+fn sort(hits: &mut [Hit<'_>]) {
+    hits.sort_by(|one, other| match (one.exact, other.exact) {
+        (None, None) => other.score.total_cmp(&one.score),
+        _ => other.exact.cmp(&one.exact),
+    });
 }
 
 impl Index {
@@ -88,7 +111,7 @@ impl Index {
                 let terms = dictionary.learn(text);
                 whole.extend_from_slice(&terms);
                 // A sentence is read under its title, and seldom repeats it.
-                let heading = title.iter().filter(|term| place < Place::Name && !terms.contains(term));
+                let heading = title.iter().filter(|term| place <= Place::Summary && !terms.contains(term));
                 passage_texts.push(heading.chain(&terms).cloned().collect());
                 passages.push(Passage { place, terms });
             }
@@ -108,7 +131,7 @@ impl Index {
         for (index, document) in self.documents.iter().enumerate() {
             let range = self.ranges[index].clone();
             let equal = self.passages[range.clone()].iter().filter(|passage| passage.terms == query);
-            let exact = equal.map(|passage| passage.place).filter(|place| *place >= Place::Name).max();
+            let exact = equal.map(|passage| passage.place).filter(|place| *place > Place::Summary).max();
             let best = range.max_by(|one, other| passage_scores[*one].total_cmp(&passage_scores[*other]));
             let Some(best) = best else { continue };
             let score = weight(document, &query) * (whole_scores[index] + passage_scores[best]);
@@ -135,11 +158,15 @@ fn passages_of(document: &Document) -> Vec<(Place, &str)> {
     let mut passages =
         vec![(Place::Title, document.title.as_str()), (Place::Summary, document.summary.as_str())];
     passages.extend(document.names.iter().map(|name| (Place::Name, name.as_str())));
+    if document.kind == words::TERM {
+        let qualified = document.names.iter().filter_map(|name| name.split_once(" ("));
+        passages.extend(qualified.map(|(name, _)| (Place::BareName, name)));
+    }
     passages.extend(document.body.lines().enumerate().map(|(line, text)| (Place::Body { line }, text)));
     passages
 }
 
 fn weight(document: &Document, query: &[String]) -> f32 {
-    let listed = REPORT_WEIGHTS.iter().find(|(kind, _)| *kind == document.kind);
-    listed.filter(|_| query.len() >= REPORT_TERMS_MIN).map_or(1.0, |(_, weight)| *weight)
+    let weights: &[_] = if query.len() >= REPORT_TERMS_MIN { &REPORT_WEIGHTS } else { &SUBJECT_WEIGHTS };
+    weights.iter().find(|(kind, _)| *kind == document.kind).map_or(1.0, |(_, weight)| *weight)
 }

@@ -19,7 +19,12 @@ pub const RECIPES: &[Recipe] = &[
         name: "optimistic-locking",
         title: "Optimistic locking",
         summary: "Write a row only if it has not changed since you read it.",
-        also: &["compare and swap", "version column", "lost update"],
+        also: &[
+            "compare and swap",
+            "version column",
+            "lost update",
+            "version is not incremented by a bulk update or a change of a child row",
+        ],
         when: "Use it when conflicts are rare, or when a person or a slow call comes between the read and the \
             write.",
         steps: &[
@@ -76,7 +81,12 @@ pub const RECIPES: &[Recipe] = &[
         name: "fenced-lease",
         title: "Fenced lease",
         summary: "Give one worker a lock that expires, and reject its writes once its successor has read.",
-        also: &["distributed lock", "fencing token", "leader election"],
+        also: &[
+            "distributed lock",
+            "fencing token",
+            "leader election",
+            "lock renewal, heartbeat or watchdog stops",
+        ],
         when: "Use it for work that takes too long to hold a transaction open, such as a scheduled job.",
         steps: &[
             "Acquire the lease if it has expired. Each acquisition gets a higher token.",
@@ -226,7 +236,13 @@ pub const RECIPES: &[Recipe] = &[
         name: "saga",
         title: "Saga",
         summary: "Finish or undo a process that spans several services, even after a crash.",
-        also: &["compensation", "orchestration", "distributed transaction"],
+        also: &[
+            "compensation",
+            "orchestration",
+            "distributed transaction",
+            "compensation runs twice",
+            "cancel overtakes the step that it undoes",
+        ],
         when: "Use it when the steps cannot share a transaction, and all but the last can be undone.",
         steps: &[
             "Store the step before calling its service.",

@@ -116,6 +116,7 @@ const DUPLICATES: &[Symptom] = &[
             "MessageLockLostException",
             "the receipt handle has expired",
             "PRECONDITION_FAILED: delivery acknowledgement timed out",
+            "two consumers of one queue receive the same message",
         ],
         cause: "The job took longer than the broker's ack timeout, so the broker gave it to another worker.",
         fix: "Extend the timeout with a heartbeat while the job runs. Kafka and RabbitMQ cannot extend it: \
@@ -608,6 +609,7 @@ const STUCK: &[Symptom] = &[
             "RecordDeserializationException",
             "MessageConversionException",
             "bad message blocks the queue or the partition",
+            "handler always fails, so the message is never acknowledged",
         ],
         cause: "The handler can never process this message, and the deliveries have no limit. The partition \
             keeps its order, so the later messages wait.",
