@@ -82,6 +82,9 @@ const FAST: Record<string, string[]> = {
   'workshop.hydrated': ['wanders off', 'runs a vote'],
 };
 
+/** The spec files that only the full tier runs. The static site's tests wait for an export. */
+const FULL_ONLY = [/(^| )static-site\.hydrated\.spec\.ts /];
+
 const escaped = (text: string): string => text.replace(/[.*+?^${}()|[\]\\]/g, '\\$&');
 
 const source = (file: string): string => readFileSync(new URL(`tests/${file}`, import.meta.url), 'utf8');
@@ -108,6 +111,6 @@ export function chosen(): RegExp[] {
 export function leftOut(): RegExp[] {
   const { INTERLEAVE_TEST_TIER: tier, INTERLEAVE_TEST_PART: part } = process.env;
   if (tier !== 'fast' || part === 'journeys') return [];
-  const fullTierOnly = Object.entries(FAST).map(([name, titles]) => tests(name, 'without', titles));
+  const fullTierOnly = Object.entries(FAST).map(([name, titles]) => tests(name, 'without', titles)).concat(FULL_ONLY);
   return part === 'more' ? [...fullTierOnly, ...journeys()] : fullTierOnly;
 }

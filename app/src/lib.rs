@@ -58,10 +58,11 @@ pub fn html_document(options: LeptosOptions, visit: Visit, is_shared: bool) -> i
     ];
     let has_teachers_system = use_context::<pages::dashboard::TeachersSystem>().is_some();
     let visit_json = visit.to_json();
+    let is_static = platform::static_site::StaticSite::current().is_some();
     let has_files = visit.route == Route::Recipe;
     view! {
         <!DOCTYPE html>
-        <html lang="en" data-shared=is_shared data-teachers-system=has_teachers_system>
+        <html lang="en" data-static=is_static data-shared=is_shared data-teachers-system=has_teachers_system>
             <head>
                 <meta charset="utf-8" />
                 <meta name="viewport" content="width=device-width, initial-scale=1" />
@@ -79,6 +80,7 @@ pub fn html_document(options: LeptosOptions, visit: Visit, is_shared: bool) -> i
                 <HashedStylesheet options=options.clone() id="style" />
                 <scripts::StartScript options />
                 <scripts::SearchScript />
+                {is_static.then(|| view! { <scripts::StaticSiteScript /> })}
                 {has_files.then(|| view! { <scripts::CopyScript /> })}
                 {is_shared.then(|| view! { <scripts::RoomScript /> })}
                 {embedded}
@@ -117,6 +119,7 @@ fn page(Visit { route, name, query, parcel }: Visit) -> AnyView {
         Route::Recipes => reactive::fixed(WHOLE, recipes::list),
         Route::Recipe => reactive::fixed(WHOLE, || recipes::show(&name)),
         Route::Symptoms => reactive::fixed(WHOLE, symptoms::show),
+        Route::Install => reactive::fixed(WHOLE, pages::install::show),
         Route::Missing => lost::no_such_page(),
     }
 }

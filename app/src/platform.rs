@@ -5,3 +5,4 @@ pub(crate) mod embedded;
 pub mod reactive;
 #[cfg(feature = "ssr")]
 pub(crate) mod scripts;
+pub mod static_site;

@@ -48,6 +48,7 @@ pub mod sentence;
 pub(crate) mod services;
 pub mod shells;
 pub mod stage;
+pub(crate) mod static_site;
 pub mod step_view;
 pub mod story;
 pub mod strategy;

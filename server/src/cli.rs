@@ -10,6 +10,7 @@ mod check;
 mod doctor;
 mod expectation;
 mod explore;
+mod export;
 mod folders;
 mod headless;
 pub(crate) mod invocation;
@@ -87,6 +88,8 @@ fn engine_flags(command: &mut Command) -> Option<&mut EngineArguments> {
         Command::Matrix(arguments) => &mut arguments.engines,
         Command::Explore(arguments) => &mut arguments.engines,
         Command::Prove(arguments) => &mut arguments.engines,
+        // `export` checks its folder before it starts a server.
+        Command::Export(_) => return None,
         // `test` reads its files before it starts a server, and `--init` needs none.
         Command::Test(_) | Command::Judge(_) | Command::Completions { .. } => return None,
     })
@@ -107,6 +110,7 @@ async fn run_command(command: Command) -> Result<Exit, Failure> {
         Command::Matrix(arguments) => matrix::matrix(arguments).await,
         Command::Explore(arguments) => explore::explore(arguments).await,
         Command::Prove(arguments) => prove::prove(arguments).await,
+        Command::Export(arguments) => export::export(arguments).await,
         Command::Doctor(flags) => doctor::doctor(flags.server, flags.workshop).await,
         Command::Completions { shell } => Ok(completions(shell)),
     }

@@ -4,6 +4,7 @@
 //!
 //! - `compat` keeps released names and types that newer ones have replaced.
 //! - [`cli`] implements the commands.
+//! - `export` builds a static site from the pages.
 //! - [`serve()`] runs one server; [`router()`] holds all of its routes.
 //! - [`api`] declares and handles the calls under `/api/v1`.
 //! - [`class`] has the classroom's pages: joining, votes, talks and following screens.
@@ -23,6 +24,7 @@ pub mod class;
 pub mod cli;
 mod compat;
 pub mod exercises;
+mod export;
 pub mod http;
 pub mod pages;
 mod router;

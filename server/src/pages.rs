@@ -15,13 +15,14 @@ use app::pages::lesson::plan::{COMPARISON, RECORDINGS};
 use app::pages::outline::{ExerciseLink, Outline};
 use app::pages::path::LearningPath;
 use app::pages::route::{Route, Visit};
+use app::platform::static_site::{INSTALL_PAGE, StaticSite};
 use app::state::address::Pairs;
 use axum::extract::{Path, Query, Request, State};
 use axum::http::Method;
 use axum::http::request::Parts;
 use axum::response::Response;
 use axum::routing::{MethodRouter, get};
-use axum::{Json, RequestExt, Router};
+use axum::{Extension, Json, RequestExt, Router};
 use lab::event::Entry;
 use leptos::context::{provide_context, use_context};
 use tower_http::compression::CompressionLayer;
@@ -74,6 +75,11 @@ pub fn router(state: &AppState) -> Router {
     pages.fallback_service(files).layer(CompressionLayer::new().zstd(false))
 }
 
+/// Returns a router that renders the pages for a static site.
+pub(crate) fn static_router(state: &AppState, site: StaticSite) -> Router {
+    router(state).route(INSTALL_PAGE, page_route(Route::Install, state)).layer(Extension(site))
+}
+
 /// The run from which a challenge's page learns what its actors will do.
 async fn rehearsal(
     State(state): State<AppState>,
@@ -99,10 +105,12 @@ async fn show(state: AppState, page: Route, mut request: Request) -> Response {
         state.samples.lesson_scenes.of_page(&state.lab, page, &name),
         state.samples.recorder.of_page(&state.lab, page, &name)
     );
+    let static_site = request.extensions().get::<StaticSite>().cloned();
     let parcel = pack(&state, page, &name, &query).await;
     let is_on_path =
         matches!(page, Route::Home | Route::Lessons | Route::Lesson | Route::Challenge | Route::Exercise);
     let path = is_on_path.then(|| LearningPath::new(&state.lab.catalog(), &outline(&state)));
+    let path = if static_site.is_some() { path.map(LearningPath::lessons_only) } else { path };
     let lists_exercises = matches!(page, Route::Exercises | Route::Exercise | Route::Lessons | Route::Search);
     let outline = lists_exercises.then(|| outline(&state));
     let (options, visit) = (state.site.options(state.address), Visit::new(page, name, query, parcel));
@@ -113,6 +121,7 @@ async fn show(state: AppState, page: Route, mut request: Request) -> Response {
     let tour = if page == Route::Home { Some(state.samples.tour(&state.lab).await) } else { None };
     let context = move || {
         take_nonce();
+        provide_if_some(static_site.clone());
         provide_if_some(tour.clone());
         provide_if_some(outline.clone());
         provide_if_some(scene.clone());

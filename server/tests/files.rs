@@ -297,3 +297,20 @@ fn progress_bar_needs_a_terminal() {
         folder.command("script").env("TERM", "xterm").args(["-qc", &command, "/dev/null"]).output().unwrap();
     assert!(String::from_utf8_lossy(&shown.stdout).contains("at most 150 runs"), "{shown:?}");
 }
+
+#[test]
+fn export_names_bad_input_and_writes_nothing() {
+    let folder = Folder::new();
+    let site = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/empty-site");
+    for (flags, cause) in [
+        (&["."][..], "it holds input"),
+        (&["input"], "not a folder"),
+        (&["out", "--base-path", "my/lab"], "'my/lab' for '--base-path"),
+        (&["out", "--repository", "https://secret@example.org/lab"], "--repository"),
+        (&["out", "--engine", "postgres=user:secret@host"], "--engine postgres"),
+    ] {
+        let printed = folder.run(&[&["export", "--site", site], flags].concat(), "", 2);
+        assert!(printed.contains(cause) && !printed.contains("secret"), "{printed}");
+        assert_eq!(fs::read_dir(folder.0.path()).expect("the folder is read").count(), 1, "{flags:?}");
+    }
+}

@@ -14,8 +14,20 @@ const ENGINE: [&str; 10] =
     ["compat", "search", "shop", "runs", "content", "strategies", "bench", "schedule", "backends", "journal"];
 
 /// The layers of `server`, top first.
-const SERVER: [&str; 11] =
-    ["compat", "cli", "serve", "router", "api", "class", "pages", "state", "exercises", "http", "support"];
+const SERVER: [&str; 12] = [
+    "compat",
+    "cli",
+    "export",
+    "serve",
+    "router",
+    "api",
+    "class",
+    "pages",
+    "state",
+    "exercises",
+    "http",
+    "support",
+];
 
 /// The layers of `app`, top first.
 const APP: [&str; 11] =

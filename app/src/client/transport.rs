@@ -103,6 +103,7 @@ mod in_browser {
 
     use super::{Method, Response};
     use crate::platform::browser::sleep;
+    use crate::platform::static_site::StaticSite;
 
     /// A system's feed sends several frames a second, so a connection that is silent for this long is dead.
     const SILENCE_MS_MAX: u32 = 10_000;
@@ -114,7 +115,8 @@ mod in_browser {
     }
 
     async fn fetch(method: Method, path: &str, body: Option<String>) -> Result<Response, gloo_net::Error> {
-        let request = RequestBuilder::new(path).method(match method {
+        let file = StaticSite::current().map(|site| site.base + &StaticSite::data_file(path));
+        let request = RequestBuilder::new(file.as_deref().unwrap_or(path)).method(match method {
             Method::Get => http::Method::GET,
             Method::Post => http::Method::POST,
             Method::Put => http::Method::PUT,

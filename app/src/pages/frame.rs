@@ -53,7 +53,7 @@ pub fn Frame(
         <Footer>
             <button
                 type="button"
-                class="button quiet-button keys-button"
+                class="button quiet-button keys-button live-only"
                 data-testid=testids::KEYS_OPEN
                 on:click=press(move || browser::toggle_dialog(DIALOG))
             >
@@ -92,7 +92,7 @@ pub fn Footer(
     let tools: Vec<AnyView> = links.chain(children.map(|children| children())).collect();
     view! {
         <footer class="site-footer">
-            <p>
+            <p class="live-only">
                 {words::FOOT}
                 <a href="/api/docs">{words::API}</a>
             </p>

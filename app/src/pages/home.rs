@@ -20,12 +20,13 @@ use super::lazy::{LazyPart, lazy};
 use crate::pages::page_data::{EmbeddedRun, PageData};
 use crate::parts::play::{Play, RunStarter, workbench_of};
 use crate::platform::reactive::{Each, fixed, piece, text};
+use crate::platform::static_site::StaticSite;
 use crate::stage::axis::Axis;
 use crate::stage::picture::{DiagramOptions, Picture, Violation};
 use crate::stage::svg::still;
 use crate::state::CatalogHandle;
 use crate::testids;
-use crate::words::{home as words, summary};
+use crate::words::{home as words, static_site, summary};
 
 /// The width of a lab's diagram, in SVG units. It fits a phone.
 const PICTURE_WIDTH: f64 = 340.0;
@@ -66,6 +67,22 @@ pub fn show(PageData { catalog, shown, .. }: PageData) -> AnyView {
     let cards = labs.into_iter().map(|(lab, scenario, others, shown)| {
         view! { <LabSection lab scenario others shown shelf /> }.into_any()
     });
+    let is_static = StaticSite::current().is_some();
+    let labs = (!is_static).then(|| {
+        view! {
+            <h2>{words::LABS}</h2>
+            <div class="home-labs">
+                <div class="lab-list panel">{cards.each()}</div>
+                <div class="home-aside">{race}<Shortcuts shelf /></div>
+            </div>
+        }
+        .into_any()
+    });
+    let (start, testid, label) = if is_static {
+        (super::lessons::PAGE, "open-lessons", static_site::TO_LESSONS)
+    } else {
+        (dashboard::PAGE, testids::OPEN_DASHBOARD, words::OPEN_DASHBOARD)
+    };
     view! {
         <div class="home">
             <div class="home-start">
@@ -74,15 +91,11 @@ pub fn show(PageData { catalog, shown, .. }: PageData) -> AnyView {
                     <p class="quiet">{words::PRODUCT_MORE}</p>
                 </div>
                 {resume}
-                <a class="button primary" href=dashboard::PAGE data-testid=testids::OPEN_DASHBOARD>{words::OPEN_DASHBOARD}</a>
+                <a class="button primary" href=start data-testid=testid>{label}</a>
             </div>
             {tour}
             {fixed("home-doors", doors::show)}
-            <h2>{words::LABS}</h2>
-            <div class="home-labs">
-                <div class="lab-list panel">{cards.each()}</div>
-                <div class="home-aside">{race}<Shortcuts shelf /></div>
-            </div>
+            {labs}
         </div>
     }
     .into_any()

@@ -15,6 +15,7 @@ use crate::pages::page_data::PageData;
 use crate::parts::challenge;
 use crate::parts::icon::{Icon, Sign};
 use crate::platform::embedded;
+use crate::platform::static_site::StaticSite;
 use crate::state::CatalogHandle;
 use crate::testids;
 use crate::words::{challenge as challenge_words, frame, home, lesson as words};
@@ -83,11 +84,13 @@ fn Topics(shelf: CatalogHandle) -> impl IntoView {
     ];
     let lists =
         lists.into_iter().map(|(address, title)| view! { <a href=address>{title}</a> }).collect_view();
+    let about =
+        if StaticSite::current().is_some() { crate::words::static_site::ABOUT_LESSONS } else { words::ABOUT };
     view! {
         <div class="challenges">
             <div class="home-head">
                 <h1>{words::TITLE}</h1>
-                <p>{words::ABOUT}</p>
+                <p>{about}</p>
                 <Summary path progress />
             </div>
             {labs}
@@ -121,7 +124,7 @@ fn Summary(path: LearningPath, progress: Progress) -> impl IntoView {
             <a class="button primary" href=next data-testid="path-next">{label}</a>
             <progress class="path-progress" aria-hidden="true" max=total value=move || finished.get()></progress>
             <strong data-testid="path-done">{move || words::finished_of(finished.get(), total)}</strong>
-            <span class="quiet" data-testid=testids::LESSONS_DONE>{move || words::done_of(done(), all)}</span>
+            <span class="quiet live-only" data-testid=testids::LESSONS_DONE>{move || words::done_of(done(), all)}</span>
             <Show when=move || !progress.is_empty()>
                 <button type="button" class="link-button" on:click=move |_| progress.reset()>{words::FORGET}</button>
             </Show>
@@ -138,7 +141,7 @@ fn LabTopics(lab: LabCard, topics: Vec<Topic>, progress: Progress) -> impl IntoV
         <section class="path panel" aria-labelledby=id>
             <div class="path-head">
                 <h2 id=heading_id>{title}</h2>
-                <a class="button" href=lab_address>
+                <a class="button live-only" href=lab_address>
                     {home::WORKBENCH}
                     <span class="visually-hidden">{format!(": {}", lab.title)}</span>
                 </a>

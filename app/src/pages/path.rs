@@ -109,6 +109,13 @@ impl LearningPath {
         Self { steps, topics: lessons.len() }
     }
 
+    /// Removes the challenges and the exercises, which need a server.
+    #[must_use]
+    pub fn lessons_only(mut self) -> Self {
+        self.steps.retain(|step| step.kind == Kind::Lesson);
+        self
+    }
+
     /// A topic's steps of one kind. The first is on the path.
     pub(crate) fn of_topic(&self, topic: usize, kind: Kind) -> impl Iterator<Item = &Step> {
         self.steps.iter().filter(move |step| step.place() == (topic, kind))

@@ -54,6 +54,8 @@ pub enum Route {
     Recipe,
     /// The symptoms.
     Symptoms,
+    /// In a static site: how to start a server.
+    Install,
     /// The page for an unknown address.
     Missing,
 }

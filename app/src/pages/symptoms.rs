@@ -174,7 +174,7 @@ fn card(symptom: &Symptom, catalog: &Catalog) -> AnyView {
         catalog.engines_of("store").find(|engine| !engine.available && Some(&engine.name) == store.as_ref());
     let missing = missing.map(|engine| {
         let note = with_code(&words::needs(&engine.title, &engine.remedy));
-        view! { <p class="quiet" data-testid="symptom-needs">{note}</p> }
+        view! { <p class="quiet live-only" data-testid="symptom-needs">{note}</p> }
     });
     view! {
         <li>

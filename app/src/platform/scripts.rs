@@ -7,6 +7,9 @@ use leptos::config::LeptosOptions;
 use leptos::nonce::use_nonce;
 use leptos::prelude::*;
 
+use super::embedded;
+use super::static_site::StaticSite;
+
 /// Applies the chosen theme before the first paint, so that the page does not flash. It is inline, because fetching it
 /// would delay the first text by a round trip.
 #[component]
@@ -24,6 +27,15 @@ pub fn CopyScript() -> impl IntoView {
 #[component]
 pub(crate) fn SearchScript() -> impl IntoView {
     view! { <script nonce=use_nonce() inner_html=include_str!("scripts/search.js")></script> }
+}
+
+/// Describes a static site to its page, and redirects the links that the browser renders there.
+#[component]
+pub(crate) fn StaticSiteScript() -> impl IntoView {
+    view! {
+        {embedded::script::<StaticSite>()}
+        <script nonce=use_nonce() inner_html=include_str!("scripts/static-site.js")></script>
+    }
 }
 
 /// Connects a page of a shared server to the room, so that guests follow the teacher from any page.
@@ -49,7 +61,9 @@ pub fn StartScript(
         let hash = names.as_ref()?.lines().find_map(|line| line.strip_prefix(kind)?.strip_prefix(": "))?;
         Some(format!("/{}/{}.{hash}.{kind}", options.site_pkg_dir, options.output_name))
     };
-    let script =
-        include_str!("scripts/start.js").replace("WASM", &path("wasm")?).replace("GLUE", &path("js")?);
+    let base = StaticSite::current().unwrap_or_default().base;
+    let script = include_str!("scripts/start.js")
+        .replace("\"WASM\"", &format!("\"{base}{}\"", path("wasm")?))
+        .replace("\"GLUE\"", &format!("\"{base}{}\"", path("js")?));
     Some(view! { <script nonce=use_nonce() inner_html=script></script> })
 }

@@ -23,9 +23,10 @@ const POINTS_MAX: usize = 500;
 pub(super) struct Headless {
     /// The engine.
     pub(super) lab: Lab,
-    engines: Engines,
+    /// The addresses of the external engines.
+    pub(super) engines: Engines,
     /// Cancelled by a signal.
-    stop: CancellationToken,
+    pub(super) stop: CancellationToken,
     _scratch: Scratch,
 }
 

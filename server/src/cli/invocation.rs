@@ -9,6 +9,7 @@ use super::arguments::{
     ProveArguments, ReplayArguments, RunArguments, ServeArguments,
 };
 pub(crate) use super::check::arguments::CHECK_EXITS;
+use super::export::ExportArguments;
 use super::test::arguments::TestArguments;
 
 pub(crate) const ABOUT: &str =
@@ -75,6 +76,8 @@ pub(crate) enum Command {
     Explore(ExploreArguments),
     /// Test the documented guarantees with many seeds, and reproduce their counterexamples.
     Prove(ProveArguments),
+    /// Write the lessons, with recordings of their runs, as a site for any static host.
+    Export(ExportArguments),
     /// Check the port, the data folder, the engines, the exercises and the talk.
     Doctor(ServeFlags),
     /// Print a completion script for a shell.

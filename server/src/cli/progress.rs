@@ -1,4 +1,4 @@
-//! Shows the progress of a long search on stderr, if that is a terminal.
+//! Shows the progress of a long command on stderr, if that is a terminal.
 
 use std::pin::pin;
 use std::time::Duration;
@@ -9,6 +9,15 @@ use indicatif::{ProgressBar, ProgressStyle};
 const REDRAW_EVERY: Duration = Duration::from_millis(100);
 const WITH_LIMIT: &str = "{msg} [{bar:30}] {pos} of at most {len} runs, {elapsed}";
 const WITHOUT_LIMIT: &str = "{msg} {spinner} {pos} runs, {elapsed}";
+const OF_STEPS: &str = "{msg:22} [{bar:30}] {pos} of {len}, {elapsed}";
+
+/// Returns a bar whose length, position and message the caller sets.
+pub(super) fn of_steps() -> ProgressBar {
+    let style = ProgressStyle::with_template(OF_STEPS).unwrap_or_else(|_| ProgressStyle::default_bar());
+    let bar = ProgressBar::new(0).with_style(style.progress_chars("=> "));
+    bar.enable_steady_tick(REDRAW_EVERY);
+    bar
+}
 
 /// Awaits `work`, and meanwhile counts the runs that end in `lab`. The bar is erased at the end.
 pub(super) async fn show<T>(

@@ -130,8 +130,9 @@ fn open_browser(bound: SocketAddr, share: Option<&Share>) {
     }
 }
 
-fn site(given: Option<&Path>) -> Result<Site, Failure> {
-    let site = match given {
+/// Finds the browser's files. Under `cargo run`, they are built first.
+pub(super) fn find_site(given: Option<&Path>) -> Result<Site, Failure> {
+    Ok(match given {
         Some(folder) => Site::at(folder).map_err(Failure::usage)?,
         None => {
             if cargo_run::started_us() && !Site::is_embedded() {
@@ -139,7 +140,11 @@ fn site(given: Option<&Path>) -> Result<Site, Failure> {
             }
             Site::beside_program()
         }
-    };
+    })
+}
+
+fn site(given: Option<&Path>) -> Result<Site, Failure> {
+    let site = find_site(given)?;
     if let Err(problem) = site.location() {
         warn(problem);
     }

@@ -2,8 +2,10 @@
 
 mod embedded;
 
+use std::collections::BTreeMap;
 use std::net::SocketAddr;
 use std::path::{Path, PathBuf};
+use std::{fs, io};
 
 use axum::Router;
 use axum::extract::Request;
@@ -12,6 +14,7 @@ use axum::middleware::{Next, from_fn, from_fn_with_state};
 use axum::response::Response;
 use leptos::config::{Env, LeptosOptions};
 use tower_http::services::ServeDir;
+use walkdir::WalkDir;
 
 use self::embedded::Embedded;
 
@@ -104,6 +107,28 @@ impl Site {
         }
     }
 
+    /// Returns the code, the style, the fonts and the icons by their URL paths, without compressed copies.
+    pub(crate) fn contents(&self) -> io::Result<BTreeMap<String, Vec<u8>>> {
+        let mut contents = BTreeMap::new();
+        match &self.0 {
+            Source::Folder(folder) => {
+                for entry in WalkDir::new(folder) {
+                    let file = entry?.into_path();
+                    let path = format!("/{}", file.strip_prefix(folder).unwrap_or(&file).display());
+                    if is_asset(&path) {
+                        contents.insert(path, fs::read(file)?);
+                    }
+                }
+            }
+            Source::Embedded(embedded) => {
+                let assets = embedded.files.iter().filter(|(path, _)| is_asset(path));
+                contents.extend(assets.map(|(path, content)| ((*path).to_owned(), content.to_vec())));
+            }
+            Source::Missing => {}
+        }
+        Ok(contents)
+    }
+
     /// The options for leptos, which would otherwise read them from the environment.
     pub fn options(&self, address: SocketAddr) -> LeptosOptions {
         let folder = self.folder().unwrap_or(Path::new(SITE));
@@ -157,6 +182,13 @@ async fn set_cache_control(mut request: Request, next: Next) -> Response {
     let value = if found { value } else { REVALIDATE };
     response.headers_mut().entry(header::CACHE_CONTROL).or_insert(value);
     response
+}
+
+/// Whether browsers load this file, or it is the licence of a font.
+fn is_asset(path: &str) -> bool {
+    [".js", ".wasm", ".css", ".svg", ".png", ".woff2", ".LICENSE.txt"]
+        .iter()
+        .any(|ending| path.ends_with(ending))
 }
 
 /// Whether a path is `/pkg/interleave.HASH.ext`.

@@ -5,6 +5,7 @@ use leptos::prelude::*;
 use super::Location;
 use crate::pages::route::{Route, SERVICES};
 use crate::pages::{dashboard, lessons, playground, recipes, search, symptoms};
+use crate::platform::static_site::StaticSite;
 use crate::testids;
 use crate::words::{self, frame as text};
 
@@ -41,7 +42,7 @@ impl Section {
             | Route::Glossary => Some(Self::Learn),
             Route::Playground | Route::Services => Some(Self::Check),
             Route::Symptoms | Route::Recipes | Route::Recipe => Some(Self::Symptoms),
-            Route::Home | Route::Search | Route::Missing => None,
+            Route::Home | Route::Search | Route::Install | Route::Missing => None,
         }
     }
 
@@ -101,6 +102,7 @@ pub fn Header(
     view! {
         <header class="site-header">
             <a class="skip-link" href="#main">{text::SKIP}</a>
+            {crate::pages::install::notice()}
             <div class="site-bar">
                 <Brand href="/" tabindex />
                 {links}
@@ -146,6 +148,13 @@ fn Navigation(location: Location) -> impl IntoView {
             {links.into_iter().collect_view()}
             <a class="to-class" href="/class" aria-current=class_mark>{text::CLASS}</a>
         </nav>
+        {StaticSite::current().is_none().then(|| search_field(placeholder))}
+    }
+}
+
+/// Renders the search field. Only a server can answer it.
+fn search_field(placeholder: &'static str) -> impl IntoView {
+    view! {
         <form class="site-search" role="search" action=search::PAGE method="get">
             <input
                 type="search"

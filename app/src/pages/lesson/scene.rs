@@ -12,10 +12,11 @@ use crate::parts::icon::{Icon, Sign};
 use crate::parts::play::workbench_of;
 use crate::platform::browser;
 use crate::platform::reactive::{Each, attribute, effect, piece, piece_when, press, text};
+use crate::platform::static_site::StaticSite;
 use crate::state::CatalogHandle;
 use crate::state::draft::START_KEY;
 use crate::testids;
-use crate::words::{lesson as words, question};
+use crate::words::{lesson as words, question, static_site};
 
 /// One part of a lesson: the paragraphs, the question on its picture, and the text that follows the run.
 #[component]
@@ -70,7 +71,7 @@ pub(super) fn Scene(
             <div class="scene-foot">
                 <p class="quiet">{about}</p>
                 // These open in a new tab, so that the lesson keeps its answers and pictures.
-                <p class="scene-links">
+                <p class="scene-links live-only">
                     {step_through}
                     <a href=workbench target="_blank">{words::WORKBENCH}</a>
                 </p>
@@ -93,6 +94,7 @@ fn titles(spec: &Spec, catalog: &Catalog) -> (String, String) {
 /// The run's timeline, or the reason why there is none.
 #[component]
 fn Picture(quiz: Quiz, store: String, number: usize) -> impl IntoView {
+    let lacks = if StaticSite::current().is_some() { static_site::lacks } else { words::lacks };
     let id = move || format!("picture-{number}");
     // The button disappears, so the keyboard focus must move elsewhere.
     let retry = move || {
@@ -104,7 +106,7 @@ fn Picture(quiz: Quiz, store: String, number: usize) -> impl IntoView {
             (Some(picture), None) => picture.view_of_question(),
             (Some(picture), Some(shown)) => picture.view(shown),
             (None, _) => view! {
-                <p class="scene-note" data-testid=testids::LACKED_BY_LESSON>{line(&words::lacks(&store))}</p>
+                <p class="scene-note" data-testid=testids::LACKED_BY_LESSON>{line(&lacks(&store))}</p>
             }
             .into_any(),
         },

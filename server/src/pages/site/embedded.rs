@@ -16,7 +16,7 @@ pub(super) struct Embedded {
     /// The hash in the names of the script, the wasm and the stylesheet.
     pub(super) version: &'static str,
     /// The content for each URL path. `PATH.br` and `PATH.gz` are compressed copies of `PATH`.
-    files: &'static [(&'static str, &'static [u8])],
+    pub(super) files: &'static [(&'static str, &'static [u8])],
 }
 
 impl Embedded {

@@ -1,0 +1,121 @@
+// The exported site, from a plain file server under a sub-path, after Interleave has ended.
+import { homedir, tmpdir } from 'node:os';
+import { dirname } from 'node:path';
+import { AxeBuilder } from '@axe-core/playwright';
+import { expect, test, type Page } from '@playwright/test';
+
+import { BASE, StaticSite } from './static-site.js';
+import { Watch } from './watch.js';
+
+const TEST_MS_MAX = 900_000;
+const POSTGRES = process.env.INTERLEAVE_TEST_POSTGRES ?? '';
+
+// One worker runs these tests, so that they share one export.
+test.describe.configure({ mode: 'default', timeout: TEST_MS_MAX });
+
+let site: StaticSite;
+let watch: Watch;
+let failed: string[];
+
+test.beforeAll(async () => {
+  test.setTimeout(TEST_MS_MAX);
+  site = await StaticSite.export(['--engine', `postgres=${POSTGRES}`]);
+});
+
+test.afterAll(() => site?.stop());
+
+test.beforeEach(({ page }) => {
+  watch = new Watch(page, new URL(site.origin).host);
+  failed = [];
+  page.on('requestfailed', (request) => failed.push(request.url()));
+  page.on('response', (response) => response.ok() || failed.push(response.url()));
+});
+
+test.afterEach(() => {
+  expect(failed).toEqual([]);
+  watch.check();
+});
+
+async function arrives(page: Page, path: string): Promise<void> {
+  await expect(page).toHaveURL(site.origin + path);
+  await page.locator('body[data-hydrated]').waitFor();
+}
+
+async function open(page: Page, path: string): Promise<void> {
+  await page.goto(site.origin + path);
+  await arrives(page, path);
+}
+
+/** Returns the addresses in a page's HTML whose file or anchor the site lacks. */
+function deadLinks(path: string, html: string): string[] {
+  const addresses = [...html.matchAll(/<\w[^<>]*\s(?:href|src|action)="([^"]*)"/g)].map((match) => match[1]!);
+  expect(addresses.length).toBeGreaterThan(0);
+  return addresses.filter((address) => {
+    const { origin, pathname, hash } = new URL(address, site.origin + path);
+    const target = site.files.get(pathname);
+    return origin !== site.origin || !target || (hash !== '' && !target.includes(`id="${hash.slice(1)}"`));
+  });
+}
+
+test('the tour and a lesson play, and progress stays in the browser', async ({ page }) => {
+  await open(page, `${BASE}/`);
+  await expect(page.getByTestId('static-notice')).toContainText(/SQLite.*PostgreSQL/);
+  for (const place of ['stock', 'lost', 'relay', 'dropped', 'ignored']) {
+    await page.waitForFunction((it: string) => document.querySelector(`[data-place="${it}"]`), place, { timeout: TEST_MS_MAX });
+  }
+  await page.emulateMedia({ reducedMotion: 'reduce' });
+  await page.getByTestId('open-lessons').click();
+  await arrives(page, `${BASE}/lessons/`);
+  await page.getByTestId('path-next').click();
+  await arrives(page, `${BASE}/lessons/lost-update/`);
+
+  const stage = page.getByTestId('stage');
+  await page.getByTestId('scene-switch-0').click();
+  await expect(stage).toHaveAttribute('data-playing', 'true');
+  while ((await stage.getAttribute('data-playing')) === 'true') await page.getByTestId('stage-next').press('Enter');
+  await expect(page.getByTestId('lesson-scene').locator('.shop-head')).toHaveAttribute('data-tone', 'good');
+  for (const number of [1, 2, 3]) {
+    const question = page.getByTestId(`scene-${number}`);
+    await question.getByTestId('answer-1').click();
+    await expect(question.locator('.answers [data-mark="right"]')).toBeVisible();
+  }
+  await page.getByTestId('path-next').click();
+  await arrives(page, `${BASE}/lessons/wait-your-turn/`);
+  await open(page, `${BASE}/lessons/`);
+  await expect(page.getByTestId('path-done')).toHaveText(new RegExp(`^1 of ${site.lessons.length}`));
+});
+
+test('no link in the files is dead', () => {
+  for (const path of site.pages) expect(deadLinks(path, String(site.files.get(path))), path).toEqual([]);
+});
+
+test('every lesson has its pictures, and no link that the browser renders is dead', async ({ page }) => {
+  await page.emulateMedia({ reducedMotion: 'reduce' });
+  expect(site.lessons.length).toBeGreaterThanOrEqual(17);
+  for (const path of [...site.lessons, `${BASE}/lessons/`, `${BASE}/`]) {
+    await open(page, path);
+    await expect(page.locator('.scene-note, .opening-note')).toHaveCount(0);
+    expect(deadLinks(path, await page.content()), path).toEqual([]);
+  }
+});
+
+test('the comparison is read from a file, and cannot be measured again', async ({ page }) => {
+  await open(page, `${BASE}/lessons/versions/`);
+  await expect(page.getByTestId('compare-again')).toBeEnabled();
+  await expect(page.getByTestId('compare-again')).toBeHidden();
+  await expect(page.getByTestId('comparison')).toContainText(/\d+ retries/);
+});
+
+test('a link that needs a server leads to how to start one', async ({ page }) => {
+  await open(page, `${BASE}/symptoms/`);
+  await page.locator('#blocked-outbox').getByTestId('symptom-example').first().click();
+  await arrives(page, `${BASE}/install/?/sql?example=blocked-outbox`);
+  await expect(page.getByTestId('install').getByText('/sql?example=blocked-outbox')).toBeVisible();
+  expect((await new AxeBuilder({ page }).analyze()).violations).toEqual([]);
+});
+
+test('no file holds the password, the address of the database or a local path', () => {
+  const { password, host } = new URL(POSTGRES);
+  const secrets = [password, host, `${homedir()}/`, `${tmpdir()}/`, dirname(process.env.INTERLEAVE_BIN!)].filter(Boolean);
+  for (const [path, content] of site.files) expect(secrets.filter((secret) => content.includes(secret)), path).toEqual([]);
+});

@@ -1,0 +1,70 @@
+//! Records what the pages of a static site play: the tour, the lessons' scenes and questions, and the comparison.
+
+use std::time::Duration;
+
+use app::pages::lesson::plan::{COMPARISON, RECORDINGS};
+use app::platform::static_site::StaticSite;
+use axum::Router;
+use axum::http::StatusCode;
+use indicatif::ProgressBar;
+use lab::shop::comparison::Comparison;
+
+use super::{Files, get};
+use crate::state::AppState;
+
+/// The attempts at one recording. On a busy machine a fault can miss its moment, and the server then refuses the run.
+const ATTEMPTS_MAX: usize = 3;
+const POLL_EVERY: Duration = Duration::from_millis(250);
+/// The engine ends a comparison long before this many polls.
+const POLLS_MAX: usize = 1_200;
+
+/// Makes the recordings one at a time, so that none disturbs the timing of another. Returns the files that pages read.
+pub(super) async fn record_all(
+    state: &AppState,
+    router: &Router,
+    progress: &ProgressBar,
+) -> Result<Files, String> {
+    let mut paths = Vec::new();
+    for lesson in &state.lab.catalog().lessons {
+        paths.push(format!("{RECORDINGS}/{}", lesson.name));
+        paths.extend(
+            (1..=lesson.parts.len()).map(|number| format!("/question-runs/{}/{number}", lesson.name)),
+        );
+    }
+    progress.inc_length(paths.len() as u64);
+    progress.set_message("Recording the tour");
+    if state.samples.tour(&state.lab).await.stops.is_empty() {
+        return Err("The tour was not recorded; the machine may be too busy.".to_owned());
+    }
+    progress.set_message("Recording the lessons");
+    let mut files = Files::new();
+    for path in paths {
+        files.insert(StaticSite::data_file(&path), record(router, &path).await?.into_bytes());
+        progress.inc(1);
+    }
+    progress.set_message("Comparing the locks");
+    files.insert(StaticSite::data_file(COMPARISON), compare(router).await?.into_bytes());
+    Ok(files)
+}
+
+async fn record(router: &Router, path: &str) -> Result<String, String> {
+    for _ in 1..ATTEMPTS_MAX {
+        if let Ok(recording) = get(router, path, StatusCode::OK).await {
+            return Ok(recording);
+        }
+    }
+    get(router, path, StatusCode::OK).await
+}
+
+async fn compare(router: &Router) -> Result<String, String> {
+    for _ in 0..POLLS_MAX {
+        let json = get(router, COMPARISON, StatusCode::OK).await?;
+        let comparison: Comparison = serde_json::from_str(&json).map_err(|error| error.to_string())?;
+        match comparison.error {
+            Some(error) => return Err(format!("The comparison of the locks failed. {error}")),
+            None if comparison.finished => return Ok(json),
+            None => tokio::time::sleep(POLL_EVERY).await,
+        }
+    }
+    Err("The comparison of the locks did not end in time.".to_owned())
+}
