@@ -3,7 +3,9 @@
 use std::net::SocketAddr;
 use std::path::Path;
 
+use engine::runs::PostgresState;
 use engine::{Config, Lab};
+use futures::future::{FutureExt, ready};
 use lab::catalog::Catalog;
 use tokio_util::sync::CancellationToken;
 
@@ -15,22 +17,19 @@ use super::shop_brokers::Brokers;
 use super::{cargo_run, folders, listen, say, signals, temporary, warn};
 use crate::class::Class;
 use crate::class::file::ClassFile;
+use crate::class::login::HOME_QUERY;
 use crate::class::talk::Talk;
 use crate::exercises::Library;
 use crate::http::share::{Share, reached_at};
 use crate::pages::site::Site;
 use crate::serve::Extras;
 use crate::support::engines::Engines;
+use crate::support::temp_folder;
 
 /// Serves until ctrl-c or SIGTERM.
 pub(super) async fn serve(arguments: ServeArguments, workshop: WorkshopArguments) -> Result<Exit, Failure> {
     let address = listen::address(&arguments.listen, arguments.share)?;
-    if let (false, Some(host)) = (arguments.share, arguments.hosts.first()) {
-        return Err(Failure::usage(format!("--host {host} only applies to a shared server: add --share.")));
-    }
-    if workshop.new_class && !arguments.share {
-        return Err(Failure::usage("--new-class only applies to a shared server: add --share."));
-    }
+    check_share_flags(&arguments, &workshop)?;
     let engines = Engines::read(&arguments.engines.engine)?;
     let talk = arguments.playlist.as_deref().map(Talk::read).transpose().map_err(Failure::usage)?;
     let exercises = workshop.exercises.as_deref().map(Library::with_folder).transpose();
@@ -39,6 +38,7 @@ pub(super) async fn serve(arguments: ServeArguments, workshop: WorkshopArguments
     let site = site(arguments.site.as_deref())?;
     let data = folders::data(arguments.data.clone())?;
     folders::check_writable(&data)?;
+    temp_folder::check_writable().unwrap_or_else(|problem| warn(&problem));
     // Bind first: a second server on the same folder would mark the first one's runs as interrupted.
     let listener = listen::bind(address).await?;
     let bound = listener
@@ -51,37 +51,39 @@ pub(super) async fn serve(arguments: ServeArguments, workshop: WorkshopArguments
         zookeeper: engines.zookeeper.clone(),
     };
     let brokers = Brokers::connect(&arguments.engines.engine).await?;
-    let lab = Lab::open_with_brokers(config, brokers.connected.clone()).await;
+    let may_start = may_start_postgres(&engines, &workshop);
+    // A PostgreSQL that is needed at once would be among the engines by now.
+    let has_failed = may_start && needs_postgres_at_once(&arguments, &workshop);
+    let (starter, started) = may_start.then(temporary::on_demand).unzip();
+    let starter = if has_failed { Some(ready(None).boxed()) } else { starter };
+    let lab = Lab::open_with_postgres_on_demand(config, brokers.connected.clone(), starter).await;
     let lab = lab.map_err(|error| mask_passwords(error.into(), &engines))?;
     let open_class = || if workshop.new_class { Ok(ClassFile::new(&data)) } else { ClassFile::open(&data) };
     let class_file = arguments.share.then(open_class).transpose().map_err(Failure::usage)?;
-    let may_start = engines.postgres.is_none()
-        && !workshop.no_temporary_postgres
-        && !needs_postgres_at_once(&arguments, &workshop)
-        && temporary::is_installed();
-    let (on_demand, started) = may_start.then(temporary::on_demand).unzip();
-    let grading = if may_start {
-        exercises = Library::built_in_on_postgres();
-        "Exercises are graded on a temporary PostgreSQL, which starts when the first one runs.".to_owned()
-    } else {
-        grading(&mut exercises, &engines).await
-    };
+    if has_failed {
+        lab.start_postgres().await;
+    }
+    let grading = grading(&mut exercises, &engines, lab.postgres_state()).await;
     let stop = CancellationToken::new();
     let signalled = signals::cancel(stop.clone())?;
+    // A terminal would turn the address into a second link, which does not log in.
+    let scheme = if workshop.solo { "" } else { "http://" };
     say(&format!(
-        "Interleave listens on http://{bound}\n{}{}",
+        "Interleave listens on {scheme}{bound}\n{}{}",
         brokers.startup_text(),
         startup_text(&lab.catalog(), &engines, &data, &grading)
     ));
     let share = class_file.as_ref().map(|file| file.share(arguments.hosts));
     if let Some(share) = &share {
-        say(&invitation(share, bound));
+        say(&if workshop.solo { solo_link(share, bound) } else { invitation(share, bound) });
     }
-    if class_file.as_ref().is_some_and(ClassFile::is_continued) {
+    if !workshop.solo && class_file.as_ref().is_some_and(ClassFile::is_continued) {
         say("  The last class continues, with its code and its guests. Add --new-class for a new one.\n");
     }
     if let Some(talk) = &talk {
-        say(&format!("  The talk: http://{}/talk\n", reached_at(bound)));
+        let origin =
+            share.as_ref().map_or_else(|| format!("http://{bound}"), |share| share.others_come_to(bound));
+        say(&format!("  The talk: {origin}/talk\n"));
         for problem in [talk.problems(&lab.catalog()), talk.missing_exercises(&exercises)].concat() {
             say(&format!("  Warning: {problem}\n"));
         }
@@ -90,7 +92,7 @@ pub(super) async fn serve(arguments: ServeArguments, workshop: WorkshopArguments
         open_browser(bound, share.as_ref());
     }
     let class = Class { share, talk };
-    let extras = Extras { engines, exercises, on_demand, class_file };
+    let extras = Extras { engines, exercises, class_file };
     let served = crate::serve::serve_with(listener, lab, site, class, extras, stop).await;
     brokers.remove().await;
     signalled.abort();
@@ -100,8 +102,25 @@ pub(super) async fn serve(arguments: ServeArguments, workshop: WorkshopArguments
     Ok(Exit::Fine)
 }
 
-/// Whether a temporary PostgreSQL cannot wait for the first attempt: the workshop's labs use it too, and a folder of
-/// exercises is tested on it before the server listens.
+/// Refuses the flags that need `--share`, if that is missing.
+fn check_share_flags(arguments: &ServeArguments, workshop: &WorkshopArguments) -> Result<(), Failure> {
+    let flag = match arguments.hosts.first() {
+        _ if arguments.share => return Ok(()),
+        Some(host) => format!("--host {host}"),
+        None if workshop.new_class => "--new-class".to_owned(),
+        None if workshop.solo => "--solo".to_owned(),
+        None => return Ok(()),
+    };
+    Err(Failure::usage(format!("{flag} only applies to a shared server: add --share.")))
+}
+
+/// Whether the server provides a temporary PostgreSQL without being asked.
+pub(super) fn may_start_postgres(engines: &Engines, workshop: &WorkshopArguments) -> bool {
+    engines.postgres.is_none() && !workshop.no_temporary_postgres && temporary::is_installed()
+}
+
+/// Whether a temporary PostgreSQL cannot wait for its first use: a teacher should learn of a failure before the
+/// workshop, and a folder of exercises is tested on it before the server listens.
 pub(super) fn needs_postgres_at_once(arguments: &ServeArguments, workshop: &WorkshopArguments) -> bool {
     let is_workshop = arguments.playlist.as_deref().is_some_and(Talk::is_workshop);
     !workshop.no_temporary_postgres
@@ -109,11 +128,21 @@ pub(super) fn needs_postgres_at_once(arguments: &ServeArguments, workshop: &Work
 }
 
 /// Moves the exercises to PostgreSQL if there is one. Returns a sentence that says which database grades.
-async fn grading(exercises: &mut Library, engines: &Engines) -> String {
+async fn grading(exercises: &mut Library, engines: &Engines, postgres: PostgresState) -> String {
     const ON_SQLITE: &str =
         "Exercises are graded on SQLite, which cannot judge row locks or isolation levels";
+    if postgres.is_pending() {
+        *exercises = Library::built_in_on_postgres();
+        return "A temporary PostgreSQL starts when a page first needs it. Exercises are graded on it."
+            .to_owned();
+    }
     if engines.postgres.is_none() {
-        return format!("{ON_SQLITE}. For those, add --engine postgres=temporary.");
+        let remedy = match postgres {
+            PostgresState::Failed => "fix the error above",
+            _ if temporary::is_installed() => "leave out --no-temporary-postgres",
+            _ => "install PostgreSQL",
+        };
+        return format!("{ON_SQLITE}. For those, {remedy}, or name a server with --engine postgres=URL.");
     }
     match exercises.move_to_postgres(&engines.script_options()).await {
         Ok(server) => format!("Exercises are graded on {server}."),
@@ -170,4 +199,9 @@ fn invitation(share: &Share, bound: SocketAddr) -> String {
         share.code(),
         share.teacher_path()
     )
+}
+
+/// Returns the line with the only link that the user of `--solo` needs.
+fn solo_link(share: &Share, bound: SocketAddr) -> String {
+    format!("\n  Open {}{}?{HOME_QUERY}\n\n", share.others_come_to(bound), share.teacher_path())
 }
