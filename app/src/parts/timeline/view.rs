@@ -225,7 +225,14 @@ fn path(
 }
 
 /// A compensation's arrow arches back over the steps between, by about `rise` lanes. An arch that spans another is higher.
-fn arch(layout: &Layout, arrow: &Arrow, times: [f64; 2], half: f64, rise: f64, point: fn(f64, f64) -> String) -> String {
+fn arch(
+    layout: &Layout,
+    arrow: &Arrow,
+    times: [f64; 2],
+    half: f64,
+    rise: f64,
+    point: fn(f64, f64) -> String,
+) -> String {
     let edge = |chip: usize| layout.chips[chip].chip.lane as f64 + 0.5 - half;
     let ([start, end], from, to) = (times, edge(arrow.from), edge(arrow.to));
     let top = from - rise * (1.0 - 1.3 * arrow.track);
