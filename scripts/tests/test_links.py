@@ -10,11 +10,22 @@ ROOT = Path(__file__).resolve().parents[2]
 FENCED = re.compile(r"^ *```.*?^ *```", re.MULTILINE | re.DOTALL)
 CODE = re.compile(r"`[^`\n]*`")
 LINK = re.compile(r'\]\(([^)\s]+)\)|<img src="([^"]+)"')
+DOCS = ROOT / "docs"
+# A page of the manual, as a message or a comment names it.
+ADDRESS = re.compile(r"\bdocs/[\w/-]+\.md(?:#[\w-]+)?")
+SOURCES = ("*.rs", "*.py", "*.ts", "*.mjs", "*.sh", "*.toml", "*.yml", "*.yaml", "dev", "Dockerfile")
+# Released programs print these addresses, so each stays as a link to its page.
+MOVED = {
+    "engines.md": "reference/engines.md",
+    "services.md": "test/services.md",
+    "test-file.md": "reference/test-file.md",
+    "tutorial.md": "test/tutorial.md",
+}
 
 
-def documents() -> list[Path]:
-    command = ["git", "-c", f"safe.directory={ROOT}", "ls-files", "-z", "--cached", "--others", "--exclude-standard", "*.md"]
-    names = subprocess.check_output(command, cwd=ROOT, text=True).split("\0")
+def files(*patterns: str) -> list[Path]:
+    command = ["git", "-c", f"safe.directory={ROOT}", "ls-files", "-z", "--cached", "--others", "--exclude-standard"]
+    names = subprocess.check_output([*command, *patterns], cwd=ROOT, text=True).split("\0")
     return [ROOT / name for name in names if (ROOT / name).is_file()]
 
 
@@ -46,7 +57,7 @@ class Links(unittest.TestCase):
     maxDiff = None
 
     def test_every_link_leads_somewhere(self) -> None:
-        found = [(document, link) for document in documents() for link in links(prose(document))]
+        found = [(document, link) for document in files("*.md") for link in links(prose(document))]
         self.assertIn((ROOT / "README.md", "docs/install.md"), found)
         broken = [f"{document.relative_to(ROOT)}: {link}" for document, link in found if is_broken(document, link)]
         self.assertEqual(broken, [])
@@ -56,6 +67,20 @@ class Links(unittest.TestCase):
         self.assertTrue(is_broken(readme, "docs/no-such-page.md"))
         self.assertTrue(is_broken(readme, "docs/install.md#no-such-heading"))
 
-    def test_readme_lists_every_page(self) -> None:
-        pages = {f"docs/{page.name}" for page in (ROOT / "docs").glob("*.md")}
-        self.assertEqual(pages - set(links(prose(ROOT / "README.md"))), set())
+    def test_index_lists_every_page(self) -> None:
+        self.assertIn("docs/README.md", links(prose(ROOT / "README.md")))
+        pages = {page.relative_to(DOCS).as_posix() for page in DOCS.rglob("*.md")}
+        pages |= {f"../{page.name}" for page in ROOT.glob("*.md")}
+        unlisted = pages - set(links(prose(DOCS / "README.md")))
+        self.assertEqual(unlisted, {"README.md", "../README.md", *MOVED})
+
+    def test_addresses_that_releases_print_lead_to_their_pages(self) -> None:
+        for old, new in MOVED.items():
+            self.assertIn(new, links(prose(DOCS / old)))
+
+    def test_addresses_in_the_sources_lead_somewhere(self) -> None:
+        sources = [file for file in files(*SOURCES) if file != Path(__file__).resolve()]
+        found = [(file, address) for file in sources for address in ADDRESS.findall(file.read_text(encoding="utf-8"))]
+        self.assertIn((ROOT / "server/src/cli/doctor.rs", "docs/reference/engines.md"), found)
+        broken = [f"{file.relative_to(ROOT)}: {address}" for file, address in found if is_broken(ROOT / "README.md", address)]
+        self.assertEqual(broken, [])

@@ -1,8 +1,8 @@
-"""Runs the README's commands in a fresh copy of the clone with an empty home folder, and tests `./dev install`.
+"""Runs the README's commands and the manual's first steps in a fresh copy of the clone, and tests `./dev install`.
 
 `./dev test readme` runs these tests. INTERLEAVE_BIN names a built program, and INTERLEAVE_TEST_SITE its site.
 
-The copy differs from a user's clone in three ways:
+The copy has an empty home folder, and differs from a user's clone in three ways:
 
 - Its `./dev` compiles nothing, and puts that program and site where a build would.
 - Servers listen on a free loopback port.
@@ -32,6 +32,7 @@ SITE = Path(os.environ["INTERLEAVE_TEST_SITE"]).absolute()
 IS_FULL_TIER = os.environ.get("INTERLEAVE_TEST_TIER") == "full"
 # Only a test that has failed waits this long.
 PATIENCE_SECONDS = 240
+EXAMPLE = "interleave test double-charge.toml --engine postgres=temporary"
 FREE_PORT = "127.0.0.1:0"
 ADDRESS = re.compile(r"http://127\.0\.0\.1:\d+\S*(?=\s)")
 
@@ -179,20 +180,11 @@ class Clone(unittest.TestCase):
 class Readme(Clone):
     def checks(self) -> dict[str, Callable[[str], object]]:
         """What each command must do."""
-        example = "interleave test double-charge.toml --engine postgres=temporary"
         return {
-            "./dev install": self.shell,
-            'export PATH="$HOME/.local/bin:$PATH"': self.finds_the_program,
+            './dev install && export PATH="$HOME/.local/bin:$PATH"': self.finds_the_program,
             "cd examples/events && npm install": self.shell,
-            example: self.prints_the_quoted_report,
-            f"{example} --ui --open": self.shows_the_example,
-            "interleave serve --open": self.serves_the_dashboard,
+            EXAMPLE: self.prints_the_quoted_report,
             "interleave serve --listen 0.0.0.0:3000 --share --playlist workshop": self.serves_the_room,
-            "interleave test --init": self.writes_a_test_file,
-            "interleave check shop.sql": self.finds_the_oversell,
-            "./dev": self.serves_the_dashboard,
-            "./dev full": self.serves_with_all_engines,
-            "./dev test": self.is_what_ci_runs,
             "cargo run": self.builds_the_page_and_serves,
             "cargo test": self.selects_the_whole_workspace,
         }
@@ -201,7 +193,7 @@ class Readme(Clone):
         checks = self.checks()
         self.assertEqual(set(commands(README)), set(checks), "each of the README's commands needs a check here")
         languages = set(re.findall(r"^ *```(\w+)", README, re.MULTILINE))
-        self.assertEqual(languages, {"sh", "sql", "text"})
+        self.assertEqual(languages, {"sh", "text"})
         self.assertEqual(README.count("```"), 2 * sum(len(blocks(README, language)) for language in languages))
         # A reader may begin with any section, once the program is installed.
         for section in README.split("\n## "):
@@ -210,6 +202,24 @@ class Readme(Clone):
                 began = time.monotonic()
                 checks[command](command)
                 print(f"{time.monotonic() - began:5.1f} s  {command}", flush=True)
+        self.follow_the_manual()
+
+    def follow_the_manual(self) -> None:
+        """Runs a command of each page that a new user reads next, in the clone that the README has set up."""
+        steps: list[tuple[str, str, str, Callable[[str], None]]] = [
+            ("docs/install.md", ".", "./dev", self.serves_the_dashboard),
+            ("docs/learn/dashboard.md", ".", "interleave serve --open", self.serves_the_dashboard),
+            ("docs/learn/dashboard.md", ".", "./dev full", self.serves_with_all_engines),
+            ("docs/test/services.md", "examples/events", f"{EXAMPLE} --ui --open", self.shows_the_example),
+            ("docs/test/tutorial.md", "examples/events", "interleave test --init", self.writes_a_test_file),
+            ("docs/test/sql.md", ".", "interleave check shop.sql", self.finds_the_oversell),
+            ("CONTRIBUTING.md", ".", "./dev test", self.is_what_ci_runs),
+        ]
+        for page, folder, command, check in steps:
+            text = (ROOT / page).read_text(encoding="utf-8")
+            self.assertTrue(command in commands(text) or f"`{command}`" in text, f"{page} lacks {command}")
+            self.folder = self.clone / folder
+            check(command)
 
     def finds_the_program(self, command: str) -> None:
         self.shell(command)
@@ -222,7 +232,7 @@ class Readme(Clone):
     def shows_the_example(self, command: str) -> None:
         with self.serving(command) as address:
             self.assertIn("double-charge.toml", get(address))
-        for path in re.findall(r"`(src/[^`]+)`", README):
+        for path in re.findall(r"`(src/[^`]+)`", (ROOT / "docs/test/services.md").read_text(encoding="utf-8")):
             self.assertTrue((self.folder / path).is_file(), path)
 
     def serves_the_dashboard(self, command: str) -> None:
@@ -256,7 +266,7 @@ class Readme(Clone):
         self.assertIn("[service]", (self.folder / "interleave.toml").read_text())
 
     def finds_the_oversell(self, command: str) -> None:
-        [script] = blocks(README, "sql")
+        script = blocks((ROOT / "docs/test/sql.md").read_text(encoding="utf-8"), "sql")[0]
         (self.folder / "shop.sql").write_text(script)
         self.assertIn("never oversold", self.shell(command, code=1))
 

@@ -1,4 +1,4 @@
-"""The stand-ins do what RabbitMQ and Apache Kafka do, and docs/brokers.md is right about both."""
+"""The stand-ins do what RabbitMQ and Apache Kafka do, and docs/learn/simulated.md is right about both."""
 
 import contextlib
 import itertools
