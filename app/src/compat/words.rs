@@ -28,6 +28,22 @@ pub mod home {
 }
 
 #[doc(hidden)]
+pub mod lesson {
+    #[deprecated = "no page uses this text"]
+    pub const ALL: &str = "All lessons";
+
+    #[deprecated = "no page uses this text"]
+    pub fn place(place: usize, all: usize, lab: &str) -> String {
+        format!("Lesson {place} of {all}, {lab}")
+    }
+
+    #[deprecated = "no page uses this text"]
+    pub fn next(title: &str) -> String {
+        format!("Next: {title}")
+    }
+}
+
+#[doc(hidden)]
 pub mod transcript {
     #[deprecated = "no page uses this text"]
     pub fn comment(step: &str) -> String {

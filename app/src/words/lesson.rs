@@ -5,13 +5,11 @@ pub const TITLE: &str = "Learn";
 /// The introduction.
 pub const ABOUT: &str = "Each topic builds on the last. In its lesson you play a scene, and predict \
     real runs. In its challenges you cause the bug, or prevent it. In its exercises you write the fix.";
-/// The link to the list.
-pub const ALL: &str = "All lessons";
 /// Opens the first lesson.
 pub const BEGIN: &str = "Start";
-/// Opens the first lesson that is not done.
+/// Opens the step at which the learner stopped.
 pub(crate) const CONTINUE: &str = "Continue";
-/// Marks a lesson whose runs were all played.
+/// Marks a lesson whose main questions are answered.
 pub const IS_DONE: &str = "Done";
 /// Opens the first lesson when all are done.
 pub const AGAIN: &str = "Start again";
@@ -74,11 +72,6 @@ pub fn done_of(done: usize, all: usize) -> String {
     format!("{done} of {all} lessons")
 }
 
-/// A lesson's position and lab.
-pub fn place(place: usize, all: usize, lab: &str) -> String {
-    format!("Lesson {place} of {all}, {lab}")
-}
-
 /// The feedback on an answer. `said` is the user's answer, if any; `right` is the correct one.
 pub fn answered(said: Option<&str>, right: &str) -> String {
     match said {
@@ -92,11 +85,6 @@ pub fn answered(said: Option<&str>, right: &str) -> String {
 
 /// Shown if the run matches none of the answers.
 pub const UNDECIDED: &str = "The run matches none of the answers. Step through it to see why.";
-
-/// The link to the next lesson.
-pub fn next(title: &str) -> String {
-    format!("Next: {title}")
-}
 
 /// The link to the related challenge.
 pub fn challenge(title: &str) -> String {
@@ -112,3 +100,6 @@ pub fn lab(title: &str) -> String {
 pub(crate) fn exercise_title(title: &str, database: &str) -> String {
     if database == "SQLite" { title.to_owned() } else { format!("{title} ({database})") }
 }
+
+#[doc(hidden)]
+pub use crate::compat::words::lesson::*;
