@@ -1,4 +1,7 @@
 //! Makes the choices of one run: it follows a prefix by name, and then goes on without preemptions or faults.
+//!
+//! A choice is named by its actor, its shape and its occurrence, because a cache adds or saves reads, which shifts
+//! positions.
 
 use std::collections::VecDeque;
 use std::sync::Arc;

@@ -1,4 +1,6 @@
 //! Keeps the events that wait for the user to deliver them.
+//!
+//! A held event is acknowledged in the broker, so that its partition goes on.
 
 use std::collections::BTreeMap;
 use std::time::{Duration, Instant};

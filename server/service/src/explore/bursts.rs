@@ -1,4 +1,6 @@
 //! Makes some runs without the scheduler before `holds`, also with all sessions in one process.
+//!
+//! Nothing announces work that follows a response, so such a run ends only after the longest delay that this work has had.
 
 use tokio::time::Instant;
 

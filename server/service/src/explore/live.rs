@@ -2,6 +2,9 @@
 //!
 //! A run is made at full speed from the saved state, also between two runs of the search. So nothing is held while the
 //! user watches or thinks, and no timeout of the service expires.
+//!
+//! The search and the user share one world, because two would run the setup's command twice in one folder. A world is
+//! searched only once, so that its verdict is that of the command line.
 
 mod desk;
 mod runs;

@@ -4,6 +4,10 @@
 //! - A first run, with one job at a time, must be right. Each further run holds one of its steps, or has one fault.
 //! - A violation counts if the same plan breaks it again, that run comes to rest, and nothing excuses or repairs it.
 //! - Sampling never says `holds`. So if it finds nothing, a search that was only cut short begins again.
+//!
+//! A 5xx or an exit is only a doubt, because a held step may have caused it. The state is saved before the workers start,
+//! unless they create tables, because they would take the setup's jobs. Further copies start after the fault, because
+//! libraries look for abandoned jobs as they start, and rarely afterwards.
 
 use std::time::Duration;
 

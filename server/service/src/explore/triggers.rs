@@ -1,4 +1,7 @@
 //! Finds the triggers that a system offers, in one serial run, and makes the choices of a trigger's run.
+//!
+//! A trigger is named by its kind, its worker and its number. After a fix the steps differ, but the relay's first crash
+//! point is still the one that matters.
 
 mod order;
 mod wording;

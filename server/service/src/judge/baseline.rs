@@ -1,4 +1,7 @@
 //! Runs the requests one after another, first and last. That warms the service up, and shows state that no reset reaches.
+//!
+//! Renewed logins replace restarts only if two runs then give the statuses, calls and numbers of row changes of the very
+//! first, because a process may remember a user and not a token.
 
 use std::collections::BTreeMap;
 

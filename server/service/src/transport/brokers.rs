@@ -1,4 +1,7 @@
 //! Serves `{{amqp_url}}`, `{{kafka_brokers}}` and `{{sqs_url}}`: it moves bytes between sockets and the crate `broker`.
+//!
+//! A connection holds one step at a time, because an ack must not overtake the publish before it. Neither need wait for its
+//! answer, so a broker's step comes before a statement that arrived with it, and the other order costs a preemption.
 
 #[cfg(test)]
 pub mod scripted;

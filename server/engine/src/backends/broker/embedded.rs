@@ -1,4 +1,7 @@
 //! Implements the embedded broker: a partitioned log in memory, one for each run, driven by run time.
+//!
+//! The log is not in the run's database. In SQLite, each publish would compete with the strategy for the single write lock,
+//! and an open transaction in manual mode would stop the broker.
 
 use std::sync::{Mutex, MutexGuard, PoisonError};
 

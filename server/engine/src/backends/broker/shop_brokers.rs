@@ -1,4 +1,6 @@
 //! Holds the brokers that only the dashboard's shop uses: Apache Kafka and RabbitMQ.
+//!
+//! Deliveries are settled one by one and not by position, because after a rebalance two consumers have the same position.
 
 use std::sync::Arc;
 

@@ -1,6 +1,8 @@
 //! Lets time pass in a sampled run, for the rows and keys of one process or of one delayed job.
 //!
 //! The other processes keep their clocks and their heartbeats, so nothing of theirs gets older.
+//!
+//! Rows that were inserted together with an effect keep their times too, because an inbox has a retention period.
 
 use std::collections::BTreeSet;
 use std::rc::Rc;

@@ -2,6 +2,15 @@
 //!
 //! A unit is a query, the frames of the extended protocol up to an Execute, or a Sync. So a write outside a transaction
 //! is two units, the statement and its commit, and another actor can run between them.
+//!
+//! Each of these rules keeps some driver from giving a wrong result:
+//! - A simple query gets a BEGIN and a COMMIT, because an implicit commit must be a step of its own.
+//! - A step begins at Parse, and `SELECT 1` is a step if it would take a snapshot. Under REPEATABLE READ, either takes it.
+//! - Of an actor's parallel statements with one text, the Parse runs at once unless it would take a snapshot. Only their
+//!   parameters give them the same order in each run.
+//! - BEGIN, SET, pings and queries of the catalog are no steps, because drivers and pools send them at times of their own.
+//!   The catalog says which tables are the user's, since one may be named `pg_…`.
+//! - `FETCH`, large objects and `SET CONSTRAINTS IMMEDIATE` are steps. A cursor, for example, locks while it is fetched.
 
 mod channel;
 mod inbox;

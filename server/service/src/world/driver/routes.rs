@@ -1,4 +1,7 @@
 //! Decides to which scratch database a connection leads.
+//!
+//! Each database has its own proxy, whose index is part of a statement's shape: two services may poll an `outbox` with the
+//! same SQL.
 
 use std::cell::RefCell;
 use std::collections::BTreeMap;

@@ -2,6 +2,9 @@
 //!
 //! A new connection costs a server process and a password check, and a run needs one for each actor and a few more. A
 //! borrowed connection has a single user, and starts with default settings.
+//!
+//! A connection returns only without a pending statement or an open transaction. An actor's stays with its run until the
+//! end, because the lock watch knows it by its process id.
 
 use std::ops::{Deref, DerefMut};
 use std::sync::{Arc, Mutex, PoisonError};
