@@ -56,8 +56,10 @@ const FAST: Record<string, string[]> = {
   'live.hydrated': ['each entry is told as it comes'],
   'matrix.hydrated': ['the matrix says where'],
   'own-service.hydrated': ['an oversell is found'],
+  'path.hydrated': ['a mutex fails on two servers', 'Next leads through'],
   'proxy.hydrated': ['blocked websockets'],
   'playground.hydrated': ['opens with a race', 'manual mode shows a lock wait'],
+  'questions.hydrated': ['a failed recording', 'share one scale'],
   'raft.hydrated': ['a holder whose node is cut off'],
   'recipes.hydrated': ['one click on a symptom'],
   'replay.hydrated': ['the scrubber and the steps'],
@@ -81,6 +83,9 @@ const FAST: Record<string, string[]> = {
   ],
   'workshop.hydrated': ['wanders off', 'runs a vote'],
 };
+
+/** The spec files that only the full tier runs. The static site's tests wait for an export. */
+const FULL_ONLY = [/(^| )static-site\.hydrated\.spec\.ts /];
 
 const escaped = (text: string): string => text.replace(/[.*+?^${}()|[\]\\]/g, '\\$&');
 
@@ -108,6 +113,6 @@ export function chosen(): RegExp[] {
 export function leftOut(): RegExp[] {
   const { INTERLEAVE_TEST_TIER: tier, INTERLEAVE_TEST_PART: part } = process.env;
   if (tier !== 'fast' || part === 'journeys') return [];
-  const fullTierOnly = Object.entries(FAST).map(([name, titles]) => tests(name, 'without', titles));
+  const fullTierOnly = Object.entries(FAST).map(([name, titles]) => tests(name, 'without', titles)).concat(FULL_ONLY);
   return part === 'more' ? [...fullTierOnly, ...journeys()] : fullTierOnly;
 }

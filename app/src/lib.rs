@@ -43,25 +43,26 @@ use crate::pages::route::{Route, Visit};
 use crate::pages::{glossary, home, labs, lost, recipes, runs, search, services, symptoms, workbench};
 use crate::platform::reactive;
 #[cfg(feature = "ssr")]
-use crate::platform::scripts;
+use crate::platform::{embedded, scripts};
 
 /// Renders the whole HTML document on the server. With `is_shared`, every page links to the class.
 #[cfg(feature = "ssr")]
 pub fn html_document(options: LeptosOptions, visit: Visit, is_shared: bool) -> impl IntoView {
     provide_meta_context();
     provide_context(pages::frame::Location::At(visit.route));
-    let outline = use_context::<pages::outline::Outline>().map(|outline| {
-        view! { <script type="application/json" id=pages::outline::ELEMENT nonce=leptos::nonce::use_nonce() inner_html=outline.embedded()></script> }
-    });
-    let tour = home::tour::embedded().map(|json| {
-        view! { <script type="application/json" id=home::tour::ELEMENT nonce=leptos::nonce::use_nonce() inner_html=json></script> }
-    });
+    let embedded = [
+        embedded::script::<pages::outline::Outline>(),
+        embedded::script::<pages::path::LearningPath>(),
+        embedded::script::<pages::lesson::plan::Recording>(),
+        embedded::script::<lab::shop::TourRecording>(),
+    ];
     let has_teachers_system = use_context::<pages::dashboard::TeachersSystem>().is_some();
     let visit_json = visit.to_json();
+    let is_static = platform::static_site::StaticSite::current().is_some();
     let has_files = visit.route == Route::Recipe;
     view! {
         <!DOCTYPE html>
-        <html lang="en" data-shared=is_shared data-teachers-system=has_teachers_system>
+        <html lang="en" data-static=is_static data-shared=is_shared data-teachers-system=has_teachers_system>
             <head>
                 <meta charset="utf-8" />
                 <meta name="viewport" content="width=device-width, initial-scale=1" />
@@ -79,11 +80,12 @@ pub fn html_document(options: LeptosOptions, visit: Visit, is_shared: bool) -> i
                 <HashedStylesheet options=options.clone() id="style" />
                 <scripts::StartScript options />
                 <scripts::SearchScript />
+                {is_static.then(|| view! { <scripts::StaticSiteScript /> })}
                 {has_files.then(|| view! { <scripts::CopyScript /> })}
                 {is_shared.then(|| view! { <scripts::RoomScript /> })}
-                {outline}
-                {tour}
+                {embedded}
                 <MetaTags />
+                {pages::recording::scripts()}
             </head>
             <body>
                 <Frame page=Some(page(visit)) />
@@ -118,6 +120,7 @@ fn page(Visit { route, name, query, parcel }: Visit) -> AnyView {
         Route::Recipes => reactive::fixed(WHOLE, recipes::list),
         Route::Recipe => reactive::fixed(WHOLE, || recipes::show(&name)),
         Route::Symptoms => reactive::fixed(WHOLE, symptoms::show),
+        Route::Install => reactive::fixed(WHOLE, pages::install::show),
         Route::Missing => lost::no_such_page(),
     }
 }

@@ -1,6 +1,8 @@
 //! Wraps the browser and the reactive framework for the layers above.
 
 pub mod browser;
+pub(crate) mod embedded;
 pub mod reactive;
 #[cfg(feature = "ssr")]
 pub(crate) mod scripts;
+pub mod static_site;

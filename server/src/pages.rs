@@ -2,22 +2,28 @@
 
 mod excerpt;
 pub mod gallery;
+mod lesson_comparison;
+mod lesson_scenes;
 mod pack;
+mod recordings;
 pub mod samples;
 pub mod site;
 
 use any_spawner::Executor;
 use app::pages::dashboard::TeachersSystem;
+use app::pages::lesson::plan::{COMPARISON, RECORDINGS};
 use app::pages::outline::{ExerciseLink, Outline};
+use app::pages::path::LearningPath;
 use app::pages::route::{Route, Visit};
 use app::parts::postgres_notice::PendingPostgres;
+use app::platform::static_site::{INSTALL_PAGE, StaticSite};
 use app::state::address::Pairs;
 use axum::extract::{Path, Query, Request, State};
 use axum::http::Method;
 use axum::http::request::Parts;
 use axum::response::Response;
 use axum::routing::{MethodRouter, get};
-use axum::{Json, RequestExt, Router};
+use axum::{Extension, Json, RequestExt, Router};
 use lab::event::Entry;
 use leptos::context::{provide_context, use_context};
 use tower_http::compression::CompressionLayer;
@@ -59,9 +65,20 @@ pub fn router(state: &AppState) -> Router {
         .into_iter()
         .fold(Router::new(), |pages, (path, page)| pages.route(path, page_route(page, state)));
     let pages = pages.route("/rehearsals/{challenge}", get(rehearsal).with_state(state.clone()));
+    let lessons = Router::new()
+        .route(&format!("{RECORDINGS}/{{lesson}}"), get(lesson_scenes::recording))
+        .route(COMPARISON, get(lesson_comparison::read).post(lesson_comparison::repeat));
+    let pages = pages.merge(lessons.with_state(state.clone()));
+    let pages = pages
+        .route("/question-runs/{lesson}/{number}", get(recordings::question_run).with_state(state.clone()));
     let files = site::files(&state.site, Router::new().fallback_service(page_route(Route::Missing, state)));
     // A page contains the catalog, which compresses well. Files that the builder has compressed pass unchanged.
     pages.fallback_service(files).layer(CompressionLayer::new().zstd(false))
+}
+
+/// Returns a router that renders the pages for a static site.
+pub(crate) fn static_router(state: &AppState, site: StaticSite) -> Router {
+    router(state).route(INSTALL_PAGE, page_route(Route::Install, state)).layer(Extension(site))
 }
 
 /// The run from which a challenge's page learns what its actors will do.
@@ -85,7 +102,16 @@ async fn show(state: AppState, page: Route, mut request: Request) -> Response {
     // An unreadable name matches nothing, and the page reports that.
     let name = request.extract_parts().await.map_or_else(|_| String::new(), |Path(name)| name);
     let query: Pairs = Query::try_from_uri(request.uri()).map(|Query(pairs)| pairs).unwrap_or_default();
+    let (scene, recordings) = tokio::join!(
+        state.samples.lesson_scenes.of_page(&state.lab, page, &name),
+        state.samples.recorder.of_page(&state.lab, page, &name)
+    );
+    let static_site = request.extensions().get::<StaticSite>().cloned();
     let parcel = pack(&state, page, &name, &query).await;
+    let is_on_path =
+        matches!(page, Route::Home | Route::Lessons | Route::Lesson | Route::Challenge | Route::Exercise);
+    let path = is_on_path.then(|| LearningPath::new(&state.lab.catalog(), &outline(&state)));
+    let path = if static_site.is_some() { path.map(LearningPath::lessons_only) } else { path };
     let lists_exercises = matches!(page, Route::Exercises | Route::Exercise | Route::Lessons | Route::Search);
     let outline = lists_exercises.then(|| outline(&state));
     let (options, visit) = (state.site.options(state.address), Visit::new(page, name, query, parcel));
@@ -97,22 +123,28 @@ async fn show(state: AppState, page: Route, mut request: Request) -> Response {
     let is_postgres_pending = state.lab.postgres_state().is_pending();
     let context = move || {
         take_nonce();
+        provide_if_some(static_site.clone());
+        provide_if_some(tour.clone());
+        provide_if_some(outline.clone());
+        provide_if_some(scene.clone());
+        provide_if_some(path.clone());
         if is_postgres_pending {
             provide_context(PendingPostgres::default());
-        }
-        if let Some(tour) = tour.clone() {
-            provide_context(tour);
-        }
-        if let Some(outline) = outline.clone() {
-            provide_context(outline);
         }
         if has_teachers_system {
             provide_context(TeachersSystem::default());
         }
         provide_context(catalog.clone());
+        provide_context(recordings.clone());
         provide_context(app::pages::search::index::Gallery::new(gallery::documents));
     };
     leptos_axum::render_app_to_stream_in_order_with_context(context, document)(request).await
+}
+
+fn provide_if_some<T: Send + Sync + 'static>(value: Option<T>) {
+    if let Some(value) = value {
+        provide_context(value);
+    }
 }
 
 /// Lists the server's exercises for the pages that link to them.

@@ -53,7 +53,7 @@ pub fn Frame(
         <Footer>
             <button
                 type="button"
-                class="button quiet-button keys-button"
+                class="button quiet-button keys-button live-only"
                 data-testid=testids::KEYS_OPEN
                 on:click=press(move || browser::toggle_dialog(DIALOG))
             >
@@ -82,7 +82,7 @@ pub fn Footer(
     let links = [
         (labs::PAGE, "to-labs", crate::words::search::LABS),
         (challenge::PAGE, testids::CHALLENGES, crate::words::challenge::TITLE),
-        (Section::Incidents.address(), Section::Incidents.testid(), Section::Incidents.title()),
+        (Section::Symptoms.address(), Section::Symptoms.testid(), Section::Symptoms.title()),
         (recipes::PAGE, "to-recipes", crate::words::recipes::TITLE),
         (glossary::PAGE, "to-glossary", crate::words::glossary::TITLE),
     ];
@@ -92,7 +92,7 @@ pub fn Footer(
     let tools: Vec<AnyView> = links.chain(children.map(|children| children())).collect();
     view! {
         <footer class="site-footer">
-            <p>
+            <p class="live-only">
                 {words::FOOT}
                 <a href="/api/docs">{words::API}</a>
             </p>

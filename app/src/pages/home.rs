@@ -20,12 +20,13 @@ use super::lazy::{LazyPart, lazy};
 use crate::pages::page_data::{EmbeddedRun, PageData};
 use crate::parts::play::{Play, RunStarter, workbench_of};
 use crate::platform::reactive::{Each, fixed, piece, text};
+use crate::platform::static_site::StaticSite;
 use crate::stage::axis::Axis;
 use crate::stage::picture::{DiagramOptions, Picture, Violation};
 use crate::stage::svg::still;
 use crate::state::CatalogHandle;
 use crate::testids;
-use crate::words::{home as words, summary};
+use crate::words::{home as words, static_site, summary};
 
 /// The width of a lab's diagram, in SVG units. It fits a phone.
 const PICTURE_WIDTH: f64 = 340.0;
@@ -49,6 +50,7 @@ pub fn show(PageData { catalog, shown, .. }: PageData) -> AnyView {
     });
     let labs: Vec<_> = labs.collect();
     let tour = lazy(LazyPart::Tour, "home-tour");
+    let resume = lazy(LazyPart::Resume, "home-resume");
     let shelf = StoredValue::new(catalog);
     let race = labs.first().map(|(_, scenario, _, shown)| {
         let (spec, shown) = (scenario.classic.clone(), shown.clone());
@@ -56,7 +58,7 @@ pub fn show(PageData { catalog, shown, .. }: PageData) -> AnyView {
         view! {
             <div class="race panel" data-testid="home-race">
                 {fixed("race-steps", move || shelf.with_value(|catalog| race::show(shown.as_ref(), catalog)))}
-                <PlayClassic spec shelf starting class="button primary" testid=testids::PLAY_FIRST />
+                <PlayClassic spec shelf starting class="button" testid=testids::PLAY_FIRST />
                 <p class="fault" role="alert">{piece(move || starting.problem.get())}</p>
             </div>
         }
@@ -65,6 +67,22 @@ pub fn show(PageData { catalog, shown, .. }: PageData) -> AnyView {
     let cards = labs.into_iter().map(|(lab, scenario, others, shown)| {
         view! { <LabSection lab scenario others shown shelf /> }.into_any()
     });
+    let is_static = StaticSite::current().is_some();
+    let labs = (!is_static).then(|| {
+        view! {
+            <h2>{words::LABS}</h2>
+            <div class="home-labs">
+                <div class="lab-list panel">{cards.each()}</div>
+                <div class="home-aside">{race}<Shortcuts shelf /></div>
+            </div>
+        }
+        .into_any()
+    });
+    let (start, testid, label) = if is_static {
+        (super::lessons::PAGE, "open-lessons", static_site::TO_LESSONS)
+    } else {
+        (dashboard::PAGE, testids::OPEN_DASHBOARD, words::OPEN_DASHBOARD)
+    };
     view! {
         <div class="home">
             <div class="home-start">
@@ -72,15 +90,12 @@ pub fn show(PageData { catalog, shown, .. }: PageData) -> AnyView {
                     <h1>{words::PRODUCT}</h1>
                     <p class="quiet">{words::PRODUCT_MORE}</p>
                 </div>
-                <a class="button primary" href=dashboard::PAGE data-testid=testids::OPEN_DASHBOARD>{words::OPEN_DASHBOARD}</a>
+                {resume}
+                <a class="button primary" href=start data-testid=testid>{label}</a>
             </div>
             {tour}
             {fixed("home-doors", doors::show)}
-            <h2>{words::LABS}</h2>
-            <div class="home-labs">
-                <div class="lab-list panel">{cards.each()}</div>
-                <div class="home-aside">{race}<Shortcuts shelf /></div>
-            </div>
+            {labs}
         </div>
     }
     .into_any()

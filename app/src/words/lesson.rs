@@ -3,8 +3,8 @@
 /// The page's title.
 pub const TITLE: &str = "Learn";
 /// The introduction.
-pub const ABOUT: &str = "Each topic builds on the last. In its lesson you predict a run on a real database, \
-    and then watch it. In its challenges you cause the bug, or prevent it. In its exercises you write the fix.";
+pub const ABOUT: &str = "Each topic builds on the last. In its lesson you play a scene, and predict \
+    real runs. In its challenges you cause the bug, or prevent it. In its exercises you write the fix.";
 /// The link to the list.
 pub const ALL: &str = "All lessons";
 /// Opens the first lesson.
@@ -24,19 +24,19 @@ pub(crate) const MORE_EXERCISES: &str = "More exercises";
 /// Clears the stored progress.
 pub const FORGET: &str = "Reset my progress";
 /// Starts the run without a prediction.
-pub const UNKNOWN: &str = "I don\u{2019}t know: run it";
+pub const UNKNOWN: &str = "Just run it";
 /// The hint below an unanswered question.
-pub const ANSWER_TO_RUN: &str = "Your answer starts the run.";
+pub const ANSWER_TO_RUN: &str = "Your answer plays the rest.";
 /// The accessible name of the answers.
-pub const ANSWERS: &str = "What will happen? Your answer starts the run.";
+pub const ANSWERS: &str = "What will happen? Your answer plays the rest.";
 /// Shown while the run starts.
-pub const STARTING: &str = "Starting the run.";
+pub const STARTING: &str = "Waiting for the recording.";
 /// Shown while the run plays.
 pub const WATCH: &str = "Watch it happen.";
 /// Jumps to the end of the run.
 pub const SKIP: &str = "Show the end";
 /// Opens the text that follows the run.
-pub const AFTER: &str = "What happened (after the run)";
+pub const AFTER: &str = "Explanation";
 /// The link to the run's page.
 pub const STEP_THROUGH: &str = "Step through this run";
 /// The link to the workbench with the run's settings.
@@ -47,8 +47,8 @@ pub const ONWARD: &str = "Next steps";
 pub const NO_LESSON: &str = "No such lesson";
 /// The explanation for an unknown lesson.
 pub const NO_LESSON_WHY: &str = "There is no lesson with this name. See the list of all lessons.";
-/// The note above a lesson's first run.
-pub const HOW: &str = "Every statement below runs on the real database named above each question. The \
+/// The note at the end of a lesson.
+pub const HOW: &str = "The statements of each question run on the real database that it names. The \
     interleaving and the faults are fixed, so every run has the same result. Time is virtual, the broker is a \
     small embedded log, and lost responses and outages are simulated.";
 
@@ -57,10 +57,10 @@ pub fn played(strategy: &str, store: &str) -> String {
     format!("{strategy}, on {store}")
 }
 
-/// Shown instead of the answers if the server lacks the run's database.
+/// Shown instead of the picture if the server lacks the run's database.
 pub fn lacks(store: &str) -> String {
     format!(
-        "This run needs {store}, which this server does not have. Start one with `./dev full`, or connect your own with `--engine`. The result is described below."
+        "This run needs {store}, which this server does not have. You can still answer: our tests confirm the result on {store}. To see the run, install {store} and restart the server, or connect one with `--engine postgres=URL`."
     )
 }
 

@@ -133,7 +133,7 @@ pub async fn with_world<T: Send + 'static>(
         let test = async {
             let mut world = World::open(file, &options).await?;
             let result = match options.cancel.run_until_cancelled(world.set_up()).await {
-                Some(Err(failure)) if world.obstacle().is_none() => Err(failure),
+                Some(Err(failure)) if world.rig.obstacle().is_none() => Err(failure),
                 Some(_) => work(&mut world, &options, started).await,
                 None => Err(Failure::Cancelled),
             };
@@ -156,11 +156,8 @@ pub async fn explore(
 ) -> Result<Tested, Failure> {
     let mut explorer = Explorer::new(world, options, started);
     let time_left = waits::longest_search(options.max_time).saturating_sub(explorer.time_used());
-    match options
-        .cancel
-        .run_until_cancelled(tokio::time::timeout(time_left, explorer.search_or_sample(progress)))
-        .await
-    {
+    let search = tokio::time::timeout(time_left, explorer.search_or_sample(progress));
+    match options.cancel.run_until_cancelled(search).await {
         Some(Ok(result)) => result?,
         Some(Err(_)) => {
             explorer.attempt.was_cut_off = true;
@@ -193,9 +190,16 @@ impl<'w> Explorer<'w> {
         }
     }
 
+    /// Notes a doubt that belongs to no process in particular.
+    fn doubt(&mut self, reason: Reason) {
+        self.attempt.doubts.add(reason.at(self.runner.world.cast.line_of_system()));
+    }
+
     /// A search that fails in a world that cannot be tested is undecided, and no fault of the user's.
     fn excuse_by_obstacle(&mut self, result: Result<(), Failure>) -> Result<(), Failure> {
-        let Some(obstacle) = self.runner.world.obstacle().filter(|_| result.is_err()) else { return result };
+        let Some(obstacle) = self.runner.world.rig.obstacle().filter(|_| result.is_err()) else {
+            return result;
+        };
         self.attempt = Attempt::default();
         self.attempt.doubts.add(obstacle);
         Ok(())
@@ -211,21 +215,13 @@ impl<'w> Explorer<'w> {
     }
 
     fn preemptions(&self) -> usize {
-        self.runner
-            .world
-            .file
-            .preemptions
-            .filter(|_| !self.options.overrides_file)
-            .unwrap_or(self.options.preemptions)
+        let of_file = self.runner.world.file.preemptions.filter(|_| !self.options.overrides_file);
+        of_file.unwrap_or(self.options.preemptions)
     }
 
     async fn run(&mut self, progress: &mut dyn FnMut(Progress)) -> Result<(), Failure> {
-        let saved = self
-            .options
-            .replay
-            .as_deref()
-            .map(|text| SavedRun::read(text, &self.runner.world.file))
-            .transpose()?;
+        let replay = self.options.replay.as_deref();
+        let saved = replay.map(|text| SavedRun::read(text, &self.runner.world.file)).transpose()?;
         for restart in 0..RESTARTS_MAX {
             let result = match &saved {
                 Some(saved) => self.replay(saved).await,
@@ -238,9 +234,7 @@ impl<'w> Explorer<'w> {
             self.recover(halt).await?;
             info!(restart, "the search begins again");
         }
-        self.attempt
-            .doubts
-            .add(Reason::TimersKeptComing { restarts: RESTARTS_MAX }.at(self.runner.world.line_of(0)));
+        self.doubt(Reason::TimersKeptComing { restarts: RESTARTS_MAX });
         Ok(())
     }
 
@@ -255,16 +249,18 @@ impl<'w> Explorer<'w> {
 
     /// Begins an attempt: takes the baseline unless it still holds, and finds the generated values.
     async fn prepare(&mut self) -> Result<(), Halt> {
-        if let Some(obstacle) = self.runner.world.obstacle() {
+        if let Some(obstacle) = self.runner.world.rig.obstacle() {
             return Err(Failure::from(obstacle.to_error()).into());
         }
         let is_retaken = std::mem::replace(&mut self.has_begun, true);
         self.attempt = Attempt::default();
-        let rounds = self.runner.world.router.background.rounds.len();
+        let rounds = self.runner.world.rig.background().rounds.len();
         if self.baseline.is_none() || rounds != self.baseline_rounds || !self.runner.timing.is_warm {
             self.baseline = None;
             // The first run must meet new processes. What the setup's requests left in memory would not survive that.
-            self.runner.world.needs_restart |= is_retaken && self.runner.world.file.setup.requests.is_empty();
+            if is_retaken {
+                self.runner.world.prefer_restart();
+            }
             self.baseline = Some(Baseline::take(&mut self.runner, &mut self.attempt.activity).await?);
             self.baseline_rounds = rounds;
         } else if let Some(baseline) = &self.baseline {
@@ -324,17 +320,18 @@ impl<'w> Explorer<'w> {
     }
 
     fn has_diverged(&self) -> bool {
-        matches!(
-            self.attempt.search.as_ref().map(Search::end),
-            Some(End::Stopped(search::Reason::Diverged(_)))
-        )
+        let end = self.attempt.search.as_ref().map(Search::end);
+        matches!(end, Some(End::Stopped(search::Reason::Diverged(_))))
     }
 
     /// Finds out whether a timer commits a record while its handler works. That takes seconds, so for a consumer that
     /// commits by itself it is put off until all else holds.
     async fn watch_for_auto_commits(&mut self) -> Result<(), Halt> {
         let world = &self.runner.world;
-        if !self.knows_auto_commits && world.has_kafka() && world.file.faults.contains(&FaultKind::Crash) {
+        if !self.knows_auto_commits
+            && world.rig.brokers.has_kafka()
+            && world.file.faults.contains(&FaultKind::Crash)
+        {
             let mut run = self.runner.begin(&Variation::default()).await?;
             run.watch_for_auto_commits().await?;
             run.finish(Reading::Invariants).await?;
@@ -384,7 +381,7 @@ impl<'w> Explorer<'w> {
         }
         self.runs += 1;
         if self.runs.is_power_of_two() {
-            self.runner.world.check_connections()?;
+            self.runner.world.rig.fleet.check_connections()?;
         }
         self.busy += began.elapsed();
         debug!(run = self.runs, cost = plan.cost(), steps = record.steps.len(), diverged = plan.has_diverged(), took = ?began.elapsed(), "run made");
@@ -420,7 +417,7 @@ impl<'w> Explorer<'w> {
 
     async fn judge(&mut self, record: Record) -> Result<Judged, Halt> {
         if record.stall().is_none() {
-            self.runner.world.fallback.note_progress();
+            self.runner.world.rig.fallback.note_progress();
         }
         self.attempt.judge.get_or_insert(Judge { serial: None }).judge(&mut self.runner, record).await
     }
@@ -447,19 +444,16 @@ impl<'w> Explorer<'w> {
             }
         }
         self.attempt.has_claim |= record.has_claim;
-        self.attempt.struck.extend(
-            record.moves.iter().filter(|choice| choice.is_fault()).map(|choice| choice.offered.shape),
-        );
+        let faults = record.moves.iter().filter(|choice| choice.is_fault());
+        self.attempt.struck.extend(faults.map(|choice| choice.offered.shape));
         let is_atomic = self.runner.world.file.assume.contains(&Assumption::AtomicRoutines);
         for (index, step) in record.steps.iter().enumerate() {
             let Some(statement) = step.statement() else { continue };
             let batch = || {
-                record
-                    .batches
-                    .contains(&index)
-                    .then(|| "it is a whole transaction in one query string".to_owned())
+                let is_batch = record.batches.contains(&index);
+                is_batch.then(|| "it is a whole transaction in one query string".to_owned())
             };
-            if let Some(clause) = self.runner.world.analysis.hides_steps(statement).or_else(batch) {
+            if let Some(clause) = self.runner.world.rig.analysis.hides_steps(statement).or_else(batch) {
                 self.attempt.has_hidden_steps = true;
                 let statement = clip_to(&one_line(&statement.source), 80);
                 let doubt = Reason::StepsInsideStatement { statement, clause }.at(step.line);
@@ -499,7 +493,7 @@ impl<'w> Explorer<'w> {
         if let Some(baseline) = self.baseline.as_mut().filter(|_| !has_stalled) {
             baseline.repeat(&mut self.runner, &mut self.attempt.activity).await?;
         }
-        self.runner.world.check_connections()?;
+        self.runner.world.rig.fleet.check_connections()?;
         self.explain_finding().await?;
         let (world, attempt) = (&*self.runner.world, &mut self.attempt);
         // Neither says anything about the code under test.

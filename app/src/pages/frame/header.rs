@@ -5,6 +5,7 @@ use leptos::prelude::*;
 use super::Location;
 use crate::pages::route::{Route, SERVICES};
 use crate::pages::{dashboard, lessons, playground, recipes, search, symptoms};
+use crate::platform::static_site::StaticSite;
 use crate::testids;
 use crate::words::{self, frame as text};
 
@@ -17,11 +18,11 @@ pub(crate) enum Section {
     Dashboard,
     Learn,
     Check,
-    Incidents,
+    Symptoms,
 }
 
 impl Section {
-    /// The sections of the header. The footer links to the incidents.
+    /// The sections of the header. The footer links to the symptoms.
     const IN_HEADER: [Self; 3] = [Self::Dashboard, Self::Learn, Self::Check];
 
     fn of(page: Route) -> Option<Self> {
@@ -40,8 +41,8 @@ impl Section {
             | Route::Run
             | Route::Glossary => Some(Self::Learn),
             Route::Playground | Route::Services => Some(Self::Check),
-            Route::Symptoms | Route::Recipes | Route::Recipe => Some(Self::Incidents),
-            Route::Home | Route::Search | Route::Missing => None,
+            Route::Symptoms | Route::Recipes | Route::Recipe => Some(Self::Symptoms),
+            Route::Home | Route::Search | Route::Install | Route::Missing => None,
         }
     }
 
@@ -50,7 +51,7 @@ impl Section {
             Self::Dashboard => words::dashboard::TITLE,
             Self::Learn => words::lesson::TITLE,
             Self::Check => text::SQL,
-            Self::Incidents => text::INCIDENTS,
+            Self::Symptoms => text::SYMPTOMS,
         }
     }
 
@@ -59,7 +60,7 @@ impl Section {
             Self::Dashboard => dashboard::PAGE,
             Self::Learn => lessons::PAGE,
             Self::Check => playground::PAGE,
-            Self::Incidents => symptoms::PAGE,
+            Self::Symptoms => symptoms::PAGE,
         }
     }
 
@@ -68,14 +69,14 @@ impl Section {
             Self::Dashboard => testids::TO_DASHBOARD,
             Self::Learn => testids::LESSONS,
             Self::Check => "to-sql",
-            Self::Incidents => "to-incidents",
+            Self::Symptoms => "to-incidents",
         }
     }
 
     /// The section's lists, each with its page, address and title.
     fn tabs(self) -> &'static [(Route, &'static str, &'static str)] {
         match self {
-            Self::Incidents => &[
+            Self::Symptoms => &[
                 (Route::Symptoms, symptoms::PAGE, words::symptoms::SHORT),
                 (Route::Recipes, recipes::PAGE, words::recipes::TITLE),
             ],
@@ -101,6 +102,7 @@ pub fn Header(
     view! {
         <header class="site-header">
             <a class="skip-link" href="#main">{text::SKIP}</a>
+            {crate::pages::install::notice()}
             <div class="site-bar">
                 <Brand href="/" tabindex />
                 {links}
@@ -146,6 +148,13 @@ fn Navigation(location: Location) -> impl IntoView {
             {links.into_iter().collect_view()}
             <a class="to-class" href="/class" aria-current=class_mark>{text::CLASS}</a>
         </nav>
+        {StaticSite::current().is_none().then(|| search_field(placeholder))}
+    }
+}
+
+/// Renders the search field. Only a server can answer it.
+fn search_field(placeholder: &'static str) -> impl IntoView {
+    view! {
         <form class="site-search" role="search" action=search::PAGE method="get">
             <input
                 type="search"

@@ -9,7 +9,7 @@ use crate::judge::activity::Activity;
 use crate::report::doubt::{Doubt, Doubts, Reason};
 use crate::run::clock::Postponed;
 use crate::run::record::Record;
-use crate::step::{ActorKind, Step, StepBody, hash};
+use crate::step::{ActorKind, Reply, Step, StepBody, hash};
 
 /// Whether requests overlapped, and everything was done by one that had not been answered yet.
 fn is_plain_race(record: &Record) -> bool {
@@ -27,6 +27,7 @@ impl Explorer<'_> {
     pub(super) fn excuses(&self, record: &Record) -> Doubts {
         let mut excuses = record.excuses.clone();
         excuses.extend(self.merged_servers());
+        excuses.extend(self.failure_by_guard(record));
         if !record.has_done_too_much {
             excuses.extend(self.postponed_repair(record));
         }
@@ -61,31 +62,38 @@ impl Explorer<'_> {
 
     /// A serial run in which all work belongs to a request shows a plain bug, whatever else the service talks to.
     fn may_get_work_elsewhere(&self, record: &Record) -> bool {
-        !record.is_serial() || self.has_background_work() || self.runner.timing.has_seen_late_work()
+        !record.is_serial()
+            || self.runner.world.has_background_work()
+            || self.runner.timing.has_seen_late_work()
     }
 
-    fn has_background_work(&self) -> bool {
-        let world = &*self.runner.world;
-        !world.file.workers.is_empty() || !world.router.background.rounds.is_empty() || world.has_brokers()
+    /// A request may have failed because the guard disturbed one of its connections.
+    fn failure_by_guard(&self, record: &Record) -> Option<Doubt> {
+        let is_failure = |step: &&Step| matches!(&step.body, StepBody::Response(reply) if !matches!(reply, Reply::Answered { status: ..500, .. }));
+        record.steps.iter().find(is_failure)?;
+        let output = String::from_iter(record.output.iter().map(|output| output.text.as_str()));
+        let (process, clause) = self.runner.world.guard.side_effect_behind(&output)?;
+        Some(Reason::DisturbedByGuard(clause).at(self.runner.world.line_of(process)))
     }
 
     /// A finding may come from keys that would never meet on the user's servers.
     fn merged_servers(&self) -> Option<Doubt> {
         let world = &*self.runner.world;
-        Some(
-            Reason::MergedRedisServers { addresses: world.guard.merged_redis_servers()? }
-                .at(world.line_of(0)),
-        )
+        let reason = Reason::MergedRedisServers { addresses: world.guard.merged_redis_servers()? };
+        Some(reason.at(world.cast.line_of_system()))
     }
 
     /// What goes on there is neither scheduled nor reset.
     fn other_connections(&self) -> Option<Doubt> {
         let world = &*self.runner.world;
-        let connections = world
+        let others = world
             .guard
             .other_connections()
             .filter(|_| !world.file.assume.contains(&Assumption::OtherConnections))?;
-        Some(Reason::OtherConnections { connections }.at(world.line_of(0)))
+        Some(
+            Reason::OtherConnections { connections: others.clause, addresses: others.addresses }
+                .at(world.line_of(others.process)),
+        )
     }
 
     /// The doubts that apply to any run of this world.
@@ -96,7 +104,8 @@ impl Explorer<'_> {
             .extend(self.attempt.judge.as_ref().and_then(|judge| judge.serial.as_ref()?.doubt(&self.runner)));
         // Work may come from such a connection, or be lost in it.
         doubts.extend(
-            self.other_connections().filter(|_| self.has_background_work() || world.file.has_faults()),
+            self.other_connections()
+                .filter(|_| self.runner.world.has_background_work() || world.file.has_faults()),
         );
         doubts.extend(self.merged_servers());
         doubts
@@ -121,7 +130,7 @@ impl Explorer<'_> {
         let has_struck = self.attempt.struck.contains(&hash(FaultKind::Expire.name()));
         let is_blind =
             world.file.faults.contains(&FaultKind::Expire) && !has_struck && self.attempt.has_claim;
-        is_blind.then(|| Reason::NoLeaseFound.at(world.line_of(0)))
+        is_blind.then(|| Reason::NoLeaseFound.at(world.cast.line_of_system()))
     }
 
     /// Why one run's rows may not be believed. It breaks these invariants.
@@ -145,15 +154,13 @@ impl Explorer<'_> {
             doubts.extend(with_baseline.idle_workers(world));
         }
         if broken.is_empty() {
+            doubts.extend([&*record.doubts, &world.doubts, &self.runner.timing.doubts].concat());
             doubts.extend(
-                [&record.doubts, &world.doubts, &self.runner.timing.doubts]
-                    .into_iter()
-                    .flat_map(|all| all.to_vec()),
+                (!with_baseline.has_changed).then(|| Reason::NoEffect.at(world.cast.line_of_system())),
             );
-            doubts.extend((!with_baseline.has_changed).then(|| Reason::NoEffect.at(world.line_of(0))));
             doubts.extend(self.doubts_about_world());
         } else if broken == [SERIAL_INVARIANT] && !self.knows_job_orders(record) {
-            doubts.add(Reason::JobOrdersUnknown.at(world.line_of(0)));
+            doubts.add(Reason::JobOrdersUnknown.at(world.cast.line_of_system()));
         }
         doubts
     }

@@ -1,66 +1,104 @@
-//! Change data capture in a run. Its messages are steps of the actor that has committed, in the same move.
+//! Change data capture in a run. The messages are steps of the actor that has committed, in the same move.
+//!
+//! Only publishes: the rows come from the database, and the scheduler decides when a consumer gets them.
 
-use broker::Draft;
+use std::collections::BTreeMap;
+
 use script::Failure;
 
-use super::Run;
+use super::Scene;
+use super::record::Record;
+use crate::database::Inserted;
 use crate::report::doubt::Reason;
 use crate::step::{ActorId, Fault, Step, StepBody};
 use crate::transport::{ChannelId, Effect};
+use crate::world::cdc::publish;
 
-impl Run<'_> {
-    /// Call it right after a statement has finished.
-    pub(super) async fn publish_changes(&mut self, actor: ActorId) -> Result<(), Failure> {
-        let messages = self.world.take_changes().await?;
-        self.add_publishes(actor, &messages)?;
-        if !messages.is_empty() && std::mem::take(&mut self.cdc_will_crash) {
-            self.add_step(actor, StepBody::Fault(Fault::CdcCrash));
-            self.repeated_changes = messages.len();
-            self.add_publishes(actor, &messages)?;
+#[derive(Default)]
+pub struct Connector {
+    will_crash: bool,
+    /// By step: the line of the `[[cdc]]` that has published it.
+    lines: BTreeMap<usize, usize>,
+    repeated: usize,
+}
+
+impl Connector {
+    /// Makes the connector crash after its next messages, and publish them again.
+    pub fn plan_crash(&mut self) {
+        self.will_crash = true;
+    }
+
+    /// How many messages the crash has repeated.
+    pub fn repeated(&self) -> usize {
+        self.repeated
+    }
+
+    /// Publishes the outbox rows that the actor has just committed.
+    pub async fn publish(&mut self, scene: &mut Scene<'_>, actor: ActorId) -> Result<(), Failure> {
+        let rows = scene.rig.take_outbox_rows().await?;
+        self.add_steps(scene, actor, &rows)?;
+        if !rows.is_empty() && std::mem::take(&mut self.will_crash) {
+            scene.add_step(actor, Fault::CdcCrash);
+            self.repeated = rows.len();
+            self.add_steps(scene, actor, &rows)?;
         }
         Ok(())
     }
 
-    fn add_publishes(&mut self, actor: ActorId, messages: &[(usize, Draft)]) -> Result<(), Failure> {
-        for message in messages {
-            let step = self.add_step(actor, self.world.publish_change(message.clone())?.into());
-            self.cdc_lines.insert(step, message.0);
+    fn add_steps(&mut self, scene: &mut Scene, actor: ActorId, rows: &[Inserted]) -> Result<(), Failure> {
+        for row in rows {
+            let step = publish(&scene.rig.file.cdc[row.cdc], row, &scene.rig.brokers)?;
+            self.lines.insert(scene.add_step(actor, step), scene.rig.file.cdc[row.cdc].line);
         }
         Ok(())
     }
 
     /// A late delivery stands for a connector's lag only if nothing else publishes to its partitions.
-    pub(super) fn doubt_shared_partitions(&mut self) {
-        let steps = self.record.steps.iter().enumerate().filter(|(_, step)| step.body.is_outgoing());
-        let publishes = Vec::from_iter(
-            steps.filter_map(|(index, step)| Some((self.cdc_lines.get(&index), step.broker()?))),
-        );
-        for (line, own) in publishes.iter().filter_map(|(line, step)| Some(((*line)?, step))) {
-            if publishes.iter().any(|(other, step)| *other != Some(line) && step.places == own.places) {
-                self.record.doubts.add(Reason::CdcLagNotTried { topic: own.subject.clone() }.at(*line));
+    pub fn doubt_shared_partitions(&self, record: &mut Record) {
+        for (index, line) in &self.lines {
+            let publish_at =
+                |index: usize| record.steps.get(index).filter(|step| step.body.is_outgoing())?.broker();
+            let Some(own) = publish_at(*index) else { continue };
+            let others = (0..record.steps.len()).filter(|other| self.lines.get(other) != Some(line));
+            if others.filter_map(publish_at).any(|other| other.places == own.places) {
+                record.doubts.add(Reason::CdcLagNotTried { topic: own.subject.clone() }.at(*line));
             }
         }
     }
+}
 
-    /// Whether a held operation commits rows that are then published.
-    pub(super) fn commits_changes(&self, channel: ChannelId) -> bool {
-        let is_commit =
-            self.world.router.operation(channel).is_some_and(|held| held.effect == Effect::Durable);
-        let cdc = &self.world.file.cdc;
-        let Some(StepBody::Statement(commit)) =
-            self.step_of(channel).filter(|_| is_commit && !cdc.is_empty())
-        else {
-            return false;
-        };
-        let earlier = self.record.steps.iter().filter_map(Step::statement);
-        let own = earlier.filter(|statement| statement.transaction == commit.transaction);
-        let mut inserts = own.flat_map(|statement| &statement.changes).filter(|change| change.old.is_none());
-        inserts.any(|change| cdc.iter().any(|cdc| cdc.may_name(&change.table)))
-    }
+/// Whether a held operation commits rows that are then published.
+pub fn commits_changes(scene: &Scene, channel: ChannelId) -> bool {
+    let is_commit = scene.router().operation(channel).is_some_and(|held| held.effect == Effect::Durable);
+    let cdc = &scene.rig.file.cdc;
+    let held = scene.router().step(channel).filter(|_| is_commit && !cdc.is_empty());
+    let Some(StepBody::Statement(commit)) = held else {
+        return false;
+    };
+    let earlier = scene.record.steps.iter().filter_map(Step::statement);
+    let own = earlier.filter(|statement| statement.transaction == commit.transaction);
+    let mut inserts = own.flat_map(|statement| &statement.changes).filter(|change| change.old.is_none());
+    inserts.any(|change| cdc.iter().any(|cdc| cdc.may_name(&change.table)))
+}
 
-    pub(super) async fn commit_and_crash_cdc(&mut self, actor: ActorId, channel: ChannelId) {
-        self.cdc_will_crash = true;
-        self.record.has_fault = true;
-        self.start(actor, channel).await;
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::run::fixture::*;
+
+    #[test]
+    fn a_partition_that_another_publisher_shares_is_a_doubt() {
+        with_run("[[cdc]]\ntable = 'job'\ntopic = 'jobs'", job_queue(0), async |run| {
+            let rows = [Inserted { cdc: 0, cells: BTreeMap::new(), is_binary: false, key_type: "string" }];
+            let mut connector = Connector::default();
+            connector.add_steps(&mut run.scene, ANN, &rows).unwrap();
+            connector.add_steps(&mut run.scene, BOB, &rows).unwrap();
+            connector.doubt_shared_partitions(&mut run.scene.record);
+            assert!(run.record().doubts.is_empty());
+
+            run.scene.add_step(BOB, run.record().steps[0].body.clone());
+            connector.doubt_shared_partitions(&mut run.scene.record);
+            assert!(matches!(run.record().doubts[0].reason, Reason::CdcLagNotTried { .. }));
+        });
     }
 }

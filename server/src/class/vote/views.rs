@@ -13,7 +13,7 @@ use leptos::prelude::*;
 
 use super::super::ballot::{Question, choice_of};
 use super::{ASK, SEE, wording};
-use crate::class::links::{LESSONS, PART, check_engines};
+use crate::class::links::{LESSONS, PART, check_engines, path_of};
 use crate::class::plain::{Alert, Count, LinkButton, with_code};
 
 /// The maximum number of recorded steps to list.
@@ -117,7 +117,7 @@ pub(super) fn voters_part(
         let result = run_result(question, run, catalog, None);
         return (prompt(question), result, feedback, bars(question, run)).into_any();
     }
-    let buttons = wording::answers(question).into_iter().enumerate().map(|(choice, (name, text))| {
+    let buttons = wording::shown_answers(question).into_iter().map(|(choice, (name, text))| {
         let (class, pressed) =
             if own_vote == Some(choice) { ("button primary", "true") } else { ("button", "false") };
         view! { <button name="guess" value=name aria-pressed=pressed class=class>{with_code(&text)}</button> }
@@ -134,6 +134,13 @@ pub(super) fn voters_part(
         {confirmation}
     }
     .into_any()
+}
+
+/// Renders a participant's view between the start of the run and the teacher's Next.
+pub(super) fn awaiting_result(question: &Question, own_vote: Option<usize>) -> AnyView {
+    let own_vote = own_vote.map(|own_vote| vote_feedback(question, own_vote, None));
+    let status = view! { <p role="status" data-testid="vote-closed">"Voting is closed. Watch the run on the teacher's screen."</p> };
+    (prompt(question), own_vote, status).into_any()
 }
 
 /// Summarises the previous question, in case a voter missed its result.
@@ -177,9 +184,9 @@ pub(super) fn teachers_part(
         |label: &'static str| view! { <a id="run" href=start class="button primary">{label}</a> };
     if question.is_open() {
         let answers = question.lesson.as_ref().map(|_| {
-            let answers = wording::answers(question).into_iter();
+            let answers = wording::shown_answers(question).into_iter();
             let answers: Vec<AnyView> =
-                answers.map(|(_, text)| view! { <li>{with_code(&text)}</li> }.into_any()).collect();
+                answers.map(|(_, (_, text))| view! { <li>{with_code(&text)}</li> }.into_any()).collect();
             view! { <ul class="answers">{answers}</ul> }.into_any()
         });
         return view! {
@@ -199,6 +206,10 @@ pub(super) fn teachers_part(
     let is_unanswered =
         run.is_none_or(|Answering { run, .. }| run.verdict.is_some() && outcome(run).is_none());
     let again = (is_unanswered && question.takes_runs()).then(|| run_button("Run it again"));
+    let scene = question.lesson.as_ref().map(|lesson| {
+        let href = format!("{}{PRESENTED}", path_of(&lesson.link));
+        view! { <LinkButton href label="Show the scene" /> }
+    });
     let link = question
         .lesson
         .as_ref()
@@ -209,6 +220,7 @@ pub(super) fn teachers_part(
         {bars(question, run)}
         <form method="post" action=ASK>
             {again}
+            {scene}
             <button name="link" value=link class="button">"Ask it again"</button>
             <LinkButton href=ASK label="Ask another question" />
         </form>
@@ -280,7 +292,7 @@ fn vote_feedback(question: &Question, own_vote: usize, run: Option<&Answering>) 
 /// Renders the distribution of votes.
 fn bars(question: &Question, run: Option<&Answering>) -> AnyView {
     let (all, right) = (question.votes().max(1), run.and_then(|run| run.right));
-    let bars = wording::answers(question).into_iter().enumerate().map(|(choice, (_, text))| {
+    let bars = wording::shown_answers(question).into_iter().map(|(choice, (_, text))| {
         let (count, is_right) = (question.count_choice(choice), right == Some(choice));
         let label = with_code(&format!("{text}{}", if is_right { " \u{2713}" } else { "" }));
         view! {

@@ -258,13 +258,14 @@ fn crash_names_the_effect_that_never_followed() {
 }
 
 #[test]
-fn crash_before_any_effect_is_no_cause() {
+fn crash_before_any_effect_is_named_without_an_anomaly() {
     let mut run = Run::new(&[ActorKind::Client], "");
     run.call(ANN, "/events");
     run.end_serial_run();
     run.write(ANN, "insert into ledger default values", change(&table("ledger", &["id"]), "", "1"));
-    run.fault(ANN, CRASH);
-    assert_eq!(run.causes(), []);
+    let crash = run.fault(ANN, CRASH);
+    let Candidate { cause, test } = run.causes().remove(0);
+    assert_eq!((cause.kind, cause.steps, test), (None, vec![crash], CauseTest::WithoutFault));
 }
 
 #[test]
