@@ -14,8 +14,20 @@ const ENGINE: [&str; 10] =
     ["compat", "search", "shop", "runs", "content", "strategies", "bench", "schedule", "backends", "journal"];
 
 /// The layers of `server`, top first.
-const SERVER: [&str; 11] =
-    ["compat", "cli", "serve", "router", "api", "class", "pages", "state", "exercises", "http", "support"];
+const SERVER: [&str; 12] = [
+    "compat",
+    "cli",
+    "export",
+    "serve",
+    "router",
+    "api",
+    "class",
+    "pages",
+    "state",
+    "exercises",
+    "http",
+    "support",
+];
 
 /// The layers of `app`, top first.
 const APP: [&str; 11] =
@@ -140,9 +152,9 @@ fn declared_module(line: &str) -> Option<&str> {
     without_visibility(line).strip_prefix("mod ")?.strip_suffix(';')
 }
 
-/// The name of the type or constant that an unindented line defines.
+/// The name of the type, constant or function that an unindented line defines.
 fn defined_item(line: &str) -> Option<&str> {
-    let keywords = ["struct ", "enum ", "type ", "trait ", "const "];
+    let keywords = ["struct ", "enum ", "type ", "trait ", "const ", "fn "];
     let rest = keywords.iter().find_map(|keyword| without_visibility(line).strip_prefix(keyword))?;
     tokens(rest).first().copied()
 }

@@ -1,4 +1,6 @@
 //! Makes some runs without the scheduler before `holds`, also with all sessions in one process.
+//!
+//! Nothing announces work that follows a response, so such a run ends only after the longest delay that this work has had.
 
 use tokio::time::Instant;
 
@@ -51,9 +53,7 @@ impl Explorer<'_> {
             let again = self.burst_until_broken(&variation, MANY_BURSTS).await?;
             violation.is_repeatable = again.is_some_and(|again| again.breaks_any(&broken));
             if !violation.is_repeatable {
-                self.attempt
-                    .doubts
-                    .add(Reason::BurstNotReproduced { invariants: broken }.at(self.runner.world.line_of(0)));
+                self.doubt(Reason::BurstNotReproduced { invariants: broken });
             }
             self.keep(Finding::new(seen, violation, self.runs));
             break;

@@ -2,6 +2,9 @@
 //!
 //! A run is made at full speed from the saved state, also between two runs of the search. So nothing is held while the
 //! user watches or thinks, and no timeout of the service expires.
+//!
+//! The search and the user share one world, because two would run the setup's command twice in one folder. A world is
+//! searched only once, so that its verdict is that of the command line.
 
 mod desk;
 mod runs;
@@ -141,11 +144,8 @@ impl Live {
         let work = async move |world: &mut World, options: &Options, started: Instant| {
             let desk = Desk::new(world, purpose, asked, told);
             let mut explorer = Explorer::new(world, options, started);
-            options
-                .cancel
-                .run_until_cancelled(explorer.keep_live(desk))
-                .await
-                .unwrap_or(Err(Failure::Cancelled))
+            let result = options.cancel.run_until_cancelled(explorer.keep_live(desk)).await;
+            result.unwrap_or(Err(Failure::Cancelled))
         };
         let worker = tokio::spawn(async move { with_world(&file, &options, work).await.map(drop) });
         Self { requests, updates, worker: Some(worker), _cancel_on_drop: cancel.clone().drop_guard(), cancel }

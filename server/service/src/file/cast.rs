@@ -9,7 +9,7 @@ use std::rc::Rc;
 use crate::file::{Launch, Parts, Service, Worker, name_of_copy, template};
 use crate::step::{AFTER, Actor, ActorId, ActorKind, BACKGROUND};
 
-#[derive(Clone)]
+#[derive(Clone, Default)]
 pub struct Cast {
     pub actors: Rc<[Actor]>,
     pub sessions: usize,
@@ -19,6 +19,8 @@ pub struct Cast {
     programs: Rc<[usize]>,
     /// By service, if there are several.
     service_names: Rc<[String]>,
+    /// For each process: the line of its command in the file.
+    lines: Rc<[usize]>,
 }
 
 impl Cast {
@@ -27,11 +29,11 @@ impl Cast {
         let of_workers = file.workers.iter().enumerate().flat_map(|(index, it)| vec![index; it.copies]);
         let service_names = file.services.iter().map(|service| service.name.clone());
         let mut cast = Self {
-            actors: Rc::default(),
             sessions: file.sessions.len(),
             service_processes: of_services.clone().count(),
             programs: of_services.chain(of_workers).collect(),
             service_names: service_names.filter(|_| file.services.len() > 1).collect(),
+            ..Self::default()
         };
         let mut actors = Vec::new();
         for (index, session) in file.sessions.iter().enumerate() {
@@ -47,10 +49,12 @@ impl Cast {
         actors.extend(workers.map(|(name, process)| Actor { name, kind: ActorKind::Worker, process }));
         actors.push(Actor { name: AFTER.into(), kind: ActorKind::After, process: 0 });
         cast.actors = actors.into();
+        cast.lines =
+            (0..=cast.setup_process()).map(|process| cast.launch(file, process).command.line).collect();
         cast
     }
 
-    /// Those of the services and the workers.
+    /// The processes of the services and the workers.
     pub fn processes(&self) -> Range<usize> {
         0..self.setup_process()
     }
@@ -92,6 +96,20 @@ impl Cast {
         self.sessions + process
     }
 
+    pub fn workers(&self) -> Range<ActorId> {
+        self.sessions..self.after()
+    }
+
+    /// The line of a process's command.
+    pub fn line_of(&self, process: usize) -> usize {
+        self.lines[process]
+    }
+
+    /// The line for a message about no process in particular. Among several programs it names none, but the file's top.
+    pub fn line_of_system(&self) -> usize {
+        if self.lines.iter().all(|line| *line == self.lines[0]) { self.lines[0] } else { 1 }
+    }
+
     pub fn after(&self) -> ActorId {
         self.actors.len() - 1
     }
@@ -126,9 +144,27 @@ impl Cast {
         self.processes().find(is_twin).unwrap_or(0)
     }
 
+    pub fn are_twins(&self, one: usize, other: usize) -> bool {
+        self.first_twin(one) == self.first_twin(other)
+    }
+
     /// Whether another process runs the same command.
     pub fn has_twin(&self, process: usize) -> bool {
-        self.processes().any(|other| other != process && self.first_twin(other) == self.first_twin(process))
+        self.processes().any(|other| other != process && self.are_twins(other, process))
+    }
+
+    /// The change to the test file that gives a process a twin. Only a worker has the key `copies`.
+    pub fn way_to_a_twin(&self, file: &Parts, process: usize) -> &'static str {
+        let Some(&service) = self.programs[..self.service_processes].get(process) else {
+            return "set copies = 2 in its [[worker]]";
+        };
+        if file.clients_of(service).count().max(self.callers_of(file, service).len()) > 1 {
+            "set processes = 2 in that service"
+        } else if file.is_called(service) || file.requests().any(|request| request.service == service) {
+            "send that service requests from two sessions, and give it processes = 2"
+        } else {
+            "declare that service as a [[worker]] with copies = 2, without the keys ready and processes"
+        }
     }
 
     /// How a process is started. The setup's command has the environment of the first process.
@@ -141,7 +177,7 @@ impl Cast {
         }
     }
 
-    /// As a message names a process.
+    /// The name of a process in a message.
     pub fn title(&self, process: usize) -> String {
         if let Some(name) = self.service_name(process) {
             format!("the service {name}")

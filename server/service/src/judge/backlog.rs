@@ -55,7 +55,7 @@ impl Backlog {
 
     /// The name of such a table, unless the file says how slow its timers are.
     pub fn table(&self, world: &World) -> Option<&str> {
-        let is_polled = |oid: u32| world.router.background.is_polled(oid);
+        let is_polled = |oid: u32| world.rig.background().is_polled(oid);
         let mut filled = self.filled.iter().filter(|_| world.file.settle.is_none());
         let is_captured = |table: &TableInfo| world.file.cdc.iter().any(|cdc| cdc.may_name(table));
         filled
@@ -67,10 +67,8 @@ impl Backlog {
     pub fn doubt(&self, world: &World) -> Option<Doubt> {
         let table = self.table(world)?;
         let invariant = world.file.invariants.iter().find(|invariant| self.is_untested(invariant))?;
-        Some(
-            Reason::QueueNotTakenUp { table: table.into(), invariant: invariant.name.clone() }
-                .at(invariant.sql.line),
-        )
+        let reason = Reason::QueueNotTakenUp { table: table.into(), invariant: invariant.name.clone() };
+        Some(reason.at(invariant.sql.line))
     }
 
     fn is_untested(&self, invariant: &Invariant) -> bool {

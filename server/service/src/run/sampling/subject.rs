@@ -6,8 +6,7 @@ use std::rc::Rc;
 use crate::analysis::access::words;
 use crate::limits::CACHED_MAX;
 use crate::step::StepBody;
-use crate::step::rows::TableInfo;
-use crate::world::World;
+use crate::world::Rig;
 
 #[derive(Clone, Default)]
 pub struct Subject {
@@ -16,52 +15,43 @@ pub struct Subject {
     used: HashMap<u64, BTreeSet<u32>>,
 }
 
-pub fn tables_named(world: &World, words: impl Iterator<Item = String>) -> BTreeSet<u32> {
+pub fn tables_named(rig: &Rig, words: impl Iterator<Item = String>) -> BTreeSet<u32> {
     let words = BTreeSet::from_iter(words.map(|word| word.to_lowercase()));
     let is_named = |name: &str| {
         words.contains(&name.rsplit('.').next().unwrap_or(name).trim_matches('"').to_lowercase())
     };
-    world
-        .database
-        .tables()
-        .all()
-        .iter()
-        .filter(|table| is_named(&table.name))
-        .map(|table| table.oid)
-        .collect()
+    let tables = rig.database.tables();
+    tables.all().iter().filter(|table| is_named(&table.name)).map(|table| table.oid).collect()
 }
 
-fn tables_in(world: &mut World, database: usize, sql: &Rc<str>) -> BTreeSet<u32> {
-    &world.analysis.tables_read(database, sql).unwrap_or_default() | &tables_named(world, words(sql))
+fn tables_in(rig: &mut Rig, database: usize, sql: &Rc<str>) -> BTreeSet<u32> {
+    &rig.analysis.tables_read(database, sql).unwrap_or_default() | &tables_named(rig, words(sql))
 }
 
 impl Subject {
-    pub fn of(world: &mut World) -> Self {
-        let file = world.file.clone();
-        let tables = file
-            .invariants
-            .iter()
-            .flat_map(|invariant| tables_in(world, invariant.database, &invariant.sql.text.as_str().into()));
-        Self { tables: tables.collect(), used: HashMap::new() }
+    pub fn of(rig: &mut Rig) -> Self {
+        let mut subject = Self::default();
+        for invariant in &rig.file.clone().invariants {
+            subject.tables.extend(tables_in(rig, invariant.database, &invariant.sql.text.as_str().into()));
+        }
+        subject
     }
 
-    pub fn has(&self, table: &TableInfo) -> bool {
-        self.tables.contains(&table.oid)
+    pub fn has(&self, table: u32) -> bool {
+        self.tables.contains(&table)
     }
 
     pub fn tables_of(&self, shape: u64) -> impl Iterator<Item = u32> {
         self.used.get(&shape).into_iter().flatten().copied()
     }
 
-    pub fn is_touched(&mut self, world: &mut World, shape: u64, step: &StepBody) -> bool {
+    pub fn is_touched(&mut self, rig: &mut Rig, shape: u64, step: &StepBody) -> bool {
         let StepBody::Statement(statement) = step else { return step.is_outgoing() };
         if self.used.len() >= CACHED_MAX {
             self.used.clear();
         }
-        let used = self
-            .used
-            .entry(shape)
-            .or_insert_with(|| &tables_in(world, statement.database, &statement.source) & &self.tables);
+        let named = || &tables_in(rig, statement.database, &statement.source) & &self.tables;
+        let used = self.used.entry(shape).or_insert_with(named);
         // All commits have one shape, and only some fire deferred triggers.
         let written =
             statement.changes.iter().filter(|_| statement.end.is_none()).map(|change| change.table.oid);
