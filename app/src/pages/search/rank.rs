@@ -147,6 +147,8 @@ impl Hit<'_> {
         if let (None, Place::Body { line }) = (self.exact, self.best_passage)
             && [recipes::KIND, words::LESSON].contains(&document.kind.as_str())
             && let Some(passage) = self.document.body.lines().nth(line)
+            // A recipe's result already links to a symptom.
+            && !passage.starts_with(&words::symptom(""))
         {
             passage.clone_into(&mut document.summary);
         }

@@ -6,6 +6,9 @@ pub(super) const TERMS: &[Term] = &[
     term("Lost update", "Two transactions read the same value and each writes a result computed from it. The second write replaces the first.")
         .also(&["race condition", "read-modify-write", "check-then-act", "oversell", "negative stock"])
         .taught("lost-update", &["stock/unprotected", "stock/transaction-only"]),
+    term("Mutex", "A lock in the memory of one process. It does not stop a second server, which has a mutex of its own.")
+        .also(&["in-process lock", "synchronized (Java)"])
+        .taught("lost-update", &[]),
     term("Atomic update", "One UPDATE checks the condition and computes the new value, so no other write can come between the two.")
         .also(&["conditional update", "atomic decrement"])
         .taught("lost-update", &["stock/atomic-update", "stock/relative-update"]),
@@ -25,8 +28,11 @@ pub(super) const TERMS: &[Term] = &[
         .also(&["lock ordering", "40P01 (PostgreSQL)", "error 1213 (MySQL)"])
         .taught("two-rows", &["transfer/locks-request-order", "transfer/locks-on-all-read"]),
     term("Contention", "Many transactions or messages compete for the same row or partition, so they wait or retry.")
-        .also(&["hot key", "hot row", "hot partition"])
+        .also(&["hot row"])
         .taught("versions", &[]),
+    term("Hot key", "One key gets much of the traffic. Its partition falls behind, and the other keys of that partition wait too.")
+        .also(&["hot partition", "partition skew"])
+        .taught("in-line", &[]),
     term("Exponential backoff", "Each retry waits longer than the one before. Jitter makes the wait random, so that clients that collided do not collide again.")
         .also(&["exponential backoff with jitter", "jitter", "retry storm"])
         .taught("versions", &[]),
@@ -51,7 +57,7 @@ pub(super) const TERMS: &[Term] = &[
         .also(&["SQLITE_BUSY", "database is locked", "WAL mode"])
         .taught("levels", &[]),
     term("Distributed lock", "A lock that a service outside the transaction grants. It expires, so its holder can lose it without knowing.")
-        .also(&["lease", "mutex", "ephemeral node (ZooKeeper)", "Redlock (Redis)"])
+        .also(&["lease", "ephemeral node (ZooKeeper)", "Redlock (Redis)"])
         .taught("leases", &["stock/distributed-lock"]),
     term("Owner check", "A release that succeeds only for the lock's current holder. Without it, a holder whose lease has expired releases the next holder's lock. It does not stop a late write.")
         .also(&["safe release", "compare-and-delete (Redis)"])
