@@ -83,9 +83,6 @@ pub fn answered(said: Option<&str>, right: &str) -> String {
     }
 }
 
-/// Shown if the run matches none of the answers.
-pub const UNDECIDED: &str = "The run matches none of the answers. Step through it to see why.";
-
 /// The link to the related challenge.
 pub fn challenge(title: &str) -> String {
     format!("Do it yourself: {title}")

@@ -68,7 +68,10 @@ pub(crate) fn crowd_lanes(buyers: usize) -> Vec<String> {
 /// The chip of the step that a question asks about. It says what the actor tries, and nothing about the result.
 pub(crate) fn asked(run: &Run<'_>, entry: Option<&Entry>) -> String {
     let Some(entry) = entry else { return "and then?".to_owned() };
+    let was_paused = run.before(entry).next().is_some_and(|last| matches!(last.event, Event::Paused { .. }));
     let label = match (step_name(entry), &entry.event) {
+        // Whether a holder still writes after its pause is a part of the question.
+        ("write", _) if was_paused && !run.has_fences() => Label::new("resumes", ""),
         ("write", Event::Wrote { row, .. } | Event::Conflict { row, .. }) if run.checks_versions => {
             let name = run.row_name(row).map(|name| format!(" {name}")).unwrap_or_default();
             Label::new(format!("writes{name}"), steps::condition(run, entry))
