@@ -2,7 +2,7 @@
 //!
 //! The search hands partitions over without a rebalance, because one takes seconds. Before `holds`, each kind of job that
 //! followed a takeover is run again with real rebalances. If a step or a value then differs, the listener matters, and the
-//! search begins again with a real rebalance for every assignment.
+//! search begins again with a real rebalance for every assignment. Each replay is a full run, which resets the world.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -94,7 +94,7 @@ fn kind_of_step(record: &Record, index: usize) -> u64 {
     }
 }
 
-/// What the processes sent in each step.
+/// The text that the processes sent in each step.
 fn texts_of(record: &Record) -> Vec<String> {
     let text = |step: &Step| match &step.body {
         StepBody::Statement(statement) => format!("{:?} {}", statement.row_count, statement.sql),
@@ -151,7 +151,7 @@ impl Explorer<'_> {
         Ok(())
     }
 
-    /// Makes each assignment in the groups of these consumers a move. Halts unless it is one already.
+    /// Makes each assignment in these consumers' groups a move. If that is new, forgets the learned timing and halts.
     pub(super) fn activate_listeners(
         &mut self,
         consumers: impl IntoIterator<Item = ActorId>,

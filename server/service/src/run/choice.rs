@@ -44,7 +44,7 @@ pub enum Action {
 }
 
 impl Action {
-    /// None for an actor's own step.
+    /// The kind of fault that the action injects. None for an actor's own step.
     pub fn fault_kind(self) -> Option<FaultKind> {
         match self {
             Self::Crash | Self::AutoCommitAndCrash | Self::CrashCdc(_) | Self::CrashCaller(_) => {

@@ -39,7 +39,7 @@ struct Session {
 }
 
 pub struct Clients {
-    /// By actor.
+    /// The state of each session, indexed by actor.
     sessions: Vec<Session>,
     /// Responses with 2xx so far.
     accepted: usize,

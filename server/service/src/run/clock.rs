@@ -42,7 +42,7 @@ impl Horizon {
 pub struct Deadline {
     /// The time from the present.
     pub after: Duration,
-    /// The actor that can move then.
+    /// The actor that can move at the deadline.
     pub actor: ActorId,
     pub kind: DeadlineKind,
     /// The waiting work, as a report names it.
@@ -80,7 +80,7 @@ pub struct Passage {
 pub struct Postponed {
     pub subject: String,
     pub line: usize,
-    /// Hashes of what has caused it, such as the statement that wrote each of its rows.
+    /// Hashes of the causes of the waiting work, such as the statement that wrote each of its rows.
     pub origins: Vec<u64>,
 }
 

@@ -19,9 +19,9 @@ use crate::world::{Judgement, Rig};
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Reading {
     Invariants,
-    /// The changed rows too.
+    /// The invariants and the changed rows.
     Changes,
-    /// The changed tables too.
+    /// The invariants, the changed rows and the changed tables.
     Tables,
 }
 

@@ -1,6 +1,6 @@
 //! The moves that no actor makes: crashes, lost answers, expiry, and the passing of time.
 //!
-//! Each records its step, changes the rig, and tells the parts of the run whose work it has struck.
+//! Each records its step, and may change any part of the [`Run`], kill processes, or age rows, Redis keys and messages.
 
 use std::collections::BTreeSet;
 use std::rc::Rc;
@@ -114,7 +114,7 @@ impl Run<'_> {
         }
     }
 
-    /// Shows what a process wrote or called as it started.
+    /// Records as steps the writes and calls that processes made as they started.
     pub(super) fn add_unscheduled_steps(&mut self) {
         for (process, body) in self.scene.rig.gate().take_unscheduled() {
             let step = self.scene.add_step(self.scene.rig.cast.worker_in(process), body);
@@ -218,7 +218,7 @@ impl Run<'_> {
         Ok(())
     }
 
-    /// A broker repeats a delivery by itself. A job in a table needs another worker to take it over.
+    /// Notes that a fault struck a job in a table, which another worker must take over. A broker redelivers by itself.
     fn note_struck_job(&mut self, actor: ActorId, fault: FaultKind, is_found: bool) {
         if self.scene.is_worker(actor) && !self.deliveries.is_open(actor) {
             self.leases.strike(actor, self.scene.lane(actor).jobs, fault, is_found);

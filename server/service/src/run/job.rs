@@ -46,7 +46,7 @@ impl Job {
         Self { round, cause, is_second, was_interrupted: is_second, ..Self::default() }
     }
 
-    /// None if a message or a notification began the job.
+    /// The round that began the job. None if a message or a notification did.
     pub fn round(&self) -> Option<RoundId> {
         self.round
     }

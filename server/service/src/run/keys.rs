@@ -81,7 +81,7 @@ impl KeyLeases {
         abandoned.into_iter().filter_map(deadline).min_by_key(|deadline| deadline.after)
     }
 
-    /// Only what the run has written gets older, as with rows.
+    /// Ages the Redis keys that the run has written, and no others.
     pub fn age(&mut self, scene: &mut Scene, actor: ActorId, aging: Aging) {
         let Some(server) = scene.rig.fleet.redis() else { return };
         let is_struck = !aging.is_shared || aging.holder != Holder::AnyStruck;

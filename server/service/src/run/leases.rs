@@ -42,7 +42,7 @@ pub enum Holder {
 #[derive(Debug, Clone, Copy)]
 pub struct Aging {
     pub by: Duration,
-    /// Whose leases it ends: reapers free their jobs, and their keys expire.
+    /// The holder whose leases end: reapers free its jobs, and its keys expire.
     pub holder: Holder,
     /// Everything gets older. Otherwise only the holder's rows do.
     pub is_shared: bool,
@@ -59,20 +59,20 @@ pub struct Written {
     far_times: BTreeSet<usize>,
     /// The columns in which the setup has written a time near the present.
     seeded_times: BTreeSet<usize>,
-    /// None if only the setup has written it.
+    /// The actor that wrote the row last. None if only the setup has written the row.
     actor: Option<ActorId>,
-    /// The shape of the statement that wrote it.
+    /// The shape of the statement that wrote the row.
     pub shape: u64,
-    /// The actor's present request or job wrote it.
+    /// The actor's present request or job wrote the row.
     is_held: bool,
     /// The last write has set a deadline, so nothing has finished or released the row since.
     has_new_deadline: bool,
-    /// The columns in which that write has set a deadline beyond the horizon.
+    /// The columns in which the last write has set a deadline beyond the horizon.
     long_deadlines: Vec<usize>,
     is_finished: bool,
-    /// A fault ended that work.
+    /// A fault ended the request or job that wrote the row.
     is_abandoned: bool,
-    /// A client sent that work again.
+    /// A client has retried the request that wrote the row.
     pub was_retried: bool,
 }
 
@@ -102,7 +102,7 @@ pub struct Leases {
     head_start: Duration,
     /// By transaction: the changes that are not committed yet, each with the shape of its statement.
     open: HashMap<usize, Vec<(RowChange, u64)>>,
-    /// By table and identity.
+    /// The written rows, by table and identity.
     rows: BTreeMap<(u32, Row), Written>,
     /// By table and shape: a row that such a statement wrote was written again.
     rewritten: BTreeSet<(u32, u64)>,

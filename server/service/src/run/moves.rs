@@ -31,7 +31,7 @@ pub struct Moves<'a> {
 }
 
 impl Moves<'_> {
-    /// `can_expire` tells whether a long pause of an actor would end a lease or give a worker a job.
+    /// All possible moves. `can_expire` tells whether an actor's long pause would end a lease or give a worker a job.
     pub fn all(&self, can_expire: &dyn Fn(ActorId) -> bool) -> Vec<Choice> {
         // The requests of `[[after]]` run alone.
         let after = self.scene.rig.cast.after();
@@ -58,7 +58,7 @@ impl Moves<'_> {
         choices
     }
 
-    /// A client that has its response may send the next request while the service still works on the last.
+    /// The actor's possible steps. An answered client may send its next request while the service works on the last.
     pub fn steps_of(&self, actor: ActorId) -> Vec<Choice> {
         let mut steps = Vec::from_iter(response_choice(self.scene, actor));
         let is_under_way = self.scene.is_under_way(actor);

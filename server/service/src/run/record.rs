@@ -32,9 +32,9 @@ pub struct Answer {
     pub status: Status,
     /// The number of committed writes and calls.
     pub effects: u32,
-    /// A fault made the client send it again.
+    /// A fault made the client send the request again.
     pub was_resent: bool,
-    /// The path that it was redirected to.
+    /// The path that the request was redirected to.
     pub location: Option<String>,
 }
 
@@ -50,7 +50,7 @@ pub struct Record {
     pub batches: Vec<usize>,
     /// The tables of the leases that expired, also if a lock kept a row from getting older.
     pub lease_tables: Vec<u32>,
-    /// A hash of the shapes of its steps.
+    /// A hash of the shapes of the run's steps.
     pub shapes: u64,
     pub answers: BTreeMap<RequestId, Answer>,
     pub invariants: Vec<InvariantResult>,

@@ -24,13 +24,13 @@ use crate::world::{Pending, Rig};
 pub struct Lane {
     /// A hash of the steps since the work began, in any order.
     pub history: u64,
-    /// The kinds of those steps.
+    /// The kinds of the steps since the work began.
     pub path: BTreeSet<u64>,
     /// The processes that the work has called.
     pub callees: BTreeSet<usize>,
     /// How many jobs a worker has begun.
     pub jobs: u32,
-    /// Present until a client has taken its response.
+    /// The response to the client's request, until the client has taken it.
     pub pending: Option<Pending>,
     /// An operation was started, and its process has not got the result.
     pub is_blocked: bool,

@@ -22,7 +22,7 @@ use crate::world::Rig;
 use crate::world::driver::Waits;
 use crate::world::router::{Line, Owner};
 
-/// Looks without a pause, for a statement that is likely to wait or to have been woken.
+/// How many checks for lock waits run without a pause, if a statement is likely to wait or to have been woken.
 const QUICK_LOOKS: u8 = 3;
 const DEADLOCK: &str = "40P01";
 
@@ -30,7 +30,7 @@ const DEADLOCK: &str = "40P01";
 #[derive(Clone, Copy)]
 pub struct Sent {
     pub actor: ActorId,
-    /// The index of its step.
+    /// The index of the operation's step in the record.
     pub step: usize,
     channel: ChannelId,
     operation: Operation,
@@ -220,7 +220,7 @@ impl Sent {
         }
     }
 
-    /// `finished` is none if the connection has closed.
+    /// Writes the result to the record, and reports advisory locks to the fleet. `finished` is none after a disconnect.
     fn record_result(self, scene: &mut Scene, finished: Option<Finished>, cause: usize) -> Completed {
         let Self { actor, operation, step, channel } = self;
         let waits_for = scene.record.statement_mut(step).and_then(|statement| statement.waits_for.take());

@@ -27,7 +27,7 @@ pub struct Timing {
     dismissals: HashMap<u64, Option<u32>>,
     /// Hashes of the kinds of step that requests and jobs have ended with.
     paths: HashSet<u64>,
-    /// When the last of them was new. A timer that it set has been running since then.
+    /// When `paths` last grew. A timer that the new path set has been running since then.
     pub(super) last_new_path: Moment,
     pub(super) rests: Rests,
     /// How long to wait for a timer at the end of a new path. It grows when one was missed.

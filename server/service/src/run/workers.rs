@@ -44,7 +44,7 @@ struct Worker {
 
 #[derive(Default)]
 pub struct Workers {
-    /// By actor.
+    /// The state of each worker, indexed by actor.
     all: Vec<Worker>,
     /// How often a step may have changed what the polls find, and when one last did.
     changes: u64,

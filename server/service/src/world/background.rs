@@ -26,17 +26,17 @@ pub type RoundId = usize;
 
 #[derive(Default)]
 pub struct Round {
-    /// The poll, for a message.
+    /// An outline of the poll, for messages to the user.
     pub text: String,
     pub shape: u64,
     /// The values that the poll had when it was learned.
     pub values: Values,
-    /// The keys of its statements, with their idle replies.
+    /// The keys of the round's statements, with their idle replies.
     pub replies: Vec<(u64, Recording)>,
-    /// The keys with the hashes of those replies.
+    /// The keys of the round's statements, with the hashes of their idle replies.
     pub answers: Vec<(u64, u64)>,
     pub probes: Vec<Probe>,
-    /// The tables that it names; none if it may touch any.
+    /// The tables that the round names or writes; none if it may touch any.
     pub tables: Option<BTreeSet<u32>>,
     pub interval: Duration,
     /// The SQL or a parameter has the present time, or the poll leaves its conditions to a function.
@@ -45,15 +45,15 @@ pub struct Round {
     pub is_periodic: bool,
     /// The round is periodic, and changes nothing but the times in a row.
     pub is_heartbeat: bool,
-    /// The tables that it writes even when it has no work.
+    /// The tables that the round writes even when it has no work.
     pub idle_writes: BTreeSet<u32>,
-    /// Beside its poll it writes a heartbeat each time: the keys of those statements.
+    /// The keys of the statements that write a heartbeat beside each poll.
     pub heartbeats: Vec<u64>,
     /// The round ends with a rollback even when it has found nothing.
     pub rolls_back: bool,
     /// The idle rows are the same each time. Otherwise only their number counts.
     pub has_steady_rows: bool,
-    /// The answers after which it does nothing.
+    /// The answers to the poll after which the process does nothing.
     pub quiet_answers: Vec<u64>,
     /// The poll has a parameter that changes with the work, such as the last id that was handled.
     pub has_cursor: bool,
@@ -61,14 +61,14 @@ pub struct Round {
     pub overlaps: bool,
     /// A process hands its job to another thread or task, and polls again before that has ended.
     pub hands_over: bool,
-    /// A job was paused for long enough to show that.
+    /// A job was paused for long enough to show whether its process hands it over.
     pub was_watched_in_a_job: bool,
     /// By the state of a job that is handed over: whether the next poll comes while the job is paused there. A library may
     /// wait for the handler, and not for the statement or the publish that follows it.
     pub polls_in_state: BTreeMap<u64, bool>,
     /// A job of this round has committed a write or made a call in some run.
     pub has_worked: bool,
-    /// The processes that send it, each with its latest poll.
+    /// The processes that send the round, each with its latest poll.
     pub senders: BTreeMap<usize, Option<Probe>>,
 }
 

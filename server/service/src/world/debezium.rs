@@ -98,7 +98,7 @@ fn convert(converter: Converter, value: Json) -> Bytes {
     }
 }
 
-/// As Kafka Connect describes a value.
+/// The Kafka Connect schema of a value.
 fn schema_of(value: &Json) -> Json {
     let field = |(name, value): (&String, &Json)| {
         let mut schema = schema_of(value);

@@ -58,10 +58,10 @@ pub trait Processes {
 
     async fn kill(&mut self, process: usize);
 
-    /// Gives them all a moment to end by themselves, and ends their Redis.
+    /// Gives all processes a moment to end by themselves, and ends their Redis.
     async fn close(&mut self);
 
-    /// Present if it has ended without our doing.
+    /// The exit status of a process that has ended by itself.
     fn exit(&self, process: usize) -> Option<ExitStatus>;
 
     /// The activity of a process's threads. None if that cannot be seen.
@@ -72,7 +72,7 @@ pub trait Processes {
 
     async fn accepts(&mut self, process: usize) -> bool;
 
-    /// False if another program serves its port, as with a container.
+    /// Whether the process itself serves its port. With a container, another program does.
     fn serves_its_port(&self, process: usize) -> bool;
 
     fn send(&self, process: usize, request: Outgoing) -> Sending;
@@ -96,17 +96,17 @@ pub struct Addresses {
     pub port: u16,
     /// The process's `{{outside}}`.
     pub outside: String,
-    /// The ports on which we listen for it, and its own.
+    /// The ports on which we listen for the process, and its own port.
     pub all_ports: Vec<u16>,
 }
 
 /// The scratch databases, each by its index in the file. An inner error is the server's answer to SQL of the user's.
 #[async_trait(?Send)]
 pub trait Store {
-    /// Replaces them by empty ones. Returns a warning if an old one could not be dropped.
+    /// Replaces the scratch databases by empty ones. Returns a warning if an old one could not be dropped.
     async fn renew(&mut self) -> Result<Option<String>, Failure>;
 
-    /// Drops them. Returns a warning if that failed.
+    /// Drops the scratch databases. Returns a warning if that failed.
     async fn close(self: Box<Self>) -> Option<String>;
 
     async fn load_setup(&mut self, database: usize, key: &SetupKey) -> Result<Loaded, Failure>;
@@ -141,7 +141,7 @@ pub trait Store {
 
     async fn advance_sequences(&mut self) -> Result<(), Failure>;
 
-    /// Empty until the state is saved.
+    /// The tables of the scratch databases. Empty until the state is saved.
     fn tables(&self) -> Tables;
 
     /// The tables that were written since the last call, whether or not that was committed.
@@ -197,7 +197,7 @@ pub trait Store {
         published: &[Json],
     ) -> Result<(), Failure>;
 
-    /// `index` is its place in the file.
+    /// Checks an invariant. `index` is its position in the test file.
     async fn invariant(
         &mut self,
         index: usize,
@@ -215,7 +215,7 @@ pub type Checked = (InvariantResult, Option<InvariantValue>);
 
 /// The state that the scheduler and the transports share.
 pub struct Links {
-    /// For each process.
+    /// The ports of each process.
     pub ports: Vec<Ports>,
     pub events: mpsc::Receiver<(Origin, Event)>,
     pub calls: CallLog,

@@ -187,7 +187,7 @@ impl Fleet {
         pending
     }
 
-    /// Present if the process has ended without our doing.
+    /// The exit status of a process that has ended by itself.
     pub fn exit_of(&self, process: usize) -> Option<ExitStatus> {
         self.processes.exit(process)
     }
@@ -209,7 +209,7 @@ impl Fleet {
         self.refusal.is_some()
     }
 
-    /// A fault of a process, with what its connections and its output tell.
+    /// The failure of a process, explained by its connections and its output.
     pub fn failure_of(&self, process: usize, cause: &str) -> Failure {
         failure_at(self.cast.line_of(process), self.explain(process, cause))
     }

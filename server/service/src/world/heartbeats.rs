@@ -1,4 +1,4 @@
-//! Stands in for the heartbeats by which workers show that they are alive.
+//! Stands in for the heartbeats that show workers to be alive. Only computes row edits: the caller applies them.
 //!
 //! A heartbeat is a round that changes nothing but the times in a row. It stays parked, and we keep that row as fresh as it
 //! was when its process last wrote it. A crash or the fault `expire` stops that, and the row then gets older like a lease.
@@ -31,7 +31,7 @@ pub struct Heartbeats {
     rows: BTreeMap<usize, Vec<Written>>,
     /// The processes that the fault `expire` has paused.
     paused: BTreeSet<usize>,
-    /// None if the rows may be stale.
+    /// When `refresh_every` last refreshed the rows. None if they may be stale.
     refreshed: Option<Instant>,
 }
 
@@ -44,7 +44,7 @@ pub fn is_beat(change: &RowChange) -> bool {
 }
 
 impl Written {
-    /// Moves its times to the present.
+    /// Moves the row's times to the present, and returns the edit that does so in the database.
     fn refresh(&mut self, columns: &BTreeSet<usize>) -> Edit {
         let seconds = times::since(self.at).as_secs();
         self.at += Duration::from_secs(seconds);

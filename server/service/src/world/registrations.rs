@@ -17,7 +17,7 @@ const ROWS_MAX: usize = 16;
 struct Inserted {
     table: Rc<TableInfo>,
     row: Row,
-    /// A poll of its process has named its key.
+    /// A poll of the inserting process has named the row's key.
     is_named: bool,
 }
 

@@ -72,23 +72,23 @@ pub struct Surprise {
     pub key: u64,
     pub effect: Effect,
     pub text: String,
-    /// Present if it continues this actor's transaction.
+    /// The actor whose transaction the operation continues, if any.
     pub owner: Option<ActorId>,
 }
 
-/// A channel, and whose its present operation is.
+/// A channel, and the owner of its present operation.
 pub struct Line {
     pub process: usize,
     pub(super) channel: SharedChannel,
     pub owner: Option<Owner>,
-    /// When its operation came, and how many releases there had been by then.
+    /// When the present operation came. `turn` counts the releases until then.
     pub arrived: Instant,
     pub turn: u64,
-    /// The actor that was awaited in its process at that time.
+    /// The actor that was awaited in the line's process when the present operation came.
     came_during: Option<ActorId>,
-    /// The number of that operation.
+    /// The number of the operation that was routed last.
     routed: u64,
-    /// The port of `{{outside}}` that all processes share has carried it.
+    /// The operation came through the port of `{{outside}}` that all processes share.
     is_shared: bool,
     /// The transaction is the maintenance of a job queue, which no report shows.
     is_maintenance: bool,

@@ -17,7 +17,7 @@ use crate::step::rows::{Row, TableInfo};
 use crate::step::times;
 use crate::transport::redis::Server;
 
-/// Rows of the setup that get older in a run. A table with more stays as it is.
+/// The most rows of the setup that get older in a run, over all tables. A table that does not fit is left out.
 const TIMED_ROWS_MAX: usize = 100;
 
 /// The saved rows with a time near the present.

@@ -1,6 +1,7 @@
 //! Watches the idle processes, one round at a time, and learns the rounds that repeat.
 //!
-//! A study lets the processes' own work take effect, and adds to the router's background. The caller restores the rows.
+//! A round is what a process sends from one wake-up until it is idle again. Its writes take effect, and the caller
+//! restores the rows. A study changes the router's mode, background and heartbeats, and may end the search.
 
 use std::collections::{BTreeSet, HashMap};
 use std::time::Duration;
@@ -31,7 +32,7 @@ struct Observed {
     steps: Vec<(Operation, Option<Probe>, Finished)>,
     /// How often a round with these statements has come in a row.
     count: u32,
-    /// When the first of those began.
+    /// When the first of the consecutive repeats of this round began.
     first_began: Instant,
 }
 
@@ -48,7 +49,7 @@ impl Observed {
         self.steps.iter().any(|(.., finished)| finished.has_effect)
     }
 
-    /// A hash of the rows that it read, updated and deleted, which differs from one job of a backlog to the next.
+    /// A hash of the rows that the round read, updated and deleted, which differs between the jobs of a backlog.
     fn subject(&self) -> u64 {
         let mut rows: Vec<Row> = Vec::new();
         for statement in self.statements() {
@@ -118,7 +119,7 @@ impl<'r> Study<'r> {
         self.writes.iter().any(|key| !self.rig.background().is_in_a_round(*key))
     }
 
-    /// The failure of a process that cannot be scheduled. `cause` follows its name.
+    /// Fails for a process that cannot be scheduled, and may give the search up for sampling. `cause` follows its name.
     fn refuse(&mut self, process: usize, cause: &str) -> Failure {
         let error = self.rig.fleet.failure_of(process, &format!("{} {cause}", self.rig.cast.title(process)));
         self.rig.cannot_schedule(process, error)

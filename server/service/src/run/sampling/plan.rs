@@ -1,4 +1,4 @@
-//! How a sampled run differs from the first one, and which such runs are worth making.
+//! Plans the sampled runs from the steps of the first: which step each holds, or which fault it injects. Has no state.
 
 use std::collections::BTreeSet;
 
@@ -24,7 +24,7 @@ pub enum Plan {
     Serial,
     /// The step waits until another connection has made a conflicting one.
     Hold(Point),
-    /// The commit of its transaction waits.
+    /// The commit of the step's transaction waits.
     HoldCommit(Point),
     /// The process is killed once the step has taken effect.
     Crash(Point),
@@ -43,7 +43,7 @@ pub struct Seen {
     pub is_call: bool,
     /// The process had read the table that it wrote.
     pub follows_read: bool,
-    /// No earlier write of its transaction is an effect.
+    /// The step is the first effect of its transaction.
     pub is_first: bool,
     pub is_of_request: bool,
 }
@@ -56,7 +56,7 @@ impl Plan {
     }
 }
 
-/// The likeliest first.
+/// The plans worth running, with the likeliest to break an invariant first.
 pub fn plans(seen: &[Seen], counts: &Counts, faults: &[FaultKind], sessions: usize) -> Vec<Plan> {
     let first = |seen: &Seen| Point { shape: seen.shape, skipped: 0 };
     let effects = || seen.iter().filter(|seen| seen.is_effect);

@@ -11,7 +11,7 @@ use crate::world::Rig;
 #[derive(Clone, Default)]
 pub struct Subject {
     tables: BTreeSet<u32>,
-    /// By shape: those of them that a statement names, or has written through a function or a trigger.
+    /// By shape: the subject's tables that a statement names, or has written through a function or a trigger.
     used: HashMap<u64, BTreeSet<u32>>,
 }
 

@@ -39,7 +39,7 @@ pub struct Writer {
 #[derive(Default)]
 pub struct Mark {
     state: State,
-    /// The states that its row has had in this run, with the present one.
+    /// The states that the row has had in this run, including the present one.
     visited: BTreeSet<State>,
     /// The write has set a time in the future.
     has_deadline: bool,
@@ -55,7 +55,7 @@ pub struct Mark {
     is_detour: bool,
     /// A detour that waits for a time.
     pub is_delayed: bool,
-    /// We have ended that wait.
+    /// We have ended the wait of a delayed detour.
     pub was_hastened: bool,
 }
 
@@ -136,7 +136,7 @@ impl Mark {
 }
 
 impl Trail {
-    /// `has_effect` says that its transaction has one.
+    /// Records the change of a row. `has_effect` says that the writing transaction has an effect.
     pub fn add_row(&mut self, usual: &Usual, change: &RowChange, write: Write, has_effect: bool) {
         let RowChange { table, old, new } = change;
         let place = |row: &Row| Place::Row(table.oid, table.identity(row));

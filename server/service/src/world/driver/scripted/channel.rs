@@ -1,4 +1,4 @@
-//! A statement or a call of a scripted process, as the scheduler sees it.
+//! A test double for one statement or call of a scripted process. Changes the in-memory rows, lock and call log.
 
 use std::rc::Rc;
 
