@@ -24,7 +24,7 @@ const PRESS_MS_MAX = 200;
 const SHOWN_MIN = 80;
 const LAPTOP = { width: 1366, height: 650 };
 const PHONE = { width: 390, height: 844 };
-const PICTURE = '[data-testid=lesson-scene] :is(.shop-picture, .timeline)';
+const PICTURE = '[data-testid=lesson-scene] :is(.shop-picture, .run-picture)';
 
 async function address(server) {
   for await (const line of createInterface(server.stdout)) {

@@ -11,6 +11,8 @@ pub const RECORDING: &str = "Recording the scene\u{2026}";
 pub const NOT_RECORDED: &str = "The scene could not be recorded.";
 pub const TRY_AGAIN: &str = "Try again";
 pub const PLAYING: &str = "The run plays, step by step.";
+pub const COMPARED_CAVEAT: &str = "SQLite has no row locks, so its lock stops all products. PostgreSQL locks one row, and the gap is \
+    smaller there. Compare locks in the dashboard measures either database.";
 pub const COMPARED_STORE: &str = "SQLite";
 pub const COMPARED_LOCKS: &str = "a lease table";
 
@@ -72,8 +74,8 @@ pub const LEVELS: Texts = Texts {
 };
 
 pub const LEASES: Texts = Texts {
-    idea: "A *distributed lock* expires, in case its holder has crashed. A holder that only paused wakes \
-           up and still writes. So each grant has a rising number, a *fencing token*, which the row \
+    idea: "A *lease* is a lock that expires, in case its holder has crashed. A holder that only paused \
+           wakes up and still writes. So each lease has a rising number, a *fencing token*, which the row \
            checks.",
     trigger: "Pause the holder",
     sides: ["Lease only", "Fencing token"],
@@ -95,8 +97,8 @@ pub const OUT_OF_ORDER: Texts = Texts {
 
 pub const IN_LINE: Texts = Texts {
     idea: "Split the work by a key, here the product, and give each part one worker. That keeps the order \
-           without a lock. But a *hot key*, one with most of the traffic, fills one queue while the others \
-           idle.",
+           without a lock. But a *hot key*, here the camera with most of the orders, fills one queue while \
+           the others idle.",
     trigger: "Send the orders",
     sides: ["A few orders", "A hot key"],
 };

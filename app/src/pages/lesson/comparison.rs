@@ -11,7 +11,7 @@ use crate::parts::widgets::Button;
 use crate::platform::browser::sleep;
 use crate::platform::reactive::{effect, flag};
 use crate::words::dashboard::costs as words;
-use crate::words::opening::{COMPARED_LOCKS, COMPARED_STORE};
+use crate::words::opening::{COMPARED_CAVEAT, COMPARED_LOCKS, COMPARED_STORE};
 
 /// The lesson that has the comparison.
 pub const LESSON: &str = "versions";
@@ -39,6 +39,7 @@ pub fn show() -> AnyView {
         <section class="lesson-comparison panel" aria-labelledby="comparison-title">
             <h2 id="comparison-title">{words::QUESTION}</h2>
             {cost_bars(comparison.into())}
+            <p>{COMPARED_CAVEAT}</p>
             <div class="dash-method"><p class="quiet">{words::method(COMPARED_STORE, COMPARED_LOCKS)}</p>{again}</div>
         </section>
     }

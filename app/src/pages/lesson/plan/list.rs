@@ -72,7 +72,7 @@ pub static ALL: [Plan; 17] = [
             shop("stock=distributed-lock", &[Action::PauseHolder {}], Intact),
         ],
         first_side: 1,
-        questions: &[2, 6, 4],
+        questions: &[2, 3, 6],
     },
     Plan {
         lesson: "undo",

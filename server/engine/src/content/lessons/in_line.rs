@@ -78,8 +78,8 @@ pub(super) const LESSON: LessonDef = LessonDef {
             shows: &[AllHold, Times("acked", "consumer-2", 10)],
         },
         PartDef {
-            text: &["The key is the order ID again, but this publisher has a bug: it gives each event a \
-                 different key. The events carry versions, and the consumer is unchanged."],
+            text: &["The key should be the order ID, but this publisher has a bug: it gives each event a \
+                 different key. The consumers apply each event as it comes."],
             scenario: "order-status",
             strategy: "partitioned",
             given: &[

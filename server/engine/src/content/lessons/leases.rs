@@ -17,7 +17,7 @@ pub(super) const LESSON: LessonDef = LessonDef {
                  ZooKeeper or in a Raft cluster. A holder may crash and never release it, so the lock \
                  expires after a time. Such a lock is a *lease*.",
                 "A process can also *pause*: for garbage collection, a VM migration or a suspended laptop. \
-                 It then continues with its next statement.",
+                 It then continues with its next statement. In this run the row checks no fencing token.",
             ],
             scenario: "stock",
             strategy: "distributed-lock",
@@ -61,7 +61,7 @@ pub(super) const LESSON: LessonDef = LessonDef {
             right: 1,
             after: &["The row had not seen token 2 yet, so it accepted token 1. Then it accepted buyer 2's \
                  write, because token 2 is higher. That write was based on a stale read, so buyer 1's \
-                 update was lost. A new holder must store its token before it reads."],
+                 update was lost."],
             shows: &[Breaks("no-oversell"), Times("fenced", "", 0), Times("wrote", "", 2)],
         },
         PartDef {
@@ -95,8 +95,9 @@ pub(super) const LESSON: LessonDef = LessonDef {
         },
         PartDef {
             text: &[
-                "A holder can also be late with its release. Many locks are released by name alone, such as \
-                 a Redis key with a plain `DEL`. Here a lease table models such a lock.",
+                "A holder can also be late with its release. Many locks are released by name alone, such \
+                 as a Redis key with a plain `DEL`. Here a lease table models such a lock, and the row \
+                 checks no token.",
                 "Three buyers want two units. Buyer 1 buys one within its lease, and pauses before the \
                  release.",
             ],

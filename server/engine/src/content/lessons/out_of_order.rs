@@ -46,7 +46,7 @@ pub(super) const LESSON: LessonDef = LessonDef {
                  each event to a *consumer*, which handles it and sends an acknowledgement (*ack*). Without \
                  an ack, the broker delivers the event again.",
                 "Two consumers share one queue, so that a slow event does not block the rest. They write \
-                 each order's status to a *view* that the customer sees.",
+                 each order's status to a *view* that the customer sees, without a version check.",
             ],
             scenario: "order-status",
             strategy: "arrival-order",

@@ -12,9 +12,9 @@ pub(super) const LESSON: LessonDef = LessonDef {
     parts: &[
         PartDef {
             text: &[
-                "A service saves an order in its database and publishes an event for the warehouse. This is \
-                 a *dual write*: two systems with no shared transaction. This service commits first and \
-                 publishes afterwards.",
+                "A service saves an order in its database and publishes an event for the warehouse. This \
+                 is a *dual write*: two systems with no shared transaction. This service has no outbox. It \
+                 commits first and publishes afterwards.",
             ],
             scenario: "order-placed",
             strategy: "publish-after-commit",
@@ -35,7 +35,7 @@ pub(super) const LESSON: LessonDef = LessonDef {
         },
         PartDef {
             text: &[
-                "Would the other order be safe without an outbox? This service publishes first, and then \
+                "This service has no outbox, and swaps the two writes: it publishes first, and then \
                  commits.",
             ],
             scenario: "order-placed",

@@ -81,7 +81,7 @@ pub(super) const LESSON: LessonDef = LessonDef {
         PartDef {
             text: &[
                 "This program sends the same update, but never looks at the *row count* that comes back.",
-                "The shop records a sale only if its update changed a row.",
+                "Our check counts a sale as recorded only if its update changed a row.",
             ],
             scenario: "stock",
             strategy: "your-own",

@@ -11,8 +11,9 @@ pub(super) const LESSON: LessonDef = LessonDef {
     parts: &[
         PartDef {
             text: &[
-                "Would a transaction without the lock be enough? A transaction is atomic: all its writes \
-                 commit, or none do. But other transactions still run at the same time.",
+                "What a transaction does without the lock depends on the database. A transaction is \
+                 atomic: all its writes commit, or none do. But other transactions still run at the same \
+                 time.",
             ],
             scenario: "stock",
             strategy: "transaction-only",
@@ -32,8 +33,9 @@ pub(super) const LESSON: LessonDef = LessonDef {
             ],
             right: 1,
             after: &[
-                "In WAL mode, SQLite rejects a write from a transaction that has read an outdated snapshot \
-                 (error 517). The buyer retries the whole transaction and reads `0`.",
+                "A transaction alone is enough on SQLite, but not by default on PostgreSQL. In WAL mode, \
+                 SQLite rejects a write from a transaction that has read an outdated snapshot (error 517). \
+                 The buyer retries the whole transaction and reads `0`.",
                 "PostgreSQL accepts the second write at its default isolation level, so the same program \
                  loses the update there. The scenario *Isolation anomalies* runs ten such anomalies on both \
                  engines, at each level.",
