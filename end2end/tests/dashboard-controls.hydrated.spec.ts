@@ -127,11 +127,12 @@ test('Compare locks draws the rows of the API as they come, and concludes from t
   const comparison = lab.at('comparison');
   await expect(comparison.and(page.locator('[data-finished="false"]')).locator('td b').first()).toHaveText(/\d/);
   await expect(comparison).toHaveAttribute('data-finished', 'true', { timeout: COMPARISON_MS_MAX });
-  const rows: Measurement[] = (await (await page.request.get(`${await systemPath(page)}/comparisons/1`)).json()).rows;
+  const answer = await page.request.get(`${await systemPath(page)}/comparisons/1`);
+  const { rows, overloaded }: { rows: Measurement[]; overloaded: boolean } = await answer.json();
   await expect(comparison.locator('td')).toHaveCount(rows.length);
   for (const { stock, products, orders_per_s: rate } of rows) {
     await expect(comparison.locator(`[data-stock="${stock}"][data-products="${products}"] b`)).toHaveText(String(rate));
-    if (stock === 'optimistic') await expect(lab.at('comparison-conclusion')).toContainText(`: ${rate} against`);
+    if (stock === 'optimistic') await expect(lab.at('comparison-conclusion')).toContainText(overloaded ? 'too busy' : `: ${rate} against`);
   }
   await expect(comparison).toBeInViewport({ ratio: 1 });
   expect(await violations(page)).toEqual([]);

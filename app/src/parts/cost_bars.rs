@@ -68,7 +68,10 @@ fn ending(comparison: &Comparison) -> AnyView {
         let progress = words::progress(comparison.rows.len(), STOCKS.len() * WORKLOADS.len());
         return view! { <p class="quiet">{progress}</p> }.into_any();
     }
+    // Load can reverse the ranking, so such a measurement teaches nothing.
+    if comparison.overloaded {
+        return view! { <p class="fault">{words::OVERLOADED}</p> }.into_any();
+    }
     let statement = |Statement { claim, reason }| view! { <p><b>{claim}</b>" "{reason}</p> };
-    let warning = comparison.overloaded.then(|| view! { <p class="fault">{words::OVERLOADED}</p> });
-    view! { {warning}{words::conclusion(comparison).into_iter().map(statement).each()} }.into_any()
+    words::conclusion(comparison).into_iter().map(statement).each().into_any()
 }

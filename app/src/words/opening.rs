@@ -21,7 +21,9 @@ pub fn ending(lesson: &str, is_broken: bool) -> &'static str {
     match (lesson, is_broken) {
         ("two-rows", true) => "Both checks passed, but together the transfers break the rule.",
         ("two-rows", false) => "The second teller sees the first transfer, and declines.",
-        ("levels", true) => "Session 1 reads the old A and the new B: a sum that was never committed.",
+        ("levels", true) => {
+            "Session 1 reads the old A and the new B: a sum that was never committed. READ COMMITTED allows this too."
+        }
         ("levels", false) => "Session 1 reads both rows from one snapshot, so its sum is right.",
         _ => "",
     }

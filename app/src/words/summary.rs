@@ -201,16 +201,22 @@ pub fn breaches(verdict: &Verdict, catalog: &Catalog) -> String {
 
 /// The failures that break no invariant, such as `11 of 16 buyers gave up`.
 fn unjudged(verdict: &Verdict, spec: &Spec) -> Option<String> {
-    let (failed, all) = (verdict.price.gave_up, verdict.price.operations);
+    let metrics = &verdict.price;
+    let (failed, all) = (metrics.gave_up, metrics.operations);
+    // An operation that crashed has no outcome.
+    let outcomes =
+        [metrics.done, metrics.replayed, metrics.sold_out].into_iter().fold(failed, u64::saturating_add);
+    let bound = if outcomes < all { "at least " } else { "" };
     let (one, many, fate) = match spec.scenario.as_str() {
         "stock" if all == spec.knob("buyers") => ("buyer", "buyers", "gave up"),
         "stock" => ("purchase", "purchases", "failed"),
         "transfer" => ("transfer", "transfers", "failed"),
         "checkout" => ("order", "orders", "failed"),
-        _ => ("operation", "operations", "failed"),
+        // A dual write can end with an error although its transaction has committed.
+        _ => ("operation", "operations", "ended with an error"),
     };
-    let failures = (failed > 0).then(|| format!("{failed} of {} {fate}", count(all, one, many)));
-    let repair = verdict.needs_a_person.then(|| "an order needs manual repair".to_owned());
+    let failures = (failed > 0).then(|| format!("{bound}{failed} of {} {fate}", count(all, one, many)));
+    let repair = verdict.needs_a_person.then(|| "manual repair is needed".to_owned());
     let all = Vec::from_iter(failures.into_iter().chain(repair));
     (!all.is_empty()).then(|| all.join(", and "))
 }

@@ -62,6 +62,12 @@ async fn compare(router: &Router) -> Result<String, String> {
         let comparison: Comparison = serde_json::from_str(&json).map_err(|error| error.to_string())?;
         match comparison.error {
             Some(error) => return Err(format!("The comparison of the locks failed. {error}")),
+            None if comparison.overloaded => {
+                tracing::warn!(
+                    "the site's comparison of locks has no conclusion: export again on an idle machine"
+                );
+                return Ok(json);
+            }
             None if comparison.finished => return Ok(json),
             None => tokio::time::sleep(POLL_EVERY).await,
         }

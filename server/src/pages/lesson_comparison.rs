@@ -16,6 +16,8 @@ use crate::state::AppState;
 
 /// How often the shared copy is brought up to date.
 const COPY_EVERY: Duration = Duration::from_millis(250);
+/// A failed or overloaded measurement is forgotten after this long, so that the next learner starts a new one.
+const SPOILED_KEPT_FOR: Duration = Duration::from_secs(60);
 
 /// The latest comparison, as far as it has come.
 #[derive(Debug, Default)]
@@ -43,6 +45,8 @@ fn start(state: AppState) -> Comparison {
             latest(&state).get_or_insert_default().finish(Some(error.to_string()));
         }
         systems.close().await;
+        state.stop.run_until_cancelled(tokio::time::sleep(SPOILED_KEPT_FOR)).await;
+        latest(&state).take_if(|comparison| comparison.overloaded || comparison.error.is_some());
     });
     Comparison::default()
 }

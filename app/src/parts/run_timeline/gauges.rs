@@ -16,6 +16,17 @@ use crate::words::run_timeline::{Run, levels as words, number, text};
 
 /// The values of a run with more rows than this are not drawn one by one.
 const ROWS_MAX: usize = 3;
+/// These invariants are about what was read or answered. The stored values may be right, so no level is marked.
+const NOT_ABOUT_STORED_VALUES: [&str; 8] = [
+    "every-request-answered",
+    "no-wrong-refusal",
+    "no-aborted-read",
+    "no-intermediate-read",
+    "no-circular-flow",
+    "no-vanishing-transaction",
+    "no-predicate-phantom",
+    "no-read-skew",
+];
 
 /// A value that is drawn as a level.
 enum Gauge<'a> {
@@ -85,7 +96,8 @@ fn mark_anomalies(
     levels: &mut [Level],
     catalog: &Catalog,
 ) {
-    let broken = broken(run.entries);
+    let mut broken = broken(run.entries);
+    broken.retain(|judgement| !NOT_ABOUT_STORED_VALUES.contains(&judgement.invariant.as_str()));
     let shown_by = |judgement: &Judgement| gauges.iter().position(|gauge| gauge.shows(&judgement.invariant));
     let fallback = broken.iter().all(|judgement| shown_by(judgement).is_none()).then_some(0);
     // Of several rows, the verdict does not say which one is wrong.

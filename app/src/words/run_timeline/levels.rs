@@ -8,7 +8,7 @@ use crate::words::units::count;
 
 pub(crate) const SUM: &str = "A + B";
 pub(crate) const CENTS: &str = "cents";
-pub(crate) const CHARGES: &str = "charges";
+pub(crate) const CHARGES: &str = "known charges";
 pub(crate) const STATUS: &str = "status";
 pub(crate) const BACKLOG: &str = "backlog";
 pub(crate) const UNSENT: &str = "pending";

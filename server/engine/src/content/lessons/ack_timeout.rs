@@ -24,12 +24,10 @@ pub(super) const LESSON: LessonDef = LessonDef {
     challenge: "somebody-elses-machine",
     parts: &[
         PartDef {
-            text: &[
-                "A broker redelivers a message that is not acknowledged within its *ack timeout*. SQS \
+            text: &["A broker redelivers a message that is not acknowledged within its *ack timeout*. SQS \
                  calls it the visibility timeout, and NATS the ack wait. In Kafka, `max.poll.interval.ms` \
                  has the same effect. Here it is 500 ms, and there are two consumers, with no heartbeat \
-                 and no idempotency key.",
-            ],
+                 and no idempotency key."],
             scenario: "payments",
             strategy: "none",
             given: SLOW_CALL,

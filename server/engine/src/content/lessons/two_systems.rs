@@ -34,10 +34,8 @@ pub(super) const LESSON: LessonDef = LessonDef {
             shows: &[Times("published", "", 0), Times("committed", "service-1", 1)],
         },
         PartDef {
-            text: &[
-                "This service has no outbox, and swaps the two writes: it publishes first, and then \
-                 commits.",
-            ],
+            text: &["This service has no outbox, and swaps the two writes: it publishes first, and then \
+                 commits."],
             scenario: "order-placed",
             strategy: "publish-before-commit",
             given: &["service-1/begin#1", "crash service-1/commit#1"],

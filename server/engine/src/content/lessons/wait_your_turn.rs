@@ -10,11 +10,9 @@ pub(super) const LESSON: LessonDef = LessonDef {
     challenge: "two-buyers-safe",
     parts: &[
         PartDef {
-            text: &[
-                "What a transaction does without the lock depends on the database. A transaction is \
+            text: &["What a transaction does without the lock depends on the database. A transaction is \
                  atomic: all its writes commit, or none do. But other transactions still run at the same \
-                 time.",
-            ],
+                 time."],
             scenario: "stock",
             strategy: "transaction-only",
             given: &[
