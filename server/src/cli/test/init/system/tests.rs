@@ -434,8 +434,11 @@ fn each_database_gets_its_own_migrations_and_a_build_its_tags() {
         ("sql/a/1.up.sql", "a"),
         ("sql/b/1.up.sql", "b"),
     ]);
-    let sql = system.system.databases.iter().map(|store| String::from_iter(store.sql.iter().map(Sql::text)));
-    assert_eq!(Vec::from_iter(sql), ["a", "b"]);
+    assert_eq!(system.system.databases.len(), 2);
+    for (store, file) in system.system.databases.iter().zip(["sql/a/1.up.sql", "sql/b/1.up.sql"]) {
+        assert_eq!(store.sql.len(), 1);
+        assert!(store.sql[0].file().ends_with(file));
+    }
     assert_eq!(system.system.builds, ["go build -tags sql -o .interleave/api ./cmd/api"]);
     assert_eq!(system.env("api", "ADMIN_PORT"), "0");
 }
