@@ -71,7 +71,7 @@ pub struct Moment {
     pub is_repeat: bool,
 }
 
-/// What an actor does. Each text is a label of two or three words, which may have a line break.
+/// An actor's step. Each text is a label of two or three words, which may have a line break.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[non_exhaustive]
 pub enum Action {

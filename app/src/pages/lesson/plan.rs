@@ -81,7 +81,7 @@ impl Side {
 /// A trigger's result, and the traces of its orders.
 pub type RecordedTrigger = (ActionResult, Vec<Trace>);
 
-/// What happened on each side of a scene's switch.
+/// The recorded run for each side of a scene's switch.
 #[derive(Debug, Clone, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 #[non_exhaustive]

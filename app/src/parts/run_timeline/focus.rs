@@ -4,7 +4,7 @@ use lab::event::{Entry, Event};
 
 use crate::words::run_timeline::step_name;
 
-/// What a picture is about.
+/// The subject of a picture.
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct Focus {
     cut: Option<Cut>,
@@ -37,7 +37,7 @@ pub(crate) enum Emphasis {
     Holder,
     /// The unsent rows of the outbox.
     Outbox,
-    /// What a reader finds. No value is drawn, because that would be the answer.
+    /// The results of reads. No value is drawn, because that would be the answer.
     Reads,
 }
 

@@ -19,17 +19,21 @@ fn changes(step: &Step) -> &[RowChange] {
     step.statement().map_or(&[], |statement| &statement.changes)
 }
 
-/// Whether a request with these steps had begun its work before it was refused: it wrote and then called out, as for
-/// a payment, or it took a write back.
+/// Whether a request with these steps had begun its work before it was refused: it took a write back, or wrote again
+/// as a payment was declined. A log entry or a call alone shows nothing, because a gateway makes those too.
 pub fn has_compensated(status: u16, steps: &[&Step]) -> bool {
-    let mut from_first_write = steps.iter().skip_while(|step| changes(step).is_empty());
-    let writes = Vec::from_iter(steps.iter().filter_map(|step| changes(step).first()));
+    let is_work = |change: &&RowChange| !is_log(&change.table);
+    let writes = Vec::from_iter(steps.iter().filter_map(|step| changes(step).iter().find(is_work)));
     let is_undone =
         |(index, first): (usize, &&RowChange)| writes[index + 1..].iter().any(|later| undoes(later, first));
-    !GATEKEEPERS.contains(&status)
-        && (from_first_write.any(|step| step.body.is_outgoing())
-            || status == PAYMENT_REQUIRED && writes.len() > 1
-            || writes.iter().enumerate().any(is_undone))
+    let is_declined = status == PAYMENT_REQUIRED && writes.len() > 1;
+    !GATEKEEPERS.contains(&status) && (is_declined || writes.iter().enumerate().any(is_undone))
+}
+
+fn is_log(table: &TableInfo) -> bool {
+    let name = short_name(table);
+    let last_word = name.rsplit('_').next().unwrap_or_default();
+    LOG_WORDS.iter().any(|word| [*word, &format!("{word}s")].contains(&last_word))
 }
 
 fn undoes(later: &RowChange, first: &RowChange) -> bool {
@@ -51,9 +55,7 @@ pub fn is_only_logged(steps: &[Step], invariants: &[Invariant], tables: &[Rc<Tab
     let judges_only_named = names_data && !is_named("responses");
     let is_record = |change: &RowChange| {
         let table = short_name(&change.table);
-        let last_word = table.rsplit('_').next().unwrap_or_default();
-        let is_log = LOG_WORDS.iter().any(|word| [*word, &format!("{word}s")].contains(&last_word));
-        !is_named(&table) && (is_log || judges_only_named && change.old.is_none())
+        !is_named(&table) && (is_log(&change.table) || judges_only_named && change.old.is_none())
     };
     steps.iter().all(|step| match &step.body {
         StepBody::Command(command) => command.changes.is_empty() || judges_only_named,

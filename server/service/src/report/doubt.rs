@@ -213,7 +213,7 @@ pub enum Reason {
     NoTimeForRepair,
 
     // The test's servers differ from the user's
-    /// What the guard did to a connection, with the remedy.
+    /// The guard's effect on a connection, with the remedy.
     DisturbedByGuard(String),
     MergedAdvisoryLocks,
     MergedDatabases {

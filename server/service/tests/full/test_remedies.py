@@ -97,5 +97,8 @@ class Refusals(ScriptedCase):
         for status in (303, 402):
             self.assert_undecided(self.answered(two("insert into trail values ('/')", answer=status)), f"with {status}")
 
+    def test_logged_request_that_a_gateway_refuses_has_tested_nothing(self) -> None:
+        self.assert_undecided(self.answered(two("insert into trail values ('/')", call(), answer=404)), "with 404")
+
     def test_form_that_redirects_after_its_work_holds(self) -> None:
         self.assert_holds(self.answered(two(ADD, "insert into trail values ('/')", answer=303)))

@@ -270,7 +270,7 @@ impl Guard {
         !self.decides && !can_watch_sockets()
     }
 
-    /// What to add to the message about a process that has failed with this output, if the test may be the cause.
+    /// A hint for the message about a process that has failed with this output, if the test may be the cause.
     pub fn failure_hint(&self, output: &str) -> String {
         match self.side_effect_behind(output) {
             Some((_, clause)) => format!(" Note that {clause}."),

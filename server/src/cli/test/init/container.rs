@@ -77,7 +77,7 @@ pub(super) struct Container {
     pub published: Vec<u16>,
     pub depends_on: Vec<String>,
     pub profiles: Vec<String>,
-    /// It has profiles, and none of them is chosen.
+    /// The service has profiles, and none of them is chosen.
     pub is_off: bool,
 }
 

@@ -94,7 +94,7 @@ impl Connector {
         list.split(',').map(|pattern| pattern.trim().replace(r"\\", r"\"))
     }
 
-    /// What the options of its outbox event router start with.
+    /// The prefix of the outbox event router's options.
     fn router(&self) -> Option<&str> {
         let (name, _) = self.options.iter().find(|(_, value)| value.ends_with("outbox.EventRouter"))?;
         Some(name.trim_end_matches("TYPE"))
@@ -104,7 +104,7 @@ impl Connector {
         self.option(&format!("{}{key}", self.router()?))
     }
 
-    /// What it does that `[[cdc]]` does not, each as the rest of a sentence about it.
+    /// The connector's differences from `[[cdc]]`, each as the rest of a sentence about it.
     pub fn differences(&self) -> Vec<String> {
         let mut all = Vec::new();
         if self.uses_registry() {

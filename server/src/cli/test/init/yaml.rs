@@ -32,7 +32,7 @@ pub(super) enum Value {
     Map(Rc<[(String, Node)]>),
 }
 
-/// What a value does to that of an earlier compose file.
+/// A value's effect on that of an earlier compose file.
 #[derive(Clone, Copy, Default, PartialEq, Eq)]
 pub(super) enum Merge {
     #[default]

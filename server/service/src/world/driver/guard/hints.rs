@@ -4,9 +4,9 @@
 
 use crate::process::SideEffect;
 
-/// What sudo, rootless containers and snaps print when they cannot gain privileges.
+/// The errors of sudo, rootless containers and snaps when they cannot gain privileges.
 const PRIVILEGE_ERRORS: [&str; 4] = ["no new privileges", "sudo: effective uid", "newuidmap", "snap-confine"];
-/// What a client prints when it uses a socket whose `connect` was interrupted.
+/// The errors of a client that uses a socket whose `connect` was interrupted.
 const UNCONNECTED_ERRORS: [&str; 3] = ["broken pipe", "endpoint is not connected", "interrupted system call"];
 const TAKEN_PORT_ERRORS: [&str; 2] = ["already in use", "eaddrinuse"];
 
@@ -32,7 +32,7 @@ pub fn of_output(output: &str, is_guarded: bool) -> Option<&'static str> {
     }
 }
 
-/// What follows the name of the process, with the remedy.
+/// The sentence after the name of the process, with the remedy.
 pub fn of_side_effect(effect: SideEffect) -> &'static str {
     match effect {
         SideEffect::InterruptedCall => {
