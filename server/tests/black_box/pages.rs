@@ -119,7 +119,7 @@ async fn lesson_explains_a_missing_database() {
     assert!(!away.is_empty() && !here.is_empty());
     let page = server.get("/lessons/levels").await;
     let times = |mark: &str| page.body.matches(mark).count();
-    assert_eq!((times("data-testid=\"lacked\""), times("--engine postgres=URL")), (away.len(), away.len()));
+    assert_eq!((times("data-testid=\"lacked\""), times("To see the run")), (away.len(), away.len()));
     assert_eq!(times("data-testid=\"answer-1\""), lesson.parts.len(), "every question can be answered");
     let recording: serde_json::Value = server.get("/question-runs/levels/1").await.json();
     assert_eq!(recording, serde_json::json!({ "right": 1, "picture": null }));

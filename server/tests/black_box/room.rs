@@ -340,6 +340,7 @@ async fn lessons_question_is_answered_by_its_run() {
     assert!(room.get(&room.teacher, "/room").await.body.contains("2 of 3 voted"));
     let id = room.run(&room.teacher, &room.catalog().await.lessons[0].parts[0].spec).await;
     room.get(&room.teacher, &format!("/api/v1/runs/{id}?wait=30")).await;
+    room.get(&room.teacher, "/talk/next?desk").await;
     let [right, wrong] =
         [room.get(&right, "/class").await, room.get(&wrong, "/class").await].map(|it| main_text(&it.body));
     assert!(right.contains("The answer: Two.") && right.contains("You were right"), "{right}");
