@@ -4,7 +4,7 @@ use super::{Term, term};
 
 pub(super) const TERMS: &[Term] = &[
     term("Lost update", "Two transactions read the same value and each writes a result computed from it. The second write replaces the first.")
-        .also(&["race condition", "read-modify-write", "check-then-act", "oversell", "negative stock"])
+        .also(&["race condition", "read-modify-write", "check-then-act", "oversell"])
         .taught("lost-update", &["stock/unprotected", "stock/transaction-only"]),
     term("Mutex", "A lock in the memory of one process. It does not stop a second server, which has a mutex of its own.")
         .also(&["in-process lock", "synchronized (Java)"])
