@@ -17,7 +17,7 @@ use crate::connection::{Codec, Progress, Refusal, Wire};
 use crate::limits::{AMQP_FRAME_BYTES_MAX, CHANNELS_MAX, REQUEST_BYTES_MAX};
 use crate::message::Envelope;
 use crate::model::{Command, Consumer, Delivery, Fate, Model, QueueId, Receipt, Source};
-use crate::{Act, Address, ConnectionId, Draft, Protocol, Step};
+use crate::{Act, Address, ConnectionId, Draft, Protocol, PublishError, Step};
 
 const GREETING: &[u8] = b"AMQP\x00\x00\x09\x01";
 /// Every client accepts frames of 4,096 bytes, of which 8 are not the body.
@@ -25,6 +25,7 @@ const BODY_FRAME_BYTES: usize = 4_088;
 /// A parked `basic.get` is answered after this long, before a client gives up.
 const POLL_TIMEOUT: Duration = Duration::from_secs(15);
 const NO_ROUTE: u16 = 312;
+const CONNECTION_FORCED: u16 = 320;
 const NOT_FOUND: u16 = 404;
 const PRECONDITION_FAILED: u16 = 406;
 const CAPABILITIES: [&str; 6] = [
@@ -112,11 +113,25 @@ fn unknown(method: &AMQPClass) -> Refusal {
 
 /// Closes a channel as RabbitMQ does after an error.
 fn fail(number: u16, code: u16, text: &str, wire: &mut Wire<'_>) -> Result<(), Refusal> {
-    wire.model.queues.note_failure(wire.process, (wire.id, number));
-    wire.model.close_channels(wire.id, Some(number));
+    wire.model.cut_off(wire.process, wire.id, Some(number));
     let close =
         channel::Close { reply_code: code, reply_text: short(text), class_id: basic::CLASS_ID, method_id: 0 };
     send(number, AMQPClass::Channel(channel::AMQPMethod::Close(close)), wire.output)
+}
+
+/// The answer to a publish in an outage. Only a channel with confirms has a `tag`.
+fn outage(number: u16, tag: Option<u64>) -> Result<Bytes, Refusal> {
+    let mut output = BytesMut::new();
+    if let Some(delivery_tag) = tag {
+        let nack = basic::Nack { delivery_tag, multiple: false, requeue: false };
+        send_basic(number, basic::AMQPMethod::Nack(nack), &mut output)?;
+    } else {
+        let reply_text = short("CONNECTION_FORCED - the test simulates an outage");
+        let close =
+            connection::Close { reply_code: CONNECTION_FORCED, reply_text, class_id: 0, method_id: 0 };
+        send(0, AMQPClass::Connection(connection::AMQPMethod::Close(close)), &mut output)?;
+    }
+    Ok(output.freeze())
 }
 
 impl Amqp {
@@ -457,7 +472,12 @@ impl Channel {
         let mut draft = Draft::new(address, body.clone());
         draft.headers = properties::headers_of(&properties);
         draft.envelope = Envelope::Amqp(Box::new(properties.clone()));
+        let tag = self.confirmed;
+        let error = if tag.is_some() { PublishError::Nack } else { PublishError::ConnectionClosed };
         let answer = move |outcome: &crate::model::Outcome| {
+            if outcome.has_failed {
+                return outage(number, tag);
+            }
             let mut output = BytesMut::new();
             if method.mandatory && outcome.placements.iter().any(|placement| !placement.is_routed) {
                 let basic::Publish { exchange, routing_key, .. } = method;
@@ -473,7 +493,7 @@ impl Channel {
             confirmation.map_or(Ok(()), |ack| send_basic(number, ack, &mut output))?;
             Ok(output.freeze())
         };
-        Ok(Some(Next::Hold(Progress::Held(Command::Publish(vec![draft]), Box::new(answer)))))
+        Ok(Some(Next::Hold(Progress::HeldPublish(vec![draft], Box::new(answer), error))))
     }
 }
 

@@ -6,7 +6,7 @@ use bytes::{Bytes, BytesMut};
 
 use crate::limits::BACKLOG_BYTES_MAX;
 use crate::model::{Command, Delivery, Model, Outcome};
-use crate::{ConnectionId, Process, Step};
+use crate::{ConnectionId, Draft, Process, PublishError, Step};
 
 /// The first byte of a TLS handshake.
 const TLS_HELLO: [u8; 1] = [0x16];
@@ -30,7 +30,10 @@ pub enum Progress {
     /// The next request is incomplete, or must wait.
     Waiting,
     Served,
+    /// An ack or an offset commit.
     Held(Command, Answer),
+    /// A publish, and how it fails in an outage.
+    HeldPublish(Vec<Draft>, Answer, PublishError),
     Closed,
 }
 
@@ -59,7 +62,7 @@ pub trait Codec {
 
 enum State {
     Open,
-    Held(Command, Answer),
+    Held(Command, Answer, Option<PublishError>),
     Applied(Step, Bytes),
     Closed,
 }
@@ -104,7 +107,11 @@ impl Connection {
                 Some(Progress::Served) => {}
                 Some(Progress::Held(command, answer)) => {
                     self.steps += 1;
-                    self.state = State::Held(command, answer);
+                    self.state = State::Held(command, answer, None);
+                }
+                Some(Progress::HeldPublish(drafts, answer, error)) => {
+                    self.steps += 1;
+                    self.state = State::Held(Command::Publish(drafts), answer, Some(error));
                 }
                 Some(Progress::Closed) => self.state = State::Closed,
                 Some(Progress::Waiting) | None => return,
@@ -142,7 +149,7 @@ impl Connection {
 
     pub fn held(&self, model: &Model) -> Option<Step> {
         match &self.state {
-            State::Held(command, _) => Some(model.describe(command)),
+            State::Held(command, ..) => Some(model.describe(command)),
             State::Applied(step, _) => Some(step.clone()),
             State::Open | State::Closed => None,
         }
@@ -150,7 +157,7 @@ impl Connection {
 
     pub fn apply(&mut self, model: &mut Model) {
         match std::mem::replace(&mut self.state, State::Open) {
-            State::Held(command, answer) => {
+            State::Held(command, answer, _) => {
                 let step = model.describe(&command);
                 match model.apply(command).and_then(|outcome| answer(&outcome)) {
                     Ok(bytes) => self.state = State::Applied(step, bytes),
@@ -159,6 +166,27 @@ impl Connection {
             }
             other => self.state = other,
         }
+    }
+
+    pub fn fail_publish(&mut self, model: &mut Model) -> Option<PublishError> {
+        let (answer, error) = match std::mem::replace(&mut self.state, State::Open) {
+            State::Held(_, answer, Some(error)) => (answer, error),
+            other => {
+                self.state = other;
+                return None;
+            }
+        };
+        match answer(&Outcome { has_failed: true, ..Outcome::default() }) {
+            Ok(bytes) => self.output.extend_from_slice(&bytes),
+            Err(refusal) => self.refuse(refusal, model),
+        }
+        if error == PublishError::ConnectionClosed {
+            self.state = State::Closed;
+            self.input.clear();
+            model.cut_off(self.process, self.id, None);
+        }
+        self.serve(model);
+        Some(error)
     }
 
     pub fn answer(&mut self, model: &mut Model) {

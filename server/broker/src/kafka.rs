@@ -23,8 +23,8 @@ use tracing::debug;
 
 use crate::connection::{Codec, Progress, Refusal, Wire};
 use crate::limits::{DECLARATIONS_MAX, REQUEST_BYTES_MAX};
-use crate::model::{Command, Delivery, Model, Outcome, PartitionId, Source};
-use crate::{Address, ConnectionId, Process, Step};
+use crate::model::{Delivery, Model, Outcome, PartitionId, Source};
+use crate::{Address, ConnectionId, Process, PublishError, Step};
 
 /// Each API with its versions. Later versions name topics by id, or several groups at once.
 const APIS: [(ApiKey, RangeInclusive<i16>); 16] = [
@@ -206,12 +206,16 @@ fn produce(request: Request, wire: &mut Wire<'_>) -> Result<Progress, Refusal> {
             drafts.extend(records::decode(partition.records.clone().unwrap_or_default(), &address)?);
         }
     }
+    let error = if produce.acks == 0 { PublishError::KafkaSilence } else { PublishError::KafkaError };
     let answer = move |outcome: &Outcome| {
         let mut firsts = firsts.into_iter();
         let topics = produce.topic_data.into_iter().map(|topic| {
             let partitions = topic.partition_data.iter().map(|partition| {
                 let response = PartitionProduceResponse::default().with_index(partition.index);
                 match firsts.next().flatten() {
+                    Some(_) if outcome.has_failed => response
+                        .with_base_offset(-1)
+                        .with_error_code(ResponseError::UnknownServerError.code()),
                     Some(first) => response
                         .with_base_offset(outcome.placements.get(first).map_or(0, |placed| placed.offset)),
                     None => {
@@ -230,7 +234,7 @@ fn produce(request: Request, wire: &mut Wire<'_>) -> Result<Progress, Refusal> {
         wire.output.extend_from_slice(&answer(&Outcome::default())?);
         return Ok(Progress::Served);
     }
-    Ok(Progress::Held(Command::Publish(drafts), Box::new(answer)))
+    Ok(Progress::HeldPublish(drafts, Box::new(answer), error))
 }
 
 /// Clients rotate or shuffle the partitions of their fetches, and handle the records in the order of the answer. A replay

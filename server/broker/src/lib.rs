@@ -12,6 +12,7 @@ mod kafka;
 pub mod limits;
 mod message;
 mod model;
+mod outage;
 mod sqs;
 mod step;
 
@@ -24,6 +25,7 @@ use connection::{Codec, Connection};
 pub use message::{Address, Draft, Published};
 use model::Model;
 pub use model::{Deadline, Debt, Delivery};
+pub use outage::PublishError;
 pub use step::{Act, Step, Verb};
 
 /// The caller's number for a process, which stays the same when the process is restarted.
@@ -145,6 +147,11 @@ impl Broker {
     /// Answers the step that was applied, and goes on with what the client has sent since.
     pub fn answer(&mut self, id: ConnectionId) {
         self.with(id, Connection::answer);
+    }
+
+    /// Answers the held publish as in an outage, and lets nothing take effect. None if no publish is held.
+    pub fn fail_publish(&mut self, id: ConnectionId) -> Option<PublishError> {
+        self.with(id, Connection::fail_publish)?
     }
 
     fn with<T>(

@@ -37,6 +37,8 @@ pub struct Outcome {
     pub placements: Vec<Placement>,
     /// The group no longer knows the member that committed.
     pub is_refused: bool,
+    /// An outage has kept the publish from taking effect.
+    pub has_failed: bool,
 }
 
 #[derive(Clone, Copy)]
@@ -346,6 +348,12 @@ impl Model {
         self.close_channels(id, None);
         self.queues.remove_exclusive(id).iter().for_each(|name| self.exchanges.unbind_queue(name));
         self.logs.disconnect(id);
+    }
+
+    /// Closes one channel of AMQP, or all, against the will of its process. A consumer among them must consume again.
+    pub fn cut_off(&mut self, process: Process, id: ConnectionId, channel: Option<u16>) {
+        self.queues.note_failure(process, |of| of.0 == id && channel.is_none_or(|channel| of.1 == channel));
+        self.close_channels(id, channel);
     }
 
     /// Ends the consumers and leases of one channel of AMQP, or of all.

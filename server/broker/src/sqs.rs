@@ -15,7 +15,7 @@ use tracing::debug;
 use crate::connection::{Codec, Progress, Refusal, Wire};
 use crate::limits::DECLARATIONS_MAX;
 use crate::model::{Command, DeadLetters, Delivery, Fate, Model, Order, Outcome, QueueId, Resource, Source};
-use crate::{ConnectionId, Protocol, Step};
+use crate::{ConnectionId, Protocol, PublishError, Step};
 
 const ACCOUNT: &str = "000000000000";
 /// The attributes that a client can read back.
@@ -109,6 +109,9 @@ fn send(request: Json, wire: &mut Wire<'_>) -> Result<Progress, Refusal> {
     let drafts = valid.map(|(entry, _)| messages::draft(entry, &queue.name, is_fifo));
     let drafts = drafts.collect::<Result<Vec<_>, _>>()?;
     let answer = move |outcome: &Outcome| {
+        if outcome.has_failed {
+            return Ok(http::outage());
+        }
         let mut numbers = outcome.placements.iter().map(|placement| placement.number);
         let answers = entries(&request).iter().zip(checked).map(|(entry, check)| {
             check.map(|()| messages::sent(entry, numbers.next().unwrap_or_default(), is_fifo))
@@ -117,7 +120,7 @@ fn send(request: Json, wire: &mut Wire<'_>) -> Result<Progress, Refusal> {
     };
     match drafts.is_empty() {
         true => answer(&Outcome::default()).map(|response| serve(&response, wire)),
-        false => Ok(Progress::Held(Command::Publish(drafts), Box::new(answer))),
+        false => Ok(Progress::HeldPublish(drafts, Box::new(answer), PublishError::SqsUnavailable)),
     }
 }
 

@@ -3,5 +3,6 @@
 
 pub mod access;
 pub mod compare;
+pub mod deadlock;
 pub mod explain;
 pub mod flow;

@@ -6,6 +6,7 @@
 //! - `holds` needs an exhausted search, some bursts, a last serial run like the first, and no doubt.
 
 mod aged_values;
+mod blocked;
 mod bursts;
 mod causes;
 mod conflicts;
@@ -36,6 +37,7 @@ use script::external::run_on_thread;
 use script::text::{clip_to, one_line};
 use script::{ErrorCount, Failure, Progress};
 use search::{End, Limits, Outcome, Plan, Search};
+use tokio::sync::watch;
 use tokio::task::LocalSet;
 use tokio::time::Instant;
 use tracing::{debug, info};
@@ -46,7 +48,7 @@ use crate::judge::activity::Activity;
 use crate::judge::baseline::Baseline;
 use crate::judge::takeovers::Takeovers;
 use crate::judge::{Judge, Judged};
-use crate::limits::waits;
+use crate::limits::{SETUP_TIMEOUT, waits};
 use crate::report::doubt::{Doubt, Doubts, Reason};
 use crate::report::{Replayed, Tested};
 use crate::run::record::Record;
@@ -71,12 +73,15 @@ pub struct Explorer<'w> {
     /// A run has paused the consumers of Kafka for long enough to see their timers.
     knows_auto_commits: bool,
     started: Instant,
-    /// When the first run of the search began, and how long its runs have taken.
-    first_run: Option<Instant>,
+    /// When the first run of the search began. Everything before that counts as setup, and not for the time limit.
+    first_run: watch::Sender<Option<Instant>>,
+    /// How long the runs of the search have taken.
     busy: Duration,
     runs: u64,
     bursts: u64,
     attempt: Attempt,
+    /// The invariants of the last finding that the user was told of before it was confirmed.
+    announced: Option<Vec<String>>,
     /// Present in a live system.
     desk: Option<Desk>,
     /// Present once the search has been given up for sampling.
@@ -104,6 +109,8 @@ struct Attempt {
     has_hidden_steps: bool,
     /// A job committed a write, and then did more.
     has_claim: bool,
+    /// A finding in a serial order was dropped, whose worker did nothing with a row that its poll returned.
+    has_ignored_row: bool,
     /// Hashes of the names of the faults that have struck.
     struck: BTreeSet<u64>,
     lease_trials: long_leases::Trials,
@@ -155,11 +162,20 @@ pub async fn explore(
     progress: &mut dyn FnMut(Progress),
 ) -> Result<Tested, Failure> {
     let mut explorer = Explorer::new(world, options, started);
-    let time_left = waits::longest_search(options.max_time).saturating_sub(explorer.time_used());
-    let search = tokio::time::timeout(time_left, explorer.search_or_sample(progress));
+    let mut first_run = explorer.first_run.subscribe();
+    let time_is_up = async {
+        drop(tokio::time::timeout(SETUP_TIMEOUT, first_run.wait_for(Option::is_some)).await);
+        tokio::time::sleep(waits::longest_search(options.max_time)).await;
+    };
+    let search = async {
+        tokio::select! {
+            result = explorer.search_or_sample(progress) => Some(result),
+            () = time_is_up => None,
+        }
+    };
     match options.cancel.run_until_cancelled(search).await {
-        Some(Ok(result)) => result?,
-        Some(Err(_)) => {
+        Some(Some(result)) => result?,
+        Some(None) => {
             explorer.attempt.was_cut_off = true;
             explorer.attempt.search.iter_mut().for_each(|search| search.stop(search::Reason::Time));
         }
@@ -180,7 +196,8 @@ impl<'w> Explorer<'w> {
             has_begun: false,
             knows_auto_commits: false,
             started,
-            first_run: None,
+            first_run: watch::Sender::new(None),
+            announced: None,
             busy: Duration::ZERO,
             runs: 0,
             bursts: 0,
@@ -188,6 +205,14 @@ impl<'w> Explorer<'w> {
             desk: None,
             sampled: None,
         }
+    }
+
+    /// Shows the user a text at once, without its secrets.
+    fn notify(&self, text: &str) {
+        let Some(notify) = &self.options.on_notice else { return };
+        let mut text = text.to_owned();
+        self.runner.world.secrets.mask(&mut text);
+        notify(&text);
     }
 
     /// Notes a doubt that belongs to no process in particular.
@@ -205,9 +230,14 @@ impl<'w> Explorer<'w> {
         Ok(())
     }
 
-    /// The time that counts for the limit: all since the first setup ended.
+    /// The time that counts for the limit.
     fn time_used(&self) -> Duration {
-        self.runner.world.first_ready.map(|ready| ready.elapsed()).unwrap_or_default()
+        self.first_run.borrow().map(|began| began.elapsed()).unwrap_or_default()
+    }
+
+    /// Starts the clock of the time limit, unless it runs.
+    fn note_first_run(&self) {
+        self.first_run.send_modify(|began| _ = began.get_or_insert_with(Instant::now));
     }
 
     fn is_stop_asked(&self) -> bool {
@@ -253,12 +283,15 @@ impl<'w> Explorer<'w> {
             return Err(Failure::from(obstacle.to_error()).into());
         }
         let is_retaken = std::mem::replace(&mut self.has_begun, true);
+        if self.runner.timing.has_been_surprised() {
+            self.runner.await_suspected_metrics().await?;
+        }
         self.attempt = Attempt::default();
         let rounds = self.runner.world.rig.background().rounds.len();
         if self.baseline.is_none() || rounds != self.baseline_rounds || !self.runner.timing.is_warm {
             self.baseline = None;
             // The first run must meet new processes. What the setup's requests left in memory would not survive that.
-            if is_retaken {
+            if is_retaken && self.runner.world.rig.restarts.has_had_work {
                 self.runner.world.prefer_restart();
             }
             self.baseline = Some(Baseline::take(&mut self.runner, &mut self.attempt.activity).await?);
@@ -272,7 +305,7 @@ impl<'w> Explorer<'w> {
 
     async fn search(&mut self, progress: &mut dyn FnMut(Progress)) -> Result<(), Halt> {
         self.prepare().await?;
-        if self.first_run.is_none() {
+        if self.first_run.borrow().is_none() {
             self.runner.world.announce_sql_error();
         }
         let (file, activity) = (self.runner.world.file.clone(), &self.attempt.activity);
@@ -285,7 +318,7 @@ impl<'w> Explorer<'w> {
             self.watch_for_auto_commits().await?;
         }
         self.serve_requests().await?;
-        self.first_run.get_or_insert_with(Instant::now);
+        self.note_first_run();
         self.attempt.search = Some(Search::new(Limits::new(self.preemptions(), self.options.reduce)));
         while let Some(mut plan) = self.next_plan() {
             let outcome = match self.explore(&mut plan).await {
@@ -296,6 +329,9 @@ impl<'w> Explorer<'w> {
                 },
                 Err(halt) => return Err(halt),
             };
+            if plan.has_diverged() {
+                self.runner.await_suspected_metrics().await?;
+            }
             let Some(search) = &mut self.attempt.search else { break };
             search.record(plan, outcome);
             progress(Progress {
@@ -309,6 +345,9 @@ impl<'w> Explorer<'w> {
         let is_in_doubt =
             self.attempt.unconfirmed.as_ref().is_some_and(|finding| finding.judged.record.is_serial());
         let has_finding = self.attempt.finding.is_some() || self.attempt.serial_finding.is_some();
+        if !has_finding && self.has_diverged() {
+            self.runner.await_suspected_metrics().await?;
+        }
         if !has_finding && self.has_diverged() && self.runner.world.renews_tokens() {
             // A cache that expires in the middle of some runs does not in new processes.
             return Err(self.runner.give_up_renewal().await);
@@ -493,6 +532,10 @@ impl<'w> Explorer<'w> {
         if let Some(baseline) = self.baseline.as_mut().filter(|_| !has_stalled) {
             baseline.repeat(&mut self.runner, &mut self.attempt.activity).await?;
         }
+        if end == Some(End::Exhausted) && !has_finding {
+            let unseen_metric = self.runner.await_metrics().await?;
+            self.attempt.doubts.extend(unseen_metric);
+        }
         self.runner.world.rig.fleet.check_connections()?;
         self.explain_finding().await?;
         let (world, attempt) = (&*self.runner.world, &mut self.attempt);
@@ -500,7 +543,8 @@ impl<'w> Explorer<'w> {
         if attempt.activity.is_all_turned_away(&world.file)
             || !attempt.activity.idle_workers(world).is_empty() && !attempt.activity.has_changed
         {
-            attempt.serial_finding = None;
+            let dropped = attempt.serial_finding.take();
+            attempt.has_ignored_row = dropped.is_some_and(|finding| finding.judged.record.has_ignored_row);
         }
         if attempt.finding.is_none() && attempt.serial_finding.is_none() {
             let doubts = self.doubts_about_search(end.as_ref());

@@ -192,10 +192,11 @@ pub enum FaultKind {
     LostResponse,
     LostCall,
     Expire,
+    Outage,
 }
 
 impl FaultKind {
-    pub const ALL: [Self; 4] = [Self::Crash, Self::LostResponse, Self::LostCall, Self::Expire];
+    pub const ALL: [Self; 5] = [Self::Crash, Self::LostResponse, Self::LostCall, Self::Expire, Self::Outage];
 
     /// As the key `faults` spells it.
     pub fn name(self) -> &'static str {
@@ -204,6 +205,7 @@ impl FaultKind {
             Self::LostResponse => "lost-response",
             Self::LostCall => "lost-call",
             Self::Expire => "expire",
+            Self::Outage => "outage",
         }
     }
 }

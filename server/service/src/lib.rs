@@ -41,8 +41,8 @@ use explore::{explore, with_world};
 pub use file::{FILE_BYTES_MAX, TestFile};
 pub use report::{
     Bound, ChangeKind, ChangedCell, ChangedRow, Details, EXIT_INVARIANT, Flow, FlowChange, FlowEvent,
-    FlowNode, Method, Move, NodeKind, Output, Replayed, STATUS_INVARIANT, STATUSES_INVARIANT, StepKind,
-    StepRole, Stepped, Summary, SummaryLine, Tested,
+    FlowNode, Method, Move, NodeKind, Output, Replayed, STATUS_INVARIANT, STATUSES_INVARIANT,
+    STUCK_INVARIANT, StepKind, StepRole, Stepped, Summary, SummaryLine, Tested,
 };
 use script::{Failure, Progress};
 use tokio_util::sync::CancellationToken;

@@ -16,6 +16,8 @@ pub const STATUS_INVARIANT: &str = "no request fails with a 5xx";
 pub const STATUSES_INVARIANT: &str = "the statuses equal those of a serial order";
 /// The name under which an exit of the service breaks a test.
 pub const EXIT_INVARIANT: &str = "the service keeps running";
+/// The name under which a deadlock, or a row that blocks a queue, breaks a test.
+pub const STUCK_INVARIANT: &str = "no work is stuck";
 
 /// The result of a test. As JSON it has the fields of a check's report, and its own.
 #[derive(Debug, Clone, Serialize, Deserialize)]

@@ -4,7 +4,7 @@
 //! waits until every actor is held again. [`Run::finish`] reads what the run has left.
 //!
 //! Each concern keeps its state in a type of its own, which works on the [`Scene`] and changes no other. A move that
-//! concerns several of them is a method of `Run`, in `steps` or `faults`.
+//! concerns several of them is a method of `Run`, in `steps`, `faults`, `outages` or `deadlocks`.
 
 mod burst;
 mod cdc;
@@ -12,6 +12,7 @@ mod choice;
 mod clients;
 pub mod clock;
 mod deadlines;
+mod deadlocks;
 mod deliveries;
 mod doubts;
 mod ending;
@@ -22,7 +23,9 @@ mod inbox;
 mod job;
 mod keys;
 mod leases;
+mod metrics;
 mod moves;
+mod outages;
 mod probes;
 mod reapers;
 pub mod record;
@@ -46,6 +49,7 @@ pub use choice::{Action, Choice};
 use clients::Clients;
 use clock::{Clock, Deadline, Horizon, SHORT_DELAY};
 use deadlines::Deadlines;
+use deadlocks::Deadlocks;
 use deliveries::Deliveries;
 pub use ending::Reading;
 use inbox::Inbox;
@@ -127,6 +131,7 @@ pub struct Run<'r> {
     statements: Statements,
     waiter: Waiter,
     loops: Loops,
+    deadlocks: Deadlocks,
     cdc: Connector,
     clock: Clock,
     leases: Leases,
@@ -153,6 +158,11 @@ impl<'w> Runner<'w> {
     }
 
     pub async fn begin(&mut self, variation: &Variation) -> Result<Run<'_>, Halt> {
+        if self.timing.is_outdated {
+            let is_warm = self.timing.is_warm;
+            self.timing.forget();
+            self.timing.is_warm = is_warm;
+        }
         if self.world.renewal != Renewal::Failed {
             self.world.reset().await?;
         }
@@ -181,6 +191,7 @@ impl<'w> Runner<'w> {
             statements: Statements::default(),
             waiter: Waiter::default(),
             loops: Loops::default(),
+            deadlocks: Deadlocks::default(),
             cdc: Connector::default(),
             clock: Clock::new(self.horizon.clone()),
             leases,
@@ -218,6 +229,7 @@ impl<'r> Run<'r> {
             self.loops = Loops::default();
         }
         self.scene.record.moves.push(choice);
+        self.scene.rig.restarts.has_had_work = true;
         self.scene.rig.end_closed_backends().await?;
         self.scene.set_place(actor, None);
         self.act(actor, choice.action).await?;
@@ -234,7 +246,10 @@ impl<'r> Run<'r> {
             Action::Send => self.send(actor).await?,
             Action::Respond => self.respond(actor).await?,
             Action::Release(channel) => self.start(actor, channel).await,
-            Action::Repeat(channel) => self.repeat(actor, channel).await?,
+            Action::Repeat(channel) => match deadlocks::cycle_of(&self.scene, actor) {
+                Some(cycle) => self.wait_in_deadlock(actor, &cycle).await?,
+                None => self.repeat(actor, channel).await?,
+            },
             Action::Poll(round) => self.poll(actor, round).await?,
             Action::Deliver(_) | Action::DeliverBatch(..) | Action::DeliverWithNext(_) => {
                 self.deliver(actor, action).await?
@@ -258,6 +273,7 @@ impl<'r> Run<'r> {
             Action::LoseResponse => self.clients.lose_response(&mut self.scene, actor),
             Action::LoseCall(channel) => self.lose_call(actor, channel).await?,
             Action::Expire => self.expire(actor).await?,
+            Action::Outage(channel, error) => self.inject_outage(actor, channel, error).await?,
         }
         Ok(())
     }
@@ -268,7 +284,7 @@ impl<'r> Run<'r> {
         choices.iter_mut().for_each(|choice| choice.offered.class = scene.class_of(choice.actor()));
         // Only this actor can go on without a preemption. Between two requests or jobs there is none.
         let can_go_on = |actor: ActorId| scene.has_response(actor) || !scene.held_work(actor).is_empty();
-        let current = self.last.filter(|last| !self.loops.is_looping(*last) && can_go_on(*last));
+        let current = self.last.filter(|last| !self.moves().is_looping(*last) && can_go_on(*last));
         let offer = Offer::new(choices.iter().map(|choice| choice.offered).collect(), current);
         Ok((choices, offer))
     }
@@ -323,8 +339,8 @@ impl<'r> Run<'r> {
     }
 
     fn moves(&self) -> Moves<'_> {
-        let Self { scene, clients, workers, deliveries, loops, .. } = self;
-        Moves { scene, clients, workers, deliveries, loops }
+        let Self { scene, clients, workers, deliveries, loops, deadlocks, .. } = self;
+        Moves { scene, clients, workers, deliveries, loops, deadlocks }
     }
 
     fn deadlines(&mut self) -> Deadlines<'_, 'r> {

@@ -120,12 +120,31 @@ pub enum Fault {
     LostCall(Http),
     /// Another service has done what a call asked for, and its answer never arrived.
     LostAnswer(Http),
+    /// A call or a publish fails, and has no effect.
+    Outage(Box<Outage>),
     /// Change data capture restarts, and has not saved how far it had come.
     CdcCrash,
     /// The actor's lease ends while the actor lives. The changes made its rows older.
     Expire(Vec<RowChange>),
     /// No injected fault: nothing else could happen, so this much time passed. The changes made rows older.
     TimePasses(Vec<RowChange>, Duration),
+}
+
+/// The operation that an outage has struck, and how it failed.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub enum Outage {
+    /// To `{{outside}}`, or to another service.
+    Call(Http, CallError),
+    Publish(broker::Step, broker::PublishError),
+}
+
+/// How a call fails in an outage. Code that handles one of these may still miss the other.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
+pub enum CallError {
+    /// The answer is 503, as from a load balancer.
+    Unavailable,
+    /// The connection closes without an answer.
+    Disconnected,
 }
 
 /// A statement, a commit or a rollback. BEGIN and settings are no steps.
@@ -182,6 +201,17 @@ impl Statement {
 impl Fault {
     pub fn is_injected(&self) -> bool {
         !matches!(self, Self::TimePasses(..))
+    }
+}
+
+impl Outage {
+    /// The step that the operation would have been.
+    pub fn attempt(&self) -> StepBody {
+        match self {
+            Self::Call(call, _) if call.service.is_some() => StepBody::ServiceCall(call.clone()),
+            Self::Call(call, _) => StepBody::Call(call.clone()),
+            Self::Publish(publish, _) => publish.clone().into(),
+        }
     }
 }
 
@@ -250,6 +280,13 @@ impl Step {
 
     pub fn statement(&self) -> Option<&Statement> {
         self.body.statement()
+    }
+
+    pub fn outage(&self) -> Option<&Outage> {
+        match &self.body {
+            StepBody::Fault(Fault::Outage(outage)) => Some(outage),
+            _ => None,
+        }
     }
 }
 

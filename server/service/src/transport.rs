@@ -24,7 +24,7 @@ use tokio::net::{TcpListener, TcpStream};
 use tokio::sync::mpsc::Sender;
 use tokio::task::spawn_local;
 
-use crate::step::StepBody;
+use crate::step::{CallError, Outage, StepBody};
 
 /// After `accept` has failed, as without free file descriptors.
 const ACCEPT_PAUSE: Duration = Duration::from_millis(50);
@@ -58,6 +58,11 @@ pub trait Channel {
 
     /// Ends the operation that is done without an answer.
     fn lose_answer(&mut self) {}
+
+    /// Fails the held call or publish, and lets nothing take effect. A broker has its own way to fail, and ignores `error`.
+    fn fail(&mut self, _error: CallError) -> Option<Outage> {
+        None
+    }
 
     /// The held operation in a form that can be tried out without effect.
     fn probe(&self) -> Option<Probe> {

@@ -15,6 +15,7 @@ pub mod fallback;
 pub mod fixture;
 mod fleet;
 mod heartbeats;
+pub mod metrics;
 mod readiness;
 mod registrations;
 mod renewal;
@@ -67,8 +68,6 @@ pub struct World {
     pub renewal: Renewal,
     /// When the latest setup ended.
     pub ready_since: Instant,
-    /// When the first setup ended.
-    pub first_ready: Option<Instant>,
     pub timed_rows: TimedRows,
     options: Options,
     /// The captures and cookies of the setup.
@@ -106,7 +105,6 @@ impl World {
             doubts: Doubts::default(),
             renewal: Renewal::default(),
             ready_since: Instant::now(),
-            first_ready: None,
             timed_rows: TimedRows::default(),
             options: options.clone(),
             client: Client::default(),

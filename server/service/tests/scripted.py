@@ -130,6 +130,16 @@ def call(tries: int = 1, key: str = "") -> Table:
     return {"do": "call", "tries": tries, "key": key}
 
 
+def checked_call(path: str = "/events", tries: int = 1) -> Table:
+    """Sends the values to {{outside}}, and ends the work with 502 unless a try is answered below 400."""
+    return {"do": "checked_call", "path": path, "tries": tries}
+
+
+def take_lock(key: str, tries: int = 10**9, milliseconds: int = 0) -> Table:
+    """Repeats SET NX until it succeeds, or ends the work with 409. By default the lock never expires."""
+    return {"do": "take_lock", "key": key, "tries": tries, "milliseconds": milliseconds}
+
+
 def ask(variable: str, *steps: Step, tries: int = 1) -> Table:
     """Has the service at the URL in this variable run the steps. Without any, that service asks on in the same way."""
     return {"do": "ask", "variable": variable, "steps": steps, "tries": tries}

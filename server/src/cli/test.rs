@@ -5,6 +5,7 @@ mod html;
 mod init;
 mod junit;
 mod outcome;
+mod progress;
 mod project;
 mod reports;
 mod text;
@@ -13,11 +14,10 @@ mod ui;
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 use std::sync::Arc;
-use std::time::{Duration, Instant};
+use std::time::Instant;
 
 use arguments::TestArguments;
 use engine::script::{self, Progress};
-use indicatif::{ProgressBar, ProgressStyle};
 use outcome::Outcome;
 use serde_json::Value;
 use service::{Options, Setups, TestFile, Tested};
@@ -27,8 +27,6 @@ use super::exit::{Exit, Failure};
 use super::{say, say_to_programs, shown, signals, temporary, warn};
 use crate::support::engines::Engines;
 
-const REDRAW_EVERY: Duration = Duration::from_millis(120);
-const BAR: &str = "{spinner} {prefix} [{bar:24}] {msg}, {elapsed}";
 const NO_POSTGRES: &str = "The test needs PostgreSQL; add --engine postgres=temporary for a throw-away server, or \
     --engine postgres=postgres://user:password@host/database.";
 
@@ -134,7 +132,7 @@ async fn test_all(
             (Err(failure), _) => Err(failure),
             (_, Err(failure)) => Err(failure.clone()),
             (Ok(file), Ok(target)) => {
-                let result = test_with_bar(target, path, &file).await;
+                let result = test_with_progress(target, path, &file).await;
                 let style = text::Style {
                     verbose: arguments.verbose,
                     file: &shown(path),
@@ -154,23 +152,11 @@ async fn test_all(
     outcomes
 }
 
-/// The bar draws on stderr, and only if that is a terminal.
-async fn test_with_bar(target: &Target, path: &Path, file: &TestFile) -> Result<Tested, Failure> {
-    let style = ProgressStyle::with_template(BAR).unwrap_or_else(|_| ProgressStyle::default_bar());
-    let bar = ProgressBar::new(1).with_style(style.progress_chars("=> "));
-    let bar = bar.with_prefix(super::sanitize(&shown(path))).with_message("starting the service");
-    bar.enable_steady_tick(REDRAW_EVERY);
-    let drawn = bar.clone();
-    let on_progress = move |progress: Progress| {
-        drawn.set_length(progress.runs + progress.pending);
-        drawn.set_position(progress.runs);
-        drawn.set_message(text::progress(progress));
-    };
-    let (mut target, hidden) = (target.clone(), bar.clone());
-    target.options.on_notice = Some(Arc::new(move |notice| hidden.suspend(|| warn(notice))));
-    let result = target.test(path, file, on_progress).await;
-    bar.finish_and_clear();
-    result
+async fn test_with_progress(target: &Target, path: &Path, file: &TestFile) -> Result<Tested, Failure> {
+    let display = progress::Display::new(&shown(path));
+    let (mut target, for_notices, for_runs) = (target.clone(), display.clone(), display.clone());
+    target.options.on_notice = Some(Arc::new(move |notice| for_notices.notice(notice)));
+    display.show_during(target.test(path, file, move |progress| for_runs.update(progress))).await
 }
 
 /// Writes what covers all files, and returns the worst exit code.

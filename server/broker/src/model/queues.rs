@@ -245,9 +245,9 @@ impl Queues {
         self.queue(id).consumers.push(consumer);
     }
 
-    pub fn note_failure(&mut self, process: Process, channel: (ConnectionId, u16)) {
+    pub fn note_failure(&mut self, process: Process, is_closed: impl Fn((ConnectionId, u16)) -> bool) {
         let mut consumers = self.queues.values().flat_map(|queue| &queue.consumers);
-        self.cut_off.extend(consumers.any(|consumer| consumer.channel == channel).then_some(process));
+        self.cut_off.extend(consumers.any(|consumer| is_closed(consumer.channel)).then_some(process));
     }
 
     /// Notes a poll, and tells whether the process has polled this queue before.

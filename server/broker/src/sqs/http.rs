@@ -54,6 +54,12 @@ pub fn error(error: &Error) -> Bytes {
     framed("400 Bad Request", &header, &body)
 }
 
+/// The SDKs retry 500 and 502 to 504 by themselves, with random pauses, so the status is another server error.
+pub fn outage() -> Bytes {
+    let body = json!({ "__type": "com.amazonaws.sqs#ServiceUnavailable", "message": "The test simulates an outage." });
+    framed("507 Insufficient Storage", "x-amzn-query-error: ServiceUnavailable;Receiver\r\n", &body)
+}
+
 fn framed(status: &str, headers: &str, body: &Json) -> Bytes {
     let body = body.to_string();
     let usual = "content-type: application/x-amz-json-1.0\r\nx-amzn-requestid: interleave";

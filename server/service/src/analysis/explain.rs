@@ -16,12 +16,14 @@ mod lines;
 mod locks;
 mod messages;
 mod order;
+mod outages;
 mod patterns;
 mod races;
 mod reads;
 mod relevance;
 mod retries;
 mod sql;
+mod stuck;
 mod summary;
 #[cfg(test)]
 mod tests;
@@ -34,6 +36,7 @@ use history::History;
 pub use order::has_overlap;
 use patterns::Pattern;
 use script::{Cause, Ending, InvariantValue};
+pub use stuck::Blocker;
 pub use summary::summarize;
 pub use transcript::{crashed_service, transcript};
 
@@ -64,6 +67,7 @@ pub struct Evidence<'a> {
     pub conflicts: &'a [(usize, usize)],
     /// A statement, and another actor's write whose rows its predicates may match and whose commit it did not see.
     pub missed: &'a [(usize, usize)],
+    pub blocker: Option<&'a Blocker>,
 }
 
 /// A possible cause. It is established if the rerun of its test no longer has the finding.
@@ -109,7 +113,10 @@ fn diagnoses(history: &History) -> Vec<(Option<Pattern>, Candidate)> {
     let reordered = |candidate| (Some(Pattern::Reordered), candidate);
     let mut key = patterns::changing_key(history).map(named);
     let mut kept_lock = keys::kept_lock(history).map(named);
-    let all = (retries::ran_out(history).map(named).into_iter())
+    let all = (stuck::blocked_queue(history).map(named).into_iter())
+        .chain(stuck::deadlock(history).map(named))
+        .chain(outages::never_repeated(history).map(named))
+        .chain(retries::ran_out(history).map(named))
         .chain(locks::aborts(history).into_iter().map(refined))
         .chain(kept_lock.take_if(|(_, found)| found.test == CauseTest::WithoutFault))
         .chain(key.take_if(|(_, found)| found.test == CauseTest::WithoutFault))

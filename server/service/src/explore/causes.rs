@@ -7,6 +7,7 @@ use super::conflicts::missed_writes;
 use super::findings::{Finding, Needs};
 use super::schedule::Schedule;
 use crate::analysis::explain::{CauseTest, Evidence, causes};
+use crate::judge::Judged;
 use crate::judge::baseline::Baseline;
 use crate::run::Halt;
 use crate::run::record::Record;
@@ -20,20 +21,28 @@ fn differences(record: &Record) -> &[TableDifference] {
 impl Finding {
     /// `serial` is a serial run without faults.
     pub fn evidence<'a>(&'a self, serial: Option<&'a Record>) -> Evidence<'a> {
-        let record = &self.judged.record;
+        Evidence { conflicts: &self.conflicts, missed: &self.missed, ..self.judged.evidence(serial) }
+    }
+}
+
+impl Judged {
+    /// The evidence before the run's conflicts are known.
+    pub(super) fn evidence<'a>(&'a self, serial: Option<&'a Record>) -> Evidence<'a> {
+        let record = &self.record;
         // It tells nothing about a run with fewer sessions.
         let serial = serial.filter(|serial| serial.variation.skipped == record.variation.skipped);
         Evidence {
             actors: &record.actors,
             steps: &record.steps,
             serial_steps: serial.map_or(&[], |serial| &serial.steps),
-            ending: &self.judged.ending,
+            ending: &self.ending,
             values: &record.values,
             differences: differences(record),
             serial_differences: serial.filter(|serial| !serial.breaks_an_invariant()).map(differences),
-            cells: &self.judged.cells,
-            conflicts: &self.conflicts,
-            missed: &self.missed,
+            cells: &self.cells,
+            conflicts: &[],
+            missed: &[],
+            blocker: record.blocker.as_ref(),
         }
     }
 }

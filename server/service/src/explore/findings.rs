@@ -7,11 +7,14 @@ use tokio::time::Instant;
 
 use super::Explorer;
 use super::schedule::Schedule;
+use super::shown::secrets_of;
+use crate::analysis::explain::summarize;
+use crate::file::FaultKind;
 use crate::judge::Judged;
 use crate::judge::verdict::{Ending, Violation};
 use crate::limits::waits;
 use crate::report::doubt::{Doubt, Reason};
-use crate::report::{EXIT_INVARIANT, STATUS_INVARIANT};
+use crate::report::{EXIT_INVARIANT, STATUS_INVARIANT, STUCK_INVARIANT};
 use crate::run::record::Record;
 use crate::run::{Halt, Reading};
 
@@ -46,7 +49,7 @@ impl Finding {
 
 /// Whether nothing that comes later can repair it.
 fn is_final(name: &str) -> bool {
-    [STATUS_INVARIANT, EXIT_INVARIANT].contains(&name)
+    [STATUS_INVARIANT, EXIT_INVARIANT, STUCK_INVARIANT].contains(&name)
 }
 
 impl Explorer<'_> {
@@ -82,10 +85,13 @@ impl Explorer<'_> {
             self.keep(Finding::new(judged, seen, self.runs));
             return Ok(());
         }
+        self.announce(&judged, &broken);
         // Only new processes get offsets from 0 and the first ids, and a service that only some orders call may remember
-        // earlier runs. What the setup's requests left in memory would not survive a restart.
+        // earlier runs, as a circuit breaker remembers outages. What the setup's requests left in memory would not
+        // survive a restart.
         let world = &mut *self.runner.world;
-        if world.rig.brokers.has_kafka() || world.has_id_blocks() || world.file.services.len() > 1 {
+        let may_remember = world.file.services.len() > 1 || world.file.faults.contains(&FaultKind::Outage);
+        if world.rig.brokers.has_kafka() || world.has_id_blocks() || may_remember {
             world.prefer_restart();
         }
         let (schedule, mut excused) = (Schedule::of(&judged.record), None);
@@ -114,6 +120,19 @@ impl Explorer<'_> {
         Ok(())
     }
 
+    /// Tells the user what a run has broken, since the wait for a repair takes longer than finding it did.
+    pub(super) fn announce(&mut self, judged: &Judged, broken: &[String]) {
+        if self.desk.is_some() || self.announced.replace(broken.to_vec()).as_deref() == Some(broken) {
+            return;
+        }
+        let sampled = self.sampled.as_ref().and_then(|sampled| sampled.serial.as_ref());
+        let serial = sampled.or(self.baseline.as_ref().map(|baseline| &baseline.record));
+        let mut secrets = secrets_of(&judged.record);
+        secrets.learn(serial.map_or(&[], |serial| &serial.steps));
+        let headline = summarize(&judged.evidence(serial), None, &|text| secrets.mask(text)).headline;
+        self.notify(&format!("Unconfirmed: {headline}. The test now checks that this repeats and lasts."));
+    }
+
     /// What is known of a run that has only just broken these invariants.
     pub(super) fn violation_of(&self, record: &Record, broken: &[String]) -> Violation {
         let ending = if broken.iter().any(|name| is_final(name)) { Ending::Final } else { Ending::InMotion };
@@ -126,7 +145,7 @@ impl Explorer<'_> {
         record: &Record,
         broken: &[String],
     ) -> Result<Violation, Halt> {
-        let missed_work = self.runner.rest(record, self.settle_time(broken)).await?;
+        let missed_work = self.runner.rest(record, self.settle_time(record, broken)).await?;
         self.runner.world.rig.fleet.check_connections()?;
         Ok(self.rested_violation(record, broken, missed_work))
     }
@@ -146,12 +165,13 @@ impl Explorer<'_> {
         violation
     }
 
-    fn settle_time(&self, broken: &[String]) -> Duration {
+    fn settle_time(&self, record: &Record, broken: &[String]) -> Duration {
         let world = &self.runner.world;
         let is_always_broken = self.baseline.as_ref().is_some_and(|baseline| baseline.is_broken());
         match world.file.settle {
             _ if broken.iter().all(|name| is_final(name)) => waits::OUTPUT,
             Some(settle) => settle,
+            None if record.has_outage() && !record.has_done_too_much => waits::SETTLE_AFTER_OUTAGE,
             None if is_always_broken && world.rig.background().rounds.is_empty() => {
                 waits::SETTLE_IF_ALWAYS_BROKEN
             }

@@ -106,6 +106,7 @@ impl Explorer<'_> {
             details: details.unwrap_or_default(),
             setup_ms: self
                 .first_run
+                .borrow()
                 .map_or_else(|| self.started.elapsed(), |first| first - self.started)
                 .as_millis() as u64,
             search_ms: self.busy.as_millis() as u64,
@@ -259,6 +260,13 @@ impl Explorer<'_> {
         let sql_error = world.rig.fleet.sql_error().into_iter().filter(|_| verdict != Verdict::Undecided);
         let mut notes = Vec::from_iter(sql_error.map(|(_, error)| error.to_string()));
         notes.extend([world.notes(), world.system_notes(), self.time_notes()].concat());
+        let metrics = world.rig.background().metrics.known().take(1);
+        notes.extend(metrics.map(|metric| {
+            format!(
+                "`{}` came on a timer, and nothing followed it. It was taken for a metric, and is no step.",
+                metric.text
+            )
+        }));
         let mut add = |applies: bool, note: &str| notes.extend(applies.then(|| note.to_owned()));
         add(
             finding.is_some_and(|record| record.is_serial() && !has_overlap(&record.steps)),

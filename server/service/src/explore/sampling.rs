@@ -49,7 +49,7 @@ fn calls_for_sampling(doubt: &Doubt) -> bool {
 }
 
 /// No sampled run is surprised, or learns.
-fn failure_of(halt: Halt) -> Failure {
+pub(super) fn failure_of(halt: Halt) -> Failure {
     match halt {
         Halt::Failed(failure) => failure,
         Halt::Surprised(_) | Halt::Learned => Failure::Engine("A sampled run was halted.".into()),
@@ -63,20 +63,20 @@ impl Explorer<'_> {
     ) -> Result<(), Failure> {
         let result = self.run(progress).await;
         self.excuse_by_obstacle(result)?;
+        let end = Instant::now() + self.options.max_time.saturating_sub(self.time_used());
         let ((verdict, reasons), world) = (self.decide(), &mut *self.runner.world);
         let (was_cut_short, error) = (world.rig.fallback.was_cut_short(), world.rig.fallback.take_error());
-        let end = world.first_ready.unwrap_or(self.started) + self.options.max_time;
         let has_own_error = reasons.iter().any(|doubt| matches!(doubt.reason, Reason::JobAlwaysFails { .. }));
         let is_wanted =
             verdict == Verdict::Undecided && reasons.iter().any(calls_for_sampling) && !has_own_error;
         if !is_wanted || !self.options.may_sample || !world.rig.can_be_sampled() || Instant::now() >= end {
-            return error.map_or(Ok(()), Err);
-        }
-        if let Some(notify) = &self.options.on_notice {
-            notify("The search cannot schedule the background work, so runs are sampled in real time.");
+            let may_be_stuck = verdict != Verdict::Holds && self.suspects_blocked_queue(&reasons);
+            let is_stuck = may_be_stuck && Instant::now() < end && self.look_for_blocked_queue().await?;
+            return error.filter(|_| !is_stuck).map_or(Ok(()), Err);
         }
         world.rig.fallback.stop_watching();
-        self.first_run.get_or_insert_with(Instant::now);
+        self.notify("The search cannot schedule the background work, so runs are sampled in real time.");
+        self.note_first_run();
         (self.attempt, self.runs, self.bursts, self.baseline) = (Attempt::default(), 0, 0, None);
         self.runner.timing = Timing::default();
         self.attempt.doubts.extend(reasons.to_vec());
@@ -84,6 +84,9 @@ impl Explorer<'_> {
         let until = if was_cut_short { end.min(Instant::now() + sampling::INTERLUDE) } else { end };
         let result = self.sample(until, end, progress).await.map_err(failure_of);
         self.attempt.is_over = true;
+        if self.attempt.finding.as_ref().is_some_and(|finding| finding.judged.record.blocker.is_some()) {
+            return Ok(());
+        }
         let has_right_run = self.sampled.as_ref().is_some_and(|sampled| sampled.serial.is_some());
         if !has_right_run {
             self.announce_failed_sample();
@@ -167,6 +170,9 @@ impl Explorer<'_> {
         progress: &mut dyn FnMut(Progress),
     ) -> Result<bool, Halt> {
         let first = self.first_sample().await?;
+        if first.record.blocker.is_some() {
+            return self.keep_blocked_queue(first.record).await.map(|()| false);
+        }
         let (guide, line) = (first.guide, self.runner.world.cast.line_of_system());
         if first.record.breaks_an_invariant()
             || !first.record.excuses.is_empty()
@@ -194,7 +200,7 @@ impl Explorer<'_> {
     }
 
     /// The processes may create tables as they start, which must then be part of the saved state.
-    async fn first_sample(&mut self) -> Result<Sample, Halt> {
+    pub(super) async fn first_sample(&mut self) -> Result<Sample, Halt> {
         let attempt = async {
             self.runner.world.set_up_for_sampling(false).await?;
             let first = self.make(Plan::Serial, &Guide::default(), false).await?;
@@ -259,6 +265,10 @@ impl Explorer<'_> {
         // A busy machine may have let a lease run out once.
         let may_repeat = excuses.iter().all(|doubt| matches!(doubt.reason, Reason::LeaseRanOut { .. }));
         let mut is_repeated = excuses.is_empty();
+        let seen = self.judge(seen).await?;
+        if may_repeat {
+            self.announce(&seen, &broken);
+        }
         for repeats_left in (0..REPEATS_MAX).rev().filter(|_| may_repeat) {
             let record = self.make(plan, guide, true).await?.record;
             if !self.broken_by(&record).iter().any(|name| broken.contains(name)) {
@@ -289,8 +299,7 @@ impl Explorer<'_> {
         if excuses.is_empty() {
             self.doubt(Reason::SampleNotRepeated { invariants: broken });
         }
-        let judged = self.judge(seen).await?;
-        self.keep_sampled(judged, Violation { excuses, ..Violation::default() });
+        self.keep_sampled(seen, Violation { excuses, ..Violation::default() });
         Ok(())
     }
 
@@ -303,12 +312,10 @@ impl Explorer<'_> {
         {
             return Ok(Some(Reason::NoTimeForRepair));
         }
-        if let Some(notify) = &self.options.on_notice {
-            notify(&format!(
-                "A sampled run broke an invariant twice. Your timers now get {} to repair it; settle_ms sets that time.",
-                span(sampling::SLOW_TIMER)
-            ));
-        }
+        self.notify(&format!(
+            "A sampled run broke an invariant twice. Your timers now get {} to repair it; settle_ms sets that time.",
+            span(sampling::SLOW_TIMER)
+        ));
         find_repair(&mut self.runner.world.rig, record, sampling::SLOW_TIMER).await
     }
 
@@ -352,7 +359,12 @@ impl Explorer<'_> {
     pub(super) fn sampling_notes(&self, verdict: Verdict) -> Option<Vec<String>> {
         let (sampled, world) = (self.sampled.as_ref()?, &*self.runner.world);
         let mut notes = world.notes();
+        let is_blocked =
+            self.attempt.finding.as_ref().is_some_and(|finding| finding.judged.record.blocker.is_some());
         notes.push(match sampled.reasons.iter().find(|doubt| calls_for_sampling(doubt)) {
+            _ if is_blocked => "The worker ran free, and stayed stuck when the row was made older. If a slower timer sets the \
+                                row aside, raise settle_ms."
+                .into(),
             Some(Doubt { line, .. }) if verdict == Verdict::Broken => format!(
                 "Sampling found this, since the search cannot schedule the background work of line {line}. It happened \
                  twice, and was still wrong after {} at rest and a restart. If a slower timer repairs it, set settle_ms.",

@@ -12,11 +12,13 @@ use crate::report::secrets::Secrets;
 use crate::report::{Details, StepRole};
 use crate::run::record::Record;
 use crate::run::{Action, Choice};
-use crate::step::ActorKind;
+use crate::step::{ActorKind, CallError};
 
 /// The number of a choice is its actor, plus this times its place among the actor's steps or the code of its fault.
 const ACTION_FACTOR: usize = 100;
-const FAULT_CODES: Range<usize> = AUTO_COMMIT_AND_CRASH..LOSE_RESPONSE + 1;
+const FAULT_CODES: Range<usize> = OUTAGE_WITHOUT_ANSWER..LOSE_RESPONSE + 1;
+const OUTAGE_WITHOUT_ANSWER: usize = 91;
+const OUTAGE: usize = 92;
 const AUTO_COMMIT_AND_CRASH: usize = 93;
 const CRASH_CALLER: usize = 94;
 const CRASH_CDC: usize = 95;
@@ -38,6 +40,8 @@ pub struct Shown {
 /// A choice as the released JSON and [`crate::Stepper`] number it.
 pub fn number_of(choice: &Choice) -> usize {
     let action = match choice.action {
+        Action::Outage(_, CallError::Disconnected) => OUTAGE_WITHOUT_ANSWER,
+        Action::Outage(_, CallError::Unavailable) => OUTAGE,
         Action::AutoCommitAndCrash => AUTO_COMMIT_AND_CRASH,
         Action::CrashCaller(_) => CRASH_CALLER,
         Action::CrashCdc(_) => CRASH_CDC,

@@ -30,6 +30,8 @@ pub const SETTLE: Duration = ms(2_200);
 pub const SETTLE_IF_ALWAYS_BROKEN: Duration = ms(5_500);
 /// The same if runs fill an outbox or a job table, and nothing has taken it up.
 pub const SETTLE_WITH_BACKLOG: Duration = ms(10_500);
+/// The same after an outage, since a process may retry from its memory after a pause.
+pub const SETTLE_AFTER_OUTAGE: Duration = ms(10_500);
 
 // An actor that was released
 
@@ -122,6 +124,11 @@ pub fn for_repeat(age: Duration, longest: Duration) -> Duration {
     (age * 5 / 4).clamp(ms(1_300), longest)
 }
 
+/// How long a metric is awaited whose interval is at most this. The limit outlasts a timer of one minute.
+pub fn for_metric(interval: Duration) -> Duration {
+    for_repeat(interval, ms(65_000))
+}
+
 /// The wait at the end of each new path, after a timer came too late for the last such wait.
 pub fn for_missed_timer(last_wait: Duration, since_new_path: Duration) -> Duration {
     (3 * last_wait).max(since_new_path * 5 / 4 + ms(250))
@@ -159,6 +166,12 @@ pub const FREE_DISMISS_PAUSE: Duration = ms(200);
 pub const QUIESCE: Duration = ms(3_000);
 /// How long a worker gets to pop again after its pop has timed out.
 pub const NEXT_POP: Duration = ms(3_000);
+
+/// How long idle processes are watched for pollers before the first run. A poller that is learned later costs a restart, so
+/// this is worth a part of a slow start.
+pub fn before_first_run(start: Duration) -> Duration {
+    if start < ms(6_000) { Duration::ZERO } else { (start / 4).min(ms(5_500)) }
+}
 
 // The search
 

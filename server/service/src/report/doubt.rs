@@ -32,6 +32,10 @@ pub enum Reason {
         worker: String,
         error: String,
     },
+    RowTakenAgain {
+        worker: String,
+        row: String,
+    },
     TransactionLeftOpen,
     ExitAfterFault {
         exit: String,
@@ -104,6 +108,7 @@ pub enum Reason {
         topic: String,
     },
     BatchEntriesNeverFail,
+    OutageWithoutInvariant,
     TooManyBatches,
 
     // Time
@@ -162,6 +167,9 @@ pub enum Reason {
     },
     CallTimedOut {
         caller: String,
+    },
+    HeldStepTimedOut {
+        process: String,
     },
     RecoveryNotInterleaved {
         process: String,
@@ -311,6 +319,7 @@ impl Reason {
             Self::MadeUpReply
                 | Self::DisturbedByGuard(_)
                 | Self::CallTimedOut { .. }
+                | Self::HeldStepTimedOut { .. }
                 | Self::MergedRedisServers { .. }
         )
     }

@@ -125,7 +125,8 @@ impl Secrets {
     pub fn learn(&mut self, steps: &[step::Step]) {
         self.learn_names(steps);
         for step in steps {
-            match &step.body {
+            let attempt = step.outage().map(step::Outage::attempt);
+            match attempt.as_ref().unwrap_or(&step.body) {
                 StepBody::Request(http)
                 | StepBody::Call(http)
                 | StepBody::ServiceCall(http)
@@ -153,7 +154,11 @@ impl Secrets {
                 StepBody::Response(_)
                 | StepBody::ServiceAnswer(..)
                 | StepBody::Fault(
-                    Fault::Crash { .. } | Fault::LostResponse(_) | Fault::LostAnswer(_) | Fault::CdcCrash,
+                    Fault::Crash { .. }
+                    | Fault::LostResponse(_)
+                    | Fault::LostAnswer(_)
+                    | Fault::Outage(_)
+                    | Fault::CdcCrash,
                 ) => {}
             }
         }

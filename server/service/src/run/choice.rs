@@ -5,7 +5,7 @@ use std::hash::Hash;
 use search::{Kind, Move};
 
 use crate::file::FaultKind;
-use crate::step::{ActorId, hash};
+use crate::step::{ActorId, CallError, hash};
 use crate::transport::ChannelId;
 use crate::world::background::RoundId;
 
@@ -41,6 +41,8 @@ pub enum Action {
     LoseResponse,
     LoseCall(ChannelId),
     Expire,
+    /// The held call or publish fails without effect.
+    Outage(ChannelId, CallError),
 }
 
 impl Action {
@@ -53,6 +55,7 @@ impl Action {
             Self::LoseResponse => Some(FaultKind::LostResponse),
             Self::LoseCall(_) => Some(FaultKind::LostCall),
             Self::Expire => Some(FaultKind::Expire),
+            Self::Outage(..) => Some(FaultKind::Outage),
             _ => None,
         }
     }

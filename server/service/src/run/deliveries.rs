@@ -8,7 +8,6 @@
 //! Deliveries change the broker's model and dismiss parked polls, and never touch the database.
 
 use std::collections::BTreeMap;
-use std::process::ExitStatus;
 
 use broker::{Broker, Debt, Delivery, Step};
 use tokio::time::Instant;
@@ -134,9 +133,15 @@ impl Deliveries {
     }
 }
 
+/// The first runs are never replayed, so they go on. Beginning them again would need new processes.
 fn learn_timer(scene: &mut Scene, process: usize) -> Result<(), Halt> {
+    let (is_first_run, had_news) = (!scene.timing.is_warm, scene.rig.brokers.ask(Broker::has_news));
     scene.rig.brokers.change(|broker| broker.learn_timer(process));
     scene.timing.forget();
+    if is_first_run && !had_news && scene.rig.brokers.take_news() {
+        scene.timing.is_outdated = true;
+        return Ok(());
+    }
     Err(Halt::Learned)
 }
 
@@ -159,11 +164,6 @@ pub async fn await_receiver(scene: &mut Scene<'_>, actor: ActorId, batch: &[Deli
         scene.rig.wait_until(DISMISS_PAUSE, can_deliver).await?;
     }
     Ok(())
-}
-
-/// Many consumers end when their commit is refused, and rely on being restarted.
-pub fn exit_after_eviction(rig: &Rig, process: usize) -> Option<ExitStatus> {
-    rig.fleet.exit_of(process).filter(|_| rig.brokers.ask(|broker| broker.was_evicted(process)))
 }
 
 /// Sends a batch, and returns its steps. In a flood, all further messages that the consumer has room for follow at once.

@@ -10,7 +10,7 @@ use super::record::{Abort, Record};
 use super::{Clock, Connector, Leases, Scene, doubts};
 use crate::analysis::compare::Ended;
 use crate::report::doubt::Reason;
-use crate::report::{EXIT_INVARIANT, STATUS_INVARIANT};
+use crate::report::{EXIT_INVARIANT, STATUS_INVARIANT, STUCK_INVARIANT};
 use crate::step::{BACKGROUND, times};
 use crate::transport::http::json_of;
 use crate::world::{Judgement, Rig};
@@ -118,13 +118,14 @@ fn published(rig: &Rig, record: &Record) -> Vec<Json> {
     rig.brokers.ask(|broker| broker.published().iter().map(row).collect())
 }
 
-/// Adds a 5xx or an exit to the invariants.
+/// Adds a 5xx, an exit or a deadlock to the invariants.
 fn add_failures(scene: &mut Scene) {
     let (name, failure) = match scene.record.abort.clone() {
         Some(Abort::Exit(exit)) if scene.record.has_fault => {
             return scene.doubt_run(Reason::ExitAfterFault { exit });
         }
         Some(Abort::Exit(exit)) => (EXIT_INVARIANT, Some(exit)),
+        Some(Abort::Deadlock(waits)) => (STUCK_INVARIANT, Some(waits)),
         _ => (STATUS_INVARIANT, scene.record.server_error.take()),
     };
     scene.record.invariants.extend(failure.map(|returned| InvariantResult { name: name.into(), returned }));

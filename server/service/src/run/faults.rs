@@ -65,6 +65,7 @@ impl Run<'_> {
             self.deliveries.close(victim);
             self.workers.note_crash(victim);
         }
+        self.scene.process_in_outage.take_if(|struck| *struck == process);
         self.statements.abandon(&mut self.scene, process);
         self.workers.outdate_trials();
         if let Some(standby) = self.scene.rig.replace(process).await? {

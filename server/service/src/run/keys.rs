@@ -10,13 +10,11 @@ use tokio::time::Instant;
 use super::Scene;
 use super::clock::{Deadline, DeadlineKind};
 use super::leases::{Aging, Holder};
+use crate::analysis::deadlock::TRIES_OF_A_WAIT;
 use crate::limits::waits;
 use crate::report::doubt::Stall;
 use crate::step::commands::{Command, Key, LEASE_MAX, Lifetime, commands, leases};
 use crate::step::{ActorId, Fault, Step, StepBody, hash};
-
-/// An actor that sends a command this often without effect waits for its keys.
-const TRIES_OF_A_WAIT: u32 = 3;
 
 #[derive(Default)]
 pub struct KeyLeases {
@@ -25,7 +23,7 @@ pub struct KeyLeases {
     /// The steps that took leases which a crash has left behind.
     abandoned: BTreeSet<usize>,
     /// Since the last change of a key: how often each command was sent, and since when.
-    tries: HashMap<u64, (u32, Instant)>,
+    tries: HashMap<u64, (usize, Instant)>,
 }
 
 impl KeyLeases {
@@ -104,6 +102,11 @@ impl KeyLeases {
             scene.add_step(actor, StepBody::Command(Box::new(command)));
             self.tries.clear();
         }
+    }
+
+    /// Says that the caller watches the present loops itself.
+    pub fn forget_tries(&mut self) {
+        self.tries.clear();
     }
 
     /// Takes in a step that has finished. Time passes if it keeps asking for the lease of a process that has crashed.

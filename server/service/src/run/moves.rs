@@ -6,9 +6,10 @@ use broker::Act;
 
 use super::cdc::commits_changes;
 use super::clients::response_choice;
+use super::deadlocks::cycle_of;
 use super::inbox::{Inbox, deferred_delivery};
 use super::retries::loop_choice;
-use super::{Action, Choice, Clients, Deliveries, Loops, Scene, Workers};
+use super::{Action, Choice, Clients, Deadlocks, Deliveries, Loops, Scene, Workers, outages};
 use crate::file::FaultKind;
 use crate::step::{ActorId, ActorKind, StepBody, hash};
 use crate::transport::{ChannelId, Effect, Operation, OperationKind};
@@ -28,6 +29,7 @@ pub struct Moves<'a> {
     pub workers: &'a Workers,
     pub deliveries: &'a Deliveries,
     pub loops: &'a Loops,
+    pub deadlocks: &'a Deadlocks,
 }
 
 impl Moves<'_> {
@@ -45,7 +47,8 @@ impl Moves<'_> {
             let steps = self.steps_of(actor);
             let Some(next) = steps.first() else { continue };
             match next.action {
-                Action::Release(channel) if self.loops.is_looping(actor) => loops.push((actor, channel)),
+                Action::Release(_) if self.deadlocks.is_exhausted(self.scene, actor) => {}
+                Action::Release(channel) if self.is_looping(actor) => loops.push((actor, channel)),
                 _ => choices.extend(steps.iter().chain(&faults_before(self.scene, next, can_expire))),
             }
         }
@@ -56,6 +59,11 @@ impl Moves<'_> {
             choices.extend(loop_choice(self.scene, actor, channel, has_other_moves));
         }
         choices
+    }
+
+    /// Whether the actor only repeats itself until another actor moves, or until it gives up.
+    pub fn is_looping(&self, actor: ActorId) -> bool {
+        self.loops.is_looping(actor) || cycle_of(self.scene, actor).is_some()
     }
 
     /// The actor's possible steps. An answered client may send its next request while the service works on the last.
@@ -159,6 +167,10 @@ fn faults_before(scene: &Scene, next: &Choice, can_expire: &dyn Fn(ActorId) -> b
     let can_lose_messages = || scene.is_worker(actor) && brokers.ask(|broker| broker.can_expire(process));
     for kind in fault_kinds(scene, actor) {
         let action = match (kind, step) {
+            (FaultKind::Outage, Action::Release(id)) => {
+                faults.extend(outages::choices(scene, actor, id));
+                continue;
+            }
             (FaultKind::Crash, _) => Action::Crash,
             (FaultKind::LostResponse, Action::Respond) => Action::LoseResponse,
             (FaultKind::LostCall, Action::Release(id))

@@ -1,7 +1,8 @@
 //! Runs in a fixed order of their own, each of which checks an assumption of the search. They only make ordinary moves.
 
+use super::sampling::taken_rows;
 use super::workers::rounds_of;
-use super::{Action, Choice, Halt, Run};
+use super::{Action, Choice, Halt, Run, Scene};
 use crate::limits::waits::AUTO_COMMIT;
 use crate::report::doubt::Reason;
 use crate::step::{ActorId, Step, StepBody};
@@ -30,6 +31,9 @@ impl Run<'_> {
                     let poll = self.scene.round(round).text.clone();
                     self.scene.doubt(actor, Reason::PollFoundMore { poll });
                 } else {
+                    let Scene { rig, record, .. } = &mut self.scene;
+                    let mut polls = record.steps[first..].iter().filter_map(Step::statement);
+                    record.has_ignored_row |= polls.any(|poll| taken_rows(rig, poll).is_some());
                     self.scene.record.truncate(first);
                 }
             }

@@ -10,6 +10,7 @@ use super::clock::{DeadlineKind, Passage, Postponed};
 use super::leases::Claim;
 use super::{Action, Choice, RequestId, Variation};
 use crate::analysis::compare::Ended;
+use crate::analysis::explain::Blocker;
 use crate::report::Output;
 use crate::report::doubt::{Doubt, Doubts, Status};
 use crate::report::secrets::Secrets;
@@ -23,6 +24,8 @@ pub enum Abort {
     Stall { doubt: Doubt, process: usize },
     /// A process ended by itself.
     Exit(String),
+    /// Actors wait for each other's locks, and none gives up. The text says who waits for what.
+    Deadlock(String),
 }
 
 /// The outcome of a request, over all its attempts.
@@ -75,6 +78,10 @@ pub struct Record {
     pub first_aging: Option<usize>,
     pub postponed: Option<Postponed>,
     pub claims: Vec<Claim>,
+    /// The row that was seen to block a worker's queue.
+    pub blocker: Option<Blocker>,
+    /// At the end, a poll still returned a row with which its worker did nothing.
+    pub has_ignored_row: bool,
     /// The consumers of Kafka that took a partition over without a step for the assignment, each with its next step.
     pub silent_takeovers: BTreeMap<ActorId, usize>,
     /// The run has made more calls than any run without a fault, which later work cannot undo.
@@ -153,6 +160,10 @@ impl Record {
 
     pub fn breaks_an_invariant(&self) -> bool {
         self.invariants.iter().any(|invariant| !invariant.holds())
+    }
+
+    pub fn has_outage(&self) -> bool {
+        self.moves.iter().any(|choice| matches!(choice.action, Action::Outage(..)))
     }
 
     /// Whether an actor had sent several operations at once, and a later one went first.

@@ -38,7 +38,9 @@ impl Runner<'_> {
 
     /// Ends the run that was halted. Tells whether the moves that runs offer may have changed.
     pub async fn recover(&mut self, mut surprise: Option<Surprise>) -> Result<bool, Failure> {
-        if let Some(surprise) = &surprise {
+        // One timer may send several metrics.
+        if let Some(surprise) = surprise.as_ref().filter(|surprise| self.metric_in(surprise).is_none()) {
+            self.world.rig.background_mut().metrics.refute_recent(surprise.process);
             let (rig, process) = (&mut self.world.rig, surprise.process);
             let is_worker =
                 rig.cast.is_declared(process) || rig.router().rounds_of_copies(process).next().is_some();
@@ -66,6 +68,18 @@ impl Runner<'_> {
         let count = *count;
         info!(surprise.text, surprise.process, count, "an operation came unexpectedly");
         let longest = waits::longest_timer(self.world.file.settle);
+        if self.metric_in(&surprise).is_some() {
+            // A fast timer is learned as a poll.
+            self.world.restore().await?;
+            let mut study = Study::new(&mut self.world.rig, self.world.ready_since);
+            if study.watch(Some(surprise.key), waits::SETTLE).await? {
+                self.world.keep_queued_work().await?;
+                self.timing.forget();
+            }
+            if self.world.rig.background().is_in_a_round(surprise.key) || self.learn_metric(&surprise, age) {
+                return Ok(true);
+            }
+        }
         if count == 1 && surprise.owner.is_none() {
             // Each run so far may have set the same timer. Firing one after another, they would look like a poller.
             self.world.rig.run_free(since_ready.min(longest)).await?;

@@ -8,7 +8,7 @@ use tokio::time::Instant;
 use super::record::Record;
 use super::{Halt, Runner};
 use crate::limits::CACHED_MAX;
-use crate::limits::waits::Moment;
+use crate::limits::waits::{self, Moment};
 use crate::report::doubt::{Doubt, Reason};
 use crate::step::queues::is_library_table;
 use crate::step::rows::RowChange;
@@ -43,15 +43,18 @@ impl Runner<'_> {
             self.timing.rests.last = Moment::default();
             self.await_surprise(Instant::now() + settle).await?;
         }
+        let is_repairable = settle > waits::OUTPUT && !record.has_done_too_much;
+        let unseen_metric = if is_repairable { self.await_metrics().await? } else { None };
         self.world.rig.quiesce().await?;
         let passed = self.world.rig.gate().take_unscheduled();
         let missed = passed.iter().find(|(_, step)| is_new_work(&self.world.rig.background().rounds, step));
         if missed.is_none() && self.timing.rests.settled.len() < CACHED_MAX {
             self.timing.rests.settled.insert(key);
         }
-        Ok(missed.map(|(process, step)| {
+        let missed = missed.map(|(process, step)| {
             Reason::PollFoundMore { poll: step.outline() }.at(self.world.line_of(*process))
-        }))
+        });
+        Ok(missed.or(unseen_metric))
     }
 }
 

@@ -26,6 +26,8 @@ pub struct KnownLoops {
     repeats_alone: HashMap<u64, u32>,
     /// The shapes of statements that were repeated for longer than we waited.
     endless: HashSet<u64>,
+    /// The waits that outlasted ours in a deadlock.
+    pub(super) deadlocked: HashSet<u64>,
 }
 
 /// How often an actor has had each result since another actor moved.
@@ -65,6 +67,28 @@ impl Loops {
         let goes_on = self.is_looping(actor) && scene.record.abort.is_none() && !scene.has_response(actor);
         let is_repeat = |shape: u64| goes_on && scene.record.shapes_of(actor).any(|earlier| earlier == shape);
         scene.held_work(actor).into_iter().find(|(_, held)| is_repeat(held.shape)).map(|(channel, _)| channel)
+    }
+}
+
+/// The operations that are held while a loop runs, each with its process.
+pub struct HeldWork(Vec<(ChannelId, usize)>);
+
+impl HeldWork {
+    pub fn of_others(scene: &Scene, is_other: impl Fn(ActorId) -> bool) -> Self {
+        let held = scene.actors().filter(|actor| is_other(*actor)).flat_map(|actor| scene.held_work(actor));
+        Self(held.filter_map(|(id, _)| Some((id, scene.router().line(id)?.process))).collect())
+    }
+
+    /// A loop takes seconds, after which a client may have given up on the operation that we hold.
+    pub fn excuse_timeouts(&self, scene: &mut Scene) {
+        for (id, process) in &self.0 {
+            if scene.router().line(*id).is_none() {
+                let reason = Reason::HeldStepTimedOut { process: scene.rig.cast.title(*process) };
+                let doubt = reason.at(scene.rig.cast.line_of(*process));
+                scene.record.excuses.add(doubt.clone());
+                scene.record.doubts.add(doubt);
+            }
+        }
     }
 }
 

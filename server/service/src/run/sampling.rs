@@ -5,6 +5,7 @@
 //! only if the run has done all that work, so a slow worker is never taken for a wrong one.
 
 mod aging;
+mod blockers;
 mod ending;
 mod holds;
 mod jobs;
@@ -16,11 +17,13 @@ mod trail;
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
+pub(super) use blockers::taken_rows;
+use blockers::{Finding, Suspect};
 use holds::{Hold, Spacing};
 pub use plan::Plan;
 use plan::Seen;
 pub use repair::find_repair;
-use script::Failure;
+use script::{Failure, InvariantResult};
 use subject::Subject;
 use tokio::time::Instant;
 use tracing::debug;
@@ -30,7 +33,8 @@ use super::record::Record;
 use super::{Clients, Clock, Connector, Halt, Leases, Reading, Run, Runner, Scene, Variation};
 use crate::limits::waits::sampling;
 use crate::limits::{CALLS_MAX, EVENTS_MAX, STEPS_MAX};
-use crate::report::doubt::Stall;
+use crate::report::STUCK_INVARIANT;
+use crate::report::doubt::{Reason, Stall};
 use crate::step::rows::RowChange;
 use crate::step::{ActorId, ActorKind, Fault, Step, StepBody, TransactionEnd};
 use crate::transport::{ChannelId, Effect, Operation, OperationKind, Stage};
@@ -168,7 +172,40 @@ impl Runner<'_> {
         };
         sampler.start_processes(plan.is_race())?;
         sampler.follow().await?;
-        sampler.finish().await
+        let (suspects, time) = (sampler.suspects().await?, sampler.clock.now());
+        sampler.rests |= !suspects.is_empty();
+        let mut sample = sampler.finish().await?;
+        if !suspects.is_empty() {
+            let rig = &mut self.world.rig;
+            let finding = blockers::examine(rig, &sample.record, &suspects, time).await?;
+            finding.into_iter().for_each(|finding| note_blocker(rig, &mut sample.record, finding));
+            rig.kill_processes().await?;
+        }
+        Ok(sample)
+    }
+}
+
+/// A row that blocks others breaks the test by itself. The record then keeps only the first two takes of that row.
+fn note_blocker(rig: &Rig, record: &mut Record, finding: Finding) {
+    match finding {
+        Finding::NeverFinished(blocker) => {
+            let Step { actor, process, .. } = record.steps[blocker.steps[0]];
+            let reason =
+                Reason::RowTakenAgain { worker: record.actors[actor].name.clone(), row: blocker.row };
+            let printed = blocker.error.map(|error| format!(" It printed: {error}")).unwrap_or_default();
+            record.excuses.add(reason.at(rig.cast.line_of(process)).with_output(printed));
+        }
+        Finding::Blocks(blocker) => {
+            // A sample delivers no messages, so an invariant on a consumer's work would be false in any case.
+            if !rig.can_be_sampled() {
+                record.invariants.clear();
+            }
+            let returned = format!("{} blocks the rows behind it", blocker.row);
+            record.invariants.insert(0, InvariantResult { name: STUCK_INVARIANT.into(), returned });
+            record.truncate(blocker.steps[1] + 1);
+            record.output.clear();
+            record.blocker = Some(blocker);
+        }
     }
 }
 
@@ -194,6 +231,16 @@ impl Sampler<'_, '_> {
             }
         }
         Ok(())
+    }
+
+    /// The rows that may block a queue, if this is a first run that has not ended well.
+    async fn suspects(&mut self) -> Result<Vec<Suspect>, Failure> {
+        if self.plan != Plan::Serial || self.scene.record.abort.is_some() {
+            return Ok(Vec::new());
+        }
+        let (results, _) = super::ending::invariants(self.scene.rig, &self.scene.record).await?;
+        let is_right = results.iter().all(InvariantResult::holds) && !self.changing_effects.is_empty();
+        Ok(if is_right { Vec::new() } else { blockers::suspects(self.scene.rig, &self.scene.record) })
     }
 
     async fn finish(mut self) -> Result<Sample, Halt> {

@@ -6,6 +6,7 @@
 use std::cmp::Reverse;
 use std::collections::BTreeSet;
 use std::ops::Range;
+use std::process::ExitStatus;
 use std::time::Duration;
 
 use super::Timing;
@@ -47,12 +48,15 @@ pub struct Scene<'r> {
     pub rig: &'r mut Rig,
     pub timing: &'r mut Timing,
     pub record: Record,
+    /// The process whose call or publish an outage has struck, until it is restarted.
+    pub process_in_outage: Option<usize>,
     lanes: Vec<Lane>,
 }
 
 impl<'r> Scene<'r> {
     pub fn new(rig: &'r mut Rig, timing: &'r mut Timing, record: Record) -> Self {
-        Self { lanes: record.actors.iter().map(|_| Lane::default()).collect(), rig, timing, record }
+        let lanes = record.actors.iter().map(|_| Lane::default()).collect();
+        Self { rig, timing, record, process_in_outage: None, lanes }
     }
 
     pub fn router(&self) -> &Router {
@@ -89,6 +93,19 @@ impl<'r> Scene<'r> {
     /// The process in which the actor's work goes on.
     pub fn place_of(&self, actor: ActorId) -> usize {
         self.lanes[actor].place.unwrap_or_else(|| self.process_of(actor))
+    }
+
+    /// Whether the actor works in the process that an outage has struck.
+    pub fn has_met_outage(&self, actor: ActorId) -> bool {
+        self.process_in_outage == Some(self.place_of(actor))
+    }
+
+    /// The status of a worker that has ended in order to be restarted, as many do after an outage or a refused commit.
+    pub fn expected_exit(&self, actor: ActorId) -> Option<ExitStatus> {
+        let process = self.process_of(actor);
+        let status = self.rig.fleet.exit_of(process)?;
+        let is_struck = self.is_worker(actor) && self.process_in_outage == Some(process);
+        (is_struck || self.rig.brokers.ask(|broker| broker.was_evicted(process))).then_some(status)
     }
 
     pub fn set_place(&mut self, actor: ActorId, place: Option<usize>) {
@@ -260,7 +277,8 @@ impl<'r> Scene<'r> {
     /// The longest that an actor may be silent: the file's limit, or a part of it once the service is warm.
     pub fn stall_limit(&self) -> Duration {
         let limit = self.rig.file.timeout;
-        if self.timing.is_warm { waits::for_silence(self.timing.longest_silence, limit) } else { limit }
+        let is_usual = self.timing.is_warm && self.process_in_outage.is_none();
+        if is_usual { waits::for_silence(self.timing.longest_silence, limit) } else { limit }
     }
 
     /// Ends the run if a process has ended by itself, and tells whether one has.

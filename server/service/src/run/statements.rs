@@ -20,6 +20,7 @@ use crate::step::{ActorId, StepBody, TransactionEnd, hash};
 use crate::transport::{ChannelId, Effect, Finished, Operation, OperationKind, Stage};
 use crate::world::Rig;
 use crate::world::driver::Waits;
+use crate::world::metrics::looks_like_metric;
 use crate::world::router::{Line, Owner};
 
 /// How many checks for lock waits run without a pause, if a statement is likely to wait or to have been woken.
@@ -59,6 +60,10 @@ impl Statements {
         }
         let (operation, body) = scene.router().operation(id).zip(scene.router().step(id))?;
         scene.move_with(actor, id);
+        if operation.effect == Effect::Reads && body.statement().is_some_and(looks_like_metric) {
+            let (state, uptime) = (scene.lane(actor).history, scene.rig.fleet.uptime(scene.place_of(actor)));
+            scene.rig.background_mut().metrics.note_step(operation.key, state, uptime);
+        }
         let step = scene.add_step(actor, body);
         scene.record.batches.extend((operation.kind == OperationKind::Batch).then_some(step));
         self.0.push(Sent { actor, channel: id, operation, step }.start(scene));

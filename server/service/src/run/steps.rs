@@ -13,7 +13,7 @@ use super::leases::{Aging, Holder, Written};
 use super::statements::{Completed, ambiguous_parses, prepare_ahead};
 use super::timing::Continuation;
 use super::waiting::{Watch, stall_silent};
-use super::{Action, Halt, Run, deliveries, retries};
+use super::{Action, Halt, Run, deliveries, outages, retries};
 use crate::limits::waits;
 use crate::report::doubt::Reason;
 use crate::step::{ActorId, Reply, Step, StepBody, hash};
@@ -79,6 +79,7 @@ impl Run<'_> {
     pub(super) async fn repeat(&mut self, actor: ActorId, channel: ChannelId) -> Result<(), Halt> {
         let (began, first_step) = (Instant::now(), self.scene.record.steps.len());
         let shape = self.scene.router().operation(channel).map_or(0, |operation| operation.shape);
+        let paused = retries::HeldWork::of_others(&self.scene, |other| other != actor);
         while let Some(next) = self.loops.next_repeat(&self.scene, actor) {
             let cause = self.scene.record.steps.len();
             if retries::is_endless(began.elapsed(), cause - first_step) {
@@ -87,6 +88,7 @@ impl Run<'_> {
             self.start(actor, next).await;
             self.collect(cause).await?;
         }
+        paused.excuse_timeouts(&mut self.scene);
         self.loops.reset(actor);
         Ok(())
     }
@@ -157,13 +159,14 @@ impl Run<'_> {
         if !parses.is_empty() {
             self.await_silence(actor).await?;
         }
+        outages::await_consumers(&mut self.scene, actor).await?;
         let (process, scene) = (self.scene.process_of(actor), &mut self.scene);
         scene.rig.gate().end_turn();
         let is_answered = scene.has_response(actor) || !scene.is_in_flight(actor);
         if !scene.is_worker(actor) && is_answered && !scene.held_work(actor).is_empty() {
             scene.timing.longest_follow_up = scene.timing.longest_follow_up.max(released.elapsed());
         }
-        if let Some(status) = deliveries::exit_after_eviction(scene.rig, process) {
+        if let Some(status) = scene.expected_exit(actor) {
             scene.add_step(actor, StepBody::Response(Reply::Exited(format!("{status}; it is restarted"))));
             self.restart(actor).await?;
         } else if scene.is_worker(actor) && !scene.is_under_way(actor) {

@@ -39,6 +39,8 @@ pub struct Timing {
     pub(super) longest_reaction: Duration,
     /// The first runs are over, in which a request may be slow and may do anything.
     pub is_warm: bool,
+    /// The last run has taken a timer's commit for a step, so what it has taught must be forgotten.
+    pub(super) is_outdated: bool,
     pub(super) loops: KnownLoops,
     /// By key: how often an operation has come unexpectedly.
     pub(super) surprises: HashMap<u64, u32>,
@@ -86,6 +88,10 @@ impl Timing {
     /// Whether a request has gone on after its response.
     pub fn has_seen_late_work(&self) -> bool {
         !self.longest_follow_up.is_zero()
+    }
+
+    pub fn has_been_surprised(&self) -> bool {
+        !self.surprises.is_empty()
     }
 
     /// Tells whether a path is new.

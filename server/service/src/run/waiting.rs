@@ -12,7 +12,7 @@ use script::Failure;
 use tokio::time::Instant;
 
 use super::clients::response_choice;
-use super::deliveries::{Deliveries, exit_after_eviction};
+use super::deliveries::Deliveries;
 use super::timing::Continuation;
 use super::{Halt, Scene, Workers};
 use crate::limits::waits::{self, DISMISS_PAUSE};
@@ -100,8 +100,7 @@ impl Waiter {
         workers: &Workers,
         deliveries: &Deliveries,
     ) -> Result<Option<u64>, Halt> {
-        let is_evicted = |scene: &Scene| exit_after_eviction(scene.rig, scene.process_of(actor)).is_some();
-        while !is_evicted(scene) && !scene.notice_exit() && scene.record.abort.is_none() {
+        while scene.expected_exit(actor).is_none() && !scene.notice_exit() && scene.record.abort.is_none() {
             let (watch, lane) = (Watch::of(scene, actor), scene.lane(actor));
             let mut held = Vec::from_iter(scene.held_work(actor).iter().map(|(_, held)| held.shape));
             let is_at_end = held.is_empty() && !lane.is_blocked;
@@ -116,9 +115,11 @@ impl Waiter {
                     _ => return Ok(Some(state)),
                 }
             } else {
-                // The state tells neither which of several calls has gone on, nor which rows a poll has found.
-                let is_ambiguous =
-                    works_in_several_calls(scene, actor) || is_at_end && workers.seems_idle(scene, actor);
+                // The state does not tell which of several calls has gone on, which rows a poll has found, or whether
+                // the process is about to exit.
+                let is_ambiguous = works_in_several_calls(scene, actor)
+                    || is_at_end && workers.seems_idle(scene, actor)
+                    || scene.has_met_outage(actor);
                 known.take_if(|known| *known == Continuation::Nothing && is_ambiguous);
                 match known {
                     Some(Continuation::More(delay)) => {
@@ -130,9 +131,10 @@ impl Waiter {
                     }
                 }
                 if is_at_end && !watch.has_progress(scene.rig) && scene.is_worker(actor) {
+                    let is_new = known.is_none() || scene.has_met_outage(actor);
                     match deliveries.is_open(actor) {
-                        true => deliveries.await_end(scene, &watch, known.is_none()).await?,
-                        false => workers.await_end(scene, &watch, known.is_none()).await?,
+                        true => deliveries.await_end(scene, &watch, is_new).await?,
+                        false => workers.await_end(scene, &watch, is_new).await?,
                     }
                 }
                 let delay = watch.has_progress(scene.rig).then(|| watch.since.elapsed());

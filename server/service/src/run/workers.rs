@@ -189,6 +189,7 @@ impl Workers {
         scene.record.is_concurrent |= worker.job.is_some();
         worker.job = Some(Job::new(round, cause, worker.job.is_some()));
         if scene.lane(actor).jobs > JOBS_MAX {
+            scene.rig.fallback.has_endless_jobs |= round.is_some() && scene.record.is_serial();
             scene.stall(actor, Stall::TooManyJobs);
         }
     }
@@ -256,6 +257,7 @@ impl Workers {
     /// Halts the run if the job shows that its cause is no work.
     pub fn end_job(&mut self, scene: &mut Scene, actor: ActorId, was_a_delivery: bool) -> Result<(), Halt> {
         let (process, has_rival) = (scene.process_of(actor), !scene.rivals(actor).is_empty());
+        let may_learn = self.forced_poll.is_none() && !scene.has_met_outage(actor);
         scene.rig.heartbeats_mut().resume(process);
         let (worker, background) = (&mut self.all[actor], scene.rig.background_mut());
         let Some(job) = worker.job.take().filter(|_| !was_a_delivery) else { return Ok(()) };
@@ -268,7 +270,7 @@ impl Workers {
         let Some(fruitless) = job.end_of_poll(round, has_rival) else { return Ok(()) };
         worker.fruitless.insert((id, fruitless.answer), fruitless.retry);
         worker.failure = fruitless.failure;
-        let is_idle = fruitless.retry == Retry::Never && self.forced_poll.is_none();
+        let is_idle = fruitless.retry == Retry::Never && may_learn;
         let is_news = is_idle && round.heartbeats.is_empty() && round.learn_quiet_answer(fruitless.answer);
         if is_news { Err(Halt::Learned) } else { Ok(()) }
     }

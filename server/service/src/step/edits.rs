@@ -15,6 +15,8 @@ pub enum Edit {
     Overwrite(Cells),
     /// Inserts a row unless it is there, and keeps its sequences from giving its values to another.
     Insert(Rc<TableInfo>, Row),
+    /// Deletes a row. Only the cells of its key are needed.
+    Delete(Rc<TableInfo>, Row),
     /// Frees a job in the table of a library.
     Free(Rc<TableInfo>, Row, &'static Reaper),
     /// With its database.
@@ -38,6 +40,7 @@ impl Edit {
             Self::Replace(Cells { table, .. })
             | Self::Overwrite(Cells { table, .. })
             | Self::Insert(table, _)
+            | Self::Delete(table, _)
             | Self::Free(table, ..) => Some(table),
             Self::Sql(..) => None,
         }
@@ -63,6 +66,7 @@ impl Edit {
             }
             Self::Overwrite(cells) => cells.update(),
             Self::Insert(table, row) => insert(table, row),
+            Self::Delete(table, row) => format!("delete from {} where {}", table.sql, condition(table, row)),
             Self::Free(table, row, reaper) => {
                 let (table, this_row) = (&table.sql, condition(table, row));
                 format!("update {table} set {} where {} and {this_row}", reaper.frees, reaper.is_held)
@@ -99,7 +103,8 @@ fn insert(table: &TableInfo, row: &Row) -> String {
     sql
 }
 
-fn condition(table: &TableInfo, row: &Row) -> String {
+/// SQL that is true of this row alone.
+pub fn condition(table: &TableInfo, row: &Row) -> String {
     let equalities = table.identifying_columns(row).into_iter().map(|column| equality(table, row, column));
     let equalities = Vec::from_iter(equalities);
     if equalities.is_empty() { "true".into() } else { equalities.join(" and ") }

@@ -20,7 +20,7 @@ use tokio::sync::watch;
 use super::{
     Channel, Effect, Event, Finished, Operation, OperationKind, Recording, Reporter, Stage, is_steady,
 };
-use crate::step::{StepBody, hash};
+use crate::step::{CallError, Outage, StepBody, hash};
 
 /// Each protocol with its placeholder.
 pub const PLACEHOLDERS: [(Protocol, &str); 3] =
@@ -115,6 +115,12 @@ impl Channel for Connection {
             reply: Recording::default(),
             has_effect,
         })
+    }
+
+    fn fail(&mut self, _: CallError) -> Option<Outage> {
+        let publish = self.brokers.read().held(self.id)?;
+        let error = self.brokers.change(|broker| broker.fail_publish(self.id))?;
+        Some(Outage::Publish(publish, error))
     }
 
     /// What the client sends next waits behind it, so it cannot be left out.

@@ -8,7 +8,7 @@ use std::net::SocketAddr;
 use std::rc::Rc;
 
 use bytes::Bytes;
-use http_body_util::{BodyExt, Full, Limited};
+use http_body_util::{BodyExt, Limited};
 use hyper::body::Incoming;
 use hyper::header::{self, HeaderValue};
 use hyper_util::rt::TokioIo;
@@ -19,7 +19,7 @@ use tokio::time::Instant;
 use super::http::{Caller, Outgoing, Response, SendError, Watch, remove_hop_headers, shape_of, shown_body};
 use super::{Channel, Effect, Event, Finished, Operation, OperationKind, Recording, Reporter, Stage};
 use crate::limits::{BODY_BYTES_MAX, waits};
-use crate::step::{Http, Reply, StepBody, hash};
+use crate::step::{CallError, Http, Outage, Reply, StepBody, hash};
 
 type Error = Box<dyn std::error::Error + Send + Sync>;
 
@@ -141,6 +141,15 @@ impl Channel for Call {
         self.close();
     }
 
+    fn fail(&mut self, error: CallError) -> Option<Outage> {
+        if let Some(answer) = self.answer.take().filter(|_| error == CallError::Unavailable) {
+            // The caller may have given up.
+            drop(answer.send(Response::unavailable()));
+        }
+        self.close();
+        Some(Outage::Call(self.shown.clone(), error))
+    }
+
     fn is_abandoned(&self) -> bool {
         self.answer.is_some() && self.connection.has_hung_up()
     }
@@ -171,12 +180,10 @@ pub async fn serve(stream: TcpStream, reporter: Reporter, callee: Callee) {
             reporter.clone(),
             callee.clone(),
         ));
-        let Response { status, mut headers, body } = answered.await?;
-        remove_hop_headers(&mut headers);
-        headers.insert(header::CONNECTION, HeaderValue::from_static("close"));
-        let mut response = hyper::Response::builder().status(status).body(Full::new(body))?;
-        *response.headers_mut() = headers;
-        Ok::<_, Error>(response)
+        let mut response: Response = answered.await?;
+        remove_hop_headers(&mut response.headers);
+        response.headers.insert(header::CONNECTION, HeaderValue::from_static("close"));
+        Ok::<_, Error>(response.into_hyper()?)
     });
     // A connection that fails is the caller's matter.
     drop(hyper::server::conn::http1::Builder::new().serve_connection(TokioIo::new(stream), service).await);

@@ -195,6 +195,19 @@ pub struct Response {
 }
 
 impl Response {
+    /// The answer to a call in an outage.
+    pub fn unavailable() -> Self {
+        let json = (header::CONTENT_TYPE, HeaderValue::from_static("application/json"));
+        let body = Bytes::from_static(br#"{"error":"The test simulates an outage."}"#);
+        Self { status: 503, headers: HeaderMap::from_iter([json]), body }
+    }
+
+    pub fn into_hyper(self) -> hyper::http::Result<hyper::Response<Full<Bytes>>> {
+        let mut response = hyper::Response::builder().status(self.status).body(Full::new(self.body))?;
+        *response.headers_mut() = self.headers;
+        Ok(response)
+    }
+
     /// For a transcript.
     pub fn text(&self) -> String {
         with_body(self.status.to_string(), &self.body)

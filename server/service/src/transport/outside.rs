@@ -16,8 +16,8 @@ use tokio::sync::oneshot;
 use super::{Channel, Effect, Event, Finished, Operation, OperationKind, Recording, Reporter, Stage};
 use crate::file::{Parts, Stub};
 use crate::limits::{BODY_BYTES_MAX, CALLS_MAX};
-use crate::step::{BACKGROUND, Http, StepBody};
-use crate::transport::http::{Caller, Watch, json_of, shape_of, shown_body};
+use crate::step::{BACKGROUND, CallError, Http, Outage, StepBody};
+use crate::transport::http::{Caller, Response, Watch, json_of, shape_of, shown_body};
 
 type Error = Box<dyn std::error::Error + Send + Sync>;
 
@@ -28,15 +28,26 @@ struct Call {
     request: hyper::Request<Bytes>,
     stage: Stage,
     connection: Caller,
-    answer: Option<oneshot::Sender<()>>,
+    /// Takes a response that replaces the stub's. If it is dropped, the caller's connection closes.
+    answer: Option<oneshot::Sender<Option<Response>>>,
     log: CallLog,
 }
 
 impl Call {
-    fn answer(&mut self) {
+    fn answer(&mut self, replacement: Option<Response>) {
         // The caller may have given up. The call has arrived all the same.
-        self.answer.take().map(|answer| answer.send(()));
+        self.answer.take().map(|answer| answer.send(replacement));
         self.stage = Stage::Closed;
+    }
+
+    fn shown(&self) -> Http {
+        Http {
+            service: None,
+            method: self.request.method().to_string(),
+            target: self.request.uri().to_string(),
+            body: shown_body(self.request.body()),
+            idempotency_key: self.idempotency_key(),
+        }
     }
 
     /// A header such as `Idempotency-Key`, or a field such as `idempotencyKey`.
@@ -69,13 +80,7 @@ impl Channel for Call {
     }
 
     fn step(&self) -> Option<StepBody> {
-        Some(StepBody::Call(Http {
-            service: None,
-            method: self.request.method().to_string(),
-            target: self.request.uri().to_string(),
-            body: shown_body(self.request.body()),
-            idempotency_key: self.idempotency_key(),
-        }))
+        Some(StepBody::Call(self.shown()))
     }
 
     fn start(&mut self) {
@@ -86,12 +91,20 @@ impl Channel for Call {
     }
 
     fn finish(&mut self) -> Option<Finished> {
-        self.answer();
+        self.answer(None);
         Some(Finished { step: self.step()?, answer: 0, reply: Recording::default(), has_effect: true })
     }
 
     fn dismiss(&mut self, _: &Recording) {
-        self.answer();
+        self.answer(None);
+    }
+
+    fn fail(&mut self, error: CallError) -> Option<Outage> {
+        match error {
+            CallError::Unavailable => self.answer(Some(Response::unavailable())),
+            CallError::Disconnected => self.lose_answer(),
+        }
+        Some(Outage::Call(self.shown(), error))
     }
 
     fn is_abandoned(&self) -> bool {
@@ -123,8 +136,7 @@ pub async fn serve(stream: TcpStream, reporter: Reporter, file: Arc<Parts>, log:
             log: Rc::clone(&log),
         };
         reporter.send(Event::Opened(reporter.new_channel(), Rc::new(RefCell::new(call)))).await;
-        answered.await?;
-        response
+        answered.await?.map_or(response, |replacement| Ok(replacement.into_hyper()?))
     });
     // A connection that fails is the caller's matter.
     drop(hyper::server::conn::http1::Builder::new().serve_connection(TokioIo::new(stream), service).await);

@@ -7,6 +7,7 @@ use std::collections::{BTreeMap, BTreeSet, HashMap, HashSet};
 use std::rc::Rc;
 use std::time::Duration;
 
+use super::metrics::Metrics;
 use super::registrations::Values;
 use super::router::Surprise;
 use crate::analysis::access::words;
@@ -113,6 +114,7 @@ impl Round {
 #[derive(Default)]
 pub struct Background {
     pub rounds: Vec<Round>,
+    pub metrics: Metrics,
     /// Reads that pass as long as no run writes their tables.
     ignored: HashMap<u64, (Surprise, BTreeSet<u32>)>,
     /// Work that could not be scheduled, and passes so that the search can go on.

@@ -71,6 +71,8 @@ pub struct Fallback {
     error: Option<Failure>,
     /// An operation has come that no request or job was expected to send.
     has_met_timer: bool,
+    /// A worker has taken jobs without end. Even where sampling is impossible, one sample can show the row that it is stuck on.
+    pub has_endless_jobs: bool,
     /// Present while the idle processes are studied.
     study_began: Option<Instant>,
     /// The idle time since the search last completed a run.
@@ -168,7 +170,9 @@ impl Rig {
 
     /// Turns an error that only the scheduler has with a process into a reason to sample.
     pub fn cannot_schedule(&mut self, process: usize, error: Failure) -> Failure {
-        if self.fallback.patience == Patience::Unlimited || !self.can_be_sampled() {
+        if self.fallback.patience == Patience::Unlimited
+            || !self.can_be_sampled() && !self.fallback.has_endless_jobs
+        {
             return error;
         }
         self.fallback.error = Some(error);

@@ -42,6 +42,8 @@ impl Pending {
 #[derive(Default)]
 pub(super) struct Slot {
     started: Moment,
+    /// How long its latest start took.
+    pub start_time: Duration,
     /// The number of connections that have not logged in yet.
     pub connecting: usize,
     /// The process has reached the scratch database.
@@ -116,6 +118,7 @@ impl Fleet {
     }
 
     pub(super) fn note_ready(&mut self, process: usize) {
+        self.slots[process].start_time = self.uptime(process);
         if process < self.cast.service_processes {
             self.slots[process].is_visible.get_or_insert_with(|| self.processes.serves_its_port(process));
         }

@@ -11,6 +11,8 @@ pub struct Restarts {
     is_used: bool,
     /// No process has started since the last warm-up run.
     is_warm: bool,
+    /// A run has made a move since all processes were last stopped.
+    pub has_had_work: bool,
 }
 
 impl Restarts {

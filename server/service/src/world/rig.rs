@@ -11,7 +11,7 @@ use script::text::clip;
 use script::{Failure, InvariantResult, InvariantValue};
 use tokio::sync::mpsc::Receiver;
 use tokio::time::Instant;
-use tracing::debug;
+use tracing::{debug, info};
 
 use super::background::{Background, RoundId};
 use super::driver::{Driver, Links, Store, Waits};
@@ -325,6 +325,7 @@ impl Rig {
     }
 
     pub(super) fn spawn_as(&mut self, process: usize, launch: &Launch) -> Result<(), Failure> {
+        info!(process, "process started");
         self.restarts.set_warm(false);
         self.router.set_phase(process, Phase::Starting);
         self.fleet.spawn(process, launch)
@@ -362,6 +363,7 @@ impl Rig {
         for process in self.cast.processes() {
             self.stop(process).await;
         }
+        self.restarts.has_had_work = false;
         self.end_closed_backends().await
     }
 
@@ -450,6 +452,11 @@ impl Rig {
         for (database, connection, source) in self.database.take_preparations() {
             self.analysis.note_local(database, connection, &source);
         }
+    }
+
+    /// Whether any run has written one of these tables. None stands for all tables.
+    pub fn may_have_written(&self, tables: Option<&BTreeSet<u32>>) -> bool {
+        tables.is_none_or(|tables| !tables.is_disjoint(&self.written))
     }
 
     /// A read that was ignored, and whose table a run has written since.

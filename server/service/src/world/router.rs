@@ -5,7 +5,7 @@
 //! 1. An open transaction keeps its owner, and so does a call to another service.
 //! 2. A standby's try for its leader's lock is held. A known poll is parked, and the rest of a dismissed poll gets its idle
 //!    answers.
-//! 3. The maintenance of a job queue passes. So does everything during the setup, and while a process starts.
+//! 3. The maintenance of a job queue passes, and so does a metric. So does everything during the setup, and while a process starts.
 //! 4. A notification belongs to the process's worker.
 //! 5. Only one actor is released at a time, so what its process sends then is that actor's.
 //! 6. Anything else is unexpected: a timer has fired.
@@ -23,6 +23,7 @@ use tracing::debug;
 
 use super::background::{Background, Round, RoundId};
 use super::heartbeats::Heartbeats;
+use super::metrics::looks_like_metric;
 use super::registrations::{Registrations, Values};
 use super::standbys::{Standbys, has_lost_election};
 use crate::file::cast::Cast;
@@ -74,6 +75,8 @@ pub struct Surprise {
     pub text: String,
     /// The actor whose transaction the operation continues, if any.
     pub owner: Option<ActorId>,
+    /// Present if the operation is a read that looks like a metric: its database and its SQL.
+    pub metric: Option<(usize, Rc<str>)>,
 }
 
 /// A channel, and the owner of its present operation.
@@ -92,6 +95,8 @@ pub struct Line {
     is_shared: bool,
     /// The transaction is the maintenance of a job queue, which no report shows.
     is_maintenance: bool,
+    /// The transaction began with a metric.
+    is_metric: bool,
     /// The caller of this call was killed. The line then counts as a channel of the callee, which works on.
     pub is_orphan: bool,
     /// The transaction has done nothing but prepare a statement.
@@ -366,6 +371,7 @@ impl Router {
             routed: 0,
             is_shared,
             is_maintenance: false,
+            is_metric: false,
             is_orphan: false,
             has_only_prepared: false,
         };
@@ -380,6 +386,7 @@ impl Router {
         self.registrations.forget(process);
         self.heartbeats.forget(process);
         self.standbys.forget(process);
+        self.background.metrics.forget(process);
         for line in self.lines.values_mut().filter(|line| line.process == process) {
             if let Some(call) =
                 line.call().filter(|call| call.is_open() && self.phases[call.callee] == Phase::Ready)
@@ -420,7 +427,10 @@ impl Router {
             Some(Owner::Actor(actor)) => Some(actor),
             _ => None,
         };
-        Some(Surprise { process: line.process, key, effect, text: channel.step()?.outline(), owner })
+        let step = channel.step()?;
+        let read = step.statement().filter(|read| effect == Effect::Reads && looks_like_metric(read));
+        let metric = read.map(|read| (read.database, Rc::clone(&read.source)));
+        Some(Surprise { process: line.process, key, effect, text: step.outline(), owner, metric })
     }
 
     /// Gives a channel's operation to another owner.
@@ -540,8 +550,10 @@ impl Router {
         }
         let lines = &self.lines;
         self.background.classify(operation.key, || lines.get(&id)?.channel.borrow().step());
+        let is_metric = continued.is_none() && self.note_metric(process, operation);
         let (owner, reason) = match ends_a_poll {
             true => (Owner::Unscheduled, "it ends a dismissed poll"),
+            false if is_metric => (Owner::Unscheduled, "a metric"),
             false => self.owner(id, operation, continued, awaited),
         };
         let text = || self.step(id).map(|step| step.outline());
@@ -562,6 +574,7 @@ impl Router {
             line.has_only_prepared = continued.is_none() && operation.kind == OperationKind::Preparation;
             if continued.is_none() {
                 line.is_maintenance = self.background.is_maintenance(operation.key);
+                line.is_metric = is_metric;
             }
         }
         let is_expected =
@@ -571,6 +584,17 @@ impl Router {
         }
     }
 
+    /// Tells whether an operation is a known metric.
+    fn note_metric(&mut self, process: usize, operation: Operation) -> bool {
+        let metrics = &mut self.background.metrics;
+        if !metrics.is_known(operation.key) {
+            return false;
+        }
+        let is_on_time = metrics.note_arrival(operation.key, process, self.turn);
+        self.background.has_news |= !is_on_time;
+        is_on_time
+    }
+
     fn owner(
         &self,
         id: ChannelId,
@@ -578,8 +602,12 @@ impl Router {
         continued: Option<Owner>,
         awaited: Option<ActorId>,
     ) -> (Owner, &'static str) {
-        let Line { process, is_shared, .. } = self.lines[&id];
+        let Line { process, is_shared, is_metric, .. } = self.lines[&id];
+        let writes = matches!(operation.effect, Effect::Tentative | Effect::Durable);
         match (continued, awaited) {
+            (Some(Owner::Unscheduled), _) if is_metric && writes && self.mode == Mode::Scheduled => {
+                return (Owner::Unexpected, "it writes after a metric");
+            }
             (Some(owner), _) if operation.kind == OperationKind::ServiceAnswer => {
                 return (owner, "it answers a call");
             }

@@ -183,16 +183,18 @@ fn setup_key(file: &Parts, database: usize, setup: &Setup) -> Result<SetupKey, F
     SetupKey::new(&setup.folder, &parts, &patterns).map_err(|cause| failure_at(line, cause))
 }
 
-/// Starts all processes. Copies that all create the schema may get in each other's way, so without tables, or after an
-/// exit, one of each kind starts first.
+/// Starts all processes. Those that create the schema of one database may get in each other's way. So without tables, one
+/// of each kind starts first, one after another for each database. After an exit, all those start one after another.
 pub async fn start_first_time(rig: &mut Rig) -> Result<(), Failure> {
     let cast = rig.cast.clone();
     let mut has_schema = true;
     for database in 0..rig.file.databases.len().max(1) {
         has_schema = has_schema && has_tables(rig, database).await?;
     }
-    if has_schema {
-        match rig.start(cast.processes()).await {
+    let firsts = Vec::from_iter(cast.processes().filter(|process| cast.first_twin(*process) == *process));
+    let waves = if has_schema { Vec::new() } else { one_for_each_database(rig, &firsts) };
+    if waves.len() < firsts.len() {
+        match start_in_waves(rig, waves).await {
             Err(failure) if rig.brokers.ask(Broker::has_missing) => return Err(failure),
             Err(_) if rig.fleet.first_exit().is_some() && cast.processes().len() > 1 => {
                 rig.kill_processes().await?;
@@ -201,10 +203,34 @@ pub async fn start_first_time(rig: &mut Rig) -> Result<(), Failure> {
             result => return result,
         }
     }
-    for first in cast.processes().filter(|process| cast.first_twin(*process) == *process) {
-        rig.start(first..first + 1).await?;
+    start_in_waves(rig, firsts.into_iter().map(|first| vec![first]).collect()).await
+}
+
+/// Starts the processes of each wave side by side, and then all others.
+async fn start_in_waves(rig: &mut Rig, waves: Vec<Vec<usize>>) -> Result<(), Failure> {
+    for wave in waves {
+        rig.start(wave.into_iter()).await?;
     }
-    rig.start(cast.processes()).await
+    rig.start(rig.cast.processes()).await
+}
+
+/// Divides processes into waves, in none of which two have one database.
+fn one_for_each_database(rig: &Rig, processes: &[usize]) -> Vec<Vec<usize>> {
+    let database_of = |process: &usize| {
+        let launch = rig.cast.launch(&rig.file, *process);
+        (!launch.has_no_database).then(|| launch.database.unwrap_or(0))
+    };
+    let mut waves: Vec<Vec<usize>> = Vec::new();
+    for process in processes {
+        let own = database_of(process);
+        let has_room =
+            |wave: &&mut Vec<usize>| own.is_none() || wave.iter().all(|other| database_of(other) != own);
+        match waves.iter_mut().find(has_room) {
+            Some(wave) => wave.push(*process),
+            None => waves.push(vec![*process]),
+        }
+    }
+    waves
 }
 
 /// Fails if there are no tables, and the setup's command has not used the proxy: it may have migrated another database.

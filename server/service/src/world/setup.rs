@@ -9,6 +9,7 @@ use broker::Broker;
 use script::Failure;
 use script::text::clip_to;
 use tokio::time::Instant;
+use tracing::info;
 
 use super::brokers::unconsumed;
 use super::fallback::{Fallback, Patience};
@@ -57,9 +58,12 @@ impl World {
         let line = self.cast.line_of_system();
         self.doubts.extend(bypass.map(|cause| Reason::Unsupported(cause).at(line)));
         self.doubts.extend(calls::idle_processes(&self.file, &self.cast));
-        if !self.file.workers.is_empty() || self.has_brokers() {
-            let mut study = Study::new(&mut self.rig, self.ready_since);
-            study.watch(None, waits::TIMER).await?;
+        let longest_start =
+            self.cast.processes().map(|process| self.rig.fleet.slot(process).start_time).max();
+        let patience = waits::before_first_run(longest_start.unwrap_or_default());
+        if !self.file.workers.is_empty() || self.has_brokers() || !patience.is_zero() {
+            let mut study = Study::new(&mut self.rig, self.ready_since).lasting(patience);
+            study.watch(None, waits::TIMER.max(patience)).await?;
             // A worker that was still starting when the state was saved may have written what it needs.
             let has_written = study.has_seen_single_write();
             self.hidden_queues = self.queued.shortened_queues(self.rig.fleet.redis());
@@ -82,6 +86,7 @@ impl World {
     }
 
     pub(super) async fn set_up_again(&mut self) -> Result<(), Failure> {
+        info!("the setup runs again");
         self.rig.kill_processes().await?;
         let before = self.rig.database.tables();
         self.remarks.warnings.extend(self.rig.database.renew().await?);
@@ -144,7 +149,6 @@ impl World {
         self.rig.analysis = Analysis::new(schema, &Vec::from_iter(queries));
         self.timed_rows = TimedRows::read(&mut *self.rig.database, self.file.reach()).await?;
         self.ready_since = Instant::now();
-        self.first_ready.get_or_insert(self.ready_since);
         self.rig.restarts.note_save();
         // An invariant that is no valid query shows before the first run.
         self.rig.invariants().await.map(drop)

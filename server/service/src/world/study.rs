@@ -107,11 +107,17 @@ pub struct Study<'r> {
     ready_since: Instant,
     /// The first keys of the observed rounds that had an effect.
     writes: BTreeSet<u64>,
+    /// The study lasts this long even if nothing comes.
+    least: Duration,
 }
 
 impl<'r> Study<'r> {
     pub fn new(rig: &'r mut Rig, ready_since: Instant) -> Self {
-        Self { rig, ready_since, writes: BTreeSet::new() }
+        Self { rig, ready_since, writes: BTreeSet::new(), least: Duration::ZERO }
+    }
+
+    pub fn lasting(self, least: Duration) -> Self {
+        Self { least, ..self }
     }
 
     /// Whether a write was seen that belongs to no round.
@@ -137,7 +143,7 @@ impl<'r> Study<'r> {
         loop {
             open.retain(|key, until| !self.rig.background().is_in_a_round(*key) && Instant::now() < *until);
             self.rig.fleet.check_exits("while it was idle")?;
-            if open.is_empty() && !self.lacks_a_poll(began)? {
+            if open.is_empty() && began.elapsed() >= self.least && !self.lacks_a_poll(began)? {
                 break;
             }
             let Some(id) = self.next_wake_up().await? else { continue };
@@ -150,6 +156,7 @@ impl<'r> Study<'r> {
             if began.elapsed() > waits::DRAIN + 3 * window && round.has_effect() {
                 let time = began.elapsed();
                 let cause = format!("works for ever: it still wrote after {time:.0?} without a request.");
+                self.rig.fallback.has_endless_jobs = true;
                 return Err(self.refuse(process, &cause));
             }
             let repeated = earlier.filter(|earlier| round.repeats(earlier));
@@ -203,6 +210,8 @@ impl<'r> Study<'r> {
                      consumed no queue or topic. If it polls less often, raise start_seconds."
                 ),
             };
+            let has_rounds = self.rig.background().rounds_of(process).next().is_some();
+            self.rig.fallback.has_endless_jobs |= has_rounds;
             return Err(self.refuse(process, &cause));
         }
         Ok(false)

@@ -216,6 +216,25 @@ class Work:
                 return
         raise Stopped(502)
 
+    def checked_call(self, path: str, tries: int) -> None:
+        for _ in range(tries):
+            outside = HTTPConnection(urlsplit(os.environ["OUTSIDE"]).netloc)
+            with contextlib.closing(outside), contextlib.suppress(ConnectionError):
+                outside.request("POST", path % self.values, json.dumps(self.values, default=str).encode())
+                status = outside.getresponse().status
+                if status < 400:
+                    return
+                print("the call was refused with", status, flush=True)
+        raise Stopped(502)
+
+    def take_lock(self, key: str, tries: int, milliseconds: int) -> None:
+        client = importlib.import_module("redis").from_url(os.environ["REDIS_URL"])
+        for _ in range(tries):
+            if client.set(key, "taken", nx=True, px=milliseconds or None):
+                return
+            time.sleep(RETRY_PAUSE_SECONDS)
+        raise Stopped(409)
+
     def ask(self, variable: str, steps: list[Step], tries: int) -> None:
         endless = [{"do": "ask", "variable": variable, "steps": [], "tries": 1}]
         body = json.dumps({"steps": steps or endless, "values": self.values}, default=str).encode()

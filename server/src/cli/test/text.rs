@@ -8,7 +8,9 @@ pub(super) mod tests;
 
 use engine::script::text::{clip_to, one_line};
 use engine::script::{Progress, SERIAL_INVARIANT, Verdict};
-use service::{EXIT_INVARIANT, Method, Replayed, STATUS_INVARIANT, STATUSES_INVARIANT, Summary, Tested};
+use service::{
+    EXIT_INVARIANT, Method, Replayed, STATUS_INVARIANT, STATUSES_INVARIANT, STUCK_INVARIANT, Summary, Tested,
+};
 
 use super::outcome::Outcome;
 use crate::cli::check::summary::counted;
@@ -19,7 +21,8 @@ pub(super) const NO_CAUSE: &str = "No single cause was established.";
 const RECIPES: &str = "http://127.0.0.1:3000/recipes";
 const PREEMPTION: &str = "A preemption is a switch away from a session that could have gone on.";
 /// The names of the invariants that the reader has not written.
-const BUILT_IN: [&str; 4] = [SERIAL_INVARIANT, STATUSES_INVARIANT, STATUS_INVARIANT, EXIT_INVARIANT];
+const BUILT_IN: [&str; 5] =
+    [SERIAL_INVARIANT, STATUSES_INVARIANT, STATUS_INVARIANT, EXIT_INVARIANT, STUCK_INVARIANT];
 /// Characters that are kept at each end of a long step. An ORM lists all columns before the condition and the values.
 const STEP_ENDS: (usize, usize) = (160, 400);
 /// Characters of a list of names.
@@ -162,6 +165,7 @@ fn finding(name: &str) -> &str {
         STATUSES_INVARIANT => "no serial order gives these statuses",
         STATUS_INVARIANT => "a request fails with a 5xx, or gets no response",
         EXIT_INVARIANT => "the service exits",
+        STUCK_INVARIANT => "work is stuck",
         own => own,
     }
 }

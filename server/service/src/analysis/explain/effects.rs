@@ -43,18 +43,11 @@ pub fn of(steps: &[Step]) -> Vec<Effect<'_>> {
     for (index, step) in steps.iter().enumerate() {
         match &step.body {
             StepBody::Call(call) | StepBody::Fault(Fault::LostCall(call)) => {
-                // A part of the path with a digit is probably an id.
-                let parts = path(call)
-                    .split('/')
-                    .filter(|part| !part.contains(|letter: char| letter.is_ascii_digit()));
-                let shape = format!("{} {}", call.method, parts.collect::<Vec<_>>().join("/"));
+                let shape = shape_of_call(call);
                 effects.push(Effect { step: index, commit: index, shape, body: EffectBody::Call(call) });
             }
             StepBody::Broker(publish) if step.body.is_outgoing() => {
-                let shape = format!(
-                    "publish {}",
-                    publish.subject.replace(|letter: char| letter.is_ascii_digit(), "")
-                );
+                let shape = shape_of_publish(publish);
                 effects.push(Effect {
                     step: index,
                     commit: index,
@@ -71,6 +64,16 @@ pub fn of(steps: &[Step]) -> Vec<Effect<'_>> {
         }
     }
     effects
+}
+
+/// A part of the path with a digit is probably an id.
+pub fn shape_of_call(call: &Http) -> String {
+    let parts = path(call).split('/').filter(|part| !part.contains(|letter: char| letter.is_ascii_digit()));
+    format!("{} {}", call.method, parts.collect::<Vec<_>>().join("/"))
+}
+
+pub fn shape_of_publish(publish: &broker::Step) -> String {
+    format!("publish {}", publish.subject.replace(|letter: char| letter.is_ascii_digit(), ""))
 }
 
 /// Equal statements on two databases are different effects.
@@ -100,10 +103,10 @@ pub fn verb(change: &RowChange) -> &'static str {
     }
 }
 
-impl Effect<'_> {
+impl EffectBody<'_> {
     /// Such as "insert into `payment`", or "call `POST /charges`".
-    pub fn noun(&self, relevance: &Relevance) -> String {
-        match self.body {
+    pub fn noun(self, relevance: &Relevance) -> String {
+        match self {
             EffectBody::Call(call) if path(call).chars().count() > PATH_CHARACTERS_MAX => "call".to_owned(),
             EffectBody::Call(call) => format!("call `{} {}`", call.method, path(call)),
             EffectBody::Publish(publish) if publish.subject.chars().count() > PATH_CHARACTERS_MAX => {
@@ -124,6 +127,12 @@ impl Effect<'_> {
                 format!("{} {preposition} `{}`", verb(change), change.table.name)
             }
         }
+    }
+}
+
+impl Effect<'_> {
+    pub fn noun(&self, relevance: &Relevance) -> String {
+        self.body.noun(relevance)
     }
 
     pub fn weight(&self, relevance: &Relevance) -> u32 {

@@ -8,7 +8,7 @@ use super::brokers::{acknowledgement, delivery_of, is_loss};
 use super::effects::{self, Effect, EffectBody};
 use super::history::History;
 use super::relevance::is_same_row;
-use super::{Candidate, CauseTest};
+use super::{Candidate, CauseTest, outages};
 use crate::step::{ActorKind, Fault, StepBody};
 
 /// Effects on each side of the fault that are compared.
@@ -43,6 +43,7 @@ pub fn fault_alone(history: &History) -> Option<Candidate> {
         Fault::LostResponse(_) => format!("{name}'s response was lost"),
         Fault::LostCall(_) | Fault::LostAnswer(_) => format!("The answer to {name}'s call was lost"),
         Fault::Expire(_) => format!("{name}'s lease expired"),
+        Fault::Outage(outage) => format!("{name}'s {} failed", outages::noun(history, outage)),
         _ => format!("A fault struck {name}"),
     };
     let before = struck_effects(history, step).into_iter().rfind(|effect| effect.commit < step);
@@ -124,6 +125,7 @@ fn repeated_work(history: &History, step: usize, fault: &Fault) -> Option<(u32, 
     let is_expiry = matches!(fault, Fault::Expire(_));
     let has_lost_its_message = is_expiry && is_loss(history, step);
     let is_lost_call = matches!(fault, Fault::LostCall(_));
+    let is_outage = matches!(fault, Fault::Outage(_));
     let is_repeat = |first: &Effect, again: &Effect| {
         let (one, other) = (&history.steps[first.step], &history.steps[again.step]);
         let is_new_attempt = (one.actor, one.attempt) != (other.actor, other.attempt);
@@ -134,7 +136,7 @@ fn repeated_work(history: &History, step: usize, fault: &Fault) -> Option<(u32, 
         first.shape == again.shape
             && first.step != again.step
             && (is_resent || is_taken_over)
-            && (is_new_attempt || is_extra && (is_expiry || is_lost_call && first.step == step))
+            && (is_new_attempt || is_extra && (is_expiry || is_outage || is_lost_call && first.step == step))
             && again.makes_a_difference()
     };
     let later: Vec<&Effect> =
@@ -182,6 +184,10 @@ fn repeated_work(history: &History, step: usize, fault: &Fault) -> Option<(u32, 
         Fault::LostCall(_) => {
             format!("The answer to {name}'s call was lost, and {repeater} repeated its {work}.")
         }
+        Fault::Outage(outage) => format!(
+            "{name}'s {} failed after its {work} took effect, and {repeater} repeated that too.",
+            outages::noun(history, outage)
+        ),
         _ => format!("{name}'s response was lost after its {work} took effect, and {repeater} repeated it."),
     };
     let kind = match history.kind(step) {

@@ -80,6 +80,20 @@ const AWAIT_PUBLISH: Fix = fix(
     "publish, wait for the broker's confirmation (flush), and only then mark the work as done.",
     "outbox",
 );
+const REPEAT_CALL: Fix = fix(
+    "treat an error status and a missing answer as failures, and repeat the call until it succeeds.",
+    "saga",
+);
+const REPEAT_PUBLISH: Fix = fix(
+    "check the result of the publish, and keep the event pending until a publish has succeeded.",
+    "outbox",
+);
+const CONFIRM_PUBLISH: Fix = fix(
+    "ask for confirmations (publisher confirms, or acks=all), and keep the event pending until one has come.",
+    "outbox",
+);
+const SET_ASIDE: Fix =
+    without_recipe("count each row's failed attempts, and after a few set it aside as a dead letter.");
 
 pub fn choose(history: &History, pattern: Option<Pattern>, candidate: &Candidate) -> Option<Fix> {
     let case = Case { history, cause: &candidate.cause };
@@ -128,6 +142,11 @@ impl<'a> Case<'_, 'a> {
             Pattern::RetriesRanOut => self.can_retry().then_some(KEEP_RETRYING),
             Pattern::KeptLock if self.crash().is_some() => Some(EXPIRE_LOCK),
             Pattern::KeptLock => Some(RELEASE_LOCKS),
+            Pattern::FailedCall => Some(REPEAT_CALL),
+            Pattern::FailedPublish => Some(REPEAT_PUBLISH),
+            Pattern::UnconfirmedPublish => Some(CONFIRM_PUBLISH),
+            Pattern::LockOrder => Some(LOCK_ORDER),
+            Pattern::BlockedQueue => Some(SET_ASIDE),
         }
     }
 
@@ -249,7 +268,10 @@ impl<'a> Case<'_, 'a> {
     fn for_repeat(&self, kind: CauseKind) -> Option<Fix> {
         let again = self.effects().next_back()?;
         let is_cut_short = |step: &usize| matches!(&self.history.steps[*step].body, StepBody::Fault(fault) if !matches!(fault, Fault::LostResponse(_) | Fault::LostAnswer(_) | Fault::CdcCrash));
+        let has_outage = self.cause.steps.iter().any(|step| self.history.steps[*step].outage().is_some());
         match again.body {
+            // A retry that only finds its key would leave the failed operation undone.
+            EffectBody::Write { .. } if has_outage => Some(FINISH_ON_RETRY),
             EffectBody::Write { .. } => Some(usual(kind)),
             _ if !self.cause.steps.iter().any(is_cut_short) => Some(usual(kind)),
             EffectBody::Call(call) => call.idempotency_key.is_none().then_some(SEND_KEY),

@@ -28,6 +28,12 @@ pub enum Pattern {
     EarlyRelease,
     KeptLock,
     RetriesRanOut,
+    FailedCall,
+    FailedPublish,
+    /// The publisher did not ask for the result of its publish.
+    UnconfirmedPublish,
+    LockOrder,
+    BlockedQueue,
 }
 
 impl Pattern {
@@ -41,6 +47,11 @@ impl Pattern {
             Self::EarlyRelease => "lock released before the work was done",
             Self::KeptLock => "lock never released",
             Self::RetriesRanOut => "retries ran out",
+            Self::FailedCall => "failed call not repeated",
+            Self::FailedPublish => "failed publish not repeated",
+            Self::UnconfirmedPublish => "publish not confirmed",
+            Self::LockOrder => CauseKind::Deadlock.name(),
+            Self::BlockedQueue => "poison message",
         }
     }
 }

@@ -10,7 +10,9 @@ use super::history::History;
 use super::lines::{Lines, counted};
 use super::relevance::{FinalRow, Growth};
 use super::{Evidence, Mask, Pattern, diagnoses, fixes};
-use crate::report::{ChangedRow, EXIT_INVARIANT, STATUS_INVARIANT, STATUSES_INVARIANT, Summary};
+use crate::report::{
+    ChangedRow, EXIT_INVARIANT, STATUS_INVARIANT, STATUSES_INVARIANT, STUCK_INVARIANT, Summary,
+};
 use crate::step::{Reply, Step, StepBody};
 
 /// Characters of the headline, of the cause and of a note.
@@ -44,6 +46,8 @@ pub fn summarize(evidence: &Evidence, cause: Option<&Cause>, mask: &dyn Fn(&mut 
     };
     notes.retain(|note| !headline.contains(note));
     notes.truncate(DIFFERENCES_MAX);
+    let error = evidence.blocker.and_then(|blocker| blocker.error.as_ref());
+    notes.extend(error.map(|error| sentence(&format!("The worker printed: {error}"))));
     let left_out: Vec<String> = [(other_rows, "other changed row"), (lines.other_actors, "other actor")]
         .into_iter()
         .filter(|(count, _)| *count > 0)
@@ -118,7 +122,7 @@ fn headline(history: &History, rows: &[ChangedRow], mask: Mask) -> String {
     match name.as_str() {
         STATUS_INVARIANT => failed_request(history, mask).unwrap_or_else(|| returned.clone()),
         STATUSES_INVARIANT => format!("no serial order gives these statuses: {returned}"),
-        EXIT_INVARIANT => returned.clone(),
+        EXIT_INVARIANT | STUCK_INVARIANT => returned.clone(),
         _ => match (value, returned.as_str()) {
             (Some(value), _) => value.found.clone(),
             (None, "false") => match difference(history, rows).filter(|_| has_one_difference(history)) {

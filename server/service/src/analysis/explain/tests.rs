@@ -219,6 +219,7 @@ impl Run {
             cells: &[],
             conflicts: &[],
             missed: &self.missed,
+            blocker: None,
         }
     }
 

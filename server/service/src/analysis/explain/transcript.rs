@@ -4,7 +4,9 @@ use broker::Act;
 use script::text::{clip_to, one_line};
 
 use crate::report::StepKind;
-use crate::step::{Actor, ActorId, ActorKind, BACKGROUND, Fault, Http, Reply, Step, StepBody};
+use crate::step::{
+    Actor, ActorId, ActorKind, BACKGROUND, CallError, Fault, Http, Outage, Reply, Step, StepBody,
+};
 use crate::transport::http::shown_body;
 
 /// Characters of a notification's payload. PostgreSQL allows fewer than 8,000 bytes.
@@ -126,6 +128,13 @@ fn fault(fault: &Fault) -> String {
         Fault::LostAnswer(call) => {
             format!("the answer of {} is lost, after it has done its work", callee(call))
         }
+        Fault::Outage(outage) => match &**outage {
+            Outage::Call(call, CallError::Unavailable) => format!("outage: 503 for {}", http(call)),
+            Outage::Call(call, CallError::Disconnected) => format!("outage: no answer for {}", http(call)),
+            Outage::Publish(publish, error) => {
+                format!("outage: the publish to {} fails; {error}", one_line(&publish.subject))
+            }
+        },
         Fault::CdcCrash => "crash: change data capture restarts, and repeats what it sent last".to_owned(),
         Fault::Expire(_) => "expire: the lease ends while its holder still works".to_owned(),
         Fault::TimePasses(_, time) => format!("time passes: {}", crate::report::doubt::span(*time)),

@@ -3,7 +3,7 @@
 use broker::Act;
 
 use crate::report::StepRole;
-use crate::step::{Fault, Reply, Step, StepBody, TransactionEnd};
+use crate::step::{Fault, Outage, Reply, Step, StepBody, TransactionEnd};
 
 pub fn role_of(step: &Step) -> StepRole {
     match &step.body {
@@ -23,6 +23,10 @@ pub fn role_of(step: &Step) -> StepRole {
             _ => StepRole::Settle,
         },
         StepBody::Fault(Fault::Crash { .. }) => StepRole::Crash,
+        StepBody::Fault(Fault::Outage(outage)) => match **outage {
+            Outage::Call(..) => StepRole::FailCall,
+            Outage::Publish(..) => StepRole::FailPublish,
+        },
         StepBody::Fault(Fault::CdcCrash) => StepRole::CrashCdc,
         StepBody::Fault(Fault::Expire(_)) => StepRole::Expire,
         StepBody::Fault(Fault::TimePasses(..)) => StepRole::PassTime,

@@ -20,6 +20,7 @@ use crate::limits::waits;
 use crate::report::{Flow, Move, StepKind, Stepped};
 use crate::run::record::Record;
 use crate::run::{Action, Choice, Halt, Reading, Run};
+use crate::step::CallError;
 use crate::step::Step;
 
 /// The least time between two reports of a run's steps so far. Each costs as much as the run is long.
@@ -244,6 +245,10 @@ fn describe(run: &Run<'_>, choice: &Choice) -> (StepKind, String) {
         Action::Crash => return (StepKind::Fault, "crash".into()),
         Action::LoseResponse => return (StepKind::Fault, "lose the response".into()),
         Action::LoseCall(_) => return (StepKind::Fault, "lose the answer".into()),
+        Action::Outage(_, CallError::Unavailable) => return (StepKind::Fault, "fail in an outage".into()),
+        Action::Outage(_, CallError::Disconnected) => {
+            return (StepKind::Fault, "fail in an outage, without an answer".into());
+        }
         Action::Expire => return (StepKind::Fault, "expire the lease".into()),
     };
     let step = body.map(|body| Step { actor, line: 1, attempt: 1, process: 0, body });

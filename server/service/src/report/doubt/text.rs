@@ -30,6 +30,16 @@ impl fmt::Display for Reason {
                     "a job of {worker} fails each time that it is taken, and stays in the queue: {error}."
                 )
             }
+            Self::RowTakenAgain { worker, row } => write!(
+                out,
+                "{worker} takes {row} again and again, and never finishes it. To see whether it blocks other rows, queue \
+                 a healthy one behind it."
+            ),
+            Self::OutageWithoutInvariant => write!(
+                out,
+                "a run with an outage cannot be compared with a serial order; add an [[invariant]], for example on \
+                 interleave.calls or interleave.published"
+            ),
             Self::TransactionLeftOpen => {
                 write!(out, "a transaction was left open after it had written; commit it or roll it back")
             }
@@ -334,6 +344,11 @@ impl fmt::Display for Reason {
                 out,
                 "this request sends the same statement as a poller in its process, so the two cannot be told apart; run \
                  the poller as a [[worker]], and switch it off in the service"
+            ),
+            Self::HeldStepTimedOut { process } => write!(
+                out,
+                "{process} gave up on a statement or a command that the test held while another actor retried; raise its \
+                 client's timeout for the test"
             ),
             Self::RecoveryNotInterleaved { process, read } => write!(
                 out,

@@ -2,8 +2,10 @@
 
 use script::Failure;
 
+use super::blockers::suspects;
 use super::trail::Counts;
 use super::{Plan, Sampler};
+use crate::limits::JOBS_MAX;
 use crate::limits::waits::sampling::{GAP, LONG_QUIET, QUIET, REST};
 use crate::report::doubt::Reason;
 use crate::run::ending::invariants;
@@ -12,6 +14,8 @@ use crate::transport::Stage;
 /// A run lasts at most this many times its patience. The first one, in which no fault must be overcome, gets less.
 const PATIENCES_MAX: u32 = 5;
 const FIRST_PATIENCES_MAX: u32 = 3;
+/// After this many steps, a first run that keeps taking one row ends before its patience does.
+const LOOP_STEPS_MAX: usize = 20_000;
 
 impl Sampler<'_, '_> {
     pub(super) fn excuse(&mut self, reason: Reason) {
@@ -57,10 +61,26 @@ impl Sampler<'_, '_> {
             })
     }
 
+    /// A worker that counts or reports its attempts never comes to rest, and one without a pause fills the run with steps.
+    fn is_stuck_on_a_row(&mut self) -> bool {
+        let (now, steps) = (self.clock.now(), self.scene.record.steps.len());
+        let is_due = now > self.patience() && now - self.last_news < QUIET || steps > LOOP_STEPS_MAX;
+        if !is_due || now < self.last_reading + GAP {
+            return false;
+        }
+        self.last_reading = now;
+        let suspects = suspects(self.scene.rig, &self.scene.record);
+        suspects.iter().any(|suspect| suspect.steps.len() > JOBS_MAX as usize)
+    }
+
     pub(super) async fn has_ended(&mut self) -> Result<bool, Failure> {
         let (now, patience) = (self.clock.now(), self.patience());
         let quiet = now - self.last_news;
-        if now > patience * if self.plan == Plan::Serial { FIRST_PATIENCES_MAX } else { PATIENCES_MAX } {
+        if self.plan == Plan::Serial && self.is_stuck_on_a_row() {
+            self.excuse(Reason::NeverAtRest);
+            return Ok(true);
+        } else if now > patience * if self.plan == Plan::Serial { FIRST_PATIENCES_MAX } else { PATIENCES_MAX }
+        {
             self.excuse(Reason::NeverAtRest);
             return Ok(true);
         } else if quiet < QUIET || now < self.last_reading + GAP || self.is_under_way() {

@@ -58,7 +58,7 @@ async fn run_free(rig: &mut Rig, idle_time: Duration) -> Result<(), Failure> {
     Ok(())
 }
 
-async fn pass_on(rig: &mut Rig) -> Result<(), Failure> {
+pub(super) async fn pass_on(rig: &mut Rig) -> Result<(), Failure> {
     rig.wait_until(sampling::LOOK, |_| false).await?;
     rig.offer_pops()
 }

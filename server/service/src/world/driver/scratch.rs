@@ -108,7 +108,7 @@ fn without_errors(edit: &Edit) -> String {
             let block = format!("begin {}; exception when others then null; end", edit.sql());
             format!("do {}", escape_literal(&block))
         }
-        Edit::Insert(..) | Edit::Sql(..) => edit.sql(),
+        Edit::Insert(..) | Edit::Delete(..) | Edit::Sql(..) => edit.sql(),
     }
 }
 

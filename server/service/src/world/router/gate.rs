@@ -6,7 +6,7 @@ use std::collections::BTreeSet;
 use std::rc::Rc;
 
 use super::{Line, Mode, Owner, Router, Surprise};
-use crate::step::{ActorId, StepBody};
+use crate::step::{ActorId, CallError, Outage, StepBody};
 use crate::transport::{ChannelId, Finished, Stage};
 
 pub struct Gate<'r>(pub(in crate::world) &'r mut Router);
@@ -67,6 +67,13 @@ impl Gate<'_> {
     pub fn lose_answer(self, id: ChannelId) {
         self.0.channel(id).inspect(|channel| channel.borrow_mut().lose_answer());
         self.0.route(id);
+    }
+
+    /// Fails a held call or publish without effect.
+    pub fn fail(self, id: ChannelId, error: CallError) -> Option<Outage> {
+        let outage = self.0.channel(id)?.borrow_mut().fail(error);
+        self.0.route(id);
+        outage
     }
 
     /// Gives a parked poll the present time, or else dismisses it so that its process sends a new one.

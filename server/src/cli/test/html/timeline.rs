@@ -167,6 +167,8 @@ impl Run<'_> {
             StepRole::CrashCdc => fault(&format!("CDC {}", words::CRASHES)),
             StepRole::Expire => fault(words::LEASE_EXPIRES),
             StepRole::LoseAnswer => fault(words::ANSWER_LOST),
+            StepRole::FailCall => fault("call fails"),
+            StepRole::FailPublish => fault("publish fails"),
             StepRole::PassTime => fault(words::TIME_PASSES),
             StepRole::Notification => Action::Other(words::IS_NOTIFIED.into()),
             StepRole::CallService(name) => Action::Message(format!("calls {name}")),

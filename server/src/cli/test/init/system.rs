@@ -51,6 +51,7 @@ impl System {
             ("crash", true),
             ("lost-response", enabled().any(|process| process.serves_http)),
             ("lost-call", uses(&["{{outside", "{{service"])),
+            ("outage", uses(&["{{outside", "{{service", "{{kafka", "{{amqp", "{{sqs"])),
         ];
         all.into_iter().filter(|(_, applies)| *applies).map(|(fault, _)| fault).collect()
     }

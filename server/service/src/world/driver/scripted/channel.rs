@@ -9,7 +9,7 @@ use tokio::sync::oneshot;
 use super::database::{Memory, Outcome};
 use super::lock::{LOCK, UNLOCK};
 use crate::step::rows::Row;
-use crate::step::{Http, Statement, StepBody, TransactionEnd, hash};
+use crate::step::{CallError, Http, Outage, Statement, StepBody, TransactionEnd, hash};
 use crate::transport::outside::CallLog;
 use crate::transport::postgres::SqlProbe;
 use crate::transport::{
@@ -128,6 +128,12 @@ impl Channel for Exchange {
 
     fn lose_answer(&mut self) {
         self.close(None);
+    }
+
+    fn fail(&mut self, error: CallError) -> Option<Outage> {
+        let StepBody::Call(call) = self.step()? else { return None };
+        self.close(None);
+        Some(Outage::Call(call, error))
     }
 
     fn probe(&self) -> Option<Probe> {

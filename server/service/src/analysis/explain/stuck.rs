@@ -1,0 +1,49 @@
+//! Explains work that is stuck: locks that were taken in opposite orders, and a row that blocks a queue.
+
+use script::{Cause, CauseKind};
+
+use super::history::History;
+use super::patterns::Pattern;
+use super::{Candidate, CauseTest};
+use crate::analysis::deadlock::{Wait, first_cycle};
+
+/// A row that a worker took again and again. When the test deleted it, the worker went on with other rows.
+#[derive(Debug, Clone)]
+pub struct Blocker {
+    /// Such as "the row of `outbox` with id 1".
+    pub row: String,
+    /// The first steps that took the row.
+    pub steps: Vec<usize>,
+    pub takes: usize,
+    /// The line that the worker printed each time.
+    pub error: Option<String>,
+}
+
+pub fn blocked_queue(history: &History) -> Option<(Pattern, Candidate)> {
+    let Blocker { steps, takes, .. } = history.evidence.blocker?;
+    let name = history.name(*steps.first()?);
+    let sentence = format!(
+        "{name} took that row {takes} times and never finished it. When the test deleted the row, {name} went on."
+    );
+    Some((
+        Pattern::BlockedQueue,
+        Candidate { cause: Cause::new(sentence, steps.clone()), test: CauseTest::None },
+    ))
+}
+
+/// Actors waited in a cycle that includes a key of Redis, which no server resolves.
+pub fn deadlock(history: &History) -> Option<(Pattern, Candidate)> {
+    let cycle = first_cycle(history.steps)?;
+    let clause = |(index, wait): (usize, &Wait)| {
+        let held = &cycle[(index + cycle.len() - 1) % cycle.len()];
+        format!("{} held {} and waited for {}", history.name(wait.step), held.lock(), wait.lock())
+    };
+    let sentence = format!("{}.", Vec::from_iter(cycle.iter().enumerate().map(clause)).join(", while "));
+    let steps = cycle.iter().flat_map(|wait| wait.taken().into_iter().chain([wait.step])).collect();
+    let last = cycle.iter().max_by_key(|wait| wait.taken())?;
+    let test = CauseTest::Delay { step: last.taken()?, until: last.step };
+    Some((
+        Pattern::LockOrder,
+        Candidate { cause: Cause::new(sentence, steps).with_kind(CauseKind::Deadlock), test },
+    ))
+}

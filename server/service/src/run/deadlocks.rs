@@ -1,0 +1,130 @@
+//! Actors that wait for each other's locks, of which one is a key of Redis.
+//!
+//! No server resolves such a deadlock. Each actor's loop is a move, and runs until it gives up or has outlasted our wait.
+//! If none gives up, the first lock to expire within that wait does so. Without such a lock, the run is broken.
+
+use std::collections::BTreeSet;
+use std::time::Duration;
+
+use tokio::time::Instant;
+
+use super::record::Abort;
+use super::retries::HeldWork;
+use super::{Halt, Run, Scene};
+use crate::analysis::deadlock::{Wait, cycle};
+use crate::limits::waits;
+use crate::report::doubt::span;
+use crate::step::commands::{Command, Key};
+use crate::step::{ActorId, Fault, StepBody, hash};
+use crate::transport::ChannelId;
+
+/// After this many tries, a loop without a pause of its own gets one, so that it does not fill the run with steps.
+const QUICK_TRIES: usize = 100;
+const TRY_PAUSE: Duration = Duration::from_millis(20);
+/// Meanwhile the other loops get a try this often, or their clients would time out on the command that we hold.
+const OTHERS_PAUSE: Duration = Duration::from_secs(2);
+
+/// The steps that began the waits of this run which have outlasted ours.
+#[derive(Default)]
+pub struct Deadlocks(BTreeSet<usize>);
+
+impl Deadlocks {
+    /// Whether the actor waits in a deadlock, and is known not to give up.
+    pub fn is_exhausted(&self, scene: &Scene, actor: ActorId) -> bool {
+        !self.0.is_empty() && cycle_of(scene, actor).is_some_and(|waits| self.0.contains(&waits[0].step))
+    }
+}
+
+/// The held command with which an actor asks for its key again.
+fn next_try(scene: &Scene, wait: &Wait) -> Option<ChannelId> {
+    let (key, _) = wait.key.as_ref()?;
+    let [(channel, _)] = scene.held_work(wait.actor)[..] else { return None };
+    let is_try = matches!(scene.router().step(channel)?, StepBody::Command(next) if next.keys.contains(key));
+    (is_try && !scene.has_response(wait.actor)).then_some(channel)
+}
+
+/// The deadlock in which the actor is, beginning with its own wait.
+pub fn cycle_of(scene: &Scene, actor: ActorId) -> Option<Vec<Wait>> {
+    scene.rig.fleet.redis()?;
+    let goes_on = |wait: &Wait| wait.key.is_none() || next_try(scene, wait).is_some();
+    cycle(&scene.record.steps, actor).filter(|waits| waits.iter().all(goes_on))
+}
+
+/// The lock of the cycle that expires first, with its time to live.
+fn first_to_expire(scene: &Scene, waits: &[Wait]) -> Option<(Duration, Key)> {
+    let server = scene.rig.fleet.redis()?;
+    let keys = waits.iter().filter_map(|wait| wait.key.as_ref());
+    let lives = keys.filter_map(|(key, taken)| Some((server.time_to_live(key)?, *taken, key)));
+    lives.min().map(|(time, _, key)| (time, key.clone()))
+}
+
+impl Run<'_> {
+    /// Lets the actor's loop run. `cycle` begins with its wait.
+    pub(super) async fn wait_in_deadlock(&mut self, actor: ActorId, cycle: &[Wait]) -> Result<(), Halt> {
+        let expiry = first_to_expire(&self.scene, cycle);
+        let limit = expiry.as_ref().map_or(waits::LOOP, |(time, _)| waits::LOOP.min(*time));
+        let name = hash((self.scene.line_of(actor), &self.scene.lane(actor).path, limit));
+        let is_known = self.scene.timing.loops.deadlocked.contains(&name);
+        let (began, mut others_tried) = (Instant::now(), Instant::now());
+        let bystanders =
+            HeldWork::of_others(&self.scene, |other| cycle.iter().all(|wait| wait.actor != other));
+        for tries in 0.. {
+            let is_last = is_known || began.elapsed() > limit;
+            let mut waiters = &cycle[..1];
+            if others_tried.elapsed() > OTHERS_PAUSE {
+                others_tried = Instant::now();
+                waiters = cycle;
+            }
+            let goes_on = self.try_again(waiters).await?;
+            bystanders.excuse_timeouts(&mut self.scene);
+            if !goes_on {
+                return Ok(());
+            } else if is_last {
+                break;
+            } else if tries > QUICK_TRIES {
+                self.scene.rig.wait_until(TRY_PAUSE, |_| false).await?;
+            }
+        }
+        self.scene.timing.loops.deadlocked.insert(name);
+        self.deadlocks.0.insert(cycle[0].step);
+        if cycle.iter().all(|wait| wait.key.is_none() || self.deadlocks.0.contains(&wait.step)) {
+            self.deadlocks.0.clear();
+            end_deadlock(&mut self.scene, cycle, expiry);
+        }
+        Ok(())
+    }
+
+    /// Lets each of these actors ask for its key once more. Tells whether the deadlock is still there.
+    async fn try_again(&mut self, waits: &[Wait]) -> Result<bool, Halt> {
+        for wait in waits.iter().filter(|wait| wait.key.is_some()) {
+            let Some(channel) = next_try(&self.scene, wait) else { return Ok(false) };
+            let cause = self.scene.record.steps.len();
+            self.keys.forget_tries();
+            self.start(wait.actor, channel).await;
+            self.collect(cause).await?;
+            if self.scene.record.abort.is_some() || cycle_of(&self.scene, wait.actor).is_none() {
+                return Ok(false);
+            }
+        }
+        Ok(true)
+    }
+}
+
+/// Lets a short lock expire, or else ends the run.
+fn end_deadlock(scene: &mut Scene, cycle: &[Wait], expiry: Option<(Duration, Key)>) {
+    let ending = match expiry {
+        Some((time, key)) if time <= waits::LOOP => {
+            let changes = scene.rig.fleet.redis().map(|server| server.expire(std::slice::from_ref(&key)));
+            let expired = Command::expiry(vec![key], changes.unwrap_or_default());
+            scene.add_step(cycle[0].actor, Fault::TimePasses(Vec::new(), time));
+            scene.add_step(cycle[0].actor, StepBody::Command(Box::new(expired)));
+            return;
+        }
+        Some((time, _)) => format!("until a lock expires in {}", span(time)),
+        None => format!("and none gave up within {}", span(waits::LOOP)),
+    };
+    let actors = BTreeSet::from_iter(cycle.iter().map(|wait| wait.actor));
+    let names = Vec::from_iter(actors.into_iter().map(|actor| scene.record.actors[actor].name.as_str()));
+    scene.record.abort =
+        Some(Abort::Deadlock(format!("{} wait for each other, {ending}", names.join(" and "))));
+}

@@ -1,0 +1,89 @@
+//! Learns which reads are metrics, and checks before a verdict that the processes do not act on them.
+//!
+//! All of this happens between runs, and only waits. `world::metrics` has the rules.
+
+use std::rc::Rc;
+use std::time::Duration;
+
+use script::Failure;
+use tokio::time::Instant;
+use tracing::info;
+
+use super::{Halt, Runner};
+use crate::limits::waits::{self, TIMER};
+use crate::report::doubt::{Doubt, Reason};
+use crate::world::Rig;
+use crate::world::metrics::Metric;
+use crate::world::router::Surprise;
+
+impl Runner<'_> {
+    /// Takes a read that has come by itself for a metric, and tells whether it may be one. No timer is older than `age`.
+    pub(super) fn learn_metric(&mut self, surprise: &Surprise, age: Duration) -> bool {
+        let Some((database, sql)) = self.metric_in(surprise) else { return false };
+        let (rig, text) = (&mut self.world.rig, surprise.text.clone());
+        info!(text, ?age, "metric learned");
+        let metric = Metric::new(text, surprise.process, rig.analysis.tables_read(*database, sql), age);
+        rig.background_mut().metrics.learn(surprise.key, metric);
+        self.timing.forget();
+        true
+    }
+
+    pub(super) fn metric_in<'s>(&self, surprise: &'s Surprise) -> Option<&'s (usize, Rc<str>)> {
+        let may_be_one = self.world.rig.background().metrics.may_be_one(surprise.key);
+        surprise.metric.as_ref().filter(|_| may_be_one && surprise.owner.is_none())
+    }
+
+    /// A metric that comes during a job is taken for a step of that job, and replays then differ. So this waits for the
+    /// reads that look like one, and halts if one comes by itself.
+    pub async fn await_suspected_metrics(&mut self) -> Result<(), Halt> {
+        let (keys, longest) = self.world.rig.background_mut().metrics.take_suspects();
+        if keys.is_empty() {
+            return Ok(());
+        }
+        self.world.reset().await?;
+        let is_ignored = |rig: &Rig| keys.iter().any(|key| rig.background().lets_pass(*key));
+        self.await_slow_timer(longest, is_ignored).await?;
+        if is_ignored(&self.world.rig) {
+            self.timing.forget();
+            return Err(Halt::Learned);
+        }
+        self.await_surprise(Instant::now()).await
+    }
+
+    /// Lets each metric read the rows that a run has left, since a job may begin with a count. Halts if something follows.
+    /// Returns a doubt about a metric that does not come.
+    pub async fn await_metrics(&mut self) -> Result<Option<Doubt>, Halt> {
+        let since = Instant::now();
+        let is_missing = |rig: &Rig, metric: &Metric| {
+            rig.may_have_written(metric.tables.as_ref()) && !metric.has_come_since(since)
+        };
+        self.world.rig.note_written();
+        let rig = &self.world.rig;
+        let intervals = rig.background().metrics.known().filter(|metric| is_missing(rig, metric));
+        let Some(longest) = intervals.map(|metric| metric.interval).max() else { return Ok(None) };
+        let have_come = |rig: &Rig| !rig.background().metrics.known().any(|metric| is_missing(rig, metric));
+        self.await_slow_timer(waits::for_metric(longest), have_come).await?;
+        self.await_surprise(Instant::now() + waits::JUST_MISSED).await?;
+        let rig = &self.world.rig;
+        let missing = rig.background().metrics.known().find(|metric| is_missing(rig, metric));
+        Ok(missing.map(|metric| {
+            Reason::SlowTimer { statement: metric.text.clone() }.at(rig.cast.line_of(metric.process))
+        }))
+    }
+
+    /// Waits until `is_met` or a surprise. The search is not given up for sampling meanwhile.
+    async fn await_slow_timer(
+        &mut self,
+        limit: Duration,
+        is_met: impl Fn(&Rig) -> bool,
+    ) -> Result<(), Failure> {
+        let (rig, deadline) = (&mut self.world.rig, Instant::now() + limit);
+        let has_ended = |rig: &Rig| is_met(rig) || rig.router().surprise.is_some();
+        while Instant::now() < deadline && !rig.wait_until(TIMER, has_ended).await? {
+            rig.fallback.note_progress();
+            // A parked poll may keep the timer from its connection.
+            rig.cast.processes().for_each(|process| rig.gate().dismiss_polls(process));
+        }
+        Ok(())
+    }
+}

@@ -1,0 +1,294 @@
+//! Finds a row that blocks a worker's queue for ever, such as an event that is too large for its broker.
+//!
+//! A *suspect* is a row that one statement of a worker has returned again and again, until the end of a first sample. That
+//! alone proves nothing: the row may be a setting, or may not be due. So two experiments follow, on the running processes:
+//!
+//! 1. The row gets older, and its counters of attempts jump ahead. If the worker then does something new, it was not stuck.
+//! 2. The row is deleted. If the worker then does something new, the row was blocking the others.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::rc::Rc;
+use std::time::Duration;
+
+use script::Failure;
+use script::text::clip;
+
+use super::repair::pass_on;
+use crate::analysis::explain::Blocker;
+use crate::limits::waits::for_next_round;
+use crate::run::record::Record;
+use crate::step::edits::{Cells, Edit, condition};
+use crate::step::queues::is_library_table;
+use crate::step::rows::{Row, TableInfo};
+use crate::step::{ActorKind, Statement, StepBody, TransactionEnd, hash, times};
+use crate::transport::is_steady;
+use crate::world::Rig;
+use crate::world::fallback::IdleClock;
+use crate::world::router::Mode;
+
+/// How often a row must be taken in a row.
+const TAKES_MIN: usize = 3;
+const SUSPECTS_MAX: usize = 3;
+/// The first rows of a batch, of which one may be the blocker.
+const ROWS_MAX: usize = 5;
+/// More attempts than any worker allows, and few enough for a `smallint`.
+const MANY_ATTEMPTS: &str = "30000";
+/// How often an edit is tried while the worker keeps locking its row.
+const EDIT_TRIES_MAX: usize = 40;
+
+pub struct Suspect {
+    table: Rc<TableInfo>,
+    /// The rows of the latest result. Only the cells of their keys are filled.
+    rows: Vec<Row>,
+    /// The steps that have returned the first of those rows.
+    pub steps: Vec<usize>,
+}
+
+/// What the experiments have shown.
+pub enum Finding {
+    Blocks(Blocker),
+    /// The worker never finishes this row, but no other row was seen to wait for it.
+    NeverFinished(Blocker),
+}
+
+/// The table and the keys of the rows that a statement has returned, if its result has a table's whole key.
+pub fn taken_rows(rig: &mut Rig, statement: &Statement) -> Option<(Rc<TableInfo>, Vec<Row>)> {
+    statement.rows.first()?;
+    let mut used = rig.analysis.tables_read(statement.database, &statement.source).unwrap_or_default();
+    used.extend(statement.changes.iter().map(|change| change.table.oid));
+    let tables = rig.database.tables();
+    let mut candidates =
+        tables.all().iter().filter(|table| used.contains(&table.oid) && !is_library_table(table));
+    candidates.find_map(|table| {
+        // An ORM may put the table's name before a column's.
+        let place_of = |column: &usize| {
+            let name = &table.columns[*column].name;
+            let exact = statement.columns.iter().position(|returned| returned == name);
+            exact.or_else(|| {
+                statement.columns.iter().position(|returned| returned.ends_with(&format!("_{name}")))
+            })
+        };
+        let places =
+            table.key.iter().map(place_of).collect::<Option<Vec<_>>>().filter(|places| !places.is_empty())?;
+        let key_of = |returned: &Row| {
+            let mut row = vec![None; table.columns.len()];
+            for (column, place) in table.key.iter().zip(&places) {
+                row[*column] = returned.get(*place).cloned().flatten();
+            }
+            row
+        };
+        Some((Rc::clone(table), statement.rows.iter().take(ROWS_MAX).map(key_of).collect()))
+    })
+}
+
+pub fn suspects(rig: &mut Rig, record: &Record) -> Vec<Suspect> {
+    let mut by_statement: BTreeMap<u64, Suspect> = BTreeMap::new();
+    for (index, step) in record.steps.iter().enumerate() {
+        let Some(statement) =
+            step.statement().filter(|_| record.actors[step.actor].kind == ActorKind::Worker)
+        else {
+            continue;
+        };
+        let Some((table, rows)) = taken_rows(rig, statement) else { continue };
+        let name = hash((step.process, without_values(&step.body)));
+        let earlier = by_statement.remove(&name).filter(|earlier| earlier.rows.first() == rows.first());
+        let mut steps = earlier.map(|earlier| earlier.steps).unwrap_or_default();
+        steps.push(index);
+        by_statement.insert(name, Suspect { table, rows, steps });
+    }
+    let mut suspects =
+        Vec::from_iter(by_statement.into_values().filter(|suspect| suspect.steps.len() >= TAKES_MIN));
+    suspects.sort_by_key(|suspect| suspect.steps[0]);
+    suspects.truncate(SUSPECTS_MAX);
+    suspects
+}
+
+fn without_values(body: &StepBody) -> String {
+    let outline = match body {
+        StepBody::Broker(step) => step.subject.clone(),
+        other => other.outline(),
+    };
+    outline.replace(|letter: char| letter.is_ascii_digit(), "")
+}
+
+/// The kinds of effect that steps have had. A kind is a statement without its values, with the states that it gives to rows.
+#[derive(Default)]
+struct Effects {
+    committed: BTreeSet<u64>,
+    /// By transaction.
+    open: BTreeMap<usize, BTreeSet<u64>>,
+}
+
+impl Effects {
+    fn add(&mut self, body: &StepBody, queue: &TableInfo) {
+        let Some(statement) = body.statement() else {
+            return self.committed.extend(body.is_outgoing().then(|| hash(without_values(body))));
+        };
+        let open = self.open.entry(statement.transaction).or_default();
+        for change in &statement.changes {
+            let cells = change.changed_columns().filter_map(|column| change.new.as_ref()?[column].as_deref());
+            let states =
+                cells.filter(|cell| change.table.oid == queue.oid && is_steady(cell) && !cell.contains(' '));
+            open.insert(hash((without_values(body), Vec::from_iter(states))));
+        }
+        let ended = statement.end.and_then(|_| self.open.remove(&statement.transaction));
+        self.committed
+            .extend(ended.filter(|_| statement.end == Some(TransactionEnd::Committed)).into_iter().flatten());
+    }
+}
+
+/// The experiments with one suspect.
+struct Experiment<'a> {
+    rig: &'a mut Rig,
+    record: &'a Record,
+    suspect: &'a Suspect,
+    /// The effects that the worker has while it is stuck, and those since.
+    effects: Effects,
+    /// The idle time in which the worker polls twice.
+    window: Duration,
+}
+
+/// Makes the experiments on the processes of a sample that has ended after this much idle time.
+pub async fn examine(
+    rig: &mut Rig,
+    record: &Record,
+    suspects: &[Suspect],
+    time: Duration,
+) -> Result<Option<Finding>, Failure> {
+    rig.gate().set_mode(Mode::Free);
+    let mut unfinished = None;
+    for suspect in suspects {
+        let mut effects = Effects::default();
+        record.steps[suspect.steps[1]..].iter().for_each(|step| effects.add(&step.body, &suspect.table));
+        let window = for_next_round(time / u32::try_from(suspect.steps.len()).unwrap_or(u32::MAX));
+        let mut experiment = Experiment { rig, record, suspect, effects, window };
+        match experiment.run().await? {
+            Some(Finding::Blocks(blocker)) => return Ok(Some(Finding::Blocks(blocker))),
+            finding => unfinished = unfinished.or(finding),
+        }
+    }
+    Ok(unfinished)
+}
+
+impl Experiment<'_> {
+    async fn run(&mut self) -> Result<Option<Finding>, Failure> {
+        let Suspect { table, rows, .. } = self.suspect;
+        for key in rows {
+            let Some(row) = self.read(&condition(table, key)).await? else { return Ok(None) };
+            let values = self.worn_out(&row);
+            let cells = Cells { table: Rc::clone(table), row, values, is_optional: false };
+            if !cells.values.is_empty() && !self.edit(Edit::Overwrite(cells)).await? {
+                return Ok(None);
+            }
+        }
+        if self.does_something_new().await? {
+            return Ok(None);
+        }
+        for key in rows {
+            let has_others = self.read(&format!("not ({})", condition(table, key))).await?.is_some();
+            if !has_others || !self.edit(Edit::Delete(Rc::clone(table), key.clone())).await? {
+                break;
+            } else if self.does_something_new().await? {
+                return Ok(Some(Finding::Blocks(self.blocker(key))));
+            }
+        }
+        let blocker = self.blocker(&rows[0]);
+        Ok(blocker.error.is_some().then_some(Finding::NeverFinished(blocker)))
+    }
+
+    async fn read(&mut self, condition: &str) -> Result<Option<Row>, Failure> {
+        let table = &self.suspect.table;
+        let sql = format!("select * from {} where {condition} limit 1", table.sql);
+        let rows = self.rig.database.query(table.database, &sql).await?.unwrap_or_default();
+        Ok(rows.into_iter().find(|row| row.len() == table.columns.len()))
+    }
+
+    /// The cells of a row after the whole horizon, and after many attempts.
+    fn worn_out(&self, row: &Row) -> Vec<(usize, String)> {
+        let (table, file) = (&self.suspect.table, &self.rig.file);
+        let changes =
+            self.record.steps.iter().filter_map(|step| step.statement()).flat_map(|own| &own.changes);
+        let number = |row: &Option<Row>, column: usize| row.as_ref()?[column].as_ref()?.parse::<i64>().ok();
+        let mut values = Vec::new();
+        for (column, cell) in row.iter().enumerate().filter(|(column, _)| !table.key.contains(column)) {
+            let is_counter = changes.clone().filter(|change| change.table.oid == table.oid).any(|change| {
+                let both = number(&change.old, column).zip(number(&change.new, column));
+                both.is_some_and(|(old, new)| new.checked_sub(old) == Some(1))
+            });
+            let times = cell.as_deref().filter(|_| !table.times_in(row, column).is_empty());
+            let older = times.and_then(|cell| {
+                times::shift(cell, times::older_by(file.horizon()), |time| time.is_within(file.reach()))
+            });
+            values.extend(older.or(is_counter.then(|| MANY_ATTEMPTS.into())).map(|value| (column, value)));
+        }
+        values
+    }
+
+    /// Tells whether the edit could be made.
+    async fn edit(&mut self, edit: Edit) -> Result<bool, Failure> {
+        for _ in 0..EDIT_TRIES_MAX {
+            pass_on(self.rig).await?;
+            if self.rig.database.edit(std::slice::from_ref(&edit)).await?.is_ok() {
+                return Ok(true);
+            }
+        }
+        Ok(false)
+    }
+
+    async fn does_something_new(&mut self) -> Result<bool, Failure> {
+        let (known, mut clock) = (self.effects.committed.len(), IdleClock::default());
+        let process = self.record.steps[self.suspect.steps[0]].process;
+        while clock.now() < self.window && self.effects.committed.len() == known {
+            pass_on(self.rig).await?;
+            clock.advance(self.rig);
+            for (_, body) in
+                self.rig.gate().take_unscheduled().iter().filter(|(sender, _)| *sender == process)
+            {
+                self.effects.add(body, &self.suspect.table);
+            }
+        }
+        Ok(self.effects.committed.len() > known)
+    }
+
+    fn blocker(&self, key: &Row) -> Blocker {
+        let Suspect { table, steps, .. } = self.suspect;
+        let cell = |column: &usize| {
+            format!("{} {}", table.columns[*column].name, clip(key[*column].as_deref().unwrap_or("null")))
+        };
+        let cells = Vec::from_iter(table.key.iter().map(cell)).join(" and ");
+        let worker = &self.record.actors[self.record.steps[steps[0]].actor].name;
+        let output =
+            self.record.output.iter().find(|output| output.process.split(", ").any(|name| name == worker));
+        Blocker {
+            row: format!("the row of `{}` with {cells}", table.name),
+            steps: steps[..2].to_vec(),
+            takes: steps.len(),
+            error: output.and_then(|output| repeated_line(&output.text)),
+        }
+    }
+}
+
+/// The last line that was printed more than once, apart from its numbers. The frames of a stack trace are indented.
+fn repeated_line(output: &str) -> Option<String> {
+    let lines =
+        Vec::from_iter(output.lines().filter(|line| line.starts_with(|first: char| !first.is_whitespace())));
+    let without_digits = |line: &str| line.replace(|letter: char| letter.is_ascii_digit(), "");
+    let is_repeated = |line: &&&str| {
+        line.contains(char::is_alphabetic)
+            && lines.iter().filter(|other| without_digits(other) == without_digits(line)).count() > 1
+    };
+    lines.iter().rfind(is_repeated).map(|line| (*line).to_owned())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_error_is_the_last_line_that_repeats_without_its_time_and_its_stack() {
+        let output =
+            "starting\n10:01 Error: too large\n    at send\n}\n10:02 Error: too large\n    at send\n}\n";
+        assert_eq!(repeated_line(output).as_deref(), Some("10:02 Error: too large"));
+        assert_eq!(repeated_line("starting\nready\n"), None);
+    }
+}

@@ -1,0 +1,50 @@
+"""A relay that publishes its outbox with the client in CLIENT. ON_FAILURE is "ignore", "retry" or "exit"."""
+
+import importlib
+import os
+import time
+
+import psycopg
+
+
+def with_pika(confirms=True):
+    pika = importlib.import_module("pika")
+    channel = pika.BlockingConnection(pika.URLParameters(os.environ["BROKER"])).channel()
+    if confirms:
+        channel.confirm_delivery()
+    return lambda body: channel.basic_publish("", "events", body)
+
+
+def with_kafka_python():
+    producer = importlib.import_module("kafka").KafkaProducer(bootstrap_servers=os.environ["BROKER"])
+    return lambda body: producer.send("events", body.encode(), key=b"order").get()
+
+
+def with_boto3():
+    sqs = importlib.import_module("boto3").client("sqs", region_name="us-east-1")
+    return lambda body: sqs.send_message(QueueUrl=f"{os.environ['BROKER']}/000000000000/events", MessageBody=body)
+
+
+CLIENTS = {
+    "pika": with_pika,
+    "pika without confirms": lambda: with_pika(confirms=False),
+    "kafka-python": with_kafka_python,
+    "boto3": with_boto3,
+}
+
+publish = CLIENTS[os.environ["CLIENT"]]()
+database = psycopg.connect(autocommit=True)
+while True:
+    time.sleep(0.02)
+    row = database.execute("select id from outbox where not is_sent order by id limit 1").fetchone()
+    if row is None:
+        continue
+    try:
+        publish(str(row[0]))
+    except Exception as error:
+        print("the publish failed:", repr(error), flush=True)
+        if os.environ["ON_FAILURE"] == "exit":
+            raise
+        if os.environ["ON_FAILURE"] == "retry":
+            continue
+    database.execute("update outbox set is_sent = true where id = %s", row)
