@@ -64,6 +64,8 @@ enum State {
     Open,
     Held(Command, Answer, Option<PublishError>),
     Applied(Step, Bytes),
+    /// An outage has ended the connection. The client gets these bytes as soon as it sends more.
+    Lost(Bytes),
     Closed,
 }
 
@@ -102,6 +104,14 @@ impl Connection {
     }
 
     fn serve(&mut self, model: &mut Model) {
+        if let State::Lost(farewell) = &self.state
+            && !self.input.is_empty()
+        {
+            self.output.extend_from_slice(farewell);
+            self.state = State::Closed;
+            self.input.clear();
+            model.cut_off(self.process, self.id, None);
+        }
         while matches!(self.state, State::Open) {
             match self.with_wire(model, |codec, wire| codec.next(wire)) {
                 Some(Progress::Served) => {}
@@ -151,7 +161,7 @@ impl Connection {
         match &self.state {
             State::Held(command, ..) => Some(model.describe(command)),
             State::Applied(step, _) => Some(step.clone()),
-            State::Open | State::Closed => None,
+            State::Open | State::Lost(_) | State::Closed => None,
         }
     }
 
@@ -177,13 +187,9 @@ impl Connection {
             }
         };
         match answer(&Outcome { has_failed: true, ..Outcome::default() }) {
+            Ok(bytes) if error == PublishError::ConnectionClosed => self.state = State::Lost(bytes),
             Ok(bytes) => self.output.extend_from_slice(&bytes),
             Err(refusal) => self.refuse(refusal, model),
-        }
-        if error == PublishError::ConnectionClosed {
-            self.state = State::Closed;
-            self.input.clear();
-            model.cut_off(self.process, self.id, None);
         }
         self.serve(model);
         Some(error)

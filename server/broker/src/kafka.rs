@@ -15,8 +15,9 @@ use kafka_protocol::messages::api_versions_response::ApiVersion;
 use kafka_protocol::messages::fetch_response::{FetchableTopicResponse, PartitionData};
 use kafka_protocol::messages::produce_response::{PartitionProduceResponse, TopicProduceResponse};
 use kafka_protocol::messages::{
-    ApiKey, ApiVersionsResponse, FetchRequest, FetchResponse, ProduceRequest, ProduceResponse, RequestHeader,
-    ResponseHeader, SaslAuthenticateResponse, SaslHandshakeRequest, SaslHandshakeResponse, TopicName,
+    ApiKey, ApiVersionsRequest, ApiVersionsResponse, FetchRequest, FetchResponse, ProduceRequest,
+    ProduceResponse, RequestHeader, ResponseHeader, SaslAuthenticateResponse, SaslHandshakeRequest,
+    SaslHandshakeResponse, TopicName,
 };
 use kafka_protocol::protocol::{Decodable, Encodable};
 use tracing::debug;
@@ -62,6 +63,8 @@ pub struct Kafka {
     patience: Duration,
     /// After version 0 of the handshake of SASL, the login comes as a frame without a header.
     awaits_login: bool,
+    /// The answer to a produce in an outage.
+    outage_error: ResponseError,
 }
 
 /// What is needed to read a request and to answer it.
@@ -100,9 +103,9 @@ impl Request {
             ApiKey::try_from(key).map_err(|()| format!("the Kafka API with the key {key} is unknown"))?;
         let mut request = Self { api, version, correlation_id, client_id: String::new(), body: Bytes::new() };
         match APIS.iter().find(|(known, _)| *known == api) {
+            Some((_, versions)) if versions.contains(&version) => {}
             // The answer tells the client which versions to use.
             _ if api == ApiKey::ApiVersions => return Ok(request),
-            Some((_, versions)) if versions.contains(&version) => {}
             Some((_, versions)) => {
                 return Err(format!(
                     "version {version} of the Kafka API {api:?} is not supported, only {} to {}; let the client choose \
@@ -172,8 +175,19 @@ fn api_versions(request: &Request) -> Result<Bytes, Refusal> {
         .answer(&response.with_error_code(ResponseError::UnsupportedVersion.code()))
 }
 
+/// An error that a client neither retries nor takes for the end of its producer. For the idempotent producer of
+/// kafka-python, the only such errors are those after which it asks for a new epoch.
+fn outage_error(hello: &Request) -> ResponseError {
+    match hello.decode::<ApiVersionsRequest>() {
+        Ok(client) if client.client_software_name.as_str() == "kafka-python" => {
+            ResponseError::UnknownProducerId
+        }
+        _ => ResponseError::UnknownServerError,
+    }
+}
+
 /// A request whose batches are all too large changes nothing, so it is answered at once.
-fn produce(request: Request, wire: &mut Wire<'_>) -> Result<Progress, Refusal> {
+fn produce(request: Request, outage_error: ResponseError, wire: &mut Wire<'_>) -> Result<Progress, Refusal> {
     let model = &mut *wire.model;
     let produce: ProduceRequest = request.decode()?;
     if produce.transactional_id.is_some() {
@@ -213,9 +227,9 @@ fn produce(request: Request, wire: &mut Wire<'_>) -> Result<Progress, Refusal> {
             let partitions = topic.partition_data.iter().map(|partition| {
                 let response = PartitionProduceResponse::default().with_index(partition.index);
                 match firsts.next().flatten() {
-                    Some(_) if outcome.has_failed => response
-                        .with_base_offset(-1)
-                        .with_error_code(ResponseError::UnknownServerError.code()),
+                    Some(_) if outcome.has_failed => {
+                        response.with_base_offset(-1).with_error_code(outage_error.code())
+                    }
                     Some(first) => response
                         .with_base_offset(outcome.placements.get(first).map_or(0, |placed| placed.offset)),
                     None => {
@@ -326,7 +340,14 @@ impl Fetch {
 
 impl Kafka {
     pub fn new(address: SocketAddr) -> Self {
-        Self { address, parked: None, heartbeat: None, patience: Duration::ZERO, awaits_login: false }
+        Self {
+            address,
+            parked: None,
+            heartbeat: None,
+            patience: Duration::ZERO,
+            awaits_login: false,
+            outage_error: ResponseError::UnknownServerError,
+        }
     }
 
     /// Answers the parked heartbeat if it is due, or if its member no longer waits.
@@ -381,13 +402,16 @@ impl Codec for Kafka {
         let request = Request::parse(frame)?;
         debug!(connection = wire.id, process = wire.process, api = ?request.api, request.version, "Kafka");
         let response = match request.api {
-            ApiKey::Produce => return produce(request, wire),
+            ApiKey::Produce => return produce(request, self.outage_error, wire),
             ApiKey::OffsetCommit => return coordinator::commit(request, wire),
             ApiKey::Fetch => {
                 self.parked = Some(Fetch::park(request, wire)?);
                 return Ok(Progress::Served);
             }
-            ApiKey::ApiVersions => api_versions(&request),
+            ApiKey::ApiVersions => {
+                self.outage_error = outage_error(&request);
+                api_versions(&request)
+            }
             ApiKey::Metadata => cluster::metadata(&request, self.address, wire),
             ApiKey::CreateTopics => cluster::create_topics(&request, wire.process, wire.model),
             ApiKey::ListOffsets => cluster::list_offsets(&request, wire.model),

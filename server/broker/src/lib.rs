@@ -381,6 +381,11 @@ impl Broker {
         self.model.logs.run_timer(process, model::Extent::BeforeCrash)
     }
 
+    /// Commits what a process with a timer has asked for last. Call it if the process has closed its consumer and ended.
+    pub fn commit_at_close(&mut self, process: Process) -> Option<Step> {
+        self.model.logs.commit_dropped(process)
+    }
+
     /// Whether this run has repeated a record that the real broker would not have, because a commit was dropped.
     pub fn has_ignored_a_commit(&self) -> bool {
         self.model.logs.has_ignored_a_commit

@@ -9,13 +9,13 @@ use std::fmt;
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum PublishError {
-    /// Kafka answers `UNKNOWN_SERVER_ERROR`.
+    /// Kafka answers with an error.
     KafkaError,
     /// A producer with `acks=0` gets no answer.
     KafkaSilence,
     /// RabbitMQ answers `basic.nack` on a channel with confirms.
     Nack,
-    /// On any other channel, RabbitMQ closes the connection.
+    /// On any other channel the connection is lost, which the client learns only when it sends more.
     ConnectionClosed,
     /// SQS answers `ServiceUnavailable`.
     SqsUnavailable,
@@ -34,7 +34,7 @@ impl fmt::Display for PublishError {
             Self::KafkaError => "Kafka answers with an error",
             Self::KafkaSilence => "Kafka is down, and acks=0 hides that",
             Self::Nack => "RabbitMQ answers with a nack",
-            Self::ConnectionClosed => "RabbitMQ closes the connection",
+            Self::ConnectionClosed => "the connection to RabbitMQ is lost",
             Self::SqsUnavailable => "SQS is unavailable",
         })
     }

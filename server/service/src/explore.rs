@@ -15,6 +15,7 @@ mod findings;
 mod listeners;
 pub mod live;
 mod long_leases;
+mod metrics;
 mod report;
 mod sampling;
 pub mod saved;
@@ -115,6 +116,7 @@ struct Attempt {
     struck: BTreeSet<u64>,
     lease_trials: long_leases::Trials,
     listener_trials: listeners::Trials,
+    metric_trials: metrics::Trials,
     /// The title of the step at which a replay last left its path.
     divergence: Option<String>,
     replayed: Option<Replayed>,
@@ -438,6 +440,7 @@ impl<'w> Explorer<'w> {
             },
         };
         self.note(&record);
+        self.note_metrics(&record).await?;
         let judged = self.judge(record).await?;
         self.consider(judged).await?;
         Ok(outcome)
@@ -524,6 +527,7 @@ impl<'w> Explorer<'w> {
             self.watch_for_auto_commits().await?;
             self.look_for_long_leases().await?;
             self.look_for_listeners().await?;
+            self.look_for_jobs_after_metrics().await?;
             let has_backlog = self.attempt.activity.unattended_queue(self.runner.world).is_some();
             let settle = if has_backlog { waits::SETTLE_WITH_BACKLOG } else { waits::SETTLE };
             self.runner.await_timers(self.runner.world.file.settle.unwrap_or(settle)).await?;
@@ -531,10 +535,6 @@ impl<'w> Explorer<'w> {
         let has_stalled = matches!(end, Some(End::Stopped(search::Reason::Stalled(_))));
         if let Some(baseline) = self.baseline.as_mut().filter(|_| !has_stalled) {
             baseline.repeat(&mut self.runner, &mut self.attempt.activity).await?;
-        }
-        if end == Some(End::Exhausted) && !has_finding {
-            let unseen_metric = self.runner.await_metrics().await?;
-            self.attempt.doubts.extend(unseen_metric);
         }
         self.runner.world.rig.fleet.check_connections()?;
         self.explain_finding().await?;

@@ -60,7 +60,7 @@ pub struct Options {
     pub overrides_file: bool,
     /// The most runs.
     pub max_runs: u64,
-    /// The search makes no new run this long after the setup. Half of it later, or 10 s if that is more, it is ended.
+    /// The search makes no new run this long after its first. Half of it later, or 10 s if that is more, it is ended.
     pub max_time: Duration,
     /// Skip runs that are equivalent to one that was made.
     pub reduce: bool,

@@ -24,7 +24,7 @@ use tokio::net::{TcpListener, TcpStream};
 use tokio::sync::mpsc::Sender;
 use tokio::task::spawn_local;
 
-use crate::step::{CallError, Outage, StepBody};
+use crate::step::{CallError, Outage, StepBody, outline_of};
 
 /// After `accept` has failed, as without free file descriptors.
 const ACCEPT_PAUSE: Duration = Duration::from_millis(50);
@@ -174,6 +174,13 @@ pub enum Probe {
     Sql(Rc<postgres::SqlProbe>),
 }
 
+impl std::fmt::Debug for Probe {
+    fn fmt(&self, out: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        let Self::Sql(probe) = self;
+        out.write_str(&outline_of(&probe.source))
+    }
+}
+
 impl Probe {
     /// Whether the two differ in more than the process's clock.
     pub fn has_other_values(&self, other: &Self) -> bool {
@@ -186,6 +193,8 @@ impl Probe {
 #[derive(Debug, Clone, Copy)]
 pub struct Backend {
     pub pid: i32,
+    /// It has sent BEGIN, which has fixed the value of `now()`.
+    pub has_begun: bool,
     /// Its transaction has had a step.
     pub is_in_transaction: bool,
     pub may_hold_locks: bool,

@@ -85,6 +85,8 @@ struct Cursor {
     metadata: BTreeMap<i64, String>,
     /// The furthest that a commit which was dropped would have gone.
     dropped: usize,
+    /// The process of that commit.
+    dropped_by: Option<Process>,
     /// Records before this one have been delivered.
     delivered: usize,
     /// How often in a row a member has asked for a record again, without an effect in between.
@@ -415,10 +417,12 @@ impl Logs {
         if !group.has_timer {
             return CommitKind::Step;
         }
-        let (group, is_owner) = (member.group.clone(), member.lost.is_none());
+        let (group, is_owner, process) = (member.group.clone(), member.lost.is_none(), member.process);
         for (partition, offset) in offsets.iter().filter(|_| is_owner) {
             let index = self.partition(partition).map_or(0, |partition| partition.index_of(*offset));
-            self.cursor_mut(&group, partition).dropped = index;
+            let cursor = self.cursor_mut(&group, partition);
+            cursor.dropped = index;
+            cursor.dropped_by = Some(process);
         }
         self.members.entry(id.to_owned()).and_modify(|member| member.job.is_auto_committed |= covers_the_job);
         CommitKind::Dropped
@@ -504,6 +508,22 @@ impl Logs {
             all.extend(offsets);
         }
         (!all.is_empty()).then(|| self.commit_step(Act::AutoCommit, &all))
+    }
+
+    /// Lets the last commits of a process take effect, which were dropped as a timer's.
+    pub fn commit_dropped(&mut self, process: Process) -> Option<Step> {
+        let (mut indexes, last_join) = (Vec::new(), self.joined);
+        for (partition, cursor) in self.groups.values_mut().flat_map(|group| &mut group.cursors) {
+            if cursor.dropped_by == Some(process) && cursor.dropped > cursor.committed.unwrap_or(0) {
+                cursor.committed = Some(cursor.dropped);
+                cursor.committed_after = Some(last_join);
+                indexes.push((partition.clone(), cursor.dropped));
+            }
+        }
+        let offset =
+            |(id, index): (PartitionId, usize)| Some((id.clone(), self.partition(&id)?.offset_of(index)));
+        let offsets = Offsets::from_iter(indexes.into_iter().filter_map(offset));
+        (!offsets.is_empty()).then(|| self.commit_step(Act::AutoCommit, &offsets))
     }
 
     pub fn group_without_commits(&self) -> Option<&str> {

@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use super::backlog::Backlog;
 use super::chance::Chance;
-use super::work::{has_compensated, is_only_logged};
+use super::work::Scope;
 use crate::file::{Parts, Request};
 use crate::report::doubt::{Doubt, Reason, Status};
 use crate::run::record::{Answer, Record};
@@ -83,8 +83,7 @@ fn failure_of(world: &World, record: &Record, request: &Request, answer: &Answer
             Some(Reason::SentToLogin { address: address.clone() })
         }
         _ if (301..400).contains(&answer.status.code) => {
-            is_only_logged(&record.steps, &world.file.invariants, world.rig.database.tables().all())
-                .then(|| always_refused(request, answer.status))
+            Scope::of(world).is_only_logged(&record.steps).then(|| always_refused(request, answer.status))
         }
         _ => (400..500).contains(&answer.status.code).then(|| always_refused(request, answer.status)),
     }
@@ -116,7 +115,7 @@ impl Activity {
             let own = record.steps.iter().filter(|step| step.actor == *actor && step.line == request.line);
             let has_worked = record.actors[*actor].kind != ActorKind::Delivery
                 && (400..500).contains(&status.code)
-                && has_compensated(status.code, &Vec::from_iter(own));
+                && Scope::of(world).has_compensated(status.code, &Vec::from_iter(own));
             let is_turned_away = !has_worked
                 && is_turned_away(file, request, answer, record.actors[*actor].kind == ActorKind::Delivery);
             if !record.has_fault {

@@ -1,13 +1,11 @@
 //! Tells a request that did its work from one that was only logged, where the status leaves that open.
 
-use std::rc::Rc;
+use std::collections::BTreeSet;
 
-use sqlparser::dialect::PostgreSqlDialect;
-use sqlparser::tokenizer::{Token, Tokenizer};
-
-use crate::file::Invariant;
+use crate::analysis::access::words;
 use crate::step::rows::{RowChange, TableInfo};
-use crate::step::{Step, StepBody};
+use crate::step::{Step, StepBody, TransactionEnd};
+use crate::world::World;
 
 /// These statuses come from a login or a rate limit, which may keep records and ask other servers.
 const GATEKEEPERS: [u16; 5] = [401, 403, 407, 419, 429];
@@ -19,15 +17,62 @@ fn changes(step: &Step) -> &[RowChange] {
     step.statement().map_or(&[], |statement| &statement.changes)
 }
 
-/// Whether a request with these steps had begun its work before it was refused: it took a write back, or wrote again
-/// as a payment was declined. A log entry or a call alone shows nothing, because a gateway makes those too.
-pub fn has_compensated(status: u16, steps: &[&Step]) -> bool {
-    let is_work = |change: &&RowChange| !is_log(&change.table);
-    let writes = Vec::from_iter(steps.iter().filter_map(|step| changes(step).iter().find(is_work)));
-    let is_undone =
-        |(index, first): (usize, &&RowChange)| writes[index + 1..].iter().any(|later| undoes(later, first));
-    let is_declined = status == PAYMENT_REQUIRED && writes.len() > 1;
-    !GATEKEEPERS.contains(&status) && (is_declined || writes.iter().enumerate().any(is_undone))
+/// What the invariants read. Work on anything else tests nothing.
+pub struct Scope {
+    /// The words of the invariants, in lower case.
+    names: BTreeSet<String>,
+    /// They name a table, the calls or the publishes. Otherwise any write may matter, through a view or a response.
+    names_data: bool,
+}
+
+impl Scope {
+    pub fn of(world: &World) -> Self {
+        let words = world.file.invariants.iter().flat_map(|invariant| words(&invariant.sql.text));
+        let names = BTreeSet::from_iter(words.map(|word| word.to_lowercase()));
+        let names_table =
+            world.rig.database.tables().all().iter().any(|table| names.contains(&short_name(table)));
+        Self { names_data: names_table || names.contains("calls") || names.contains("published"), names }
+    }
+
+    fn has_table(&self, table: &TableInfo) -> bool {
+        if self.names_data { self.names.contains(&short_name(table)) } else { !is_log(table) }
+    }
+
+    fn has_outgoing(&self) -> bool {
+        !self.names_data || self.names.contains("calls") || self.names.contains("published")
+    }
+
+    /// Whether a request with these steps had begun its work before it was refused: it took a write back, or wrote again
+    /// as a payment was declined. A log entry or a call alone shows nothing, because a gateway makes those too.
+    pub fn has_compensated(&self, status: u16, steps: &[&Step]) -> bool {
+        let is_work = |change: &&RowChange| self.has_table(&change.table);
+        let work =
+            steps.iter().filter_map(|step| Some((step.statement()?, changes(step).iter().find(is_work)?)));
+        let (statements, writes): (Vec<_>, Vec<_>) = work.unzip();
+        let is_undone = |(index, first): (usize, &&RowChange)| {
+            writes[index + 1..].iter().any(|later| undoes(later, first))
+        };
+        let is_rolled_back = steps.iter().filter_map(|step| step.statement()).any(|end| {
+            end.end == Some(TransactionEnd::RolledBack)
+                && statements.iter().any(|write| write.transaction == end.transaction)
+        });
+        let is_declined = status == PAYMENT_REQUIRED && (writes.len() > 1 || is_rolled_back);
+        !GATEKEEPERS.contains(&status) && (is_declined || writes.iter().enumerate().any(is_undone))
+    }
+
+    /// Whether a run did nothing that is judged, as when it only wrote an access log.
+    pub fn is_only_logged(&self, steps: &[Step]) -> bool {
+        steps.iter().all(|step| match &step.body {
+            StepBody::Command(command) => command.changes.is_empty() || !self.may_read_keys(),
+            body if body.is_outgoing() => !self.has_outgoing(),
+            _ => !changes(step).iter().any(|change| self.has_table(&change.table)),
+        })
+    }
+
+    /// An invariant sees Redis only through a response.
+    fn may_read_keys(&self) -> bool {
+        !self.names_data || self.names.contains("responses")
+    }
 }
 
 fn is_log(table: &TableInfo) -> bool {
@@ -45,29 +90,6 @@ fn undoes(later: &RowChange, first: &RowChange) -> bool {
     first.table.oid == later.table.oid && first.new == later.old && is_restored
 }
 
-/// Whether a run wrote nothing but records that the test does not judge, such as an access log.
-pub fn is_only_logged(steps: &[Step], invariants: &[Invariant], tables: &[Rc<TableInfo>]) -> bool {
-    let names = Vec::from_iter(invariants.iter().flat_map(|invariant| names_in(&invariant.sql.text)));
-    let is_named = |name: &str| names.iter().any(|own| own.eq_ignore_ascii_case(name));
-    // Without an invariant every table is judged. A view may read any table, and any write may decide a response.
-    let names_data =
-        is_named("calls") || is_named("published") || tables.iter().any(|table| is_named(&short_name(table)));
-    let judges_only_named = names_data && !is_named("responses");
-    let is_record = |change: &RowChange| {
-        let table = short_name(&change.table);
-        !is_named(&table) && (is_log(&change.table) || judges_only_named && change.old.is_none())
-    };
-    steps.iter().all(|step| match &step.body {
-        StepBody::Command(command) => command.changes.is_empty() || judges_only_named,
-        body => !body.is_outgoing() && changes(step).iter().all(is_record),
-    })
-}
-
 fn short_name(table: &TableInfo) -> String {
     table.name.rsplit('.').next().unwrap_or_default().to_lowercase()
-}
-
-fn names_in(sql: &str) -> impl Iterator<Item = String> {
-    let tokens = Tokenizer::new(&PostgreSqlDialect {}, sql).tokenize().unwrap_or_default();
-    tokens.into_iter().filter_map(|token| if let Token::Word(word) = token { Some(word.value) } else { None })
 }

@@ -112,19 +112,18 @@ impl Run<'_> {
 
 /// Lets a short lock expire, or else ends the run.
 fn end_deadlock(scene: &mut Scene, cycle: &[Wait], expiry: Option<(Duration, Key)>) {
-    let ending = match expiry {
-        Some((time, key)) if time <= waits::LOOP => {
-            let changes = scene.rig.fleet.redis().map(|server| server.expire(std::slice::from_ref(&key)));
-            let expired = Command::expiry(vec![key], changes.unwrap_or_default());
-            scene.add_step(cycle[0].actor, Fault::TimePasses(Vec::new(), time));
-            scene.add_step(cycle[0].actor, StepBody::Command(Box::new(expired)));
-            return;
-        }
-        Some((time, _)) => format!("until a lock expires in {}", span(time)),
-        None => format!("and none gave up within {}", span(waits::LOOP)),
-    };
+    if let Some((time, key)) = expiry.filter(|(time, _)| *time <= waits::LOOP) {
+        let changes = scene.rig.fleet.redis().map(|server| server.expire(std::slice::from_ref(&key)));
+        let expired = Command::expiry(vec![key], changes.unwrap_or_default());
+        scene.add_step(cycle[0].actor, Fault::TimePasses(Vec::new(), time));
+        scene.add_step(cycle[0].actor, StepBody::Command(Box::new(expired)));
+        return;
+    }
     let actors = BTreeSet::from_iter(cycle.iter().map(|wait| wait.actor));
     let names = Vec::from_iter(actors.into_iter().map(|actor| scene.record.actors[actor].name.as_str()));
-    scene.record.abort =
-        Some(Abort::Deadlock(format!("{} wait for each other, {ending}", names.join(" and "))));
+    scene.record.abort = Some(Abort::Deadlock(format!(
+        "{} wait for each other, and none gave up within {}",
+        names.join(" and "),
+        span(waits::LOOP)
+    )));
 }

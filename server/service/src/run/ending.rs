@@ -42,6 +42,10 @@ pub async fn read(
     }
     add_failures(&mut scene);
     let Scene { rig, record, timing, .. } = &mut scene;
+    if record.has_outage() && record.breaks_an_invariant() && rig.file.setup.requests.is_empty() {
+        // A client that the outage has left unusable would break the next run too.
+        rig.restarts.request();
+    }
     let published = rig.brokers.ask(|broker| broker.published().len());
     record.calls = rig.calls.borrow().len() + published.saturating_sub(cdc.repeated());
     let reading = if record.breaks_an_invariant() { Reading::Tables } else { reading };

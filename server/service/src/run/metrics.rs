@@ -2,7 +2,6 @@
 //!
 //! All of this happens between runs, and only waits. `world::metrics` has the rules.
 
-use std::rc::Rc;
 use std::time::Duration;
 
 use script::Failure;
@@ -12,6 +11,8 @@ use tracing::info;
 use super::{Halt, Runner};
 use crate::limits::waits::{self, TIMER};
 use crate::report::doubt::{Doubt, Reason};
+use crate::step::hash;
+use crate::transport::Probe;
 use crate::world::Rig;
 use crate::world::metrics::Metric;
 use crate::world::router::Surprise;
@@ -19,16 +20,17 @@ use crate::world::router::Surprise;
 impl Runner<'_> {
     /// Takes a read that has come by itself for a metric, and tells whether it may be one. No timer is older than `age`.
     pub(super) fn learn_metric(&mut self, surprise: &Surprise, age: Duration) -> bool {
-        let Some((database, sql)) = self.metric_in(surprise) else { return false };
+        let Some(probe @ Probe::Sql(read)) = self.metric_in(surprise) else { return false };
         let (rig, text) = (&mut self.world.rig, surprise.text.clone());
         info!(text, ?age, "metric learned");
-        let metric = Metric::new(text, surprise.process, rig.analysis.tables_read(*database, sql), age);
+        let tables = rig.analysis.tables_read(read.database, &read.source);
+        let metric = Metric::new(text, surprise.process, probe.clone(), tables, age);
         rig.background_mut().metrics.learn(surprise.key, metric);
         self.timing.forget();
         true
     }
 
-    pub(super) fn metric_in<'s>(&self, surprise: &'s Surprise) -> Option<&'s (usize, Rc<str>)> {
+    pub(super) fn metric_in<'s>(&self, surprise: &'s Surprise) -> Option<&'s Probe> {
         let may_be_one = self.world.rig.background().metrics.may_be_one(surprise.key);
         surprise.metric.as_ref().filter(|_| may_be_one && surprise.owner.is_none())
     }
@@ -48,6 +50,17 @@ impl Runner<'_> {
             return Err(Halt::Learned);
         }
         self.await_surprise(Instant::now()).await
+    }
+
+    /// A hash of what the metrics would read now. None without metrics.
+    pub async fn read_metrics(&mut self) -> Result<Option<u64>, Failure> {
+        let (rig, mut results) = (&mut self.world.rig, None);
+        let known = rig.background().metrics.known();
+        for (process, probe) in Vec::from_iter(known.map(|metric| (metric.process, metric.probe.clone()))) {
+            let trial = rig.database.try_out(process, &[], &[probe]).await?;
+            results = Some(hash((results, trial.rows)));
+        }
+        Ok(results)
     }
 
     /// Lets each metric read the rows that a run has left, since a job may begin with a count. Halts if something follows.

@@ -72,7 +72,7 @@ impl Runner<'_> {
             // A fast timer is learned as a poll.
             self.world.restore().await?;
             let mut study = Study::new(&mut self.world.rig, self.world.ready_since);
-            if study.watch(Some(surprise.key), waits::SETTLE).await? {
+            if study.watch(Some(surprise.key), self.world.file.settle.unwrap_or(waits::SETTLE)).await? {
                 self.world.keep_queued_work().await?;
                 self.timing.forget();
             }

@@ -297,6 +297,12 @@ impl<'r> Scene<'r> {
 
     /// Ends the run, because an actor makes no progress.
     pub fn stall(&mut self, actor: ActorId, stall: Stall) {
+        let stall = match stall {
+            Stall::SilentJob(waited) | Stall::SilentConsumer(waited) if self.has_met_outage(actor) => {
+                Stall::SilentAfterOutage(waited)
+            }
+            other => other,
+        };
         let work = match self.request_of(actor) {
             Some(request) => format!("{} of {}", request.title(), self.record.actors[actor].name),
             None => format!("the worker {}", self.record.actors[actor].name),

@@ -4,7 +4,7 @@
 
 use std::time::Duration;
 
-use broker::Delivery;
+use broker::{Broker, Delivery};
 use script::Failure;
 use tokio::time::Instant;
 
@@ -167,6 +167,9 @@ impl Run<'_> {
             scene.timing.longest_follow_up = scene.timing.longest_follow_up.max(released.elapsed());
         }
         if let Some(status) = scene.expected_exit(actor) {
+            if scene.has_met_outage(actor) {
+                deliveries::auto_commit(scene, actor, Broker::commit_at_close);
+            }
             scene.add_step(actor, StepBody::Response(Reply::Exited(format!("{status}; it is restarted"))));
             self.restart(actor).await?;
         } else if scene.is_worker(actor) && !scene.is_under_way(actor) {

@@ -21,6 +21,7 @@ use crate::step::{ActorId, TransactionEnd, hash};
 use crate::transport::postgres::Trial;
 use crate::transport::{ChannelId, Effect, OperationKind, Stage};
 use crate::world::background::RoundId;
+use crate::world::router::Line;
 use crate::world::{Phase, Rig};
 
 /// The answer of a periodic round whose tables were used since it last ran.
@@ -209,7 +210,16 @@ impl Workers {
         let mut is_refreshed = false;
         while since.elapsed() < limit && !scene.notice_exit() {
             let is_held = scene.rig.wait_until(DISMISS_PAUSE, is_held).await?;
-            let is_fresh = |id| scene.router().line(id).is_some_and(|line| line.arrived > self.last_change.0);
+            // A BEGIN may have come long before its poll, which then reads an old clock.
+            let has_old_clock = |line: &Line| {
+                scene.round(round).may_read_clock && line.backend().is_some_and(|backend| backend.has_begun)
+            };
+            let is_fresh = |id| {
+                scene
+                    .router()
+                    .line(id)
+                    .is_some_and(|line| line.arrived > self.last_change.0 && !has_old_clock(line))
+            };
             match parked(scene.rig) {
                 None => scene.rig.gate().dismiss_polls(process),
                 Some(_) if !is_held => {}

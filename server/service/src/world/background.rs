@@ -162,10 +162,9 @@ impl Background {
         })
     }
 
+    /// A read that was ignored may belong to the round, or to one of its jobs.
     pub fn add(&mut self, round: Round) {
-        for (key, _) in &round.replies {
-            self.ignored.remove(key);
-        }
+        self.ignored.clear();
         self.rounds.push(round);
     }
 

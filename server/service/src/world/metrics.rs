@@ -13,6 +13,7 @@ use crate::analysis::access::{names_the_clock, words};
 use crate::limits::CACHED_MAX;
 use crate::limits::waits::{self, TIMER};
 use crate::step::{Statement, times};
+use crate::transport::Probe;
 
 const AGGREGATES: [&str; 5] = ["count", "sum", "avg", "min", "max"];
 /// A read that is a step this often in the same state of a request or a job belongs to that work.
@@ -31,6 +32,7 @@ pub struct Metric {
     /// An outline, for messages to the user.
     pub text: String,
     pub process: usize,
+    pub probe: Probe,
     /// The tables that it reads; none if it may read any.
     pub tables: Option<BTreeSet<u32>>,
     /// Its interval is no longer than this.
@@ -59,8 +61,14 @@ pub fn looks_like_metric(read: &Statement) -> bool {
 }
 
 impl Metric {
-    pub fn new(text: String, process: usize, tables: Option<BTreeSet<u32>>, interval: Duration) -> Self {
-        Self { text, process, tables, interval, last: BTreeMap::new() }
+    pub fn new(
+        text: String,
+        process: usize,
+        probe: Probe,
+        tables: Option<BTreeSet<u32>>,
+        interval: Duration,
+    ) -> Self {
+        Self { text, process, probe, tables, interval, last: BTreeMap::new() }
     }
 
     pub fn has_come_since(&self, time: Instant) -> bool {

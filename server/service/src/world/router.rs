@@ -31,7 +31,7 @@ use crate::limits::{CACHED_MAX, CALLS_MAX};
 use crate::step::{ActorId, StepBody, TransactionEnd};
 use crate::transport::calls::Ends;
 use crate::transport::{
-    Backend, ChannelId, Effect, Finished, Operation, OperationKind, Recording, SharedChannel, Stage,
+    Backend, ChannelId, Effect, Finished, Operation, OperationKind, Probe, Recording, SharedChannel, Stage,
 };
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -75,8 +75,8 @@ pub struct Surprise {
     pub text: String,
     /// The actor whose transaction the operation continues, if any.
     pub owner: Option<ActorId>,
-    /// Present if the operation is a read that looks like a metric: its database and its SQL.
-    pub metric: Option<(usize, Rc<str>)>,
+    /// Present if the operation is a read that looks like a metric.
+    pub metric: Option<Probe>,
 }
 
 /// A channel, and the owner of its present operation.
@@ -429,7 +429,7 @@ impl Router {
         };
         let step = channel.step()?;
         let read = step.statement().filter(|read| effect == Effect::Reads && looks_like_metric(read));
-        let metric = read.map(|read| (read.database, Rc::clone(&read.source)));
+        let metric = read.and_then(|_| channel.probe());
         Some(Surprise { process: line.process, key, effect, text: step.outline(), owner, metric })
     }
 

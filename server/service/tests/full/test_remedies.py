@@ -97,6 +97,14 @@ class Refusals(ScriptedCase):
         for status in (303, 402):
             self.assert_undecided(self.answered(two("insert into trail values ('/')", answer=status)), f"with {status}")
 
+    def test_writes_that_no_invariant_reads_have_tested_nothing(self) -> None:
+        log = "insert into trail values ('/')"
+        for status, second in [(303, "update trail set path = ''"), (402, log), (422, "delete from trail")]:
+            self.assert_undecided(self.answered(two(log, second, answer=status)), f"with {status}")
+
+    def test_declined_payment_that_rolls_back_has_tested_something(self) -> None:
+        self.assert_holds(self.answered(two("begin", ADD, call(), "rollback", answer=402)))
+
     def test_logged_request_that_a_gateway_refuses_has_tested_nothing(self) -> None:
         self.assert_undecided(self.answered(two("insert into trail values ('/')", call(), answer=404)), "with 404")
 

@@ -30,7 +30,7 @@ pub(crate) struct TestArguments {
     /// The most runs of each file.
     #[arg(long, value_name = "N", default_value_t = RUNS_DEFAULT, value_parser = clap::value_parser!(u64).range(1..=100_000_000))]
     pub max_runs: u64,
-    /// Start no new run of a file this long after its setup. A run that goes on for much longer is ended.
+    /// Start no new run of a file this long after its first. A run that goes on for much longer is ended.
     #[arg(long, value_name = "SECONDS", default_value = "300", value_parser = seconds)]
     pub max_time: Duration,
     /// Also make runs that are equivalent to one that was made.

@@ -85,7 +85,7 @@ const REPEAT_CALL: Fix = fix(
     "saga",
 );
 const REPEAT_PUBLISH: Fix = fix(
-    "check the result of the publish, and keep the event pending until a publish has succeeded.",
+    "check the result of the publish, and repeat it until it succeeds. Only then mark, ack or commit the work.",
     "outbox",
 );
 const CONFIRM_PUBLISH: Fix = fix(

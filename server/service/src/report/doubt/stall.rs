@@ -24,6 +24,7 @@ pub enum Stall {
     NoAck(Duration),
     NoRejoin(Duration),
     SilentConsumer(Duration),
+    SilentAfterOutage(Duration),
 }
 
 /// What else was going on while a request was silent.
@@ -75,6 +76,12 @@ impl fmt::Display for Stall {
                 waits::KEY_LOOP
             ),
             Self::EndlessBurst => write!(out, "did not end"),
+            Self::SilentAfterOutage(waited) => write!(
+                out,
+                "did not go on within {waited:.1?} after an outage. If it pauses for that long, raise timeout_ms. If it \
+                 has stopped, as a consumer of KafkaJS does after an error that it takes for permanent, let it catch \
+                 the error and retry, or exit"
+            ),
             Self::NoFetch(waited) => write!(out, "did not ask for its next message within {waited:.1?}"),
             Self::NoAck(waited) => write!(
                 out,

@@ -32,8 +32,8 @@ impl fmt::Display for Reason {
             }
             Self::RowTakenAgain { worker, row } => write!(
                 out,
-                "{worker} takes {row} again and again, and never finishes it. To see whether it blocks other rows, queue \
-                 a healthy one behind it."
+                "{worker} takes {row} again and again, and did not finish it. To see whether that row blocks others for \
+                 ever, queue a healthy one behind it, poll at least once a second, and lower any limit on attempts."
             ),
             Self::OutageWithoutInvariant => write!(
                 out,

@@ -14,13 +14,14 @@ use script::Failure;
 use script::text::clip;
 
 use super::repair::pass_on;
+use super::trail::is_renewal;
 use crate::analysis::explain::Blocker;
 use crate::limits::waits::for_next_round;
 use crate::run::record::Record;
 use crate::step::edits::{Cells, Edit, condition};
 use crate::step::queues::is_library_table;
 use crate::step::rows::{Row, TableInfo};
-use crate::step::{ActorKind, Statement, StepBody, TransactionEnd, hash, times};
+use crate::step::{ActorKind, Statement, Step, StepBody, TransactionEnd, hash, times};
 use crate::transport::is_steady;
 use crate::world::Rig;
 use crate::world::fallback::IdleClock;
@@ -28,11 +29,15 @@ use crate::world::router::Mode;
 
 /// How often a row must be taken in a row.
 const TAKES_MIN: usize = 3;
+/// How often it must be taken to count as stuck. A worker may count a few attempts in its memory.
+pub const TAKES_OF_A_BLOCKER: usize = 25;
 const SUSPECTS_MAX: usize = 3;
 /// The first rows of a batch, of which one may be the blocker.
 const ROWS_MAX: usize = 5;
 /// More attempts than any worker allows, and few enough for a `smallint`.
 const MANY_ATTEMPTS: &str = "30000";
+/// For a counter of the attempts that are left.
+const LAST_ATTEMPT: &str = "1";
 /// How often an edit is tried while the worker keeps locking its row.
 const EDIT_TRIES_MAX: usize = 40;
 
@@ -184,7 +189,8 @@ impl Experiment<'_> {
         if self.does_something_new().await? {
             return Ok(None);
         }
-        for key in rows {
+        let may_give_up = self.suspect.steps.len() < TAKES_OF_A_BLOCKER || self.records_attempts_elsewhere();
+        for key in rows.iter().filter(|_| !may_give_up) {
             let has_others = self.read(&format!("not ({})", condition(table, key))).await?.is_some();
             if !has_others || !self.edit(Edit::Delete(Rc::clone(table), key.clone())).await? {
                 break;
@@ -194,6 +200,20 @@ impl Experiment<'_> {
         }
         let blocker = self.blocker(&rows[0]);
         Ok(blocker.error.is_some().then_some(Finding::NeverFinished(blocker)))
+    }
+
+    /// Whether the stuck worker keeps writing another table, in which it may count. A heartbeat only renews a time.
+    fn records_attempts_elsewhere(&self) -> bool {
+        let Suspect { table, steps, .. } = self.suspect;
+        let process = self.record.steps[steps[0]].process;
+        let later = self.record.steps[steps[steps.len() / 2]..].iter().filter(|step| step.process == process);
+        let statements = Vec::from_iter(later.filter_map(Step::statement));
+        let ends = statements.iter().filter(|end| end.end == Some(TransactionEnd::Committed));
+        let committed = BTreeSet::from_iter(ends.map(|end| end.transaction));
+        let writes = statements.iter().filter(|write| committed.contains(&write.transaction));
+        writes
+            .flat_map(|write| &write.changes)
+            .any(|change| change.table.oid != table.oid && !is_renewal(change))
     }
 
     async fn read(&mut self, condition: &str) -> Result<Option<Row>, Failure> {
@@ -211,15 +231,19 @@ impl Experiment<'_> {
         let number = |row: &Option<Row>, column: usize| row.as_ref()?[column].as_ref()?.parse::<i64>().ok();
         let mut values = Vec::new();
         for (column, cell) in row.iter().enumerate().filter(|(column, _)| !table.key.contains(column)) {
-            let is_counter = changes.clone().filter(|change| change.table.oid == table.oid).any(|change| {
-                let both = number(&change.old, column).zip(number(&change.new, column));
-                both.is_some_and(|(old, new)| new.checked_sub(old) == Some(1))
-            });
+            let counter =
+                changes.clone().filter(|change| change.table.oid == table.oid).find_map(
+                    |change| match number(&change.new, column)?.checked_sub(number(&change.old, column)?)? {
+                        1 => Some(MANY_ATTEMPTS),
+                        -1 => Some(LAST_ATTEMPT),
+                        _ => None,
+                    },
+                );
             let times = cell.as_deref().filter(|_| !table.times_in(row, column).is_empty());
             let older = times.and_then(|cell| {
                 times::shift(cell, times::older_by(file.horizon()), |time| time.is_within(file.reach()))
             });
-            values.extend(older.or(is_counter.then(|| MANY_ATTEMPTS.into())).map(|value| (column, value)));
+            values.extend(older.or(counter.map(str::to_owned)).map(|value| (column, value)));
         }
         values
     }

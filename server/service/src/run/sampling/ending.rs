@@ -2,10 +2,9 @@
 
 use script::Failure;
 
-use super::blockers::suspects;
+use super::blockers::{TAKES_OF_A_BLOCKER, suspects};
 use super::trail::Counts;
 use super::{Plan, Sampler};
-use crate::limits::JOBS_MAX;
 use crate::limits::waits::sampling::{GAP, LONG_QUIET, QUIET, REST};
 use crate::report::doubt::Reason;
 use crate::run::ending::invariants;
@@ -70,7 +69,14 @@ impl Sampler<'_, '_> {
         }
         self.last_reading = now;
         let suspects = suspects(self.scene.rig, &self.scene.record);
-        suspects.iter().any(|suspect| suspect.steps.len() > JOBS_MAX as usize)
+        suspects.iter().any(|suspect| suspect.steps.len() >= TAKES_OF_A_BLOCKER)
+    }
+
+    /// Whether a slow worker keeps taking one row, but has not yet taken it often enough to count as stuck.
+    fn needs_more_takes(&mut self) -> bool {
+        let suspects = suspects(self.scene.rig, &self.scene.record);
+        let most = suspects.iter().map(|suspect| suspect.steps.len()).max();
+        most.is_some_and(|takes| takes < TAKES_OF_A_BLOCKER)
     }
 
     pub(super) async fn has_ended(&mut self) -> Result<bool, Failure> {
@@ -114,6 +120,7 @@ impl Sampler<'_, '_> {
         let (results, _) = invariants(self.scene.rig, &self.scene.record).await?;
         let is_right = results.iter().all(|result| result.holds());
         let has_ended = match self.plan {
+            Plan::Serial if !is_patient && !is_right => !self.needs_more_takes(),
             _ if !is_patient => true,
             Plan::Serial => is_done && is_right,
             _ if is_right => is_done || quiet > LONG_QUIET,

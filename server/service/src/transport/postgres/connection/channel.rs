@@ -199,6 +199,7 @@ impl Channel for Connection {
         let transaction = &self.transaction;
         Some(Backend {
             pid: self.link.pid,
+            has_begun: transaction.is_in_block,
             is_in_transaction: transaction.has_steps,
             may_hold_locks: transaction.locks,
             has_uncommitted_writes: transaction.has_changes && !transaction.has_failed,

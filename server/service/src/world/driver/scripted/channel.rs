@@ -146,6 +146,7 @@ impl Channel for Exchange {
         let pid = self.id as i32;
         Some(Backend {
             pid,
+            has_begun: false,
             is_in_transaction,
             may_hold_locks,
             has_uncommitted_writes,
