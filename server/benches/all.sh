@@ -3,13 +3,13 @@
 #
 #   server/benches/all.sh PROGRAM [PART...]
 #
-# The parts are dashboard, locks, check, dumps, test, live, exercises, lessons, room, pgbench, recipe and idle; by default all. ROUNDS is the
+# The parts are dashboard, brokers, locks, check, dumps, test, live, exercises, lessons, room, pgbench, recipe and idle; by default all. ROUNDS is the
 # number of rounds, by default 3. Run `./dev test` once before, which installs the servers and packages.
 # It goes on after a part that fails or misses a target, names those parts at the end, and then exits with 1.
 set -euo pipefail
 
 readonly ROUNDS=${ROUNDS:-3}
-readonly PARTS=(dashboard locks check dumps test live exercises lessons room pgbench recipe idle)
+readonly PARTS=(dashboard brokers locks check dumps test live exercises lessons room pgbench recipe idle)
 readonly START_SECONDS_MAX=60
 readonly IDLE_SECONDS=5
 readonly WITH_POSTGRES=server/engine/throwaway-postgres.sh
@@ -49,6 +49,7 @@ with_server() (
 )
 
 drive_dashboard() { repeat node server/benches/dashboard.mjs "$1" --rounds 1; }
+drive_broker() { node server/benches/dashboard.mjs "$1" nats --broker "$broker" --rounds "$ROUNDS"; }
 drive_locks() { node server/benches/dashboard.mjs "$1" locks; }
 
 with_chromium() {
@@ -67,9 +68,22 @@ measure_lessons() { repeat with_chromium node server/benches/lessons.mjs "$INTER
 measure_pgbench() { UNRECORDED=no server/engine/benches/against-pgbench.sh "$ROUNDS"; }
 measure_idle() { repeat server/benches/idle.sh "$IDLE_SECONDS"; }
 
+# Each broker is measured beside NATS alone, because an idle one takes processor time too.
+measure_brokers() {
+    local broker status=0
+    if [ -z "${INTERLEAVE_TEST_NATS:-}" ]; then
+        server/engine/throwaway-nats.sh server/benches/all.sh "$INTERLEAVE_BIN" brokers
+        return
+    fi
+    for broker in kafka rabbitmq; do
+        with_server 'http://[0-9.:]*' drive_broker --engine "$broker=temporary" --engine "nats=$INTERLEAVE_TEST_NATS" || status=1
+    done
+    return "$status"
+}
+
 measure_test() {
     local status=0 targets=("$WITH_POSTGRES" server/service/benches/targets.sh "$INTERLEAVE_BIN")
-    "${targets[@]}" "$ROUNDS" --only bugs frontrun run seeded cache outbox || status=1
+    "${targets[@]}" "$ROUNDS" --only bugs frontrun run seeded cache outbox jvms || status=1
     repeat "${targets[@]}" 1 --only workers consumers || status=1
     return "$status"
 }

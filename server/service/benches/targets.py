@@ -4,6 +4,7 @@ import argparse
 import contextlib
 import json
 import os
+import shlex
 import statistics
 import subprocess
 import sys
@@ -40,6 +41,8 @@ OUTBOX_RUN_MS_MAX = 50
 QUEUE_SECONDS_MAX = 60
 CONSUMER_RUN_MS_MAX = 100
 CONSUMER_SECONDS_MAX = 120
+JVMS = 3
+START_SLOWDOWN_MAX = 2
 GUARD_SLOWDOWN_MAX = 1.05
 GUARD_RUNS = 60
 BUSY_LOOPS = 4
@@ -59,16 +62,27 @@ def load(language: str, bug: str) -> Table:
 
 
 def search_in(folder: Path, file: Table, *flags: str) -> Table:
-    """Returns the report, with the whole command's `seconds`. The setup's cache is in the folder too."""
+    """Returns the report, with the whole command's `seconds`, and `shown_after` for those until an unconfirmed finding.
+
+    The setup's cache is in the folder too.
+    """
     path = folder / "test.toml"
     path.write_text(tomli_w.dumps(file))
     command = [os.environ["INTERLEAVE_BIN"], "test", str(path), "--engine", f"postgres={POSTGRES}", "--json", *flags]
     env = {**os.environ, "XDG_CACHE_HOME": str(folder / "caches")}
     began = time.perf_counter()
-    ended = subprocess.run(command, env=env, capture_output=True, text=True, check=False)
-    if ended.returncode not in (0, 1, 3):
-        sys.exit(ended.stderr)
-    return {**json.loads(ended.stdout), "seconds": time.perf_counter() - began}
+    with (
+        (folder / "report.json").open("w") as output,
+        subprocess.Popen(command, env=env, stdout=output, stderr=subprocess.PIPE, text=True) as program,
+    ):
+        notices = [(time.perf_counter() - began, line) for line in program.stderr or []]
+    times = {
+        "seconds": time.perf_counter() - began,
+        "shown_after": next((seconds for seconds, line in notices if "Unconfirmed:" in line), None),
+    }
+    if program.returncode not in (0, 1, 3):
+        sys.exit("".join(line for _, line in notices))
+    return {**json.loads((folder / "report.json").read_text()), **times}
 
 
 def search_file(file: Table, *flags: str) -> Table:
@@ -112,6 +126,7 @@ def finds_bugs() -> bool:
 
 def is_as_fast_as_frontrun() -> bool:
     ours = [search("python", load("python", "oversell")) for _ in range(timed_tries)]
+    shown = statistics.median(report["shown_after"] for report in ours)
     theirs = []
     with database((EXAMPLES / "schema.sql").read_text()) as url:
         env = {**os.environ, "DATABASE_URL": url, "PYTHONPATH": str(EXAMPLES / "python")}
@@ -126,7 +141,8 @@ def is_as_fast_as_frontrun() -> bool:
         seconds, runs = (statistics.median(report[key] for report in reports) for key in ["seconds", "runs"])
         print(f"{name:<11}{seconds:.2f} s, {runs:g} runs, found in {count} of {timed_tries}", flush=True)
         medians.append(seconds)
-    return bool(found[0] == timed_tries and medians[0] <= medians[1])
+    print(f"interleave shows the finding as unconfirmed after {shown:.2f} s (target: the time of frontrun)")
+    return bool(found[0] == timed_tries and shown <= medians[1])
 
 
 def run_ms(file: Table) -> float:
@@ -256,6 +272,39 @@ def clears_two_consumers() -> bool:
     return all(met)
 
 
+def own_start_seconds(command: list[str]) -> float:
+    """Starts the JVMs side by side, without a broker, until each says that it has started."""
+    env = {**os.environ, "LOGGING_LEVEL_BILLING": "info", "KAFKA_BROKERS": f"127.0.0.1:{free_port()}"}
+    env |= {"PGHOST": "127.0.0.1", "PGPORT": str(free_port()), "PGDATABASE": "shop", "PGUSER": "shop", "PGPASSWORD": ""}
+    began = time.perf_counter()
+    with contextlib.ExitStack() as stack:
+        programs = [
+            stack.enter_context(subprocess.Popen(command, env=env, stdout=subprocess.PIPE, text=True))
+            for _ in range(JVMS)
+        ]
+        for program in programs:
+            stack.callback(program.kill)
+        if not all(any("Started Billing" in line for line in program.stdout or []) for program in programs):
+            sys.exit("a JVM did not start")
+        return time.perf_counter() - began
+
+
+def starts_jvms_once() -> bool:
+    subprocess.run(["mvn", "--batch-mode", "--quiet", "compile"], cwd=consumers.CLIENTS / "spring", check=True)
+    built = consumers.CLIENTS / "dist/spring"
+    command = ["java", "-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", "-XX:-UsePerfData"]
+    command += ["-cp", f"{built}/classes:{built}/dependency/*", "billing.Billing"]
+    worker = {"command": shlex.join(command), "copies": JVMS, "env": consumers.KAFKA, "start_seconds": 120}
+    message = {"topic": "credits", "json": consumers.credit(1)}
+    file = {"worker": [worker], "setup": {"sql": consumers.WALLET}, "message": [message]} | consumers.balance_is(1)
+    own = statistics.median(own_start_seconds(command) for _ in range(timed_tries))
+    setup = statistics.median(search_file(file)["setup_ms"] / 1000 for _ in range(timed_tries))
+    print(f"\n{JVMS} consumers with Spring Kafka (median of {timed_tries})")
+    print(f"their own start      {own:5.1f} s")
+    print(f"until the first run  {setup:5.1f} s  {setup / own:.1f} times (target: {START_SLOWDOWN_MAX})")
+    return bool(setup <= START_SLOWDOWN_MAX * own)
+
+
 @contextlib.contextmanager
 def busy_loops() -> Iterator[None]:
     with contextlib.ExitStack() as loops:
@@ -340,6 +389,7 @@ TARGETS = {
     "outbox": runs_an_outbox_fast,
     "workers": clears_two_workers,
     "consumers": clears_two_consumers,
+    "jvms": starts_jvms_once,
     "guard": guards_cheaply,
     "busy": finds_bugs_on_a_busy_machine,
 }

@@ -3,7 +3,7 @@
 #
 #   server/engine/throwaway-postgres.sh server/service/benches/targets.sh PROGRAM [TRIES] [--only NAME...]
 #
-# The names are bugs, frontrun, run, seeded, cache, outbox, workers, consumers, guard and busy.
+# The names are bugs, frontrun, run, seeded, cache, outbox, workers, consumers, jvms, guard and busy.
 set -euo pipefail
 
 here=$(cd "$(dirname "${BASH_SOURCE[0]}")" && pwd)
