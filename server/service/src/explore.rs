@@ -321,6 +321,7 @@ impl<'w> Explorer<'w> {
         }
         self.serve_requests().await?;
         self.note_first_run();
+        progress(Progress { runs: self.runs, pending: 1, stress_runs: self.bursts });
         self.attempt.search = Some(Search::new(Limits::new(self.preemptions(), self.options.reduce)));
         while let Some(mut plan) = self.next_plan() {
             let outcome = match self.explore(&mut plan).await {

@@ -176,8 +176,9 @@ impl Explorer<'_> {
                 self.options.max_runs
             )),
             search::Reason::Time => Stop::Limit(format!(
-                "the limit of {:?} was reached; raise --max-time, or lower --preemptions",
-                self.options.max_time
+                "the limit of {:?} was reached; raise --max-time, or lower --preemptions{}",
+                self.options.max_time,
+                self.time_still_needed().unwrap_or_default()
             )),
             search::Reason::Branches => {
                 Stop::Limit("more branches were pending than the search can keep; lower --preemptions".into())
@@ -198,6 +199,14 @@ impl Explorer<'_> {
             search::Reason::Disturbed => doubt(Reason::RunsDisturbed),
             _ => Stop::Limit("it was interrupted".into()),
         }
+    }
+
+    /// How long the runs that are known to be pending would take, as a sentence without its full stop.
+    fn time_still_needed(&self) -> Option<String> {
+        let pending = u32::try_from(self.attempt.search.as_ref()?.pending()).ok()?;
+        let each = self.busy.checked_div(u32::try_from(self.runs).ok()?)?;
+        let needed = each.checked_mul(pending).filter(|needed| needed.as_secs() > 0)?;
+        Some(format!(". The search needs at least {} more", span(needed)))
     }
 
     fn time_notes(&self) -> Vec<String> {

@@ -6,6 +6,7 @@
 use std::collections::BTreeMap;
 
 use script::Failure;
+use tracing::info;
 
 use super::activity::Activity;
 use super::held_ids::HeldIds;
@@ -23,6 +24,8 @@ use crate::world::{Renewal, World};
 
 /// Digits of a number that may be a counter, and is too small to be a time.
 const COUNTER_DIGITS_MAX: usize = 9;
+/// PostgreSQL's type `oid`. Such a column refers to large objects, which the server numbers, and not the process.
+const OID_TYPE: u32 = 26;
 
 /// What a serial run gives, as far as it should be the same each time. Reads that a cache saves are no part of it.
 #[derive(PartialEq, Eq, Hash)]
@@ -77,6 +80,8 @@ impl Baseline {
         let has_counter = small_numbers(runner.world, &warm, &held_ids) != counters;
         let mut doubt = None;
         if runner.world.rig.restarts.cause().is_none() && (difference.is_some() || has_counter) {
+            let column = counting_column(runner.world, &cold, &warm, &held_ids);
+            info!(?difference, column, "two serial runs differ, so the processes start again");
             runner.world.rig.restarts.request();
             let restarted = run(runner).await?;
             let is_repeated = signature(runner.world, &restarted) == first;
@@ -89,7 +94,6 @@ impl Baseline {
                 Some(difference) => doubt = Some(hidden_state(runner.world, &difference)),
                 // Numbers that differ after a restart too are random.
                 None if is_repeated && small_numbers(runner.world, &restarted, &held_ids) == counters => {
-                    let column = counting_column(runner.world, &cold, &warm, &held_ids);
                     restart_for_each_run(runner, without_restart(&format!("{column} got other numbers")));
                 }
                 None => {}
@@ -282,9 +286,10 @@ fn signature_of_steps(world: &World, record: &Record) -> Signature {
 fn small_numbers(world: &World, record: &Record, held_ids: &HeldIds) -> BTreeMap<String, Vec<i32>> {
     let mut numbers = BTreeMap::new();
     for TableDifference { table, added, .. } in differences(world, record) {
-        for (index, column) in
-            table.columns.iter().enumerate().filter(|(index, _)| !held_ids.has(table, *index))
-        {
+        for (index, column) in table.columns.iter().enumerate() {
+            if held_ids.has(table, index) || column.type_oid == OID_TYPE {
+                continue;
+            }
             let cells = added.iter().filter_map(|row| row.get(index)?.as_ref());
             let small = cells.filter(|cell| cell.len() <= COUNTER_DIGITS_MAX);
             let mut small = Vec::from_iter(small.filter_map(|cell| cell.parse().ok()));

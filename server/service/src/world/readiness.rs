@@ -128,8 +128,8 @@ impl Readiness {
                 format!("{title} did not answer GET {path} within {seconds} s.")
             }
             None => format!(
-                "{title} did not listen on its port within {seconds} s. It must use the variable PORT (it was {}), \
-                 or put {{{{port}}}} into the command. If it only starts slowly, raise start_seconds. A process without \
+                "{title} did not listen on its port within {seconds} s. If it only starts slowly, raise start_seconds. \
+                 It must use the variable PORT (it was {}), or put {{{{port}}}} into the command. A process without \
                  HTTP is a [[worker]].",
                 rig.fleet.driver().addresses(process).port
             ),

@@ -183,7 +183,9 @@ pub(super) fn coverage(tested: &Tested) -> Vec<String> {
         (Verdict::Holds, _) => vec![format!("{PREEMPTION} --preemptions raises the bound.")],
         (Verdict::Undecided, Some(unfinished)) if tested.is_confirmed => {
             // With a doubt, the smaller bound would be undecided too.
-            let acceptable = unfinished.preemptions_covered.filter(|_| tested.checked.doubts.is_empty());
+            let acceptable = unfinished
+                .preemptions_covered
+                .filter(|covered| tested.checked.doubts.is_empty() && *covered < tested.bound.preemptions);
             let advice = acceptable.map(|count| {
                 format!("To accept that bound, put `preemptions = {count}` at the top of the file.")
             });
@@ -235,7 +237,11 @@ fn effort(tested: &Tested) -> String {
 }
 
 pub(super) fn progress(Progress { runs, pending, .. }: Progress) -> String {
-    format!("{}, at least {pending} to go", counted(runs, "run"))
+    match (runs, pending) {
+        (0, _) => "making the first run".into(),
+        (_, 0) => format!("{}, making the last checks", counted(runs, "run")),
+        _ => format!("{}, at least {pending} to go", counted(runs, "run")),
+    }
 }
 
 /// One line for each file, and the totals.
