@@ -172,6 +172,9 @@ impl Explorer<'_> {
             _ if broken.iter().all(|name| is_final(name)) => waits::OUTPUT,
             Some(settle) => settle,
             None if record.has_outage() && !record.has_done_too_much => waits::SETTLE_AFTER_OUTAGE,
+            None if world.rig.background().metrics.has_suspects() && !record.has_done_too_much => {
+                waits::SETTLE_AFTER_STRAY_COUNT
+            }
             None if is_always_broken && world.rig.background().rounds.is_empty() => {
                 waits::SETTLE_IF_ALWAYS_BROKEN
             }

@@ -11,7 +11,7 @@ use super::record::Abort;
 use super::{Halt, Run, Scene};
 use crate::limits::waits;
 use crate::report::doubt::{Reason, Stall};
-use crate::step::{ActorId, StepBody};
+use crate::step::{ActorId, Step, StepBody};
 use crate::transport::{ChannelId, OperationKind, Stage};
 use crate::world::Rig;
 use crate::world::router::{Line, Mode, Owner};
@@ -24,6 +24,8 @@ impl Run<'_> {
         self.scene.rig.gate().set_mode(Mode::Watching);
         let sessions = 0..self.scene.rig.cast.sessions;
         let (mut last_progress, mut lanes) = (Instant::now(), Lanes::default());
+        // No key of Redis expires in a burst, so loops that wait for each other's locks would ask for ever.
+        let mut last_other_step = Instant::now();
         while self.scene.record.abort.is_none() && !self.scene.notice_exit() {
             let steps = self.scene.record.steps.len();
             for actor in sessions.clone() {
@@ -41,14 +43,18 @@ impl Run<'_> {
             self.scene.rig.await_all_idle().await?;
             let has_open_work = self.run_wave(&mut lanes).await?;
             let is_waiting = sessions.clone().any(|actor| self.scene.is_in_flight(actor));
-            if self.scene.record.steps.len() > steps {
+            if !self.scene.record.steps[steps..].iter().all(is_command_without_effect) {
+                last_other_step = Instant::now();
+            }
+            let has_new_steps = self.scene.record.steps.len() > steps;
+            if has_new_steps && last_other_step.elapsed() > waits::KEY_LOOP {
+                give_up(&mut self.scene);
+            } else if has_new_steps {
                 last_progress = Instant::now();
             } else if !has_open_work && !is_waiting && are_timers_due {
                 break;
             } else if last_progress.elapsed() > self.scene.stall_limit() + self.scene.timing.longest_delay() {
-                let reason = Reason::Stall { actor: "a burst".into(), stall: Stall::EndlessBurst };
-                let doubt = reason.at(self.scene.rig.cast.line_of_system());
-                self.scene.record.abort = Some(Abort::Stall { doubt, process: 0 });
+                give_up(&mut self.scene);
             } else if !self.scene.rig.pump(Instant::now() + waits::DISMISS_PAUSE).await? {
                 (0..self.scene.rig.cast.service_processes)
                     .for_each(|process| self.scene.rig.gate().dismiss_polls(process));
@@ -96,6 +102,16 @@ impl Run<'_> {
         };
         Ok(scene.router().lines().any(|(_, line)| is_unowned(line) && is_open(line)))
     }
+}
+
+fn is_command_without_effect(step: &Step) -> bool {
+    step.command().is_some_and(|command| command.changes.is_empty())
+}
+
+fn give_up(scene: &mut Scene) {
+    let reason = Reason::Stall { actor: "a burst".into(), stall: Stall::EndlessBurst };
+    let doubt = reason.at(scene.rig.cast.line_of_system());
+    scene.record.abort = Some(Abort::Stall { doubt, process: 0 });
 }
 
 /// The lanes of connections that several sessions may use.

@@ -55,10 +55,17 @@ impl Moves<'_> {
         // A run in which the peer keeps the partitions is shorter, so it comes first.
         choices.sort_by_cached_key(|choice| is_rejoin(self.scene, choice));
         let has_other_moves = !choices.is_empty();
+        let has_one_given_up = loops.iter().any(|(actor, _)| self.has_given_up(*actor));
         for (actor, channel) in loops {
-            choices.extend(loop_choice(self.scene, actor, channel, has_other_moves));
+            let can_yield = has_other_moves || has_one_given_up && !self.has_given_up(actor);
+            choices.extend(loop_choice(self.scene, actor, channel, can_yield));
         }
         choices
+    }
+
+    /// Whether the next step of an actor that has looped is no repeat. It may release what the other loops wait for.
+    fn has_given_up(&self, actor: ActorId) -> bool {
+        self.loops.next_repeat(self.scene, actor).is_none() && cycle_of(self.scene, actor).is_none()
     }
 
     /// Whether the actor only repeats itself until another actor moves, or until it gives up.

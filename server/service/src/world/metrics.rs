@@ -102,6 +102,11 @@ impl Metrics {
         }
     }
 
+    /// Whether a read was taken for a step, and may have come from a timer.
+    pub fn has_suspects(&self) -> bool {
+        self.suspects.keys().any(|key| self.may_be_one(*key) && !self.is_known(*key))
+    }
+
     /// The keys of the suspects that were never awaited, and how long their timers may take. Each is returned once.
     pub fn take_suspects(&mut self) -> (Vec<u64>, Duration) {
         let is_open =

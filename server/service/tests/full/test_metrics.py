@@ -38,4 +38,5 @@ class Metrics(ScriptedCase):
         is_behind = "select where (select count(*) from counter where n = 1) > 0"
         repairs = service(START=[every(7, branch(is_behind, [ADD]))])
         file = scripted(one(sleep(4), ADD), service=repairs)
-        self.assertNotEqual(self.finish(self.start(file, "--max-time", "60")).code, BROKEN)
+        ended = self.finish(self.start(file, "--max-time", "60"))
+        self.assertNotEqual(ended.code, BROKEN, ended.stdout)

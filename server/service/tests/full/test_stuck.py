@@ -1,6 +1,6 @@
 """Work that is stuck: a row that blocks an outbox, and locks in Redis that are taken in opposite orders."""
 
-from harness import BROKEN, UNDECIDED, Table
+from harness import BAD_FILE, BROKEN, Table
 from scripted import (
     ADD,
     ScriptedCase,
@@ -68,7 +68,7 @@ class BlockedOutbox(ScriptedCase):
 
     def test_high_limit_of_attempts_is_not_stuck(self) -> None:
         job = [NEXT, COUNT, branch("select where %(attempts)s >= 9000", [PARK], otherwise=SEND)]
-        self.assertEqual(self.finish(self.start(relay(*job))).code, UNDECIDED)
+        self.assertIn("works for ever", self.expect(BAD_FILE, relay(*job)).stderr)
 
 
 def lockers(first: list[Step], second: list[Step]) -> Table:
@@ -95,7 +95,8 @@ class Deadlocks(ScriptedCase):
         self.assertIn("a lock in PostgreSQL", summary["cause"])
 
     def test_short_lock_expires(self) -> None:
-        self.assert_holds(lockers(locked("a", "b", milliseconds=500), locked("b", "a", milliseconds=500)))
+        file = lockers(locked("a", "b", milliseconds=500), locked("b", "a", milliseconds=500))
+        self.assert_holds(file | {"preemptions": 1})
 
     def test_locker_that_backs_off_holds(self) -> None:
         backs_off = [take_lock("b"), attempt(1, take_lock("a", tries=8), in_redis("DEL a")), in_redis("DEL b"), ADD]
