@@ -2,7 +2,19 @@
 
 from harness import Table, full_tier, python, steps
 from queues import ADD_EVENT, MARK_SENT, NEXT_EVENT, OUTBOX, relayed
-from scripted import ADD, COUNTER, ScriptedCase, ask, attempt, call, checked_call, later, need, one, scripted
+from scripted import (
+    ADD,
+    COUNTER,
+    ScriptedCase,
+    ask,
+    attempt,
+    call,
+    checked_call,
+    later,
+    need,
+    one,
+    scripted,
+)
 from systems import counts, system
 
 ADDRESSES = {"pika": "{{amqp_url}}", "kafka-python": "{{kafka_brokers}}", "boto3": "{{sqs_url}}"}

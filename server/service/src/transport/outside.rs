@@ -36,7 +36,9 @@ struct Call {
 impl Call {
     fn answer(&mut self, replacement: Option<Response>) {
         // The caller may have given up. The call has arrived all the same.
-        self.answer.take().map(|answer| answer.send(replacement));
+        if let Some(answer) = self.answer.take() {
+            _ = answer.send(replacement);
+        }
         self.stage = Stage::Closed;
     }
 

@@ -3,11 +3,14 @@
 import importlib
 import os
 import time
+from collections.abc import Callable
 
 import psycopg
 
+Publish = Callable[[str], object]
 
-def with_pika(confirms=True):
+
+def with_pika(confirms: bool = True) -> Publish:
     pika = importlib.import_module("pika")
     channel = pika.BlockingConnection(pika.URLParameters(os.environ["BROKER"])).channel()
     if confirms:
@@ -15,12 +18,12 @@ def with_pika(confirms=True):
     return lambda body: channel.basic_publish("", "events", body)
 
 
-def with_kafka_python():
+def with_kafka_python() -> Publish:
     producer = importlib.import_module("kafka").KafkaProducer(bootstrap_servers=os.environ["BROKER"])
     return lambda body: producer.send("events", body.encode(), key=b"order").get()
 
 
-def with_boto3():
+def with_boto3() -> Publish:
     sqs = importlib.import_module("boto3").client("sqs", region_name="us-east-1")
     return lambda body: sqs.send_message(QueueUrl=f"{os.environ['BROKER']}/000000000000/events", MessageBody=body)
 

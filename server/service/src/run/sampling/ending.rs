@@ -82,11 +82,9 @@ impl Sampler<'_, '_> {
     pub(super) async fn has_ended(&mut self) -> Result<bool, Failure> {
         let (now, patience) = (self.clock.now(), self.patience());
         let quiet = now - self.last_news;
-        if self.plan == Plan::Serial && self.is_stuck_on_a_row() {
-            self.excuse(Reason::NeverAtRest);
-            return Ok(true);
-        } else if now > patience * if self.plan == Plan::Serial { FIRST_PATIENCES_MAX } else { PATIENCES_MAX }
-        {
+        let is_first = self.plan == Plan::Serial;
+        let limit = patience * if is_first { FIRST_PATIENCES_MAX } else { PATIENCES_MAX };
+        if is_first && self.is_stuck_on_a_row() || now > limit {
             self.excuse(Reason::NeverAtRest);
             return Ok(true);
         } else if quiet < QUIET || now < self.last_reading + GAP || self.is_under_way() {
