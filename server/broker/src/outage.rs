@@ -5,7 +5,7 @@
 
 use std::fmt;
 
-/// What a publisher gets in place of its confirmation.
+/// The failure that a publisher gets in place of its confirmation.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum PublishError {

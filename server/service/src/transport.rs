@@ -193,7 +193,7 @@ impl Probe {
 #[derive(Debug, Clone, Copy)]
 pub struct Backend {
     pub pid: i32,
-    /// It has sent BEGIN, which has fixed the value of `now()`.
+    /// The connection has sent BEGIN, which has fixed the value of `now()`.
     pub has_begun: bool,
     /// Its transaction has had a step.
     pub is_in_transaction: bool,

@@ -17,11 +17,11 @@ fn changes(step: &Step) -> &[RowChange] {
     step.statement().map_or(&[], |statement| &statement.changes)
 }
 
-/// What the invariants read. Work on anything else tests nothing.
+/// The data that the invariants read. Work on anything else tests nothing.
 pub struct Scope {
     /// The words of the invariants, in lower case.
     names: BTreeSet<String>,
-    /// They name a table, the calls or the publishes. Otherwise any write may matter, through a view or a response.
+    /// The invariants name a table, the calls or the publishes. Otherwise any write may matter, as through a view.
     names_data: bool,
 }
 

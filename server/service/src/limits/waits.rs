@@ -30,9 +30,9 @@ pub const SETTLE: Duration = ms(2_200);
 pub const SETTLE_IF_ALWAYS_BROKEN: Duration = ms(5_500);
 /// The same if runs fill an outbox or a job table, and nothing has taken it up.
 pub const SETTLE_WITH_BACKLOG: Duration = ms(10_500);
-/// The same if a count has come irregularly among the steps, since a timer that repairs may have sent it.
+/// The wait before a verdict after an irregular count, since a timer that repairs may have sent it.
 pub const SETTLE_AFTER_STRAY_COUNT: Duration = ms(10_500);
-/// The same after an outage, since a process may retry from its memory after a pause.
+/// The wait before a verdict after an outage, since a process may retry from its memory after a pause.
 pub const SETTLE_AFTER_OUTAGE: Duration = ms(10_500);
 
 // An actor that was released

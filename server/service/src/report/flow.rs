@@ -139,8 +139,8 @@ pub enum StepRole {
     ServiceAnswer(String, Option<u16>),
     /// A request, a call to the outside or a response.
     Http,
-    /// Its call fails in an outage.
+    /// The actor's call fails in an outage.
     FailCall,
-    /// Its publish fails in an outage.
+    /// The actor's publish fails in an outage.
     FailPublish,
 }

@@ -23,7 +23,7 @@ const OWN_AFTER: u32 = 3;
 struct Suspect {
     /// By the state of the work in which it came: how often it has.
     states: HashMap<u64, u32>,
-    /// Its process had run for this long, so its interval is no longer.
+    /// The uptime of the process when the read came. A timer's interval is no longer than that.
     uptime: Duration,
     is_examined: bool,
 }
@@ -35,7 +35,7 @@ pub struct Metric {
     pub probe: Probe,
     /// The tables that it reads; none if it may read any.
     pub tables: Option<BTreeSet<u32>>,
-    /// Its interval is no longer than this.
+    /// The upper bound of the timer's interval.
     pub interval: Duration,
     /// By process: when it last came, and in which turn of the router.
     last: BTreeMap<usize, (Instant, u64)>,

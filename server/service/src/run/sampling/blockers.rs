@@ -49,7 +49,7 @@ pub struct Suspect {
     pub steps: Vec<usize>,
 }
 
-/// What the experiments have shown.
+/// The results of the experiments on a row that may block its queue.
 pub enum Finding {
     Blocks(Blocker),
     /// The worker never finishes this row, but no other row was seen to wait for it.
