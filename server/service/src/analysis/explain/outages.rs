@@ -8,7 +8,7 @@ use super::patterns::Pattern;
 use super::{Candidate, CauseTest};
 use crate::step::{Outage, Reply, Step, StepBody};
 
-/// The same for a call or a publish, whether it took effect or failed.
+/// The shape of a call or a publish, which is the same whether it took effect or failed.
 fn shape_of(body: &StepBody) -> Option<String> {
     match body {
         StepBody::Call(call) | StepBody::ServiceCall(call) => Some(shape_of_call(call)),
