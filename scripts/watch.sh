@@ -14,6 +14,7 @@ server=
 round=0
 
 watch() {
+    export CARGO_INCREMENTAL=${CARGO_INCREMENTAL:-1}
     need_cargo
     need_wasm
     mark=$target/watch-mark
