@@ -20,6 +20,8 @@ as_root() {
     fi
 }
 
+is_root_without_password() { [ "$(id -u)" = 0 ] || sudo -n true 2>/dev/null; }
+
 # Only Debian and its children are tested; elsewhere we name what is missing rather than guess a package.
 can_install() { have apt-get && have dpkg-query; }
 

@@ -3,6 +3,8 @@
 #
 #   wasm-toolchain.sh route     prints `own` (plain cargo can do it) or `debian`; installs the packages of
 #                               that route, so it may ask for a password: call it in the foreground
+#   wasm-toolchain.sh unattended
+#                               like `route`, but where a password is needed it names the command to run
 #   wasm-toolchain.sh find      prints the route that is ready and installs nothing; else names the command to run
 #   wasm-toolchain.sh prepare   makes the Debian toolchain when it is not there yet (about a minute, once)
 #
@@ -19,6 +21,7 @@ here=$(cd "$(dirname "${BASH_SOURCE[0]}")" && pwd)
 readonly TARGET=wasm32-unknown-unknown
 readonly TOOLCHAIN=interleave-wasm
 readonly DEBIAN_RUSTC=/usr/bin/rustc
+readonly DEBIAN_PACKAGES=(rustc-web rust-web-src)
 readonly DEBIAN_SOURCES=/usr/lib/rustlib/src/rust/library
 # `rustup target add` waits for ever on a network that swallows packets.
 readonly DOWNLOAD_SECONDS_MAX=60
@@ -53,10 +56,14 @@ download_target() {
     fi
 }
 
-explain_by_hand() {
-    fail "no way to compile for $TARGET was found. By hand, one of:
-    rustup target add $TARGET
-    apt-get install rustc-web rust-web-src      (Debian; needs rustup too, then run this again)"
+name_missing_command() {
+    if [ "${INTERLEAVE_WASM:-}" = debian ]; then
+        fail "the page needs the toolchain $TOOLCHAIN. Run this in a clone, then try again:
+    INTERLEAVE_WASM=debian ./dev build"
+    else
+        fail "the page needs Rust's wasm target. Run this, then try again:
+    rustup target add $TARGET"
+    fi
 }
 
 choose_route() {
@@ -71,16 +78,28 @@ choose_route() {
     elif can_install && have rustup; then
         echo debian
     else
-        explain_by_hand
+        name_missing_command
     fi
 }
 
+debian_needs_password() {
+    local package
+    for package in "${DEBIAN_PACKAGES[@]}"; do
+        is_installed "$package" || is_root_without_password || return 0
+    done
+    return 1
+}
+
+# route [unattended]
 route() {
     local chosen
     chosen=$(choose_route)
     if [ "$chosen" = debian ] && ! debian_is_ready; then
         have rustup || fail "the Debian route links its toolchain with rustup, which is not here"
-        install_packages "the page (wasm)" rustc-web rust-web-src
+        if [ "${1:-}" = unattended ] && debian_needs_password; then name_missing_command; fi
+        # Ubuntu has apt, but not these packages.
+        install_packages "the page (wasm)" "${DEBIAN_PACKAGES[@]}" || INTERLEAVE_WASM='' name_missing_command
+        say "adding the rustup toolchain $TOOLCHAIN, made from Debian's compiler, in $(cache_dir)"
     fi
     echo "$chosen"
 }
@@ -90,12 +109,8 @@ find_route() {
         echo own
     elif debian_is_ready && rustup run "$TOOLCHAIN" cargo --version >/dev/null 2>&1; then
         echo debian
-    elif [ "${INTERLEAVE_WASM:-}" = debian ]; then
-        fail "the page needs the toolchain $TOOLCHAIN. Run this in a clone, then try again:
-    INTERLEAVE_WASM=debian ./dev build"
     else
-        fail "the page needs Rust's wasm target. Run this, then try again:
-    rustup target add $TARGET"
+        name_missing_command
     fi
 }
 
@@ -122,7 +137,7 @@ MANIFEST
     # Without bitcode in its libraries, the page could not be optimised across crates (fat LTO).
     (
         cd "$work"
-        RUSTC=$DEBIAN_RUSTC RUSTC_BOOTSTRAP=1 CARGO_TARGET_DIR="$work/target" \
+        RUSTC=$DEBIAN_RUSTC RUSTC_BOOTSTRAP=1 CARGO_TARGET_DIR="$work/target" CARGO_BUILD_BUILD_DIR="$work/target" \
             CARGO_ENCODED_RUSTFLAGS=-Cembed-bitcode=yes \
             cargo build --quiet --release --target "$TARGET" -Zbuild-std=std,panic_abort,proc_macro,test
     ) >&2
@@ -155,7 +170,7 @@ borrow_from_rustup() {
 }
 
 make_toolchain() {
-    local final=$1 draft work built
+    local final=$1 draft work libraries
     [ -d "$DEBIAN_SOURCES" ] || fail "$DEBIAN_SOURCES is missing: the package rust-web-src holds it"
     say "compiling the standard library for wasm, once (about a minute)"
     mkdir -p "$(cache_dir)"
@@ -165,9 +180,11 @@ make_toolchain() {
     trap "rm -rf '$work' '$draft'" EXIT
     compile_standard_library "$work"
     assemble "$draft" "$final"
-    built=$work/target/$TARGET/release/deps
-    rm -f "$built"/libseed-*
-    cp "$built"/lib*.rlib "$built"/lib*.rmeta "$draft/lib/rustlib/$TARGET/lib/"
+    libraries=$draft/lib/rustlib/$TARGET/lib
+    # The folders in which Cargo leaves libraries differ between its versions.
+    find "$work/target/$TARGET" \( -name 'lib*.rlib' -o -name 'lib*.rmeta' \) ! -name 'libseed*' \
+        -exec cp -t "$libraries" {} +
+    compgen -G "$libraries/libstd-*.rlib" >/dev/null || fail "Cargo left no standard library in $work/target/$TARGET"
     chmod 755 "$draft"
     # Somebody else's run may have been faster; theirs is as good as ours.
     debian_is_ready || mv "$draft" "$final"
@@ -189,7 +206,8 @@ prepare() {
 
 case "${1:-}" in
 route) route ;;
+unattended) route unattended ;;
 find) find_route ;;
 prepare) prepare ;;
-*) fail "usage: wasm-toolchain.sh route|find|prepare" ;;
+*) fail "usage: wasm-toolchain.sh route|unattended|find|prepare" ;;
 esac
