@@ -12,12 +12,15 @@ use xxhash_rust::xxh3::xxh3_64;
 
 use crate::disk::files_below;
 use crate::split::{LazyModule, SplitModules};
+use crate::unsplit;
 
 /// Part of the cache key. Change it when the settings below change.
 const SETTINGS: &str = "wasm-bindgen 0.2.130, web, no typescript, no names, split 0.2.4, long texts whole";
 
 /// The folder for the lazily loaded modules.
 const PARTS: &str = "parts";
+/// The file that says why the wasm could not be split, so that a cached result repeats the warning.
+const SPLIT_FAILURE: &str = "split-failure.txt";
 
 /// The files that make up the page's program.
 pub struct Glue {
@@ -29,6 +32,8 @@ pub struct Glue {
     pub parts: Vec<LazyModule>,
     /// Small scripts that dependencies bring along, by their path beside `js`.
     pub snippets: Vec<(String, Vec<u8>)>,
+    /// The reason why `wasm` is the whole program and `parts` is empty, if splitting failed.
+    pub split_failure: Option<String>,
 }
 
 /// Generates the glue for the wasm file at `input`.
@@ -67,17 +72,54 @@ impl Cache {
         self.folder.join("key")
     }
 
+    fn js_file(&self, name: &str) -> PathBuf {
+        self.folder.join(format!("{name}.js"))
+    }
+
     fn is_for(&self, key: &str) -> bool {
         fs::read_to_string(self.key_file()).is_ok_and(|cached| cached == key)
     }
 
     fn regenerate(&self, key: &str, name: &str, bytes: &[u8]) -> Result<()> {
+        if let Err(cause) = self.write_split(name, bytes) {
+            self.write_whole(name, bytes)
+                .with_context(|| format!("preparing the whole wasm, after splitting failed ({cause:#})"))?;
+            fs::write(self.folder.join(SPLIT_FAILURE), format!("{cause:#}"))?;
+        }
+        // The key is written last, so an interrupted result is generated again.
+        fs::write(self.key_file(), key)?;
+        Ok(())
+    }
+
+    fn clear(&self) -> Result<()> {
         if self.folder.exists() {
             fs::remove_dir_all(&self.folder)?;
         }
+        Ok(())
+    }
+
+    fn write_split(&self, name: &str, bytes: &[u8]) -> Result<()> {
+        self.clear()?;
         let pieces = SplitModules::cut(bytes, &self.folder.join("pieces"))?;
+        let js = self.run_bindgen(name, pieces.main()?)?;
+        fs::write(self.js_file(name), pieces.with_loader(&js)?)?;
+        fs::create_dir_all(self.folder.join(PARTS))?;
+        for part in pieces.parts()? {
+            fs::write(self.folder.join(PARTS).join(&part.name), part.wasm)?;
+        }
+        Ok(())
+    }
+
+    fn write_whole(&self, name: &str, bytes: &[u8]) -> Result<()> {
+        self.clear()?;
+        let js = self.run_bindgen(name, unsplit::link(bytes)?)?;
+        Ok(fs::write(self.js_file(name), js)?)
+    }
+
+    /// Writes the main module and the snippets, and returns the JavaScript glue.
+    fn run_bindgen(&self, name: &str, wasm: Vec<u8>) -> Result<String> {
         Bindgen::new()
-            .input_bytes(name, pieces.main()?)
+            .input_bytes(name, wasm)
             .web(true)?
             .typescript(false)
             // The pieces call each other through the linker's table.
@@ -89,16 +131,7 @@ impl Cache {
             .omit_default_module_path(true)
             .generate(&self.folder)
             .context("wasm-bindgen could not make the JavaScript glue")?;
-        let glue = self.folder.join(format!("{name}.js"));
-        let js = pieces.with_loader(&with_fast_string_copy(&fs::read_to_string(&glue)?)?)?;
-        fs::write(&glue, js)?;
-        fs::create_dir_all(self.folder.join(PARTS))?;
-        for part in pieces.parts()? {
-            fs::write(self.folder.join(PARTS).join(&part.name), part.wasm)?;
-        }
-        // The key is written last, so an interrupted result is generated again.
-        fs::write(self.key_file(), key)?;
-        Ok(())
+        with_fast_string_copy(&fs::read_to_string(self.js_file(name))?)
     }
 
     fn read(&self, name: &str) -> Result<Glue> {
@@ -114,6 +147,7 @@ impl Cache {
             .map(|path| Ok((path.clone(), read(&path)?)))
             .collect::<Result<_>>()?;
         let (js, wasm) = (read(&format!("{name}.js"))?, read(&format!("{name}_bg.wasm"))?);
-        Ok(Glue { js, wasm, parts, snippets })
+        let split_failure = fs::read_to_string(self.folder.join(SPLIT_FAILURE)).ok();
+        Ok(Glue { js, wasm, parts, snippets, split_failure })
     }
 }

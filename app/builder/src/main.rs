@@ -9,6 +9,7 @@ mod site;
 mod sizes;
 mod split;
 mod stylesheet;
+mod unsplit;
 
 use std::path::{Path, PathBuf};
 
@@ -74,6 +75,13 @@ fn main() -> Result<()> {
 
 fn add_glue(site: &mut Site, wasm: &Path) -> Result<()> {
     let glue = glue::generate(wasm, OUTPUT_NAME)?;
+    if let Some(cause) = &glue.split_failure {
+        eprintln!(
+            "warning: the page's wasm could not be split, so it is served whole and loads more slowly. \
+             Rust {} is known to split it. The cause: {cause}",
+            env!("CARGO_PKG_RUST_VERSION")
+        );
+    }
     let mut js = String::from_utf8(glue.js)?;
     for part in glue.parts {
         js = js.replace(&part.name, &site.add_part(part.wasm));

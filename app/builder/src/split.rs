@@ -4,6 +4,7 @@
 //! table.
 
 use std::fs;
+use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::path::{Path, PathBuf};
 
 use anyhow::{Context, Result, anyhow};
@@ -34,7 +35,10 @@ impl SplitModules {
         options.output_dir = folder;
         options.main_out_path = &main;
         options.link_name = LOADER;
-        let split = wasm_split_cli_support::transform(options).map_err(|error| anyhow!("{error:#}"));
+        // The splitter asserts what it expects of the compiler's output, so a newer compiler can make it panic.
+        let split = catch_unwind(AssertUnwindSafe(|| wasm_split_cli_support::transform(options)))
+            .map_err(|_| anyhow!("the splitter panicked"))?
+            .map_err(|error| anyhow!("{error:#}"));
         let split = split.context("cutting the page's program in two; was it linked with --emit-relocs?")?;
         Ok(Self { folder: folder.to_owned(), parts: split.split_modules })
     }
