@@ -9,8 +9,6 @@ readonly FIRST_COMMAND='./dev test' MORE_COMMAND='./dev test more' FULL_COMMAND=
 readonly CHILD_REASON='only a child process of the other tests'
 # A run waits for its engine more than it computes: with one test for each core, the cores would often be idle.
 readonly TESTS_PER_CORE=3
-# The 256 open files that macOS allows by default are too few for that many tests.
-readonly OPEN_FILES_MIN=4096
 # Each script starts a server for the command that follows it.
 readonly WITH_ALL_SERVERS=(server/engine/throwaway-{nats,zookeeper,postgres,mariadb}.sh)
 
@@ -53,7 +51,6 @@ check_ignored_tests() {
 run_rust_tests() {
     local ignored selection servers name
     keep_in_memory
-    [ "$(ulimit -n)" = unlimited ] || [ "$(ulimit -n)" -ge "$OPEN_FILES_MIN" ] || ulimit -S -n "$OPEN_FILES_MIN" || true
     # A failed assertion of ours says what was found. The frames of the runtime below it would only bury that.
     export RUST_BACKTRACE=0 RUST_TEST_THREADS=${RUST_TEST_THREADS:-$(($(count_cores) * TESTS_PER_CORE))}
     ignored=$(list_ignored_tests)
