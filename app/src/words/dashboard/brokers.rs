@@ -91,8 +91,13 @@ pub fn help(action: &Action, broker: &str) -> &'static str {
 
 /// How to get a broker that the server was not given.
 pub fn missing(broker: &str) -> String {
-    let title = if broker == KAFKA { "Apache Kafka" } else { "RabbitMQ" };
-    format!("For {title}, start the program with --engine {broker}=ADDRESS or --engine {broker}=temporary.")
+    let flags = format!("--engine {broker}=ADDRESS or --engine {broker}=temporary");
+    if broker == KAFKA {
+        // The builds of `./dev` and `cargo run` have no client for Kafka, and refuse these flags.
+        format!("For Apache Kafka, run ./dev full, or start a release archive's program with {flags}.")
+    } else {
+        format!("For RabbitMQ, start the program with {flags}.")
+    }
 }
 
 /// What the broker's own tools call the shop's things. The name follows.

@@ -9,7 +9,7 @@ use lab::spec::Engines;
 use super::Lab;
 use crate::StartError;
 use crate::backends::broker::nats::Nats;
-use crate::backends::broker::shop_brokers::TopicServer;
+use crate::backends::broker::shop_brokers::{TopicServer, how_to_get};
 use crate::backends::locks::LockService;
 use crate::backends::store::RunDatabase;
 use crate::backends::store::postgres::{Database, PostgresRunDatabase};
@@ -85,13 +85,7 @@ impl Lab {
         let nats = if names.broker == "nats" { Some(provisioner.nats()?.clone()) } else { None };
         let topic_server = self.inner.shop_brokers.get(&names.broker);
         if let (None, KAFKA | RABBITMQ) = (&topic_server, names.broker.as_str()) {
-            let name = &names.broker;
-            let address = if name == KAFKA { "HOST:PORT" } else { "amqp://USER:PASSWORD@HOST:PORT" };
-            let sentence = format!(
-                "The broker {name} is not configured: start the program with --engine {name}={address}, or with \
-                 --engine {name}=temporary for a throw-away server."
-            );
-            return Err(StartError::missing("engine.broker", sentence));
+            return Err(StartError::missing("engine.broker", how_to_get(&names.broker)));
         }
         let ground = provisioner.standing_ground(id, &names.store, connections).await?;
         self.add_locks(StandingEngines { ground, locks: None, nats, topic_server }, id, &names.locks, lease)

@@ -11,6 +11,8 @@ use tokio::io::{AsyncBufReadExt, AsyncReadExt, BufReader};
 use tokio::process::{Child, Command};
 use tokio::time::timeout;
 
+use crate::cli::warn;
+
 const KAFKA_SCRIPT: &str = include_str!("../../../engine/throwaway-kafka.sh");
 const RABBITMQ_SCRIPT: &str = include_str!("../../../engine/throwaway-rabbitmq.sh");
 const OUTPUT_BYTES_MAX: u64 = 16 * 1024;
@@ -30,6 +32,7 @@ impl Server {
 /// Starts the broker with this name, and returns its address.
 pub(super) async fn start(name: &str) -> Result<(Server, String), String> {
     let (title, script) = if name == KAFKA { ("Kafka", KAFKA_SCRIPT) } else { ("RabbitMQ", RABBITMQ_SCRIPT) };
+    warn(&format!("Starting a temporary {title}, which can take a minute."));
     let failed = |cause: &str| format!("The temporary {title} did not start. {}", cause.trim());
     let report = format!("echo \"ready $INTERLEAVE_TEST_{}\"; read -r _", name.to_uppercase());
     let mut command = Command::new("bash");

@@ -17,7 +17,6 @@ use crate::backends::store::BackendError;
 /// The start of every name that we give on a broker.
 pub(super) const PREFIX: &str = "interleave-shop-";
 /// How to get a program that has the client for Kafka.
-#[cfg(not(feature = "kafka"))]
 const KAFKA_LEFT_OUT: &str = "This program was built without the client for Kafka. Use a release archive or `./dev full`, \
     or add `--features kafka` to `cargo install`.";
 
@@ -45,6 +44,18 @@ pub(crate) trait TopicServer: Send + Sync {
 /// The name of a system's topic. Each reset makes a new one, because brokers delete in the background.
 pub(crate) fn topic_name(system: &str, resets: u64) -> String {
     format!("{PREFIX}{system}-{resets}")
+}
+
+/// Says how to get the broker `kafka` or `rabbitmq`, which this server was not given.
+pub(crate) fn how_to_get(name: &str) -> String {
+    if name == KAFKA && !cfg!(feature = "kafka") {
+        return KAFKA_LEFT_OUT.into();
+    }
+    let address = if name == KAFKA { "HOST:PORT" } else { "amqp://USER:PASSWORD@HOST:PORT" };
+    format!(
+        "The broker {name} is not configured: start the program with --engine {name}={address}, or with \
+         --engine {name}=temporary for a throw-away server."
+    )
 }
 
 /// The Kafka and the RabbitMQ that a server was given; cheap to clone.
@@ -119,6 +130,14 @@ pub(super) fn system_of_topic(name: &str) -> Option<Uuid> {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn a_flag_is_advised_only_if_this_program_accepts_it() {
+        for name in [KAFKA, RABBITMQ] {
+            let is_advised = how_to_get(name).contains(&format!("--engine {name}=temporary"));
+            assert_eq!(is_advised, ShopBrokers::check_address(name, "temporary").is_ok(), "{name}");
+        }
+    }
 
     #[test]
     fn only_our_own_names_are_recognised() {
