@@ -12,7 +12,7 @@
 #
 # KAFKA_TLS names a folder of throwaway-certificates.sh. The server then keeps Kafka's default timeouts, and also listens on
 # INTERLEAVE_TEST_KAFKA_TLS, for PLAIN and SCRAM-SHA-512 over TLS. The user `shop` may do everything and `reader` nothing;
-# the password of each is its name and `-secret`.
+# the password of each is its name and `-secret`. Like some clusters, it compresses topics with zstd by default.
 #
 # The program embeds this script for `--engine kafka=temporary`.
 set -euo pipefail
@@ -99,6 +99,7 @@ listener.name.sasl_ssl.plain.sasl.jaas.config=org.apache.kafka.common.security.p
     user_shop="shop-secret" user_reader="reader-secret";
 listener.name.sasl_ssl.scram-sha-512.sasl.jaas.config=org.apache.kafka.common.security.scram.ScramLoginModule required;
 authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer
+compression.type=zstd
 super.users=User:ANONYMOUS;User:shop
 PROPERTIES
 }

@@ -5,12 +5,15 @@ mod neighbour;
 #[path = "brokers/own_broker.rs"]
 mod own_broker;
 
+use std::path::Path;
 use std::time::{Duration, Instant};
 
 use engine::Priority;
+use engine::broker::shop_brokers::ShopBrokers;
 use lab::dice::NamedRng;
 use lab::shop::{BrokerState, KAFKA, OrderRequest, RABBITMQ, State};
 use serde_json::json;
+use tokio::process::Command;
 use tokio::time::sleep;
 
 use self::neighbour::Neighbour;
@@ -22,6 +25,9 @@ const SOAK: Duration = Duration::from_mins(10);
 const SOAK_KILLS: u32 = 20;
 /// Long enough for queues that expire within minutes to go. No declaration renews a quorum queue.
 const LONG_CUT: Duration = Duration::from_mins(6);
+/// The variable that gives a child process its broker, as `NAME=URL`.
+const CHILD_ENGINE: &str = "INTERLEAVE_TEST_CHILD_ENGINE";
+const CHILD_CONNECTED: &str = "the child has connected";
 
 async fn shop_on(server: &Server, broker: &str) -> Shop {
     server.shop(json!({ "engine": { "broker": broker } })).await
@@ -33,6 +39,29 @@ async fn ships_an_order(broker: &str, url: &str) {
     shop.order(OrderRequest::default(), None).await.expect("an order");
     assert_eq!(shop.audited().await.sample.counters.handled, 3);
     shop.stop().await;
+}
+
+/// Connects without `tlsca` from a process whose system authorities are only `ca`.
+///
+/// OpenSSL itself reads only the files of `SSL_CERT_DIR` that are named by a hash. So it cannot find this authority, as
+/// the OpenSSL in a release cannot find those of the system.
+async fn connects_with_system_authority(broker: &str, url: &str, ca: &Path) {
+    let authorities = tempfile::tempdir().expect("a folder");
+    std::fs::copy(ca, authorities.path().join("ours.pem")).expect("a copy");
+    let mut child = Command::new(std::env::current_exe().expect("this program"));
+    child.args(["--exact", "brokers::connecting_child", "--ignored", "--nocapture"]);
+    child.env_remove("SSL_CERT_FILE").env("SSL_CERT_DIR", authorities.path());
+    let output = child.env(CHILD_ENGINE, format!("{broker}={url}")).output().await.expect("the child starts");
+    assert!(String::from_utf8_lossy(&output.stdout).contains(CHILD_CONNECTED), "{output:?}");
+}
+
+#[tokio::test]
+#[ignore = "only a child process of the other tests"]
+async fn connecting_child() {
+    let Ok(engine) = std::env::var(CHILD_ENGINE) else { return };
+    let (broker, url) = engine.split_once('=').expect("a name and an address");
+    ShopBrokers::default().add(broker, url).await.expect("the certificate is trusted");
+    println!("{CHILD_CONNECTED}");
 }
 
 /// Why no shop starts at this address.
@@ -61,6 +90,7 @@ async fn logins_work_over_tls_and_refusals_name_their_cause(broker: &str) {
         ships_an_order(broker, &(url("shop:shop-secret") + "&mechanism=scram-sha-512")).await;
     }
     let without_ca = format!("{scheme}://shop:shop-secret@{}", own.tls_address);
+    connects_with_system_authority(broker, &without_ca, &own.ca()).await;
     for (url, cause) in [
         (url("shop:wrong-secret"), wrong_password),
         (url("reader:reader-secret"), no_right),

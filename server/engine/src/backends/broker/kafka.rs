@@ -10,6 +10,7 @@ mod group;
 mod leftovers;
 mod member;
 mod topic;
+mod trust;
 
 use std::collections::BTreeSet;
 use std::sync::{Arc, Mutex};

@@ -53,6 +53,8 @@ impl Admin {
         let dead_letters = dead_letters_name(name);
         let topics = [(name, partitions), (&dead_letters, 1)].map(|(name, partitions)| {
             let topic = NewTopic::new(name, partitions, TopicReplication::Fixed(DEFAULT_REPLICAS));
+            // Our client has neither gzip nor zstd, so the cluster's default must not compress the records.
+            let topic = topic.set("compression.type", "producer");
             RETENTION.into_iter().fold(topic, |topic, (key, value)| topic.set(key, value))
         });
         let results = self.client.create_topics(&topics, &options()).await.map_err(|it| self.silence(&it))?;

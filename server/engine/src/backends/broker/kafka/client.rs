@@ -10,6 +10,7 @@ use rdkafka::error::{KafkaError, RDKafkaErrorCode};
 use rdkafka::metadata::Metadata;
 use rdkafka::{ClientConfig, ClientContext};
 
+use super::trust;
 use crate::backends::broker::address::Address;
 use crate::backends::broker::shop_brokers::PREFIX;
 use crate::backends::broker::standing::locked;
@@ -118,6 +119,10 @@ impl Cluster {
         }
         if let Some(file) = &address.ca {
             config.set("ssl.ca.location", file);
+        } else if address.is_tls
+            && let Some(authorities) = trust::system_authorities()
+        {
+            config.set("ssl.ca.pem", authorities);
         }
         if let Some((certificate, key)) = &address.identity {
             config.set("ssl.certificate.location", certificate).set("ssl.key.location", key);
