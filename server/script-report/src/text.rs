@@ -1,5 +1,9 @@
 //! Shortens users' SQL and values for a message or a transcript.
 
+mod spaces;
+
+pub use spaces::plain_spaces_outside;
+
 /// Characters of a name or a value in a message.
 const CHARACTERS_MAX: usize = 60;
 

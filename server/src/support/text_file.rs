@@ -74,7 +74,9 @@ pub fn decode(bytes: &[u8]) -> Result<String, TextError> {
         Some((before, _)) => {
             Err(TextError::Encoding { line: line_after(before), looks_like: "UTF-32 or binary data" })
         }
-        None => Ok(text.replace("\r\n", "\n")),
+        // Beside LF line ends, a single CR may be data, as in a string of a dump.
+        None if text.contains('\n') => Ok(text.replace("\r\n", "\n")),
+        None => Ok(text.replace('\r', "\n")),
     }
 }
 
@@ -114,6 +116,12 @@ mod tests {
                 assert_eq!(decode(bytes).unwrap(), "select 'é€';\nselect 2");
             }
         }
+    }
+
+    #[test]
+    fn cr_ends_a_line_in_a_file_without_lf() {
+        assert_eq!(decode(b"a\rb\r").unwrap(), "a\nb\n");
+        assert_eq!(decode(b"'a\rb'\n").unwrap(), "'a\rb'\n");
     }
 
     #[test]

@@ -10,7 +10,7 @@ use super::dumped_database::DumpedDatabase;
 use super::includes;
 use super::program::{self, Assignment, Program};
 use super::statement::{self, Kind, Statement};
-use super::tokens::{Class, Token, tokenize_script};
+use super::tokens::{Class, Token, tokenize_script, with_plain_spaces};
 use super::{Format, Invariant, Parts, Session};
 use crate::failure::{Place, clip};
 use crate::limits::{BRANCHES_MAX, RETRIES_MAX, SESSIONS_MAX};
@@ -27,6 +27,8 @@ pub fn parse(
     let (database, files) = (chosen.or_else(|| declared(&text)).unwrap_or_default(), includes::files(&text));
     let is_boundary = |line: &str| line.starts_with("-- @file ") || directives::of(line).is_some();
     let prepared = dump::prepare(&text, database, is_boundary);
+    let prepared = with_plain_spaces(&prepared, Place::START, database)
+        .map_err(|error| includes::locate(&files, error))?;
     let mut parser =
         Parser { text: &prepared, parts: Parts::new(Format::Sql, database), ..Parser::default() };
     let tokens = tokenize_script(&prepared, database)

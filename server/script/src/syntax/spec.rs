@@ -2,6 +2,7 @@
 
 use std::collections::HashMap;
 
+use super::tokens::plain_spaces;
 use crate::ScriptError;
 use crate::failure::{Place, clip};
 
@@ -105,7 +106,7 @@ impl<'a> Reader<'a> {
     /// Skips white space and comments, and returns what is left.
     fn skip(&mut self) -> &'a str {
         loop {
-            self.take(self.rest.len() - self.rest.trim_ascii_start().len());
+            self.take(self.rest.len() - self.rest.trim_start().len());
             if !self.rest.starts_with('#') {
                 return self.rest;
             }
@@ -116,8 +117,10 @@ impl<'a> Reader<'a> {
     /// The next unquoted word, without taking it.
     fn word(&mut self) -> &'a str {
         let rest = self.skip();
-        let ends =
-            |letter: char| letter.is_ascii() && !letter.is_ascii_alphanumeric() && !"_$".contains(letter);
+        let ends = |letter: char| {
+            letter.is_whitespace()
+                || letter.is_ascii() && !letter.is_ascii_alphanumeric() && !"_$".contains(letter)
+        };
         &rest[..rest.find(ends).unwrap_or(rest.len())]
     }
 
@@ -164,7 +167,7 @@ impl<'a> Reader<'a> {
         self.take(self.rest.len() - self.rest.trim_start_matches(BLANKS).len());
         let (place, end) =
             (self.place, self.rest.find('}').ok_or_else(|| opening.error("this { is not closed"))?);
-        let sql = self.take(end).trim_end_matches(BLANKS).to_owned();
+        let sql = plain_spaces(self.take(end).trim_end_matches(BLANKS));
         self.take(1);
         Ok(Block { sql, place })
     }

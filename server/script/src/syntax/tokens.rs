@@ -7,6 +7,7 @@ use sqlparser::tokenizer::{Location, Token as Raw, Tokenizer, TokenizerError, Wh
 
 use super::directives;
 use crate::failure::Place;
+use crate::text::plain_spaces_outside;
 use crate::{Database, ScriptError};
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -56,6 +57,25 @@ pub fn tokenize(text: &str, origin: Place, database: Database) -> Result<Vec<Tok
 /// The tokens of a whole script. A comment that is nearly a directive is an error.
 pub fn tokenize_script(text: &str, database: Database) -> Result<Vec<Token>, ScriptError> {
     tokenize_with(text, Place::START, database, directives::mistake)
+}
+
+/// Replaces the no-break spaces outside strings and quoted names. A database would take them for letters of a name.
+pub(crate) fn with_plain_spaces(
+    text: &str,
+    origin: Place,
+    database: Database,
+) -> Result<String, ScriptError> {
+    plain_spaces_outside(text, |plain| {
+        // Apart from a directive, only a token in quotes can contain a space.
+        let tokens = tokenize(plain, origin, database)?.into_iter();
+        Ok(tokens.filter(|token| token.class != Class::Directive).map(|token| token.range).collect())
+    })
+}
+
+/// Replaces the no-break spaces outside the strings and quoted names of SQL for PostgreSQL. SQL with an open quote, or
+/// with the rows of a COPY, stays as it is.
+pub fn plain_spaces(sql: &str) -> String {
+    with_plain_spaces(sql, Place::START, Database::Postgres).unwrap_or_else(|_| sql.to_owned())
 }
 
 fn tokenize_with(

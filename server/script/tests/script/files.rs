@@ -78,3 +78,26 @@ async fn down_parts_are_skipped_up_to_the_next_up() {
         assert_eq!(check(&(setup + SESSIONS), Database::Sqlite).await.verdict, Verdict::Holds, "{up}");
     }
 }
+
+#[tokio::test]
+async fn no_break_spaces_are_spaces_except_in_strings() {
+    let pasted = |text: &str| text.replace(' ', "\u{a0}");
+    let schema =
+        pasted("create table t (n int); -- it's pasted\n  insert into t values (unicode(' ') - 160);");
+    let text = pasted(&format!("  -- @setup\n\\i a.sql\n{SESSIONS}"));
+    let script = parse(&text, &[("a.sql", &schema)]).unwrap();
+    assert_eq!(script::check(&script, &options(), |_| ()).await.unwrap().verdict, Verdict::Holds);
+
+    let error = parse(&pasted("-- @session a\n  select :nope;"), &[]).unwrap_err();
+    assert_eq!((error.line, error.column), (2, 10));
+    let spec = parse(&pasted("session a\n  step s { select 1 }"), &[]).unwrap();
+    assert_eq!(spec.sessions(), ["a"]);
+}
+
+#[test]
+fn no_break_spaces_stay_in_postgresql_data() {
+    for sql in ["select $$a~b$$, E'\\'~', \"a~b\"", "COPY public.t (name) FROM stdin;\na~b\n\\.\n"] {
+        let sql = sql.replace('~', "\u{a0}");
+        assert_eq!(script::external::plain_spaces(&sql), sql);
+    }
+}

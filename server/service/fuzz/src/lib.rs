@@ -2,9 +2,16 @@
 
 #![expect(dead_code, reason = "the targets only parse")]
 
-// They take only these three items from `script`.
+// They take only these few items from `script`.
 extern crate self as script;
 pub use script_report::{ScriptError, ScriptError as Failure, text};
+
+mod external {
+    /// Leaves SQL as it is, because the targets of `script` cover its tokenizer.
+    pub fn plain_spaces(sql: &str) -> String {
+        sql.to_owned()
+    }
+}
 
 #[path = "../../src"]
 mod service {

@@ -114,7 +114,7 @@ fn next(document: &Document, earlier: &[Document], read: Read<'_>) -> Result<Opt
         return Err(unusable(format!("it is larger than the limit of {FILE_BYTES_MAX} bytes")));
     }
     let folder = path.parent().unwrap_or(&document.folder).to_owned();
-    Ok(Some(Document { text, folder, base: Some(Base { name, path, extends_line: value.line() }) }))
+    Ok(Some(Document::new(&text, folder, Some(Base { name, path, extends_line: value.line() }))))
 }
 
 /// Resolves `.` and `..` without looking at the disk.

@@ -4,6 +4,7 @@ use std::path::Path;
 use std::time::Duration;
 
 use script::ScriptError;
+use script::external::plain_spaces;
 use script::text::clip;
 
 use super::bases::{self, Top};
@@ -12,8 +13,8 @@ use super::programs::{self, Declared};
 use super::request::{self, REQUEST_KEYS, Request};
 use super::table::{Document, Table, Value, suggest};
 use super::{
-    Assumption, FaultKind, Invariant, Parts, Program, Read, Session, Setup, Stub, cdc, error_at, fingerprint,
-    name_of_copy, template,
+    Assumption, FaultKind, Invariant, Located, Parts, Program, Read, Session, Setup, Stub, cdc, error_at,
+    fingerprint, name_of_copy, template,
 };
 use crate::limits::{HORIZON_SECONDS_MAX, SESSIONS_MAX, STEPS_MAX};
 
@@ -24,7 +25,7 @@ const MILLISECONDS_MAX: usize = 600_000;
 pub(super) const NAME_CHARACTERS_MAX: usize = 40;
 
 pub fn parse(text: &str, folder: &Path, read: Read<'_>) -> Result<Parts, ScriptError> {
-    let own = Document { text: text.to_owned(), folder: folder.to_owned(), base: None };
+    let own = Document::new(text, folder.to_owned(), None);
     let own_entries = bases::entries(&own)?;
     let inherited = bases::load(&own, read)?;
     let entries = inherited.iter().map(bases::entries).collect::<Result<Vec<_>, _>>()?;
@@ -200,12 +201,12 @@ pub(super) fn setup_of(table: &Table<'_>, declared: &Declared, read: Read<'_>) -
         let text = read(&folder.join(&name.text));
         let text =
             text.map_err(|cause| value.error(format!("{} cannot be used: {cause}", clip(&name.text))))?;
-        Ok::<_, ScriptError>((name, text))
+        Ok::<_, ScriptError>((name, plain_spaces(&text)))
     };
     Ok(Setup {
         command: table.get("command").map(|value| declared.command(&value)).transpose()?,
         sql_file: table.get("sql_file").map(sql_file).transpose()?,
-        sql: table.get("sql").map(|value| value.located()).transpose()?,
+        sql: table.get("sql").map(|value| located_sql(&value)).transpose()?,
         requests: Vec::new(),
         cache: each(&table.items("cache")?, Value::located)?,
         folder,
@@ -326,5 +327,9 @@ fn invariant(table: &Table<'_>, declared: &Declared) -> Result<Invariant, Script
     let sql = table.required("sql")?;
     let name = table.string("name")?.filter(|name| !name.trim().is_empty());
     let name = name.map_or_else(|| format!("the invariant on {}", sql.place()), str::to_owned);
-    Ok(Invariant { name, sql: sql.located()?, database: declared.database(table)?.unwrap_or(0) })
+    Ok(Invariant { name, sql: located_sql(&sql)?, database: declared.database(table)?.unwrap_or(0) })
+}
+
+fn located_sql(value: &Value<'_>) -> Result<Located, ScriptError> {
+    value.located().map(|sql| Located { text: plain_spaces(&sql.text), line: sql.line })
 }

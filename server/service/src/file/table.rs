@@ -1,10 +1,11 @@
 //! Reads the values of a TOML table, with errors that name the line and the key.
 
+use std::convert::Infallible;
 use std::ops::{Range, RangeInclusive};
 use std::path::{Path, PathBuf};
 
 use script::ScriptError;
-use script::text::clip;
+use script::text::{clip, plain_spaces_outside};
 use serde_json::Value as Json;
 use toml::Spanned;
 use toml::de::{DeTable, DeValue};
@@ -61,6 +62,17 @@ pub struct Value<'a> {
 }
 
 impl Document {
+    /// Accepts two things that TOML refuses: CR as a line end, and no-break spaces outside strings.
+    pub fn new(text: &str, folder: PathBuf, base: Option<Base>) -> Self {
+        let text = text.replace("\r\n", "\n").replace('\r', "\n");
+        let Ok(text) = plain_spaces_outside::<Infallible>(&text, |plain| {
+            let tokens = toml_parser::Source::new(plain).lex();
+            let strings = tokens.filter(|token| token.kind().encoding().is_some());
+            Ok(strings.map(|string| string.span().start()..string.span().end()).collect())
+        });
+        Self { text, folder, base }
+    }
+
     fn before(&self, offset: usize) -> &str {
         self.text.get(..offset).unwrap_or(&self.text)
     }

@@ -54,7 +54,7 @@ fn parse(text: &str) -> Result<TestFile, ScriptError> {
 
 #[test]
 fn every_section_is_read() {
-    for text in [WHOLE.to_owned(), WHOLE.replace('\n', "\r\n")] {
+    for text in [WHOLE.to_owned(), WHOLE.replace('\n', "\r\n"), WHOLE.replace('\n', "\r")] {
         let file = parse(&text).unwrap().0;
         let sessions =
             Vec::from_iter(file.sessions.iter().map(|session| (&*session.name, session.client_id)));
@@ -66,6 +66,15 @@ fn every_section_is_read() {
         assert_eq!(Vec::from_iter(file.requests().map(|request| request.line)), [12, 20, 25, 31]);
         assert!(file.requests().all(|request| request.method == "POST"));
     }
+}
+
+#[test]
+fn no_break_spaces_are_spaces_except_in_strings_of_toml_and_of_its_sql() {
+    let pasted =
+        "  [[invariant]] # it's pasted\nname = 'a b'\nsql = \"select 'a b' > ''\"".replace(' ', "\u{a0}");
+    let file = parse(&format!("{WHOLE}{pasted}")).unwrap().0;
+    assert_eq!(file.invariants[1].name, "a\u{a0}b");
+    assert_eq!(file.invariants[1].sql.text, "select 'a\u{a0}b' > ''");
 }
 
 #[test]
