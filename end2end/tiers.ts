@@ -84,8 +84,8 @@ const FAST: Record<string, string[]> = {
   'workshop.hydrated': ['wanders off', 'runs a vote'],
 };
 
-/** The spec files that only the full tier runs. The static site's tests wait for an export. */
-const FULL_ONLY = [/(^| )static-site\.hydrated\.spec\.ts /];
+/** The spec files that only the full tier runs. The static site's tests wait for an export, and the whole wasm's for the builder. */
+const FULL_ONLY = [/(^| )(static-site|whole-wasm)\.hydrated\.spec\.ts /];
 
 const escaped = (text: string): string => text.replace(/[.*+?^${}()|[\]\\]/g, '\\$&');
 

@@ -47,6 +47,12 @@ pub fn build_site(root: &Path, out: &Path) -> Result<PathBuf, String> {
     builder.args(["--", "--site"]).arg(&site);
     builder.arg("--wasm").arg(wasm.join(WASM_TARGET).join(WASM_PROFILE).join("app.wasm"));
     run(builder.env("CARGO_ENCODED_RUSTFLAGS", ""), "assemble the site")?;
+    // Cargo hides the builder's own warning.
+    if wasm.join(WASM_TARGET).join(WASM_PROFILE).join("app.glue/split-failure.txt").exists() {
+        println!(
+            "cargo::warning=The page's wasm could not be split, so it is served whole and loads more slowly."
+        );
+    }
     Ok(site)
 }
 

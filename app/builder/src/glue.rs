@@ -19,7 +19,7 @@ const SETTINGS: &str = "wasm-bindgen 0.2.130, web, no typescript, no names, spli
 
 /// The folder for the lazily loaded modules.
 const PARTS: &str = "parts";
-/// The file that says why the wasm could not be split, so that a cached result repeats the warning.
+/// The file that says why the wasm could not be split. Later builds and `server/build/nested.rs` warn if it exists.
 const SPLIT_FAILURE: &str = "split-failure.txt";
 
 /// The files that make up the page's program.
