@@ -1,5 +1,6 @@
 # docker compose up                   Interleave with PostgreSQL; open the link that it prints
 # docker compose --profile full up    also Kafka and ZooKeeper
+# docker compose --profile full down  removes the containers of either; a plain `down` would leave those two
 #
 # INTERLEAVE_PORT chooses another port than 3000. Only this machine can reach it.
 name: interleave
@@ -71,7 +72,8 @@ services:
     environment:
       # A session lasts at least two ticks, and the labs' leases are short. Each actor has its own connection.
       ZOO_TICK_TIME: 100
-      ZOO_CFG_EXTRA: maxSessionTimeout=30000
+      # Locks need not survive a power cut, and waiting for a slow disk could let a session expire.
+      ZOO_CFG_EXTRA: maxSessionTimeout=30000 forceSync=no
       ZOO_MAX_CLIENT_CNXNS: 0
       ZOO_ADMINSERVER_ENABLED: 'false'
     healthcheck:

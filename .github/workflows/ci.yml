@@ -22,7 +22,7 @@ jobs:
     runs-on: ubuntu-24.04
     container:
       # Debian 12 with rustup, a C compiler and git: what .ci/run asks for. It installs the rest itself, except for Go.
-      image: rust:1-bookworm
+      image: rust:1.95-bookworm
       # The tests kill whole process groups. Without an init process, the orphans would stay as zombies.
       options: --init
     # The full tier also makes two release builds. Six hours is the most that GitHub allows.
@@ -65,14 +65,29 @@ jobs:
             end2end/playwright-report
           if-no-files-found: ignore
 
+  # The other jobs pin Rust, but users build with the newest. New lints are no fault, so this job runs no linter.
+  newest-rust:
+    if: github.event_name == 'schedule' || github.event_name == 'workflow_dispatch'
+    runs-on: ubuntu-24.04
+    container:
+      image: rust:bookworm
+      options: --init
+    timeout-minutes: 120
+    steps:
+      - uses: actions/checkout@v7
+      - run: rustup target add wasm32-unknown-unknown
+      - run: ./dev test
+      - name: Check that the wasm was split
+        run: ls target/site/pkg/*-later.wasm
+
   macos:
     runs-on: macos-15
     timeout-minutes: 90
     steps:
       - uses: actions/checkout@v7
       - run: |
-          rustup toolchain install stable --profile minimal --target wasm32-unknown-unknown
-          rustup default stable
+          rustup toolchain install 1.95 --profile minimal --target wasm32-unknown-unknown
+          rustup default 1.95
       - run: cargo test
       # The runner has Node and Chrome.
       - run: brew install postgresql@17

@@ -32,8 +32,8 @@ jobs:
             sh -s -- -y --default-toolchain none --no-modify-path
           echo "$HOME/.cargo/bin" >>"$GITHUB_PATH"
       - run: |
-          rustup toolchain install stable --profile minimal --target wasm32-unknown-unknown
-          rustup default stable
+          rustup toolchain install 1.95 --profile minimal --target wasm32-unknown-unknown
+          rustup default 1.95
       - name: Build the archive, then run a spec and the server from it
         run: ./dev package
       - uses: actions/upload-artifact@v7
@@ -51,7 +51,11 @@ jobs:
       - uses: actions/download-artifact@v8
         with:
           merge-multiple: true
-      - run: gh release create "$GITHUB_REF_NAME" --repo "$GITHUB_REPOSITORY" --verify-tag --generate-notes ./*.tar.gz*
+      - name: Publish the archives, as a pre-release if the tag has a hyphen
+        run: |
+          flags=(--verify-tag --generate-notes)
+          [[ $GITHUB_REF_NAME != *-* ]] || flags+=(--prerelease)
+          gh release create "$GITHUB_REF_NAME" --repo "$GITHUB_REPOSITORY" "${flags[@]}" ./*.tar.gz*
         env:
           GH_TOKEN: ${{ github.token }}
 
