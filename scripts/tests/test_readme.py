@@ -185,8 +185,8 @@ class Readme(Clone):
             "cd examples/events && npm install": self.shell,
             EXAMPLE: self.prints_the_quoted_report,
             "interleave serve --listen 0.0.0.0:3000 --share --playlist workshop": self.serves_the_room,
-            "cargo run": self.builds_the_page_and_serves,
-            "cargo test": self.selects_the_whole_workspace,
+            "./dev": self.serves_the_dashboard,
+            "./dev test": self.is_what_ci_runs,
         }
 
     def test_every_command_works(self) -> None:
@@ -207,13 +207,13 @@ class Readme(Clone):
     def follow_the_manual(self) -> None:
         """Runs a command of each page that a new user reads next, in the clone that the README has set up."""
         steps: list[tuple[str, str, str, Callable[[str], None]]] = [
-            ("docs/install.md", ".", "./dev", self.serves_the_dashboard),
+            ("README.md", ".", "cargo run", self.builds_the_page_and_serves),
             ("docs/learn/dashboard.md", ".", "interleave serve --open", self.serves_the_dashboard),
             ("docs/learn/dashboard.md", ".", "./dev full", self.serves_with_all_engines),
             ("docs/test/services.md", "examples/events", f"{EXAMPLE} --ui --open", self.shows_the_example),
             ("docs/test/tutorial.md", "examples/events", "interleave test --init", self.writes_a_test_file),
             ("docs/test/sql.md", ".", "interleave check shop.sql", self.finds_the_oversell),
-            ("CONTRIBUTING.md", ".", "./dev test", self.is_what_ci_runs),
+            ("README.md", ".", "cargo test", self.selects_the_whole_workspace),
         ]
         for page, folder, command, check in steps:
             text = (ROOT / page).read_text(encoding="utf-8")
