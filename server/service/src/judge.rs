@@ -6,7 +6,7 @@ pub mod baseline;
 mod chance;
 mod held_ids;
 mod horizon;
-mod serial;
+pub mod serial;
 pub mod takeovers;
 pub mod verdict;
 mod work;
@@ -21,7 +21,7 @@ use crate::run::{Halt, Reading, Runner};
 use crate::world::World;
 
 pub struct Judge {
-    /// None if the file has invariants.
+    /// The serial orders; none if the file has invariants.
     pub serial: Option<Serial>,
 }
 
@@ -40,30 +40,27 @@ impl Judge {
         Ok(Self { serial: if has_invariants { None } else { Some(Serial::new(runner).await?) } })
     }
 
-    /// What a run must read at its end to be judged.
+    /// The data that a run must read at its end to be judged.
     pub fn reading(&self) -> Reading {
         if self.serial.is_some() { Reading::Changes } else { Reading::Invariants }
     }
 
-    /// It may run serial orders.
+    /// Judges a run, for which serial orders may have to be run.
     pub async fn judge(&mut self, runner: &mut Runner<'_>, mut record: Record) -> Result<Judged, Halt> {
-        let (serial, cells) = match self.serial.as_mut().filter(|_| record.abort.is_none()) {
+        let (serial, cells) = match self.serial.as_mut().filter(|_| !record.is_aborted()) {
             Some(serial) => {
                 serial.compare(runner, &mut record).await.map(|(orders, cells)| (Some(orders), cells))?
             }
             None => (None, Vec::new()),
         };
-        let ending = Ending {
-            invariants: record.invariants.clone(),
-            tables: std::mem::take(&mut record.tables),
-            serial,
-        };
+        let ending =
+            Ending { invariants: record.invariants().to_vec(), tables: record.take_tables(), serial };
         Ok(Judged { record, ending, cells })
     }
 }
 
 impl Judged {
-    /// Whether it breaks one of these invariants.
+    /// Whether the run breaks one of these invariants.
     pub fn breaks_any(&self, names: &[String]) -> bool {
         self.ending.broken().iter().any(|name| names.contains(name))
     }

@@ -220,22 +220,22 @@ impl<'r> Run<'r> {
 
     /// Makes a move, and waits until every actor is held, waits for a lock or has ended.
     pub async fn take(&mut self, choice: Choice) -> Result<(), Halt> {
-        let (actor, cause) = (choice.actor(), self.scene.record.steps.len());
+        let (actor, cause) = (choice.actor(), self.scene.record.steps().len());
         if !choice.offered.is_forced && self.last.replace(actor) != Some(actor) {
             for paused in self.scene.rivals(actor) {
-                self.scene.record.is_concurrent = true;
+                self.scene.record.note_overlap();
                 self.workers.note_interruption(paused);
             }
             self.loops = Loops::default();
         }
-        self.scene.record.moves.push(choice);
+        self.scene.record.add_move(choice);
         self.scene.rig.restarts.has_had_work = true;
         self.scene.rig.end_closed_backends().await?;
         self.scene.set_place(actor, None);
         self.act(actor, choice.action).await?;
         self.collect(cause).await?;
         self.restart_crashed().await?;
-        if self.scene.record.steps.len() >= STEPS_MAX {
+        if self.scene.record.steps().len() >= STEPS_MAX {
             self.scene.stall(actor, Stall::TooManySteps);
         }
         Ok(())
@@ -267,7 +267,7 @@ impl<'r> Run<'r> {
             }
             Action::CrashCdc(channel) => {
                 self.cdc.plan_crash();
-                self.scene.record.has_fault = true;
+                self.scene.record.note_fault();
                 self.start(actor, channel).await;
             }
             Action::LoseResponse => self.clients.lose_response(&mut self.scene, actor),
@@ -291,7 +291,7 @@ impl<'r> Run<'r> {
 
     async fn await_choices(&mut self) -> Result<Vec<Choice>, Halt> {
         let deadline = Instant::now() + self.scene.stall_limit();
-        while self.scene.record.abort.is_none() {
+        while !self.scene.record.is_aborted() {
             self.waiter.check_for_surprise(&mut self.scene)?;
             doubts::check_abandoned_calls(&mut self.scene);
             self.look_for_work().await?;
@@ -312,7 +312,7 @@ impl<'r> Run<'r> {
                 self.scene
                     .stall(stuck, if is_blocked { Stall::LockNeverReleased } else { Stall::NoWorkerLeft });
             }
-            self.collect(self.scene.record.steps.len().saturating_sub(1)).await?;
+            self.collect(self.scene.record.steps().len().saturating_sub(1)).await?;
         }
         Ok(Vec::new())
     }
@@ -330,7 +330,7 @@ impl<'r> Run<'r> {
         let (scene, changes) = (&self.scene, self.workers.changes());
         let can_pause = scene.rig.file.horizon.is_some()
             && scene.rig.file.faults.contains(&FaultKind::Expire)
-            && !scene.record.has_fault
+            && !scene.record.has_fault()
             && (0..scene.rig.cast.sessions).any(|actor| scene.is_in_flight(actor));
         if can_pause && self.measured_at.replace(changes) != Some(changes) {
             self.time_until_work = self.deadlines().time_until_work().await?;
@@ -359,14 +359,14 @@ impl<'r> Run<'r> {
         self.complete().await?;
         let is_starting =
             |rig: &Rig| rig.cast.processes().any(|id| rig.router().phase(id) == Phase::Starting);
-        while self.scene.record.abort.is_none() && is_starting(self.scene.rig) {
+        while !self.scene.record.is_aborted() && is_starting(self.scene.rig) {
             self.restart_crashed().await?;
         }
-        if self.scene.record.abort.is_none() {
+        if !self.scene.record.is_aborted() {
             self.come_to_rest().await?;
             self.scene.rig.fallback.note_run();
         }
-        if self.scene.record.server_error.is_some() {
+        if self.scene.record.has_server_error() {
             // The last lines about the error may still be on their way.
             self.scene.rig.await_all_idle().await?;
         }
@@ -396,7 +396,7 @@ impl<'r> Run<'r> {
 
     /// Adds the output of the processes so far to the record.
     pub fn read_output(&mut self) {
-        self.scene.record.output = self.scene.rig.fleet.output();
+        self.scene.record.note_output(self.scene.rig.fleet.output());
     }
 
     /// Makes each takeover of a partition call the rebalance listeners, which costs a heartbeat or two.
@@ -417,7 +417,7 @@ impl<'r> Run<'r> {
     /// The text of a round's poll, for a user to choose.
     pub fn poll_text(&self, round: RoundId) -> String {
         let mut text = self.scene.round(round).text.clone();
-        self.scene.record.secrets.mask(&mut text);
+        self.scene.record.secrets().mask(&mut text);
         text
     }
 }

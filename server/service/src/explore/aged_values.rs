@@ -8,7 +8,7 @@ use std::collections::BTreeMap;
 use std::mem::discriminant;
 use std::rc::Rc;
 
-use super::Explorer;
+use super::player::Player;
 use super::schedule::Schedule;
 use crate::analysis::access::{names_the_clock, words};
 use crate::report::doubt::{Doubt, Reason};
@@ -20,25 +20,25 @@ use crate::step::{Fault, Statement, Step, StepBody, outline_of};
 
 /// Columns that are tried for one violation.
 const COLUMNS_MAX: usize = 8;
-/// A longer cell may be an id that differs in each run.
+/// The longest cell that is compared. A longer one may be an id that differs in each run.
 const STEADY_CHARACTERS_MAX: usize = 9;
 
 /// A statement without any of these leaves its work to a function, which may read the clock.
 const CLAUSES: [&str; 4] = ["where", "order", "insert", "update"];
 
-/// What the aging of a column has done to a run.
+/// The way in which a run has used a column that got older.
 #[derive(PartialEq, Eq)]
 enum Use {
     AsValue,
     AsDeadline,
-    /// A consumer has compared it with a time that may be its clock's or its message's.
+    /// A consumer has compared the column with a time that may be its clock's or its message's.
     Unknown,
 }
 
 /// The columns that got older, each with its table and its new times.
 fn aged_columns(record: &Record) -> BTreeMap<ColumnId, (Rc<TableInfo>, Vec<Found>)> {
     let mut columns = BTreeMap::<_, (_, Vec<_>)>::new();
-    for step in &record.steps {
+    for step in record.steps() {
         let StepBody::Fault(Fault::Expire(changes) | Fault::TimePasses(changes, _)) = &step.body else {
             continue;
         };
@@ -60,7 +60,7 @@ fn is_work(step: &&Step) -> bool {
     !matches!(step.body, StepBody::Fault(_))
 }
 
-/// What a statement has found, without times and ids.
+/// The result of a statement, without times and ids.
 fn result_of(statement: &Statement) -> (Option<u64>, bool, Vec<&String>) {
     let cells = statement.rows.iter().flatten().flatten().filter(|cell| cell.len() <= STEADY_CHARACTERS_MAX);
     (statement.row_count, statement.error.is_some(), cells.collect())
@@ -87,8 +87,8 @@ fn is_among(found: &Found, all: &[Found], precision: time::Duration) -> bool {
 
 /// `control` is `record` without that aging.
 fn use_of_column(record: &Record, control: &Record) -> Use {
-    let mut others = control.steps.iter().filter(is_work);
-    for step in record.steps.iter().filter(is_work) {
+    let mut others = control.steps().iter().filter(is_work);
+    for step in record.steps().iter().filter(is_work) {
         let is_same = |other: &&Step| {
             other.actor == step.actor && discriminant(&other.body) == discriminant(&step.body)
         };
@@ -110,10 +110,11 @@ fn shape_of(statement: &Statement) -> String {
 
 /// A time in the statement is a reading of the process's clock, unless the run has had it before anything got older.
 fn use_in_statement(record: &Record, step: &Step, statement: &Statement) -> Use {
-    let before = &record.steps[..record.first_aging.unwrap_or_default()];
+    let before = &record.steps()[..record.first_aging().unwrap_or_default()];
     let known = Vec::from_iter(before.iter().flat_map(texts_of).flat_map(times::find));
     let mut given = times::find(&statement.sql).filter(|time| time.is_within(times::NEAR));
-    let is_consumer = record.steps.iter().any(|other| other.actor == step.actor && other.broker().is_some());
+    let is_consumer =
+        record.steps().iter().any(|other| other.actor == step.actor && other.broker().is_some());
     if names_the_clock(&statement.source)
         || !words(&statement.source).any(|word| CLAUSES.contains(&word.as_str()))
     {
@@ -127,53 +128,54 @@ fn use_in_statement(record: &Record, step: &Step, statement: &Statement) -> Use 
     }
 }
 
-impl Explorer<'_> {
-    /// Halts the search if the run is right once some columns stay as they are, which they then always do. Returns a doubt
-    /// if a deadline is also used as a value.
-    pub(super) async fn check_aged_values(
-        &mut self,
-        record: &Record,
-        broken: &[String],
-    ) -> Result<Option<Doubt>, Halt> {
-        let known = self.runner.fixed_columns.clone();
-        let result = self.try_fixed_columns(record, broken).await;
-        match result {
-            Ok(Trial::Repaired) => {
-                self.baseline = None;
-                Err(Halt::Learned)
-            }
-            _ => {
-                self.runner.fixed_columns = known;
-                let Trial::StillBroken { suspect } = result? else { return Ok(None) };
-                Ok(suspect.map(|column| {
-                    Reason::OlderTimeUsed { column }.at(self.runner.world.cast.line_of_system())
-                }))
-            }
+/// Halts the search if the run is right once some columns stay as they are, which they then always do. Returns a doubt
+/// if a deadline is also used as a value.
+pub async fn check(
+    player: &mut Player<'_>,
+    record: &Record,
+    broken: &[String],
+) -> Result<Option<Doubt>, Halt> {
+    let known = player.runner.fixed_columns.clone();
+    let result = try_fixed_columns(player, record, broken).await;
+    match result {
+        Ok(Trial::Repaired) => {
+            player.forget_baseline();
+            Err(Halt::Learned)
+        }
+        _ => {
+            player.runner.fixed_columns = known;
+            let Trial::StillBroken { suspect } = result? else { return Ok(None) };
+            Ok(suspect
+                .map(|column| Reason::OlderTimeUsed { column }.at(player.runner.world.cast.line_of_system())))
         }
     }
+}
 
-    async fn try_fixed_columns(&mut self, record: &Record, broken: &[String]) -> Result<Trial, Halt> {
-        let (schedule, mut suspect) = (Schedule::of(record), None);
-        let outgoing = record.steps.iter().filter(|step| step.body.is_outgoing());
-        let sent = Vec::from_iter(outgoing.flat_map(texts_of).flat_map(times::find));
-        for (column, (table, times)) in aged_columns(record).into_iter().take(COLUMNS_MAX) {
-            self.runner.fixed_columns.insert(column.clone());
-            let control = self.play(&schedule, self.reading()).await?;
-            let is_repaired = control.record.abort.is_none() && !control.breaks_any(broken);
-            match use_of_column(record, &control.record) {
-                Use::AsValue if is_repaired => return Ok(Trial::Repaired),
-                Use::AsValue => {}
-                usage => {
-                    self.runner.fixed_columns.remove(&column);
-                    let was_sent = times.iter().any(|time| is_among(time, &sent, time::Duration::SECOND));
-                    if was_sent || usage == Use::Unknown && is_repaired {
-                        suspect = Some(format!("{}.{}", table.name, table.columns[column.1].name));
-                    }
+async fn try_fixed_columns(
+    player: &mut Player<'_>,
+    record: &Record,
+    broken: &[String],
+) -> Result<Trial, Halt> {
+    let (schedule, mut suspect) = (Schedule::of(record), None);
+    let outgoing = record.steps().iter().filter(|step| step.body.is_outgoing());
+    let sent = Vec::from_iter(outgoing.flat_map(texts_of).flat_map(times::find));
+    for (column, (table, times)) in aged_columns(record).into_iter().take(COLUMNS_MAX) {
+        player.runner.fixed_columns.insert(column.clone());
+        let control = player.play(&schedule).await?;
+        let is_repaired = !control.record.is_aborted() && !control.breaks_any(broken);
+        match use_of_column(record, &control.record) {
+            Use::AsValue if is_repaired => return Ok(Trial::Repaired),
+            Use::AsValue => {}
+            usage => {
+                player.runner.fixed_columns.remove(&column);
+                let was_sent = times.iter().any(|time| is_among(time, &sent, time::Duration::SECOND));
+                if was_sent || usage == Use::Unknown && is_repaired {
+                    suspect = Some(format!("{}.{}", table.name, table.columns[column.1].name));
                 }
             }
         }
-        Ok(Trial::StillBroken { suspect })
     }
+    Ok(Trial::StillBroken { suspect })
 }
 
 enum Trial {

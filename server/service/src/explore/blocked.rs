@@ -17,49 +17,49 @@ impl Explorer<'_> {
     /// Whether a worker may be stuck on a row, in a search that has found no race.
     pub(super) fn suspects_blocked_queue(&self, doubts: &[Doubt]) -> bool {
         let is_sign = |doubt: &Doubt| matches!(doubt.reason, Reason::JobAlwaysFails { .. });
-        let serial = self.attempt.serial_finding.as_ref();
-        let has_signs = self.runner.world.rig.fallback.has_endless_jobs
+        let serial = self.attempt.findings.serial();
+        let has_signs = self.player.runner.world.rig.fallback.has_endless_jobs
             || self.attempt.has_ignored_row
-            || serial.is_some_and(|finding| finding.judged.record.has_ignored_row)
+            || serial.is_some_and(|finding| finding.judged.record.has_ignored_row())
             || doubts.iter().any(is_sign);
-        has_signs && self.attempt.finding.is_none() && self.options.may_sample
+        has_signs && !self.attempt.findings.has_main() && self.options.may_sample
     }
 
     /// Makes one sample, and tells whether it has found such a row. If not, the search's results stay as they were.
     pub(super) async fn look_for_blocked_queue(&mut self) -> Result<bool, Failure> {
         self.notify("A worker may be stuck on a row, so it now runs free for a while.");
-        let world = &mut *self.runner.world;
+        let world = &mut *self.player.runner.world;
         let (doubts, background) = (world.doubts.clone(), std::mem::take(world.rig.background_mut()));
-        let timing = std::mem::take(&mut self.runner.timing);
-        let (runs, cause) = (self.runs, world.rig.restarts.cause().map(str::to_owned));
+        let timing = std::mem::take(&mut self.player.runner.timing);
+        let (runs, cause) = (self.budget.runs(), world.rig.restarts.cause().map(str::to_owned));
         match self.first_sample().await {
-            Ok(first) if first.record.blocker.is_some() => {
+            Ok(first) if first.record.blocker().is_some() => {
                 self.keep_blocked_queue(first.record).await.map_err(failure_of)?;
                 return Ok(true);
             }
             Ok(_) | Err(Halt::Failed(Failure::Script(_))) => {}
             Err(halt) => return Err(failure_of(halt)),
         }
-        let world = &mut *self.runner.world;
+        let world = &mut *self.player.runner.world;
         *world.rig.background_mut() = background;
         world.rig.restarts.set_cause(cause);
         world.doubts = doubts;
-        self.runner.timing = timing;
-        self.runs = runs;
+        self.player.runner.timing = timing;
+        self.budget.recount(runs, self.budget.bursts());
         Ok(false)
     }
 
     /// Makes a sample with a blocker the test's finding. Its experiments have confirmed it, and have named its cause.
     pub(super) async fn keep_blocked_queue(&mut self, mut record: Record) -> Result<(), Halt> {
-        self.attempt = Attempt { is_over: true, ..Attempt::default() };
-        self.baseline = None;
+        self.replace_attempt(Attempt { is_over: true, ..Attempt::default() });
+        self.player.forget_baseline();
         self.sampled.get_or_insert_default();
         // Like a burst, it has no choices that could be saved.
-        record.is_burst = true;
+        record.note_unscheduled();
         let violation = Violation { is_repeatable: true, ending: Ending::AtRest, ..Violation::default() };
-        let mut finding = Finding::new(self.judge(record).await?, violation, self.runs);
+        let mut finding = Finding::new(self.player.judge(record).await?, violation, self.budget.runs());
         finding.cause = causes(&finding.evidence(None)).into_iter().next().map(|found| found.cause);
-        self.attempt.finding = Some(finding);
+        self.attempt.keep(finding);
         Ok(())
     }
 }

@@ -5,10 +5,14 @@
 use tokio::time::Instant;
 
 use super::Explorer;
+use super::confirmation::bring_to_rest;
 use super::findings::Finding;
+use super::player::Player;
+use crate::file::Parts;
 use crate::judge::Judged;
 use crate::limits::waits;
 use crate::report::doubt::Reason;
+use crate::run::record::Record;
 use crate::run::{Halt, Reading, Variation};
 
 /// Bursts of each kind: usually, and where a statement hides several steps or a violation must happen again.
@@ -18,36 +22,36 @@ const MANY_BURSTS: usize = 60;
 impl Explorer<'_> {
     /// The burst of the consumers. It is scheduled, so a finding can be replayed like any other.
     async fn flood(&mut self) -> Result<(), Halt> {
-        self.warm_up().await?;
-        let reading = self.reading();
+        self.player.warm_up().await?;
+        let reading = self.player.reading();
         let mut run =
-            self.runner.begin(&Variation { floods_consumers: true, ..Variation::default() }).await?;
+            self.player.runner.begin(&Variation { floods_consumers: true, ..Variation::default() }).await?;
         run.flood().await?;
         let record = run.finish(reading).await?;
-        self.bursts += 1;
+        self.budget.count_burst();
         self.attempt.doubts.extend(record.stall().cloned());
-        let judged = self.judge(record).await?;
+        let judged = self.player.judge(record).await?;
         self.consider(judged).await
     }
 
     pub(super) async fn burst(&mut self) -> Result<(), Halt> {
-        if self.runner.world.has_brokers() {
+        if self.player.runner.world.has_brokers() {
             self.flood().await?;
         }
-        let cast = &self.runner.world.cast;
-        if cast.sessions < 2 || self.attempt.finding.is_some() {
+        let cast = &self.player.runner.world.cast;
+        if cast.sessions < 2 || self.attempt.findings.has_main() {
             return Ok(());
         }
         let has_copies = (0..cast.service_processes).any(|process| cast.has_twin(process));
         let kinds = if has_copies { &[false, true][..] } else { &[false] };
-        let count = if self.attempt.has_hidden_steps { MANY_BURSTS } else { BURSTS };
+        let count = if self.attempt.observations.has_hidden_steps() { MANY_BURSTS } else { BURSTS };
         for shares_one_process in kinds {
             let variation = Variation { shares_one_process: *shares_one_process, ..Variation::default() };
             let Some(seen) = self.burst_until_broken(&variation, count).await? else { continue };
             let broken = seen.ending.broken();
             // Another run would take what this one has put off for its own.
-            let mut violation = self.bring_to_rest(&seen.record, &broken).await?;
-            if *shares_one_process && self.is_due_to_placement(&variation, &broken).await? {
+            let mut violation = bring_to_rest(&mut self.player, &seen.record, &broken).await?;
+            if *shares_one_process && is_due_to_placement(&mut self.player, &variation, &broken).await? {
                 continue;
             }
             let again = self.burst_until_broken(&variation, MANY_BURSTS).await?;
@@ -55,7 +59,7 @@ impl Explorer<'_> {
             if !violation.is_repeatable {
                 self.doubt(Reason::BurstNotReproduced { invariants: broken });
             }
-            self.keep(Finding::new(seen, violation, self.runs));
+            self.attempt.keep(Finding::new(seen, violation, self.budget.runs()));
             break;
         }
         Ok(())
@@ -68,15 +72,18 @@ impl Explorer<'_> {
     ) -> Result<Option<Judged>, Halt> {
         let began = Instant::now();
         for _ in 0..count {
-            self.warm_up().await?;
-            let mut run = self.runner.begin(variation).await?;
+            self.player.warm_up().await?;
+            let mut run = self.player.runner.begin(variation).await?;
             run.burst().await?;
             let record = run.finish(Reading::Tables).await?;
-            self.bursts += 1;
+            self.budget.count_burst();
             // With a pool of one, or a server that takes one request at a time, a burst may never end.
             let has_stalled = record.stall().is_some();
-            let judged = self.judge(record).await?;
-            if !has_stalled && !judged.ending.broken().is_empty() && !self.cannot_attribute_calls(&judged) {
+            let judged = self.player.judge(record).await?;
+            if !has_stalled
+                && !judged.ending.broken().is_empty()
+                && !cannot_attribute_calls(&self.player.world().file, &judged.record)
+            {
                 return Ok(Some(judged));
             } else if has_stalled || began.elapsed() > waits::BURSTS {
                 break;
@@ -84,26 +91,26 @@ impl Explorer<'_> {
         }
         Ok(None)
     }
+}
 
-    /// In one process we cannot tell which session has called, and an invariant may ask.
-    fn cannot_attribute_calls(&self, judged: &Judged) -> bool {
-        let (world, record) = (&self.runner.world, &judged.record);
-        let is_shared = record.variation.shares_one_process
-            || world.file.shares_processes()
-            || world.file.services.len() > 1;
-        let asks = |sql: &str| {
-            let mut words = sql.split(|letter: char| !letter.is_alphanumeric() && letter != '_');
-            words.any(|word| word.eq_ignore_ascii_case("session"))
-        };
-        is_shared
-            && record.calls > 0
-            && world.file.invariants.iter().any(|invariant| asks(&invariant.sql.text))
-    }
+/// In one process we cannot tell which session has called, and an invariant may ask.
+fn cannot_attribute_calls(file: &Parts, record: &Record) -> bool {
+    let is_shared =
+        record.variation().shares_one_process || file.shares_processes() || file.services.len() > 1;
+    let asks = |sql: &str| {
+        let mut words = sql.split(|letter: char| !letter.is_alphanumeric() && letter != '_');
+        words.any(|word| word.eq_ignore_ascii_case("session"))
+    };
+    is_shared && record.calls() > 0 && file.invariants.iter().any(|invariant| asks(&invariant.sql.text))
+}
 
-    /// Whether one process breaks the same even with one request at a time, as when it remembers earlier requests.
-    async fn is_due_to_placement(&mut self, variation: &Variation, broken: &[String]) -> Result<bool, Halt> {
-        let reading = self.reading();
-        let record = self.runner.begin(variation).await?.finish(reading).await?;
-        Ok(self.judge(record).await?.breaks_any(broken))
-    }
+/// Whether one process breaks the same even with one request at a time, as when it remembers earlier requests.
+async fn is_due_to_placement(
+    player: &mut Player<'_>,
+    variation: &Variation,
+    broken: &[String],
+) -> Result<bool, Halt> {
+    let reading = player.reading();
+    let record = player.runner.begin(variation).await?.finish(reading).await?;
+    Ok(player.judge(record).await?.breaks_any(broken))
 }

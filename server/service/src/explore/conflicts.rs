@@ -8,22 +8,23 @@ use crate::world::World;
 
 /// Pairs of indexes into the run's moves.
 pub fn between_moves(world: &mut World, record: &Record) -> Vec<(usize, usize)> {
-    let mut steps = world.rig.analysis.races(&record.steps);
+    let mut steps = world.rig.analysis.races(record.steps());
     steps.extend(with_expiry(world, record));
     steps.extend(with_crash(record));
     steps.extend(within_a_process(world, record));
-    let moves = steps.into_iter().map(|(one, other)| (record.move_of_step[one], record.move_of_step[other]));
+    let moves =
+        steps.into_iter().map(|(one, other)| (record.move_of_step()[one], record.move_of_step()[other]));
     BTreeSet::from_iter(moves.filter(|(one, other)| one != other)).into_iter().collect()
 }
 
 /// An expiry matters to every step that names a table whose rows it made older, also to those of its own actor.
 fn with_expiry(world: &mut World, record: &Record) -> Vec<(usize, usize)> {
     let mut pairs = Vec::new();
-    for (fault, step) in record.steps.iter().enumerate() {
+    for (fault, step) in record.steps().iter().enumerate() {
         let StepBody::Fault(Fault::Expire(changes)) = &step.body else { continue };
-        let aged = changes.iter().map(|change| change.table.oid).chain(record.lease_tables.iter().copied());
+        let aged = changes.iter().map(|change| change.table.oid).chain(record.lease_tables().iter().copied());
         let aged = BTreeSet::from_iter(aged);
-        for (index, other) in record.steps.iter().enumerate() {
+        for (index, other) in record.steps().iter().enumerate() {
             let Some(statement) = other.statement() else { continue };
             let tables = world.rig.analysis.tables_read(statement.database, &statement.source);
             if tables.is_none_or(|tables| !tables.is_disjoint(&aged)) {
@@ -37,10 +38,10 @@ fn with_expiry(world: &mut World, record: &Record) -> Vec<(usize, usize)> {
 /// A crash matters to the steps of every other actor of its process.
 fn with_crash(record: &Record) -> Vec<(usize, usize)> {
     let is_crash = |step: &Step| matches!(step.body, StepBody::Fault(Fault::Crash { .. }));
-    let Some(crash) = record.steps.iter().position(is_crash) else { return Vec::new() };
-    let victim = record.steps[crash].actor;
-    let is_struck = |step: &Step| step.actor != victim && step.process == record.steps[crash].process;
-    (0..crash).filter(|index| is_struck(&record.steps[*index])).map(|index| (index, crash)).collect()
+    let Some(crash) = record.steps().iter().position(is_crash) else { return Vec::new() };
+    let victim = record.steps()[crash].actor;
+    let is_struck = |step: &Step| step.actor != victim && step.process == record.steps()[crash].process;
+    (0..crash).filter(|index| is_struck(&record.steps()[*index])).map(|index| (index, crash)).collect()
 }
 
 /// Requests in one process may share its memory, so none of their steps commute. Nor do those of a consumer inside a
@@ -54,8 +55,8 @@ fn within_a_process(world: &World, record: &Record) -> Vec<(usize, usize)> {
         shared.extend(cast.processes_of(index).filter(|process| is_shared || has_consumer(*process)));
     }
     let is_chosen = |index: &usize| {
-        let step = &record.steps[*index];
-        let is_served = match record.actors[step.actor].kind {
+        let step = &record.steps()[*index];
+        let is_served = match record.actors()[step.actor].kind {
             ActorKind::Client | ActorKind::Delivery => true,
             ActorKind::Worker => step.actor != cast.worker_in(step.process) || has_consumer(step.process),
             ActorKind::After => false,
@@ -64,9 +65,9 @@ fn within_a_process(world: &World, record: &Record) -> Vec<(usize, usize)> {
             && is_served
             && !matches!(step.body, StepBody::Response(_) | StepBody::Fault(_))
     };
-    let steps = Vec::from_iter((0..record.steps.len()).filter(is_chosen));
+    let steps = Vec::from_iter((0..record.steps().len()).filter(is_chosen));
     let share_a_process = |(one, other): &(usize, usize)| {
-        let (one, other) = (&record.steps[*one], &record.steps[*other]);
+        let (one, other) = (&record.steps()[*one], &record.steps()[*other]);
         one.actor != other.actor && one.process == other.process
     };
     let numbered = steps.iter().enumerate();
@@ -83,30 +84,31 @@ pub fn missed_writes(
     let mut missed = BTreeSet::new();
     let both_ways = conflicts.iter().flat_map(|(one, other)| [(*one, *other), (*other, *one)]);
     for (reader, end) in both_ways {
-        let (Some(read), Some(commit)) = (record.steps[reader].statement(), record.steps[end].statement())
+        let (Some(read), Some(commit)) =
+            (record.steps()[reader].statement(), record.steps()[end].statement())
         else {
             continue;
         };
         let is_in = |transaction: usize| {
             move |index: &usize| {
-                record.steps[*index].statement().is_some_and(|step| step.transaction == transaction)
+                record.steps()[*index].statement().is_some_and(|step| step.transaction == transaction)
             }
         };
         let snapshot =
             (0..reader).find(is_in(read.transaction)).filter(|_| read.has_snapshot).unwrap_or(reader);
         let is_committed = commit.end == Some(TransactionEnd::Committed);
         // Two jobs of one consumer may overlap.
-        let (one, other) = (&record.steps[reader], &record.steps[end]);
-        let is_overlap = one.attempt != other.attempt && record.actors[one.actor].kind == ActorKind::Worker;
+        let (one, other) = (&record.steps()[reader], &record.steps()[end]);
+        let is_overlap = one.attempt != other.attempt && record.actors()[one.actor].kind == ActorKind::Worker;
         if !is_committed || end < snapshot || one.actor == other.actor && !is_overlap {
             continue;
         }
         for writer in (0..=end).filter(is_in(commit.transaction)) {
-            let changes = record.steps[writer].statement().map_or(&[][..], |write| &write.changes);
+            let changes = record.steps()[writer].statement().map_or(&[][..], |write| &write.changes);
             // The step that takes a snapshot has the conflicts of all reads from it.
-            let last = if read.has_snapshot { record.steps.len() - 1 } else { reader };
+            let last = if read.has_snapshot { record.steps().len() - 1 } else { reader };
             for reader in (reader..=last).filter(is_in(read.transaction)) {
-                let Some(read) = record.steps[reader].statement() else { continue };
+                let Some(read) = record.steps()[reader].statement() else { continue };
                 if changes.iter().any(|change| world.rig.analysis.may_read(read, change)) {
                     missed.insert((reader, writer));
                 }

@@ -9,11 +9,11 @@ use std::collections::{BTreeMap, BTreeSet};
 use broker::Act;
 use tracing::info;
 
-use super::Explorer;
+use super::player::Player;
 use super::schedule::Schedule;
 use crate::limits::waits;
 use crate::run::record::Record;
-use crate::run::{Halt, Reading};
+use crate::run::{Halt, Reading, Runner};
 use crate::step::{ActorId, Step, StepBody, hash};
 
 /// Runs of the search with the cases that they show. Each has a case that no earlier one has.
@@ -37,14 +37,31 @@ enum Case {
 
 impl Trials {
     pub fn add(&mut self, record: &Record) {
-        if record.silent_takeovers.is_empty() || record.abort.is_some() {
+        if record.silent_takeovers().is_empty() || record.is_aborted() {
             return;
         }
         let cases = cases_of(record);
         if cases.iter().any(|case| self.0.iter().all(|trial| !trial.cases.contains(case))) {
-            let consumers = record.silent_takeovers.keys().copied().collect();
+            let consumers = record.silent_takeovers().keys().copied().collect();
             self.0.push(Trial { schedule: Schedule::of(record), consumers, cases });
         }
+    }
+
+    /// Repeats the runs with real rebalances, and halts the search if a listener matters.
+    pub async fn run(&mut self, player: &mut Player<'_>) -> Result<(), Halt> {
+        while let Some(trial) = self.take_next() {
+            info!(cases = trial.cases.len(), "a run is repeated with real rebalances");
+            let first = player.play(&trial.schedule).await?;
+            player.runner.world.rig.wait_until(waits::CLOCK_TICK, |_| false).await?;
+            let second = player.play(&trial.schedule).await?;
+            player.warm_up().await?;
+            let (rebalanced, _) =
+                trial.schedule.play_with_rebalances(&mut player.runner, Reading::Invariants).await?;
+            if differs([&first.record, &second.record], &rebalanced) {
+                activate_listeners(&mut player.runner, trial.consumers)?;
+            }
+        }
+        Ok(())
     }
 
     /// Takes the run with the most cases that have not been tried.
@@ -59,7 +76,7 @@ impl Trials {
 }
 
 fn steps_with(record: &Record, act: Act) -> impl Iterator<Item = &Step> {
-    record.steps.iter().filter(move |step| step.broker().is_some_and(|own| own.act == act))
+    record.steps().iter().filter(move |step| step.broker().is_some_and(|own| own.act == act))
 }
 
 /// The consumers whose assignments are steps of the run.
@@ -70,11 +87,11 @@ pub fn assigned_consumers(record: &Record) -> BTreeSet<ActorId> {
 fn cases_of(record: &Record) -> BTreeSet<Case> {
     let mut cases =
         BTreeSet::from_iter(steps_with(record, Act::Lose).map(|step| Case::Loss { line: step.line }));
-    for (&consumer, &first) in &record.silent_takeovers {
-        let process = record.actors[consumer].process;
-        let had_worked_before = record.steps.iter().take(first).any(|step| step.process == process);
+    for (&consumer, &first) in record.silent_takeovers() {
+        let process = record.actors()[consumer].process;
+        let had_worked_before = record.steps().iter().take(first).any(|step| step.process == process);
         let mut jobs: BTreeMap<_, BTreeSet<u64>> = BTreeMap::new();
-        for (index, step) in record.steps.iter().enumerate().skip(first) {
+        for (index, step) in record.steps().iter().enumerate().skip(first) {
             if step.actor == consumer {
                 jobs.entry((step.line, step.attempt)).or_default().insert(kind_of_step(record, index));
             }
@@ -86,8 +103,8 @@ fn cases_of(record: &Record) -> BTreeSet<Case> {
 
 /// A hash that is the same for each message that takes the same path through a handler.
 fn kind_of_step(record: &Record, index: usize) -> u64 {
-    let shape = record.moves.get(record.move_of_step[index]).map(|choice| choice.offered.shape);
-    match &record.steps[index].body {
+    let shape = record.moves().get(record.move_of_step()[index]).map(|choice| choice.offered.shape);
+    match &record.steps()[index].body {
         StepBody::Broker(step) => hash(step.act),
         StepBody::Statement(statement) => hash((shape, statement.row_count.map(|rows| rows > 0))),
         _ => hash(shape),
@@ -107,7 +124,7 @@ fn texts_of(record: &Record) -> Vec<String> {
         }
         _ => String::new(),
     };
-    record.steps.iter().map(text).collect()
+    record.steps().iter().map(text).collect()
 }
 
 /// Whether `text` has another word where the two controls agree. Where they do not, the word is a time or random.
@@ -123,10 +140,10 @@ fn has_other_value(controls: [&str; 2], text: &str) -> bool {
 fn differs(controls: [&Record; 2], rebalanced: &Record) -> bool {
     let is_alike = |control: &Record| {
         Schedule::of(control).entries == Schedule::of(rebalanced).entries
-            && control.steps.len() == rebalanced.steps.len()
+            && control.steps().len() == rebalanced.steps().len()
             && control.breaks_an_invariant() == rebalanced.breaks_an_invariant()
     };
-    if rebalanced.abort.is_some() || !controls.into_iter().all(is_alike) {
+    if rebalanced.is_aborted() || !controls.into_iter().all(is_alike) {
         return true;
     }
     let [first, second] = controls.map(texts_of);
@@ -134,41 +151,23 @@ fn differs(controls: [&Record; 2], rebalanced: &Record) -> bool {
     texts.any(|((first, second), text)| has_other_value([first, second], &text))
 }
 
-impl Explorer<'_> {
-    pub(super) async fn look_for_listeners(&mut self) -> Result<(), Halt> {
-        while let Some(trial) = self.attempt.listener_trials.take_next() {
-            info!(cases = trial.cases.len(), "a run is repeated with real rebalances");
-            let first = self.play(&trial.schedule, self.reading()).await?;
-            self.runner.world.rig.wait_until(waits::CLOCK_TICK, |_| false).await?;
-            let second = self.play(&trial.schedule, self.reading()).await?;
-            self.warm_up().await?;
-            let (rebalanced, _) =
-                trial.schedule.play_with_rebalances(&mut self.runner, Reading::Invariants).await?;
-            if differs([&first.record, &second.record], &rebalanced) {
-                self.activate_listeners(trial.consumers)?;
-            }
-        }
-        Ok(())
+/// Makes each assignment in these consumers' groups a move. If that is new, forgets the learned timing and halts.
+pub fn activate_listeners(
+    runner: &mut Runner<'_>,
+    consumers: impl IntoIterator<Item = ActorId>,
+) -> Result<(), Halt> {
+    let world = &mut *runner.world;
+    let mut is_new = false;
+    for consumer in consumers {
+        let process = world.cast.actors[consumer].process;
+        is_new |= world.rig.brokers.change(|broker| broker.activate_listeners(process));
     }
-
-    /// Makes each assignment in these consumers' groups a move. If that is new, forgets the learned timing and halts.
-    pub(super) fn activate_listeners(
-        &mut self,
-        consumers: impl IntoIterator<Item = ActorId>,
-    ) -> Result<(), Halt> {
-        let world = &mut *self.runner.world;
-        let mut is_new = false;
-        for consumer in consumers {
-            let process = world.cast.actors[consumer].process;
-            is_new |= world.rig.brokers.change(|broker| broker.activate_listeners(process));
-        }
-        if !is_new {
-            return Ok(());
-        }
-        info!("a rebalance changes what a consumer does");
-        self.runner.timing.forget();
-        Err(Halt::Learned)
+    if !is_new {
+        return Ok(());
     }
+    info!("a rebalance changes what a consumer does");
+    runner.timing.forget();
+    Err(Halt::Learned)
 }
 
 #[cfg(test)]

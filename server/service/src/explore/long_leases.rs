@@ -5,10 +5,10 @@
 
 use std::collections::BTreeMap;
 
-use super::Explorer;
+use super::player::Player;
 use super::schedule::Schedule;
 use crate::file::Assumption;
-use crate::report::doubt::Reason;
+use crate::report::doubt::{Doubt, Reason};
 use crate::run::record::Record;
 use crate::run::{Halt, Reading};
 use crate::step::rows::RowChange;
@@ -17,14 +17,14 @@ use crate::step::{ActorKind, Fault, Step, StepBody, hash};
 /// Runs that are made again.
 const TRIALS_MAX: usize = 16;
 
-/// By a hash of what the holder had done, and of what the others then did.
+/// The runs to repeat, by a hash of what the holder had done, and of what the others then did.
 #[derive(Default)]
 pub struct Trials(BTreeMap<u64, Trial>);
 
 struct Trial {
     schedule: Schedule,
     table: String,
-    /// Those of the other actors, while the holder was paused.
+    /// The number of effects of the other actors, while the holder was paused.
     effects: usize,
 }
 
@@ -41,15 +41,15 @@ struct Pause<'a> {
 impl<'a> Pause<'a> {
     fn of(record: &'a Record) -> Option<Self> {
         let (index, expiry, aged) =
-            record.steps.iter().enumerate().find_map(|(index, step)| match &step.body {
+            record.steps().iter().enumerate().find_map(|(index, step)| match &step.body {
                 StepBody::Fault(Fault::Expire(aged)) => Some((index, step, aged)),
                 _ => None,
             })?;
-        let later = &record.steps[index + 1..];
+        let later = &record.steps()[index + 1..];
         let goes_on = |step: &Step| step.actor == expiry.actor && step.statement().is_some();
         let (during, after) = later.split_at(later.iter().position(goes_on)?);
-        let is_request = record.actors[expiry.actor].kind != ActorKind::Worker;
-        is_request.then_some(Self { before: &record.steps[..index], expiry, aged, during, after })
+        let is_request = record.actors()[expiry.actor].kind != ActorKind::Worker;
+        is_request.then_some(Self { before: &record.steps()[..index], expiry, aged, during, after })
     }
 
     /// The name of an aged table whose row the holder writes again, as one finishes or releases a lease.
@@ -82,26 +82,24 @@ impl Trials {
             self.0.entry(pause.key()).or_insert(trial);
         }
     }
-}
 
-impl Explorer<'_> {
-    pub(super) async fn look_for_long_leases(&mut self) -> Result<(), Halt> {
-        if self.runner.world.file.assume.contains(&Assumption::NoTimeouts) {
-            return Ok(());
+    /// Repeats the runs, and returns a doubt about the first lease that outlasts the horizon.
+    pub async fn run(&mut self, player: &mut Player<'_>) -> Result<Option<Doubt>, Halt> {
+        if player.runner.world.file.assume.contains(&Assumption::NoTimeouts) {
+            return Ok(None);
         }
-        for mut trial in std::mem::take(&mut self.attempt.lease_trials).0.into_values() {
+        for mut trial in std::mem::take(&mut self.0).into_values() {
             trial.schedule.variation.expires_beyond_horizon = true;
-            self.warm_up().await?;
-            let (record, _) = trial.schedule.play(&mut self.runner, Reading::Invariants).await?;
+            player.warm_up().await?;
+            let (record, _) = trial.schedule.play(&mut player.runner, Reading::Invariants).await?;
             if let Some(pause) = Pause::of(&record).filter(|pause| pause.effects() > trial.effects) {
                 let reason = Reason::LeaseBeyondHorizon {
                     table: trial.table,
-                    horizon: self.runner.world.file.horizon(),
+                    horizon: player.runner.world.file.horizon(),
                 };
-                self.attempt.doubts.add(reason.at(pause.expiry.line));
-                break;
+                return Ok(Some(reason.at(pause.expiry.line)));
             }
         }
-        Ok(())
+        Ok(None)
     }
 }

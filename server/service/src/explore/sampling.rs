@@ -15,9 +15,8 @@ use script::{Failure, Progress, Verdict};
 use tokio::time::Instant;
 use tracing::info;
 
-use super::conflicts::missed_writes;
-use super::findings::Finding;
-use super::{Attempt, Explorer};
+use super::findings::{Finding, Findings};
+use super::{Attempt, Explorer, evidence};
 use crate::analysis::explain::causes;
 use crate::judge::Judged;
 use crate::judge::verdict::{Ending, Violation};
@@ -26,6 +25,7 @@ use crate::report::doubt::{Doubt, Doubts, Reason, span};
 use crate::run::record::{Abort, Record};
 use crate::run::sampling::{Guide, Plan, Sample, find_repair};
 use crate::run::{Halt, Timing};
+use crate::world::{Rig, World};
 
 /// Runs in which a violation must happen again once.
 const REPEATS_MAX: usize = 2;
@@ -33,15 +33,54 @@ const REPEATS_MAX: usize = 2;
 /// Plans that are tried before the search begins again, however slow the machine is.
 const LIKELIEST_PLANS: usize = 4;
 
-/// What sampling has done.
+/// The results of sampling.
 #[derive(Default)]
 pub(super) struct Sampled {
-    /// Why the search has no verdict.
+    /// The reasons why the search has no verdict.
     reasons: Doubts,
     /// The first run, if it was right.
-    pub serial: Option<Record>,
-    /// Its attempt and its runs, while the search has begun again.
+    serial: Option<Record>,
+    /// The attempt of the samples and their number, while the search has begun again.
     put_aside: Option<(Attempt, u64)>,
+}
+
+impl Sampled {
+    pub fn serial_run(&self) -> Option<&Record> {
+        self.serial.as_ref()
+    }
+
+    /// A timer on the subject that the search has met, and that has not fired in this run. It may be a repair.
+    fn missed_timer(&self, rig: &Rig, guide: &Guide, record: &Record) -> Option<Doubt> {
+        self.reasons.iter().find_map(|doubt| {
+            let (Reason::SlowTimer { statement } | Reason::NotScheduled { statement: Some(statement), .. }) =
+                &doubt.reason
+            else {
+                return None;
+            };
+            let has_fired = record.steps().iter().any(|step| step.body.outline().trim() == statement.trim());
+            (!has_fired && guide.is_about(rig, statement))
+                .then(|| Reason::SlowTimer { statement: statement.clone() }.at(doubt.line))
+        })
+    }
+
+    /// The notes that a report of samples has in place of the search's.
+    pub fn notes(&self, world: &World, findings: &Findings, verdict: Verdict) -> Vec<String> {
+        let mut notes = world.notes();
+        let is_blocked = findings.has_blocked_queue();
+        notes.push(match self.reasons.iter().find(|doubt| calls_for_sampling(doubt)) {
+            _ if is_blocked => "The worker ran free, and stayed stuck when the row was made older. If a slower timer sets the \
+                                row aside, raise settle_ms."
+                .into(),
+            Some(Doubt { line, .. }) if verdict == Verdict::Broken => format!(
+                "Sampling found this, since the search cannot schedule the background work of line {line}. It happened \
+                 twice, and was still wrong after {} at rest and a restart. If a slower timer repairs it, set settle_ms.",
+                span(world.file.settle.map_or(sampling::SLOW_TIMER, |settle| settle.max(sampling::REST)))
+            ),
+            _ => "Each sampled run had new processes in real time, and at most one held step or one fault.".into(),
+        });
+        notes.iter_mut().for_each(|note| world.secrets.mask(note));
+        notes
+    }
 }
 
 fn calls_for_sampling(doubt: &Doubt) -> bool {
@@ -63,8 +102,8 @@ impl Explorer<'_> {
     ) -> Result<(), Failure> {
         let result = self.run(progress).await;
         self.excuse_by_obstacle(result)?;
-        let end = Instant::now() + self.options.max_time.saturating_sub(self.time_used());
-        let ((verdict, reasons), world) = (self.decide(), &mut *self.runner.world);
+        let end = Instant::now() + self.options.max_time.saturating_sub(self.budget.time_used());
+        let ((verdict, reasons), world) = (self.decide().into_verdict(), &mut *self.player.runner.world);
         let (was_cut_short, error) = (world.rig.fallback.was_cut_short(), world.rig.fallback.take_error());
         let has_own_error = reasons.iter().any(|doubt| matches!(doubt.reason, Reason::JobAlwaysFails { .. }));
         let is_wanted =
@@ -76,15 +115,14 @@ impl Explorer<'_> {
         }
         world.rig.fallback.stop_watching();
         self.notify("The search cannot schedule the background work, so runs are sampled in real time.");
-        self.note_first_run();
-        (self.attempt, self.runs, self.bursts, self.baseline) = (Attempt::default(), 0, 0, None);
-        self.runner.timing = Timing::default();
+        self.budget.start_clock();
+        self.switch_to_samples(Attempt::default(), 0);
         self.attempt.doubts.extend(reasons.to_vec());
         self.sampled = Some(Sampled { reasons, ..Sampled::default() });
         let until = if was_cut_short { end.min(Instant::now() + sampling::INTERLUDE) } else { end };
         let result = self.sample(until, end, progress).await.map_err(failure_of);
         self.attempt.is_over = true;
-        if self.attempt.finding.as_ref().is_some_and(|finding| finding.judged.record.blocker.is_some()) {
+        if self.attempt.findings.has_blocked_queue() {
             return Ok(());
         }
         let has_right_run = self.sampled.as_ref().is_some_and(|sampled| sampled.serial.is_some());
@@ -96,10 +134,17 @@ impl Explorer<'_> {
             (Ok(false) | Err(Failure::Script(_)), Some(error)) => Err(error),
             // The search may not meet what has failed here, such as a second start.
             (Ok(_) | Err(Failure::Script(_)), _)
-                if was_cut_short && self.attempt.finding.is_none() && Instant::now() < end =>
+                if was_cut_short && !self.attempt.findings.has_main() && Instant::now() < end =>
             {
                 self.search_again(end, progress).await?;
-                self.runner.world.rig.fallback.take_error().filter(|_| !has_right_run).map_or(Ok(()), Err)
+                self.player
+                    .runner
+                    .world
+                    .rig
+                    .fallback
+                    .take_error()
+                    .filter(|_| !has_right_run)
+                    .map_or(Ok(()), Err)
             }
             (Err(Failure::Script(error)), _) => {
                 self.attempt.doubts.add(Reason::Unsupported(error.message).at(error.line));
@@ -109,11 +154,19 @@ impl Explorer<'_> {
         }
     }
 
+    /// Drops what the search has learned, and goes on with an attempt that has this many samples.
+    fn switch_to_samples(&mut self, attempt: Attempt, runs: u64) {
+        self.replace_attempt(attempt);
+        self.budget.recount(runs, 0);
+        self.player.forget_baseline();
+        self.player.runner.timing = Timing::default();
+    }
+
     fn announce_failed_sample(&self) {
         let doubt = self.attempt.doubts.iter().find(|doubt| !calls_for_sampling(doubt));
         if let Some((notify, doubt)) = self.options.on_notice.as_ref().zip(doubt) {
             let mut notice = format!("Sampling gave no verdict either: {}.", doubt.reason);
-            let world = &*self.runner.world;
+            let world = self.player.world();
             let workers = world.cast.service_processes..world.cast.setup_process();
             for process in workers.filter(|process| world.cast.first_twin(*process) == *process) {
                 let title = format!("That run included {}.", world.cast.title(process));
@@ -130,10 +183,10 @@ impl Explorer<'_> {
         progress: &mut dyn FnMut(Progress),
     ) -> Result<(), Failure> {
         info!("sampling has found nothing, and the search begins again");
-        let put_aside = (std::mem::take(&mut self.attempt), self.runs);
+        let put_aside = (self.replace_attempt(Attempt::default()), self.budget.runs());
         self.sampled.get_or_insert_default().put_aside = Some(put_aside);
-        (self.has_begun, self.runner.timing) = (false, Timing::default());
-        let result = match self.runner.world.set_up_for_search(end).await {
+        (self.has_begun, self.player.runner.timing) = (false, Timing::default());
+        let result = match self.player.runner.world.set_up_for_search(end).await {
             Ok(()) => self.run(progress).await,
             failed => failed,
         };
@@ -151,14 +204,14 @@ impl Explorer<'_> {
         let Some((attempt, runs)) = self.sampled.as_mut().and_then(|sampled| sampled.put_aside.take()) else {
             return;
         };
-        let (verdict, doubts) = self.decide();
+        let (verdict, doubts) = self.decide().into_verdict();
         if verdict != Verdict::Undecided
-            || self.runs > runs && self.attempt.is_over && !doubts.iter().any(calls_for_sampling)
+            || self.budget.runs() > runs && self.attempt.is_over && !doubts.iter().any(calls_for_sampling)
         {
             self.sampled = None;
         } else {
-            (self.attempt, self.runs, self.bursts, self.baseline) = (attempt, runs, 0, None);
-            (self.runner.timing, self.runner.world.doubts) = Default::default();
+            self.switch_to_samples(attempt, runs);
+            self.player.runner.world.doubts = Doubts::default();
         }
     }
 
@@ -170,28 +223,28 @@ impl Explorer<'_> {
         progress: &mut dyn FnMut(Progress),
     ) -> Result<bool, Halt> {
         let first = self.first_sample().await?;
-        if first.record.blocker.is_some() {
+        if first.record.blocker().is_some() {
             return self.keep_blocked_queue(first.record).await.map(|()| false);
         }
-        let (guide, line) = (first.guide, self.runner.world.cast.line_of_system());
+        let (guide, line) = (first.guide, self.player.runner.world.cast.line_of_system());
         if first.record.breaks_an_invariant()
-            || !first.record.excuses.is_empty()
-            || first.record.abort.is_some()
+            || !first.record.excuses().is_empty()
+            || first.record.is_aborted()
         {
             self.note_unjudged(&first.record);
-            if guide.has_effects() && first.record.abort.is_none() && first.record.excuses.is_empty() {
+            if guide.has_effects() && !first.record.is_aborted() && first.record.excuses().is_empty() {
                 self.attempt.doubts.add(Reason::FirstSampleWrong.at(line));
-                let judged = self.judge(first.record).await?;
+                let judged = self.player.judge(first.record).await?;
                 self.keep_sampled(judged, Violation::default());
             }
             return Ok(false);
         }
         self.sampled.get_or_insert_default().serial = Some(first.record);
-        let plans = guide.plans(&self.runner.world.rig);
+        let plans = guide.plans(&self.player.runner.world.rig);
         for (index, plan) in plans.iter().enumerate() {
-            progress(Progress { runs: self.runs, pending: (plans.len() - index) as u64, stress_runs: 0 });
+            progress(self.budget.progress(plans.len() - index));
             let is_late = Instant::now() >= if index < LIKELIEST_PLANS { end } else { until };
-            if self.attempt.finding.is_some() || is_late || self.runs >= self.options.max_runs {
+            if self.attempt.findings.has_main() || is_late || self.budget.is_out_of_runs() {
                 break;
             }
             self.try_plan(*plan, &guide).await?;
@@ -202,15 +255,15 @@ impl Explorer<'_> {
     /// The processes may create tables as they start, which must then be part of the saved state.
     pub(super) async fn first_sample(&mut self) -> Result<Sample, Halt> {
         let attempt = async {
-            self.runner.world.set_up_for_sampling(false).await?;
+            self.player.runner.world.set_up_for_sampling(false).await?;
             let first = self.make(Plan::Serial, &Guide::default(), false).await?;
-            self.runner.world.restore().await?;
+            self.player.runner.world.restore().await?;
             Ok(first)
         };
         match attempt.await {
             Err(Halt::Failed(Failure::Script(error))) => {
                 info!(error.message, "the processes start before the state is saved");
-                self.runner.world.set_up_for_sampling(true).await?;
+                self.player.runner.world.set_up_for_sampling(true).await?;
                 self.make(Plan::Serial, &Guide::default(), false).await
             }
             result => result,
@@ -219,20 +272,21 @@ impl Explorer<'_> {
 
     async fn make(&mut self, plan: Plan, guide: &Guide, rests: bool) -> Result<Sample, Halt> {
         let began = Instant::now();
-        let sample = self.runner.sample(plan, guide, rests).await?;
-        self.runs += 1;
-        self.busy += began.elapsed();
-        let excuses = Vec::from_iter(sample.record.excuses.iter().map(|doubt| &doubt.reason));
+        let sample = self.player.runner.sample(plan, guide, rests).await?;
+        self.budget.count_run();
+        self.budget.add_run_time(began.elapsed());
+        let excuses = Vec::from_iter(sample.record.excuses().iter().map(|doubt| &doubt.reason));
         info!(?plan, is_broken = sample.record.breaks_an_invariant(), ?excuses, took = ?began.elapsed(), "run sampled");
         Ok(sample)
     }
 
     /// The file's invariants that a run breaks. A 5xx or an exit may come from our holding a step, so it is only a doubt.
     fn broken_by(&mut self, record: &Record) -> Vec<String> {
-        let broken = record.invariants.iter().filter(|result| !result.holds());
-        let is_own =
-            |name: &str| self.runner.world.file.invariants.iter().any(|invariant| invariant.name == name);
-        if record.abort.is_some() || broken.clone().any(|result| !is_own(&result.name)) {
+        let broken = record.invariants().iter().filter(|result| !result.holds());
+        let is_own = |name: &str| {
+            self.player.runner.world.file.invariants.iter().any(|invariant| invariant.name == name)
+        };
+        if record.is_aborted() || broken.clone().any(|result| !is_own(&result.name)) {
             self.note_unjudged(record);
             return Vec::new();
         }
@@ -240,32 +294,32 @@ impl Explorer<'_> {
     }
 
     fn note_unjudged(&mut self, record: &Record) {
-        let world = &*self.runner.world;
+        let world = self.player.world();
         let is_own = |name: &str| world.file.invariants.iter().any(|invariant| invariant.name == name);
-        let failure = record.invariants.iter().find(|result| !result.holds() && !is_own(&result.name));
-        let failure = match &record.abort {
+        let failure = record.invariants().iter().find(|result| !result.holds() && !is_own(&result.name));
+        let failure = match record.abort() {
             Some(Abort::Exit(exit)) => Some(exit.clone()),
             _ => failure.and_then(|result| Some(result.returned.split(" in step ").next()?.to_owned())),
         };
         self.attempt
             .doubts
             .extend(failure.map(|failure| Reason::SampleFailed { failure }.at(world.cast.line_of_system())));
-        self.attempt.doubts.extend(record.stall().into_iter().chain(record.excuses.iter()).cloned());
+        self.attempt.doubts.extend(record.stall().into_iter().chain(record.excuses().iter()).cloned());
     }
 
     async fn try_plan(&mut self, plan: Plan, guide: &Guide) -> Result<(), Halt> {
         let seen = self.make(plan, guide, false).await?.record;
-        let (broken, excuses) = (self.broken_by(&seen), self.excuses(&seen));
+        let (broken, excuses) = (self.broken_by(&seen), evidence::excuses(&self.player, &seen));
         if broken.is_empty() {
             let is_unfinished =
                 |doubt: &&Doubt| matches!(doubt.reason, Reason::SampleUnfinished { place: Some(_) });
-            self.attempt.doubts.extend(seen.excuses.iter().filter(is_unfinished).cloned());
+            self.attempt.doubts.extend(seen.excuses().iter().filter(is_unfinished).cloned());
             return Ok(());
         }
         // A busy machine may have let a lease run out once.
         let may_repeat = excuses.iter().all(|doubt| matches!(doubt.reason, Reason::LeaseRanOut { .. }));
         let mut is_repeated = excuses.is_empty();
-        let seen = self.judge(seen).await?;
+        let seen = self.player.judge(seen).await?;
         if may_repeat {
             self.announce(&seen, &broken);
         }
@@ -277,25 +331,26 @@ impl Explorer<'_> {
             let mut violation = Violation {
                 is_repeatable: is_repeated,
                 ending: Ending::AtRest,
-                excuses: self.excuses(&record),
+                excuses: evidence::excuses(&self.player, &record),
             };
             if !violation.is_proven() && repeats_left > 0 {
                 is_repeated |= violation.excuses.is_empty();
                 continue;
             }
-            violation.excuses.extend(self.missed_timer(guide, &record));
+            let (sampled, rig) = (self.sampled.as_ref(), &self.player.world().rig);
+            violation.excuses.extend(sampled.and_then(|sampled| sampled.missed_timer(rig, guide, &record)));
             if violation.is_proven() {
                 let repair = self.possible_repair(&record).await?;
                 violation
                     .excuses
-                    .extend(repair.map(|reason| reason.at(self.runner.world.cast.line_of_system())));
+                    .extend(repair.map(|reason| reason.at(self.player.runner.world.cast.line_of_system())));
             }
-            self.runner.world.rig.kill_processes().await?;
-            let judged = self.judge(record).await?;
+            self.player.runner.world.rig.kill_processes().await?;
+            let judged = self.player.judge(record).await?;
             self.keep_sampled(judged, violation);
             return Ok(());
         }
-        self.runner.world.rig.kill_processes().await?;
+        self.player.runner.world.rig.kill_processes().await?;
         if excuses.is_empty() {
             self.doubt(Reason::SampleNotRepeated { invariants: broken });
         }
@@ -305,9 +360,9 @@ impl Explorer<'_> {
 
     /// With `settle_ms`, the user has named the slowest timer, and the run has rested for that long.
     async fn possible_repair(&mut self, record: &Record) -> Result<Option<Reason>, Failure> {
-        if self.runner.world.file.settle.is_some() {
-            return find_repair(&mut self.runner.world.rig, record, Duration::ZERO).await;
-        } else if self.time_used() + sampling::SLOW_TIMER + sampling::PATIENCE
+        if self.player.runner.world.file.settle.is_some() {
+            return find_repair(&mut self.player.runner.world.rig, record, Duration::ZERO).await;
+        } else if self.budget.time_used() + sampling::SLOW_TIMER + sampling::PATIENCE
             > longest_search(self.options.max_time)
         {
             return Ok(Some(Reason::NoTimeForRepair));
@@ -316,63 +371,23 @@ impl Explorer<'_> {
             "A sampled run broke an invariant twice. Your timers now get {} to repair it; settle_ms sets that time.",
             span(sampling::SLOW_TIMER)
         ));
-        find_repair(&mut self.runner.world.rig, record, sampling::SLOW_TIMER).await
-    }
-
-    /// A timer on the subject that the search has met, and that has not fired in this run. It may be a repair.
-    fn missed_timer(&self, guide: &Guide, record: &Record) -> Option<Doubt> {
-        self.sampled.as_ref()?.reasons.iter().find_map(|doubt| {
-            let (Reason::SlowTimer { statement } | Reason::NotScheduled { statement: Some(statement), .. }) =
-                &doubt.reason
-            else {
-                return None;
-            };
-            let has_fired = record.steps.iter().any(|step| step.body.outline().trim() == statement.trim());
-            (!has_fired && guide.is_about(&self.runner.world.rig, statement))
-                .then(|| Reason::SlowTimer { statement: statement.clone() }.at(doubt.line))
-        })
+        find_repair(&mut self.player.runner.world.rig, record, sampling::SLOW_TIMER).await
     }
 
     /// The first run, which has no held step and no fault, is the test of the cause.
     fn keep_sampled(&mut self, mut judged: Judged, violation: Violation) {
-        // Like a burst, it has no choices that could be saved.
-        judged.record.is_burst = true;
-        let (mut finding, world) = (Finding::new(judged, violation, self.runs), &mut *self.runner.world);
-        let Some(sampled) = &self.sampled else { return };
-        if !finding.violation.is_proven() {
-            self.attempt.doubts.extend(finding.violation.doubts().cloned());
-            self.attempt.unconfirmed.get_or_insert(finding);
-            return;
+        // Like a burst, a sample has no choices that could be saved.
+        judged.record.note_unscheduled();
+        let mut finding = Finding::new(judged, violation, self.budget.runs());
+        if finding.violation.is_proven() {
+            finding.find_conflicts(self.player.runner.world);
+            // No rerun tells a library's keys from a cache, so a cause in the database comes first.
+            let is_command = |step: &usize| finding.judged.record.steps()[*step].command().is_some();
+            let serial = self.sampled.as_ref().and_then(Sampled::serial_run);
+            let found = causes(&finding.evidence(serial)).into_iter().map(|found| found.cause);
+            finding.cause = found.min_by_key(|cause| cause.steps.iter().any(is_command));
+            self.attempt.doubts = Doubts::default();
         }
-        finding.conflicts = world.rig.analysis.conflicts(&finding.judged.record.steps);
-        finding.missed = missed_writes(world, &finding.judged.record, &finding.conflicts);
-        // No rerun tells a library's keys from a cache, so a cause in the database comes first.
-        let is_command = |step: &usize| finding.judged.record.steps[*step].command().is_some();
-        let found = causes(&finding.evidence(sampled.serial.as_ref())).into_iter().map(|found| found.cause);
-        let cause = found.min_by_key(|cause| cause.steps.iter().any(is_command));
-        finding.cause = cause;
-        self.attempt.finding = Some(finding);
-        self.attempt.doubts = Doubts::default();
-    }
-
-    /// What a report of samples says in place of the search's notes.
-    pub(super) fn sampling_notes(&self, verdict: Verdict) -> Option<Vec<String>> {
-        let (sampled, world) = (self.sampled.as_ref()?, &*self.runner.world);
-        let mut notes = world.notes();
-        let is_blocked =
-            self.attempt.finding.as_ref().is_some_and(|finding| finding.judged.record.blocker.is_some());
-        notes.push(match sampled.reasons.iter().find(|doubt| calls_for_sampling(doubt)) {
-            _ if is_blocked => "The worker ran free, and stayed stuck when the row was made older. If a slower timer sets the \
-                                row aside, raise settle_ms."
-                .into(),
-            Some(Doubt { line, .. }) if verdict == Verdict::Broken => format!(
-                "Sampling found this, since the search cannot schedule the background work of line {line}. It happened \
-                 twice, and was still wrong after {} at rest and a restart. If a slower timer repairs it, set settle_ms.",
-                span(world.file.settle.map_or(sampling::SLOW_TIMER, |settle| settle.max(sampling::REST)))
-            ),
-            _ => "Each sampled run had new processes in real time, and at most one held step or one fault.".into(),
-        });
-        notes.iter_mut().for_each(|note| world.secrets.mask(note));
-        Some(notes)
+        self.attempt.keep(finding);
     }
 }

@@ -7,8 +7,9 @@ use script::text::clip;
 use serde::{Deserialize, Serialize};
 
 use super::Explorer;
+use super::confirmation::rested_violation;
 use super::findings::Finding;
-use super::listeners::assigned_consumers;
+use super::listeners::{activate_listeners, assigned_consumers};
 use super::schedule::{Entry, Schedule};
 use crate::file::Parts;
 use crate::file::cast::Cast;
@@ -19,7 +20,7 @@ use crate::run::record::Record;
 use crate::run::{Halt, Reading, Variation};
 use crate::step::{Actor, ActorId};
 
-/// A release that names steps differently must raise it, and still read the older ones.
+/// The format's version. A release that names steps differently must raise it, and still read the older ones.
 const FORMAT: u32 = 1;
 
 #[derive(Serialize, Deserialize)]
@@ -40,15 +41,15 @@ struct File {
 #[derive(Serialize, Deserialize)]
 struct Choice {
     actor: String,
-    /// In hexadecimal.
+    /// The step's shape, in hexadecimal.
     shape: String,
     rank: usize,
-    /// For a reader.
+    /// The step's text, for a reader.
     #[serde(default)]
     step: String,
 }
 
-/// Only the version, since the rest of a newer file may look different.
+/// The version of a saved run alone, since the rest of a newer file may look different.
 #[derive(Deserialize)]
 struct Header {
     interleave_run: u32,
@@ -61,20 +62,20 @@ pub struct SavedRun {
 
 impl SavedRun {
     pub fn write(record: &Record, file: &Parts) -> String {
-        let name = |actor: usize| record.actors[actor].name.clone();
+        let name = |actor: usize| record.actors()[actor].name.clone();
         let choice = |(index, entry): (usize, &Entry)| {
-            let first = record.move_of_step.partition_point(|taken| *taken < index);
-            let mut step = record.steps.get(first).map(|step| step.body.outline()).unwrap_or_default();
-            record.secrets.mask(&mut step);
+            let first = record.move_of_step().partition_point(|taken| *taken < index);
+            let mut step = record.steps().get(first).map(|step| step.body.outline()).unwrap_or_default();
+            record.secrets().mask(&mut step);
             let shape = format!("{:016x}", entry.shape);
             Choice { actor: name(entry.actor), shape, rank: entry.rank, step }
         };
-        let skipped = record.variation.skipped.iter();
+        let skipped = record.variation().skipped.iter();
         let saved = File {
             interleave_run: FORMAT,
             test_file: file.fingerprint.clone(),
             skipped: skipped.map(|(session, request)| (name(*session), *request)).collect(),
-            floods_consumers: record.variation.floods_consumers,
+            floods_consumers: record.variation().floods_consumers,
             assigned: assigned_consumers(record).into_iter().map(name).collect(),
             choices: Schedule::of(record).entries.iter().enumerate().map(choice).collect(),
         };
@@ -128,24 +129,25 @@ impl Explorer<'_> {
     /// Makes and judges the saved run in place of a search.
     pub(super) async fn replay(&mut self, SavedRun { schedule, assigned }: &SavedRun) -> Result<(), Halt> {
         self.prepare().await?;
-        self.activate_listeners(assigned.iter().copied())?;
-        self.warm_up().await?;
-        let (record, followed) = schedule.play_with_rebalances(&mut self.runner, Reading::Tables).await?;
-        self.runs = 1;
+        activate_listeners(&mut self.player.runner, assigned.iter().copied())?;
+        self.player.warm_up().await?;
+        let (record, followed) =
+            schedule.play_with_rebalances(&mut self.player.runner, Reading::Tables).await?;
+        self.budget.recount(1, 0);
         self.attempt.replayed = Some(Replayed { followed, choices: schedule.entries.len() });
-        self.attempt.activity.add(self.runner.world, &record);
-        self.attempt.doubts.extend(record.doubts.iter().chain(record.stall()).cloned());
+        self.attempt.activity.add(self.player.runner.world, &record);
+        self.attempt.doubts.extend(record.doubts().iter().chain(record.stall()).cloned());
         // Without an invariant, only the judge knows what is broken, and it makes runs of its own.
-        let missed_work =
-            self.runner.rest(&record, self.runner.world.file.settle.unwrap_or(waits::SETTLE)).await?;
-        let judged = self.judge(record).await?;
+        let settle = self.player.world().file.settle.unwrap_or(waits::SETTLE);
+        let missed_work = self.player.runner.rest(&record, settle).await?;
+        let judged = self.player.judge(record).await?;
         let broken = judged.ending.broken();
         if broken.is_empty() {
-            self.attempt.doubts.extend(self.attempt.activity.turned_away(&self.runner.world.file));
-            self.attempt.doubts.extend(judged.record.doubts.iter().cloned().chain(missed_work));
+            self.attempt.doubts.extend(self.attempt.activity.turned_away(&self.player.runner.world.file));
+            self.attempt.doubts.extend(judged.record.doubts().iter().cloned().chain(missed_work));
         } else if judged.record.stall().is_none() {
-            let violation = self.rested_violation(&judged.record, &broken, missed_work);
-            self.keep(Finding::new(judged, violation, 1));
+            let violation = rested_violation(&self.player, &judged.record, &broken, missed_work);
+            self.attempt.keep(Finding::new(judged, violation, 1));
         }
         self.explain_finding().await
     }

@@ -13,7 +13,7 @@ const NEW_STEPS_MAX: usize = 10_000;
 pub struct Entry {
     pub actor: ActorId,
     pub shape: u64,
-    /// Its place among its actor's steps, which tells apart equal ones that are held at once.
+    /// The step's place among its actor's steps, which tells apart equal ones that are held at once.
     pub rank: usize,
 }
 
@@ -31,24 +31,27 @@ pub struct Schedule {
 
 impl Schedule {
     pub fn of(record: &Record) -> Self {
-        Self { variation: record.variation.clone(), entries: record.moves.iter().map(Entry::of).collect() }
+        Self {
+            variation: record.variation().clone(),
+            entries: record.moves().iter().map(Entry::of).collect(),
+        }
     }
 
     pub fn without_faults(record: &Record) -> Self {
         let mut schedule = Self::of(record);
-        let mut moves = record.moves.iter();
+        let mut moves = record.moves().iter();
         schedule.entries.retain(|_| moves.next().is_some_and(|choice| !choice.is_fault()));
         schedule
     }
 
-    /// The same without a session that has this many requests.
+    /// This schedule without a session that has this many requests.
     pub fn without_session(mut self, session: ActorId, requests: usize) -> Self {
         self.variation.skipped.extend((0..requests).map(|request| (session, request)));
         self.entries.retain(|entry| entry.actor != session);
         self
     }
 
-    /// The same with the actor of the move `held` paused there until the move `until` has been made.
+    /// This schedule with the actor of the move `held` paused there until the move `until` has been made.
     pub fn with_delay(mut self, held: usize, until: usize) -> Self {
         if let Some(between) = self.entries.get_mut(held..=until)
             && let Some(first) = between.first()
@@ -63,12 +66,12 @@ impl Schedule {
         Follower { entries: self.entries.iter().copied().collect(), followed: 0, new_steps: 0 }
     }
 
-    /// Follows it as far as possible, and runs on to the end. Also returns how many entries were followed.
+    /// Follows the schedule as far as possible, and runs on to the end. Also returns how many entries were followed.
     pub async fn play(&self, runner: &mut Runner<'_>, reading: Reading) -> Result<(Record, usize), Halt> {
         self.play_in(runner.begin(&self.variation).await?, reading).await
     }
 
-    /// The same with a real rebalance at each takeover of a partition.
+    /// Plays the schedule with a real rebalance at each takeover of a partition.
     pub async fn play_with_rebalances(
         &self,
         runner: &mut Runner<'_>,

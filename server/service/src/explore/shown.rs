@@ -57,8 +57,8 @@ pub fn number_of(choice: &Choice) -> usize {
 
 /// The secrets of the test, and those that the run has read or written.
 pub fn secrets_of(record: &Record) -> Secrets {
-    let mut secrets = record.secrets.clone();
-    secrets.learn(&record.steps);
+    let mut secrets = record.secrets().clone();
+    secrets.learn(record.steps());
     secrets
 }
 
@@ -67,7 +67,7 @@ impl Shown {
     pub fn of(finding: &Finding, serial: Option<&Record>) -> Self {
         let (record, mut ending) = (&finding.judged.record, finding.judged.ending.clone());
         let mut secrets = secrets_of(record);
-        secrets.learn(serial.map_or(&[], |serial| &serial.steps));
+        secrets.learn(serial.map_or(&[], Record::steps));
         let expected = ending.serial.iter_mut().flat_map(|serial| &mut serial.expected);
         for table in ending.tables.iter_mut().chain(expected) {
             table.truncated |= table.rows.len() > ROWS_MAX;
@@ -81,14 +81,14 @@ impl Shown {
             is_broken.then(|| summarize(&finding.evidence(serial), finding.cause.as_ref(), &mask));
         if let Some(summary) =
             shown.details.summary.as_mut().filter(|_| {
-                record.is_serial() && !record.has_swapped_own_steps() && !has_overlap(&record.steps)
+                record.is_serial() && !record.has_swapped_own_steps() && !has_overlap(record.steps())
             })
         {
             summary.cause.get_or_insert_with(|| NO_RACE.to_owned());
         }
         shown.explanation.cause = finding.cause.clone();
         shown.explanation.cause.iter_mut().for_each(|cause| mask(&mut cause.sentence));
-        shown.explanation.values.clone_from(&record.values);
+        shown.explanation.values = record.values().to_vec();
         shown.explanation.values.iter_mut().for_each(|value| mask(&mut value.found));
         shown.explanation.written_tables = ending.tables.iter().map(|table| table.name.clone()).collect();
         secrets.mask_ending(&mut ending);
@@ -97,26 +97,26 @@ impl Shown {
 
     /// The steps of a run, without an ending.
     pub fn so_far(record: &Record, secrets: &Secrets) -> Self {
-        let (mut steps, step_kinds) = transcript(&record.actors, &record.steps);
+        let (mut steps, step_kinds) = transcript(record.actors(), record.steps());
         steps.iter_mut().for_each(|step| secrets.mask_step(step));
-        let mut output = record.output.clone();
+        let mut output = record.output().to_vec();
         output.iter_mut().for_each(|output| secrets.mask(&mut output.text));
         let is_listed = |(index, kind): (usize, ActorKind)| {
             matches!(kind, ActorKind::Client | ActorKind::Delivery)
-                || record.steps.iter().any(|step| step.actor == index)
+                || record.steps().iter().any(|step| step.actor == index)
         };
         let actors =
-            record.actors.iter().enumerate().filter(|(index, actor)| is_listed((*index, actor.kind)));
-        let changes = changed_cells(&record.steps, &|text| secrets.mask(text));
-        let role = |step| match crashed_service(&record.actors, step) {
+            record.actors().iter().enumerate().filter(|(index, actor)| is_listed((*index, actor.kind)));
+        let changes = changed_cells(record.steps(), &|text| secrets.mask(text));
+        let role = |step| match crashed_service(record.actors(), step) {
             Some(name) => StepRole::CrashService(name.to_owned()),
             None => role_of(step),
         };
-        let step_roles = record.steps.iter().map(role).collect();
+        let step_roles = record.steps().iter().map(role).collect();
         Self {
             sessions: actors.map(|(_, actor)| actor.name.clone()).collect(),
             steps,
-            choices: record.moves.iter().filter(|_| !record.is_burst).map(number_of).collect(),
+            choices: record.moves().iter().filter(|_| !record.is_burst()).map(number_of).collect(),
             ending: Ending::default(),
             explanation: Explanation::default(),
             details: Details { step_kinds, output, changes, step_roles, summary: None },

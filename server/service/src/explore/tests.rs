@@ -66,7 +66,7 @@ impl Case {
         self.key(&format!("faults = [{name:?}]"))
     }
 
-    /// Each sends one request to `/`.
+    /// Adds clients that each send one request to `/`.
     fn clients(mut self, copies: usize) -> Self {
         self.tables += &format!(
             "[service]\ncommand = 'service'\n[[session]]\ncopies = {copies}\n[[session.request]]\npath = '/'\n"
@@ -79,7 +79,7 @@ impl Case {
         self
     }
 
-    /// Call it after [`Self::workers`].
+    /// Adds a reaper to the latest [`Self::workers`].
     fn reaper(mut self, sql: &str) -> Self {
         self.tables += &format!("reaper = {sql:?}\n");
         self
@@ -107,16 +107,18 @@ impl Case {
             let mut world = World::new(Arc::clone(&file), &options, links, driver);
             let set_up = world.set_up().await;
             assert!(set_up.is_ok() || world.rig.obstacle().is_some(), "{set_up:?}");
-            let mut explorer = Explorer::new(&mut world, &options, Instant::now());
+            let started = Instant::now();
+            let mut explorer = Explorer::new(&mut world, &options, started);
             let result = explorer.run(&mut |_| ()).await;
             explorer.excuse_by_obstacle(result).unwrap();
-            let ((verdict, doubts), report) = (explorer.decide(), explorer.report().checked.report);
+            let ((verdict, doubts), report) =
+                (explorer.decide().into_verdict(), explorer.report().checked.report);
             let reasons = doubts.iter().map(|doubt| doubt.reason.clone()).collect();
             let counterexample =
                 report.counterexample.iter().map(|step| format!("{}: {}", step.session, step.sql)).collect();
             let has_lock_wait = report.counterexample.iter().any(|step| step.waits_for.is_some());
             // With --nocapture, these lines show whether a change to the scheduler has changed any search.
-            println!("{verdict:?} after {} runs and {:?}", report.runs, explorer.started.elapsed());
+            println!("{verdict:?} after {} runs and {:?}", report.runs, started.elapsed());
             world.close().await;
             Outcome {
                 verdict,

@@ -22,7 +22,7 @@ use crate::step::{ActorId, Step, StepBody, TransactionEnd};
 const OF_A_KIND_MAX: usize = 16;
 const OF_A_ROLE_MAX: usize = 6;
 
-/// What a trigger does to its run.
+/// The effect of a trigger on its run.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum TriggerKind {
@@ -55,7 +55,7 @@ impl TriggerName {
     }
 }
 
-/// How a trigger's run is made.
+/// The instructions for a trigger's run.
 #[derive(Clone)]
 pub(super) struct Recipe {
     pub name: TriggerName,
@@ -68,9 +68,9 @@ pub(super) struct Recipe {
 /// A serial run in which every fault was offered.
 pub(super) struct Survey<'a> {
     pub record: &'a Record,
-    /// What was offered before each move.
+    /// The choices that were offered before each move.
     pub offers: &'a [Vec<Choice>],
-    /// By actor.
+    /// The role of each actor.
     pub roles: &'a [Role],
 }
 
@@ -102,12 +102,12 @@ impl Survey<'_> {
     }
 
     fn points(&self) -> Vec<Point> {
-        let steps = &self.record.steps;
-        let mut last_steps = vec![None; self.record.actors.len()];
+        let steps = self.record.steps();
+        let mut last_steps = vec![None; self.record.actors().len()];
         let mut points = Vec::new();
         for (next, step) in steps.iter().enumerate() {
-            let (at, actor) = (self.record.move_of_step[next], step.actor);
-            let begins_move = next == 0 || self.record.move_of_step[next - 1] != at;
+            let (at, actor) = (self.record.move_of_step()[next], step.actor);
+            let begins_move = next == 0 || self.record.move_of_step()[next - 1] != at;
             let is_same_work = |earlier: &usize| steps[*earlier].attempt == step.attempt;
             let previous = last_steps[actor].replace(next).filter(is_same_work);
             if begins_move && at < self.offers.len() {
@@ -159,7 +159,7 @@ impl Survey<'_> {
             let can_be_overtaken = role.clients.is_none() && role.copies > 1;
             if !can_be_overtaken
                 || !stalled.insert(&role.name)
-                || !self.record.steps[point.next..].iter().any(is_other_job)
+                || !self.record.steps()[point.next..].iter().any(is_other_job)
             {
                 continue;
             }
@@ -184,7 +184,7 @@ impl Survey<'_> {
         for point in points.iter().copied() {
             let (name, next) = (self.name(point), self.next(point));
             if let Some(previous) = point.previous.filter(|previous| self.has_lasting_effect(*previous)) {
-                let title = wording::crash(name, &self.record.steps[..=previous], next);
+                let title = wording::crash(name, &self.record.steps()[..=previous], next);
                 self.add_fault(recipes, kind, point, Action::Crash, title, Order::Serial);
             }
             if self.is_first_write(point) {
@@ -228,9 +228,9 @@ impl Survey<'_> {
         if is_known || of_kind.len() >= OF_A_KIND_MAX || number >= OF_A_ROLE_MAX {
             return;
         }
-        let moves = self.record.moves[..point.map_or(0, |point| point.at)].iter().chain(fault);
+        let moves = self.record.moves()[..point.map_or(0, |point| point.at)].iter().chain(fault);
         let schedule =
-            Schedule { variation: self.record.variation.clone(), entries: moves.map(Entry::of).collect() };
+            Schedule { variation: self.record.variation().clone(), entries: moves.map(Entry::of).collect() };
         recipes.push(Recipe {
             name: TriggerName { kind, role, number, title },
             schedule,
@@ -244,13 +244,13 @@ impl Survey<'_> {
     }
 
     fn next(&self, point: Point) -> &Step {
-        &self.record.steps[point.next]
+        &self.record.steps()[point.next]
     }
 
     /// The earlier steps of the point's job, or of its session's requests.
     fn own_steps(&self, point: Point) -> impl DoubleEndedIterator<Item = &Step> {
         let attempt = self.next(point).attempt;
-        let earlier = self.record.steps[..point.next].iter();
+        let earlier = self.record.steps()[..point.next].iter();
         earlier.filter(move |step| step.actor == point.actor && step.attempt == attempt)
     }
 
@@ -279,21 +279,22 @@ impl Survey<'_> {
             return false;
         }
         let is_delivery = |step: &Step| step.broker().is_some_and(broker::Step::is_delivery);
-        let mut job = (0..self.record.steps.len()).filter(|index| is_same_job(&self.record.steps[*index]));
+        let mut job =
+            (0..self.record.steps().len()).filter(|index| is_same_job(&self.record.steps()[*index]));
         let mut lasting = job.clone().filter(|index| self.has_lasting_effect(*index));
         let (first, last) = (lasting.next(), lasting.next_back());
         first < Some(point.next)
             && last == Some(point.next)
-            && !job.any(|index| is_delivery(&self.record.steps[index]))
+            && !job.any(|index| is_delivery(&self.record.steps()[index]))
     }
 
     /// Whether a crash after this step leaves something else than a crash before it.
     fn has_lasting_effect(&self, index: usize) -> bool {
-        let step = &self.record.steps[index];
+        let step = &self.record.steps()[index];
         match &step.body {
             StepBody::Statement(statement) => {
                 statement.end == Some(TransactionEnd::Committed)
-                    && !wording::tables_of_commit(&self.record.steps[..=index]).is_empty()
+                    && !wording::tables_of_commit(&self.record.steps()[..=index]).is_empty()
             }
             StepBody::Broker(sent) => sent.act != Act::Receive,
             _ => writes(step),

@@ -36,7 +36,7 @@ type Place = (Option<usize>, usize);
 
 #[derive(Default)]
 pub struct Activity {
-    /// None once a request has got through, and until then its last status.
+    /// The last status of each request; none once the request has got through.
     turned_away: BTreeMap<Place, Option<Status>>,
     /// The statuses that requests have had in runs without a fault.
     usual: BTreeSet<(Place, Status)>,
@@ -83,7 +83,7 @@ fn failure_of(world: &World, record: &Record, request: &Request, answer: &Answer
             Some(Reason::SentToLogin { address: address.clone() })
         }
         _ if (301..400).contains(&answer.status.code) => {
-            Scope::of(world).is_only_logged(&record.steps).then(|| always_refused(request, answer.status))
+            Scope::of(world).is_only_logged(record.steps()).then(|| always_refused(request, answer.status))
         }
         _ => (400..500).contains(&answer.status.code).then(|| always_refused(request, answer.status)),
     }
@@ -96,29 +96,29 @@ fn always_refused(request: &Request, status: Status) -> Reason {
 impl Activity {
     pub fn add(&mut self, world: &World, record: &Record) {
         let file = &world.file;
-        self.has_changed |= record.has_effect;
-        self.had_choice |= !record.passages.is_empty();
+        self.has_changed |= record.has_effect();
+        self.had_choice |= !record.passages().is_empty();
         self.backlog.add(record);
         self.chance.add(record);
-        for step in &record.steps {
-            let actor = &record.actors[step.actor];
+        for step in record.steps() {
+            let actor = &record.actors()[step.actor];
             self.has_statements |=
                 matches!(step.body, StepBody::Statement(_) | StepBody::Command(_) | StepBody::Broker(_));
             let is_job = actor.kind == ActorKind::Worker && !matches!(step.body, StepBody::Fault(_));
             self.have_worked.extend(is_job.then(|| world.cast.first_twin(actor.process)));
         }
-        for ((actor, index), answer) in &record.answers {
+        for ((actor, index), answer) in record.answers() {
             let program = file.sessions.get(*actor).map(|session| session.program);
             let request = program
                 .map_or_else(|| &file.after[*index], |program| &file.programs[program].requests[*index]);
             let (place, status) = ((program, *index), answer.status);
-            let own = record.steps.iter().filter(|step| step.actor == *actor && step.line == request.line);
-            let has_worked = record.actors[*actor].kind != ActorKind::Delivery
+            let own = record.steps().iter().filter(|step| step.actor == *actor && step.line == request.line);
+            let has_worked = record.actors()[*actor].kind != ActorKind::Delivery
                 && (400..500).contains(&status.code)
                 && Scope::of(world).has_compensated(status.code, &Vec::from_iter(own));
             let is_turned_away = !has_worked
-                && is_turned_away(file, request, answer, record.actors[*actor].kind == ActorKind::Delivery);
-            if !record.has_fault {
+                && is_turned_away(file, request, answer, record.actors()[*actor].kind == ActorKind::Delivery);
+            if !record.has_fault() {
                 self.usual.insert((place, status));
             } else if is_turned_away
                 && LOGGED_OUT.contains(&status.code)

@@ -19,7 +19,7 @@ const QUEUE_COLUMNS: [&str; 6] = ["sent", "published", "processed", "dispatched"
 
 #[derive(Default)]
 pub struct Backlog {
-    /// By oid: the queues that got rows.
+    /// The queues that got rows, by oid.
     filled: BTreeMap<u32, Rc<TableInfo>>,
     /// The tables in which a row was updated or deleted.
     taken_up: BTreeSet<u32>,
@@ -41,8 +41,8 @@ fn is_queued(RowChange { table, new, .. }: &RowChange) -> bool {
 
 impl Backlog {
     pub fn add(&mut self, record: &Record) {
-        self.has_calls |= record.calls > 0;
-        for change in record.steps.iter().filter_map(|step| step.statement()).flat_map(|own| &own.changes) {
+        self.has_calls |= record.calls() > 0;
+        for change in record.steps().iter().filter_map(|step| step.statement()).flat_map(|own| &own.changes) {
             let table = &change.table;
             self.changed.extend(table.name.rsplit('.').next().map(str::to_owned));
             if change.old.is_some() {

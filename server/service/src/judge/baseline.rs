@@ -27,7 +27,7 @@ const COUNTER_DIGITS_MAX: usize = 9;
 /// PostgreSQL's type `oid`. Such a column refers to large objects, which the server numbers, and not the process.
 const OID_TYPE: u32 = 26;
 
-/// What a serial run gives, as far as it should be the same each time. Reads that a cache saves are no part of it.
+/// The outcome of a serial run, as far as it should be the same each time. Reads that a cache saves are no part of it.
 #[derive(PartialEq, Eq, Hash)]
 struct Signature {
     statuses: BTreeMap<RequestId, Status>,
@@ -60,7 +60,7 @@ impl Baseline {
         runner.world.rig.fleet.check_connections()?;
         if !runner.world.rig.fleet.has_connected()
             && !runner.world.rig.fleet.was_refused()
-            && cold.abort.is_none()
+            && !cold.is_aborted()
         {
             // All its work may follow its responses.
             runner.rest(&cold, runner.world.file.settle.unwrap_or(waits::SETTLE)).await?;
@@ -106,7 +106,7 @@ impl Baseline {
         }
         runner.timing.is_warm = true;
         runner.world.rig.restarts.set_warm(true);
-        let needs_warming = cold.shapes != warm.shapes && runner.world.rig.restarts.cause().is_none();
+        let needs_warming = cold.shapes() != warm.shapes() && runner.world.rig.restarts.cause().is_none();
         let record = if runner.world.rig.restarts.cause().is_some() { cold } else { warm };
         activity.add(runner.world, &record);
         Ok(Self { signature: first, record, needs_warming, held_ids, doubt, horizon_note })
@@ -149,21 +149,21 @@ impl Baseline {
         run.complete().await?;
         run.check_trials().await?;
         let record = run.finish(Reading::Changes).await?;
-        runner.timing.doubts.extend(record.doubts.iter().cloned());
+        runner.timing.doubts.extend(record.doubts().iter().cloned());
         let Some(difference) = self.signature.difference(&signature(runner.world, &record)) else {
             activity.add(runner.world, &record);
             return Ok(());
         };
-        if runner.world.rig.restarts.cause().is_none() && record.doubts.is_empty() {
+        if runner.world.rig.restarts.cause().is_none() && record.doubts().is_empty() {
             runner.world.rig.restarts.request();
             let restarted = self::run(runner).await?;
-            if signature(runner.world, &restarted) == self.signature && record.abort.is_none() {
+            if signature(runner.world, &restarted) == self.signature && !record.is_aborted() {
                 restart_for_each_run(runner, without_restart(&difference));
                 self.needs_warming = false;
                 return Err(Halt::Learned);
             }
         }
-        self.doubt = Some(match &record.abort {
+        self.doubt = Some(match record.abort() {
             Some(Abort::Exit(exit)) => {
                 Reason::ExitInLastRun { exit: exit.clone() }.at(runner.world.cast.line_of_system())
             }
@@ -213,8 +213,8 @@ fn hidden_state(world: &World, difference: &str) -> Doubt {
 
 /// Fails if the first run shows that the service cannot be tested like this.
 fn refuse_unusable(world: &mut World, first: &mut Record) -> Result<(), Failure> {
-    world.secrets.extend(&first.secrets);
-    if let Some(Abort::Stall { doubt, process }) = &first.abort {
+    world.secrets.extend(first.secrets());
+    if let Some(Abort::Stall { doubt, process }) = first.abort() {
         let error = failure_at(doubt.line, world.rig.fleet.explain(*process, &format!("{}.", doubt.reason)));
         return Err(if doubt.reason.calls_for_sampling() {
             world.rig.cannot_schedule(*process, error)
@@ -222,7 +222,7 @@ fn refuse_unusable(world: &mut World, first: &mut Record) -> Result<(), Failure>
             error
         });
     }
-    let has_got_through = first.answers.values().any(|answer| !(300..500).contains(&answer.status.code));
+    let has_got_through = first.answers().values().any(|answer| !(300..500).contains(&answer.status.code));
     // A service without a database may hand all its work to a worker. An idle worker is a doubt of its own.
     let hands_over =
         !world.file.workers.is_empty() && (world.rig.fleet.redis().is_some() || world.has_brokers());
@@ -239,7 +239,7 @@ fn refuse_unusable(world: &mut World, first: &mut Record) -> Result<(), Failure>
         let cause = format!("the service never connected through the proxy.{advice}");
         return Err(world.rig.fleet.failure_of(0, &cause));
     }
-    first.failed_capture.take().map_or(Ok(()), Err)
+    first.take_failed_capture().map_or(Ok(()), Err)
 }
 
 fn matters(world: &World, table: &TableInfo) -> bool {
@@ -249,7 +249,7 @@ fn matters(world: &World, table: &TableInfo) -> bool {
 
 /// The changes to tables that matter.
 fn differences<'a>(world: &'a World, record: &'a Record) -> impl Iterator<Item = &'a TableDifference> {
-    let all = record.ended.iter().flat_map(|ended| &ended.differences);
+    let all = record.ended().into_iter().flat_map(|ended| &ended.differences);
     all.filter(|difference| matters(world, &difference.table))
 }
 
@@ -265,19 +265,19 @@ fn signature(world: &World, record: &Record) -> Signature {
     Signature { sizes: differences(world, record).map(size).collect(), ..of_steps }
 }
 
-/// Its sizes count each change that a step made.
+/// A signature whose sizes count each change that a step made.
 fn signature_of_steps(world: &World, record: &Record) -> Signature {
     let mut sizes: BTreeMap<String, (usize, usize)> = BTreeMap::new();
-    let changes = record.steps.iter().filter_map(|step| step.statement()).flat_map(|own| &own.changes);
+    let changes = record.steps().iter().filter_map(|step| step.statement()).flat_map(|own| &own.changes);
     for change in changes.filter(|change| matters(world, &change.table)) {
         let (removed, added) = sizes.entry(change.table.name.clone()).or_default();
         *removed += usize::from(change.old.is_some());
         *added += usize::from(change.new.is_some());
     }
     Signature {
-        statuses: record.answers.iter().map(|(request, answer)| (*request, answer.status)).collect(),
+        statuses: record.answers().iter().map(|(request, answer)| (*request, answer.status)).collect(),
         sizes,
-        calls: record.calls,
+        calls: record.calls(),
         is_broken: record.breaks_an_invariant(),
     }
 }

@@ -35,16 +35,16 @@ pub struct Chance {
 
 impl Chance {
     pub fn add(&mut self, record: &Record) {
-        if record.is_burst || record.was_contended || record.variation != Variation::default() {
+        if record.is_burst() || record.was_contended() || *record.variation() != Variation::default() {
             return;
         }
         // The trial of a poll may use up values of a sequence.
-        let changes = record.steps.iter().filter_map(|step| step.statement()).flat_map(|own| &own.changes);
+        let changes = record.steps().iter().filter_map(|step| step.statement()).flat_map(|own| &own.changes);
         let ids = BTreeSet::from_iter(changes.flat_map(new_ids));
         let mut history = 0;
-        let steps = record.steps.iter().zip(&record.move_of_step);
+        let steps = record.steps().iter().zip(record.move_of_step());
         for (step, made_by) in steps.take_while(|(step, _)| !matches!(step.body, StepBody::Fault(_))) {
-            let choice = record.moves.get(*made_by).map(|choice| (choice.offered.shape, choice.rank));
+            let choice = record.moves().get(*made_by).map(|choice| (choice.offered.shape, choice.rank));
             history = hash((history, step.actor, choice));
             // What a statement writes after a wait depends on later moves.
             let Some(statement) = step.statement().filter(|own| own.waits_for.is_none()) else { continue };

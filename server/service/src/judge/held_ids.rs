@@ -16,7 +16,7 @@ use crate::world::World;
 struct Written {
     value: i64,
     process: usize,
-    /// It is a new id, or may refer to one.
+    /// The value is a new id, or may refer to one.
     may_be_id: bool,
 }
 
@@ -37,7 +37,7 @@ impl HeldIds {
             return held;
         }
         let (before, after) = (integers(world, first), integers(world, second));
-        let lookups = world.rig.analysis.lookups(&second.steps);
+        let lookups = world.rig.analysis.lookups(second.steps());
         for (column, old) in &before {
             let Some(new) = after.get(column) else { continue };
             let (lost, gained) = (surplus(old, new), surplus(new, old));
@@ -73,7 +73,7 @@ impl HeldIds {
         if !keeps_blocks(world) {
             return None;
         }
-        let ranked = world.rig.analysis.lookups(&record.steps).ranked;
+        let ranked = world.rig.analysis.lookups(record.steps()).ranked;
         let mut saved = BTreeMap::new();
         for (_, change) in changes(record) {
             let Some((column, id, highest)) = new_id(change) else { continue };
@@ -107,7 +107,7 @@ fn named_text(world: &World, first: &Record, second: &Record) -> Option<String> 
         let rows = changes(record).flat_map(|(_, change)| change.new.iter().flatten().flatten());
         BTreeSet::from_iter(rows.filter(|cell| cell.contains(|letter: char| letter.is_ascii_digit())))
     };
-    let statements = second.steps.iter().filter_map(|step| Some(&step.statement()?.sql));
+    let statements = second.steps().iter().filter_map(|step| Some(&step.statement()?.sql));
     let all =
         Vec::from_iter(statements.chain(world.file.invariants.iter().map(|invariant| &invariant.sql.text)));
     let is_named = |text: &&&String| all.iter().any(|sql| sql.contains(&format!("'{text}'")));
@@ -128,9 +128,9 @@ fn name_of(world: &World, (oid, column): &NamedColumn) -> String {
     format!("{}.{column}", tables.get(*oid).map_or("", |table| &table.name))
 }
 
-/// Each with its process.
+/// The changed rows of a run, each with its process.
 fn changes(record: &Record) -> impl Iterator<Item = (usize, &RowChange)> {
-    record.steps.iter().flat_map(|step| {
+    record.steps().iter().flat_map(|step| {
         let changes = step.statement().into_iter().flat_map(|statement| &statement.changes);
         changes.map(|change| (step.process, change))
     })
@@ -166,7 +166,7 @@ fn integers(world: &World, record: &Record) -> BTreeMap<NamedColumn, Vec<Written
     integers
 }
 
-/// Those of `all` that are left when each value of `others` has taken one away.
+/// The values of `all` that are left when each value of `others` has taken one away.
 fn surplus<'a>(all: &'a [Written], others: &[Written]) -> Vec<&'a Written> {
     let mut counts: BTreeMap<i64, isize> = BTreeMap::new();
     others.iter().for_each(|written| *counts.entry(written.value).or_default() += 1);

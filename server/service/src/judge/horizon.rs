@@ -16,11 +16,11 @@ use crate::run::record::Record;
 use crate::run::{Halt, Reading, Runner, Variation};
 use crate::step::{ActorKind, Step};
 
-/// What the report says if runs end before a deadline.
+/// The report's note if runs end before a deadline.
 pub type Note = Option<String>;
 
 fn is_right(record: &Record) -> bool {
-    record.abort.is_none() && !record.breaks_an_invariant()
+    !record.is_aborted() && !record.breaks_an_invariant()
 }
 
 fn has_effect(step: &Step) -> bool {
@@ -29,8 +29,8 @@ fn has_effect(step: &Step) -> bool {
 
 /// The steps from a passage to the next.
 fn steps_after<'a>(record: &'a Record, passage: &Passage) -> &'a [Step] {
-    let next = record.passages.iter().map(|later| later.step).find(|step| *step > passage.step);
-    record.steps.get(passage.step..next.unwrap_or(record.steps.len())).unwrap_or_default()
+    let next = record.passages().iter().map(|later| later.step).find(|step| *step > passage.step);
+    record.steps().get(passage.step..next.unwrap_or(record.steps().len())).unwrap_or_default()
 }
 
 fn only_deletes(steps: &[Step]) -> bool {
@@ -39,8 +39,10 @@ fn only_deletes(steps: &[Step]) -> bool {
 }
 
 fn workers_in(record: &Record) -> usize {
-    let is_at_work = |actor: &usize| record.steps.iter().any(|step| step.actor == *actor && has_effect(step));
-    let workers = (0..record.actors.len()).filter(|actor| record.actors[*actor].kind == ActorKind::Worker);
+    let is_at_work =
+        |actor: &usize| record.steps().iter().any(|step| step.actor == *actor && has_effect(step));
+    let workers =
+        (0..record.actors().len()).filter(|actor| record.actors()[*actor].kind == ActorKind::Worker);
     workers.filter(is_at_work).count()
 }
 
@@ -48,7 +50,7 @@ fn workers_in(record: &Record) -> usize {
 fn time_before(record: &Record, passage: &Passage) -> Duration {
     match passage.deadline.kind {
         DeadlineKind::Guess => {
-            let earlier = record.passages.iter().rfind(|earlier| earlier.step < passage.step);
+            let earlier = record.passages().iter().rfind(|earlier| earlier.step < passage.step);
             earlier.map_or(Duration::ZERO, |earlier| earlier.due).max(passage.due - passage.deadline.after)
         }
         _ => passage.due.mul_f64(0.98).saturating_sub(Duration::from_secs(2)),
@@ -60,12 +62,12 @@ pub async fn fit(runner: &mut Runner<'_>, whole: &Record) -> Result<Note, Halt> 
     let file = runner.world.file.clone();
     let is_optional =
         |passage: &&Passage| matches!(passage.deadline.kind, DeadlineKind::Poll | DeadlineKind::Guess);
-    let fruitful = whole.passages.iter().filter(is_optional);
+    let fruitful = whole.passages().iter().filter(is_optional);
     let fruitful =
         Vec::from_iter(fruitful.filter(|passage| steps_after(whole, passage).iter().any(has_effect)));
     let is_guess = |passage: &Passage| passage.deadline.kind == DeadlineKind::Guess;
     let has_guesses =
-        !whole.passages.iter().any(is_guess) || fruitful.iter().any(|passage| is_guess(passage));
+        !whole.passages().iter().any(is_guess) || fruitful.iter().any(|passage| is_guess(passage));
     let usual = Horizon { has_guesses, ..Horizon::of(&file) };
     for passage in fruitful.into_iter().filter(|_| file.horizon.is_none()) {
         let limit = time_before(whole, passage);
@@ -75,7 +77,7 @@ pub async fn fit(runner: &mut Runner<'_>, whole: &Record) -> Result<Note, Halt> 
             continue;
         }
         let can_judge_twice = !file.invariants.is_empty() && file.after.is_empty();
-        let is_cleanup = only_deletes(&whole.steps[passage.step..]);
+        let is_cleanup = only_deletes(&whole.steps()[passage.step..]);
         if is_right(whole) && !is_cleanup && can_judge_twice {
             runner.horizon = Horizon { checkpoint: Some(limit), ..usual };
             return Ok(None);

@@ -6,9 +6,9 @@
 use std::collections::{BTreeMap, BTreeSet, HashMap, HashSet, VecDeque};
 use std::time::Duration;
 
+use script::SerialOrders;
 use script::external::next_permutation;
 use script::limits::SERIAL_ORDERS_MAX;
-use script::{InvariantResult, SerialOrders};
 use search::Offer;
 
 use crate::analysis::compare::{Comparison, Ended};
@@ -36,7 +36,7 @@ struct Order {
     has_prompt_workers: bool,
 }
 
-/// How an order ended.
+/// The end of a serial order.
 struct Outcome {
     ended: Ended,
     state: String,
@@ -45,11 +45,11 @@ struct Outcome {
 
 pub struct Serial {
     pub comparison: Comparison,
-    /// None if the order did not end.
+    /// The outcome of each order; none if the order did not end.
     outcomes: HashMap<Order, Option<Outcome>>,
     /// The final states of the runs that were judged.
     states: HashSet<String>,
-    /// Those of runs in which no work overlapped. They cover the orders of the workers' jobs.
+    /// The final states of runs in which no work overlapped. They cover the orders of the workers' jobs.
     serial_states: HashSet<String>,
     has_probed: bool,
     /// Why equal rows prove nothing.
@@ -92,13 +92,13 @@ impl Serial {
         record: &mut Record,
     ) -> Result<(SerialOrders, Vec<String>), Halt> {
         let file = runner.world.file.clone();
-        let Some(ended) = record.ended.clone() else {
+        let Some(ended) = record.ended().cloned() else {
             let (state, serial_states, expected) = Default::default();
             return Ok((SerialOrders { state, serial_states, complete: false, expected }, Vec::new()));
         };
         self.doubt = self.doubt.take().or_else(|| self.comparison.doubt(&ended));
         let all = BTreeSet::from_iter(
-            duplicates(&file).into_iter().chain(record.variation.skipped.iter().copied()),
+            duplicates(&file).into_iter().chain(record.variation().skipped.iter().copied()),
         );
         let mut is_fresh = false;
         let mut orders = loop {
@@ -120,13 +120,10 @@ impl Serial {
             }
         };
         if !orders.complete {
-            record.doubts.add(Reason::TooManySerialOrders.at(first_line(runner)));
+            record.add_doubts([Reason::TooManySerialOrders.at(first_line(runner))]);
             return Ok((orders, Vec::new()));
         } else if orders.matches() {
-            record.invariants.push(InvariantResult {
-                name: STATUSES_INVARIANT.into(),
-                returned: self.odd_statuses(record, &all),
-            });
+            record.note_broken(STATUSES_INVARIANT, self.odd_statuses(record, &all));
             return Ok((orders, Vec::new()));
         }
         let outcomes = self.outcomes.iter().filter(|(order, _)| order.skipped == all);
@@ -138,7 +135,7 @@ impl Serial {
         let Some((order, cells)) = nearest else { return Ok((orders, Vec::new())) };
         let cells = cells.iter().take(CELLS_MAX).map(ToString::to_string).collect();
         let serial = play(runner, order, false, Reading::Tables).await?;
-        orders.expected = serial.map(|serial| serial.tables).unwrap_or_default();
+        orders.expected = serial.map(|mut serial| serial.take_tables()).unwrap_or_default();
         Ok((orders, cells))
     }
 
@@ -151,7 +148,7 @@ impl Serial {
         orders: &mut SerialOrders,
     ) -> Result<bool, Halt> {
         let file = runner.world.file.clone();
-        let has_all_once = duplicates(&file).is_empty() && record.variation.skipped.is_empty();
+        let has_all_once = duplicates(&file).is_empty() && record.variation().skipped.is_empty();
         if record.is_serial() && has_all_once {
             self.serial_states.insert(orders.state.clone());
         }
@@ -176,9 +173,9 @@ impl Serial {
                 || self.is_usual(&file, **request, answer.status);
             answer.status.is_refusal() && answer.effects == 0 && !program.is_message && is_allowed
         };
-        let excused = record.answers.iter().filter(is_excused);
+        let excused = record.answers().iter().filter(is_excused);
         let refused = Vec::from_iter(excused.map(|(request, answer)| (*request, answer.status)));
-        let unsent = requests(&file).filter(|request| !record.answers.contains_key(request));
+        let unsent = requests(&file).filter(|request| !record.answers().contains_key(request));
         let refusals = refused.iter().map(|(request, _)| *request);
         let without = skipped.iter().copied().chain(refusals).chain(unsent).collect();
         let is_match = !refused.is_empty() && self.search(runner, record, &without, orders, true).await?;
@@ -201,9 +198,9 @@ impl Serial {
             let mut outcomes = self.outcomes.values().flatten();
             outcomes.any(|outcome| outcome.answers.get(request).is_some_and(|answer| answer.status == status))
         };
-        let compared = || record.answers.iter().filter(|(request, _)| !skipped.contains(request));
+        let compared = || record.answers().iter().filter(|(request, _)| !skipped.contains(request));
         let got = |(request, answer): (&RequestId, &Answer)| {
-            format!("{} got {}", record.actors[request.0].name, answer.status)
+            format!("{} got {}", record.actors()[request.0].name, answer.status)
         };
         let odd =
             Vec::from_iter(compared().filter(|(request, answer)| !gives(request, answer.status)).map(got));
@@ -231,8 +228,8 @@ impl Serial {
             if !self.outcomes.contains_key(&order) {
                 let played = play(runner, &order, false, Reading::Changes).await?;
                 let outcome = played.and_then(|serial| {
-                    let ended = serial.ended?;
-                    Some(Outcome { state: self.comparison.state(&ended), ended, answers: serial.answers })
+                    let (answers, ended) = (serial.answers().clone(), serial.into_ended()?);
+                    Some(Outcome { state: self.comparison.state(&ended), ended, answers })
                 });
                 self.outcomes.insert(order.clone(), outcome);
             }
@@ -249,7 +246,7 @@ impl Serial {
                 let is_equal = answers.get(request).is_some_and(|serial| serial.status == answer.status);
                 answer.was_resent || skipped.contains(request) || is_message || is_equal
             };
-            if (*state == orders.state || !compares_rows) && record.answers.iter().all(is_same) {
+            if (*state == orders.state || !compares_rows) && record.answers().iter().all(is_same) {
                 return Ok(true);
             }
         }
@@ -260,9 +257,9 @@ impl Serial {
     /// Finds generated values: it runs an order again, after `pause` and with other sequence values. Tells whether there
     /// are new ones.
     async fn probe(&mut self, runner: &mut Runner<'_>, order: &Order, pause: Duration) -> Result<bool, Halt> {
-        let first = play(runner, order, false, Reading::Changes).await?.and_then(|record| record.ended);
+        let first = play(runner, order, false, Reading::Changes).await?.and_then(Record::into_ended);
         tokio::time::sleep(pause).await;
-        let second = play(runner, order, true, Reading::Changes).await?.and_then(|record| record.ended);
+        let second = play(runner, order, true, Reading::Changes).await?.and_then(Record::into_ended);
         let has_learned =
             first.zip(second).is_some_and(|(first, second)| self.comparison.learn(&first, &second));
         if has_learned {
@@ -311,7 +308,7 @@ pub fn duplicates(file: &Parts) -> BTreeSet<RequestId> {
 fn as_ended(file: &Parts, record: &Record, skipped: &BTreeSet<RequestId>) -> Order {
     let sent = requests(file).filter(|request| !skipped.contains(request));
     let mut sessions = Vec::from_iter(sent.map(|(session, _)| session));
-    sessions.sort_by_key(|session| record.steps.iter().rposition(|step| step.actor == *session));
+    sessions.sort_by_key(|session| record.steps().iter().rposition(|step| step.actor == *session));
     Order { skipped: skipped.clone(), sessions, has_prompt_workers: false }
 }
 
@@ -334,7 +331,7 @@ fn candidates(likeliest: Order, has_workers: bool) -> impl Iterator<Item = Order
     })
 }
 
-/// None if the order does not end.
+/// Runs a serial order, and returns its record if the order ends.
 async fn play(
     runner: &mut Runner<'_>,
     order: &Order,
@@ -359,5 +356,5 @@ async fn play(
     };
     run.follow(choose).await?;
     let record = run.finish(reading).await?;
-    Ok(record.abort.is_none().then_some(record))
+    Ok((!record.is_aborted()).then_some(record))
 }

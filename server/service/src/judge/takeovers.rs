@@ -9,13 +9,13 @@ use crate::report::doubt::{Doubt, Reason};
 use crate::run::record::Record;
 use crate::run::{Claim, Runner};
 
-/// By the name of the fault, the table and the shape of the statement that wrote it.
+/// The claims, by the fault's name, the table and the shape of the statement that wrote the claim.
 #[derive(Default)]
 pub struct Takeovers(BTreeMap<(&'static str, u32, u64), Claim>);
 
 impl Takeovers {
     pub fn add(&mut self, record: &Record) {
-        for claim in record.claims.iter().filter(|_| record.abort.is_none()) {
+        for claim in record.claims().iter().filter(|_| !record.is_aborted()) {
             let key = (claim.fault.name(), claim.table.oid, claim.shape);
             let known = self.0.entry(key).or_insert_with(|| claim.clone());
             known.is_taken_over |= claim.is_taken_over;

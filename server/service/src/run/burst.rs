@@ -19,15 +19,15 @@ use crate::world::router::{Line, Mode, Owner};
 impl Run<'_> {
     /// Runs the sessions to their end. Call [`Self::finish`] for the workers and `[[after]]`.
     pub async fn burst(&mut self) -> Result<(), Halt> {
-        self.scene.record.is_burst = true;
-        self.scene.record.is_concurrent = true;
+        self.scene.record.note_unscheduled();
+        self.scene.record.note_overlap();
         self.scene.rig.gate().set_mode(Mode::Watching);
         let sessions = 0..self.scene.rig.cast.sessions;
         let (mut last_progress, mut lanes) = (Instant::now(), Lanes::default());
         // No key of Redis expires in a burst, so loops that wait for each other's locks would ask for ever.
         let mut last_other_step = Instant::now();
-        while self.scene.record.abort.is_none() && !self.scene.notice_exit() {
-            let steps = self.scene.record.steps.len();
+        while !self.scene.record.is_aborted() && !self.scene.notice_exit() {
+            let steps = self.scene.record.steps().len();
             for actor in sessions.clone() {
                 if self.scene.has_response(actor) {
                     self.respond(actor).await?;
@@ -43,10 +43,10 @@ impl Run<'_> {
             self.scene.rig.await_all_idle().await?;
             let has_open_work = self.run_wave(&mut lanes).await?;
             let is_waiting = sessions.clone().any(|actor| self.scene.is_in_flight(actor));
-            if !self.scene.record.steps[steps..].iter().all(is_command_without_effect) {
+            if !self.scene.record.steps()[steps..].iter().all(is_command_without_effect) {
                 last_other_step = Instant::now();
             }
-            let has_new_steps = self.scene.record.steps.len() > steps;
+            let has_new_steps = self.scene.record.steps().len() > steps;
             if has_new_steps && last_other_step.elapsed() > waits::KEY_LOOP {
                 give_up(&mut self.scene);
             } else if has_new_steps {
@@ -93,7 +93,7 @@ impl Run<'_> {
             }
             if operation.kind != OperationKind::Preparation {
                 let step = scene.add_step(actor, finished.step);
-                self.leases.record(&scene.record.steps[step], operation.shape);
+                self.leases.record(&scene.record.steps()[step], operation.shape);
                 self.cdc.publish(scene, actor).await?;
             }
         }
@@ -111,7 +111,7 @@ fn is_command_without_effect(step: &Step) -> bool {
 fn give_up(scene: &mut Scene) {
     let reason = Reason::Stall { actor: "a burst".into(), stall: Stall::EndlessBurst };
     let doubt = reason.at(scene.rig.cast.line_of_system());
-    scene.record.abort = Some(Abort::Stall { doubt, process: 0 });
+    scene.record.note_abort(Abort::Stall { doubt, process: 0 });
 }
 
 /// The lanes of connections that several sessions may use.

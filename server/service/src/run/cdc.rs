@@ -57,11 +57,11 @@ impl Connector {
     pub fn doubt_shared_partitions(&self, record: &mut Record) {
         for (index, line) in &self.lines {
             let publish_at =
-                |index: usize| record.steps.get(index).filter(|step| step.body.is_outgoing())?.broker();
+                |index: usize| record.steps().get(index).filter(|step| step.body.is_outgoing())?.broker();
             let Some(own) = publish_at(*index) else { continue };
-            let others = (0..record.steps.len()).filter(|other| self.lines.get(other) != Some(line));
+            let others = (0..record.steps().len()).filter(|other| self.lines.get(other) != Some(line));
             if others.filter_map(publish_at).any(|other| other.places == own.places) {
-                record.doubts.add(Reason::CdcLagNotTried { topic: own.subject.clone() }.at(*line));
+                record.add_doubts([Reason::CdcLagNotTried { topic: own.subject.clone() }.at(*line)]);
             }
         }
     }
@@ -75,7 +75,7 @@ pub fn commits_changes(scene: &Scene, channel: ChannelId) -> bool {
     let Some(StepBody::Statement(commit)) = held else {
         return false;
     };
-    let earlier = scene.record.steps.iter().filter_map(Step::statement);
+    let earlier = scene.record.steps().iter().filter_map(Step::statement);
     let own = earlier.filter(|statement| statement.transaction == commit.transaction);
     let mut inserts = own.flat_map(|statement| &statement.changes).filter(|change| change.old.is_none());
     inserts.any(|change| cdc.iter().any(|cdc| cdc.may_name(&change.table)))
@@ -94,11 +94,11 @@ mod tests {
             connector.add_steps(&mut run.scene, ANN, &rows).unwrap();
             connector.add_steps(&mut run.scene, BOB, &rows).unwrap();
             connector.doubt_shared_partitions(&mut run.scene.record);
-            assert!(run.record().doubts.is_empty());
+            assert!(run.record().doubts().is_empty());
 
-            run.scene.add_step(BOB, run.record().steps[0].body.clone());
+            run.scene.add_step(BOB, run.record().steps()[0].body.clone());
             connector.doubt_shared_partitions(&mut run.scene.record);
-            assert!(matches!(run.record().doubts[0].reason, Reason::CdcLagNotTried { .. }));
+            assert!(matches!(run.record().doubts()[0].reason, Reason::CdcLagNotTried { .. }));
         });
     }
 }

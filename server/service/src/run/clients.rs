@@ -74,7 +74,7 @@ impl Clients {
 
     /// Makes this request the next one, or the first after it that the run does not skip.
     fn go_to(&mut self, scene: &Scene, actor: ActorId, mut request: usize) {
-        while scene.record.variation.skipped.contains(&(actor, request)) {
+        while scene.record.variation().skipped.contains(&(actor, request)) {
             request += 1;
         }
         self.sessions[actor].request = request;
@@ -107,7 +107,7 @@ impl Clients {
     /// The process that gets the actor's next request.
     fn next_process(&self, scene: &Scene, actor: ActorId) -> usize {
         let service = scene.requests(actor)[self.sessions[actor].request].service;
-        match scene.record.variation.shares_one_process {
+        match scene.record.variation().shares_one_process {
             true => scene.rig.cast.processes_of(service).start,
             false => scene.rig.cast.process_for(&scene.rig.file, actor, service),
         }
@@ -138,7 +138,7 @@ impl Clients {
     pub fn next_request(&self, scene: &Scene, actor: ActorId) -> Result<(Outgoing, StepBody), Failure> {
         let Session { request, client, .. } = &self.sessions[actor];
         let outgoing = Outgoing::new(&scene.requests(actor)[*request], &client.variables)?;
-        let keeps_cookies = match scene.record.actors[actor].kind {
+        let keeps_cookies = match scene.record.actors()[actor].kind {
             ActorKind::After => scene.rig.file.keeps_cookies(),
             _ => scene.rig.file.program(actor).keeps_cookies,
         };
@@ -150,7 +150,7 @@ impl Clients {
 
     pub fn send(&mut self, scene: &mut Scene, actor: ActorId) -> Result<(), Failure> {
         let (outgoing, step) = self.next_request(scene, actor)?;
-        scene.record.actors[actor].process = self.next_process(scene, actor);
+        scene.record.move_actor(actor, self.next_process(scene, actor));
         let own = &mut self.sessions[actor];
         own.sent = Some(outgoing.uri().clone());
         own.accepted_before = self.accepted;
@@ -159,7 +159,7 @@ impl Clients {
         scene.set_request(actor, own.request, own.repeats);
         scene.begin_work(actor, hash(scene.requests(actor)[own.request].number));
         scene.rig.gate().set_answered(actor, false);
-        scene.record.answers.entry((actor, own.request)).or_default();
+        scene.record.note_request((actor, own.request));
         scene.add_step(actor, step);
         scene.replace_pending(actor, Some(scene.rig.fleet.send(scene.process_of(actor), outgoing)));
         Ok(())
@@ -177,7 +177,7 @@ impl Clients {
         let Some((reply, response)) = reply.zip(response) else { return Ok(()) };
         let (file, index) = (scene.rig.file.clone(), self.sessions[actor].request);
         let requests = if actor < file.sessions.len() { &file.program(actor).requests } else { &file.after };
-        let (request, name) = (&requests[index], scene.record.actors[actor].name.clone());
+        let (request, name) = (&requests[index], scene.record.actors()[actor].name.clone());
         let step = scene.add_step(actor, StepBody::Response(reply));
         scene.rig.gate().set_answered(actor, true);
         scene.set_last_step_undone(actor, false);
@@ -191,15 +191,15 @@ impl Clients {
             }
             (Ok(response), Session { sent: Some(uri), client, .. }) => {
                 status = Status { code: response.status, has_errors: response.is_refusal_in_body() };
-                scene.record.responses.push(json!({
+                scene.record.add_response(json!({
                     "session": name, "method": request.method.as_str(), "path": uri.path(), "query": uri.query(),
                     "status": response.status, "body": json_of(&response.body),
                 }));
                 client.cookies.store(uri, response);
-                scene.record.secrets.learn_cookies(response);
-                match client.capture(request, response, scene.rig, &mut scene.record.secrets).await? {
+                scene.record.secrets_mut().learn_cookies(response);
+                match client.capture(request, response, scene.rig, scene.record.secrets_mut()).await? {
                     Ok(()) => next = index + 1,
-                    Err(lack) if status.is_accepted() => _ = scene.record.failed_capture.get_or_insert(lack),
+                    Err(lack) if status.is_accepted() => scene.record.note_failed_capture(lack),
                     Err(_) => {}
                 }
             }
@@ -210,23 +210,25 @@ impl Clients {
                 scene.notice_exit();
             }
         }
-        let answer = scene.record.answers.entry((actor, index)).or_default();
-        answer.status = status;
-        answer.location = response.as_ref().ok().and_then(Response::redirect_path);
+        let location = response.as_ref().ok().and_then(Response::redirect_path);
+        scene.record.note_answer((actor, index), status, location);
         self.accepted += usize::from(status.is_accepted());
 
-        let (code, kind, has_fault) = (status.code, scene.record.actors[actor].kind, scene.record.has_fault);
+        let (code, kind, has_fault) =
+            (status.code, scene.record.actors()[actor].kind, scene.record.has_fault());
         let is_expected = request.statuses.contains(&code) || file.allowed_statuses.contains(&code);
         let has_failed = (code == 0 || code >= 500) && !is_expected;
         let is_sent_again = self.sessions[actor].plan_retry(kind, code, has_failed && has_fault, struck_at);
         let own = &self.sessions[actor];
-        answer.was_resent |= is_sent_again && !own.is_refused;
+        if is_sent_again && !own.is_refused {
+            scene.record.note_resent((actor, index));
+        }
         // After a fault a request may fail, but its last retry must not.
         let is_retried = is_sent_again && (self.has_request_left(scene, actor) || own.waits_since.is_some());
         if has_failed && !(has_fault && is_retried) {
             let answered = if code == 0 { "got no response" } else { &format!("was answered with {status}") };
             let again = if has_fault && own.repeats > 0 { ", and so was each retry before" } else { "" };
-            scene.record.server_error.get_or_insert(format!("{name} {answered} in step {}{again}", step + 1));
+            scene.record.note_server_error(format!("{name} {answered} in step {}{again}", step + 1));
         }
         if !is_sent_again {
             self.go_to(scene, actor, next);
@@ -249,7 +251,7 @@ impl Clients {
             let own = &mut self.sessions[actor];
             own.repeats += 1;
             scene.set_request(actor, own.request, own.repeats);
-            scene.record.answers.entry((actor, own.request)).or_default().was_resent = true;
+            scene.record.note_resent((actor, own.request));
         }
     }
 
@@ -313,8 +315,8 @@ mod tests {
             assert!(run.clients.send_choice(&run.scene, ANN).is_none());
             run.clients.lose_response(&mut run.scene, ANN);
             play(run, &[ANN]).await;
-            assert_eq!(run.record().steps.last().unwrap().attempt, 2);
-            assert!(run.record().answers[&(ANN, 0)].was_resent);
+            assert_eq!(run.record().steps().last().unwrap().attempt, 2);
+            assert!(run.record().answers()[&(ANN, 0)].was_resent);
         });
     }
 }

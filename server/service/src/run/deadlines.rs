@@ -22,7 +22,7 @@ use crate::world::background::RoundId;
 
 /// The ages that are tried first, before the horizon itself.
 const USUAL_AGES: [Duration; 2] = [Duration::from_secs(125), Duration::from_secs(16 * 60)];
-/// A longer delay may be a deadline of the business.
+/// The longest delay that counts as short. A longer one may be a deadline of the business.
 const SHORT_DELAY_MAX: Duration = Duration::from_secs(120);
 const SECOND: Duration = Duration::from_secs(1);
 
@@ -61,7 +61,7 @@ impl Deadlines<'_, '_> {
     /// The next deadline, and the step of time that reaches it. For a run in which no actor can move.
     pub async fn next(&mut self) -> Result<Option<(Deadline, Aging)>, Failure> {
         let Some(deadline) = self.next_deadline().await? else { return self.lease_beyond_the_clock().await };
-        let by = self.clock.step_to(deadline.after, self.scene.record.passages.len());
+        let by = self.clock.step_to(deadline.after, self.scene.record.passages().len());
         let is_retry = deadline.kind == DeadlineKind::Retry;
         let holder = if is_retry { Holder::Struck(deadline.actor) } else { Holder::AnyStruck };
         Ok(Some((deadline, Aging { by, holder, is_shared: true })))
@@ -69,7 +69,7 @@ impl Deadlines<'_, '_> {
 
     /// The earliest deadline within the horizon. Without one, notes what lies beyond it.
     async fn next_deadline(&mut self) -> Result<Option<Deadline>, Failure> {
-        self.scene.record.postponed = None;
+        self.scene.record.note_postponed(None);
         let remaining = self.clock.remaining();
         let mut deadlines =
             Vec::from_iter(self.retry_deadline().into_iter().chain(self.keys.deadline(self.scene)));
@@ -82,7 +82,8 @@ impl Deadlines<'_, '_> {
         if earliest.as_ref().is_some_and(|deadline| deadline.after <= remaining && !remaining.is_zero()) {
             return Ok(earliest);
         }
-        self.scene.record.postponed = self.postponed_work(&pollers).await?;
+        let postponed = self.postponed_work(&pollers).await?;
+        self.scene.record.note_postponed(postponed);
         self.doubt_refused_aging(&pollers).await?;
         self.excuse_ignored_work(&pollers, remaining).await?;
         Ok(None)
@@ -194,8 +195,8 @@ impl Deadlines<'_, '_> {
                 if !is_accepted {
                     let doubt = Reason::RowCannotAge { table: table.name.clone() }
                         .at(self.scene.line_of(poller.actor));
-                    self.scene.record.excuses.add(doubt.clone());
-                    self.scene.record.doubts.add(doubt);
+                    self.scene.record.add_excuses([doubt.clone()]);
+                    self.scene.record.add_doubts([doubt]);
                 }
             }
         }
@@ -213,7 +214,7 @@ impl Deadlines<'_, '_> {
             let round = self.scene.round(poller.round);
             if later.counts != poller.now.counts && round.was_ignored(later) {
                 let reason = Reason::DueWorkIgnored { subject: self.subject_of(poller) };
-                self.scene.record.excuses.add(reason.at(self.scene.line_of(poller.actor)));
+                self.scene.record.add_excuses([reason.at(self.scene.line_of(poller.actor))]);
             }
         }
         Ok(())
@@ -391,7 +392,7 @@ mod tests {
         with_run(WITH_WORKER, job_queue(86_400), async |run| {
             play(run, &[ANN, ANN, ANN]).await;
             assert!(run.deadlines().next().await.unwrap().is_none());
-            assert!(run.record().postponed.is_some());
+            assert!(run.record().postponed().is_some());
         });
     }
 }

@@ -47,7 +47,7 @@ fn next_try(scene: &Scene, wait: &Wait) -> Option<ChannelId> {
 pub fn cycle_of(scene: &Scene, actor: ActorId) -> Option<Vec<Wait>> {
     scene.rig.fleet.redis()?;
     let goes_on = |wait: &Wait| wait.key.is_none() || next_try(scene, wait).is_some();
-    cycle(&scene.record.steps, actor).filter(|waits| waits.iter().all(goes_on))
+    cycle(scene.record.steps(), actor).filter(|waits| waits.iter().all(goes_on))
 }
 
 /// The lock of the cycle that expires first, with its time to live.
@@ -98,11 +98,11 @@ impl Run<'_> {
     async fn try_again(&mut self, waits: &[Wait]) -> Result<bool, Halt> {
         for wait in waits.iter().filter(|wait| wait.key.is_some()) {
             let Some(channel) = next_try(&self.scene, wait) else { return Ok(false) };
-            let cause = self.scene.record.steps.len();
+            let cause = self.scene.record.steps().len();
             self.keys.forget_tries();
             self.start(wait.actor, channel).await;
             self.collect(cause).await?;
-            if self.scene.record.abort.is_some() || cycle_of(&self.scene, wait.actor).is_none() {
+            if self.scene.record.is_aborted() || cycle_of(&self.scene, wait.actor).is_none() {
                 return Ok(false);
             }
         }
@@ -120,8 +120,8 @@ fn end_deadlock(scene: &mut Scene, cycle: &[Wait], expiry: Option<(Duration, Key
         return;
     }
     let actors = BTreeSet::from_iter(cycle.iter().map(|wait| wait.actor));
-    let names = Vec::from_iter(actors.into_iter().map(|actor| scene.record.actors[actor].name.as_str()));
-    scene.record.abort = Some(Abort::Deadlock(format!(
+    let names = Vec::from_iter(actors.into_iter().map(|actor| scene.record.actors()[actor].name.as_str()));
+    scene.record.note_abort(Abort::Deadlock(format!(
         "{} wait for each other, and none gave up within {}",
         names.join(" and "),
         span(waits::LOOP)

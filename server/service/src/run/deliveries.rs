@@ -72,7 +72,7 @@ impl Deliveries {
             return Vec::new();
         }
         let (process, busy_with) = (scene.process_of(actor), *self.busy_with.get(&actor).unwrap_or(&0));
-        inbox.singles(|next| match scene.record.variation.floods_consumers {
+        inbox.singles(|next| match scene.record.variation().floods_consumers {
             _ if !next.step.is_delivery() || next.is_deferred => false,
             true => brokers.ask(|broker| broker.can_deliver(std::slice::from_ref(next))),
             false => !brokers.leaves_waiting(process, busy_with, next) && inbox.is_only_taker(next),
@@ -170,13 +170,15 @@ pub async fn await_receiver(scene: &mut Scene<'_>, actor: ActorId, batch: &[Deli
 pub fn hand_over(scene: &mut Scene, actor: ActorId, batch: &[Delivery]) -> Vec<Step> {
     let deliver = |batch: &[Delivery]| scene.rig.brokers.change(|broker| broker.deliver(batch));
     let mut steps = deliver(batch);
-    if scene.record.variation.floods_consumers {
+    if scene.record.variation().floods_consumers {
         steps.extend(std::iter::from_fn(|| {
             let inbox = Inbox::of(scene, actor);
             let mut waiting = inbox.messages().iter().filter(|message| !message.is_deferred);
             waiting.find_map(|message| deliver(std::slice::from_ref(message)).pop())
         }));
-        scene.record.is_concurrent |= steps.len() > 1;
+        if steps.len() > 1 {
+            scene.record.note_overlap();
+        }
     }
     steps
 }

@@ -19,8 +19,8 @@ use crate::transport::redis::Server;
 /// A crash may leave a row in a state that runs without a fault only pass through. A sweeper that is too slow for us
 /// to have seen may then finish the work, unless too much was done already.
 pub fn check_unfinished_work(scene: &mut Scene, leases: &Leases) {
-    if scene.record.calls > scene.timing.usual_calls {
-        scene.record.has_done_too_much = true;
+    if scene.record.calls() > scene.timing.usual_calls {
+        scene.record.note_extra_calls();
         return;
     } else if scene.rig.file.assume.contains(&Assumption::NoRedelivery) {
         return;
@@ -33,7 +33,7 @@ pub fn check_unfinished_work(scene: &mut Scene, leases: &Leases) {
     if let Some(row) = left {
         let doubt = Reason::WorkLeftUnfinished { table: row.table.name.clone() }
             .at(line_of_writer(scene, &row.table));
-        scene.record.excuses.add(doubt);
+        scene.record.add_excuses([doubt]);
     }
 }
 
@@ -42,7 +42,7 @@ fn line_of_writer(scene: &Scene, table: &TableInfo) -> usize {
     let writes = |step: &&Step| {
         step.statement().is_some_and(|own| own.changes.iter().any(|change| change.table.oid == table.oid))
     };
-    match scene.record.steps.iter().rfind(writes) {
+    match scene.record.steps().iter().rfind(writes) {
         Some(step) => scene.rig.cast.line_of(step.process),
         None => scene.rig.cast.line_of_system(),
     }
@@ -51,13 +51,13 @@ fn line_of_writer(scene: &Scene, table: &TableInfo) -> usize {
 /// Notes a lease that the fault `expire` could not end within the horizon.
 pub fn check_long_lease(scene: &mut Scene, leases: &Leases) {
     let file = &scene.rig.file;
-    let has_expired = scene.record.moves.iter().any(|choice| choice.action == Action::Expire);
+    let has_expired = scene.record.moves().iter().any(|choice| choice.action == Action::Expire);
     let is_tried = has_expired || file.faults.contains(&FaultKind::Expire);
     let matters = is_tried && !file.assume.contains(&Assumption::NoTimeouts);
     if let Some(table) = leases.long_lease().filter(|_| matters) {
         let reason = Reason::LeaseBeyondHorizon { table: table.name.clone(), horizon: file.horizon() };
         let line = line_of_writer(scene, table);
-        scene.record.doubts.add(reason.at(line));
+        scene.record.add_doubts([reason.at(line)]);
     }
 }
 
@@ -73,8 +73,8 @@ pub fn check_redis(scene: &mut Scene) {
     if server.has_celery() && file.faults.contains(&FaultKind::Expire) {
         reasons.push(Reason::CeleryVisibilityTimeout);
     }
-    scene.record.excuses.extend(unscheduled.into_iter().map(|reason| reason.at(line)));
-    scene.record.doubts.extend(reasons.into_iter().map(|reason| reason.at(line)));
+    scene.record.add_excuses(unscheduled.into_iter().map(|reason| reason.at(line)));
+    scene.record.add_doubts(reasons.into_iter().map(|reason| reason.at(line)));
 }
 
 fn unscheduled_in_redis(scene: &Scene, server: &Server) -> Vec<Reason> {
@@ -85,9 +85,9 @@ fn unscheduled_in_redis(scene: &Scene, server: &Server) -> Vec<Reason> {
         matches!(step.body, StepBody::Fault(Fault::Crash { .. })) && scene.is_worker(step.actor)
     };
     let may_come_again = !scene.rig.file.assume.contains(&Assumption::NoRedelivery);
-    if server.has_celery() && may_come_again && scene.record.steps.iter().any(is_worker_crash) {
+    if server.has_celery() && may_come_again && scene.record.steps().iter().any(is_worker_crash) {
         reasons.push(Reason::CeleryRedelivery);
-    } else if let Some(key) = server.open_job().filter(|_| may_come_again && scene.record.abort.is_none()) {
+    } else if let Some(key) = server.open_job().filter(|_| may_come_again && !scene.record.is_aborted()) {
         reasons.push(Reason::JobLeftInRedis { key: key.to_string() });
     }
     reasons
@@ -97,21 +97,22 @@ fn unscheduled_in_redis(scene: &Scene, server: &Server) -> Vec<Reason> {
 pub fn check_brokers(scene: &mut Scene) {
     let line = scene.rig.cast.line_of_system();
     let silent = scene.rig.brokers.ask(|broker| broker.group_without_commits().map(str::to_owned));
-    let silent =
-        silent.filter(|_| scene.record.has_fault).map(|group| Reason::GroupWithoutCommits { group }.at(line));
+    let silent = silent
+        .filter(|_| scene.record.has_fault())
+        .map(|group| Reason::GroupWithoutCommits { group }.at(line));
     let ignored = scene.rig.brokers.ask(Broker::has_ignored_a_commit).then(|| Reason::CommitIgnored.at(line));
-    scene.record.excuses.extend(silent.clone().or(ignored));
-    scene.record.doubts.extend(silent);
+    scene.record.add_excuses(silent.clone().or(ignored));
+    scene.record.add_doubts(silent);
     let doubts = scene.rig.brokers.doubts();
     // Without a race or a fault, a wrong result is likely to come from what the stand-in lacks.
     if scene.record.is_serial() {
-        scene.record.excuses.extend(doubts.clone());
+        scene.record.add_excuses(doubts.clone());
     }
-    scene.record.doubts.extend(doubts);
+    scene.record.add_doubts(doubts);
     let file = &scene.rig.file;
     let may_fail = file.has_faults() && !file.assume.contains(&Assumption::NoFailedEntries);
     if may_fail && scene.rig.brokers.ask(Broker::has_sent_a_batch) {
-        scene.record.doubts.add(Reason::BatchEntriesNeverFail.at(line));
+        scene.record.add_doubts([Reason::BatchEntriesNeverFail.at(line)]);
     }
 }
 
@@ -139,9 +140,9 @@ pub fn check_message_timestamps(scene: &mut Scene, passed: Duration) {
 pub fn check_abandoned_calls(scene: &mut Scene) {
     for (_, line) in scene.rig.router().lines().filter(|(_, line)| !line.is_orphan && line.is_abandoned()) {
         // A call to the outside that was never held back is one whose answer its caller does not want.
-        if line.call().is_some() || scene.record.is_concurrent {
+        if line.call().is_some() || scene.record.is_concurrent() {
             let reason = Reason::CallTimedOut { caller: scene.rig.cast.title(line.process) };
-            scene.record.excuses.add(reason.at(scene.rig.cast.line_of(line.process)));
+            scene.record.add_excuses([reason.at(scene.rig.cast.line_of(line.process))]);
         }
     }
 }

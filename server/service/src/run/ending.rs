@@ -3,15 +3,14 @@
 //! The only rows that change here are those that time has made older, which get their true times back.
 
 use broker::Act;
-use script::{Failure, InvariantResult};
+use script::Failure;
 use serde_json::{Value as Json, json};
 
 use super::record::{Abort, Record};
 use super::{Clock, Connector, Leases, Scene, doubts};
-use crate::analysis::compare::Ended;
 use crate::report::doubt::Reason;
 use crate::report::{EXIT_INVARIANT, STATUS_INVARIANT, STUCK_INVARIANT};
-use crate::step::{BACKGROUND, times};
+use crate::step::BACKGROUND;
 use crate::transport::http::json_of;
 use crate::world::{Judgement, Rig};
 
@@ -33,8 +32,8 @@ pub async fn read(
     clock: &Clock,
     reading: Reading,
 ) -> Result<Record, Failure> {
-    scene.record.output = scene.rig.fleet.output();
-    if scene.record.abort.is_some() {
+    scene.record.note_output(scene.rig.fleet.output());
+    if scene.record.is_aborted() {
         scene.rig.kill_processes().await?;
         scene.rig.restarts.request();
     } else {
@@ -47,19 +46,19 @@ pub async fn read(
         rig.restarts.request();
     }
     let published = rig.brokers.ask(|broker| broker.published().len());
-    record.calls = rig.calls.borrow().len() + published.saturating_sub(cdc.repeated());
+    record.note_calls(rig.calls.borrow().len() + published.saturating_sub(cdc.repeated()));
     let reading = if record.breaks_an_invariant() { Reading::Tables } else { reading };
     if reading >= Reading::Changes {
         rig.note_written();
-        let differences = rig.database.differences().await?;
+        let (differences, mut tables) = (rig.database.differences().await?, Vec::new());
         for difference in differences.iter().filter(|_| reading == Reading::Tables) {
-            record.tables.push(rig.database.rows_of(&difference.table).await?);
+            tables.push(rig.database.rows_of(&difference.table).await?);
         }
-        record.ended = record.began.map(|started| Ended { differences, started, ended: times::now() });
+        record.note_final_rows(differences, tables);
     }
-    let is_usual = !record.has_fault && record.abort.is_none() && record.variation.skipped.is_empty();
+    let is_usual = !record.has_fault() && !record.is_aborted() && record.variation().skipped.is_empty();
     if is_usual && timing.passing_states.learn(&leases) {
-        timing.usual_calls = timing.usual_calls.max(record.calls);
+        timing.usual_calls = timing.usual_calls.max(record.calls());
     }
     rig.brokers.note_unread_messages();
     doubts::check_unfinished_work(&mut scene, &leases);
@@ -68,7 +67,7 @@ pub async fn read(
     doubts::check_brokers(&mut scene);
     cdc.doubt_shared_partitions(&mut scene.record);
     doubts::check_message_timestamps(&mut scene, clock.now());
-    Ok(Record { claims: leases.into_claims(), ..scene.record })
+    Ok(scene.record.with_claims(leases.into_claims()))
 }
 
 /// Puts the times back that were made older, and reads the invariants. A process may have copied an older time, and an
@@ -78,18 +77,16 @@ async fn judge(scene: &mut Scene<'_>, leases: &Leases, clock: &Clock) -> Result<
     let while_older = if leases.has_aged() { invariants(rig, record).await?.0 } else { Vec::new() };
     // A constraint may refuse the old time, and then the row keeps the new one.
     rig.database.edit_each(leases.rejuvenating_edits()).await?;
-    (record.invariants, record.values) = invariants(rig, record).await?;
-    for (result, earlier) in record.invariants.iter_mut().zip(while_older) {
+    let (mut results, values) = invariants(rig, record).await?;
+    for (result, earlier) in results.iter_mut().zip(while_older) {
         if earlier.holds() {
             *result = earlier;
         } else if result.holds() && !clock.now().is_zero() {
             let reason = Reason::WrongOnlyWhileOlder { invariant: earlier.name };
-            record.doubts.add(reason.at(rig.cast.line_of_system()));
+            record.add_doubts([reason.at(rig.cast.line_of_system())]);
         }
     }
-    if !record.breaks_an_invariant() {
-        record.doubts.extend(record.wrong_before_deadline.take());
-    }
+    record.note_invariants(results, values);
     Ok(())
 }
 
@@ -97,7 +94,7 @@ async fn judge(scene: &mut Scene<'_>, leases: &Leases, clock: &Clock) -> Result<
 pub async fn invariants(rig: &mut Rig, record: &Record) -> Result<Judgement, Failure> {
     if !rig.file.invariants.is_empty() {
         let (calls, published) = (rig.calls.borrow().clone(), published(rig, record));
-        rig.database.set_lists(&record.responses, &calls, &published).await?;
+        rig.database.set_lists(record.responses(), &calls, &published).await?;
     }
     rig.invariants().await
 }
@@ -106,8 +103,8 @@ pub async fn invariants(rig: &mut Rig, record: &Record) -> Result<Judgement, Fai
 fn published(rig: &Rig, record: &Record) -> Vec<Json> {
     let publisher = |number: usize| {
         let publishes = |step: &broker::Step| step.act == Act::Publish && step.messages.contains(&number);
-        let step = record.steps.iter().find(|step| step.broker().is_some_and(publishes));
-        step.map_or(BACKGROUND, |step| &record.actors[step.actor].name)
+        let step = record.steps().iter().find(|step| step.broker().is_some_and(publishes));
+        step.map_or(BACKGROUND, |step| &record.actors()[step.actor].name)
     };
     let text = |bytes: &[u8]| String::from_utf8_lossy(bytes).replace('\0', "");
     let row = |published: &broker::Published| {
@@ -124,13 +121,15 @@ fn published(rig: &Rig, record: &Record) -> Vec<Json> {
 
 /// Adds a 5xx, an exit or a deadlock to the invariants.
 fn add_failures(scene: &mut Scene) {
-    let (name, failure) = match scene.record.abort.clone() {
-        Some(Abort::Exit(exit)) if scene.record.has_fault => {
+    let (name, failure) = match scene.record.abort().cloned() {
+        Some(Abort::Exit(exit)) if scene.record.has_fault() => {
             return scene.doubt_run(Reason::ExitAfterFault { exit });
         }
         Some(Abort::Exit(exit)) => (EXIT_INVARIANT, Some(exit)),
         Some(Abort::Deadlock(waits)) => (STUCK_INVARIANT, Some(waits)),
-        _ => (STATUS_INVARIANT, scene.record.server_error.take()),
+        _ => (STATUS_INVARIANT, scene.record.take_server_error()),
     };
-    scene.record.invariants.extend(failure.map(|returned| InvariantResult { name: name.into(), returned }));
+    if let Some(returned) = failure {
+        scene.record.note_broken(name, returned);
+    }
 }

@@ -80,7 +80,7 @@ impl Run<'_> {
     /// Waits for a crashed process to be ready again, unless its start waits for a lock of a paused actor.
     pub(super) async fn restart_crashed(&mut self) -> Result<(), Failure> {
         for process in self.scene.rig.cast.processes() {
-            if self.scene.router().phase(process) == Phase::Starting && self.scene.record.abort.is_none() {
+            if self.scene.router().phase(process) == Phase::Starting && !self.scene.record.is_aborted() {
                 Readiness::of(process).wait(self.scene.rig).await?;
                 self.doubt_recovery(process);
                 self.add_unscheduled_steps();
@@ -119,8 +119,8 @@ impl Run<'_> {
     pub(super) fn add_unscheduled_steps(&mut self) {
         for (process, body) in self.scene.rig.gate().take_unscheduled() {
             let step = self.scene.add_step(self.scene.rig.cast.worker_in(process), body);
-            self.scene.record.steps[step].process = process;
-            self.leases.record(&self.scene.record.steps[step], 0);
+            self.scene.record.assign_to_process(step, process);
+            self.leases.record(&self.scene.record.steps()[step], 0);
         }
     }
 
@@ -176,7 +176,7 @@ impl Run<'_> {
     pub(super) async fn expire(&mut self, actor: ActorId) -> Result<(), Halt> {
         let (holder, horizon) = (Holder::AtWork(actor), self.scene.rig.file.horizon());
         let process = self.scene.process_of(actor);
-        let longest = if self.scene.record.variation.expires_beyond_horizon { FAR } else { horizon };
+        let longest = if self.scene.record.variation().expires_beyond_horizon { FAR } else { horizon };
         let mut aging = Aging { by: longest, holder, is_shared: false };
         if let Some(pause) = self.pause_of(actor) {
             aging = Aging { by: self.clock.step_to(pause, 0), holder, is_shared: true };
@@ -194,7 +194,7 @@ impl Run<'_> {
                 aging = Aging { is_shared: can_share, ..shared };
             }
         }
-        self.scene.record.lease_tables = self.leases.of(holder).map(|row| row.table.oid).collect();
+        self.scene.record.note_expiry(self.leases.of(holder).map(|row| row.table.oid).collect());
         self.age(actor, aging).await?;
         self.workers.note_interruption(actor);
         let scene = &mut self.scene;
@@ -235,15 +235,15 @@ impl Run<'_> {
             if let Some(broken) = results.into_iter().find(|result| !result.holds()) {
                 let subject = deadline.subject.clone();
                 let reason = Reason::WrongUntilDeadline { invariant: broken.name, subject, after };
-                scene.record.wrong_before_deadline = Some(reason.at(scene.line_of(actor)));
+                scene.record.note_wrong_before_deadline(reason.at(scene.line_of(actor)));
             }
         }
         if deadline.kind == DeadlineKind::Retry {
             self.clients.end_wait(actor);
             self.leases.note_wait(actor);
         }
-        let (due, step) = (self.clock.now() + deadline.after, scene.record.steps.len());
-        scene.record.passages.push(Passage { deadline, due, step });
+        let (due, step) = (self.clock.now() + deadline.after, scene.record.steps().len());
+        scene.record.add_passage(Passage { deadline, due, step });
         let changed = self.age(actor, aging).await?;
         // A job that we have freed may stay stuck for ever in production, unless the file gives its reaper.
         let is_freed = |row: &Written| has_optional_reaper(&row.table) && changed.contains(&row.table.oid);
@@ -258,7 +258,7 @@ impl Run<'_> {
     pub(super) async fn age(&mut self, actor: ActorId, aging: Aging) -> Result<BTreeSet<u32>, Failure> {
         let edits = self.deadlines().row_edits(aging);
         let scene = &mut self.scene;
-        scene.record.first_aging.get_or_insert(scene.record.steps.len());
+        scene.record.note_aging();
         let mut changes = scene.rig.database.edit_each(edits).await?;
         let heartbeats = scene.rig.heartbeats_mut().refresh();
         scene.rig.database.edit_each(heartbeats).await?;

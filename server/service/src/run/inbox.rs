@@ -63,8 +63,9 @@ impl<'s> Inbox<'s> {
             brokers.ask(|broker| broker.can_share_a_batch(&all[one], &all[other]))
         };
         let comes_in_batches = move |index: &usize| can_share(*index, *index);
-        let is_wanted =
-            |index: &usize| self.scene.record.variation.floods_consumers || self.is_only_taker(&all[*index]);
+        let is_wanted = |index: &usize| {
+            self.scene.record.variation().floods_consumers || self.is_only_taker(&all[*index])
+        };
         let partners = Vec::from_iter((1..all.len()).filter(comes_in_batches).filter(is_wanted));
         (0..all.len()).filter(|index| !all[*index].is_deferred).flat_map(move |older| {
             let newer = partners.iter().filter(|newer| older < **newer && can_share(older, **newer));
@@ -81,7 +82,7 @@ impl<'s> Inbox<'s> {
     }
 
     pub fn has_omitted_batches(&self) -> bool {
-        !self.scene.record.variation.floods_consumers && self.pairs().nth(BATCH_PAIRS_MAX).is_some()
+        !self.scene.record.variation().floods_consumers && self.pairs().nth(BATCH_PAIRS_MAX).is_some()
     }
 
     /// Whether no copy of the consumer could get the message, which would show most races of an overlap in one process. A

@@ -28,7 +28,7 @@ pub struct KeyLeases {
 
 impl KeyLeases {
     fn is_step_of(&self, scene: &Scene, step: usize, holder: Holder) -> bool {
-        let own = scene.record.steps[step].actor;
+        let own = scene.record.steps()[step].actor;
         match holder {
             Holder::AtWork(actor) => own == actor && is_present_work(scene, step),
             Holder::Struck(actor) => own == actor && self.abandoned.contains(&step),
@@ -39,7 +39,7 @@ impl KeyLeases {
 
     /// The holder's keys with a time to live, each with the step that gave it.
     fn leased(&self, scene: &Scene, holder: Holder) -> Vec<(Key, usize)> {
-        let all = leases(&scene.record.steps).into_iter();
+        let all = leases(scene.record.steps()).into_iter();
         let leases = all.filter(|(_, taken)| self.is_step_of(scene, *taken, holder));
         leases.map(|(key, taken)| (key.clone(), taken)).collect()
     }
@@ -71,7 +71,7 @@ impl KeyLeases {
     pub fn deadline(&self, scene: &Scene) -> Option<Deadline> {
         let server = scene.rig.fleet.redis()?;
         let deadline = |(key, taken): (Key, usize)| {
-            let actor = Some(scene.record.steps[taken].actor).filter(|actor| scene.is_worker(*actor))?;
+            let actor = Some(scene.record.steps()[taken].actor).filter(|actor| scene.is_worker(*actor))?;
             let after = server.time_to_live(&key)?;
             Some(Deadline { after, actor, kind: DeadlineKind::Lease, subject: format!("the key {key}") })
         };
@@ -86,7 +86,7 @@ impl KeyLeases {
         let mut expired = if is_struck { self.expiring(scene, aging.holder) } else { BTreeSet::new() };
         let mut timed = self.timed(scene, aging.holder);
         if aging.is_shared {
-            let changes = commands(&scene.record.steps).flat_map(|(_, command)| &command.changes);
+            let changes = commands(scene.record.steps()).flat_map(|(_, command)| &command.changes);
             let set = changes.filter(|change| matches!(change.lifetime, Lifetime::Set(_)));
             let keys = BTreeSet::from_iter(set.map(|change| &change.key));
             expired.extend(keys.into_iter().filter(|key| server.shorten(key, aging.by)).cloned());
@@ -111,7 +111,7 @@ impl KeyLeases {
 
     /// Takes in a step that has finished. Time passes if it keeps asking for the lease of a process that has crashed.
     pub fn note_command(&mut self, scene: &mut Scene, actor: ActorId, step: usize, shape: u64) {
-        let Some(command) = scene.record.steps[step].command() else { return };
+        let Some(command) = scene.record.steps()[step].command() else { return };
         let Some(server) = scene.rig.fleet.redis() else { return };
         for key in command.changes.iter().map(|change| &change.key) {
             match server.has_times(key, scene.rig.file.reach()) {
@@ -122,7 +122,7 @@ impl KeyLeases {
         if !command.changes.is_empty() {
             return self.tries.clear();
         }
-        let attempt = scene.record.steps[step].attempt;
+        let attempt = scene.record.steps()[step].attempt;
         let tries = self.tries.entry(hash((actor, attempt, shape, &command.keys)));
         let (count, since) = *tries.and_modify(|(count, _)| *count += 1).or_insert((1, Instant::now()));
         if count < TRIES_OF_A_WAIT {
@@ -137,26 +137,26 @@ impl KeyLeases {
             self.age(scene, actor, Aging { by, holder, is_shared: false });
             self.abandoned.clear();
         } else if since.elapsed() > waits::KEY_LOOP {
-            scene.stall(actor, Stall::EndlessCommand(scene.record.steps[step].body.outline()));
+            scene.stall(actor, Stall::EndlessCommand(scene.record.steps()[step].body.outline()));
         }
     }
 }
 
 fn is_present_work(scene: &Scene, index: usize) -> bool {
-    let step = &scene.record.steps[index];
+    let step = &scene.record.steps()[index];
     if scene.is_worker(step.actor) {
         return step.attempt == scene.lane(step.actor).jobs;
     }
     let is_next_request =
         |later: &Step| later.actor == step.actor && matches!(later.body, StepBody::Request(_));
-    !scene.record.steps[index..].iter().any(is_next_request)
+    !scene.record.steps()[index..].iter().any(is_next_request)
 }
 
 /// The short-lived keys that the actor has just read and is about to read again, as with EXISTS and then GET.
 fn keys_read_again(scene: &Scene, actor: ActorId) -> Vec<Key> {
     let is_read = |command: &Command| !command.may_write && command.name != "WATCH";
     let is_own = |step: &&Step| step.actor == actor && !matches!(step.body, StepBody::Fault(_));
-    let last = scene.record.steps.iter().rfind(is_own).and_then(Step::command).filter(|last| is_read(last));
+    let last = scene.record.steps().iter().rfind(is_own).and_then(Step::command).filter(|last| is_read(last));
     let (Some(server), Some(last)) = (scene.rig.fleet.redis(), last) else { return Vec::new() };
     let next_read = |(channel, _)| match scene.router().step(channel)? {
         StepBody::Command(next) if is_read(&next) => Some(next.keys),

@@ -85,7 +85,7 @@ impl Moves<'_> {
         }
         if self.scene.is_worker(actor) {
             steps.extend(self.jobs_for(actor));
-        } else if self.scene.record.actors[actor].kind != ActorKind::After {
+        } else if self.scene.record.actors()[actor].kind != ActorKind::After {
             steps.extend(self.clients.send_choice(self.scene, actor));
         }
         let has_twin = self.has_earlier_twin(actor);
@@ -99,7 +99,7 @@ impl Moves<'_> {
     fn release_choice(&self, actor: ActorId, channel: ChannelId, operation: Operation) -> Choice {
         let mut choice = Choice::step(actor, Action::Release(channel), operation.shape);
         let has_just_begun =
-            matches!(self.scene.record.steps.last().map(|step| &step.body), Some(StepBody::Request(_)));
+            matches!(self.scene.record.steps().last().map(|step| &step.body), Some(StepBody::Request(_)));
         choice.offered.is_read = operation.effect == Effect::Reads;
         choice.offered.is_durable = operation.effect == Effect::Durable;
         choice.offered.urgency = match operation.effect {
@@ -136,7 +136,7 @@ impl Moves<'_> {
         if !scene.is_worker(actor) {
             return twins.any(|twin| self.clients.are_alike(scene, twin, actor));
         }
-        let can_crash = scene.rig.file.faults.contains(&FaultKind::Crash) && !scene.record.has_fault;
+        let can_crash = scene.rig.file.faults.contains(&FaultKind::Crash) && !scene.record.has_fault();
         let is_new = |worker: ActorId| {
             // A crash would also strike a request in the worker's process.
             let is_beside =
@@ -158,7 +158,7 @@ fn last_commit(scene: &Scene) -> Option<Choice> {
     let awaits_timer = |process: &usize| scene.rig.brokers.ask(|broker| broker.awaits_timer(*process));
     let actor = scene.rig.cast.worker_in(scene.rig.cast.processes().find(awaits_timer)?);
     let redelivers = |fault: &FaultKind| matches!(fault, FaultKind::Crash | FaultKind::Expire);
-    let matters = !scene.record.has_fault && fault_kinds(scene, actor).iter().any(redelivers);
+    let matters = !scene.record.has_fault() && fault_kinds(scene, actor).iter().any(redelivers);
     matters.then(|| Choice::durable(actor, Action::AutoCommit, hash("auto-commit")))
 }
 
@@ -166,7 +166,7 @@ fn last_commit(scene: &Scene) -> Option<Choice> {
 fn faults_before(scene: &Scene, next: &Choice, can_expire: &dyn Fn(ActorId) -> bool) -> Vec<Choice> {
     let (actor, step, mut faults) = (next.actor(), next.action, Vec::new());
     let has_begun = scene.is_under_way(actor) && step != Action::Send || step == Action::AutoCommit;
-    if scene.record.has_fault || !has_begun {
+    if scene.record.has_fault() || !has_begun {
         return faults;
     }
     let is_call = |held: Operation| matches!(held.kind, OperationKind::Call | OperationKind::ServiceAnswer);
@@ -195,7 +195,7 @@ fn faults_before(scene: &Scene, next: &Choice, can_expire: &dyn Fn(ActorId) -> b
     }
     let Some(crash) = faults.iter_mut().find(|fault| fault.action == Action::Crash) else { return faults };
     // A crash right after a read or an uncommitted write leaves what a crash before it does.
-    let has_just_moved = scene.record.moves.last().is_some_and(|last| last.actor() == actor);
+    let has_just_moved = scene.record.moves().last().is_some_and(|last| last.actor() == actor);
     crash.offered.is_redundant = has_just_moved && scene.lane(actor).is_last_step_undone;
     if scene.is_worker(actor) && brokers.ask(|broker| broker.can_commit_before_crash(process)) {
         let mut after_commit = Choice::fault(actor, Action::AutoCommitAndCrash, "auto-commit and crash");
@@ -219,7 +219,7 @@ fn faults_before(scene: &Scene, next: &Choice, can_expire: &dyn Fn(ActorId) -> b
 /// The file's faults come first. Unless the file says so, a request's row with a recent time is not taken for a lease.
 fn fault_kinds(scene: &Scene, actor: ActorId) -> Vec<FaultKind> {
     let mut kinds = scene.rig.file.faults.clone();
-    if scene.record.variation.offers_other_faults {
+    if scene.record.variation().offers_other_faults {
         let own = if scene.is_worker(actor) { FaultKind::Expire } else { FaultKind::LostResponse };
         let others = [FaultKind::Crash, own].into_iter();
         kinds.extend(others.filter(|kind| !scene.rig.file.faults.contains(kind)));
@@ -231,6 +231,7 @@ fn fault_kinds(scene: &Scene, actor: ActorId) -> Vec<FaultKind> {
 mod tests {
     use super::*;
     use crate::run::fixture::*;
+    use crate::run::{Runner, Variation};
 
     #[test]
     fn a_copy_is_redundant_until_the_first_has_begun() {
@@ -243,8 +244,10 @@ mod tests {
 
     #[test]
     fn faults_strike_only_work_that_has_begun_and_only_once() {
-        with_run("", job_queue(0), async |run| {
-            run.scene.record.variation.offers_other_faults = true;
+        with_world("", job_queue(0), async |world| {
+            let mut runner = Runner::new(world);
+            let variation = Variation { offers_other_faults: true, ..Variation::default() };
+            let run = &mut runner.begin(&variation).await.unwrap();
             let faults = |moves: Moves| {
                 Vec::from_iter(
                     moves.all(&|_| false).into_iter().filter(Choice::is_fault).map(|fault| fault.action),
@@ -253,7 +256,7 @@ mod tests {
             assert_eq!(faults(run.moves()), []);
             play(run, &[ANN, ANN]).await;
             assert_eq!(faults(run.moves()), [Action::Crash, Action::LoseResponse]);
-            run.scene.record.has_fault = true;
+            run.scene.record.note_fault();
             assert_eq!(faults(run.moves()), []);
         });
     }

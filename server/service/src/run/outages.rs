@@ -51,8 +51,10 @@ impl Run<'_> {
             scene.rig.restarts.request();
         }
         let step = scene.add_step(actor, Fault::Outage(Box::new(outage)));
-        scene.record.steps[step].attempt = job.unwrap_or(scene.record.steps[step].attempt);
-        scene.record.shapes = hash((scene.record.shapes, error));
+        if let Some(job) = job {
+            scene.record.assign_to_job(step, job);
+        }
+        scene.record.add_shape(error);
         scene.extend_history(actor, hash(("outage", error)));
         scene.set_last_step_undone(actor, false);
         scene.process_in_outage = Some(process);
@@ -73,7 +75,7 @@ pub async fn await_consumers(scene: &mut Scene<'_>, actor: ActorId) -> Result<()
     let process = scene.place_of(actor);
     let is_back =
         |rig: &Rig| rig.brokers.debt(process) != Some(Debt::Rejoin) && rig.brokers.is_subscribed(process);
-    if !scene.has_met_outage(actor) || !scene.held_work(actor).is_empty() || scene.record.abort.is_some() {
+    if !scene.has_met_outage(actor) || !scene.held_work(actor).is_empty() || scene.record.is_aborted() {
         return Ok(());
     }
     let limit = scene.rig.file.timeout + POLL_ALLOWANCE;

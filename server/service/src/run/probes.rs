@@ -18,7 +18,7 @@ impl Run<'_> {
                 if known.is_periodic || !known.heartbeats.is_empty() {
                     continue;
                 }
-                let first = self.scene.record.steps.len();
+                let first = self.scene.record.steps().len();
                 self.workers.begin_forced_poll(actor);
                 self.take(Choice::step(actor, Action::Poll(round), 0)).await?;
                 self.complete().await?;
@@ -27,13 +27,15 @@ impl Run<'_> {
                     StepBody::Statement(statement) => !statement.changes.is_empty(),
                     body => body.is_outgoing(),
                 };
-                if self.scene.record.steps[first..].iter().any(has_worked) && !was_failing {
+                if self.scene.record.steps()[first..].iter().any(has_worked) && !was_failing {
                     let poll = self.scene.round(round).text.clone();
                     self.scene.doubt(actor, Reason::PollFoundMore { poll });
                 } else {
                     let Scene { rig, record, .. } = &mut self.scene;
-                    let mut polls = record.steps[first..].iter().filter_map(Step::statement);
-                    record.has_ignored_row |= polls.any(|poll| taken_rows(rig, poll).is_some());
+                    let mut polls = record.steps()[first..].iter().filter_map(Step::statement);
+                    if polls.any(|poll| taken_rows(rig, poll).is_some()) {
+                        record.note_ignored_row();
+                    }
                     self.scene.record.truncate(first);
                 }
             }
@@ -68,7 +70,7 @@ impl Run<'_> {
     /// handlers take turns. The search gives each message a process of its own where it can, and so misses what handlers
     /// share, such as a connection or a variable. The run's variation must flood its consumers.
     pub async fn flood(&mut self) -> Result<(), Halt> {
-        let processes = Vec::from_iter(self.scene.record.actors.iter().map(|actor| actor.process));
+        let processes = Vec::from_iter(self.scene.record.actors().iter().map(|actor| actor.process));
         let mut last = None;
         self.follow(|choices, _| {
             let index = next_in_turn(choices, last, &processes)?;

@@ -1,6 +1,7 @@
-//! The record of a run: plain data with which it is judged, shown and repeated.
+//! The record of a run: the events with which it is judged, shown and repeated.
 
 use std::collections::BTreeMap;
+use std::hash::Hash;
 use std::time::SystemTime;
 
 use script::{Failure, InvariantResult, InvariantValue, Table};
@@ -11,10 +12,11 @@ use super::leases::Claim;
 use super::{Action, Choice, RequestId, Variation};
 use crate::analysis::compare::Ended;
 use crate::analysis::explain::Blocker;
-use crate::report::Output;
 use crate::report::doubt::{Doubt, Doubts, Status};
 use crate::report::secrets::Secrets;
-use crate::step::{Actor, ActorId, Statement, Step, StepBody, times};
+use crate::report::{Output, STUCK_INVARIANT};
+use crate::step::rows::TableDifference;
+use crate::step::{Actor, ActorId, Statement, Step, StepBody, hash, times};
 use crate::world::World;
 
 /// Why a run did not come to its end.
@@ -43,71 +45,53 @@ pub struct Answer {
 
 #[derive(Default)]
 pub struct Record {
-    pub variation: Variation,
-    pub actors: Vec<Actor>,
-    pub steps: Vec<Step>,
-    /// For each step: the index of the move that made it.
-    pub move_of_step: Vec<usize>,
-    pub moves: Vec<Choice>,
+    variation: Variation,
+    actors: Vec<Actor>,
+    steps: Vec<Step>,
+    move_of_step: Vec<usize>,
+    moves: Vec<Choice>,
     /// The steps that ran a whole transaction of several statements.
-    pub batches: Vec<usize>,
-    /// The tables of the leases that expired, also if a lock kept a row from getting older.
-    pub lease_tables: Vec<u32>,
-    /// A hash of the shapes of the run's steps.
-    pub shapes: u64,
-    pub answers: BTreeMap<RequestId, Answer>,
-    pub invariants: Vec<InvariantResult>,
-    pub values: Vec<InvariantValue>,
-    /// The changed rows, if they were wanted or something is broken.
-    pub ended: Option<Ended>,
+    batches: Vec<usize>,
+    lease_tables: Vec<u32>,
+    shapes: u64,
+    answers: BTreeMap<RequestId, Answer>,
+    invariants: Vec<InvariantResult>,
+    values: Vec<InvariantValue>,
+    ended: Option<Ended>,
     /// The tables that changed, if something is broken.
-    pub tables: Vec<Table>,
-    /// The number of calls and publishes.
-    pub calls: usize,
-    pub output: Vec<Output>,
-    pub secrets: Secrets,
-    /// Why the run proves nothing if it is right.
-    pub doubts: Doubts,
-    /// Why the run proves nothing if it is wrong.
-    pub excuses: Doubts,
-    pub abort: Option<Abort>,
+    tables: Vec<Table>,
+    calls: usize,
+    output: Vec<Output>,
+    secrets: Secrets,
+    doubts: Doubts,
+    excuses: Doubts,
+    abort: Option<Abort>,
     /// A capture found nothing in a response with 2xx.
-    pub failed_capture: Option<Failure>,
-    pub passages: Vec<Passage>,
-    /// The step in which rows first got older.
-    pub first_aging: Option<usize>,
-    pub postponed: Option<Postponed>,
-    pub claims: Vec<Claim>,
-    /// The row that was seen to block a worker's queue.
-    pub blocker: Option<Blocker>,
-    /// At the end, a poll still returned a row with which its worker did nothing.
-    pub has_ignored_row: bool,
-    /// The consumers of Kafka that took a partition over without a step for the assignment, each with its next step.
-    pub silent_takeovers: BTreeMap<ActorId, usize>,
-    /// The run has made more calls than any run without a fault, which later work cannot undo.
-    pub has_done_too_much: bool,
-    pub has_fault: bool,
-    /// The run committed changed rows, or called out.
-    pub has_effect: bool,
-    /// A job committed a write, and then did more.
-    pub has_claim: bool,
-    /// The work of two actors overlapped.
-    pub is_concurrent: bool,
-    /// The run was made without the scheduler.
-    pub is_burst: bool,
-    /// The server chose among several waiters, or the victim of a deadlock.
-    pub was_contended: bool,
-    /// The server woke a waiter before one that had waited longer, or chose a victim that had not closed the cycle.
-    pub was_unusual: bool,
-    pub(super) began: Option<SystemTime>,
-    /// Present if an invariant was false at the horizon's checkpoint.
-    pub(super) wrong_before_deadline: Option<Doubt>,
-    /// The rows of `interleave.responses`.
-    pub(super) responses: Vec<Json>,
+    failed_capture: Option<Failure>,
+    passages: Vec<Passage>,
+    first_aging: Option<usize>,
+    postponed: Option<Postponed>,
+    claims: Vec<Claim>,
+    blocker: Option<Blocker>,
+    has_ignored_row: bool,
+    silent_takeovers: BTreeMap<ActorId, usize>,
+    has_done_too_much: bool,
+    has_fault: bool,
+    has_effect: bool,
+    has_claim: bool,
+    is_concurrent: bool,
+    is_burst: bool,
+    was_contended: bool,
+    was_unusual: bool,
+    began: Option<SystemTime>,
+    /// The doubt about an invariant that was false at the horizon's checkpoint.
+    wrong_before_deadline: Option<Doubt>,
+    responses: Vec<Json>,
     /// The first 5xx that is not allowed, or request without a response.
-    pub(super) server_error: Option<String>,
+    server_error: Option<String>,
 }
 
+/// The events that a run records.
 impl Record {
     pub(super) fn new(world: &World, variation: &Variation) -> Self {
         let mut actors = world.cast.actors.to_vec();
@@ -132,18 +116,6 @@ impl Record {
         if let StepBody::Statement(statement) = &mut self.steps[step].body { Some(statement) } else { None }
     }
 
-    pub(super) fn count_passages(&self, kind: DeadlineKind) -> usize {
-        self.passages.iter().filter(|passage| passage.deadline.kind == kind).count()
-    }
-
-    /// Present if an actor made no progress.
-    pub fn stall(&self) -> Option<&Doubt> {
-        match &self.abort {
-            Some(Abort::Stall { doubt, .. }) => Some(doubt),
-            _ => None,
-        }
-    }
-
     /// Drops the steps from `first` on, and their moves.
     pub(super) fn truncate(&mut self, first: usize) {
         if let Some(first_move) = self.move_of_step.get(first) {
@@ -151,6 +123,402 @@ impl Record {
         }
         self.steps.truncate(first);
         self.move_of_step.truncate(first);
+    }
+
+    pub(super) fn add_move(&mut self, choice: Choice) {
+        self.moves.push(choice);
+    }
+
+    pub(super) fn add_shape(&mut self, shape: impl Hash) {
+        self.shapes = hash((self.shapes, shape));
+    }
+
+    pub(super) fn add_actor(&mut self, actor: Actor) {
+        self.actors.push(actor);
+    }
+
+    /// Notes that a client's next request goes to this process.
+    pub(super) fn move_actor(&mut self, actor: ActorId, process: usize) {
+        self.actors[actor].process = process;
+    }
+
+    /// Replaces the body of a step whose values or result have come.
+    pub(super) fn update_step(&mut self, step: usize, body: StepBody) {
+        self.steps[step].body = body;
+    }
+
+    pub(super) fn assign_to_job(&mut self, step: usize, job: u32) {
+        self.steps[step].attempt = job;
+    }
+
+    pub(super) fn assign_to_process(&mut self, step: usize, process: usize) {
+        self.steps[step].process = process;
+    }
+
+    /// Gives a fault to the actor and the job of the step that it has struck.
+    pub(super) fn assign_like(&mut self, fault: usize, struck: usize) {
+        let Step { actor, line, attempt, .. } = self.steps[struck];
+        self.steps[fault] = Step { actor, line, attempt, ..self.steps[fault].clone() };
+    }
+
+    pub(super) fn note_batch(&mut self, step: usize) {
+        self.batches.push(step);
+    }
+
+    pub(super) fn note_request(&mut self, request: RequestId) {
+        self.answers.entry(request).or_default();
+    }
+
+    pub(super) fn note_resent(&mut self, request: RequestId) {
+        self.answers.entry(request).or_default().was_resent = true;
+    }
+
+    pub(super) fn note_answer(&mut self, request: RequestId, status: Status, location: Option<String>) {
+        let answer = self.answers.entry(request).or_default();
+        (answer.status, answer.location) = (status, location);
+    }
+
+    pub(super) fn add_response(&mut self, row: Json) {
+        self.responses.push(row);
+    }
+
+    /// Notes a commit of changed rows, or a call. A worker has no request.
+    pub(super) fn note_effect(&mut self, request: Option<RequestId>) {
+        self.has_effect = true;
+        if let Some(request) = request {
+            self.answers.entry(request).or_default().effects += 1;
+        }
+    }
+
+    pub(super) fn secrets_mut(&mut self) -> &mut Secrets {
+        &mut self.secrets
+    }
+
+    pub(super) fn note_failed_capture(&mut self, failure: Failure) {
+        self.failed_capture.get_or_insert(failure);
+    }
+
+    pub fn take_failed_capture(&mut self) -> Option<Failure> {
+        self.failed_capture.take()
+    }
+
+    pub(super) fn note_server_error(&mut self, error: String) {
+        self.server_error.get_or_insert(error);
+    }
+
+    pub(super) fn take_server_error(&mut self) -> Option<String> {
+        self.server_error.take()
+    }
+
+    pub(super) fn note_overlap(&mut self) {
+        self.is_concurrent = true;
+    }
+
+    /// Notes whether a sample was meant as a race. Its steps do not tell, since its workers run free.
+    pub(super) fn note_sampled_plan(&mut self, is_race: bool) {
+        self.is_concurrent = is_race;
+    }
+
+    /// Marks a burst or a sample, which has no choices that could be replayed.
+    pub fn note_unscheduled(&mut self) {
+        self.is_burst = true;
+    }
+
+    /// Notes a fault whose step comes later.
+    pub(super) fn note_fault(&mut self) {
+        self.has_fault = true;
+    }
+
+    pub(super) fn note_contention(&mut self) {
+        self.was_contended = true;
+    }
+
+    pub(super) fn note_unusual_choice(&mut self) {
+        self.was_unusual = true;
+    }
+
+    pub(super) fn note_claim(&mut self) {
+        self.has_claim = true;
+    }
+
+    pub(super) fn note_ignored_row(&mut self) {
+        self.has_ignored_row = true;
+    }
+
+    pub(super) fn note_silent_takeover(&mut self, consumer: ActorId) {
+        self.silent_takeovers.entry(consumer).or_insert(self.steps.len());
+    }
+
+    pub(super) fn note_expiry(&mut self, lease_tables: Vec<u32>) {
+        self.lease_tables = lease_tables;
+    }
+
+    /// Notes that rows get older in the next step.
+    pub(super) fn note_aging(&mut self) {
+        self.first_aging.get_or_insert(self.steps.len());
+    }
+
+    pub(super) fn add_passage(&mut self, passage: Passage) {
+        self.passages.push(passage);
+    }
+
+    pub(super) fn note_postponed(&mut self, work: Option<Postponed>) {
+        self.postponed = work;
+    }
+
+    pub(super) fn note_wrong_before_deadline(&mut self, doubt: Doubt) {
+        self.wrong_before_deadline = Some(doubt);
+    }
+
+    pub fn add_doubts(&mut self, doubts: impl IntoIterator<Item = Doubt>) {
+        self.doubts.extend(doubts);
+    }
+
+    pub(super) fn add_excuses(&mut self, excuses: impl IntoIterator<Item = Doubt>) {
+        self.excuses.extend(excuses);
+    }
+
+    pub(super) fn note_abort(&mut self, abort: Abort) {
+        self.abort = Some(abort);
+    }
+
+    pub(super) fn note_output(&mut self, output: Vec<Output>) {
+        self.output = output;
+    }
+
+    pub(super) fn note_calls(&mut self, calls: usize) {
+        self.calls = calls;
+    }
+
+    pub(super) fn note_extra_calls(&mut self) {
+        self.has_done_too_much = true;
+    }
+
+    /// Notes the final results. If they all hold, one that was false before a deadline becomes a doubt.
+    pub(super) fn note_invariants(&mut self, results: Vec<InvariantResult>, values: Vec<InvariantValue>) {
+        (self.invariants, self.values) = (results, values);
+        if !self.breaks_an_invariant() {
+            self.doubts.extend(self.wrong_before_deadline.take());
+        }
+    }
+
+    /// Notes that the run breaks one of the built-in invariants.
+    pub fn note_broken(&mut self, name: &str, returned: String) {
+        self.invariants.push(InvariantResult { name: name.into(), returned });
+    }
+
+    /// Notes a row that blocks a queue, and keeps the steps only up to its second take.
+    pub(super) fn note_blocker(&mut self, blocker: Blocker, keeps_invariants: bool) {
+        if !keeps_invariants {
+            self.invariants.clear();
+        }
+        let returned = format!("{} blocks the rows behind it", blocker.row);
+        self.invariants.insert(0, InvariantResult { name: STUCK_INVARIANT.into(), returned });
+        self.truncate(blocker.steps[1] + 1);
+        self.output.clear();
+        self.blocker = Some(blocker);
+    }
+
+    pub(super) fn note_final_rows(&mut self, differences: Vec<TableDifference>, tables: Vec<Table>) {
+        self.ended = self.began.map(|started| Ended { differences, started, ended: times::now() });
+        self.tables = tables;
+    }
+
+    /// Keeps the changed rows only of the tables whose oid `matters`.
+    pub(super) fn keep_differences(&mut self, matters: impl Fn(u32) -> bool) {
+        if let Some(ended) = &mut self.ended {
+            ended.differences.retain(|difference| matters(difference.table.oid));
+        }
+    }
+
+    pub(super) fn with_claims(self, claims: Vec<Claim>) -> Self {
+        Self { claims, ..self }
+    }
+
+    pub fn take_tables(&mut self) -> Vec<Table> {
+        std::mem::take(&mut self.tables)
+    }
+}
+
+/// The questions about a run.
+impl Record {
+    pub fn variation(&self) -> &Variation {
+        &self.variation
+    }
+
+    pub fn actors(&self) -> &[Actor] {
+        &self.actors
+    }
+
+    pub fn steps(&self) -> &[Step] {
+        &self.steps
+    }
+
+    /// For each step: the index of the move that made it.
+    pub fn move_of_step(&self) -> &[usize] {
+        &self.move_of_step
+    }
+
+    pub fn moves(&self) -> &[Choice] {
+        &self.moves
+    }
+
+    /// The tables of the leases that expired, also if a lock kept a row from getting older.
+    pub fn lease_tables(&self) -> &[u32] {
+        &self.lease_tables
+    }
+
+    /// A hash of the shapes of the run's steps.
+    pub fn shapes(&self) -> u64 {
+        self.shapes
+    }
+
+    pub fn answers(&self) -> &BTreeMap<RequestId, Answer> {
+        &self.answers
+    }
+
+    pub fn invariants(&self) -> &[InvariantResult] {
+        &self.invariants
+    }
+
+    pub fn values(&self) -> &[InvariantValue] {
+        &self.values
+    }
+
+    /// The changed rows, if they were wanted or something is broken.
+    pub fn ended(&self) -> Option<&Ended> {
+        self.ended.as_ref()
+    }
+
+    /// The number of calls and publishes.
+    pub fn calls(&self) -> usize {
+        self.calls
+    }
+
+    pub fn output(&self) -> &[Output] {
+        &self.output
+    }
+
+    pub fn secrets(&self) -> &Secrets {
+        &self.secrets
+    }
+
+    /// Why the run proves nothing if it is right.
+    pub fn doubts(&self) -> &[Doubt] {
+        &self.doubts
+    }
+
+    /// Why the run proves nothing if it is wrong.
+    pub fn excuses(&self) -> &Doubts {
+        &self.excuses
+    }
+
+    pub fn abort(&self) -> Option<&Abort> {
+        self.abort.as_ref()
+    }
+
+    pub fn passages(&self) -> &[Passage] {
+        &self.passages
+    }
+
+    /// The step in which rows first got older.
+    pub fn first_aging(&self) -> Option<usize> {
+        self.first_aging
+    }
+
+    pub fn postponed(&self) -> Option<&Postponed> {
+        self.postponed.as_ref()
+    }
+
+    pub fn claims(&self) -> &[Claim] {
+        &self.claims
+    }
+
+    /// The row that was seen to block a worker's queue.
+    pub fn blocker(&self) -> Option<&Blocker> {
+        self.blocker.as_ref()
+    }
+
+    /// Whether the last poll still returned a row with which its worker did nothing.
+    pub fn has_ignored_row(&self) -> bool {
+        self.has_ignored_row
+    }
+
+    /// The consumers of Kafka that took a partition over without a step for the assignment, each with its next step.
+    pub fn silent_takeovers(&self) -> &BTreeMap<ActorId, usize> {
+        &self.silent_takeovers
+    }
+
+    /// Whether the run has made more calls than any run without a fault, which later work cannot undo.
+    pub fn has_done_too_much(&self) -> bool {
+        self.has_done_too_much
+    }
+
+    pub fn has_fault(&self) -> bool {
+        self.has_fault
+    }
+
+    /// Whether the run committed changed rows, or called out.
+    pub fn has_effect(&self) -> bool {
+        self.has_effect
+    }
+
+    /// Whether a job committed a write, and then did more.
+    pub fn has_claim(&self) -> bool {
+        self.has_claim
+    }
+
+    /// Whether the work of two actors overlapped.
+    pub fn is_concurrent(&self) -> bool {
+        self.is_concurrent
+    }
+
+    /// Whether the run was made without the scheduler.
+    pub fn is_burst(&self) -> bool {
+        self.is_burst
+    }
+
+    /// Whether the server chose among several waiters, or the victim of a deadlock.
+    pub fn was_contended(&self) -> bool {
+        self.was_contended
+    }
+
+    /// Whether the server woke a waiter before one that had waited longer, or chose a victim that had not closed the cycle.
+    pub fn was_unusual(&self) -> bool {
+        self.was_unusual
+    }
+
+    /// The rows of `interleave.responses`.
+    pub fn responses(&self) -> &[Json] {
+        &self.responses
+    }
+
+    pub fn into_ended(self) -> Option<Ended> {
+        self.ended
+    }
+
+    pub fn is_aborted(&self) -> bool {
+        self.abort.is_some()
+    }
+
+    pub fn is_batch(&self, step: usize) -> bool {
+        self.batches.contains(&step)
+    }
+
+    pub(super) fn has_server_error(&self) -> bool {
+        self.server_error.is_some()
+    }
+
+    pub(super) fn count_passages(&self, kind: DeadlineKind) -> usize {
+        self.passages.iter().filter(|passage| passage.deadline.kind == kind).count()
+    }
+
+    /// The doubt about an actor that made no progress.
+    pub fn stall(&self) -> Option<&Doubt> {
+        match &self.abort {
+            Some(Abort::Stall { doubt, .. }) => Some(doubt),
+            _ => None,
+        }
     }
 
     /// The shapes of an actor's moves.

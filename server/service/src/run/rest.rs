@@ -34,16 +34,16 @@ impl Runner<'_> {
     /// Lets polls go to the database for `settle`, right after a run. A timer halts the search, which then learns it.
     /// Returns a doubt if a poll has found work that the run had missed.
     pub async fn rest(&mut self, record: &Record, settle: Duration) -> Result<Option<Doubt>, Halt> {
-        let key = hash((record.shapes, settle));
+        let key = hash((record.shapes(), settle));
         self.world.rig.gate().take_unscheduled();
         self.world.rig.gate().free_polls();
-        if !record.is_burst && self.timing.rests.settled.contains(&key) {
+        if !record.is_burst() && self.timing.rests.settled.contains(&key) {
             self.await_timers(settle).await?;
         } else {
             self.timing.rests.last = Moment::default();
             self.await_surprise(Instant::now() + settle).await?;
         }
-        let is_repairable = settle > waits::OUTPUT && !record.has_done_too_much;
+        let is_repairable = settle > waits::OUTPUT && !record.has_done_too_much();
         let unseen_metric = if is_repairable { self.await_metrics().await? } else { None };
         self.world.rig.quiesce().await?;
         let passed = self.world.rig.gate().take_unscheduled();

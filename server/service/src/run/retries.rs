@@ -64,7 +64,7 @@ impl Loops {
 
     /// The next operation of the actor's loop, unless that has ended. The step after a loop is a move of its own.
     pub fn next_repeat(&self, scene: &Scene, actor: ActorId) -> Option<ChannelId> {
-        let goes_on = self.is_looping(actor) && scene.record.abort.is_none() && !scene.has_response(actor);
+        let goes_on = self.is_looping(actor) && !scene.record.is_aborted() && !scene.has_response(actor);
         let is_repeat = |shape: u64| goes_on && scene.record.shapes_of(actor).any(|earlier| earlier == shape);
         scene.held_work(actor).into_iter().find(|(_, held)| is_repeat(held.shape)).map(|(channel, _)| channel)
     }
@@ -85,8 +85,8 @@ impl HeldWork {
             if scene.router().line(*id).is_none() {
                 let reason = Reason::HeldStepTimedOut { process: scene.rig.cast.title(*process) };
                 let doubt = reason.at(scene.rig.cast.line_of(*process));
-                scene.record.excuses.add(doubt.clone());
-                scene.record.doubts.add(doubt);
+                scene.record.add_excuses([doubt.clone()]);
+                scene.record.add_doubts([doubt]);
             }
         }
     }
@@ -112,7 +112,7 @@ pub fn give_up_on_loop(scene: &mut Scene, actor: ActorId, shape: u64) -> Result<
         return Ok(());
     }
     let statement =
-        scene.record.steps.iter().rfind(|step| step.actor == actor).map(|step| step.body.outline());
+        scene.record.steps().iter().rfind(|step| step.actor == actor).map(|step| step.body.outline());
     let reason = Reason::LoopNotEnded { statement: statement.unwrap_or_default() };
     scene.timing.doubts.add(reason.at(scene.line_of(actor)));
     Err(Halt::Learned)

@@ -33,7 +33,6 @@ use super::record::Record;
 use super::{Clients, Clock, Connector, Halt, Leases, Reading, Run, Runner, Scene, Variation};
 use crate::limits::waits::sampling;
 use crate::limits::{CALLS_MAX, EVENTS_MAX, STEPS_MAX};
-use crate::report::STUCK_INVARIANT;
 use crate::report::doubt::{Reason, Stall};
 use crate::step::rows::RowChange;
 use crate::step::{ActorId, ActorKind, Fault, Step, StepBody, TransactionEnd};
@@ -94,7 +93,7 @@ struct Sampler<'r, 'g> {
     scene: Scene<'r>,
     clients: Clients,
     cdc: Connector,
-    /// Only for the rows that were made older.
+    /// The leases, which here track only the rows that were made older.
     leases: Leases,
     plan: Plan,
     guide: &'g Guide,
@@ -185,33 +184,26 @@ impl Runner<'_> {
     }
 }
 
-/// A row that blocks others breaks the test by itself. The record then keeps only the first two takes of that row.
+/// A row that blocks others breaks the test by itself, and one that is only never finished is an excuse.
 fn note_blocker(rig: &Rig, record: &mut Record, finding: Finding) {
     match finding {
         Finding::NeverFinished(blocker) => {
-            let Step { actor, process, .. } = record.steps[blocker.steps[0]];
+            let Step { actor, process, .. } = record.steps()[blocker.steps[0]];
             let reason =
-                Reason::RowTakenAgain { worker: record.actors[actor].name.clone(), row: blocker.row };
+                Reason::RowTakenAgain { worker: record.actors()[actor].name.clone(), row: blocker.row };
             let printed = blocker.error.map(|error| format!(" It printed: {error}")).unwrap_or_default();
-            record.excuses.add(reason.at(rig.cast.line_of(process)).with_output(printed));
+            record.add_excuses([reason.at(rig.cast.line_of(process)).with_output(printed)]);
         }
         Finding::Blocks(blocker) => {
             // A sample delivers no messages, so an invariant on a consumer's work would be false in any case.
-            if !rig.can_be_sampled() {
-                record.invariants.clear();
-            }
-            let returned = format!("{} blocks the rows behind it", blocker.row);
-            record.invariants.insert(0, InvariantResult { name: STUCK_INVARIANT.into(), returned });
-            record.truncate(blocker.steps[1] + 1);
-            record.output.clear();
-            record.blocker = Some(blocker);
+            record.note_blocker(blocker, rig.can_be_sampled());
         }
     }
 }
 
 impl Sampler<'_, '_> {
     async fn follow(&mut self) -> Result<(), Halt> {
-        while self.scene.record.abort.is_none() && !self.scene.notice_exit() {
+        while !self.scene.record.is_aborted() && !self.scene.notice_exit() {
             self.scene.rig.pump(Instant::now() + sampling::LOOK).await?;
             self.clock.advance(self.scene.rig);
             self.scene.rig.offer_pops()?;
@@ -224,8 +216,8 @@ impl Sampler<'_, '_> {
                     break;
                 }
             }
-            if self.scene.record.steps.len() >= STEPS_MAX {
-                self.scene.stall(self.scene.record.steps[STEPS_MAX - 1].actor, Stall::TooManySteps);
+            if self.scene.record.steps().len() >= STEPS_MAX {
+                self.scene.stall(self.scene.record.steps()[STEPS_MAX - 1].actor, Stall::TooManySteps);
             } else if self.has_ended().await? {
                 break;
             }
@@ -235,7 +227,7 @@ impl Sampler<'_, '_> {
 
     /// The rows that may block a queue, if this is a first run that has not ended well.
     async fn suspects(&mut self) -> Result<Vec<Suspect>, Failure> {
-        if self.plan != Plan::Serial || self.scene.record.abort.is_some() {
+        if self.plan != Plan::Serial || self.scene.record.is_aborted() {
             return Ok(Vec::new());
         }
         let (results, _) = super::ending::invariants(self.scene.rig, &self.scene.record).await?;
@@ -251,12 +243,11 @@ impl Sampler<'_, '_> {
         let reasons = [self.older_time_used(), self.lapsed_lease()];
         reasons.into_iter().flatten().for_each(|reason| self.excuse(reason));
         let record = &mut self.scene.record;
-        jobs::number(&record.actors, &mut record.steps, &self.subject_steps);
+        jobs::number(record, &self.subject_steps);
         if let Some((fault, Some(struck))) = self.fault {
-            let Step { actor, line, attempt, .. } = record.steps[struck];
-            record.steps[fault] = Step { actor, line, attempt, ..record.steps[fault].clone() };
+            record.assign_like(fault, struck);
         }
-        record.is_concurrent = self.plan.is_race();
+        record.note_sampled_plan(self.plan.is_race());
         let guide = Guide {
             subject: self.subject,
             usual: self.trail.into_usual(),
@@ -268,13 +259,11 @@ impl Sampler<'_, '_> {
         let mut record =
             super::ending::read(scene, leases, &cdc, &Clock::default(), Reading::Changes).await?;
         // The tables of a library differ from run to run, and explain nothing.
-        let writes = record.steps.iter().filter_map(Step::statement);
+        let writes = record.steps().iter().filter_map(Step::statement);
         let writes = writes.filter(|write| self.effective_transactions.contains(&write.transaction));
         let tables =
             BTreeSet::from_iter(writes.flat_map(|write| &write.changes).map(|change| change.table.oid));
-        if let Some(ended) = &mut record.ended {
-            ended.differences.retain(|it| guide.subject.has(it.table.oid) || tables.contains(&it.table.oid));
-        }
+        record.keep_differences(|table| guide.subject.has(table) || tables.contains(&table));
         Ok(Sample { record, guide })
     }
 
@@ -317,7 +306,7 @@ impl Sampler<'_, '_> {
         for actor in (0..sessions).chain(self.effects_before_after.as_ref().map(|_| after)) {
             if self.scene.has_response(actor) {
                 self.note_news();
-                if self.plan == Plan::LoseResponse(actor) && !self.scene.record.has_fault {
+                if self.plan == Plan::LoseResponse(actor) && !self.scene.record.has_fault() {
                     self.clients.lose_response(&mut self.scene, actor);
                 } else {
                     self.clients.receive(&mut self.scene, actor, None).await?;
@@ -425,7 +414,7 @@ impl Sampler<'_, '_> {
         if open.is_shown {
             debug!(process, channel = id, step = body.outline(), writes, "sampled step");
             let step = self.scene.add_step(self.lane_of(process), body);
-            self.scene.record.steps[step].process = process;
+            self.scene.record.assign_to_process(step, process);
             self.subject_steps.extend(touches_subject.then_some((step, operation.shape)));
             open.writes.extend(writes.then_some((operation.shape, step)));
             if let Some((_, struck @ None)) = self.fault.as_mut().filter(|_| self.hold.was_on(id)) {
@@ -447,11 +436,11 @@ impl Sampler<'_, '_> {
     }
 
     fn changes_of(&self, step: usize) -> &[RowChange] {
-        self.scene.record.steps[step].statement().map_or(&[], |statement| &statement.changes)
+        self.scene.record.steps()[step].statement().map_or(&[], |statement| &statement.changes)
     }
 
     fn is_effect(&self, step: usize) -> bool {
-        self.scene.record.steps[step].body.is_outgoing()
+        self.scene.record.steps()[step].body.is_outgoing()
             || self.changes_of(step).iter().any(|change| self.subject.has(change.table.oid))
     }
 
@@ -459,7 +448,7 @@ impl Sampler<'_, '_> {
         let first_effect = writes.iter().map(|(_, step)| *step).find(|step| self.is_effect(*step));
         for &(shape, index) in writes {
             let (step, write) =
-                (&self.scene.record.steps[index], Write { shape, writer: self.writer(process) });
+                (&self.scene.record.steps()[index], Write { shape, writer: self.writer(process) });
             let changes = step.statement().map_or(&[][..], |statement| &statement.changes);
             changes.iter().for_each(|change| {
                 self.trail.add_row(&self.guide.usual, change, write, first_effect.is_some())
@@ -484,7 +473,7 @@ impl Sampler<'_, '_> {
                     is_call: matches!(step.body, StepBody::Call(_)),
                     follows_read: changes.iter().any(|change| read.contains(&change.table.oid)),
                     is_first: first_effect == Some(index),
-                    is_of_request: self.scene.record.actors[step.actor].kind != ActorKind::Worker,
+                    is_of_request: self.scene.record.actors()[step.actor].kind != ActorKind::Worker,
                 });
             }
             if is_effect {

@@ -55,7 +55,7 @@ pub struct Scene<'r> {
 
 impl<'r> Scene<'r> {
     pub fn new(rig: &'r mut Rig, timing: &'r mut Timing, record: Record) -> Self {
-        let lanes = record.actors.iter().map(|_| Lane::default()).collect();
+        let lanes = record.actors().iter().map(|_| Lane::default()).collect();
         Self { rig, timing, record, process_in_outage: None, lanes }
     }
 
@@ -76,18 +76,18 @@ impl<'r> Scene<'r> {
     }
 
     pub fn add_worker(&mut self, name: String, process: usize) -> ActorId {
-        self.record.actors.push(Actor { name, kind: ActorKind::Worker, process });
+        self.record.add_actor(Actor { name, kind: ActorKind::Worker, process });
         self.lanes.push(Lane::default());
         self.lanes.len() - 1
     }
 
     pub fn is_worker(&self, actor: ActorId) -> bool {
-        self.record.actors[actor].kind == ActorKind::Worker
+        self.record.actors()[actor].kind == ActorKind::Worker
     }
 
     /// The process of a worker, or of a client's latest request.
     pub fn process_of(&self, actor: ActorId) -> usize {
-        self.record.actors[actor].process
+        self.record.actors()[actor].process
     }
 
     /// The process in which the actor's work goes on.
@@ -123,7 +123,7 @@ impl<'r> Scene<'r> {
     /// Actors of one class run the same code.
     pub fn class_of(&self, actor: ActorId) -> usize {
         let (file, cast) = (&self.rig.file, &self.rig.cast);
-        match self.record.actors[actor].kind {
+        match self.record.actors()[actor].kind {
             ActorKind::Worker => cast.worker_in(cast.first_twin(self.process_of(actor))),
             ActorKind::After => actor,
             ActorKind::Client | ActorKind::Delivery => {
@@ -140,7 +140,7 @@ impl<'r> Scene<'r> {
     }
 
     pub fn requests(&self, actor: ActorId) -> &[Request] {
-        match self.record.actors[actor].kind {
+        match self.record.actors()[actor].kind {
             ActorKind::Client | ActorKind::Delivery => &self.rig.file.program(actor).requests,
             ActorKind::After => &self.rig.file.after,
             ActorKind::Worker => &[],
@@ -246,7 +246,7 @@ impl<'r> Scene<'r> {
         let is_named = !self.is_worker(actor) || self.process_of(actor) >= self.rig.cast.service_processes;
         self.rig.gate().start(channel);
         if let Some(call) = self.rig.calls.borrow_mut().last_mut().filter(|_| is_call && is_named) {
-            call["session"] = self.record.actors[actor].name.as_str().into();
+            call["session"] = self.record.actors()[actor].name.as_str().into();
         }
     }
 
@@ -259,12 +259,10 @@ impl<'r> Scene<'r> {
 
     /// Notes that the actor has committed changed rows, or has called out.
     pub fn note_effect(&mut self, actor: ActorId) {
-        self.record.has_effect = true;
+        let request = self.request_of(actor).map(|_| (actor, self.lanes[actor].request));
+        self.record.note_effect(request);
         let consumer = self.is_worker(actor).then(|| self.process_of(actor));
         self.rig.brokers.change(|broker| broker.note_effect(consumer));
-        if self.request_of(actor).is_some() {
-            self.record.answers.entry((actor, self.lanes[actor].request)).or_default().effects += 1;
-        }
     }
 
     /// Adds a step to the actor's history.
@@ -284,13 +282,13 @@ impl<'r> Scene<'r> {
     /// Ends the run if a process has ended by itself, and tells whether one has.
     pub fn notice_exit(&mut self) -> bool {
         let Some((process, status)) = self.rig.fleet.first_exit() else { return false };
-        if self.record.abort.is_none() {
-            let last = self.record.steps.iter().rfind(|step| step.process == process);
+        if !self.record.is_aborted() {
+            let last = self.record.steps().iter().rfind(|step| step.process == process);
             let actor = last.map_or(self.rig.cast.worker_in(process), |step| step.actor);
             self.set_place(actor, Some(process));
             self.add_step(actor, StepBody::Response(Reply::Exited(status.to_string())));
-            let name = &self.record.actors[actor].name;
-            self.record.abort = Some(Abort::Exit(format!("the process of {name} ended ({status})")));
+            let name = &self.record.actors()[actor].name;
+            self.record.note_abort(Abort::Exit(format!("the process of {name} ended ({status})")));
         }
         true
     }
@@ -304,27 +302,28 @@ impl<'r> Scene<'r> {
             other => other,
         };
         let work = match self.request_of(actor) {
-            Some(request) => format!("{} of {}", request.title(), self.record.actors[actor].name),
-            None => format!("the worker {}", self.record.actors[actor].name),
+            Some(request) => format!("{} of {}", request.title(), self.record.actors()[actor].name),
+            None => format!("the worker {}", self.record.actors()[actor].name),
         };
         let doubt = Reason::Stall { actor: work, stall }.at(self.line_of(actor));
-        let process = self.place_of(actor);
-        self.record.abort.get_or_insert(Abort::Stall { doubt, process });
+        if !self.record.is_aborted() {
+            self.record.note_abort(Abort::Stall { doubt, process: self.place_of(actor) });
+        }
     }
 
     /// Notes why this run proves nothing.
     pub fn doubt(&mut self, actor: ActorId, reason: Reason) {
-        self.record.doubts.add(reason.at(self.line_of(actor)));
+        self.record.add_doubts([reason.at(self.line_of(actor))]);
     }
 
     /// Notes a doubt that belongs to no actor.
     pub fn doubt_run(&mut self, reason: Reason) {
-        self.record.doubts.add(reason.at(self.rig.cast.line_of_system()));
+        self.record.add_doubts([reason.at(self.rig.cast.line_of_system())]);
     }
 
     /// Notes why a violation in this run may be our doing.
     pub fn excuse_run(&mut self, reason: Reason) {
-        self.record.excuses.add(reason.at(self.rig.cast.line_of_system()));
+        self.record.add_excuses([reason.at(self.rig.cast.line_of_system())]);
     }
 }
 
@@ -361,7 +360,7 @@ mod tests {
         with_run("", job_queue(0), async |run| {
             run.scene.stall(BOB, Stall::EndlessLoop);
             run.scene.stall(ANN, Stall::TooManySteps);
-            assert!(matches!(run.scene.record.abort, Some(Abort::Stall { process: 1, .. })));
+            assert!(matches!(run.scene.record.abort(), Some(Abort::Stall { process: 1, .. })));
         });
     }
 }

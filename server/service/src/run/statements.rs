@@ -65,7 +65,9 @@ impl Statements {
             scene.rig.background_mut().metrics.note_step(operation.key, state, uptime);
         }
         let step = scene.add_step(actor, body);
-        scene.record.batches.extend((operation.kind == OperationKind::Batch).then_some(step));
+        if operation.kind == OperationKind::Batch {
+            scene.record.note_batch(step);
+        }
         self.0.push(Sent { actor, channel: id, operation, step }.start(scene));
         Some(step)
     }
@@ -77,9 +79,9 @@ impl Statements {
 
     /// Notes that the statements of a process ended with it.
     pub fn abandon(&mut self, scene: &mut Scene, process: usize) {
-        let last = scene.record.steps.len() - 1;
+        let last = scene.record.steps().len() - 1;
         for sent in self.0.clone() {
-            if scene.record.steps[sent.step].process == process {
+            if scene.record.steps()[sent.step].process == process {
                 self.remove(scene, sent);
                 let Some(statement) = scene.record.statement_mut(sent.step) else { continue };
                 statement.resumed_after = Some(last);
@@ -90,7 +92,7 @@ impl Statements {
 
     /// The next operation that has ended, or none if all wait for a lock. The step `cause`, which was just taken, goes first.
     pub async fn next_ended(&self, scene: &mut Scene<'_>, cause: usize) -> Result<Option<Sent>, Failure> {
-        if scene.record.abort.is_some() {
+        if scene.record.is_aborted() {
             return Ok(None);
         }
         self.await_database(scene).await?;
@@ -114,7 +116,9 @@ impl Statements {
         }
         self.remove(scene, sent);
         let overtook = |other: &Sent| other.step < sent.step && is_running(scene.rig, other.channel);
-        scene.record.was_unusual |= sent.step != cause && self.0.iter().any(overtook);
+        if sent.step != cause && self.0.iter().any(overtook) {
+            scene.record.note_unusual_choice();
+        }
         Ok(Some(sent.record_result(scene, finished, cause)))
     }
 
@@ -144,7 +148,9 @@ impl Statements {
             let mut waits = scene.rig.waits().await?;
             waits.retain(|(channel, _)| running.contains(channel));
             let is_deadlock = has_cycle(&waits);
-            scene.record.was_contended |= is_deadlock || waits.len() > 1;
+            if is_deadlock || waits.len() > 1 {
+                scene.record.note_contention();
+            }
             if waits.len() == running.len() && !is_deadlock && !waits_for_passing_work(scene.rig, &waits) {
                 // A look is not atomic: one waiter may have moved and released another meanwhile.
                 if waits.len() == 1 || earlier.as_ref() == Some(&waits) {
@@ -188,14 +194,15 @@ impl Sent {
             return Ok(None);
         };
         bind.waits_for = scene.record.statement_mut(step).and_then(|parse| parse.waits_for.take());
-        scene.record.steps[step].body = StepBody::Statement(bind);
+        scene.record.update_step(step, StepBody::Statement(bind));
         Ok(Some(Self { operation: next, ..self }.start(scene)))
     }
 
     /// Whether the statement is waiting already, or locks while another transaction holds locks.
     fn may_wait(&self, scene: &Scene) -> bool {
-        let has_waited =
-            scene.record.steps[self.step].statement().is_some_and(|statement| statement.waits_for.is_some());
+        let has_waited = scene.record.steps()[self.step]
+            .statement()
+            .is_some_and(|statement| statement.waits_for.is_some());
         let mut others = scene.router().lines().filter(|(id, _)| *id != self.channel);
         let are_locks_held =
             others.any(|(_, line)| line.backend().is_some_and(|backend| backend.may_hold_locks));
@@ -220,7 +227,7 @@ impl Sent {
         let backend = scene.router().line(self.channel).and_then(Line::backend);
         let may_time_out = backend.is_some_and(|backend| backend.has_lock_timeout);
         if may_time_out && !scene.rig.file.assume.contains(&Assumption::NoTimeouts) {
-            let statement = scene.record.steps[self.step].body.outline();
+            let statement = scene.record.steps()[self.step].body.outline();
             scene.doubt(self.actor, Reason::LockTimeoutNotTried { statement });
         }
     }
@@ -233,11 +240,11 @@ impl Sent {
             finished.as_ref().map_or((0, false), |finished| (finished.answer, finished.has_effect));
         let is_closed = finished.is_none();
         if let Some(finished) = finished {
-            scene.record.steps[step].body = finished.step;
+            scene.record.update_step(step, finished.step);
         }
         let backend = scene.router().line(channel).and_then(Line::backend);
         if let Some(lock) =
-            scene.record.steps[step].statement().filter(|sql| takes_advisory_lock(&sql.source))
+            scene.record.steps()[step].statement().filter(|sql| takes_advisory_lock(&sql.source))
             && let Some(reason) = scene.rig.fleet.note_advisory_lock(lock.database, backend)
         {
             scene.doubt(actor, reason);
@@ -251,13 +258,17 @@ impl Sent {
             has_failed = statement.error.is_some();
             is_empty = statement.row_count == Some(0);
             let is_victim = statement.error.as_ref().is_some_and(|error| error.code == DEADLOCK);
-            scene.record.was_contended |= is_victim;
-            scene.record.was_unusual |= is_victim && step != cause;
+            if is_victim {
+                scene.record.note_contention();
+            }
+            if is_victim && step != cause {
+                scene.record.note_unusual_choice();
+            }
         }
         // The sequel of a script in Redis depends on how much the script has found to do.
-        let changed_keys = scene.record.steps[step].command().map(|command| command.changes.len());
+        let changed_keys = scene.record.steps()[step].command().map(|command| command.changes.len());
         scene.extend_history(actor, hash((operation.shape, has_failed, is_empty, changed_keys)));
-        scene.record.shapes = hash((scene.record.shapes, operation.shape));
+        scene.record.add_shape(operation.shape);
         Completed { actor, step, operation, answer, has_effect }
     }
 }
@@ -311,7 +322,7 @@ pub async fn prepare_ahead(
     channel: ChannelId,
 ) -> Result<Option<Completed>, Failure> {
     let held = scene.router().operation(channel).zip(scene.router().step(channel));
-    let Some((operation, body)) = held.filter(|_| scene.record.abort.is_none()) else { return Ok(None) };
+    let Some((operation, body)) = held.filter(|_| !scene.record.is_aborted()) else { return Ok(None) };
     let limit = scene.rig.file.timeout;
     scene.rig.gate().start(channel);
     if !scene.rig.wait_until(limit, |rig| !is_running(rig, channel)).await? {
@@ -343,7 +354,7 @@ mod tests {
             assert!(run.scene.lane(BOB).is_blocked);
             play(run, &[ANN]).await;
             assert!(!run.scene.lane(BOB).is_blocked);
-            let waiter = run.record().steps[3].statement().unwrap();
+            let waiter = run.record().steps()[3].statement().unwrap();
             assert_eq!((waiter.waits_for.clone(), waiter.resumed_after), (Some(vec![ANN]), Some(4)));
         });
     }

@@ -71,17 +71,17 @@ impl Run<'_> {
             self.begin_job(actor, None, held.key);
         }
         if let Some((step, job)) = self.statements.start(&mut self.scene, actor, channel).await.zip(job) {
-            self.scene.record.steps[step].attempt = job;
+            self.scene.record.assign_to_job(step, job);
         }
     }
 
     /// Lets an actor's loop run until it has another result.
     pub(super) async fn repeat(&mut self, actor: ActorId, channel: ChannelId) -> Result<(), Halt> {
-        let (began, first_step) = (Instant::now(), self.scene.record.steps.len());
+        let (began, first_step) = (Instant::now(), self.scene.record.steps().len());
         let shape = self.scene.router().operation(channel).map_or(0, |operation| operation.shape);
         let paused = retries::HeldWork::of_others(&self.scene, |other| other != actor);
         while let Some(next) = self.loops.next_repeat(&self.scene, actor) {
-            let cause = self.scene.record.steps.len();
+            let cause = self.scene.record.steps().len();
             if retries::is_endless(began.elapsed(), cause - first_step) {
                 return retries::give_up_on_loop(&mut self.scene, actor, shape);
             }
@@ -97,7 +97,7 @@ impl Run<'_> {
     /// of the step that was just taken.
     pub(super) async fn collect(&mut self, cause: usize) -> Result<(), Halt> {
         while let Some(sent) = self.statements.next_ended(&mut self.scene, cause).await? {
-            let Step { process, attempt, .. } = self.scene.record.steps[sent.step];
+            let Step { process, attempt, .. } = self.scene.record.steps()[sent.step];
             self.scene.set_place(sent.actor, Some(process));
             self.deliveries.begin_turn(&mut self.scene, sent.actor, attempt);
             if let Some(done) = self.statements.finish(&mut self.scene, sent, cause).await? {
@@ -113,10 +113,11 @@ impl Run<'_> {
         if done.has_effect {
             scene.note_effect(actor);
             self.loops.reset(actor);
-        } else if scene.record.steps[step].statement().is_none_or(|statement| statement.changes.is_empty()) {
+        } else if scene.record.steps()[step].statement().is_none_or(|statement| statement.changes.is_empty())
+        {
             self.loops.count(scene, actor, operation.shape, done.answer);
         }
-        let committed = self.leases.record(&scene.record.steps[step], operation.shape);
+        let committed = self.leases.record(&scene.record.steps()[step], operation.shape);
         self.workers.note_step(scene, done, &committed);
         self.keys.note_command(scene, actor, step, operation.shape);
         self.cdc.publish(scene, actor).await?;
@@ -128,8 +129,8 @@ impl Run<'_> {
     async fn check_for_sql_error(&mut self, actor: ActorId, step: usize) -> Result<(), Failure> {
         let scene = &mut self.scene;
         let (place, process) = (scene.place_of(actor), scene.process_of(actor));
-        let is_first_run = !scene.timing.is_warm && !scene.record.is_concurrent;
-        let statement = scene.record.steps[step].statement().filter(|_| is_first_run);
+        let is_first_run = !scene.timing.is_warm && !scene.record.is_concurrent();
+        let statement = scene.record.steps()[step].statement().filter(|_| is_first_run);
         let error = statement.and_then(|statement| scene.rig.fleet.note_sql_error(place, statement));
         let Some(error) = error.filter(|_| scene.is_worker(actor)) else { return Ok(()) };
         if self.workers.repeats_sql_error(actor, &error) {
@@ -212,7 +213,7 @@ impl Run<'_> {
             let by = Duration::from_secs(delay.as_secs_f64().ceil() as u64);
             self.age(actor, Aging { by, holder: Holder::Finished, is_shared: false }).await?;
         }
-        let is_learning = is_overlap && !self.scene.record.variation.floods_consumers;
+        let is_learning = is_overlap && !self.scene.record.variation().floods_consumers;
         let watch = Watch::of(&self.scene, actor);
         let steps = deliveries::hand_over(&mut self.scene, actor, &batch);
         if !steps.is_empty() {
@@ -228,10 +229,12 @@ impl Run<'_> {
             }
             self.await_actor(actor).await?;
         }
-        self.scene.record.is_concurrent |= batch.len() > 1 && self.scene.held_work(actor).len() > 1;
+        if batch.len() > 1 && self.scene.held_work(actor).len() > 1 {
+            self.scene.record.note_overlap();
+        }
         if !is_overlap {
             self.deliveries.note_first(&mut self.scene, &watch, &batch[0]);
-        } else if is_learning && !watch.has_progress(self.scene.rig) && self.scene.record.abort.is_none() {
+        } else if is_learning && !watch.has_progress(self.scene.rig) && !self.scene.record.is_aborted() {
             self.deliveries.note_left_waiting(&mut self.scene, actor, &batch[0]);
             return Err(Halt::Learned);
         }
@@ -243,7 +246,7 @@ impl Run<'_> {
         let brokers = &self.scene.rig.brokers;
         let is_takeover = brokers.ask(|broker| batch.iter().any(|next| broker.is_silent_takeover(next)));
         if is_takeover {
-            self.scene.record.silent_takeovers.entry(actor).or_insert(self.scene.record.steps.len());
+            self.scene.record.note_silent_takeover(actor);
         }
         let cause = batch.iter().find(|next| brokers.change(|broker| broker.begin_rebalance(next)));
         let Some(cause) = cause else { return Ok(false) };

@@ -100,7 +100,7 @@ impl Waiter {
         workers: &Workers,
         deliveries: &Deliveries,
     ) -> Result<Option<u64>, Halt> {
-        while scene.expected_exit(actor).is_none() && !scene.notice_exit() && scene.record.abort.is_none() {
+        while scene.expected_exit(actor).is_none() && !scene.notice_exit() && !scene.record.is_aborted() {
             let (watch, lane) = (Watch::of(scene, actor), scene.lane(actor));
             let mut held = Vec::from_iter(scene.held_work(actor).iter().map(|(_, held)| held.shape));
             let is_at_end = held.is_empty() && !lane.is_blocked;
@@ -244,7 +244,7 @@ async fn await_owed(scene: &mut Scene<'_>, watch: &Watch, state: u64) -> Result<
 fn note_made_up_reply(scene: &mut Scene, actor: ActorId, state: u64, got_made_up_reply: bool) {
     let times = scene.timing.note_dismissal(state, got_made_up_reply);
     if times > 0 {
-        scene.record.excuses.add(Reason::MadeUpReply.at(scene.line_of(actor)));
+        scene.record.add_excuses([Reason::MadeUpReply.at(scene.line_of(actor))]);
     }
     if times >= COINCIDENCES_MAX {
         scene.doubt(actor, Reason::MadeUpReply);

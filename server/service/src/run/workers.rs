@@ -52,7 +52,7 @@ pub struct Workers {
     last_change: Moment,
     /// Something has committed since the listeners were last asked.
     may_have_notified: bool,
-    /// Present while a worker polls although its trial finds nothing, with its failure from before.
+    /// The earlier failure of a worker, while that worker polls although its trial finds nothing.
     forced_poll: Option<Option<String>>,
 }
 
@@ -187,7 +187,9 @@ impl Workers {
             worker.has_run.insert(round);
         }
         scene.begin_work(actor, kind);
-        scene.record.is_concurrent |= worker.job.is_some();
+        if worker.job.is_some() {
+            scene.record.note_overlap();
+        }
         worker.job = Some(Job::new(round, cause, worker.job.is_some()));
         if scene.lane(actor).jobs > JOBS_MAX {
             scene.rig.fallback.has_endless_jobs |= round.is_some() && scene.record.is_serial();
@@ -300,16 +302,18 @@ impl Workers {
     /// Takes in a step of any actor. `committed` are the tables that the step has changed for everyone.
     pub fn note_step(&mut self, scene: &mut Scene, done: Completed, committed: &BTreeSet<u32>) {
         let Completed { actor, operation, step, mut has_effect, .. } = done;
-        let (statement, mut is_periodic) = (scene.record.steps[step].statement(), false);
+        let mut is_periodic = false;
         self.all[actor].sql_error.take_if(|_| has_effect);
         if let Some(job) = &mut self.all[actor].job {
             let (round, had_commit) = (job.round().map(|round| scene.round(round)), job.has_commit());
             is_periodic = round.is_some_and(|round| round.is_periodic);
-            has_effect = job.note_step(round, operation, statement, has_effect);
+            has_effect = job.note_step(round, operation, scene.record.steps()[step].statement(), has_effect);
             // A job that goes on after a commit may have claimed its work with that commit.
-            scene.record.has_claim |= had_commit && has_effect;
+            if had_commit && has_effect {
+                scene.record.note_claim();
+            }
         }
-        if let Some(statement) = statement {
+        if let Some(statement) = scene.record.steps()[step].statement() {
             self.may_have_notified |= statement.end == Some(TransactionEnd::Committed);
             if !is_periodic && scene.rig.background().rounds.iter().any(|round| round.is_periodic) {
                 let read = scene.rig.analysis.tables_read(statement.database, &statement.source);
@@ -377,11 +381,13 @@ impl Workers {
     }
 
     pub fn doubt_failing_jobs(&self, scene: &mut Scene) {
-        for (actor, worker) in scene.record.actors.iter().zip(&self.all) {
+        let mut doubts = Vec::new();
+        for (actor, worker) in scene.record.actors().iter().zip(&self.all) {
             let Some(error) = worker.failure.clone() else { continue };
             let reason = Reason::JobAlwaysFails { worker: actor.name.clone(), error };
-            scene.record.doubts.add(scene.rig.fleet.doubt_about(actor.process, reason));
+            doubts.push(scene.rig.fleet.doubt_about(actor.process, reason));
         }
+        scene.record.add_doubts(doubts);
     }
 }
 
@@ -431,7 +437,7 @@ pub fn rounds_of(scene: &Scene, actor: ActorId) -> Vec<RoundId> {
 /// An advisory lock looks like a read of no table.
 fn may_take_a_lock(scene: &mut Scene, step: usize) -> bool {
     let has_polls = !scene.rig.background().rounds.is_empty();
-    let Some(statement) = scene.record.steps[step].statement().filter(|_| has_polls) else { return false };
+    let Some(statement) = scene.record.steps()[step].statement().filter(|_| has_polls) else { return false };
     statement.source.contains("advisory")
         || scene.rig.analysis.tables_read(statement.database, &statement.source).is_none()
 }

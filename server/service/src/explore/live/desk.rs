@@ -4,11 +4,13 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use script::Failure;
+use search::Search;
 use tokio::sync::mpsc;
 use tokio::time::Instant;
 
 use super::{Purpose, Request, Trigger, Update};
 use crate::analysis::flow::{CLIENTS, FlowMap, Role, WEBHOOKS};
+use crate::explore::player::Player;
 use crate::explore::triggers::{Recipe, Survey};
 use crate::explore::{Explorer, RESTARTS_MAX};
 use crate::file::FaultKind;
@@ -37,6 +39,8 @@ pub struct Desk {
     pub stops_search: bool,
     /// A crash may have erased what the setup's requests left in a process's memory.
     pub(super) may_have_lost_setup: bool,
+    /// The judge has learned the serial orders of jobs, from the search's runs without a preemption.
+    pub(super) knows_job_orders: bool,
 }
 
 impl Desk {
@@ -59,6 +63,7 @@ impl Desk {
             map,
             recipes: Vec::new(),
             stops_search: false,
+            knows_job_orders: false,
             may_have_lost_setup: !world.file.setup.requests.is_empty()
                 && world.file.faults.contains(&FaultKind::Crash),
         }
@@ -71,21 +76,69 @@ impl Desk {
     /// The flow of a finished run.
     pub(super) fn draw(&mut self, world: &mut World, record: &Record) -> Flow {
         let tables = world.rig.database.tables();
-        self.map.learn_polls(&record.steps, |statement: &Statement| {
+        self.map.learn_polls(record.steps(), |statement: &Statement| {
             let read =
                 world.rig.analysis.tables_read(statement.database, &statement.source).unwrap_or_default();
             read.into_iter().filter_map(|oid| Some(tables.get(oid)?.name.clone())).collect()
         });
-        self.map.draw(&record.steps)
+        self.map.draw(record.steps())
     }
 
-    /// Nobody may be listening any more, and then the system is about to end.
+    /// Makes the runs that the user is waiting for.
+    async fn serve(&mut self, player: &mut Player<'_>) -> Result<(), Halt> {
+        while let Some((request, tries)) =
+            self.halted.take().or_else(|| Some((self.requests.try_recv().ok()?, 0)))
+        {
+            let result = match &request {
+                _ if tries == TRIES_MAX => Err(Failure::Choice(UNREPEATABLE.into()).into()),
+                Request::Run(plan) => self.watch(player, plan).await,
+                Request::Play(numbers) => self.step_through(player, numbers).await,
+                Request::StopSearch => {
+                    self.stops_search = true;
+                    continue;
+                }
+            };
+            let answer = match result {
+                Ok(watched) => Ok(Box::new(watched)),
+                Err(Halt::Failed(failure)) => {
+                    player.runner.world.abandon_run().await?;
+                    Err(player.runner.world.mask(failure))
+                }
+                Err(halt) => {
+                    self.halted = Some((request, tries + 1));
+                    return Err(halt);
+                }
+            };
+            self.tell(Update::Ran(answer)).await;
+        }
+        Ok(())
+    }
+
+    /// Makes a serial run, which shows the system's parts and where a fault can strike.
+    async fn survey(&mut self, player: &mut Player<'_>) -> Result<(), Halt> {
+        player.warm_up().await?;
+        let (mut plan, mut offers) = (search::Plan::serial(), Vec::new());
+        let mut run = player.runner.begin(&self.variation()).await?;
+        run.follow(|choices, offer| {
+            offers.push(choices.to_vec());
+            plan.choose(offer)
+        })
+        .await?;
+        let record = run.finish(Reading::Invariants).await?;
+        self.recipes = Survey { record: &record, offers: &offers, roles: &self.roles }.recipes();
+        let (flow, triggers) =
+            (self.draw(player.runner.world, &record), self.recipes.iter().map(Trigger::of).collect());
+        self.tell(Update::Ready(flow, triggers)).await;
+        Ok(())
+    }
+
+    /// Sends an update. If the user has gone, the system is about to end.
     async fn tell(&self, update: Update) {
         drop(self.updates.send(update).await);
     }
 }
 
-/// By process, if there are several services.
+/// The name and the number of copies of each process's service, if there are several services.
 fn services(world: &World) -> Vec<(String, usize)> {
     let all = world.cast.processes().map_while(|process| world.cast.service(&world.file, process));
     let named = all.filter(|_| world.file.services.len() > 1);
@@ -121,16 +174,17 @@ impl Explorer<'_> {
         if purpose == Purpose::Dashboard {
             self.search_live(&updates).await?;
         } else {
-            self.until_undisturbed(async |explorer| explorer.runner.await_timers(waits::TIMER).await).await?;
-            self.until_undisturbed(async |explorer| explorer.watch_for_auto_commits().await).await?;
+            self.until_undisturbed(async |explorer| explorer.player.runner.await_timers(waits::TIMER).await)
+                .await?;
+            self.until_undisturbed(async |explorer| explorer.player.watch_for_auto_commits().await).await?;
             drop(updates.send(Update::Ready(Flow::default(), Vec::new())).await);
         }
         while !updates.is_closed() {
             self.until_undisturbed(async |explorer| explorer.serve_requests().await).await?;
             // Held for long, an unknown poller could use up the service's pool.
-            self.runner.world.rig.run_free(Duration::ZERO).await?;
+            self.player.runner.world.rig.run_free(Duration::ZERO).await?;
             while !updates.is_closed() && self.desk.as_ref().is_some_and(|desk| desk.requests.is_empty()) {
-                self.runner.world.rig.pump(Instant::now() + IDLE_PAUSE).await?;
+                self.player.runner.world.rig.pump(Instant::now() + IDLE_PAUSE).await?;
             }
         }
         Ok(())
@@ -140,9 +194,11 @@ impl Explorer<'_> {
         // A user who is slow to read misses only figures that later ones replace.
         let result = self.run(&mut |progress| drop(updates.try_send(Update::Progress(progress)))).await;
         self.excuse_by_obstacle(result)?;
-        let (tested, counterexample) = (self.report(), self.counterexample());
+        let (tested, findings) = (self.report(), std::mem::take(&mut self.attempt.findings));
+        let found = self.desk.as_mut().zip(findings.confirmed());
+        let counterexample = found.map(|(desk, finding)| desk.counterexample(&mut self.player, finding));
         drop(updates.send(Update::Searched(Box::new(tested), counterexample.map(Box::new))).await);
-        self.runner.world.rig.obstacle().map_or(Ok(()), |obstacle| Err(obstacle.to_error().into()))
+        self.player.runner.world.rig.obstacle().map_or(Ok(()), |obstacle| Err(obstacle.to_error().into()))
     }
 
     /// Repeats `work` with what each surprise teaches.
@@ -151,13 +207,13 @@ impl Explorer<'_> {
         mut work: impl AsyncFnMut(&mut Self) -> Result<(), Halt>,
     ) -> Result<(), Failure> {
         for _ in 0..RESTARTS_MAX {
-            let is_prepared = self.attempt.judge.is_some();
+            let is_prepared = self.player.is_prepared();
             match if is_prepared { work(self).await } else { self.prepare().await } {
                 Ok(()) if is_prepared => return Ok(()),
                 Ok(()) => {}
                 Err(halt) => {
-                    self.recover(halt).await?;
-                    self.attempt.judge = None;
+                    self.player.recover(halt).await?;
+                    self.player.forget_judge();
                 }
             }
         }
@@ -166,60 +222,12 @@ impl Explorer<'_> {
 
     /// Makes the runs that a user is waiting for, if there is a user.
     pub(in crate::explore) async fn serve_requests(&mut self) -> Result<(), Halt> {
-        let Some(mut desk) = self.desk.take() else { return Ok(()) };
-        let result = self.serve_at(&mut desk).await;
-        self.desk = Some(desk);
-        result
-    }
-
-    async fn serve_at(&mut self, desk: &mut Desk) -> Result<(), Halt> {
+        let Some(desk) = &mut self.desk else { return Ok(()) };
         if desk.purpose == Purpose::Dashboard && !self.attempt.is_surveyed {
-            self.survey(desk).await?;
+            desk.survey(&mut self.player).await?;
+            self.attempt.is_surveyed = true;
         }
-        while let Some((request, tries)) =
-            desk.halted.take().or_else(|| Some((desk.requests.try_recv().ok()?, 0)))
-        {
-            let result = match &request {
-                _ if tries == TRIES_MAX => Err(Failure::Choice(UNREPEATABLE.into()).into()),
-                Request::Run(plan) => self.watch(desk, plan).await,
-                Request::Play(numbers) => self.step_through(desk, numbers).await,
-                Request::StopSearch => {
-                    desk.stops_search = true;
-                    continue;
-                }
-            };
-            let answer = match result {
-                Ok(watched) => Ok(Box::new(watched)),
-                Err(Halt::Failed(failure)) => {
-                    self.runner.world.abandon_run().await?;
-                    Err(self.runner.world.mask(failure))
-                }
-                Err(halt) => {
-                    desk.halted = Some((request, tries + 1));
-                    return Err(halt);
-                }
-            };
-            desk.tell(Update::Ran(answer)).await;
-        }
-        Ok(())
-    }
-
-    /// Makes a serial run, which shows the system's parts and where a fault can strike.
-    async fn survey(&mut self, desk: &mut Desk) -> Result<(), Halt> {
-        self.warm_up().await?;
-        let (mut plan, mut offers) = (search::Plan::serial(), Vec::new());
-        let mut run = self.runner.begin(&desk.variation()).await?;
-        run.follow(|choices, offer| {
-            offers.push(choices.to_vec());
-            plan.choose(offer)
-        })
-        .await?;
-        let record = run.finish(Reading::Invariants).await?;
-        desk.recipes = Survey { record: &record, offers: &offers, roles: &desk.roles }.recipes();
-        self.attempt.is_surveyed = true;
-        let (flow, triggers) =
-            (desk.draw(self.runner.world, &record), desk.recipes.iter().map(Trigger::of).collect());
-        desk.tell(Update::Ready(flow, triggers)).await;
-        Ok(())
+        desk.knows_job_orders = self.attempt.search.as_ref().and_then(Search::covered).is_some();
+        desk.serve(&mut self.player).await
     }
 }

@@ -7,13 +7,15 @@ use tokio::time::Instant;
 
 use super::{Desk, Plan, RunPlan, Trigger, Update, Watched};
 use crate::analysis::explain::transcript;
-use crate::explore::Explorer;
-use crate::explore::causes::candidates;
+use crate::explore::causes::CauseSearch;
+use crate::explore::confirmation::bring_to_rest;
+use crate::explore::evidence::doubts_about_run;
 use crate::explore::findings::Finding;
+use crate::explore::player::Player;
 use crate::explore::schedule::Schedule;
 use crate::explore::shown::{Shown, number_of, secrets_of};
 use crate::explore::triggers::Order;
-use crate::file::FaultKind;
+use crate::file::{FaultKind, Parts};
 use crate::judge::Judged;
 use crate::judge::verdict::{Evidence, Violation, verdict};
 use crate::limits::waits;
@@ -40,86 +42,65 @@ impl Watched {
     }
 }
 
-impl Explorer<'_> {
-    pub(super) async fn watch(&mut self, desk: &mut Desk, plan: &RunPlan) -> Result<Watched, Halt> {
+impl Desk {
+    pub(super) async fn watch(&mut self, player: &mut Player<'_>, plan: &RunPlan) -> Result<Watched, Halt> {
         let (schedule, order, trigger, has_fault) = match &plan.0 {
             Plan::Moves { schedule, has_fault } => (schedule.clone(), Order::Serial, None, *has_fault),
             Plan::Trigger(name) => {
-                let recipe = name.find_in(&desk.recipes).ok_or_else(|| Failure::Choice(NO_TRIGGER.into()))?;
+                let recipe = name.find_in(&self.recipes).ok_or_else(|| Failure::Choice(NO_TRIGGER.into()))?;
                 (recipe.schedule.clone(), recipe.order, Some(Trigger::of(recipe)), recipe.has_fault)
             }
         };
-        self.warm_up().await?;
-        let mut run = self.runner.begin(&schedule.variation).await?;
+        player.warm_up().await?;
+        let mut run = player.runner.begin(&schedule.variation).await?;
         run.rebalance_at_takeovers();
         let (mut follower, mut serial) = (schedule.follower(), search::Plan::serial());
         let mut next_report = Instant::now();
         loop {
             let (choices, offer) = run.offer().await?;
-            let last = run.record().moves.last().map(Choice::actor);
+            let last = run.record().moves().last().map(Choice::actor);
             let index = follower.choose(&choices).or_else(|| order.choose(&choices, offer.current, last));
             let Some(choice) = index.or_else(|| serial.choose(&offer)).map(|index| choices[index]) else {
                 break;
             };
             // A fault may take long, so the steps before it are reported first.
-            if !run.record().steps.is_empty() && (Instant::now() >= next_report || choice.is_fault()) {
+            if !run.record().steps().is_empty() && (Instant::now() >= next_report || choice.is_fault()) {
                 let began = Instant::now();
                 let shown = Shown::so_far(run.record(), &secrets_of(run.record()));
-                let watched = unjudged(shown, desk.map.draw(&run.record().steps));
-                drop(desk.updates.try_send(Update::Steps(Box::new(watched))));
+                let watched = unjudged(shown, self.map.draw(run.record().steps()));
+                drop(self.updates.try_send(Update::Steps(Box::new(watched))));
                 next_report = Instant::now() + STEPS_GAP.max(4 * began.elapsed());
             }
             run.take(choice).await?;
         }
         run.check_trials().await?;
         let record = run.finish(Reading::Tables).await?;
-        self.stop_search_if_spoilt(desk, &record);
-        let judged = self.judge(record).await?;
-        let mut finding = self.at_rest(judged).await?;
-        self.explain_run(&mut finding).await?;
-        let mut watched = self.checked(desk, &finding).await?;
-        if has_fault && !finding.judged.record.has_fault && watched.has_verdict(Verdict::Holds) {
+        self.stop_search_if_spoilt(&player.world().file, &record);
+        let judged = player.judge(record).await?;
+        let mut finding = at_rest(player, judged).await?;
+        explain_run(player, &mut finding).await?;
+        let mut watched = self.checked(player, &finding).await?;
+        if has_fault && !finding.judged.record.has_fault() && watched.has_verdict(Verdict::Holds) {
             watched.doubt(NO_FAULT);
         }
         Ok(Watched { trigger, plan: Some(plan.clone()), ..watched })
     }
 
-    /// Lets the processes run free if a run seems broken.
-    async fn at_rest(&mut self, judged: Judged) -> Result<Finding, Halt> {
-        let violation = match &judged.ending.broken()[..] {
-            [] => Violation::default(),
-            broken => self.bring_to_rest(&judged.record, broken).await?,
-        };
-        Ok(Finding::new(judged, violation, 1))
-    }
-
-    /// Finds the cause if the run is broken, and otherwise lets timers show themselves.
-    async fn explain_run(&mut self, finding: &mut Finding) -> Result<(), Halt> {
-        let broken = finding.judged.ending.broken();
-        if broken.is_empty() {
-            return self.runner.await_timers(self.runner.world.file.settle.unwrap_or(waits::SETTLE)).await;
-        }
-        let candidates = candidates(self.runner.world, self.baseline.as_ref(), finding);
-        finding.cause = self.establish(candidates, &broken).await?;
-        Ok(())
-    }
-
     /// A crash that the file does not expect may erase what the setup's requests left in memory.
-    fn stop_search_if_spoilt(&self, desk: &mut Desk, record: &Record) {
-        let has_requests = !self.runner.world.file.setup.requests.is_empty();
-        let is_spoilt = has_requests && self.unlisted_fault(record) == Some(FaultKind::Crash);
-        desk.stops_search |= is_spoilt;
-        desk.may_have_lost_setup |= is_spoilt;
+    fn stop_search_if_spoilt(&mut self, file: &Parts, record: &Record) {
+        let has_requests = !file.setup.requests.is_empty();
+        let is_spoilt = has_requests && unlisted_fault(file, record) == Some(FaultKind::Crash);
+        self.stops_search |= is_spoilt;
+        self.may_have_lost_setup |= is_spoilt;
     }
 
-    fn unlisted_fault(&self, record: &Record) -> Option<FaultKind> {
-        let fault = record.moves.iter().find_map(|choice| choice.action.fault_kind());
-        fault.filter(|fault| !self.runner.world.file.faults.contains(fault))
-    }
-
-    pub(super) async fn step_through(&mut self, desk: &mut Desk, numbers: &[usize]) -> Result<Watched, Halt> {
-        self.warm_up().await?;
-        let mut run = self.runner.begin(&desk.variation()).await?;
+    pub(super) async fn step_through(
+        &mut self,
+        player: &mut Player<'_>,
+        numbers: &[usize],
+    ) -> Result<Watched, Halt> {
+        player.warm_up().await?;
+        let mut run = player.runner.begin(&self.variation()).await?;
         run.rebalance_at_takeovers();
         for (index, number) in numbers.iter().enumerate() {
             let choice = run.offer().await?.0.into_iter().find(|choice| number_of(choice) == *number);
@@ -131,10 +112,10 @@ impl Explorer<'_> {
         let mut shown = Shown::so_far(run.record(), &secrets_of(run.record()));
         let moves = Vec::from_iter(offered.iter().map(|choice| move_of(&run, choice, &mut shown.sessions)));
         let record = run.finish(Reading::Tables).await?;
-        self.stop_search_if_spoilt(desk, &record);
+        self.stop_search_if_spoilt(&player.world().file, &record);
         if !moves.is_empty() {
             // The rest of the run shows what the setup has queued.
-            let mut watched = unjudged(shown, desk.draw(self.runner.world, &record));
+            let mut watched = unjudged(shown, self.draw(player.runner.world, &record));
             let next = &mut watched.stepped.played.interleaving.next;
             next.extend(moves.iter().map(|offered| offered.session));
             next.dedup();
@@ -143,39 +124,32 @@ impl Explorer<'_> {
         } else if let Some(stall) = record.stall() {
             return Err(Failure::Choice(format!("{}.", stall.reason)).into());
         }
-        let judged = self.judge(record).await?;
-        let finding = self.at_rest(judged).await?;
-        self.checked(desk, &finding).await
+        let judged = player.judge(record).await?;
+        let finding = at_rest(player, judged).await?;
+        self.checked(player, &finding).await
     }
 
     /// Does not blame the code for what an earlier crash has erased.
-    async fn checked(&mut self, desk: &mut Desk, finding: &Finding) -> Result<Watched, Halt> {
-        let mut watched = self.judged(desk, finding);
-        if desk.may_have_lost_setup
-            && let Some(baseline) = &self.baseline
-            && !baseline.is_repeatable(&mut self.runner).await?
-        {
+    async fn checked(&mut self, player: &mut Player<'_>, finding: &Finding) -> Result<Watched, Halt> {
+        let mut watched = self.judged(player, finding);
+        if self.may_have_lost_setup && !player.is_baseline_repeatable().await? {
             watched.doubt(LOST_SETUP);
         }
         Ok(watched)
     }
 
     /// The run that the search's report shows.
-    pub(super) fn counterexample(&mut self) -> Option<Watched> {
-        let attempt = &mut self.attempt;
-        let finding = attempt.finding.take().or(attempt.serial_finding.take())?;
-        let mut desk = self.desk.take()?;
-        let mut watched = self.judged(&mut desk, &finding);
-        self.desk = Some(desk);
+    pub(super) fn counterexample(&mut self, player: &mut Player<'_>, finding: &Finding) -> Watched {
+        let mut watched = self.judged(player, finding);
         // The search has confirmed it.
         watched.stepped.played.verdict = Some(Verdict::Broken);
         watched.doubts.clear();
-        Some(watched)
+        watched
     }
 
-    fn judged(&mut self, desk: &mut Desk, finding: &Finding) -> Watched {
+    fn judged(&mut self, player: &mut Player<'_>, finding: &Finding) -> Watched {
         let record = &finding.judged.record;
-        let shown = Shown::of(finding, self.baseline.as_ref().map(|baseline| &baseline.record));
+        let shown = Shown::of(finding, player.serial_run());
         let broken = shown.ending.broken();
         let interleaving = Interleaving {
             choices: shown.choices,
@@ -185,27 +159,50 @@ impl Explorer<'_> {
         };
         let mut played = Played::new(Database::Postgres, shown.sessions, interleaving);
         played.explanation = Some(shown.explanation);
-        let mut doubts = self.doubts_about_run(record, &broken);
+        let mut doubts = doubts_about_run(player, record, &broken, self.knows_job_orders);
         let violation = Violation { is_repeatable: doubts.is_empty(), ..finding.violation.clone() };
         doubts.extend(violation.doubts().cloned());
         let violation = (!broken.is_empty()).then_some(&violation);
         played.verdict = Some(verdict(&Evidence { violation, is_complete: true, doubts: &doubts }));
         let mut doubts = Vec::from_iter(doubts.iter().map(|doubt| doubt.to_error().message));
-        doubts.iter_mut().for_each(|doubt| record.secrets.mask(doubt));
-        let moves = Plan::Moves { schedule: Schedule::of(record), has_fault: record.has_fault };
-        let serial = self.baseline.as_ref().map(|baseline| &baseline.record.steps);
-        let mut loss = serial.and_then(|serial| desk.map.loss(&record.actors, &record.steps, serial));
-        loss.iter_mut().for_each(|loss| record.secrets.mask(loss));
+        doubts.iter_mut().for_each(|doubt| record.secrets().mask(doubt));
+        let moves = Plan::Moves { schedule: Schedule::of(record), has_fault: record.has_fault() };
+        let serial = player.serial_run().map(Record::steps);
+        let mut loss = serial.and_then(|serial| self.map.loss(record.actors(), record.steps(), serial));
+        loss.iter_mut().for_each(|loss| record.secrets().mask(loss));
         Watched {
             loss,
             stepped: Stepped { played, details: shown.details, moves: Vec::new() },
-            flow: desk.draw(self.runner.world, record),
+            flow: self.draw(player.runner.world, record),
             trigger: None,
             doubts,
-            unlisted_fault: self.unlisted_fault(record).map(FaultKind::name),
-            plan: (!record.is_burst).then_some(RunPlan(moves)),
+            unlisted_fault: unlisted_fault(&player.world().file, record).map(FaultKind::name),
+            plan: (!record.is_burst()).then_some(RunPlan(moves)),
         }
     }
+}
+
+/// Lets the processes run free if a run seems broken.
+async fn at_rest(player: &mut Player<'_>, judged: Judged) -> Result<Finding, Halt> {
+    let violation = match &judged.ending.broken()[..] {
+        [] => Violation::default(),
+        broken => bring_to_rest(player, &judged.record, broken).await?,
+    };
+    Ok(Finding::new(judged, violation, 1))
+}
+
+/// Finds the cause if the run is broken, and otherwise lets timers show themselves.
+async fn explain_run(player: &mut Player<'_>, finding: &mut Finding) -> Result<(), Halt> {
+    let broken = finding.judged.ending.broken();
+    if broken.is_empty() {
+        return player.runner.await_timers(player.runner.world.file.settle.unwrap_or(waits::SETTLE)).await;
+    }
+    CauseSearch::new(finding, broken).establish(player).await
+}
+
+fn unlisted_fault(file: &Parts, record: &Record) -> Option<FaultKind> {
+    let fault = record.moves().iter().find_map(|choice| choice.action.fault_kind());
+    fault.filter(|fault| !file.faults.contains(fault))
 }
 
 fn unjudged(shown: Shown, flow: Flow) -> Watched {
@@ -218,7 +215,7 @@ fn unjudged(shown: Shown, flow: Flow) -> Watched {
 
 /// Adds the move's actor to the sessions if it has made no step yet.
 fn move_of(run: &Run<'_>, choice: &Choice, sessions: &mut Vec<String>) -> Move {
-    let name = &run.record().actors[choice.actor()].name;
+    let name = &run.record().actors()[choice.actor()].name;
     if !sessions.contains(name) {
         sessions.push(name.clone());
     }
@@ -252,7 +249,7 @@ fn describe(run: &Run<'_>, choice: &Choice) -> (StepKind, String) {
         Action::Expire => return (StepKind::Fault, "expire the lease".into()),
     };
     let step = body.map(|body| Step { actor, line: 1, attempt: 1, process: 0, body });
-    let (steps, kinds) = transcript(&run.record().actors, step.as_slice());
+    let (steps, kinds) = transcript(run.record().actors(), step.as_slice());
     let mut text = steps.into_iter().next().map(|step| step.sql).unwrap_or_default();
     secrets_of(run.record()).mask(&mut text);
     (kinds.first().copied().unwrap_or(StepKind::Request), text)

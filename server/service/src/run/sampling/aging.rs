@@ -106,7 +106,7 @@ impl Sampler<'_, '_> {
     /// An older time that a process has put into an effect, such as into an idempotency key, is a value of our making.
     pub(super) fn older_time_used(&self) -> Option<Reason> {
         let mut aged = Vec::new();
-        for step in &self.scene.record.steps {
+        for step in self.scene.record.steps() {
             let texts = match &step.body {
                 StepBody::Fault(Fault::Expire(changes) | Fault::TimePasses(changes, _)) => {
                     aged.extend(changes.iter().flat_map(seconds_in));

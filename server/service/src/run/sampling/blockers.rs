@@ -29,14 +29,14 @@ use crate::world::router::Mode;
 
 /// How often a row must be taken in a row.
 const TAKES_MIN: usize = 3;
-/// How often it must be taken to count as stuck. A worker may count a few attempts in its memory.
+/// How often a row must be taken to count as stuck. A worker may count a few attempts in its memory.
 pub const TAKES_OF_A_BLOCKER: usize = 25;
 const SUSPECTS_MAX: usize = 3;
 /// The first rows of a batch, of which one may be the blocker.
 const ROWS_MAX: usize = 5;
 /// More attempts than any worker allows, and few enough for a `smallint`.
 const MANY_ATTEMPTS: &str = "30000";
-/// For a counter of the attempts that are left.
+/// The last value of a counter of the attempts that are left.
 const LAST_ATTEMPT: &str = "1";
 /// How often an edit is tried while the worker keeps locking its row.
 const EDIT_TRIES_MAX: usize = 40;
@@ -88,9 +88,9 @@ pub fn taken_rows(rig: &mut Rig, statement: &Statement) -> Option<(Rc<TableInfo>
 
 pub fn suspects(rig: &mut Rig, record: &Record) -> Vec<Suspect> {
     let mut by_statement: BTreeMap<u64, Suspect> = BTreeMap::new();
-    for (index, step) in record.steps.iter().enumerate() {
+    for (index, step) in record.steps().iter().enumerate() {
         let Some(statement) =
-            step.statement().filter(|_| record.actors[step.actor].kind == ActorKind::Worker)
+            step.statement().filter(|_| record.actors()[step.actor].kind == ActorKind::Worker)
         else {
             continue;
         };
@@ -120,7 +120,7 @@ fn without_values(body: &StepBody) -> String {
 #[derive(Default)]
 struct Effects {
     committed: BTreeSet<u64>,
-    /// By transaction.
+    /// The effects of each open transaction.
     open: BTreeMap<usize, BTreeSet<u64>>,
 }
 
@@ -164,7 +164,7 @@ pub async fn examine(
     let mut unfinished = None;
     for suspect in suspects {
         let mut effects = Effects::default();
-        record.steps[suspect.steps[1]..].iter().for_each(|step| effects.add(&step.body, &suspect.table));
+        record.steps()[suspect.steps[1]..].iter().for_each(|step| effects.add(&step.body, &suspect.table));
         let window = for_next_round(time / u32::try_from(suspect.steps.len()).unwrap_or(u32::MAX));
         let mut experiment = Experiment { rig, record, suspect, effects, window };
         match experiment.run().await? {
@@ -205,8 +205,9 @@ impl Experiment<'_> {
     /// Whether the stuck worker keeps writing another table, in which it may count. A heartbeat only renews a time.
     fn records_attempts_elsewhere(&self) -> bool {
         let Suspect { table, steps, .. } = self.suspect;
-        let process = self.record.steps[steps[0]].process;
-        let later = self.record.steps[steps[steps.len() / 2]..].iter().filter(|step| step.process == process);
+        let process = self.record.steps()[steps[0]].process;
+        let later =
+            self.record.steps()[steps[steps.len() / 2]..].iter().filter(|step| step.process == process);
         let statements = Vec::from_iter(later.filter_map(Step::statement));
         let ends = statements.iter().filter(|end| end.end == Some(TransactionEnd::Committed));
         let committed = BTreeSet::from_iter(ends.map(|end| end.transaction));
@@ -227,7 +228,7 @@ impl Experiment<'_> {
     fn worn_out(&self, row: &Row) -> Vec<(usize, String)> {
         let (table, file) = (&self.suspect.table, &self.rig.file);
         let changes =
-            self.record.steps.iter().filter_map(|step| step.statement()).flat_map(|own| &own.changes);
+            self.record.steps().iter().filter_map(|step| step.statement()).flat_map(|own| &own.changes);
         let number = |row: &Option<Row>, column: usize| row.as_ref()?[column].as_ref()?.parse::<i64>().ok();
         let mut values = Vec::new();
         for (column, cell) in row.iter().enumerate().filter(|(column, _)| !table.key.contains(column)) {
@@ -261,7 +262,7 @@ impl Experiment<'_> {
 
     async fn does_something_new(&mut self) -> Result<bool, Failure> {
         let (known, mut clock) = (self.effects.committed.len(), IdleClock::default());
-        let process = self.record.steps[self.suspect.steps[0]].process;
+        let process = self.record.steps()[self.suspect.steps[0]].process;
         while clock.now() < self.window && self.effects.committed.len() == known {
             pass_on(self.rig).await?;
             clock.advance(self.rig);
@@ -280,9 +281,9 @@ impl Experiment<'_> {
             format!("{} {}", table.columns[*column].name, clip(key[*column].as_deref().unwrap_or("null")))
         };
         let cells = Vec::from_iter(table.key.iter().map(cell)).join(" and ");
-        let worker = &self.record.actors[self.record.steps[steps[0]].actor].name;
+        let worker = &self.record.actors()[self.record.steps()[steps[0]].actor].name;
         let output =
-            self.record.output.iter().find(|output| output.process.split(", ").any(|name| name == worker));
+            self.record.output().iter().find(|output| output.process.split(", ").any(|name| name == worker));
         Blocker {
             row: format!("the row of `{}` with {cells}", table.name),
             steps: steps[..2].to_vec(),

@@ -19,7 +19,7 @@ const LOOP_STEPS_MAX: usize = 20_000;
 impl Sampler<'_, '_> {
     pub(super) fn excuse(&mut self, reason: Reason) {
         let rig = &self.scene.rig;
-        self.scene.record.excuses.add(reason.at(rig.cast.line_of(rig.cast.setup_process() - 1)));
+        self.scene.record.add_excuses([reason.at(rig.cast.line_of(rig.cast.setup_process() - 1))]);
     }
 
     pub(super) fn lapsed_lease(&self) -> Option<Reason> {
@@ -62,7 +62,7 @@ impl Sampler<'_, '_> {
 
     /// A worker that counts or reports its attempts never comes to rest, and one without a pause fills the run with steps.
     fn is_stuck_on_a_row(&mut self) -> bool {
-        let (now, steps) = (self.clock.now(), self.scene.record.steps.len());
+        let (now, steps) = (self.clock.now(), self.scene.record.steps().len());
         let is_due = now > self.patience() && now - self.last_news < QUIET || steps > LOOP_STEPS_MAX;
         if !is_due || now < self.last_reading + GAP {
             return false;
@@ -98,7 +98,8 @@ impl Sampler<'_, '_> {
         let awaits_after = !self.scene.rig.file.after.is_empty() && self.effects_before_after.is_none();
         let is_done =
             self.has_done(if awaits_after { &self.guide.effects_before_after } else { &self.guide.effects });
-        let is_unknown = self.plan == Plan::Serial || self.scene.record.has_fault && !self.has_extra_effect();
+        let is_unknown =
+            self.plan == Plan::Serial || self.scene.record.has_fault() && !self.has_extra_effect();
         if is_patient && (unfinished.is_some() || is_unknown && quiet < LONG_QUIET.max(settle)) {
             return Ok(false);
         }

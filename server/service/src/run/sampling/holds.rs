@@ -213,9 +213,9 @@ impl Sampler<'_, '_> {
     }
 
     async fn crash(&mut self, process: usize, struck: usize) -> Result<(), Failure> {
-        let actor = self.scene.record.steps[struck].actor;
+        let actor = self.scene.record.steps()[struck].actor;
         let fault = self.scene.add_step(actor, Fault::Crash { was_answered: false });
-        self.scene.record.steps[fault].process = process;
+        self.scene.record.assign_to_process(fault, process);
         self.fault = Some((fault, Some(struck)));
         self.scene.rig.kill(process).await?;
         for client in self.scene.actors() {

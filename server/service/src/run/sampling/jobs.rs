@@ -5,7 +5,8 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use crate::step::{Actor, ActorId, ActorKind, Fault, Step, StepBody};
+use crate::run::record::Record;
+use crate::step::{ActorId, ActorKind, Fault, StepBody};
 
 struct Job {
     actor: ActorId,
@@ -15,11 +16,14 @@ struct Job {
 }
 
 /// Sets the `attempt` of the workers' steps. `shapes` has those of the steps that touch what the invariants read.
-pub fn number(actors: &[Actor], steps: &mut [Step], shapes: &BTreeMap<usize, u64>) {
+pub fn number(record: &mut Record, shapes: &BTreeMap<usize, u64>) {
     let (mut jobs, mut latest) = (Vec::<Job>::new(), BTreeMap::<ActorId, u32>::new());
     let mut of_transaction = BTreeMap::<usize, u32>::new();
-    let is_of_worker = |step: &Step| actors[step.actor].kind == ActorKind::Worker;
-    for (index, step) in steps.iter_mut().enumerate().filter(|(_, step)| is_of_worker(step)) {
+    let is_of_worker =
+        |index: &usize| record.actors()[record.steps()[*index].actor].kind == ActorKind::Worker;
+    let of_workers = Vec::from_iter((0..record.steps().len()).filter(is_of_worker));
+    for &index in &of_workers {
+        let step = &record.steps()[index];
         let (actor, statement) = (step.actor, step.statement());
         let (connection, transaction) = statement.map(|step| (step.connection, step.transaction)).unzip();
         let latest = latest.entry(actor).or_insert(0);
@@ -27,7 +31,7 @@ pub fn number(actors: &[Actor], steps: &mut [Step], shapes: &BTreeMap<usize, u64
             jobs.retain(|job| job.actor != actor);
         }
         let Some(shape) = shapes.get(&index) else {
-            step.attempt = (*latest).max(1);
+            record.assign_to_job(index, (*latest).max(1));
             continue;
         };
         let known = transaction.and_then(|transaction| of_transaction.get(&transaction));
@@ -44,13 +48,12 @@ pub fn number(actors: &[Actor], steps: &mut [Step], shapes: &BTreeMap<usize, u64
         job.connection = connection;
         job.shapes.insert(*shape);
         of_transaction.extend(transaction.map(|transaction| (transaction, job.number)));
-        step.attempt = job.number;
+        record.assign_to_job(index, job.number);
     }
-    for step in steps.iter_mut().filter(|step| is_of_worker(step)) {
-        if let Some(number) =
-            step.statement().and_then(|statement| of_transaction.get(&statement.transaction))
-        {
-            step.attempt = *number;
+    for index in of_workers {
+        let statement = record.steps()[index].statement();
+        if let Some(number) = statement.and_then(|statement| of_transaction.get(&statement.transaction)) {
+            record.assign_to_job(index, *number);
         }
     }
 }

@@ -65,5 +65,5 @@ pub(super) async fn pass_on(rig: &mut Rig) -> Result<(), Failure> {
 
 async fn is_repaired(rig: &mut Rig, record: &Record) -> Result<bool, Failure> {
     let now = invariants(rig, record).await?.0;
-    Ok(record.invariants.iter().zip(now).all(|(before, now)| before.holds() || now.holds()))
+    Ok(record.invariants().iter().zip(now).all(|(before, now)| before.holds() || now.holds()))
 }

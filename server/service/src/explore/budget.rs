@@ -1,0 +1,114 @@
+//! Counts the runs and the time of a test against the user's limits.
+
+use std::time::Duration;
+
+use script::Progress;
+use tokio::sync::watch;
+use tokio::time::Instant;
+
+use crate::Options;
+use crate::limits::{SETUP_TIMEOUT, waits};
+use crate::report::doubt::span;
+
+pub struct Budget {
+    max_runs: u64,
+    max_time: Duration,
+    started: Instant,
+    /// The start of the search's first run. Everything before it counts as setup, and not for the time limit.
+    first_run: watch::Sender<Option<Instant>>,
+    run_time: Duration,
+    runs: u64,
+    bursts: u64,
+}
+
+impl Budget {
+    /// `started` is when the setup began.
+    pub fn new(options: &Options, started: Instant) -> Self {
+        let Options { max_runs, max_time, .. } = *options;
+        let first_run = watch::Sender::new(None);
+        Self { max_runs, max_time, started, first_run, run_time: Duration::ZERO, runs: 0, bursts: 0 }
+    }
+
+    /// Starts the clock of the time limit, unless it runs.
+    pub fn start_clock(&self) {
+        self.first_run.send_modify(|began| _ = began.get_or_insert_with(Instant::now));
+    }
+
+    pub fn is_clock_running(&self) -> bool {
+        self.first_run.borrow().is_some()
+    }
+
+    /// The time that counts for the limit.
+    pub fn time_used(&self) -> Duration {
+        self.first_run.borrow().map(|began| began.elapsed()).unwrap_or_default()
+    }
+
+    /// Completes when the search must end even in the middle of a run.
+    pub fn cutoff(&self) -> impl Future<Output = ()> + use<> {
+        let (mut first_run, max_time) = (self.first_run.subscribe(), self.max_time);
+        async move {
+            drop(tokio::time::timeout(SETUP_TIMEOUT, first_run.wait_for(Option::is_some)).await);
+            tokio::time::sleep(waits::longest_search(max_time)).await;
+        }
+    }
+
+    pub fn count_run(&mut self) {
+        self.runs += 1;
+    }
+
+    pub fn count_burst(&mut self) {
+        self.bursts += 1;
+    }
+
+    pub fn add_run_time(&mut self, time: Duration) {
+        self.run_time += time;
+    }
+
+    /// Replaces the counts, when the report will not be about all the runs that were made.
+    pub fn recount(&mut self, runs: u64, bursts: u64) {
+        (self.runs, self.bursts) = (runs, bursts);
+    }
+
+    pub fn runs(&self) -> u64 {
+        self.runs
+    }
+
+    pub fn bursts(&self) -> u64 {
+        self.bursts
+    }
+
+    pub fn progress(&self, pending: usize) -> Progress {
+        Progress { runs: self.runs, pending: pending as u64, stress_runs: self.bursts }
+    }
+
+    pub fn is_out_of_runs(&self) -> bool {
+        self.runs >= self.max_runs
+    }
+
+    pub fn is_out_of_time(&self) -> bool {
+        self.runs > 0 && self.time_used() >= self.max_time
+    }
+
+    /// The milliseconds of the setup, of the search's runs, and of the whole test.
+    pub fn milliseconds(&self) -> [u64; 3] {
+        let total = self.started.elapsed();
+        let setup = self.first_run.borrow().map_or(total, |first| first - self.started);
+        [setup, self.run_time, total].map(|time| time.as_millis() as u64)
+    }
+
+    pub fn advice_on_runs(&self) -> String {
+        format!("the limit of {} runs was reached; raise it with --max-runs", self.max_runs)
+    }
+
+    /// Names the time limit, and the time that the pending runs would take.
+    pub fn advice_on_time(&self, pending: usize) -> String {
+        let needed = self.time_for(pending).filter(|needed| needed.as_secs() > 0);
+        let more = needed.map(|needed| format!(". The search needs at least {} more", span(needed)));
+        let (limit, more) = (self.max_time, more.unwrap_or_default());
+        format!("the limit of {limit:?} was reached; raise --max-time, or lower --preemptions{more}")
+    }
+
+    fn time_for(&self, runs: usize) -> Option<Duration> {
+        self.run_time.checked_div(u32::try_from(self.runs).ok()?)?.checked_mul(u32::try_from(runs).ok()?)
+    }
+}

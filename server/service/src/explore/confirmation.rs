@@ -1,0 +1,154 @@
+//! Decides whether a violation counts: it must happen again, last while the processes run free, and have no excuse.
+
+use std::time::Duration;
+
+use super::aged_values;
+use super::evidence::excuses;
+use super::findings::Finding;
+use super::listeners::activate_listeners;
+use super::player::Player;
+use super::schedule::Schedule;
+use crate::file::FaultKind;
+use crate::judge::Judged;
+use crate::judge::verdict::{Ending, Violation};
+use crate::limits::waits;
+use crate::report::doubt::{Doubt, Doubts, Reason};
+use crate::report::{EXIT_INVARIANT, STATUS_INVARIANT, STUCK_INVARIANT};
+use crate::run::record::Record;
+use crate::run::{Halt, Reading};
+
+/// Replays in which a violation must happen again once.
+const REPLAYS_MAX: usize = 4;
+
+/// A violation that has been seen once.
+pub struct Confirmation {
+    seen: Finding,
+    /// The invariants of which a replay must break one.
+    broken: Vec<String>,
+}
+
+impl Confirmation {
+    /// `run` is the number of the judged run.
+    pub fn new(player: &Player<'_>, judged: Judged, broken: Vec<String>, run: u64) -> Self {
+        let violation = violation_of(player, &judged.record, &broken);
+        Self { seen: Finding::new(judged, violation, run), broken }
+    }
+
+    pub fn first_run(&self) -> &Judged {
+        &self.seen.judged
+    }
+
+    pub fn has_excuse(&self) -> bool {
+        self.seen.violation.doubts().next().is_some()
+    }
+
+    /// Adds an excuse, or halts the search, if the violation comes from the way in which time passes here.
+    pub async fn check_aged_values(&mut self, player: &mut Player<'_>) -> Result<(), Halt> {
+        let excuse = aged_values::check(player, &self.seen.judged.record, &self.broken).await?;
+        self.seen.violation.excuses.extend(excuse);
+        Ok(())
+    }
+
+    /// Whether a replay could be without an excuse. A replay may do without a reply that we have made up.
+    pub fn may_succeed(&self) -> bool {
+        self.seen.violation.doubts().all(|doubt| doubt.reason == Reason::MadeUpReply)
+    }
+
+    /// Returns the first run as an unconfirmed finding.
+    pub fn give_up(self) -> Finding {
+        self.seen
+    }
+
+    /// Returns the first replay that proves the violation, or else an unconfirmed finding. `doubts` gets those of each
+    /// replay at once, so that an interrupted search reports them too.
+    pub async fn replay(self, player: &mut Player<'_>, doubts: &mut Doubts) -> Result<Finding, Halt> {
+        let Self { seen, broken } = self;
+        // Only new processes get offsets from 0 and the first ids, and a service that only some orders call may remember
+        // earlier runs, as a circuit breaker remembers outages. What the setup's requests left in memory would not
+        // survive a restart.
+        let world = &mut *player.runner.world;
+        let may_remember = world.file.services.len() > 1 || world.file.faults.contains(&FaultKind::Outage);
+        if world.rig.brokers.has_kafka() || world.has_id_blocks() || may_remember {
+            world.prefer_restart();
+        }
+        let (schedule, mut excused) = (Schedule::of(&seen.judged.record), None);
+        for _ in 0..REPLAYS_MAX {
+            player.warm_up().await?;
+            let (record, _) = schedule.play_with_rebalances(&mut player.runner, Reading::Tables).await?;
+            let violation = bring_to_rest(player, &record, &broken).await?;
+            let again = player.judge(record).await?;
+            doubts.extend(again.record.doubts().to_vec());
+            if again.breaks_any(&broken) && violation.is_proven() {
+                return Ok(Finding::new(again, violation, seen.run));
+            } else if again.breaks_any(&broken) {
+                excused = Some(Finding::new(again, violation, seen.run));
+            } else {
+                // A rebalance listener may have prevented it.
+                activate_listeners(
+                    &mut player.runner,
+                    seen.judged.record.silent_takeovers().keys().copied(),
+                )?;
+            }
+        }
+        if excused.is_none() {
+            let has_invariants = seen.judged.ending.serial.is_none();
+            let reason = Reason::NotReproduced { invariants: broken, has_invariants };
+            doubts.add(reason.at(player.world().cast.line_of_system()));
+        }
+        Ok(excused.unwrap_or(seen))
+    }
+}
+
+/// Whether nothing that comes later can repair this invariant.
+fn is_final(name: &str) -> bool {
+    [STATUS_INVARIANT, EXIT_INVARIANT, STUCK_INVARIANT].contains(&name)
+}
+
+/// The violation of a run that has only just broken these invariants.
+fn violation_of(player: &Player<'_>, record: &Record, broken: &[String]) -> Violation {
+    let ending = if broken.iter().any(|name| is_final(name)) { Ending::Final } else { Ending::InMotion };
+    Violation { is_repeatable: false, ending, excuses: excuses(player, record) }
+}
+
+/// Lets the processes run free after a run that has just ended, and that repeats a violation of these invariants.
+pub async fn bring_to_rest(
+    player: &mut Player<'_>,
+    record: &Record,
+    broken: &[String],
+) -> Result<Violation, Halt> {
+    let missed_work = player.runner.rest(record, settle_time(player, record, broken)).await?;
+    player.runner.world.rig.fleet.check_connections()?;
+    Ok(rested_violation(player, record, broken, missed_work))
+}
+
+/// The violation of a run that has had its rest, in which a poll may have found `missed_work`.
+pub fn rested_violation(
+    player: &Player<'_>,
+    record: &Record,
+    broken: &[String],
+    missed_work: Option<Doubt>,
+) -> Violation {
+    let mut violation = Violation { is_repeatable: true, ..violation_of(player, record, broken) };
+    violation.excuses.extend(missed_work);
+    if violation.ending == Ending::InMotion {
+        violation.ending = Ending::AtRest;
+    }
+    violation
+}
+
+fn settle_time(player: &Player<'_>, record: &Record, broken: &[String]) -> Duration {
+    let world = player.world();
+    let is_always_broken = player.baseline().is_some_and(|baseline| baseline.is_broken());
+    match world.file.settle {
+        _ if broken.iter().all(|name| is_final(name)) => waits::OUTPUT,
+        Some(settle) => settle,
+        None if record.has_outage() && !record.has_done_too_much() => waits::SETTLE_AFTER_OUTAGE,
+        None if world.rig.background().metrics.has_suspects() && !record.has_done_too_much() => {
+            waits::SETTLE_AFTER_STRAY_COUNT
+        }
+        None if is_always_broken && world.rig.background().rounds.is_empty() => {
+            waits::SETTLE_IF_ALWAYS_BROKEN
+        }
+        None => waits::SETTLE,
+    }
+}

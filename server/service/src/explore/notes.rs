@@ -1,0 +1,143 @@
+//! Writes the notes of a report, which say how the search ran and what it left out.
+
+use script::Verdict;
+use search::End;
+
+use super::Attempt;
+use super::listeners::assigned_consumers;
+use super::observations::Observations;
+use super::player::Player;
+use crate::analysis::explain::has_overlap;
+use crate::file::FaultKind;
+use crate::report::doubt::span;
+use crate::world::World;
+
+/// The notes of a search, whose secrets are not masked yet.
+pub(super) fn of_search(player: &Player<'_>, attempt: &Attempt, verdict: Verdict) -> Vec<String> {
+    let world = player.world();
+    let finding = attempt.findings.confirmed().map(|finding| &finding.judged.record);
+    // Otherwise it is the first doubt.
+    let sql_error = world.rig.fleet.sql_error().into_iter().filter(|_| verdict != Verdict::Undecided);
+    let mut notes = Vec::from_iter(sql_error.map(|(_, error)| error.to_string()));
+    notes.extend([world.notes(), world.system_notes(), time_notes(player, &attempt.observations)].concat());
+    let metrics = world.rig.background().metrics.known().take(1);
+    notes.extend(metrics.map(|metric| {
+        format!(
+            "`{}` came on a timer, and nothing followed it. It was taken for a metric, and is no step.",
+            metric.text
+        )
+    }));
+    let mut add = |applies: bool, note: &str| notes.extend(applies.then(|| note.to_owned()));
+    add(
+        finding.is_some_and(|record| record.is_serial() && !has_overlap(record.steps())),
+        if world.file.sessions.is_empty() {
+            "No jobs overlap in this run, and it has no fault. --verbose shows what the workers printed."
+        } else {
+            "No requests overlap in this run, and it has no fault."
+        },
+    );
+    add(
+        finding.is_none() && world.file.faults.contains(&FaultKind::Expire) && !world.has_brokers(),
+        &format!("Leases got older by at most {}.", span(world.file.horizon())),
+    );
+    match finding
+        .filter(|record| record.is_burst())
+        .map(|record| record.variation().shares_one_process || world.cast.service_processes == 1)
+    {
+        Some(true) => add(
+            true,
+            "A burst found this, with all sessions in one process. Look for a connection or a variable that its requests share.",
+        ),
+        Some(false) => add(
+            true,
+            "A burst found this, and no scheduled run did. Look for a race inside one statement, function or trigger.",
+        ),
+        None => {}
+    }
+    memory_notes(player, finding.is_some()).iter().for_each(|note| add(true, note));
+    let has_polls = world.rig.background().rounds.iter().any(|round| round.has_worked);
+    add(
+        has_polls && finding.is_none(),
+        "Background work was scheduled like the requests, one job at a time in each process.",
+    );
+    add(
+        world.rig.background().rounds.is_empty()
+            && !world.has_brokers()
+            && world.file.settle.is_none()
+            && finding.is_none_or(|record| !record.is_concurrent()),
+        "No poller was seen. One that takes over two seconds may be missed; shorten its interval, or set settle_ms.",
+    );
+    add(
+        world.file.shares_processes() && finding.is_none(),
+        "Sessions shared a process, so its memory may have protected them. Test without the key processes too.",
+    );
+    if let Some(serial) = player.serial_orders() {
+        add(
+            true,
+            "The file has no invariant, so statuses and final rows were compared with those of serial orders. Response bodies and calls are not compared.",
+        );
+        notes.extend(serial.refused.map(|((session, index), status)| {
+            let title = world.file.program(session).requests[index].title();
+            format!("{title} can be refused with {status} when it loses a race. It then changes nothing, so it was left out of the comparison.")
+        }));
+    }
+    if let Some(table) = attempt.activity.unattended_queue(world).filter(|_| finding.is_none()) {
+        notes.push(format!(
+            "Nothing took up the rows of {table}, so no relay or worker of that table was tested."
+        ));
+    }
+    notes.extend(fault_notes(world, attempt, verdict));
+    if attempt.doubts.is_empty() {
+        notes.extend(
+            world
+                .guard
+                .other_connections()
+                .map(|others| format!("Not scheduled and not reset: {}.", others.clause)),
+        );
+    }
+    notes
+}
+
+fn time_notes(player: &Player<'_>, observations: &Observations) -> Vec<String> {
+    let cut = player.baseline().and_then(|baseline| baseline.horizon_note.clone());
+    let postponed = observations.postponed().map(|subject| {
+        let horizon = span(player.runner.horizon.limit);
+        format!("Time went on for at most {horizon}, and {subject} was still to come. horizon_seconds sets that limit.")
+    });
+    Vec::from_iter(cut.or(postponed))
+}
+
+/// The notes on the state that processes keep from run to run.
+fn memory_notes(player: &Player<'_>, has_finding: bool) -> Vec<String> {
+    let (world, mut notes) = (player.world(), Vec::new());
+    let holds_ids = player.baseline().is_some_and(|baseline| baseline.held_ids.has_any());
+    if let Some(cause) = world.rig.restarts.cause() {
+        notes.push(format!("The processes were restarted for each run, because {cause}."));
+    } else if player.serial_run().is_some_and(|serial| !assigned_consumers(serial).is_empty()) {
+        notes.push(
+            "A rebalance changes what a consumer does, so each run had new processes and real rebalances. A shorter \
+             heartbeat.interval.ms makes those faster."
+                .into(),
+        );
+    } else if holds_ids && !has_finding {
+        notes.push("The processes take ids in blocks, and kept them between runs. No other order of their blocks was tried.".into());
+    }
+    if world.renews_tokens() {
+        notes.push(
+            "The processes remember logins, so the setup's requests were sent again before each run.".into(),
+        );
+    }
+    notes
+}
+
+/// The notes on the faults that were not tried.
+fn fault_notes(world: &World, attempt: &Attempt, verdict: Verdict) -> Vec<String> {
+    let is_distributed = world.has_brokers() || world.file.services.len() > 1;
+    if verdict == Verdict::Holds && is_distributed && !world.file.has_faults() {
+        return vec!["No fault was tried, so nothing was delivered twice or lost. Add faults = [\"crash\"] to test that.".into()];
+    }
+    let is_exhausted = attempt.end() == Some(End::Exhausted);
+    let faults = world.file.faults.iter();
+    let unused = faults.filter(|fault| is_exhausted && !attempt.observations.has_struck(**fault));
+    unused.map(|fault| format!("The fault {} found nothing to strike in any run.", fault.name())).collect()
+}

@@ -1,0 +1,111 @@
+//! Sums up what the runs of a search show besides their verdicts: stalls, errors, claims and the faults that struck.
+
+use std::collections::BTreeSet;
+
+use script::ErrorCount;
+use script::text::{clip_to, one_line};
+
+use crate::file::{Assumption, FaultKind};
+use crate::judge::takeovers::Takeovers;
+use crate::report::doubt::{Doubt, Doubts, Reason};
+use crate::run::Runner;
+use crate::run::record::Record;
+use crate::step::hash;
+use crate::world::World;
+
+/// Kinds of error that are counted.
+const ERRORS_MAX: usize = 20;
+
+#[derive(Default)]
+pub struct Observations {
+    /// The doubts of the runs that did not end, each with the number of such runs.
+    stalls: Vec<(Doubt, usize)>,
+    takeovers: Takeovers,
+    postponed: Option<String>,
+    errors: Vec<ErrorCount>,
+    has_hidden_steps: bool,
+    /// A job committed a write, and then did more.
+    has_claim: bool,
+    /// Hashes of the names of the faults that have struck.
+    struck: BTreeSet<u64>,
+}
+
+impl Observations {
+    /// Takes in a run, and adds a doubt for each statement that hides several steps.
+    pub fn add(&mut self, world: &mut World, record: &Record, doubts: &mut Doubts) {
+        self.takeovers.add(record);
+        if let Some(postponed) = record.postponed() {
+            self.postponed.get_or_insert_with(|| postponed.subject.clone());
+        }
+        if let Some(stall) = record.stall() {
+            let stalls = &mut self.stalls;
+            match stalls.iter().position(|(known, _)| known == stall) {
+                Some(known) => stalls[known].1 += 1,
+                None => stalls.extend((stalls.len() < ERRORS_MAX).then(|| (stall.clone(), 1))),
+            }
+        }
+        self.has_claim |= record.has_claim();
+        let faults = record.moves().iter().filter(|choice| choice.is_fault());
+        self.struck.extend(faults.map(|choice| choice.offered.shape));
+        let is_atomic = world.file.assume.contains(&Assumption::AtomicRoutines);
+        for (index, step) in record.steps().iter().enumerate() {
+            let Some(statement) = step.statement() else { continue };
+            let batch = || {
+                let is_batch = record.is_batch(index);
+                is_batch.then(|| "it is a whole transaction in one query string".to_owned())
+            };
+            if let Some(clause) = world.rig.analysis.hides_steps(statement).or_else(batch) {
+                self.has_hidden_steps = true;
+                let statement = clip_to(&one_line(&statement.source), 80);
+                let doubt = Reason::StepsInsideStatement { statement, clause }.at(step.line);
+                // A statement with its values in it is another one in each run.
+                let is_known = |known: &Doubt| {
+                    known.line == step.line && matches!(known.reason, Reason::StepsInsideStatement { .. })
+                };
+                if !is_atomic && !doubts.iter().any(is_known) {
+                    doubts.add(doubt);
+                }
+            }
+            let Some(error) = &statement.error else { continue };
+            let errors = &mut self.errors;
+            if let Some(known) = errors.iter_mut().find(|known| known.code == error.code) {
+                known.count += 1;
+            } else if errors.len() < ERRORS_MAX {
+                let mut message = error.message.clone();
+                record.secrets().mask(&mut message);
+                errors.push(ErrorCount { code: error.code.clone(), message, count: 1 });
+            }
+        }
+    }
+
+    pub fn most_frequent_stall(&self) -> Option<&Doubt> {
+        self.stalls.iter().rev().max_by_key(|(_, count)| *count).map(|(stall, _)| stall)
+    }
+
+    /// The work that a run has left for after the horizon.
+    pub fn postponed(&self) -> Option<&str> {
+        self.postponed.as_deref()
+    }
+
+    pub fn errors(&self) -> &[ErrorCount] {
+        &self.errors
+    }
+
+    /// Whether a statement ran several steps, between which no other actor could move.
+    pub fn has_hidden_steps(&self) -> bool {
+        self.has_hidden_steps
+    }
+
+    pub fn has_struck(&self, fault: FaultKind) -> bool {
+        self.struck.contains(&hash(fault.name()))
+    }
+
+    /// The doubts that an exhausted search leaves about leases. A job that commits before it ends may hold one that we
+    /// cannot recognise.
+    pub fn doubts_about_leases(&self, runner: &Runner<'_>) -> Vec<Doubt> {
+        let may_expire = runner.world.file.faults.contains(&FaultKind::Expire);
+        let is_blind = may_expire && !self.has_struck(FaultKind::Expire) && self.has_claim;
+        let missed = is_blind.then(|| Reason::NoLeaseFound.at(runner.world.cast.line_of_system()));
+        missed.into_iter().chain(self.takeovers.doubt(runner)).collect()
+    }
+}

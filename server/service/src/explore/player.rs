@@ -1,0 +1,150 @@
+//! Makes and judges single runs, against the serial run that it has taken as the baseline.
+
+use script::Failure;
+
+use super::schedule::Schedule;
+use crate::file::FaultKind;
+use crate::judge::activity::Activity;
+use crate::judge::baseline::Baseline;
+use crate::judge::serial::Serial;
+use crate::judge::{Judge, Judged};
+use crate::run::record::Record;
+use crate::run::{Halt, Reading, Runner, Variation};
+use crate::world::World;
+
+/// A runner with its baseline and its judge. A player knows nothing of the search or of its findings.
+pub struct Player<'w> {
+    pub runner: Runner<'w>,
+    baseline: Option<Baseline>,
+    /// The number of pollers' rounds that were known when the baseline was taken.
+    baseline_rounds: usize,
+    judge: Option<Judge>,
+    /// A run has paused the consumers of Kafka for long enough to see their timers.
+    knows_auto_commits: bool,
+}
+
+impl<'w> Player<'w> {
+    pub fn new(world: &'w mut World) -> Self {
+        let runner = Runner::new(world);
+        Self { runner, baseline: None, baseline_rounds: 0, judge: None, knows_auto_commits: false }
+    }
+
+    pub fn world(&self) -> &World {
+        self.runner.world
+    }
+
+    pub fn baseline(&self) -> Option<&Baseline> {
+        self.baseline.as_ref()
+    }
+
+    /// The baseline's run, which is serial and has no fault.
+    pub fn serial_run(&self) -> Option<&Record> {
+        self.baseline().map(|baseline| &baseline.record)
+    }
+
+    /// The serial orders with which runs are compared; none if the file has invariants.
+    pub fn serial_orders(&self) -> Option<&Serial> {
+        self.judge.as_ref()?.serial.as_ref()
+    }
+
+    /// Takes the baseline unless it still holds, and finds the generated values.
+    pub async fn prepare(&mut self, is_retaken: bool, activity: &mut Activity) -> Result<(), Halt> {
+        let rounds = self.runner.world.rig.background().rounds.len();
+        if self.baseline.is_none() || rounds != self.baseline_rounds || !self.runner.timing.is_warm {
+            self.baseline = None;
+            // The first run must meet new processes. What the setup's requests left in memory would not survive that.
+            if is_retaken && self.runner.world.rig.restarts.has_had_work {
+                self.runner.world.prefer_restart();
+            }
+            self.baseline = Some(Baseline::take(&mut self.runner, activity).await?);
+            self.baseline_rounds = rounds;
+        } else if let Some(baseline) = &self.baseline {
+            activity.add(self.runner.world, &baseline.record);
+        }
+        self.judge = Some(Judge::new(&mut self.runner).await?);
+        Ok(())
+    }
+
+    pub fn is_prepared(&self) -> bool {
+        self.judge.is_some()
+    }
+
+    pub fn forget_judge(&mut self) {
+        self.judge = None;
+    }
+
+    pub fn forget_baseline(&mut self) {
+        self.baseline = None;
+    }
+
+    /// Tells whether the runs so far can no longer be replayed.
+    pub async fn recover(&mut self, halt: Halt) -> Result<bool, Failure> {
+        match halt {
+            Halt::Failed(failure) => Err(failure),
+            Halt::Surprised(surprise) => self.runner.recover(Some(surprise)).await,
+            Halt::Learned => self.runner.recover(None).await,
+        }
+    }
+
+    /// Finds out whether a timer commits a record while its handler works. That takes seconds, so for a consumer that
+    /// commits by itself it is put off until all else holds.
+    pub async fn watch_for_auto_commits(&mut self) -> Result<(), Halt> {
+        let world = &self.runner.world;
+        if !self.knows_auto_commits
+            && world.rig.brokers.has_kafka()
+            && world.file.faults.contains(&FaultKind::Crash)
+        {
+            let mut run = self.runner.begin(&Variation::default()).await?;
+            run.watch_for_auto_commits().await?;
+            run.finish(Reading::Invariants).await?;
+            self.knows_auto_commits = true;
+        }
+        Ok(())
+    }
+
+    pub async fn warm_up(&mut self) -> Result<(), Halt> {
+        match &self.baseline {
+            Some(baseline) => baseline.warm_up(&mut self.runner).await,
+            None => Ok(()),
+        }
+    }
+
+    pub fn reading(&self) -> Reading {
+        self.judge.as_ref().map_or(Reading::Changes, Judge::reading)
+    }
+
+    pub async fn judge(&mut self, record: Record) -> Result<Judged, Halt> {
+        if record.stall().is_none() {
+            self.runner.world.rig.fallback.note_progress();
+        }
+        self.judge.get_or_insert(Judge { serial: None }).judge(&mut self.runner, record).await
+    }
+
+    /// Makes and judges a run that follows a schedule as far as possible.
+    pub async fn play(&mut self, schedule: &Schedule) -> Result<Judged, Halt> {
+        self.play_and_read(schedule, self.reading()).await
+    }
+
+    pub async fn play_and_read(&mut self, schedule: &Schedule, reading: Reading) -> Result<Judged, Halt> {
+        self.warm_up().await?;
+        let (record, _) = schedule.play(&mut self.runner, reading).await?;
+        self.judge(record).await
+    }
+
+    /// Halts if a run shows that the processes must not keep their blocks of ids.
+    pub fn check_ids(&mut self, record: &Record) -> Result<(), Halt> {
+        self.baseline.as_mut().map_or(Ok(()), |baseline| baseline.check_ids(&mut self.runner, record))
+    }
+
+    /// Repeats the serial run. If that ends differently, the baseline gets a doubt or the search is halted.
+    pub async fn repeat_baseline(&mut self, activity: &mut Activity) -> Result<(), Halt> {
+        let Some(baseline) = &mut self.baseline else { return Ok(()) };
+        baseline.repeat(&mut self.runner, activity).await
+    }
+
+    /// Whether a serial run still ends like the baseline.
+    pub async fn is_baseline_repeatable(&mut self) -> Result<bool, Halt> {
+        let Some(baseline) = &self.baseline else { return Ok(true) };
+        baseline.is_repeatable(&mut self.runner).await
+    }
+}
