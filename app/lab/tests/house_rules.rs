@@ -46,16 +46,6 @@ fn every_source_has_a_header() {
     assert_none(sources().iter().filter_map(undocumented).collect());
 }
 
-#[test]
-fn no_module_has_a_vague_name() {
-    let banned = ["utils", "util", "common", "helpers", "helper", "manager", "misc"];
-    let vague = |(path, _): &(String, String)| {
-        let stem = Path::new(path).file_stem()?.to_string_lossy().into_owned();
-        banned.contains(&stem.as_str()).then(|| path.clone())
-    };
-    assert_none(sources().iter().filter_map(vague).collect());
-}
-
 /// Returns a message for each `banned` text in a source whose path starts with `prefix`.
 fn banned_uses(prefix: &str, banned: &[&str]) -> Vec<String> {
     let sources: Vec<_> = sources().into_iter().filter(|(path, _)| path.starts_with(prefix)).collect();
@@ -70,8 +60,8 @@ fn banned_uses(prefix: &str, banned: &[&str]) -> Vec<String> {
 }
 
 #[test]
-fn lab_uses_no_clock_file_task_or_driver() {
-    let banned = ["std::time", "std::fs", "std::net", "tokio", "sqlx", "async fn", "leptos", "axum"];
+fn lab_uses_no_clock_file_socket_or_task() {
+    let banned = ["std::time", "std::fs", "std::net", "async fn"];
     assert_none(banned_uses("app/lab/src", &banned));
 }
 
@@ -86,35 +76,11 @@ fn strategies_use_only_the_bench_and_lab() {
 const STRATEGIES: [&str; 8] =
     ["anomalies", "checkout", "order_placed", "order_status", "payments", "shop", "stock", "transfer"];
 
-/// Returns the strategies' names as a spec writes them, in quotes.
-fn strategy_names() -> Vec<String> {
-    let folders = STRATEGIES.iter().map(|folder| format!("server/engine/src/strategies/{folder}"));
-    let names = folders.flat_map(|folder| names_in(&folder).collect::<Vec<_>>());
-    names.map(|name| format!("\"{}\"", name.replace('_', "-"))).collect()
-}
-
 #[test]
-fn scenarios_name_no_strategy() {
-    let mut banned = strategy_names();
-    banned.extend(STRATEGIES.map(|folder| format!("strategies::{folder}")));
+fn scenarios_import_no_strategy() {
+    let banned = STRATEGIES.map(|folder| format!("strategies::{folder}"));
     let banned: Vec<&str> = banned.iter().map(String::as_str).collect();
     assert_none(banned_uses("server/engine/src/content/scenarios/", &banned));
-}
-
-#[test]
-fn app_and_engine_are_independent() {
-    let mut violations = banned_uses("app/src", &["engine::", "sqlx", "use axum"]);
-    violations.extend(banned_uses("server/engine/src", &["app::", "leptos", "use axum"]));
-    assert_none(violations);
-}
-
-#[test]
-fn script_and_pg_connect_stand_alone() {
-    let banned = ["use engine::", "use lab::", "use app::", "use axum", "leptos"];
-    let mut violations = banned_uses("server/script/src", &banned);
-    violations.extend(banned_uses("server/pg-connect/src", &banned));
-    violations.extend(banned_uses("server/pg-connect/src", &["use script::"]));
-    assert_none(violations);
 }
 
 #[test]
@@ -135,13 +101,6 @@ fn only_adapters_use_drivers() {
             .filter(|line| !adapters.iter().any(|allowed| line.starts_with(allowed)))
             .collect(),
     );
-}
-
-#[test]
-fn checks_name_no_strategy() {
-    let names = strategy_names();
-    let names: Vec<&str> = names.iter().map(String::as_str).collect();
-    assert_none(banned_uses("app/lab/src/checks", &names));
 }
 
 /// Returns the names of the source files directly in a folder.

@@ -1,5 +1,0 @@
-// Runs static-site-targets.ts with the settings of the frame measurements.
-import { defineConfig } from '@playwright/test';
-import frames from './frames.config.js';
-
-export default defineConfig({ ...frames, testMatch: 'static-site-targets.ts' });
