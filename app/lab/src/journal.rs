@@ -5,5 +5,6 @@ pub mod choices;
 pub mod event;
 pub mod hand;
 pub mod price;
+pub mod source;
 pub mod verdict;
 pub mod wire;

@@ -2,8 +2,9 @@
 
 mod revisions;
 
-use lab::event::{Entry, Event, SOURCE_BYTES};
+use lab::event::{Entry, Event};
 use lab::hand::{ActorState, ActorStatus, Mover};
+use lab::journal::source::{SourceId, begins_async_function};
 use leptos::prelude::*;
 
 use super::caption::described_entry;
@@ -64,15 +65,14 @@ struct LineLabel {
 }
 
 fn listing(source: &str, entries: &[Entry], ahead: &[ActorStatus]) -> AnyView {
-    let shift_of =
-        |header: &Entry| revisions::line_shift(header.raw.get(SOURCE_BYTES)?.parse().ok()?, source.len());
+    let shift_of = |header: &Entry| revisions::line_shift(&header.raw, SourceId::of(source));
     let Some(shift) = entries.first().map_or(Some(0), shift_of) else {
         return view! { <p>{words::CHANGED}</p> }.into_any();
     };
     let (line_labels, now) = (line_labels(entries, ahead), entries.last().and_then(|entry| entry.line));
     let lines = functions(source).into_iter().map(|(number, line)| {
-        // The number that this line had when the run was recorded.
-        let number = number.saturating_sub(shift);
+        // The number that this line had when the run was recorded. The gap between two functions has 0.
+        let number = if number == 0 { 0 } else { u32::try_from(i64::from(number) - shift).unwrap_or(0) };
         let here: Vec<&LineLabel> = line_labels.iter().filter(|label| label.line == Some(number)).collect();
         let is_crowded = here.len() > NAMED_MAX;
         let named = here.iter().take(if is_crowded { 1 } else { NAMED_MAX });
@@ -95,7 +95,7 @@ fn listing(source: &str, entries: &[Entry], ahead: &[ActorStatus]) -> AnyView {
 fn functions(source: &str) -> Vec<(u32, &str)> {
     let (mut lines, mut is_inside) = (Vec::new(), false);
     for (number, line) in (1..).zip(source.lines()) {
-        if !line.starts_with([' ', '/']) && line.contains("async fn") {
+        if begins_async_function(line) {
             is_inside = true;
             lines.extend((!lines.is_empty()).then_some((0, "")));
         }

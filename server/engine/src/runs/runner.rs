@@ -9,6 +9,7 @@ use std::time::Duration;
 
 use lab::dice::NamedRng;
 use lab::event::{Event, SOURCE_BYTES, Text};
+use lab::journal::source::SourceId;
 use lab::spec::Spec;
 use tokio::sync::mpsc;
 use tokio::task::JoinSet;
@@ -162,7 +163,10 @@ impl Run {
         }
         let header = header::of(&self.spec, engines, self.ground.remarks());
         let header = header.ok_or_else(|| Error::new("no such scenario"))?;
-        let raw = BTreeMap::from([(SOURCE_BYTES.to_owned(), strategy.source.len().to_string())]);
+        let raw = BTreeMap::from([
+            (SOURCE_BYTES.to_owned(), strategy.source.len().to_string()),
+            (SourceId::KEY.to_owned(), SourceId::of(strategy.source).to_string()),
+        ]);
         self.recorder.write(Draft { raw, ..Draft::of_run(0, header) }).await?;
         let Contents { rows, sql, .. } = self.ground.contents(layout).await?;
         ran.extend(sql);

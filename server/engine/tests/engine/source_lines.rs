@@ -1,6 +1,7 @@
 //! Checks the strategy source line that each journal entry cites.
 
 use lab::event::{Event, SOURCE_BYTES};
+use lab::journal::source::SourceId;
 use lab::spec::{Pace, Spec};
 use serde_json::json;
 
@@ -17,6 +18,7 @@ async fn every_cited_line_calls_the_bench() {
             let entries = run(&lab, asked).await;
             let source = &catalog.strategy(&scenario.name, strategy).unwrap().source;
             assert_eq!(entries[0].raw[SOURCE_BYTES], source.len().to_string());
+            assert_eq!(SourceId::parse(&entries[0].raw[SourceId::KEY]), Some(SourceId::of(source)));
             for entry in entries.iter() {
                 let Some(number) = entry.line else { continue };
                 let line = source.lines().nth(number as usize - 1).unwrap();
