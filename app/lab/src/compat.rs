@@ -5,6 +5,7 @@
 pub mod names;
 #[deprecated(note = "use `lab::shop`")]
 pub mod system;
+pub(crate) mod tour;
 
 /// A map ordered by key, under the name that earlier releases gave it.
 pub mod sorted {

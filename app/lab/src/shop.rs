@@ -4,12 +4,13 @@ mod action;
 mod broker;
 pub mod comparison;
 mod manual;
-mod need;
 mod report;
 mod result;
+pub mod scenes;
 mod settings;
 mod tour;
 mod trace;
+mod trigger;
 
 pub use action::{
     Action, BURST_CLIENTS, BURST_CLIENTS_DEFAULT, COUNTDOWN_S, CUSTOMER_CHARS_MAX, HOT_KEY_ORDERS,
@@ -18,10 +19,9 @@ pub use action::{
 };
 pub use broker::{BrokerState, KAFKA, Lane, RABBITMQ, SHOP_BROKER_PORT};
 pub use manual::{HELD_ORDERS_MAX, Held, HeldEvent};
-pub use need::Need;
 pub use report::{
     Anomalies, AnomalyKind, BUFFER, COMPENSATIONS, Counters, Down, EngineNames, Evidence, Frame, Gauges,
-    Latency, Notice, NoticeKind, Rows, Sale, Sample, State, Status, TABLE_ROWS_MAX, TABLES,
+    Latency, Metric, Notice, NoticeKind, Rows, Sale, Sample, State, Status, TABLE_ROWS_MAX, TABLES,
 };
 pub use result::{
     Accepted, ActionResult, AuditSummary, DEAD_LETTERS, Finding, Fix, FrameDetails, MarkedRows,
@@ -33,5 +33,10 @@ pub use settings::{
     TrafficPatch, WRITERS, writer_of,
 };
 pub(crate) use settings::{named, present};
-pub use tour::{TOUR, TourRecording, TourStop};
+pub use tour::{TourRecording, TourStop};
 pub use trace::{StepKind, StockRow, TRACED_TRIGGERS, Trace, TraceFrame, TraceStep, ViewChange};
+pub use trigger::{Description, Need, Requirement, Trigger};
+
+#[expect(deprecated, reason = "a released path")]
+#[doc(hidden)]
+pub use crate::compat::tour::TOUR;

@@ -36,12 +36,12 @@ mod why;
 use std::rc::Rc;
 use std::sync::Arc;
 
+use lab::shop::Metric;
 use lab::wire::ViewState;
 use leptos::prelude::*;
 
 use self::card::ResultCard;
 use self::costs::Costs;
-use self::metrics::Metric;
 pub use self::sale::class_sale;
 use self::setup::{BUY_KEY, Request, SALE_KEY, SYSTEM_KEY};
 use self::state::Shop;
@@ -148,7 +148,9 @@ fn sync_followers(shop: Shop) {
         Some(([PAGE, &encode(&pairs)].concat(), ViewState { picked, shown, ..ViewState::default() }))
     });
     following::follow_presenter(move |look| {
-        if let Some(metric) = Metric::ALL.into_iter().find(|metric| Some(*metric as u64 + 1) == look.picked) {
+        if let Some(metric) =
+            Metric::ALL.iter().copied().find(|metric| Some(*metric as u64 + 1) == look.picked)
+        {
             shop.metric.set(metric);
         }
         shop.pause(look.shown == Some(0));

@@ -77,7 +77,7 @@ fn Body(index: usize, plan: &'static Plan, shelf: CatalogHandle) -> impl IntoVie
                 <header class="lesson-head">
                     {links::trail(Kind::Lesson, plan.lesson)}
                     <h1>{lesson.title}</h1>
-                    <div class="lesson-aim">{prose::paragraphs(&[plan.texts.idea.to_owned()])}</div>
+                    <div class="lesson-aim">{prose::paragraphs(&[plan.idea.to_owned()])}</div>
                 </header>
                 {opening::show(plan, shelf)}
             </div>

@@ -1,6 +1,6 @@
 //! Draws the stage, on which real orders and events move through the shop as chips.
 //!
-//! A [`Scene`] has the traces of one trigger, and that trigger's script from `scenes`. `film` turns it into pictures and
+//! A [`Scene`] has the traces of one trigger, and that trigger's script from `triggers`. `film` turns it into pictures and
 //! sentences, `overview` or `close_up` draws each picture as sprites, and the [`Player`] shows them one after another.
 //! Only the last three modules below need a browser. The style is in `style/parts/shop-*.css`.
 
@@ -12,9 +12,9 @@ mod moments;
 mod overview;
 mod picture;
 mod scene;
-mod scenes;
 mod script;
 mod sprite;
+pub mod triggers;
 
 mod head;
 mod layer;

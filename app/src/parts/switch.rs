@@ -18,6 +18,17 @@ pub fn Switch(
     /// Called with the index of the pressed button.
     turn: Callback<usize>,
 ) -> impl IntoView {
+    of_labels(testid, name, sides, chosen, turn)
+}
+
+/// Renders a [`Switch`] whose labels are collected at run time.
+pub(crate) fn of_labels(
+    testid: &'static str,
+    name: &'static str,
+    sides: &[&'static str],
+    chosen: Live<usize>,
+    turn: Callback<usize>,
+) -> AnyView {
     let side = |(index, words): (usize, &&'static str)| {
         let chosen = chosen.clone();
         let pressed = text(move || if chosen() == index { "true" } else { "false" });
@@ -38,4 +49,5 @@ pub fn Switch(
             {sides.iter().enumerate().map(side).each()}
         </div>
     }
+    .into_any()
 }

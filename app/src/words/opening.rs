@@ -29,134 +29,57 @@ pub fn ending(lesson: &str, is_broken: bool) -> &'static str {
     }
 }
 
-/// The texts of one lesson's scene.
-#[derive(Debug)]
-pub struct Texts {
-    /// The sentences above the scene, marked up like a lesson's paragraph.
-    pub idea: &'static str,
-    /// The button that plays the scene.
-    pub trigger: &'static str,
-    /// The sides of the switch.
-    pub sides: [&'static str; 2],
-}
+// The sentences above each lesson's scene, marked up like a lesson's paragraph.
 
-pub const LOST_UPDATE: Texts = Texts {
-    idea: "A sale reads the stock, subtracts one, and writes it back. A mutex makes orders take turns, but \
-           it lives in the memory of one server. Add a second server, a replica, and there are two mutexes.",
-    trigger: "Four customers buy",
-    sides: ["One server", "Two servers"],
-};
+pub const LOST_UPDATE: &str = "A sale reads the stock, subtracts one, and writes it back. A mutex makes orders take turns, but \
+    it lives in the memory of one server. Add a second server, a replica, and there are two mutexes.";
 
-pub const WAIT_YOUR_TURN: Texts = Texts {
-    idea: "Take a lock in the database, which all servers share, and hold it until you commit. PostgreSQL \
-           locks one row with `select .. for update`; SQLite locks the whole database.",
-    trigger: "Two customers buy",
-    sides: ["No lock", "Lock"],
-};
+pub const WAIT_YOUR_TURN: &str = "Take a lock in the database, which all servers share, and hold it until you commit. PostgreSQL \
+    locks one row with `select .. for update`; SQLite locks the whole database.";
 
-pub const VERSIONS: Texts = Texts {
-    idea: "Take no lock. Write only if the row still has the version that you read, and otherwise start \
-           again.",
-    trigger: "Two customers buy",
-    sides: ["No protection", "Optimistic locking"],
-};
+pub const VERSIONS: &str = "Take no lock. Write only if the row still has the version that you read, and otherwise start \
+    again.";
 
-pub const TWO_ROWS: Texts = Texts {
-    idea: "Some rules span several rows. Two accounts hold 100 each, and their sum must not fall below \
-           zero. Two tellers each check the sum, and then take 150 from a different account.",
-    trigger: "Two tellers transfer",
-    sides: ["In turn", "At the same time"],
-};
+pub const TWO_ROWS: &str = "Some rules span several rows. Two accounts hold 100 each, and their sum must not fall below \
+    zero. Two tellers each check the sum, and then take 150 from a different account.";
 
-pub const LEVELS: Texts = Texts {
-    idea: "The *isolation level* decides what a transaction sees of the others. Two rows always add up to \
-           30. Session 1 reads them, while session 2 moves 2 from one to the other.",
-    trigger: "Run both sessions",
-    sides: ["Read uncommitted", "Serializable"],
-};
+pub const LEVELS: &str = "The *isolation level* decides what a transaction sees of the others. Two rows always add up to \
+    30. Session 1 reads them, while session 2 moves 2 from one to the other.";
 
-pub const LEASES: Texts = Texts {
-    idea: "A *lease* is a lock that expires, in case its holder has crashed. A holder that only paused \
-           wakes up and still writes. So each lease has a rising number, a *fencing token*, which the row \
-           checks.",
-    trigger: "Pause the holder",
-    sides: ["Lease only", "Fencing token"],
-};
+pub const LEASES: &str = "A *lease* is a lock that expires, in case its holder has crashed. A holder that only paused \
+    wakes up and still writes. So each lease has a rising number, a *fencing token*, which the row \
+    checks.";
 
-pub const UNDO: Texts = Texts {
-    idea: "An order commits step by step, in several services. When a late step fails, a *saga* undoes \
-           each earlier one with a *compensation*.",
-    trigger: "Decline a payment",
-    sides: ["No compensation", "Compensation"],
-};
+pub const UNDO: &str = "An order commits step by step, in several services. When a late step fails, a *saga* undoes \
+    each earlier one with a *compensation*.";
 
-pub const OUT_OF_ORDER: Texts = Texts {
-    idea: "An order publishes three events: placed, paid and shipped. A *broker* delivers them to \
-           *consumers*, which keep a *view* for the customer. One event can overtake another on the way.",
-    trigger: "Swap two events",
-    sides: ["Last write wins", "Version check"],
-};
+pub const OUT_OF_ORDER: &str = "An order publishes three events: placed, paid and shipped. A *broker* delivers them to \
+    *consumers*, which keep a *view* for the customer. One event can overtake another on the way.";
 
-pub const IN_LINE: Texts = Texts {
-    idea: "Split the work by a key, here the product, and give each part one worker. That keeps the order \
-           without a lock. But a *hot key*, here the camera with most of the orders, fills one queue while \
-           the others idle.",
-    trigger: "Send the orders",
-    sides: ["A few orders", "A hot key"],
-};
+pub const IN_LINE: &str = "Split the work by a key, here the product, and give each part one worker. That keeps the order \
+    without a lock. But a *hot key*, here the camera with most of the orders, fills one queue while \
+    the others idle.";
 
-pub const DEAD_LETTERS: Texts = Texts {
-    idea: "Some events fail in every delivery. The broker sets them aside in a *dead-letter queue*. Once \
-           the consumer is fixed, a *redrive* publishes them again.",
-    trigger: "Send a bad event",
-    sides: ["Leave it", "Redrive it"],
-};
+pub const DEAD_LETTERS: &str = "Some events fail in every delivery. The broker sets them aside in a *dead-letter queue*. Once \
+    the consumer is fixed, a *redrive* publishes them again.";
 
-pub const KAFKA: Texts = Texts {
-    idea: "Kafka keeps the order within a partition, and a hash of the key picks the partition. Add a \
-           partition, and some keys move while their older events still wait.",
-    trigger: "Add a partition",
-    sides: ["Last write wins", "Version check"],
-};
+pub const KAFKA: &str = "Kafka keeps the order within a partition, and a hash of the key picks the partition. Add a \
+    partition, and some keys move while their older events still wait.";
 
-pub const ONCE_MORE: Texts = Texts {
-    idea: "The same event can arrive twice. An *inbox* is a table of the events that a consumer has \
-           handled, so that it can drop a copy.",
-    trigger: "Deliver twice",
-    sides: ["No inbox", "Inbox"],
-};
+pub const ONCE_MORE: &str = "The same event can arrive twice. An *inbox* is a table of the events that a consumer has \
+    handled, so that it can drop a copy.";
 
-pub const ANOTHER_SERVICE: Texts = Texts {
-    idea: "A caller that gets no response cannot know whether its request worked, so it retries. An \
-           *idempotency key* lets the receiver recognise the retry.",
-    trigger: "Lose a response",
-    sides: ["No key", "Idempotency key"],
-};
+pub const ANOTHER_SERVICE: &str = "A caller that gets no response cannot know whether its request worked, so it retries. An \
+    *idempotency key* lets the receiver recognise the retry.";
 
-pub const ACK_TIMEOUT: Texts = Texts {
-    idea: "A broker cannot tell a slow consumer from a dead one. After its *ack timeout* it gives the \
-           event to another consumer, while the first may still be working.",
-    trigger: "Stall a consumer",
-    sides: ["No inbox", "Inbox"],
-};
+pub const ACK_TIMEOUT: &str = "A broker cannot tell a slow consumer from a dead one. After its *ack timeout* it gives the \
+    event to another consumer, while the first may still be working.";
 
-pub const TWO_SYSTEMS: Texts = Texts {
-    idea: "A service commits an order, and then publishes its event. This is a *dual write*: the database \
-           and the broker share no transaction, and a crash can come between them.",
-    trigger: "Crash the service",
-    sides: ["Dual write", "Outbox"],
-};
+pub const TWO_SYSTEMS: &str = "A service commits an order, and then publishes its event. This is a *dual write*: the database \
+    and the broker share no transaction, and a crash can come between them.";
 
-pub const RELAY: Texts = Texts {
-    idea: "An event commits with its order, as a row of the outbox. The *relay* publishes those rows \
-           whenever it can reach the broker.",
-    trigger: "Cut the broker",
-    sides: ["No outbox", "Outbox and relay"],
-};
+pub const RELAY: &str = "An event commits with its order, as a row of the outbox. The *relay* publishes those rows \
+    whenever it can reach the broker.";
 
-pub const WHOLE_WAY: Texts = Texts {
-    idea: "An order passes a service, a relay, a broker and a consumer. Any of them can crash, and every \
-           retry can repeat work.",
-    trigger: "Crash a consumer",
-    sides: ["No protections", "All protections"],
-};
+pub const WHOLE_WAY: &str = "An order passes a service, a relay, a broker and a consumer. Any of them can crash, and every \
+    retry can repeat work.";

@@ -4,7 +4,8 @@ use std::ops::RangeInclusive;
 
 use serde::{Deserialize, Serialize};
 
-use super::settings::named;
+use super::settings::{Engines, Protections, named};
+use super::trigger::{Description, Need, Trigger};
 
 /// Concurrent orders in a burst.
 pub const BURST_CLIENTS: RangeInclusive<u64> = 2..=64;
@@ -173,29 +174,54 @@ impl Action {
     /// The action's `kind` in JSON.
     pub const fn kind(&self) -> &'static str {
         match self {
-            Self::Burst { .. } => "burst",
-            Self::LoseResponse {} => "lose-response",
             Self::Crash { .. } => "crash",
             Self::Cut { .. } => "cut",
             Self::Restore { .. } => "restore",
-            Self::Duplicate {} => "duplicate",
-            Self::Reorder {} => "reorder",
-            Self::SlowConsumer {} => "slow-consumer",
-            Self::Poison {} => "poison",
-            Self::Redrive {} => "redrive",
-            Self::Restock { .. } => "restock",
-            Self::FlashSale { .. } => "flash-sale",
-            Self::EndSale {} => "end-sale",
-            Self::Reset {} => "reset",
-            Self::Rebalance {} => "rebalance",
-            Self::Hold {} => "hold",
-            Self::Deliver { .. } => "deliver",
-            Self::Release {} => "release",
-            Self::PauseHolder {} => "pause-holder",
-            Self::DeclinePayment {} => "decline-payment",
-            Self::HotKey {} => "hot-key",
-            Self::AddPartition {} => "add-partition",
+            without_target => without_target.trigger().name(),
         }
+    }
+
+    /// The trigger that this action presses.
+    pub const fn trigger(&self) -> Trigger {
+        match self {
+            Self::Burst { .. } => Trigger::Burst,
+            Self::LoseResponse {} => Trigger::LoseResponse,
+            Self::HotKey {} => Trigger::HotKey,
+            Self::PauseHolder {} => Trigger::PauseHolder,
+            Self::DeclinePayment {} => Trigger::DeclinePayment,
+            Self::Crash { target: Process::Service } => Trigger::CrashService,
+            Self::Cut { target: Link::Broker } => Trigger::CutBroker,
+            Self::Restore { target: Link::Broker } => Trigger::RestoreBroker,
+            Self::SlowConsumer {} => Trigger::SlowConsumer,
+            Self::AddPartition {} => Trigger::AddPartition,
+            Self::Duplicate {} => Trigger::Duplicate,
+            Self::Reorder {} => Trigger::Reorder,
+            Self::Rebalance {} => Trigger::Rebalance,
+            Self::Crash { target: Process::Relay } => Trigger::CrashRelay,
+            Self::Crash { target: Process::Consumer } => Trigger::CrashConsumer,
+            Self::Cut { target: Link::Database } => Trigger::CutDatabase,
+            Self::Restore { target: Link::Database } => Trigger::RestoreDatabase,
+            Self::Poison {} => Trigger::Poison,
+            Self::Redrive {} => Trigger::Redrive,
+            Self::Restock { .. } => Trigger::Restock,
+            Self::FlashSale { .. } => Trigger::FlashSale,
+            Self::EndSale {} => Trigger::EndSale,
+            Self::Reset {} => Trigger::Reset,
+            Self::Hold {} => Trigger::Hold,
+            Self::Deliver { .. } => Trigger::Deliver,
+            Self::Release {} => Trigger::Release,
+        }
+    }
+
+    /// The description of this action's trigger.
+    pub const fn description(&self) -> Description {
+        self.trigger().description()
+    }
+
+    /// The setting that this trigger lacks, if any.
+    pub fn needs(&self, protections: Protections, engines: &Engines) -> Option<Need> {
+        let requirement = self.description().requirement?;
+        (!(requirement.is_met)(protections, engines)).then_some(requirement.need)
     }
 }
 

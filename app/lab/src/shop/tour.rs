@@ -1,10 +1,11 @@
-//! Lists the scenes of the tour, which the dashboard plays live and the home page plays from a recording.
+//! Defines the stops of the tour, which the dashboard plays live and the home page plays from a recording.
 
 use serde::{Deserialize, Serialize};
 
-use super::{Action, Dedup, Link, Ordering, Protections, Publishing, Stock, Trace};
+use super::scenes::SceneSpec;
+use super::{Action, Protections, Trace};
 
-/// One scene of the tour.
+/// One press of the tour.
 #[derive(Debug, Clone, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct TourStop {
@@ -16,31 +17,22 @@ pub struct TourStop {
     pub adds_order: bool,
 }
 
-const fn stop(protections: Protections, trigger: Action) -> TourStop {
-    TourStop { protections, trigger, adds_order: false }
+impl TourStop {
+    /// The stops of a scene: one for each press of each side.
+    pub fn all_of(scene: &SceneSpec) -> Vec<Self> {
+        let mut stops = Vec::new();
+        for side in scene.sides {
+            stops.extend(side.presses.iter().enumerate().map(|(index, press)| Self {
+                protections: side.protections,
+                trigger: press.clone(),
+                adds_order: side.adds_order && index == 0,
+            }));
+        }
+        stops
+    }
 }
 
-const ON: Protections = Protections::ON;
-/// Two orders are the smallest conflict.
-const BURST: Action = Action::Burst { clients: Some(2) };
-const CUT: Action = Action::Cut { target: Link::Broker };
-
-/// The tour's four faults, each without its protection and then with it. They go through the shop from left to right.
-pub const TOUR: [&[TourStop]; 4] = [
-    &[stop(Protections { stock: Stock::None, ..ON }, BURST), stop(ON, BURST)],
-    &[
-        stop(Protections { publishing: Publishing::AfterCommit, ..ON }, CUT),
-        TourStop { protections: ON, trigger: CUT, adds_order: true },
-        stop(ON, Action::Restore { target: Link::Broker }),
-    ],
-    &[stop(Protections { dedup: Dedup::None, ..ON }, Action::Duplicate {}), stop(ON, Action::Duplicate {})],
-    &[
-        stop(Protections { ordering: Ordering::LastWriteWins, ..ON }, Action::Reorder {}),
-        stop(ON, Action::Reorder {}),
-    ],
-];
-
-/// The traces of each stop of the [`TOUR`], as they were at its end.
+/// The traces of each stop of the tour, as they were at its end.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[non_exhaustive]
 pub struct TourRecording {

@@ -5,7 +5,8 @@
 use lab::shop;
 use lab::system::{Action, AnomalyKind, Protection, Protections, Sample, Stock};
 
-use crate::words::dashboard::{flow, integrity, sale, triggers, valid_values};
+use crate::parts::shop_stage;
+use crate::words::dashboard::{flow, integrity, sale, stage, triggers, valid_values};
 
 // A constant function cannot call `From`. Each list of `lab::shop` begins with the released values, in their order.
 const fn current_protection(protection: Protection) -> shop::Protection {
@@ -95,13 +96,19 @@ pub fn conditions(stock: Stock, payment_check_ms: u64) -> String {
 /// The label of a trigger's button.
 #[deprecated = "takes a type of `lab::system`"]
 pub fn label(action: &Action) -> &'static str {
-    triggers::name(&action.clone().into())
+    shop_stage::triggers::of(&action.clone().into()).label
 }
 
 /// Describes a trigger and the protection against it.
 #[deprecated = "takes a type of `lab::system`"]
 pub fn help(action: &Action) -> &'static str {
-    triggers::description(&action.clone().into())
+    match (action.clone().into(), shop::Engines::default().broker) {
+        (shop::Action::Hold {}, _) => stage::HOLD_HELP,
+        (action, broker) => {
+            let button = shop_stage::triggers::of(&action).button.as_ref();
+            button.map_or(triggers::HINT, |button| (button.help)(&broker))
+        }
+    }
 }
 
 #[cfg(test)]

@@ -9,6 +9,7 @@ use super::pair::{Pair, guards, is_fixed};
 use super::state::Shop;
 use super::{scene_link, testids, why};
 use crate::parts::result_side::{self, ResultSide};
+use crate::parts::shop_stage::triggers;
 use crate::parts::widgets::Button;
 use crate::platform::reactive::Each;
 use crate::words::dashboard::integrity::WHY;
@@ -36,7 +37,7 @@ pub fn ResultCard(
             data-settled=move || of_latest(|latest| (!latest.is_open()).to_string())
         >
             <div class="dash-panel-head">
-                <h2 id="result-title">{move || of_latest(words::title).unwrap_or_else(|| words::TITLE.to_owned())}</h2>
+                <h2 id="result-title">{move || of_latest(triggers::title).unwrap_or_else(|| words::TITLE.to_owned())}</h2>
                 {move || lesson.get().map(scene_link::lesson_link)}
             </div>
             {move || pair.with(|it| it.as_ref().map_or_else(invitation, |it| sides(shop, it)))}
@@ -83,7 +84,7 @@ fn untried(result: &ActionResult, is_fixed: bool) -> AnyView {
 
 fn side(shop: Shop, result: &ActionResult, is_latest: bool) -> AnyView {
     let (guards, is_fixed) = (guards(result), is_fixed(result));
-    let (outcome, verdict) = words::verdict(result);
+    let (outcome, verdict) = triggers::verdict(result);
     let outcome = match outcome {
         Outcome::Broken => result_side::Outcome::Broken,
         Outcome::Intact => result_side::Outcome::Intact,

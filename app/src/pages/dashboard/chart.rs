@@ -7,6 +7,7 @@ use lab::shop::NoticeKind;
 use leptos::prelude::*;
 
 use super::history::{KEPT_MS, Series};
+use super::metrics::view_of;
 use super::notices::Marker;
 use super::state::Shop;
 use super::testids;
@@ -44,7 +45,7 @@ pub fn panel(shop: Shop) -> AnyView {
     let span = RwSignal::new(0_usize);
     let span_ms = move || SPANS_MS[span.get()];
     let plot = Memo::new(move |_| plot(shop, span_ms()));
-    let names = move || shop.metric.get().names().1;
+    let names = move || &view_of(shop.metric.get()).names;
     // Markers are placed by the style sheet from their own time and this clock, so they are built only when they change.
     let clock = move || format!("--now:{};--span:{}", shop.sample.with(|sample| sample.at_ms), span_ms());
     let markers = Memo::new(move |_| {
@@ -124,7 +125,7 @@ fn label_rows(labels: impl Iterator<Item = (u64, u64)>, ms_per_px: u64) -> Vec<O
 }
 
 fn plot(shop: Shop, span_ms: u64) -> Plot {
-    let (first, second) = shop.metric.get().series();
+    let (first, second) = view_of(shop.metric.get()).series;
     shop.with_history(|history, now_ms| {
         let points = |series: Series| -> Vec<(i64, f64)> {
             let points = history.between(series, now_ms.saturating_sub(span_ms), now_ms);

@@ -2,10 +2,10 @@
 
 use std::sync::Arc;
 
-use lab::shop::{Ordering, Protection, Protections, Sample, Stock};
+use lab::shop::{Metric, Sample};
 use leptos::prelude::*;
 
-use super::history::Series;
+use super::history::Series::{self, Level, Rate};
 use super::state::Shop;
 use crate::parts::tile::{Selectable, Tile};
 use crate::platform::reactive::{Each, flag, text};
@@ -17,130 +17,96 @@ const SPARK_POINTS: u64 = 60;
 /// The period that each point covers.
 const SPARK_PERIOD_MS: u64 = 500;
 
-/// A metric that a tile and the large chart can show.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum Metric {
-    Orders,
-    Conflicts,
-    Retries,
-    Duplicates,
-    Stale,
-    Outbox,
-    Lag,
-    Latency,
-    Fenced,
-    Compensations,
-    Buffer,
-    Writers,
+/// The way in which a tile and the large chart show a metric.
+pub struct MetricView {
+    pub names: Names,
+    /// The main series, and a second one for the large chart.
+    pub series: (Series, Option<Series>),
+    /// The tile's value and the words beside it, from the main series' current value.
+    reading: fn(String, &Sample) -> (String, String),
 }
 
-impl Metric {
-    pub const ALL: [Self; 12] = [
-        Self::Orders,
-        Self::Conflicts,
-        Self::Retries,
-        Self::Duplicates,
-        Self::Stale,
-        Self::Outbox,
-        Self::Lag,
-        Self::Latency,
-        Self::Fenced,
-        Self::Compensations,
-        Self::Buffer,
-        Self::Writers,
-    ];
+/// The view of each metric, in the order of [`Metric`].
+static VIEWS: [MetricView; Metric::ALL.len()] = [
+    MetricView {
+        names: words::ORDERS,
+        series: (Rate(|all| all.orders), Some(Rate(|all| all.refused))),
+        reading: |value, now| (value, words::orders(now.counters.orders, now.counters.refused)),
+    },
+    MetricView {
+        names: words::CONFLICTS,
+        series: (Rate(|all| all.conflicts), Some(Rate(|all| all.lock_waits))),
+        reading: |value, now| (value, words::total(now.counters.conflicts)),
+    },
+    MetricView {
+        names: words::RETRIES,
+        series: (Rate(|all| all.retries), None),
+        reading: |value, now| (value, words::total(now.counters.retries)),
+    },
+    MetricView {
+        names: words::DUPLICATES,
+        series: (Rate(|all| all.duplicates_dropped), Some(Rate(|all| all.requests_replayed))),
+        reading: |_, now| in_total(now.counters.duplicates_dropped),
+    },
+    MetricView {
+        names: words::STALE,
+        series: (Rate(|all| all.stale_events_ignored), None),
+        reading: |_, now| in_total(now.counters.stale_events_ignored),
+    },
+    MetricView {
+        names: words::OUTBOX,
+        series: (Level(|now| now.gauges.outbox_depth as f64), None),
+        reading: |value, now| (value, words::oldest(now.gauges.outbox_oldest_ms)),
+    },
+    MetricView {
+        names: words::LAG,
+        series: (
+            Level(|now| now.gauges.consumer_lag as f64),
+            Some(Level(|now| now.gauges.dead_letters as f64)),
+        ),
+        reading: |value, now| (value, words::dead_letters(now.gauges.dead_letters)),
+    },
+    MetricView {
+        names: words::LATENCY,
+        series: (
+            Level(|now| now.latency.p95_us as f64 / 1e3),
+            Some(Level(|now| now.latency.p50_us as f64 / 1e3)),
+        ),
+        reading: |_, now| words::latency(now.latency),
+    },
+    MetricView {
+        names: words::FENCED,
+        series: (Rate(|all| all.writes_fenced), None),
+        reading: |_, now| in_total(now.counters.writes_fenced),
+    },
+    MetricView {
+        names: words::COMPENSATIONS,
+        series: (Rate(|all| all.compensations), None),
+        reading: |_, now| in_total(now.counters.compensations),
+    },
+    MetricView {
+        names: words::BUFFER,
+        series: (Rate(|all| all.events_buffered), Some(Level(|now| now.gauges.buffer_depth as f64))),
+        reading: |_, now| {
+            (number(now.counters.events_buffered as f64), words::waiting(now.gauges.buffer_depth))
+        },
+    },
+    MetricView {
+        names: words::WRITERS,
+        series: (
+            Level(busiest_writer),
+            Some(Level(|now| now.gauges.writer_backlog.iter().sum::<u64>() as f64 - busiest_writer(now))),
+        ),
+        reading: |value, _| (value, words::WRITERS.first.to_owned()),
+    },
+];
 
-    /// Returns the metric's name for tests, and its texts.
-    pub const fn names(self) -> (&'static str, Names) {
-        match self {
-            Self::Orders => ("orders", words::ORDERS),
-            Self::Conflicts => ("conflicts", words::CONFLICTS),
-            Self::Retries => ("retries", words::RETRIES),
-            Self::Duplicates => ("duplicates", words::DUPLICATES),
-            Self::Stale => ("stale", words::STALE),
-            Self::Outbox => ("outbox", words::OUTBOX),
-            Self::Lag => ("lag", words::LAG),
-            Self::Latency => ("latency", words::LATENCY),
-            Self::Fenced => ("fenced", words::FENCED),
-            Self::Compensations => ("compensations", words::COMPENSATIONS),
-            Self::Buffer => ("buffer", words::BUFFER),
-            Self::Writers => ("writers", words::WRITERS),
-        }
-    }
+pub fn view_of(metric: Metric) -> &'static MetricView {
+    &VIEWS[metric as usize]
+}
 
-    /// Returns the metric's main series, and a second one for the large chart.
-    pub fn series(self) -> (Series, Option<Series>) {
-        use Series::{Level, Rate};
-        match self {
-            Self::Orders => (Rate(|all| all.orders), Some(Rate(|all| all.refused))),
-            Self::Conflicts => (Rate(|all| all.conflicts), Some(Rate(|all| all.lock_waits))),
-            Self::Retries => (Rate(|all| all.retries), None),
-            Self::Duplicates => (Rate(|all| all.duplicates_dropped), Some(Rate(|all| all.requests_replayed))),
-            Self::Stale => (Rate(|all| all.stale_events_ignored), None),
-            Self::Outbox => (Level(|now| now.gauges.outbox_depth as f64), None),
-            Self::Lag => (
-                Level(|now| now.gauges.consumer_lag as f64),
-                Some(Level(|now| now.gauges.dead_letters as f64)),
-            ),
-            Self::Latency => (
-                Level(|now| now.latency.p95_us as f64 / 1e3),
-                Some(Level(|now| now.latency.p50_us as f64 / 1e3)),
-            ),
-            Self::Fenced => (Rate(|all| all.writes_fenced), None),
-            Self::Compensations => (Rate(|all| all.compensations), None),
-            Self::Buffer => {
-                (Rate(|all| all.events_buffered), Some(Level(|now| now.gauges.buffer_depth as f64)))
-            }
-            Self::Writers => (
-                Level(busiest_writer),
-                Some(Level(|now| now.gauges.writer_backlog.iter().sum::<u64>() as f64 - busiest_writer(now))),
-            ),
-        }
-    }
-
-    /// The metric in which a trigger of this kind shows best.
-    pub fn moved_by(trigger: &str, protections: Protections) -> Option<Self> {
-        let if_on = |protection, metric| if protections.is_on(protection) { metric } else { Self::Orders };
-        match trigger {
-            "burst" if protections.stock == Stock::AtomicUpdate => Some(Self::Orders),
-            "burst" | "hot-key" if protections.stock == Stock::SingleWriter => Some(Self::Writers),
-            "burst" => Some(if_on(Protection::Stock, Self::Conflicts)),
-            "duplicate" => Some(if_on(Protection::Dedup, Self::Duplicates)),
-            "lose-response" => Some(if_on(Protection::Requests, Self::Duplicates)),
-            "pause-holder" if protections.stock == Stock::DistributedLock => Some(Self::Fenced),
-            "decline-payment" => Some(if_on(Protection::Compensation, Self::Compensations)),
-            "reorder" | "add-partition" | "poison" if protections.ordering == Ordering::Buffer => {
-                Some(Self::Buffer)
-            }
-            "reorder" | "add-partition" => Some(if_on(Protection::Ordering, Self::Stale)),
-            "slow-consumer" | "rebalance" | "poison" | "redrive" => Some(Self::Lag),
-            _ => None,
-        }
-    }
-
-    /// The tile's value and the words beside it.
-    fn reading(self, shop: Shop) -> (String, String) {
-        let now = number(shop.value(self.series().0));
-        shop.sample.with(|sample| {
-            let (counters, gauges) = (&sample.counters, &sample.gauges);
-            match self {
-                Self::Orders => (now, words::orders(counters.orders, counters.refused)),
-                Self::Conflicts => (now, words::total(counters.conflicts)),
-                Self::Retries => (now, words::total(counters.retries)),
-                Self::Duplicates => (number(counters.duplicates_dropped as f64), words::IN_TOTAL.to_owned()),
-                Self::Stale => (number(counters.stale_events_ignored as f64), words::IN_TOTAL.to_owned()),
-                Self::Outbox => (now, words::oldest(gauges.outbox_oldest_ms)),
-                Self::Lag => (now, words::dead_letters(gauges.dead_letters)),
-                Self::Latency => words::latency(sample.latency),
-                Self::Fenced => (number(counters.writes_fenced as f64), words::IN_TOTAL.to_owned()),
-                Self::Compensations => (number(counters.compensations as f64), words::IN_TOTAL.to_owned()),
-                Self::Buffer => {
-                    (number(counters.events_buffered as f64), words::waiting(gauges.buffer_depth))
-                }
-                Self::Writers => (now, words::WRITERS.first.to_owned()),
-            }
-        })
-    }
+fn in_total(count: u64) -> (String, String) {
+    (number(count as f64), words::IN_TOTAL.to_owned())
 }
 
 fn busiest_writer(sample: &Sample) -> f64 {
@@ -150,11 +116,14 @@ fn busiest_writer(sample: &Sample) -> f64 {
 /// Renders a tile for each metric.
 pub fn tiles(shop: Shop) -> AnyView {
     let tile = |metric: Metric| {
-        let (name, names) = metric.names();
-        let reading = Memo::new(move |_| metric.reading(shop));
+        let (name, shown) = (metric.name(), view_of(metric));
+        let reading = Memo::new(move |_| {
+            let value = number(shop.value(shown.series.0));
+            shop.sample.with(|sample| (shown.reading)(value, sample))
+        });
         let series = Arc::new(move || {
             shop.with_history(|history, now| {
-                history.peaks(metric.series().0, now, SPARK_PERIOD_MS, SPARK_POINTS)
+                history.peaks(shown.series.0, now, SPARK_PERIOD_MS, SPARK_POINTS)
             })
         });
         let select = Callback::new(move |()| {
@@ -163,7 +132,7 @@ pub fn tiles(shop: Shop) -> AnyView {
         });
         view! {
             <Tile
-                label=names.tile
+                label=shown.names.tile
                 value=text(move || reading.get().0)
                 detail=text(move || reading.get().1)
                 series
@@ -174,7 +143,7 @@ pub fn tiles(shop: Shop) -> AnyView {
     };
     view! {
         <section class="tiles dash-tiles" aria-label=words::TITLE>
-            {Metric::ALL.map(tile).each()}
+            {Metric::ALL.iter().copied().map(tile).each()}
         </section>
     }
     .into_any()

@@ -5,6 +5,7 @@ use leptos::prelude::*;
 
 use super::state::Shop;
 use super::{settings, testids, triggers};
+use crate::parts::shop_stage;
 use crate::parts::widgets::{self, Button};
 use crate::platform::browser;
 use crate::platform::reactive::piece;
@@ -73,9 +74,11 @@ fn accept(shop: Shop) {
 /// Renders the offer, while there is one.
 pub fn banner(shop: Shop) -> AnyView {
     let banner = move |Offer { trigger, remedy }| {
-        let (sentence, label) = match remedy {
-            Remedy::Reset => (words::no_more_partitions(), words::RESET_AND_ADD),
-            Remedy::Switch(_) | Remedy::ChooseEngine => (words::need(&trigger), words::meet_need(&trigger)),
+        let (sentence, label) = match trigger.description().requirement.filter(|_| remedy != Remedy::Reset) {
+            Some(required) => {
+                (words::need(shop_stage::triggers::of(&trigger).label, required.summary), required.offer)
+            }
+            None => (words::no_more_partitions(), words::RESET_AND_ADD),
         };
         view! {
             <div class="dash-banner dash-offer" role="alert" data-testid=testids::OFFER>

@@ -1,6 +1,6 @@
 //! Pairs the latest trigger's result with its counterpart, and chooses the step that the stage offers next.
 
-use lab::shop::{Action, ActionResult, AnomalyKind, Link, Ordering, Process, Protection, Protections, Stock};
+use lab::shop::{Action, ActionResult, AnomalyKind, Ordering, Protection, Protections, Stock};
 
 /// The latest result beside the same trigger's result on the other side of its protection.
 #[derive(Debug, Clone, PartialEq)]
@@ -26,19 +26,7 @@ pub enum Step {
 
 /// The protections against a result's trigger. Each is enough, but held events need both of theirs.
 pub fn guards(result: &ActionResult) -> &'static [Protection] {
-    match result.trigger {
-        Action::Hold {} => &[Protection::Dedup, Protection::Ordering],
-        Action::Burst { .. } | Action::FlashSale { .. } | Action::PauseHolder {} => &[Protection::Stock],
-        Action::DeclinePayment {} => &[Protection::Compensation],
-        Action::LoseResponse {} => &[Protection::Requests],
-        Action::Crash { target: Process::Service } | Action::Cut { target: Link::Broker } => {
-            &[Protection::Publishing]
-        }
-        Action::Duplicate {} | Action::Crash { .. } | Action::Rebalance {} => &[Protection::Dedup],
-        Action::Reorder {} | Action::AddPartition {} => &[Protection::Ordering],
-        Action::SlowConsumer {} => &[Protection::Routing, Protection::Ordering],
-        _ => &[],
-    }
+    result.trigger.description().protections
 }
 
 fn is_hold(result: &ActionResult) -> bool {
@@ -53,7 +41,7 @@ const fn is_about_dead_letters(trigger: &Action) -> bool {
 fn withstands(result: &ActionResult, guard: Protection) -> bool {
     let is_unfenced = guard == Protection::Stock && result.protections.stock == Stock::UnfencedLock;
     result.protections.is_safe(guard, result.replicas)
-        || is_unfenced && result.trigger != Action::PauseHolder {}
+        || is_unfenced && !result.trigger.description().expires_lease()
 }
 
 /// Whether a result belongs on the right: a protection against it was on, or it is the redrive after a poison message.
@@ -66,10 +54,7 @@ pub fn is_fixed(result: &ActionResult) -> bool {
 }
 
 fn are_comparable(one: &Action, other: &Action) -> bool {
-    match (one, other) {
-        (Action::Crash { .. } | Action::Cut { .. }, _) => one == other,
-        _ => one.kind() == other.kind() || is_about_dead_letters(one) && is_about_dead_letters(other),
-    }
+    one.trigger() == other.trigger() || is_about_dead_letters(one) && is_about_dead_letters(other)
 }
 
 impl Pair {
@@ -136,13 +121,14 @@ impl Pair {
             }
         }
         let Protections { stock, ordering, .. } = latest.protections;
+        let expires_lease = latest.trigger.description().expires_lease();
         match (&latest.trigger, stock) {
-            (Action::PauseHolder {}, Stock::UnfencedLock) => Step::Choose(Stock::DistributedLock),
+            (_, Stock::UnfencedLock) if expires_lease => Step::Choose(Stock::DistributedLock),
             (_, Stock::Mutex) if guards == [Protection::Stock] && !is_fixed(latest) => {
                 Step::Choose(Protections::ON.stock)
             }
             _ if !missing.is_empty() => Step::Switch(missing, true),
-            (Action::PauseHolder {}, _) => Step::Choose(Stock::UnfencedLock),
+            _ if expires_lease => Step::Choose(Stock::UnfencedLock),
             (_, Stock::Mutex) if guards == [Protection::Stock] => Step::AddReplica,
             (Action::Burst { .. }, Stock::SingleWriter) => Step::ShowCost(Action::HotKey {}),
             _ if guards == [Protection::Ordering] && ordering == Ordering::Buffer => {
@@ -156,6 +142,7 @@ impl Pair {
 
 #[cfg(test)]
 mod tests {
+    use lab::shop::{Link, Process};
 
     use super::*;
 

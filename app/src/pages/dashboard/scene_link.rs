@@ -1,37 +1,28 @@
 //! Links a lesson's scene to the dashboard, and a trigger's result back to its lesson.
 
-use lab::shop::{Action, ActionResult, Link, Process, Settings, Stock};
+use lab::shop::scenes::SideSpec;
+use lab::shop::{ActionResult, Traffic};
 use leptos::prelude::*;
 
 use super::offer::send_or_offer;
-use super::setup::{ORDERS_KEY, Request};
+use super::setup::Setup;
 use super::state::{Phase, Shop};
 use super::{PAGE, triggers};
 use crate::pages::lessons;
 use crate::platform::reactive::effect;
-use crate::state::address::{self, Pairs};
+use crate::state::address;
 use crate::state::draft::encode;
 use crate::words::dashboard::integrity;
 
 /// Names a trigger that is pressed once, when the page opens.
 pub(super) const TRIGGER_KEY: &str = "trigger";
 
-/// A scene has no background orders, so that a missing protection harms only its own.
-fn without_traffic(mut pairs: Pairs) -> Pairs {
-    pairs.push((ORDERS_KEY.to_owned(), "0".to_owned()));
-    pairs
-}
-
-/// The settings of a scene's shop.
-pub fn settings(pairs: Pairs) -> Settings {
-    Request::read(&without_traffic(pairs)).setup.settings()
-}
-
-/// The address that makes a scene's settings, and presses its trigger.
-pub fn address(pairs: Pairs, trigger: &Action) -> String {
-    let mut pairs = without_traffic(pairs);
-    pairs.push((TRIGGER_KEY.to_owned(), triggers::name(trigger)));
-    [PAGE, &encode(&pairs)].concat()
+/// The address that makes a side's settings, and presses its first trigger.
+pub fn address(side: &SideSpec) -> Option<String> {
+    let traffic = Traffic::DEFAULT.with(side.settings().traffic);
+    let mut pairs = Setup { protections: side.protections, traffic, ..Setup::default() }.pairs();
+    pairs.push((TRIGGER_KEY.to_owned(), side.presses.first()?.trigger().name().to_owned()));
+    Some([PAGE, &encode(&pairs)].concat())
 }
 
 /// Presses the trigger that the address names, once this browser's shop runs.
@@ -54,27 +45,5 @@ pub(super) fn lesson_link(name: &str) -> AnyView {
 
 /// The lesson that explains a result.
 pub(super) fn lesson_of(result: &ActionResult) -> Option<&'static str> {
-    Some(match result.trigger {
-        Action::Burst { .. } | Action::FlashSale { .. } => match result.protections.stock {
-            Stock::Optimistic => "versions",
-            Stock::RowLock => "wait-your-turn",
-            Stock::DistributedLock | Stock::UnfencedLock => "leases",
-            Stock::SingleWriter => "in-line",
-            _ => "lost-update",
-        },
-        Action::PauseHolder {} => "leases",
-        Action::DeclinePayment {} => "undo",
-        Action::Reorder {} | Action::Hold {} | Action::Release {} => "out-of-order",
-        Action::HotKey {} | Action::SlowConsumer {} => "in-line",
-        Action::Poison {} | Action::Redrive {} => "dead-letters",
-        Action::AddPartition {} => "kafka",
-        Action::Duplicate {} | Action::Crash { target: Process::Consumer } => "once-more",
-        Action::LoseResponse {} => "another-service",
-        Action::Rebalance {} => "ack-timeout",
-        Action::Crash { target: Process::Service } => "two-systems",
-        Action::Crash { target: Process::Relay }
-        | Action::Cut { target: Link::Broker }
-        | Action::Restore { target: Link::Broker } => "relay",
-        _ => return None,
-    })
+    (result.trigger.description().lesson)(result.protections)
 }

@@ -6,8 +6,8 @@ use lab::shop::{Action, ActionResult, Link, Protections, Sample, Status, StockRo
 use leptos::prelude::*;
 
 use super::state::Shop;
+use crate::parts::shop_stage::triggers::verdict;
 use crate::parts::shop_stage::{Player, Scene, StockLine, Subject, change, has_held_events};
-use crate::words::dashboard::result::verdict;
 use crate::words::dashboard::stage::openings;
 
 /// A trigger's last picture and its verdict stay this long before a background order replaces them, in milliseconds.

@@ -3,14 +3,13 @@
 use std::collections::VecDeque;
 
 use lab::shop::{
-    ActionResult, AuditSummary, BrokerState, Down, EngineNames, Frame, FrameDetails, KAFKA, Link, Notice,
-    NoticeKind, Protection, Protections, RowFilter, Sale, Sample, Status,
+    ActionResult, AuditSummary, BrokerState, Down, EngineNames, Frame, FrameDetails, KAFKA, Link, Metric,
+    Notice, NoticeKind, Protection, Protections, RowFilter, Sale, Sample, Status, Trigger,
 };
 use leptos::prelude::*;
 
 use super::commands::Command;
 use super::history::{History, Series};
-use super::metrics::Metric;
 use super::notices::Notices;
 use super::offer::Offer;
 use super::scenes::Scenes;
@@ -309,7 +308,8 @@ impl Shop {
     fn apply_notice(self, notice: Notice) {
         let protections = self.setup.with_untracked(|setup| setup.protections);
         if notice.kind == NoticeKind::Trigger
-            && let Some(metric) = Metric::moved_by(&notice.name, protections)
+            && let Some(trigger) = Trigger::named(&notice.name)
+            && let Some(metric) = (trigger.description().metric)(protections)
         {
             self.suggest(metric);
         }

@@ -1,7 +1,6 @@
 //! Suggests three things to try on a first visit, one at a time.
 
-use std::mem::discriminant;
-
+use lab::shop::scenes::TIPS;
 use lab::shop::{Action, Link, Protection};
 use leptos::prelude::*;
 
@@ -12,12 +11,13 @@ use crate::platform::browser;
 use crate::platform::reactive::{effect, piece_when, text};
 use crate::words::dashboard::triggers as words;
 
-/// For each of [`words::TIPS`]: its trigger, and the one protection that it switches off.
-const EXPERIMENTS: [(Action, Option<Protection>); words::TIPS.len()] = [
-    (Action::Duplicate {}, Some(Protection::Dedup)),
-    (Action::Burst { clients: None }, Some(Protection::Stock)),
-    (Action::Cut { target: Link::Broker }, None),
-];
+const _: () = assert!(TIPS.len() == words::TIPS.len());
+
+/// A tip's trigger, and the one protection that it switches off.
+fn experiment(index: usize) -> Option<(&'static Action, Option<Protection>)> {
+    let side = TIPS.get(index)?;
+    Some((side.presses.first()?, Protection::ALL.iter().copied().find(|it| !side.protections.is_on(*it))))
+}
 
 /// Renders the banner with the current suggestion.
 pub fn tips(shop: Shop) -> AnyView {
@@ -25,7 +25,7 @@ pub fn tips(shop: Shop) -> AnyView {
         RwSignal::new(storage::get(storage::TIPS).and_then(|done| done.parse().ok()).unwrap_or(0_usize));
     let is_tried = RwSignal::new(false);
     let go_to = move |next: usize| {
-        if next >= EXPERIMENTS.len() {
+        if next >= TIPS.len() {
             browser::move_keyboard_focus(testids::TRAFFIC);
         }
         is_tried.set(false);
@@ -39,11 +39,11 @@ pub fn tips(shop: Shop) -> AnyView {
     });
     effect(move || {
         let (Some((_, trigger, used)), index) = (latest.get(), done.get_untracked()) else { return };
-        let Some((action, protection)) = EXPERIMENTS.get(index) else { return };
+        let Some((action, protection)) = experiment(index) else { return };
         if shop.is_touring.get_untracked() {
             return;
         }
-        match protection.filter(|_| discriminant(action) == discriminant(&trigger)) {
+        match protection.filter(|_| action.trigger() == trigger.trigger()) {
             Some(protection) if !used.is_on(protection) => is_tried.set(true),
             Some(_) if is_tried.get_untracked() => go_to(index + 1),
             _ => {}
@@ -51,7 +51,7 @@ pub fn tips(shop: Shop) -> AnyView {
     });
     let proceed = move || {
         let index = done.get_untracked();
-        let Some((action, off)) = EXPERIMENTS.get(index).cloned() else { return };
+        let Some((action, off)) = experiment(index) else { return };
         if is_tried.get_untracked() {
             // Leave no outage behind.
             if shop.down.with_untracked(|down| down.cut.contains(&Link::Broker)) {
@@ -62,7 +62,7 @@ pub fn tips(shop: Shop) -> AnyView {
         let all = untrack(|| shop.protections().all_on(shop.replicas()));
         shop.set_protections(off.map_or(all, |off| all.without(off)).into());
         flow::reveal_stage();
-        shop.act(action);
+        shop.act(action.clone());
         is_tried.set(true);
     };
     let sentence = move || {
@@ -72,12 +72,12 @@ pub fn tips(shop: Shop) -> AnyView {
     };
     let label = move || match is_tried.get() {
         false => words::TRY,
-        true if done.get() + 1 < EXPERIMENTS.len() => words::NEXT,
+        true if done.get() + 1 < TIPS.len() => words::NEXT,
         true => words::DONE,
     };
     let is_shown = move || {
         let has_system = shop.phase.get() == Phase::Starting || shop.can_control();
-        done.get() < EXPERIMENTS.len()
+        done.get() < TIPS.len()
             && has_system
             && !shop.is_follower
             && !shop.is_touring.get()
@@ -91,7 +91,7 @@ pub fn tips(shop: Shop) -> AnyView {
                 {Button::changing(testids::TIP_ACTION, text(label)).primary().enabled(shop.control_flag()).on_press(proceed)}
                 {Button::new(testids::TIP_DISMISS, crate::words::dashboard::DISMISS)
                     .class("button quiet-button")
-                    .on_press(move || go_to(EXPERIMENTS.len()))}
+                    .on_press(move || go_to(TIPS.len()))}
             </aside>
         }
     };

@@ -4,7 +4,8 @@
 
 use std::collections::VecDeque;
 
-use lab::shop::{Action, Link, OrderRequest, Patch, Protections, ProtectionsPatch, TOUR, TourStop};
+use lab::shop::scenes::TOUR;
+use lab::shop::{Action, Link, OrderRequest, Patch, Protections, ProtectionsPatch, TourStop};
 use leptos::ev::{click, keydown};
 use leptos::prelude::*;
 use leptos::task::spawn_local;
@@ -81,8 +82,8 @@ impl Shop {
             if !self.wait_in_tour(number, is_quiet).await {
                 return;
             }
-            for stop in TOUR.into_iter().flatten() {
-                if !self.end_outage_before(number, stop).await || !self.play_stop(number, stop).await {
+            for stop in TOUR.into_iter().flat_map(TourStop::all_of) {
+                if !self.end_outage_before(number, &stop).await || !self.play_stop(number, &stop).await {
                     return;
                 }
             }

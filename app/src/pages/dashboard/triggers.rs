@@ -1,69 +1,36 @@
 //! Shows the traffic slider and the buttons that inject faults.
 
-use lab::shop::{Action, Link, Process};
+use lab::shop::Action;
 use leptos::prelude::*;
 use wasm_bindgen::JsCast;
 
 use super::offer::send_or_offer;
 use super::state::Shop;
 use super::{flow, manual, testids};
+use crate::parts::shop_stage::triggers::{self, Group, TriggerButton};
 use crate::parts::widgets::Button;
 use crate::platform::browser;
 use crate::platform::reactive::{Each, effect, flag, text};
-use crate::words::dashboard::{brokers, triggers as words, with_key};
+use crate::words::dashboard::{triggers as words, with_key};
 
 /// The slider's positions, in orders a second.
 const RATES: [u64; 12] = [0, 1, 2, 5, 10, 20, 50, 100, 200, 500, 1_000, 2_000];
-/// The triggers that the keys 1 to 7 press.
-const KEYED: [Action; 7] = [
-    Action::Burst { clients: None },
-    Action::Reorder {},
-    Action::Duplicate {},
-    Action::LoseResponse {},
-    Action::Crash { target: Process::Service },
-    Action::SlowConsumer {},
-    Action::Cut { target: Link::Broker },
-];
-/// The triggers below the order service, the outbox and the broker.
-const BY_PART: [&[Action]; 3] = [
-    &[
-        Action::Burst { clients: None },
-        Action::LoseResponse {},
-        Action::HotKey {},
-        Action::PauseHolder {},
-        Action::DeclinePayment {},
-    ],
-    &[Action::Crash { target: Process::Service }, Action::Cut { target: Link::Broker }],
-    &[Action::SlowConsumer {}, Action::AddPartition {}],
-];
-/// The triggers below the consumers, before Hold messages and the menu.
-const AT_CONSUMERS: &[Action] = &[Action::Duplicate {}, Action::Reorder {}];
-/// The triggers in the menu.
-const MORE: [Action; 7] = [
-    Action::Rebalance {},
-    Action::Crash { target: Process::Relay },
-    Action::Crash { target: Process::Consumer },
-    Action::Cut { target: Link::Database },
-    Action::Poison {},
-    Action::Redrive {},
-    Action::Restock { amount: None, product: None },
-];
 const MENU: &str = "trigger-menu";
 
 /// Renders the row of triggers. Each group stands below the part of the stage that it strikes.
 pub fn row(shop: Shop) -> AnyView {
-    let buttons = |actions: &[Action]| actions.iter().map(|action| trigger(shop, action.clone())).each();
-    let more = MORE.map(|action| {
-        let button = trigger(shop, action.clone());
-        view! { <li>{button}<p>{text(move || brokers::help(&action, &shop.broker_name()))}</p></li> }
+    let in_group = |group| all_buttons().filter(move |button| button.group == group);
+    let buttons = |group| in_group(group).map(|button| trigger(shop, button)).each();
+    let more = in_group(Group::Menu).map(|button| {
+        view! { <li>{trigger(shop, button)}<p>{text(move || (button.help)(&shop.broker_name()))}</p></li> }
     });
     close_menu_on_outside_press();
     view! {
         <div class="dash-row dash-triggers" role="group" aria-label=words::BREAK>
             <div class="dash-row-name"><b>{words::BREAK}</b></div>
-            {BY_PART.map(|actions| view! { <div class="dash-group">{buttons(actions)}</div> }).each()}
+            {[Group::Service, Group::Outbox, Group::Broker].map(|group| view! { <div class="dash-group">{buttons(group)}</div> }).each()}
             <div class="dash-group">
-                {buttons(AT_CONSUMERS)}
+                {buttons(Group::Consumers)}
                 {manual::button(shop)}
                 <details class="dash-menu" id=MENU>
                     <summary class="button" id=testids::MORE data-testid=testids::MORE>{words::MORE}</summary>
@@ -77,8 +44,8 @@ pub fn row(shop: Shop) -> AnyView {
 
 /// Presses the trigger that has this key; false if none has.
 pub fn press_key(shop: Shop, key: &str) -> bool {
-    let action = key.parse::<usize>().ok().and_then(|number| KEYED.get(number.checked_sub(1)?).cloned());
-    action.map(|action| shop.act(untrack(|| in_force(shop, &action)))).is_some()
+    let button = all_buttons().find(|button| button.key == Some(key));
+    button.map(|button| shop.act(untrack(|| in_force(shop, button.action)))).is_some()
 }
 
 /// The action that a trigger's button sends now: while a link is cut, it restores it.
@@ -91,53 +58,42 @@ fn in_force(shop: Shop, action: &Action) -> Action {
     }
 }
 
-/// A trigger's name in an address.
-pub fn name(action: &Action) -> String {
-    match action {
-        Action::Crash { target } => format!("crash-{}", target.name()),
-        Action::Cut { target } => format!("cut-{}", target.name()),
-        other => other.kind().to_owned(),
-    }
+fn all_buttons() -> impl Iterator<Item = &'static TriggerButton> {
+    triggers::ALL.iter().filter_map(|view| view.button.as_ref())
 }
 
-/// The trigger of the button with this [`name`].
+/// The action of the button whose trigger has this name.
 pub fn named(wanted: &str) -> Option<Action> {
-    BY_PART
-        .into_iter()
-        .flatten()
-        .chain(AT_CONSUMERS)
-        .cloned()
-        .chain(MORE)
-        .find(|action| name(action) == wanted)
+    all_buttons().map(|button| button.action).find(|action| action.trigger().name() == wanted).cloned()
 }
 
 fn testid(action: &Action) -> String {
-    format!("trigger-{}", name(action))
+    format!("trigger-{}", action.trigger().name())
 }
 
 /// Moves the keyboard's focus to a trigger's button, or to the menu that has it.
 pub fn focus(action: &Action) {
-    let id = if MORE.contains(action) { testids::MORE.to_owned() } else { testid(action) };
+    let is_in_menu = triggers::of(action).button.as_ref().is_some_and(|button| button.group == Group::Menu);
+    let id = if is_in_menu { testids::MORE.to_owned() } else { testid(action) };
     browser::move_keyboard_focus(&id);
 }
 
 /// Renders a trigger's button.
-fn trigger(shop: Shop, action: Action) -> AnyView {
-    let (testid, described) = (testid(&action), action.clone());
-    let key = KEYED.iter().position(|keyed| *keyed == action).map(|index| (index + 1).to_string());
+fn trigger(shop: Shop, TriggerButton { action, key, help, .. }: &'static TriggerButton) -> AnyView {
     let title = text(move || {
-        let help = brokers::help(&described, &shop.broker_name());
-        key.as_ref().map_or_else(|| help.to_owned(), |key| with_key(help, key))
+        let help = help(&shop.broker_name());
+        key.map_or_else(|| help.to_owned(), |key| with_key(help, key))
     });
-    let current = Memo::new(move |_| in_force(shop, &action));
-    let button = Button::changing(&testid, text(move || current.with(words::name)))
-        .with_id()
-        .enabled(shop.control_flag())
-        .on_press(move || {
-            send_or_offer(shop, current.get_untracked());
-            flow::reveal_stage();
-            close_menu();
-        });
+    let current = Memo::new(move |_| in_force(shop, action));
+    let button =
+        Button::changing(&testid(action), text(move || current.with(|action| triggers::of(action).label)))
+            .with_id()
+            .enabled(shop.control_flag())
+            .on_press(move || {
+                send_or_offer(shop, current.get_untracked());
+                flow::reveal_stage();
+                close_menu();
+            });
     let is_restore = flag(move || current.with(|action| matches!(action, Action::Restore { .. })));
     view! { <span class="dash-action" class:is-restore=is_restore title=title>{button}</span> }.into_any()
 }

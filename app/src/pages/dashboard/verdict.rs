@@ -7,7 +7,7 @@ use super::offer::send_or_offer;
 use super::pair::{Pair, Step};
 use super::state::Shop;
 use super::testids;
-use crate::parts::shop_stage::{Subject, Verdict};
+use crate::parts::shop_stage::{Subject, Verdict, triggers};
 use crate::parts::widgets::Button;
 use crate::platform::reactive::{piece_when, text};
 use crate::words::dashboard::result::{self as words, Outcome};
@@ -28,7 +28,7 @@ pub fn of_scene(shop: Shop) -> Option<Verdict> {
             Subject::Manual => result.trigger == Action::Hold {},
             _ => Some(result.action) == action,
         })?;
-        let (outcome, headline) = words::headline(result);
+        let (outcome, headline) = triggers::headline(result);
         let is_judged = outcome != Outcome::Waiting && !result.orders.is_empty();
         let sentence = format!("{}.", headline.trim_end_matches('.'));
         (is_judged || result.error.is_some())
@@ -53,7 +53,7 @@ pub fn button(shop: Shop) -> AnyView {
 fn label(shop: Shop, pair: &Pair) -> String {
     match pair.next_step() {
         Step::Send(trigger) => words::send(&trigger).to_owned(),
-        Step::ShowCost(trigger) => words::show_cost(&trigger),
+        Step::ShowCost(trigger) => words::show_cost(triggers::of(&trigger).label),
         Step::Choose(stock) => words::choose_and_repeat(stock),
         Step::AddReplica => words::SECOND_REPLICA.to_owned(),
         Step::Switch(protections, is_on) => {

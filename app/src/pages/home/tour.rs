@@ -2,7 +2,8 @@
 
 use std::time::Duration;
 
-use lab::shop::{Protections, TOUR, TourRecording};
+use lab::shop::scenes::TOUR;
+use lab::shop::{Protections, TourRecording, TourStop};
 use leptos::prelude::*;
 
 use crate::parts::shop_stage::{self, Player, Scene, Surroundings};
@@ -22,7 +23,7 @@ fn scenes(recording: TourRecording) -> Vec<(usize, Scene)> {
     let stops = TOUR
         .into_iter()
         .enumerate()
-        .flat_map(|(chapter, stops)| stops.iter().map(move |stop| (chapter, stop)));
+        .flat_map(|(chapter, scene)| TourStop::all_of(scene).into_iter().map(move |stop| (chapter, stop)));
     let mut scenes: Vec<(usize, Scene)> = Vec::new();
     for ((chapter, stop), traces) in stops.zip(recording.stops) {
         let mut scene = Scene::of(0, &stop.trigger, stop.protections);

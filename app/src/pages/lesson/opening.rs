@@ -10,7 +10,7 @@ use leptos::task::spawn_local;
 
 use super::plan::{Plan, RECORDINGS, Recording};
 use crate::client::transport::{Failure, Method, call};
-use crate::parts::switch::Switch;
+use crate::parts::switch;
 use crate::parts::widgets::Button;
 use crate::platform::embedded;
 use crate::platform::reactive::{effect, piece};
@@ -46,14 +46,15 @@ async fn fetch(lesson: &str) -> Result<Recording, Failure> {
 
 /// Renders the trigger and the switch. Both call `play`, the switch after it has set `side`.
 fn controls(plan: &'static Plan, side: RwSignal<usize>, play: Callback<()>) -> AnyView {
+    let labels = plan.sides.each_ref().map(|side| side.spec.label);
     let turn = Callback::new(move |index| {
         side.set(index);
         play.run(());
     });
     view! {
         <div class="opening-controls">
-            {Button::new("scene-trigger", plan.texts.trigger).primary().on_press(move || play.run(()))}
-            <Switch testid="scene-switch" name=words::SWITCH sides=&plan.texts.sides chosen=Arc::new(move || side.get()) turn />
+            {Button::new("scene-trigger", plan.scene.button).primary().on_press(move || play.run(()))}
+            {switch::of_labels("scene-switch", words::SWITCH, &labels, Arc::new(move || side.get()), turn)}
         </div>
     }
     .into_any()

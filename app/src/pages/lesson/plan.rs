@@ -2,14 +2,14 @@
 
 mod list;
 
+use std::sync::LazyLock;
+
 use lab::event::Entry;
+use lab::shop::scenes::{SceneSpec, SideSpec};
 use lab::shop::{Action, ActionResult, Settings, Trace};
 use serde::{Deserialize, Serialize};
 
-use crate::pages::dashboard;
 use crate::platform::embedded::Embedded;
-use crate::state::address::Pairs;
-use crate::words::opening::Texts;
 
 /// The path of a lesson's [`Recording`], before the lesson's name.
 pub const RECORDINGS: &str = "/lesson-scenes";
@@ -22,7 +22,8 @@ pub const COMPARISON: &str = "/lesson-comparison";
 pub struct Plan {
     /// The lesson's name.
     pub lesson: &'static str,
-    pub(super) texts: &'static Texts,
+    pub(super) idea: &'static str,
+    pub(super) scene: &'static SceneSpec,
     /// The two sides of the scene's switch.
     pub sides: [Side; 2],
     /// The index of the side that the page opens with.
@@ -34,47 +35,37 @@ pub struct Plan {
 impl Plan {
     /// The plan of the lesson with this name.
     pub fn of(lesson: &str) -> Option<&'static Self> {
-        list::ALL.iter().find(|plan| plan.lesson == lesson)
+        PLANS.iter().find(|plan| plan.lesson == lesson)
     }
 }
 
-/// The state of the data at the end of a scene.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-enum Ending {
-    Intact,
-    Broken,
-}
+static PLANS: LazyLock<Vec<Plan>> = LazyLock::new(|| {
+    let plan = |(lesson, idea, first_side, questions)| {
+        let scene = SceneSpec::of_lesson(lesson)?;
+        let sides = scene.sides.first_chunk()?.each_ref().map(|spec| Side { triggers: spec.presses, spec });
+        Some(Plan { lesson, idea, scene, sides, first_side, questions })
+    };
+    list::ALL.into_iter().filter_map(plan).collect()
+});
 
-/// One side of a scene's switch.
+/// One side of the switch of a lesson's scene.
 #[derive(Debug)]
 #[non_exhaustive]
 pub struct Side {
-    /// The shop's settings, as in the dashboard's address.
-    query: &'static str,
     /// The triggers, in order; none if the side is a lab's run.
     pub triggers: &'static [Action],
-    ending: Ending,
+    pub(super) spec: &'static SideSpec,
 }
 
 impl Side {
     /// Whether the lesson says that this side damages the data. A recording that ends otherwise must not be shown.
     pub fn breaks(&self) -> bool {
-        self.ending == Ending::Broken
+        self.spec.breaks()
     }
 
     /// The settings of the shop on which this side is recorded.
     pub fn settings(&self) -> Settings {
-        dashboard::scene_link::settings(self.pairs())
-    }
-
-    /// The address at which the dashboard plays this side live.
-    pub(super) fn dashboard_address(&self) -> Option<String> {
-        Some(dashboard::scene_link::address(self.pairs(), self.triggers.first()?))
-    }
-
-    fn pairs(&self) -> Pairs {
-        let pairs = self.query.split('&').filter_map(|pair| pair.split_once('='));
-        pairs.map(|(key, value)| (key.to_owned(), value.to_owned())).collect()
+        self.spec.settings()
     }
 }
 

@@ -7,9 +7,9 @@ use lab::shop::{
 use super::layout::{CONSUMERS, Focus, Plan};
 use super::overview;
 use super::picture::{Picture, Request, StockLine, Tables};
-use super::scenes;
 use super::script::{Script, Shot, Subject};
 use super::sprite::Sprite;
+use super::triggers;
 
 /// What the tables and the audit say about all orders of a trigger, drawn or not.
 #[derive(Debug, Clone, Default)]
@@ -54,7 +54,7 @@ impl Scene {
     pub fn idle(protections: Protections) -> Self {
         Self {
             action: None,
-            script: scenes::idle(),
+            script: triggers::idle(),
             protections,
             replicas: 1,
             partitions: CONSUMERS,
@@ -71,19 +71,19 @@ impl Scene {
 
     /// The scene of a background order.
     pub fn background(trace: Trace, protections: Protections) -> Self {
-        Self { script: scenes::background(trace.order_id), traces: vec![trace], ..Self::idle(protections) }
+        Self { script: triggers::background(trace.order_id), traces: vec![trace], ..Self::idle(protections) }
     }
 
     /// The scene of a trigger, still without traces.
     pub fn of(action: u64, trigger: &Action, protections: Protections) -> Self {
-        Self { action: Some(action), script: scenes::of(trigger), ..Self::idle(protections) }
+        Self { action: Some(action), script: triggers::script(trigger), ..Self::idle(protections) }
     }
 
     /// The scene with which a lesson opens, still without traces.
     pub fn for_lesson(result: &ActionResult) -> Self {
         Self {
             action: Some(result.action),
-            script: scenes::for_lesson(result),
+            script: triggers::for_lesson(result),
             replicas: result.replicas,
             ..Self::idle(result.protections)
         }

@@ -1,8 +1,8 @@
 //! Holds the dashboard's texts that depend on the broker: what it does itself, and its own numbers on the stage.
 
-use lab::shop::{Action, KAFKA, Lane, Link, Process, RABBITMQ};
+use lab::shop::{KAFKA, Lane, RABBITMQ};
 
-use super::{SIMULATED, number, texts, triggers};
+use super::{SIMULATED, number, texts};
 
 texts! {
     REAL_TITLE = "What the broker really does";
@@ -64,28 +64,6 @@ pub fn real(broker: &str) -> &'static [&'static str] {
             "In a cut, the publisher and the consumers disconnect. RabbitMQ keeps running.",
         ],
         _ => &[],
-    }
-}
-
-/// Describes a trigger as it works on this broker.
-pub fn help(action: &Action, broker: &str) -> &'static str {
-    match (action, broker) {
-        (Action::Duplicate {}, KAFKA) => {
-            "Duplicate: the consumer seeks back, and reads an order's last event again. Protection: inbox."
-        }
-        (Action::Duplicate {}, RABBITMQ) => {
-            "Duplicate: the consumer requeues an order's last event after handling it. Protection: inbox."
-        }
-        (Action::Reorder {}, RABBITMQ) => {
-            "Reorder: a consumer requeues an event, and the next one overtakes it. Protection: version check."
-        }
-        (Action::Cut { target: Link::Broker }, KAFKA | RABBITMQ) => {
-            "Cut broker: closes the shop's connections until you restore them. Protection: outbox."
-        }
-        (Action::Crash { target: Process::Consumer }, KAFKA) => {
-            "It dies after its transaction, before it commits the offset."
-        }
-        _ => triggers::description(action),
     }
 }
 

@@ -1,13 +1,10 @@
 //! Holds the texts of the dashboard's result card. A verdict states only what the result's totals and rows show.
 
 use lab::event::Value;
-use lab::names::{ORDERS, SHIPMENTS, STOCK, VIEW};
-use lab::shop::{
-    Action, ActionResult, AnomalyKind, BUFFER, COMPENSATIONS, DEAD_LETTERS, HOT_KEY_ORDERS, Link, Ordering,
-    Process, Protection, Stock,
-};
+use lab::names::{ORDERS, SHIPMENTS, VIEW};
+use lab::shop::{Action, ActionResult, AnomalyKind, BUFFER, DEAD_LETTERS, Link, Ordering, Protection, Stock};
 
-use super::{flow, integrity, many, texts, triggers};
+use super::{flow, integrity, many, texts};
 
 texts! {
     TITLE = "Result";
@@ -41,40 +38,14 @@ pub enum Outcome {
     Waiting,
 }
 
-/// The trigger, and the fault that it injects.
-pub fn title(result: &ActionResult) -> String {
-    let order = result.orders.first().map_or_else(|| "an order".to_owned(), |id| format!("order {id}"));
-    let fault = match &result.trigger {
-        Action::Burst { clients } => {
-            format!(
-                "{} customers order one product at once",
-                clients.unwrap_or(lab::shop::BURST_CLIENTS_DEFAULT)
-            )
-        }
-        Action::LoseResponse {} => format!("the response to {order} is lost, and the customer retries"),
-        Action::Crash { target: Process::Service } => format!("it commits {order} as shipped, then dies"),
-        Action::Crash { target: Process::Relay } => {
-            "it publishes, then dies before marking the rows".to_owned()
-        }
-        Action::Crash { target: Process::Consumer } => format!("it ships {order}, then dies before its ack"),
-        Action::Cut { target } if result.ongoing => format!("the {} is unreachable", target.name()),
-        Action::Cut { target } | Action::Restore { target } => format!("the {} is back", target.name()),
-        Action::Duplicate {} => format!("\u{201c}shipped\u{201d} of {order} is delivered twice"),
-        Action::Reorder {} => format!("\u{201c}shipped\u{201d} of {order} overtakes \u{201c}paid\u{201d}"),
-        Action::SlowConsumer {} => format!("it stalls on \u{201c}paid\u{201d} of {order}"),
-        Action::Poison {} => format!("an event of {order} cannot be read"),
-        Action::Redrive {} => "the dead letters are published again".to_owned(),
-        Action::Restock { .. } => "units are added to the stock".to_owned(),
-        Action::FlashSale { .. } => "customers compete for a few tickets".to_owned(),
-        Action::Hold {} => format!("you deliver the events of {order}"),
-        Action::Rebalance {} => format!("a stalled consumer and its successor both handle {order}"),
-        Action::PauseHolder {} => format!("{order} outlasts its lock, and another order takes it"),
-        Action::DeclinePayment {} => format!("{order} takes a unit, and is then cancelled"),
-        Action::HotKey {} => format!("{HOT_KEY_ORDERS} orders for one product, and a few for others"),
-        Action::AddPartition {} => format!("{order} moves to the new partition while its event waits"),
-        _ => return triggers::name(&result.trigger).to_owned(),
-    };
-    format!("{}: {fault}", triggers::name(&result.trigger))
+/// Names the first order of a result.
+pub fn first_order(result: &ActionResult) -> String {
+    result.orders.first().map_or_else(|| "an order".to_owned(), |id| format!("order {id}"))
+}
+
+/// Says whether an outage still lasts.
+pub fn outage(result: &ActionResult, link: Link) -> String {
+    format!("the {} is {}", link.name(), if result.ongoing { "unreachable" } else { "back" })
 }
 
 const fn position(is_on: bool) -> &'static str {
@@ -143,8 +114,8 @@ pub fn choose_and_repeat(stock: Stock) -> String {
 }
 
 /// The button that sends the trigger which shows a protection's cost.
-pub fn show_cost(trigger: &Action) -> String {
-    format!("See its cost: {}", triggers::name(trigger))
+pub fn show_cost(trigger: &str) -> String {
+    format!("See its cost: {trigger}")
 }
 
 /// A single writer's label; `index` counts from 0.
@@ -157,8 +128,8 @@ pub fn more_rows(rows: u64) -> String {
     format!("and {}", many(rows, "more row", "more rows"))
 }
 
-/// What happened to a trigger's orders, in a few words.
-pub fn headline(result: &ActionResult) -> (Outcome, String) {
+/// The fate of a trigger's orders, in a few words. `success` is the trigger's own sentence for a good ending.
+pub fn headline(result: &ActionResult, success: fn(&ActionResult) -> Option<String>) -> (Outcome, String) {
     if let Some(error) = &result.error {
         (Outcome::Waiting, format!("The trigger did not strike. {error}"))
     } else if result.anomalies.total() > 0 {
@@ -166,19 +137,12 @@ pub fn headline(result: &ActionResult) -> (Outcome, String) {
     } else if let Some(sentence) = obstacle(result) {
         (Outcome::Waiting, sentence)
     } else {
-        (Outcome::Intact, success(result))
+        (Outcome::Intact, success(result).unwrap_or_else(|| no_harm(result)))
     }
 }
 
-/// The [`headline`], followed by what the protections did.
-pub fn verdict(result: &ActionResult) -> (Outcome, String) {
-    let (outcome, sentence) = headline(result);
-    let parts: Vec<String> = std::iter::once(sentence).chain(counted(result)).collect();
-    (outcome, parts.join("; "))
-}
-
 /// The only order of a result.
-fn only_order(result: &ActionResult) -> Option<u64> {
+pub fn only_order(result: &ActionResult) -> Option<u64> {
     result.orders.first().copied().filter(|_| result.counters.orders == 1)
 }
 
@@ -210,7 +174,9 @@ fn damage(result: &ActionResult) -> String {
         (Some(AnomalyKind::LostEvents), Some(id), _, Some(_)) if result.rows_of(SHIPMENTS).is_empty() => {
             format!("An event was lost: order {id} has no shipment")
         }
-        (Some(AnomalyKind::DuplicateOrders), _, [first, second], _) if result.kind == "lose-response" => {
+        (Some(AnomalyKind::DuplicateOrders), _, [first, second], _)
+            if result.trigger.description().anomalies == [AnomalyKind::DuplicateOrders] =>
+        {
             format!("One request placed two orders: {first} and {second}")
         }
         _ => {
@@ -246,37 +212,28 @@ fn obstacle(result: &ActionResult) -> Option<String> {
     })
 }
 
-fn success(result: &ActionResult) -> String {
-    let is_shipped_once = result.rows_of(SHIPMENTS).len() == 1;
-    match (&result.trigger, only_order(result), status(result, VIEW)) {
-        (Action::Restock { .. }, ..) if !result.rows_of(STOCK).is_empty() => {
-            "The stock is refilled".to_owned()
-        }
-        (Action::Redrive {}, ..) if result.orders.is_empty() => "There were no dead letters".to_owned(),
+/// The verdict on a race that lost no update.
+pub fn none_lost(result: &ActionResult) -> Option<String> {
+    (!result.orders.is_empty()).then(|| format!("{} sold, and no update lost", result.counters.orders))
+}
+
+/// The verdict on an order whose view is right.
+pub fn view_says(result: &ActionResult) -> Option<String> {
+    Some(format!("The view of order {} says {}", only_order(result)?, status(result, VIEW)?))
+}
+
+fn no_harm(result: &ActionResult) -> String {
+    match only_order(result) {
         _ if result.orders.is_empty() => "No order was harmed".to_owned(),
-        (Action::DeclinePayment {}, Some(id), _) if !result.rows_of(COMPENSATIONS).is_empty() => {
-            format!("Order {id} is cancelled, and its unit is back")
-        }
-        (Action::HotKey {}, ..) => {
-            let slowest_ms = result.slowest_ms.values().copied().max().unwrap_or(0);
-            format!("The data is right, but an order took {}", many(slowest_ms, "ms", "ms"))
-        }
-        (Action::Burst { .. } | Action::FlashSale { .. } | Action::PauseHolder {}, ..) => {
-            format!("{} sold, and no update lost", result.counters.orders)
-        }
-        (Action::LoseResponse {}, Some(id), _) => format!("Only order {id} was placed"),
-        (Action::Reorder {} | Action::SlowConsumer {} | Action::AddPartition {}, Some(id), Some(shown)) => {
-            format!("The view of order {id} says {shown}")
-        }
-        (_, Some(id), _) if is_shipped_once => format!("Order {id} shipped once"),
+        Some(id) if result.rows_of(SHIPMENTS).len() == 1 => format!("Order {id} shipped once"),
         _ => format!("No problems in {}", all_orders(result)),
     }
 }
 
-/// What the protections did for these orders, and how many failed.
-fn counted(result: &ActionResult) -> impl Iterator<Item = String> {
+/// Counts the work of the protections for these orders, and the orders that failed.
+pub fn counted(result: &ActionResult) -> impl Iterator<Item = String> {
     let counters = result.counters;
-    let is_race = matches!(result.trigger, Action::Burst { .. } | Action::FlashSale { .. });
+    let is_race = result.trigger.description().anomalies.contains(&AnomalyKind::Oversold);
     let refused =
         if is_race { ("order refused", "orders refused") } else { ("order failed", "orders failed") };
     let counts = [
@@ -306,11 +263,11 @@ mod tests {
     fn only_settled_orders_are_intact() {
         let mut result = ActionResult::new(1, Action::Duplicate {}, Protections::ON);
         (result.orders, result.counters.orders) = (vec![53], 1);
-        assert_eq!(verdict(&result).0, Outcome::Waiting);
+        assert_eq!(headline(&result, |_| None).0, Outcome::Waiting);
         result.settled = true;
-        assert_eq!(verdict(&result).0, Outcome::Intact);
+        assert_eq!(headline(&result, |_| None).0, Outcome::Intact);
         result.anomalies.double_shipments = 1;
-        assert_eq!(verdict(&result).0, Outcome::Broken);
+        assert_eq!(headline(&result, |_| None).0, Outcome::Broken);
     }
 
     #[test]
@@ -318,10 +275,10 @@ mod tests {
         let mut result = ActionResult::new(1, Action::Poison {}, Protections::ON);
         (result.orders, result.settled) = (vec![53], true);
         result.rows.insert(DEAD_LETTERS.to_owned(), vec![Default::default()]);
-        assert_eq!(verdict(&result).0, Outcome::Waiting);
+        assert_eq!(headline(&result, |_| None).0, Outcome::Waiting);
         result.counters.orders = 1;
-        assert!(verdict(&result).1.contains("has not shipped"));
+        assert!(headline(&result, |_| None).1.contains("has not shipped"));
         result.rows.insert(SHIPMENTS.to_owned(), vec![Default::default()]);
-        assert!(verdict(&result).1.contains("has shipped"));
+        assert!(headline(&result, |_| None).1.contains("has shipped"));
     }
 }

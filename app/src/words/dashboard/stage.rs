@@ -127,7 +127,7 @@ pub enum Tone {
 }
 
 impl Tone {
-    fn says(self, label: &str, text: impl Into<String>) -> Caption {
+    pub fn says(self, label: &str, text: impl Into<String>) -> Caption {
         Caption { label: label.to_owned(), text: text.into(), tone: self, is_running: false }
     }
 }

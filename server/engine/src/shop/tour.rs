@@ -6,7 +6,7 @@ use futures::future::try_join_all;
 use lab::event::Value;
 use lab::names::ORDERS;
 use lab::shop::{
-    Action, ActionResult, Link, OrderRequest, Settings, StepKind, TOUR, TourRecording, TourStop, Trace,
+    Action, ActionResult, Link, OrderRequest, Settings, StepKind, TourRecording, TourStop, Trace, scenes,
 };
 use tokio::time::{sleep, timeout};
 
@@ -52,8 +52,11 @@ pub async fn record_triggers(
 /// When a shop cannot start, or does not settle in time.
 pub async fn record_tour(lab: Lab) -> Result<TourRecording, SystemError> {
     let systems = Systems::new(lab);
-    let recorded =
-        timeout(RECORDING_MAX, try_join_all(TOUR.map(|stops| record_stops(&systems, stops)))).await;
+    let recorded = timeout(
+        RECORDING_MAX,
+        try_join_all(scenes::TOUR.map(|scene| record_stops(&systems, TourStop::all_of(scene)))),
+    )
+    .await;
     systems.close().await;
     let too_slow = |_| SystemError::Unavailable("The tour's shops did not settle in time.".into());
     let mut recording = TourRecording::default();
@@ -61,7 +64,7 @@ pub async fn record_tour(lab: Lab) -> Result<TourRecording, SystemError> {
     Ok(recording)
 }
 
-async fn record_stops(systems: &Systems, stops: &[TourStop]) -> Result<Vec<Vec<Trace>>, SystemError> {
+async fn record_stops(systems: &Systems, stops: Vec<TourStop>) -> Result<Vec<Vec<Trace>>, SystemError> {
     let mut settings = Settings::default();
     settings.traffic.orders_per_s = Some(0);
     let system = systems.start(settings, Priority::InTurn).await?;

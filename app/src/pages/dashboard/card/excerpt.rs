@@ -1,10 +1,9 @@
 //! Shows the few rows of a result that prove its verdict.
 
 use lab::event::Value;
-use lab::names::{INBOX, ORDERS, OUTBOX, SHIPMENTS, STOCK, VIEW};
+use lab::names::{INBOX, ORDERS, OUTBOX, STOCK, VIEW};
 use lab::shop::{
-    Action, ActionResult, BUFFER, COMPENSATIONS, DEAD_LETTERS, Process, RowFilter, TABLES, TableRow, WRITERS,
-    writer_of,
+    ActionResult, AnomalyKind, BUFFER, DEAD_LETTERS, Metric, RowFilter, TABLES, TableRow, WRITERS, writer_of,
 };
 use leptos::prelude::*;
 
@@ -16,43 +15,31 @@ use crate::words::dashboard::{milliseconds, result as words};
 /// The most rows of one table.
 const ROWS_MAX: usize = 2;
 
-/// The tables in which a trigger shows.
-const fn tables_of(trigger: &Action) -> &'static [&'static str] {
-    match trigger {
-        Action::Burst { .. } | Action::FlashSale { .. } | Action::PauseHolder {} => &[STOCK, ORDERS],
-        Action::DeclinePayment {} => &[STOCK, ORDERS, COMPENSATIONS],
-        Action::Restock { .. } => &[STOCK],
-        Action::LoseResponse {} => &[ORDERS, "requests"],
-        Action::Crash { target: Process::Service } | Action::Cut { .. } => &[ORDERS, OUTBOX, VIEW, SHIPMENTS],
-        Action::Duplicate {} | Action::Crash { .. } | Action::Rebalance {} => &[SHIPMENTS, INBOX],
-        Action::Poison {} | Action::Redrive {} => &[DEAD_LETTERS, BUFFER, VIEW, SHIPMENTS],
-        _ => &[ORDERS, VIEW],
-    }
-}
-
-fn columns_of(table: &str, trigger: &Action) -> &'static [&'static str] {
-    match (table, trigger) {
-        (STOCK, Action::DeclinePayment {}) => &["product", "amount", "returned"],
-        (STOCK, _) => &["product", "supplied", "amount"],
-        (ORDERS, Action::LoseResponse {}) => &["id", "request_key"],
-        (ORDERS, Action::Burst { .. } | Action::FlashSale { .. } | Action::PauseHolder {}) => {
-            &["id", "product"]
-        }
-        (ORDERS, _) => &["id", "status"],
-        (OUTBOX, _) => &["id", "state"],
-        (INBOX, _) => &["id"],
-        (VIEW | BUFFER, _) => &["order_id", "status"],
-        (DEAD_LETTERS, _) => &["id", "deliveries"],
+/// The columns of a table in which these anomalies would show.
+fn columns_of(table: &str, anomalies: &[AnomalyKind]) -> &'static [&'static str] {
+    match table {
+        STOCK if anomalies.contains(&AnomalyKind::StrandedUnits) => &["product", "amount", "returned"],
+        STOCK => &["product", "supplied", "amount"],
+        ORDERS if anomalies.contains(&AnomalyKind::DuplicateOrders) => &["id", "request_key"],
+        ORDERS if anomalies.contains(&AnomalyKind::LostUpdates) => &["id", "product"],
+        ORDERS => &["id", "status"],
+        OUTBOX => &["id", "state"],
+        INBOX => &["id"],
+        VIEW | BUFFER => &["order_id", "status"],
+        DEAD_LETTERS => &["id", "deliveries"],
         _ => &["id", "order_id"],
     }
 }
 
 /// Renders the rows, by table. A table's name opens it at those rows.
 pub fn excerpt(shop: Shop, result: &ActionResult) -> AnyView {
-    if result.trigger == (Action::HotKey {}) && !result.slowest_ms.is_empty() {
+    let description = result.trigger.description();
+    let is_about_waits =
+        description.anomalies.is_empty() && (description.metric)(result.protections) == Some(Metric::Writers);
+    if is_about_waits && !result.slowest_ms.is_empty() {
         return waits(result);
     }
-    let usual = tables_of(&result.trigger);
+    let usual = description.tables;
     let is_wrong =
         |table: &&&str| !usual.contains(*table) && result.wrong.get(**table).is_some_and(|it| !it.is_empty());
     let tables = usual.iter().chain(TABLES.iter().filter(is_wrong));
@@ -82,7 +69,7 @@ fn line(shop: Shop, result: &ActionResult, table: &'static str) -> AnyView {
         let is_wrong = result.mark(table, index).is_some();
         view! {
             <dd data-table=table data-wrong=is_wrong.then_some("true")>
-                {cells(row, columns_of(table, &result.trigger))}
+                {cells(row, columns_of(table, result.trigger.description().anomalies))}
                 {is_wrong.then(|| view! { <span class="visually-hidden">{words::WRONG}</span> })}
             </dd>
         }

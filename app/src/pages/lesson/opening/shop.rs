@@ -4,10 +4,11 @@ use lab::shop::Protections;
 use leptos::prelude::*;
 
 use super::controls;
+use crate::pages::dashboard::scene_link;
 use crate::pages::lesson::plan::{Plan, RecordedTrigger};
 use crate::parts::shop_stage::{self, Extras, Player, Scene, Surroundings, Verdict};
 use crate::platform::reactive::{attribute, effect};
-use crate::words::dashboard::result::{Outcome, headline};
+use crate::words::dashboard::result::Outcome;
 use crate::words::opening as words;
 
 /// One trigger's scene, and the audit's verdict on it.
@@ -25,7 +26,7 @@ fn acts(triggers: Vec<RecordedTrigger>) -> Vec<Act> {
             scene.follow(&before.scene);
         }
         scene.traces = traces;
-        let (outcome, sentence) = headline(&result);
+        let (outcome, sentence) = shop_stage::triggers::headline(&result);
         let verdict = Verdict { sentence: format!("{sentence}."), is_broken: outcome == Outcome::Broken };
         acts.push(Act { scene, verdict: (outcome != Outcome::Waiting).then_some(verdict) });
     }
@@ -59,7 +60,7 @@ pub fn show(plan: &'static Plan, sides: Vec<Vec<RecordedTrigger>>) -> AnyView {
         Memo::new(move |_| act(started.get().unwrap_or(0))?.verdict.filter(|_| player.has_ended.get()));
     let around = Memo::new(move |_| player.shown.with(Surroundings::recorded));
     let extras = Extras { verdict, button: ().into_any(), tools: ().into_any() };
-    let address = attribute(move || plan.sides.get(side.get())?.dashboard_address());
+    let address = attribute(move || scene_link::address(plan.sides.get(side.get())?.spec));
     view! {
         {controls(plan, side, Callback::new(move |()| start(0)))}
         {shop_stage::stage(player, around, Some(extras))}

@@ -1,184 +1,24 @@
-//! Lists each lesson's opening scene and main questions. A question that the scene answers is not a main one.
+//! Lists each lesson's idea and main questions. A question that the lesson's scene answers is not a main one.
 
-use lab::shop::{Action, Link, Process};
-
-use super::Ending::{self, Broken, Intact};
-use super::{Plan, Side};
 use crate::words::opening as words;
 
-const CUT: Action = Action::Cut { target: Link::Broker };
-const RESTORE: Action = Action::Restore { target: Link::Broker };
-const UNPROTECTED: &str = "stock=none&requests=none&publishing=after-commit&routing=shared-queue&dedup=none&ordering=last-write-wins";
-
-const fn shop(query: &'static str, triggers: &'static [Action], ending: Ending) -> Side {
-    Side { query, triggers, ending }
-}
-
-/// A side that shows a lab's run, which the lesson's file in `engine` defines.
-const fn run(ending: Ending) -> Side {
-    Side { query: "", triggers: &[], ending }
-}
-
-pub static ALL: [Plan; 17] = [
-    Plan {
-        lesson: "lost-update",
-        texts: &words::LOST_UPDATE,
-        sides: [
-            shop("stock=mutex", &[Action::Burst { clients: Some(4) }], Intact),
-            shop("stock=mutex&replicas=2", &[Action::Burst { clients: Some(4) }], Broken),
-        ],
-        first_side: 1,
-        questions: &[1, 2, 3],
-    },
-    Plan {
-        lesson: "wait-your-turn",
-        texts: &words::WAIT_YOUR_TURN,
-        sides: [
-            shop("stock=none", &[Action::Burst { clients: Some(2) }], Broken),
-            shop("stock=row-lock", &[Action::Burst { clients: Some(2) }], Intact),
-        ],
-        first_side: 1,
-        questions: &[1, 3],
-    },
-    Plan {
-        lesson: "versions",
-        texts: &words::VERSIONS,
-        sides: [
-            shop("stock=none", &[Action::Burst { clients: Some(2) }], Broken),
-            shop("", &[Action::Burst { clients: Some(2) }], Intact),
-        ],
-        first_side: 1,
-        questions: &[1, 3, 2],
-    },
-    Plan {
-        lesson: "two-rows",
-        texts: &words::TWO_ROWS,
-        sides: [run(Intact), run(Broken)],
-        first_side: 1,
-        questions: &[1, 2],
-    },
-    Plan {
-        lesson: "levels",
-        texts: &words::LEVELS,
-        sides: [run(Broken), run(Intact)],
-        first_side: 0,
-        questions: &[1, 3, 4],
-    },
-    Plan {
-        lesson: "leases",
-        texts: &words::LEASES,
-        sides: [
-            shop("stock=unfenced-lock", &[Action::PauseHolder {}], Broken),
-            shop("stock=distributed-lock", &[Action::PauseHolder {}], Intact),
-        ],
-        first_side: 1,
-        questions: &[2, 3, 6],
-    },
-    Plan {
-        lesson: "undo",
-        texts: &words::UNDO,
-        sides: [
-            shop("compensation=none", &[Action::DeclinePayment {}], Broken),
-            shop("", &[Action::DeclinePayment {}], Intact),
-        ],
-        first_side: 1,
-        questions: &[7, 2, 4],
-    },
-    Plan {
-        lesson: "out-of-order",
-        texts: &words::OUT_OF_ORDER,
-        sides: [
-            shop("routing=shared-queue&ordering=last-write-wins", &[Action::Reorder {}], Broken),
-            shop("routing=shared-queue", &[Action::Reorder {}], Intact),
-        ],
-        first_side: 1,
-        questions: &[3, 4, 5],
-    },
-    Plan {
-        lesson: "in-line",
-        texts: &words::IN_LINE,
-        sides: [
-            shop("stock=single-writer", &[Action::Burst { clients: Some(4) }], Intact),
-            shop("stock=single-writer", &[Action::HotKey {}], Intact),
-        ],
-        first_side: 1,
-        questions: &[1, 2, 3],
-    },
-    Plan {
-        lesson: "dead-letters",
-        texts: &words::DEAD_LETTERS,
-        sides: [
-            shop("", &[Action::Poison {}], Intact),
-            shop("", &[Action::Poison {}, Action::Redrive {}], Intact),
-        ],
-        first_side: 0,
-        questions: &[1, 2, 3],
-    },
-    Plan {
-        lesson: "kafka",
-        texts: &words::KAFKA,
-        sides: [
-            shop("ordering=last-write-wins", &[Action::AddPartition {}], Broken),
-            shop("", &[Action::AddPartition {}], Intact),
-        ],
-        first_side: 0,
-        questions: &[1, 2, 3],
-    },
-    Plan {
-        lesson: "once-more",
-        texts: &words::ONCE_MORE,
-        sides: [
-            shop("dedup=none", &[Action::Duplicate {}], Broken),
-            shop("", &[Action::Duplicate {}], Intact),
-        ],
-        first_side: 1,
-        questions: &[1, 3, 5],
-    },
-    Plan {
-        lesson: "another-service",
-        texts: &words::ANOTHER_SERVICE,
-        sides: [
-            shop("requests=none", &[Action::LoseResponse {}], Broken),
-            shop("", &[Action::LoseResponse {}], Intact),
-        ],
-        first_side: 1,
-        questions: &[1, 3],
-    },
-    Plan {
-        lesson: "ack-timeout",
-        texts: &words::ACK_TIMEOUT,
-        sides: [
-            shop("dedup=none", &[Action::Rebalance {}], Broken),
-            shop("", &[Action::Rebalance {}], Intact),
-        ],
-        first_side: 0,
-        questions: &[3, 4, 5],
-    },
-    Plan {
-        lesson: "two-systems",
-        texts: &words::TWO_SYSTEMS,
-        sides: [
-            shop("publishing=after-commit", &[Action::Crash { target: Process::Service }], Broken),
-            shop("", &[Action::Crash { target: Process::Service }], Intact),
-        ],
-        first_side: 0,
-        questions: &[2, 3, 4],
-    },
-    Plan {
-        lesson: "relay",
-        texts: &words::RELAY,
-        sides: [shop("publishing=after-commit", &[CUT], Broken), shop("", &[CUT, RESTORE], Intact)],
-        first_side: 1,
-        questions: &[1, 2, 4],
-    },
-    Plan {
-        lesson: "whole-way",
-        texts: &words::WHOLE_WAY,
-        sides: [
-            shop(UNPROTECTED, &[Action::Crash { target: Process::Consumer }], Broken),
-            shop("", &[Action::Crash { target: Process::Consumer }], Intact),
-        ],
-        first_side: 1,
-        questions: &[1, 2, 3],
-    },
+/// A lesson's name, its idea, the side on which its scene opens, and its main questions.
+pub const ALL: [(&str, &str, usize, &[usize]); 17] = [
+    ("lost-update", words::LOST_UPDATE, 1, &[1, 2, 3]),
+    ("wait-your-turn", words::WAIT_YOUR_TURN, 1, &[1, 3]),
+    ("versions", words::VERSIONS, 1, &[1, 3, 2]),
+    ("two-rows", words::TWO_ROWS, 1, &[1, 2]),
+    ("levels", words::LEVELS, 0, &[1, 3, 4]),
+    ("leases", words::LEASES, 1, &[2, 3, 6]),
+    ("undo", words::UNDO, 1, &[7, 2, 4]),
+    ("out-of-order", words::OUT_OF_ORDER, 1, &[3, 4, 5]),
+    ("in-line", words::IN_LINE, 1, &[1, 2, 3]),
+    ("dead-letters", words::DEAD_LETTERS, 0, &[1, 2, 3]),
+    ("kafka", words::KAFKA, 0, &[1, 2, 3]),
+    ("once-more", words::ONCE_MORE, 1, &[1, 3, 5]),
+    ("another-service", words::ANOTHER_SERVICE, 1, &[1, 3]),
+    ("ack-timeout", words::ACK_TIMEOUT, 0, &[3, 4, 5]),
+    ("two-systems", words::TWO_SYSTEMS, 0, &[2, 3, 4]),
+    ("relay", words::RELAY, 1, &[1, 2, 4]),
+    ("whole-way", words::WHOLE_WAY, 1, &[1, 2, 3]),
 ];

@@ -1,21 +1,43 @@
 //! Shows the cost of a single writer: one product fills its queue, and its other products wait too.
 
-use lab::shop::{HOT_KEY_ORDERS, Protection, StepKind, WRITERS};
+use lab::shop::{Action, HOT_KEY_ORDERS, Protection, StepKind, Trigger, WRITERS};
 
+use super::{Group, TriggerButton, TriggerView};
 use crate::parts::shop_stage::close_up::writers;
 use crate::parts::shop_stage::picture::{Picture, Request};
 use crate::parts::shop_stage::scene::Scene;
 use crate::parts::shop_stage::script::{Cue, Script, Shot};
-use crate::words::dashboard::stage::{Caption, openings, requests};
+use crate::words::dashboard::number;
+use crate::words::dashboard::stage::{Caption, Tone, requests};
 
-pub fn script() -> Script {
+pub const HOT_KEY: TriggerView = TriggerView {
+    trigger: Trigger::HotKey,
+    label: "Hot key",
+    button: Some(TriggerButton {
+        action: &Action::HotKey {},
+        group: Group::Service,
+        key: None,
+        help: |_| "Hot key: many orders for one product queue at its single writer, and that writer's other products wait too.",
+    }),
+    fault: |_| format!("{HOT_KEY_ORDERS} orders for one product, and a few for others"),
+    success: |result| {
+        let slowest_ms = result.slowest_ms.values().max().filter(|_| !result.orders.is_empty())?;
+        Some(format!("The data is right, but an order took {} ms", number(*slowest_ms as f64)))
+    },
+    script: |_| script(),
+};
+
+fn script() -> Script {
     Script {
         guard: Some(Protection::Stock),
         tell,
         ending,
         shot: |_| Shot::CloseUp(writers::draw),
         orders: HOT_KEY_ORDERS + u64::from(WRITERS),
-        ..Script::new(openings::hot_key(HOT_KEY_ORDERS))
+        ..Script::new(Tone::Plain.says(
+            "A hot product",
+            format!("{HOT_KEY_ORDERS} customers order one product, and a few order others."),
+        ))
     }
 }
 

@@ -1,20 +1,38 @@
 //! Shows the holder of a lock that pauses for longer than its lease, and then writes.
 
-use lab::shop::{Protection, StepKind};
+use lab::shop::{Action, Protection, StepKind, Trigger};
 
+use super::{Group, TriggerButton, TriggerView};
 use crate::parts::shop_stage::close_up::lock_service;
 use crate::parts::shop_stage::picture::Picture;
 use crate::parts::shop_stage::scene::Scene;
 use crate::parts::shop_stage::script::{Cue, Script, Shot};
-use crate::words::dashboard::stage::{Caption, openings, requests};
+use crate::words::dashboard::result::{first_order, none_lost};
+use crate::words::dashboard::stage::{Caption, Tone, requests};
 
-pub fn script() -> Script {
+pub const PAUSE_HOLDER: TriggerView = TriggerView {
+    trigger: Trigger::PauseHolder,
+    label: "Pause holder",
+    button: Some(TriggerButton {
+        action: &Action::PauseHolder {},
+        group: Group::Service,
+        key: None,
+        help: |_| "Pause holder: an order pauses until its lock has expired, and then writes. Protection: a distributed lock with fencing.",
+    }),
+    fault: |result| format!("{} outlasts its lock, and another order takes it", first_order(result)),
+    success: none_lost,
+    script: |_| script(),
+};
+
+fn script() -> Script {
     Script {
         guard: Some(Protection::Stock),
         tell,
         ending,
         shot: |_| Shot::CloseUp(lock_service::draw),
-        ..Script::new(openings::pause_holder())
+        ..Script::new(
+            Tone::Plain.says("The lock is taken", "An order asks the lock service for the stock's lock."),
+        )
     }
 }
 

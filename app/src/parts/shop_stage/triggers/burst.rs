@@ -1,15 +1,56 @@
 //! Shows many orders for one stock row: a burst, or a flash sale.
 
-use lab::shop::{Protection, StepKind, Stock};
+use lab::shop::{Action, BURST_CLIENTS_DEFAULT, Protection, StepKind, Stock, Trigger};
 
+use super::{Group, TriggerButton, TriggerView};
 use crate::parts::shop_stage::close_up::{attempts, replicas, writers};
 use crate::parts::shop_stage::picture::{Picture, Request};
 use crate::parts::shop_stage::scene::Scene;
 use crate::parts::shop_stage::script::{Cue, Script, Shot, Subject};
-use crate::words::dashboard::stage::{Caption, openings, requests};
+use crate::words::dashboard::result::none_lost;
+use crate::words::dashboard::sale;
+use crate::words::dashboard::stage::{Caption, Tone, requests};
 
-pub fn script(clients: u64) -> Script {
-    Script { opening: openings::burst(clients), tell, ending, shot, orders: clients, ..flash_sale() }
+pub const BURST: TriggerView = TriggerView {
+    trigger: Trigger::Burst,
+    label: "Burst",
+    button: Some(TriggerButton {
+        action: &Action::Burst { clients: None },
+        group: Group::Service,
+        key: Some("1"),
+        help: |_| "Burst: 16 customers order one product at the same moment. Protection: a lock, or an atomic update.",
+    }),
+    fault: |result| format!("{} customers order one product at once", clients(&result.trigger)),
+    success: none_lost,
+    script: |action| script(clients(action)),
+};
+
+pub const FLASH_SALE: TriggerView = TriggerView {
+    trigger: Trigger::FlashSale,
+    label: sale::TITLE,
+    button: None,
+    fault: |_| "customers compete for a few tickets".to_owned(),
+    success: none_lost,
+    script: |_| flash_sale(),
+};
+
+// The button's help names the number.
+const _: () = assert!(BURST_CLIENTS_DEFAULT == 16);
+
+const fn clients(action: &Action) -> u64 {
+    if let Action::Burst { clients: Some(clients) } = action { *clients } else { BURST_CLIENTS_DEFAULT }
+}
+
+fn script(clients: u64) -> Script {
+    Script {
+        opening: Tone::Plain
+            .says("Orders at once", format!("{clients} customers order one product at once.")),
+        tell,
+        ending,
+        shot,
+        orders: clients,
+        ..flash_sale()
+    }
 }
 
 /// A close-up of two orders. The lesson asks how the database reports a conflict, so no sentence says that.
@@ -25,12 +66,15 @@ pub fn two_orders() -> Script {
     }
 }
 
-pub fn flash_sale() -> Script {
+fn flash_sale() -> Script {
     Script {
         subject: Subject::Race,
         guard: Some(Protection::Stock),
         tell: tell_race,
-        ..Script::new(openings::flash_sale())
+        ..Script::new(
+            Tone::Plain
+                .says("Flash sale", "Flash sale: every press of Buy is an order for the same stock row."),
+        )
     }
 }
 

@@ -1,21 +1,37 @@
 //! Shows a consumer that stalls on an event, while the next one waits or goes to another consumer.
 
-use lab::shop::{Protection, StepKind};
+use lab::shop::{Action, Protection, StepKind, Trigger};
 
+use super::{Group, TriggerButton, TriggerView};
 use crate::parts::shop_stage::moments::overtaking;
 use crate::parts::shop_stage::overview::stall_mark;
 use crate::parts::shop_stage::picture::LAST_VERSION;
 use crate::parts::shop_stage::script::{Cue, Script};
-use crate::words::dashboard::stage::{Caption, events, openings};
+use crate::words::dashboard::result::{first_order, view_says};
+use crate::words::dashboard::stage::{Caption, Tone, events};
 
 const STALLED_VERSION: u8 = LAST_VERSION - 1;
 
-pub fn script() -> Script {
+pub const SLOW_CONSUMER: TriggerView = TriggerView {
+    trigger: Trigger::SlowConsumer,
+    label: "Slow consumer",
+    button: Some(TriggerButton {
+        action: &Action::SlowConsumer {},
+        group: Group::Broker,
+        key: Some("6"),
+        help: |_| "Slow consumer: one consumer stalls while it holds an event. Protection: partition by key, or version check.",
+    }),
+    fault: |result| format!("it stalls on \u{201c}paid\u{201d} of {}", first_order(result)),
+    success: view_says,
+    script: |_| script(),
+};
+
+fn script() -> Script {
     Script {
         guard: Some(Protection::Routing),
         tell,
         marks: |scene, picture| stall_mark(scene, picture, STALLED_VERSION),
-        ..Script::new(openings::slow_consumer())
+        ..Script::new(Tone::Plain.says("An order", "An order is placed, and its consumer will stall."))
     }
 }
 

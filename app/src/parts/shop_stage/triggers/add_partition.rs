@@ -1,22 +1,40 @@
 //! Shows a new partition, to which an order's key moves while one of its events waits in the old one.
 
-use lab::shop::{Protection, StepKind};
+use lab::shop::{Action, Protection, StepKind, Trigger};
 
+use super::{Group, TriggerButton, TriggerView};
 use crate::parts::shop_stage::layout::{Part, Spot};
 use crate::parts::shop_stage::moments::overtaking;
 use crate::parts::shop_stage::picture::{EventChip, LAST_VERSION, Picture, Place};
 use crate::parts::shop_stage::scene::Scene;
 use crate::parts::shop_stage::script::{Cue, Script, Shot};
 use crate::parts::shop_stage::sprite::Sprite;
-use crate::words::dashboard::stage::{self as words, Caption, Tone, events, openings};
+use crate::words::dashboard::result::{first_order, view_says};
+use crate::words::dashboard::stage::{self as words, Caption, Tone, events};
 
-pub fn script() -> Script {
+pub const ADD_PARTITION: TriggerView = TriggerView {
+    trigger: Trigger::AddPartition,
+    label: "Add partition",
+    button: Some(TriggerButton {
+        action: &Action::AddPartition {},
+        group: Group::Broker,
+        key: None,
+        help: |_| "Add partition: an order's key moves while its event waits in the old partition. Protection: version check, or buffer.",
+    }),
+    fault: |result| format!("{} moves to the new partition while its event waits", first_order(result)),
+    success: view_says,
+    script: |_| script(),
+};
+
+fn script() -> Script {
     Script {
         guard: Some(Protection::Ordering),
         tell,
         shot: |_| Shot::Delivery,
         marks,
-        ..Script::new(openings::add_partition())
+        ..Script::new(
+            Tone::Plain.says("An order", "An order is placed. Its key picks its events' partition."),
+        )
     }
 }
 

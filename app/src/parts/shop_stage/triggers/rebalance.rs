@@ -1,18 +1,36 @@
 //! Shows a consumer that stalls until another one takes its partition over.
 
-use lab::shop::{Protection, StepKind};
+use lab::shop::{Action, Protection, StepKind, Trigger};
 
+use super::{Group, TriggerButton, TriggerView};
 use crate::parts::shop_stage::overview::stall_mark;
 use crate::parts::shop_stage::picture::{LAST_VERSION, Place};
 use crate::parts::shop_stage::script::{Cue, Script};
-use crate::words::dashboard::stage::{Caption, events, openings};
+use crate::words::dashboard::result::first_order;
+use crate::words::dashboard::stage::{Caption, Tone, events};
 
-pub fn script() -> Script {
+pub const REBALANCE: TriggerView = TriggerView {
+    trigger: Trigger::Rebalance,
+    label: "Rebalance",
+    button: Some(TriggerButton {
+        action: &Action::Rebalance {},
+        group: Group::Menu,
+        key: None,
+        help: |_| "A consumer stalls, loses its partition, and goes on beside the new owner.",
+    }),
+    fault: |result| format!("a stalled consumer and its successor both handle {}", first_order(result)),
+    success: |_| None,
+    script: |_| script(),
+};
+
+fn script() -> Script {
     Script {
         guard: Some(Protection::Dedup),
         tell,
         marks: |scene, picture| stall_mark(scene, picture, LAST_VERSION),
-        ..Script::new(openings::rebalance())
+        ..Script::new(
+            Tone::Plain.says("An order", "An order is placed, and its consumer will stall for too long."),
+        )
     }
 }
 

@@ -1,0 +1,343 @@
+//! Describes each trigger once, for the server and the page: what it needs, what it harms, and what protects against it.
+
+use super::DEAD_LETTERS;
+use super::report::{AnomalyKind, BUFFER, COMPENSATIONS, Metric};
+use super::settings::{
+    Engines, Ordering, Protection, Protections, ProtectionsPatch, Publishing, Routing, Stock, named,
+};
+use crate::spec::names::{INBOX, ORDERS, OUTBOX, SHIPMENTS, STOCK, VIEW};
+
+named! {
+    /// An action's kind together with its target, in the order of the dashboard's buttons.
+    #[non_exhaustive]
+    Trigger as "SystemTrigger" {
+        /// Concurrent orders for one product.
+        Burst = "burst",
+        /// A lost response, and the retry.
+        LoseResponse = "lose-response",
+        /// Many orders at one writer.
+        HotKey = "hot-key",
+        /// A pause that outlasts a lease.
+        PauseHolder = "pause-holder",
+        /// An order that is cancelled.
+        DeclinePayment = "decline-payment",
+        /// A crash between commit and publish.
+        CrashService = "crash-service",
+        /// The start of a broker's outage.
+        CutBroker = "cut-broker",
+        /// The end of a broker's outage.
+        RestoreBroker = "restore-broker",
+        /// A consumer that stalls.
+        SlowConsumer = "slow-consumer",
+        /// A key that moves to a new partition.
+        AddPartition = "add-partition",
+        /// A second delivery.
+        Duplicate = "duplicate",
+        /// Two events that swap.
+        Reorder = "reorder",
+        /// A stall that outlasts the ack timeout.
+        Rebalance = "rebalance",
+        /// A crash between publishing a row and marking it.
+        CrashRelay = "crash-relay",
+        /// A crash between commit and acknowledgement.
+        CrashConsumer = "crash-consumer",
+        /// The start of a database's outage.
+        CutDatabase = "cut-database",
+        /// The end of a database's outage.
+        RestoreDatabase = "restore-database",
+        /// An event that cannot be read.
+        Poison = "poison",
+        /// A second publish of the dead letters.
+        Redrive = "redrive",
+        /// New units.
+        Restock = "restock",
+        /// The start of a sale.
+        FlashSale = "flash-sale",
+        /// The end of a sale.
+        EndSale = "end-sale",
+        /// A return to the first rows.
+        Reset = "reset",
+        /// An order whose events wait for the user.
+        Hold = "hold",
+        /// The delivery of one held event.
+        Deliver = "deliver",
+        /// The delivery of all held events.
+        Release = "release",
+    }
+}
+
+/// A setting without which a trigger has no meaning. The server refuses the trigger, and the page offers the setting.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct Need {
+    /// The name of a switch, or `engine.store`.
+    pub setting: &'static str,
+    /// A value with which the trigger applies.
+    pub value: &'static str,
+    /// The sentence of the API's refusal.
+    pub reason: &'static str,
+}
+
+impl Need {
+    /// The patch that makes the setting; `None` for an engine, which only a new system can have.
+    pub fn patch(self) -> Option<ProtectionsPatch> {
+        ProtectionsPatch::of(Protection::named(self.setting)?, self.value)
+    }
+}
+
+/// A trigger's [`Need`], with its test and the words of the page's offer.
+#[derive(Debug, Clone, Copy)]
+#[non_exhaustive]
+pub struct Requirement {
+    /// The setting.
+    pub need: Need,
+    /// The end of the sentence "The trigger needs".
+    pub summary: &'static str,
+    /// The label of the button that makes the setting.
+    pub offer: &'static str,
+    pub(super) is_met: fn(Protections, &Engines) -> bool,
+}
+
+/// The facts about one trigger.
+#[derive(Debug, Clone, Copy)]
+#[non_exhaustive]
+pub struct Description {
+    /// The setting that the trigger needs.
+    pub requirement: Option<Requirement>,
+    /// The protections against the trigger. Each is enough, but held events need both of theirs.
+    pub protections: &'static [Protection],
+    /// The anomalies that the trigger causes without a protection.
+    pub anomalies: &'static [AnomalyKind],
+    /// The tables that show the trigger's effect.
+    pub tables: &'static [&'static str],
+    /// The metric that shows the effect best.
+    pub metric: fn(Protections) -> Option<Metric>,
+    /// The lesson that explains the effect.
+    pub lesson: fn(Protections) -> Option<&'static str>,
+}
+
+impl Description {
+    /// Whether the trigger's orders compete for one stock row.
+    pub fn is_race(&self) -> bool {
+        self.anomalies.contains(&AnomalyKind::LostUpdates)
+    }
+
+    /// Whether the trigger lets a lease expire. No other trigger defeats an unfenced lock.
+    pub fn expires_lease(&self) -> bool {
+        self.requirement.is_some_and(|required| required.need.value == Stock::UnfencedLock.name())
+    }
+}
+
+impl Trigger {
+    /// The facts about this trigger.
+    pub const fn description(self) -> Description {
+        match self {
+            Self::Burst => BURST,
+            Self::FlashSale => Description { metric: |_| None, ..BURST },
+            Self::LoseResponse => LOSE_RESPONSE,
+            Self::HotKey => HOT_KEY,
+            Self::PauseHolder => PAUSE_HOLDER,
+            Self::DeclinePayment => DECLINE_PAYMENT,
+            Self::CrashService => Description { lesson: |_| Some("two-systems"), ..CUT_BROKER },
+            Self::CutBroker | Self::RestoreBroker => CUT_BROKER,
+            Self::SlowConsumer => SLOW_CONSUMER,
+            Self::AddPartition => ADD_PARTITION,
+            Self::Duplicate => DUPLICATE,
+            Self::Reorder => REORDER,
+            Self::Rebalance => REBALANCE,
+            Self::CrashRelay => CRASH_RELAY,
+            Self::CrashConsumer => Description { metric: |_| None, ..DUPLICATE },
+            Self::CutDatabase | Self::RestoreDatabase => CUT_DATABASE,
+            Self::Poison => POISON,
+            Self::Redrive => Description { metric: |_| Some(Metric::Lag), ..POISON },
+            Self::Restock | Self::EndSale | Self::Reset => HARMLESS,
+            Self::Hold | Self::Deliver | Self::Release => HOLD,
+        }
+    }
+}
+
+/// The metric that a protection moves, or the orders while that protection is off.
+fn if_on(all: Protections, protection: Protection, metric: Metric) -> Option<Metric> {
+    Some(if all.is_on(protection) { metric } else { Metric::Orders })
+}
+
+const HARMLESS: Description = Description {
+    requirement: None,
+    protections: &[],
+    anomalies: &[],
+    tables: &[STOCK],
+    metric: |_| None,
+    lesson: |_| None,
+};
+
+const BURST: Description = Description {
+    requirement: None,
+    protections: &[Protection::Stock],
+    anomalies: &[AnomalyKind::LostUpdates, AnomalyKind::Oversold],
+    tables: &[STOCK, ORDERS],
+    metric: |all| match all.stock {
+        Stock::None | Stock::AtomicUpdate => Some(Metric::Orders),
+        Stock::SingleWriter => Some(Metric::Writers),
+        _ => Some(Metric::Conflicts),
+    },
+    lesson: |all| match all.stock {
+        Stock::Optimistic => Some("versions"),
+        Stock::RowLock => Some("wait-your-turn"),
+        Stock::DistributedLock | Stock::UnfencedLock => Some("leases"),
+        Stock::SingleWriter => Some("in-line"),
+        Stock::None | Stock::AtomicUpdate | Stock::Mutex => Some("lost-update"),
+    },
+};
+
+const LOSE_RESPONSE: Description = Description {
+    requirement: None,
+    protections: &[Protection::Requests],
+    anomalies: &[AnomalyKind::DuplicateOrders],
+    tables: &[ORDERS, "requests"],
+    metric: |all| if_on(all, Protection::Requests, Metric::Duplicates),
+    lesson: |_| Some("another-service"),
+};
+
+const HOT_KEY: Description = Description {
+    requirement: Some(Requirement {
+        need: Need {
+            setting: Protection::Stock.name(),
+            value: Stock::SingleWriter.name(),
+            reason: "There is no writer to overload; set stock to single-writer first.",
+        },
+        summary: "a single writer for each product",
+        offer: "Use single writers and run it",
+        is_met: |all, _| all.stock == Stock::SingleWriter,
+    }),
+    tables: &[ORDERS, VIEW],
+    metric: |_| Some(Metric::Writers),
+    lesson: |_| Some("in-line"),
+    ..HARMLESS
+};
+
+const PAUSE_HOLDER: Description = Description {
+    requirement: Some(Requirement {
+        need: Need {
+            setting: Protection::Stock.name(),
+            value: Stock::UnfencedLock.name(),
+            reason: "No order holds a lease; set stock to unfenced-lock or distributed-lock first.",
+        },
+        summary: "a lock that can expire",
+        offer: "Use an unfenced lock and run it",
+        is_met: |all, _| all.stock.takes_lease(),
+    }),
+    anomalies: &[AnomalyKind::LostUpdates],
+    metric: |all| (all.stock == Stock::DistributedLock).then_some(Metric::Fenced),
+    lesson: |_| Some("leases"),
+    ..BURST
+};
+
+const DECLINE_PAYMENT: Description = Description {
+    requirement: None,
+    protections: &[Protection::Compensation],
+    anomalies: &[AnomalyKind::StrandedUnits],
+    tables: &[STOCK, ORDERS, COMPENSATIONS],
+    metric: |all| if_on(all, Protection::Compensation, Metric::Compensations),
+    lesson: |_| Some("undo"),
+};
+
+const CUT_BROKER: Description = Description {
+    requirement: None,
+    protections: &[Protection::Publishing],
+    anomalies: &[AnomalyKind::LostEvents],
+    tables: &[ORDERS, OUTBOX, VIEW, SHIPMENTS],
+    metric: |_| None,
+    lesson: |_| Some("relay"),
+};
+
+const CUT_DATABASE: Description = Description {
+    requirement: Some(Requirement {
+        need: Need {
+            setting: "engine.store",
+            value: "postgres",
+            reason: "SQLite runs inside this process and has no link to cut; use a system on PostgreSQL (engine.store).",
+        },
+        summary: "PostgreSQL: SQLite has no connection to cut",
+        offer: "Choose the database",
+        is_met: |_, engines| engines.store == "postgres",
+    }),
+    tables: CUT_BROKER.tables,
+    ..HARMLESS
+};
+
+const REORDER: Description = Description {
+    requirement: None,
+    protections: &[Protection::Ordering],
+    anomalies: &[AnomalyKind::StaleViews],
+    tables: &[ORDERS, VIEW],
+    metric: |all| match all.ordering {
+        Ordering::LastWriteWins => Some(Metric::Orders),
+        Ordering::VersionCheck => Some(Metric::Stale),
+        Ordering::Buffer => Some(Metric::Buffer),
+    },
+    lesson: |_| Some("out-of-order"),
+};
+
+const SLOW_CONSUMER: Description = Description {
+    protections: &[Protection::Routing, Protection::Ordering],
+    metric: |_| Some(Metric::Lag),
+    lesson: |_| Some("in-line"),
+    ..REORDER
+};
+
+const ADD_PARTITION: Description = Description {
+    requirement: Some(Requirement {
+        need: Need {
+            setting: Protection::Routing.name(),
+            value: Routing::PartitionByKey.name(),
+            reason: "A shared queue has no keys to move; set routing to partition-by-key first.",
+        },
+        summary: "partitioning by key",
+        offer: "Switch it on and run",
+        is_met: |all, _| all.routing == Routing::PartitionByKey,
+    }),
+    lesson: |_| Some("kafka"),
+    ..REORDER
+};
+
+const DUPLICATE: Description = Description {
+    requirement: None,
+    protections: &[Protection::Dedup],
+    anomalies: &[AnomalyKind::DoubleShipments],
+    tables: &[SHIPMENTS, INBOX],
+    metric: |all| if_on(all, Protection::Dedup, Metric::Duplicates),
+    lesson: |_| Some("once-more"),
+};
+
+const REBALANCE: Description =
+    Description { metric: |_| Some(Metric::Lag), lesson: |_| Some("ack-timeout"), ..DUPLICATE };
+
+const CRASH_RELAY: Description = Description {
+    requirement: Some(Requirement {
+        need: Need {
+            setting: Protection::Publishing.name(),
+            value: Publishing::Outbox.name(),
+            reason: "Without the outbox there is no relay to crash; set publishing to outbox first.",
+        },
+        summary: "the outbox: without it there is no relay",
+        offer: "Switch it on and run",
+        is_met: |all, _| all.publishing == Publishing::Outbox,
+    }),
+    metric: |_| None,
+    lesson: |_| Some("relay"),
+    ..DUPLICATE
+};
+
+const POISON: Description = Description {
+    tables: &[DEAD_LETTERS, BUFFER, VIEW, SHIPMENTS],
+    metric: |all| Some(if all.ordering == Ordering::Buffer { Metric::Buffer } else { Metric::Lag }),
+    lesson: |_| Some("dead-letters"),
+    ..HARMLESS
+};
+
+const HOLD: Description = Description {
+    protections: &[Protection::Dedup, Protection::Ordering],
+    anomalies: &[AnomalyKind::DoubleShipments, AnomalyKind::StaleViews],
+    metric: |_| None,
+    ..REORDER
+};

@@ -1,0 +1,150 @@
+//! Lists how the page shows each trigger. A trigger's file has its button, its sentences and its picture.
+
+mod add_partition;
+mod burst;
+mod crash;
+mod cut_broker;
+mod cut_database;
+mod decline_payment;
+mod duplicate;
+mod hold;
+mod hot_key;
+mod lose_response;
+mod pause_holder;
+mod poison;
+mod rebalance;
+mod reorder;
+mod slow_consumer;
+mod upkeep;
+
+use lab::shop::{Action, ActionResult, StepKind, Trigger};
+
+use super::script::{Script, Shot, Subject};
+use crate::words::dashboard::result::{self, Outcome};
+use crate::words::dashboard::stage::openings;
+
+/// The registry. The compiler checks that it has every trigger, in their order.
+pub static ALL: [TriggerView; Trigger::ALL.len()] = [
+    burst::BURST,
+    lose_response::LOSE_RESPONSE,
+    hot_key::HOT_KEY,
+    pause_holder::PAUSE_HOLDER,
+    decline_payment::DECLINE_PAYMENT,
+    crash::CRASH_SERVICE,
+    cut_broker::CUT_BROKER,
+    cut_broker::RESTORE_BROKER,
+    slow_consumer::SLOW_CONSUMER,
+    add_partition::ADD_PARTITION,
+    duplicate::DUPLICATE,
+    reorder::REORDER,
+    rebalance::REBALANCE,
+    crash::CRASH_RELAY,
+    crash::CRASH_CONSUMER,
+    cut_database::CUT_DATABASE,
+    cut_database::RESTORE_DATABASE,
+    poison::POISON,
+    poison::REDRIVE,
+    upkeep::RESTOCK,
+    burst::FLASH_SALE,
+    upkeep::END_SALE,
+    upkeep::RESET,
+    hold::HOLD,
+    hold::DELIVER,
+    hold::RELEASE,
+];
+
+const _: () = {
+    let mut index = 0;
+    while index < ALL.len() {
+        assert!(ALL[index].trigger as usize == index, "list the triggers in the order of `Trigger`");
+        index += 1;
+    }
+};
+
+/// The page's side of one trigger.
+pub struct TriggerView {
+    trigger: Trigger,
+    pub label: &'static str,
+    /// The button in the dashboard's row; `None` if another control sends the trigger.
+    pub button: Option<TriggerButton>,
+    /// The fault that the trigger injects, for the title of its result.
+    fault: fn(&ActionResult) -> String,
+    /// The verdict on a result without anomalies, if the trigger has a better one than the general verdict.
+    success: fn(&ActionResult) -> Option<String>,
+    script: fn(&Action) -> Script,
+}
+
+/// A trigger's button on the dashboard.
+pub struct TriggerButton {
+    pub action: &'static Action,
+    pub group: Group,
+    /// The key that presses the button.
+    pub key: Option<&'static str>,
+    /// Describes the trigger as it works on the broker with this name.
+    pub help: fn(&str) -> &'static str,
+}
+
+/// The part of the stage below which a button stands, or the menu.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Group {
+    Service,
+    Outbox,
+    Broker,
+    Consumers,
+    Menu,
+}
+
+pub fn of(action: &Action) -> &'static TriggerView {
+    &ALL[action.trigger() as usize]
+}
+
+/// The title of a result: its trigger, and the fault that was injected.
+pub fn title(result: &ActionResult) -> String {
+    let view = of(&result.trigger);
+    format!("{}: {}", view.label, (view.fault)(result))
+}
+
+/// The fate of a trigger's orders, in a few words.
+pub fn headline(result: &ActionResult) -> (Outcome, String) {
+    result::headline(result, of(&result.trigger).success)
+}
+
+/// The [`headline`], followed by what the protections did.
+pub fn verdict(result: &ActionResult) -> (Outcome, String) {
+    let (outcome, sentence) = headline(result);
+    let parts: Vec<String> = std::iter::once(sentence).chain(result::counted(result)).collect();
+    (outcome, parts.join("; "))
+}
+
+/// The script of a trigger.
+pub fn script(action: &Action) -> Script {
+    (of(action).script)(action)
+}
+
+/// The script of a trigger in a lesson, which shows only the part of the shop that it is about.
+pub fn for_lesson(result: &ActionResult) -> Script {
+    match result.trigger {
+        Action::Burst { clients: Some(2) } => burst::two_orders(),
+        Action::Redrive {} => Script { shot: |_| Shot::Delivery, ..poison::redrive() },
+        Action::AddPartition {}
+        | Action::Duplicate {}
+        | Action::Poison {}
+        | Action::Rebalance {}
+        | Action::Reorder {} => Script {
+            shot: |_| Shot::Delivery,
+            begins_at: |_, step| matches!(step.kind, StepKind::Published | StepKind::Delivered),
+            ..script(&result.trigger)
+        },
+        _ => script(&result.trigger),
+    }
+}
+
+/// The script of the empty stage.
+pub fn idle() -> Script {
+    Script { subject: Subject::Background, ..Script::new(openings::idle()) }
+}
+
+/// The script of an order of the background traffic.
+pub fn background(order: u64) -> Script {
+    Script { opening: openings::background(order), tell: burst::tell_contention, ..idle() }
+}

@@ -1,0 +1,64 @@
+//! Shows a process that crashes while it has an event.
+
+use lab::shop::{Action, KAFKA, Process, Protection, Trigger};
+
+use super::{Group, TriggerButton, TriggerView};
+use crate::parts::shop_stage::script::Script;
+use crate::words::dashboard::result::first_order;
+use crate::words::dashboard::stage::Tone;
+
+pub const CRASH_SERVICE: TriggerView = TriggerView {
+    trigger: Trigger::CrashService,
+    label: "Crash service",
+    button: Some(TriggerButton {
+        action: &Action::Crash { target: Process::Service },
+        group: Group::Outbox,
+        key: Some("5"),
+        help: |_| "Crash service: a simulated crash after the commit, before the event is published. Protection: outbox.",
+    }),
+    fault: |result| format!("it commits {} as shipped, then dies", first_order(result)),
+    success: |_| None,
+    script: |_| script(Process::Service),
+};
+
+pub const CRASH_RELAY: TriggerView = TriggerView {
+    trigger: Trigger::CrashRelay,
+    label: "Crash relay",
+    button: Some(TriggerButton {
+        action: &Action::Crash { target: Process::Relay },
+        group: Group::Menu,
+        key: None,
+        help: |_| "It dies after publishing an event, before marking it as sent.",
+    }),
+    fault: |_| "it publishes, then dies before marking the rows".to_owned(),
+    success: |_| None,
+    script: |_| script(Process::Relay),
+};
+
+pub const CRASH_CONSUMER: TriggerView = TriggerView {
+    trigger: Trigger::CrashConsumer,
+    label: "Crash consumer",
+    button: Some(TriggerButton {
+        action: &Action::Crash { target: Process::Consumer },
+        group: Group::Menu,
+        key: None,
+        help: |broker| match broker {
+            KAFKA => "It dies after its transaction, before it commits the offset.",
+            _ => "It dies after its commit, before its acknowledgement.",
+        },
+    }),
+    fault: |result| format!("it ships {}, then dies before its ack", first_order(result)),
+    success: |_| None,
+    script: |_| script(Process::Consumer),
+};
+
+fn script(process: Process) -> Script {
+    let guard = if process == Process::Service { Protection::Publishing } else { Protection::Dedup };
+    Script {
+        guard: Some(guard),
+        ..Script::new(
+            Tone::Plain
+                .says("An order", format!("An order is placed, and the {} will crash.", process.name())),
+        )
+    }
+}

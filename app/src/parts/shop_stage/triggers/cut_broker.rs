@@ -1,0 +1,68 @@
+//! Shows the events of a broker's outage, which wait in the outbox or are lost, and the end of that outage.
+
+use lab::shop::{Action, KAFKA, Link, Protection, RABBITMQ, StepKind, Trigger};
+
+use super::{Group, TriggerButton, TriggerView};
+use crate::parts::shop_stage::layout::OUTBOX_SLOTS;
+use crate::parts::shop_stage::picture::{LAST_VERSION, Picture, Place};
+use crate::parts::shop_stage::scene::Scene;
+use crate::parts::shop_stage::script::{Script, Subject};
+use crate::words::dashboard::result::outage;
+use crate::words::dashboard::stage::{Caption, Tone, events};
+
+pub const CUT_BROKER: TriggerView = TriggerView {
+    trigger: Trigger::CutBroker,
+    label: "Cut broker",
+    button: Some(TriggerButton {
+        action: &Action::Cut { target: Link::Broker },
+        group: Group::Outbox,
+        key: Some("7"),
+        help: |broker| match broker {
+            KAFKA | RABBITMQ => {
+                "Cut broker: closes the shop's connections until you restore them. Protection: outbox."
+            }
+            _ => {
+                "Cut broker: a simulated network outage that lasts until you restore it. Protection: outbox."
+            }
+        },
+    }),
+    fault: |result| outage(result, Link::Broker),
+    success: |_| None,
+    script: |_| script(),
+};
+
+pub const RESTORE_BROKER: TriggerView = TriggerView {
+    trigger: Trigger::RestoreBroker,
+    label: "Restore broker",
+    button: None,
+    fault: |result| outage(result, Link::Broker),
+    success: |_| None,
+    script: |_| restore(),
+};
+
+fn script() -> Script {
+    Script {
+        subject: Subject::Outage,
+        guard: Some(Protection::Publishing),
+        tell: |cue| (cue.step.in_outbox && cue.step.overwrote.is_none()).then(events::kept),
+        drawn_max: OUTBOX_SLOTS / usize::from(LAST_VERSION),
+        ..Script::new(Tone::Plain.says("Broker cut", "The broker is cut off."))
+    }
+}
+
+fn restore() -> Script {
+    Script {
+        subject: Subject::Recovery,
+        opening: Tone::Plain.says("Broker back", "The broker is back."),
+        tell: |cue| {
+            (cue.step.kind == StepKind::Published && cue.was_in(Place::Outbox)).then(events::draining)
+        },
+        ending,
+        begins_at: |_, step| matches!(step.kind, StepKind::Published | StepKind::Delivered),
+        ..script()
+    }
+}
+
+fn ending(_: &Scene, picture: &Picture) -> Option<Caption> {
+    (picture.count(Place::Lost) > 0).then(events::still_lost)
+}

@@ -1,0 +1,48 @@
+//! Shows the requests that fail while the database is cut off, and the work that goes on afterwards.
+
+use lab::shop::{Action, Link, StepKind, Trigger};
+
+use super::{Group, TriggerButton, TriggerView};
+use crate::parts::shop_stage::overview::STOCK_LINES;
+use crate::parts::shop_stage::script::Script;
+use crate::words::dashboard::result::outage;
+use crate::words::dashboard::stage::{Tone, requests};
+
+pub const CUT_DATABASE: TriggerView = TriggerView {
+    trigger: Trigger::CutDatabase,
+    label: "Cut database",
+    button: Some(TriggerButton {
+        action: &Action::Cut { target: Link::Database },
+        group: Group::Menu,
+        key: None,
+        help: |_| "Closes the connections to PostgreSQL until you restore them.",
+    }),
+    fault: |result| outage(result, Link::Database),
+    success: |_| None,
+    script: |_| script(),
+};
+
+pub const RESTORE_DATABASE: TriggerView = TriggerView {
+    trigger: Trigger::RestoreDatabase,
+    label: "Restore database",
+    button: None,
+    fault: |result| outage(result, Link::Database),
+    success: |_| None,
+    script: |_| restore(),
+};
+
+fn script() -> Script {
+    Script {
+        tell: |cue| (cue.step.kind == StepKind::Failed).then(requests::no_database),
+        ..Script::new(Tone::Plain.says("Database cut", "The database is cut off."))
+    }
+}
+
+fn restore() -> Script {
+    Script {
+        drawn_max: STOCK_LINES,
+        ..Script::new(
+            Tone::Plain.says("Database back", "The database is back. Any order that was under way goes on."),
+        )
+    }
+}

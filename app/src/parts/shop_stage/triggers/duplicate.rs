@@ -1,0 +1,48 @@
+//! Shows an order's last event, which is delivered twice.
+
+use lab::shop::{Action, KAFKA, Protection, RABBITMQ, StepKind, Trigger};
+
+use super::{Group, TriggerButton, TriggerView};
+use crate::parts::shop_stage::picture::{LAST_VERSION, Place};
+use crate::parts::shop_stage::script::{Cue, Script};
+use crate::words::dashboard::result::first_order;
+use crate::words::dashboard::stage::{Caption, Tone, events};
+
+pub const DUPLICATE: TriggerView = TriggerView {
+    trigger: Trigger::Duplicate,
+    label: "Duplicate",
+    button: Some(TriggerButton {
+        action: &Action::Duplicate {},
+        group: Group::Consumers,
+        key: Some("3"),
+        help: |broker| match broker {
+            KAFKA => {
+                "Duplicate: the consumer seeks back, and reads an order's last event again. Protection: inbox."
+            }
+            RABBITMQ => {
+                "Duplicate: the consumer requeues an order's last event after handling it. Protection: inbox."
+            }
+            _ => "Duplicate: the simulated network delivers an order's last event twice. Protection: inbox.",
+        },
+    }),
+    fault: |result| format!("\u{201c}shipped\u{201d} of {} is delivered twice", first_order(result)),
+    success: |_| None,
+    script: |_| script(),
+};
+
+fn script() -> Script {
+    Script {
+        guard: Some(Protection::Dedup),
+        tell,
+        begins_at: |scene, step| !scene.is_brief || step.version == Some(LAST_VERSION),
+        ..Script::new(Tone::Plain.says("An order", "An order is placed. Its last event will come twice."))
+    }
+}
+
+fn tell(cue: &Cue<'_>) -> Option<Caption> {
+    match cue.step.kind {
+        StepKind::Duplicated if cue.was_in(Place::Applied) => Some(events::given_back(cue.event())),
+        StepKind::Duplicated => Some(events::doubled(cue.event())),
+        _ => None,
+    }
+}

@@ -1,0 +1,47 @@
+//! Shows an event that is delayed, so that the next one overtakes it.
+
+use lab::shop::{Action, Protection, RABBITMQ, StepKind, Trigger};
+
+use super::{Group, TriggerButton, TriggerView};
+use crate::parts::shop_stage::moments::overtaking;
+use crate::parts::shop_stage::picture::LAST_VERSION;
+use crate::parts::shop_stage::script::{Cue, Script, Shot};
+use crate::words::dashboard::result::{first_order, view_says};
+use crate::words::dashboard::stage::{Caption, Tone, events};
+
+pub const REORDER: TriggerView = TriggerView {
+    trigger: Trigger::Reorder,
+    label: "Reorder",
+    button: Some(TriggerButton {
+        action: &Action::Reorder {},
+        group: Group::Consumers,
+        key: Some("2"),
+        help: |broker| match broker {
+            RABBITMQ => {
+                "Reorder: a consumer requeues an event, and the next one overtakes it. Protection: version check."
+            }
+            _ => {
+                "Reorder: two events swap in the simulated network behind the broker, so partitioning does not help. Protection: version check."
+            }
+        },
+    }),
+    fault: |result| {
+        format!("\u{201c}shipped\u{201d} of {} overtakes \u{201c}paid\u{201d}", first_order(result))
+    },
+    success: view_says,
+    script: |_| script(),
+};
+
+fn script() -> Script {
+    Script {
+        guard: Some(Protection::Ordering),
+        tell,
+        shot: Shot::with_buffer,
+        begins_at: |scene, step| !scene.is_brief || step.version == Some(LAST_VERSION - 1),
+        ..Script::new(Tone::Plain.says("An order", "An order is placed. Two of its events will swap."))
+    }
+}
+
+fn tell(cue: &Cue<'_>) -> Option<Caption> {
+    if cue.step.kind == StepKind::Delayed { Some(events::delayed(cue.event())) } else { overtaking(cue) }
+}
