@@ -2,6 +2,9 @@
 //!
 //! A shop uses the labs' adapters and bench steps. Its entries feed counters, evidence and traces and are then dropped, and
 //! its anomalies come from an audit of its tables.
+//!
+//! A shop consists of parts that own their state: `orders` behind its `intake`, `messaging` and `consumer`, `audit`, and
+//! the `journal` that supplies the `feed`. `state` builds them, and `triggers` gives each trigger the parts that it needs.
 
 mod audit;
 mod breakpoints;
@@ -12,27 +15,26 @@ mod feed;
 mod health;
 mod held;
 mod instance;
-mod ledger;
+mod intake;
+mod journal;
 mod marks;
+mod messaging;
 mod meter;
 mod network;
 mod orders;
-mod pages;
-mod placement;
 mod products;
 mod progress;
 mod protections;
 mod results;
 mod schema;
 mod state;
-mod stock_audit;
 mod switches;
 mod tables;
 mod tour;
 mod tracer;
-mod traffic;
 mod triggers;
 mod validation;
+mod wiring;
 mod workers;
 
 use std::collections::BTreeMap;
@@ -44,6 +46,21 @@ use lab::shop::{ORDERS_PER_S, Settings, Traffic};
 use lab::spec::FieldError;
 use uuid::Uuid;
 
+use self::audit::Audit;
+use self::breakpoints::{Breakpoints, Point};
+use self::feed::Feed;
+use self::health::Health;
+use self::journal::Journal;
+use self::marks::Mark;
+use self::messaging::Messaging;
+use self::network::ShopNetwork;
+use self::orders::{OrderService, Request};
+use self::products::{Inventory, Product, Products};
+use self::progress::{Progress, TargetedFault};
+use self::results::Results;
+use self::switches::{Pinned, Switches};
+use self::tables::Inspector;
+use self::wiring::{Tasks, Wiring};
 use crate::StartError;
 use crate::runs::{Lab, Priority};
 pub use comparison::COMPARISON_ROW_TIME;
@@ -156,7 +173,7 @@ impl Systems {
         Self::with_limits(lab, Limits::default())
     }
 
-    /// The same with other limits.
+    /// Creates an empty registry with other limits.
     pub fn with_limits(lab: Lab, limits: Limits) -> Self {
         Self::with_lease(lab, limits, state::LEASE_MS)
     }

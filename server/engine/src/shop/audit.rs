@@ -1,34 +1,24 @@
-//! Audits the shop's tables continuously: finds anomalies in settled orders, reads the gauges, and prunes.
+//! Owns what the audit has found in the shop's tables: the totals, each product's level, and the list of findings.
 
-use std::sync::Arc;
-use std::time::{Duration, Instant};
+mod ledger;
+mod pages;
+mod rounds;
+mod stock;
 
-use lab::event::Record;
-use lab::names::WAITS;
-use lab::shop::{Anomalies, AnomalyKind, Evidence, Finding, Gauges, Link, NoticeKind, Protection};
-use tokio::time::sleep;
+use std::ops::Deref;
+use std::sync::{Arc, Mutex};
 
-use super::evidence::EvidenceLog;
-use super::progress::{Order, OrderFindings};
-use super::schema::{CANCELLED, LAST_VERSION, count, order_of, query, status};
-use super::state::Shop;
-use super::stock_audit::StockAudit;
-use super::{PARTITIONS, locked};
-use crate::backends::store::BackendError;
-use crate::bench::integer;
+use lab::shop::{Anomalies, AuditSummary, Evidence, Fix, Gauges, Protection};
 
-/// The wait between two audits.
-const AUDIT_EVERY: Duration = Duration::from_millis(80);
-/// An idle shop is audited this often, to notice an engine that has gone away.
-const IDLE_AUDIT_EVERY: Duration = Duration::from_secs(1);
-/// The most orders that one audit settles, and the widest range of ids in one statement.
-const ORDERS_MAX: usize = 2_000;
-/// The most anomalies of orders that one audit announces; the totals count all of them.
-const ANNOUNCED_MAX: usize = 5;
-/// The most orders that one audit prunes.
-const PRUNED_MAX: usize = 500;
-/// The order rate is measured over this long.
-const RATE_WINDOW: Duration = Duration::from_secs(1);
+use self::ledger::Ledger;
+use self::pages::Pages;
+use self::stock::StockAudit;
+use super::{
+    Feed, Health, Inspector, Journal, Limits, Products, Progress, Results, ShopNetwork, SystemError, Wiring,
+    locked,
+};
+
+pub(super) use stock::Level;
 
 /// The result of the latest audit.
 #[derive(Debug, Clone, Default)]
@@ -37,279 +27,97 @@ pub(super) struct Findings {
     pub compensations: u64,
     pub gauges: Gauges,
     pub anomalies: Anomalies,
-    /// The measured order rate. It does not fall while the outbox has a backlog.
+    /// The measured order rate, which does not fall while the outbox has a backlog.
     pub orders_per_s: u64,
     /// The system is idle for as long as its progress stays at this revision.
     pub idle_at: Option<u64>,
 }
 
-struct Audit {
-    shop: Arc<Shop>,
-    findings: Findings,
-    announced: usize,
-    /// When the rate's window began, and the orders by then.
-    window: (Instant, u64),
-}
-
-pub(super) async fn run(shop: Arc<Shop>) {
-    let mut findings = Findings::default();
-    findings.gauges.partition_lag = (0..PARTITIONS).map(|_| 0).collect();
-    let mut audit = Audit { shop, findings, announced: 0, window: (Instant::now(), 0) };
-    loop {
-        audit.once().await;
-        let began = Instant::now();
-        sleep(AUDIT_EVERY).await;
-        while audit.findings.idle_at == Some(audit.shop.progress.revision())
-            && began.elapsed() < IDLE_AUDIT_EVERY
-        {
-            sleep(AUDIT_EVERY).await;
-        }
-    }
+/// The audit of one shop.
+pub(super) struct Audit {
+    findings: Mutex<Findings>,
+    stock: tokio::sync::Mutex<StockAudit>,
+    ledger: Mutex<Ledger>,
+    limits: Limits,
+    inspector: Arc<Inspector>,
+    network: Arc<ShopNetwork>,
+    products: Arc<Products>,
+    progress: Arc<Progress>,
+    health: Arc<Health>,
+    journal: Arc<Journal>,
+    results: Arc<Results>,
+    feed: Arc<Feed>,
 }
 
 impl Audit {
-    async fn once(&mut self) {
-        let shop = self.shop.clone();
-        let revision = shop.progress.revision();
-        let is_broker_read = self.read_broker().await;
-        let was_cut = shop.health.is_cut(Link::Database);
-        let audited = if was_cut { None } else { Some(self.read_tables().await) };
-        let are_tables_read = matches!(audited, Some(Ok(())));
-        if let Some(audited) = audited.filter(|_| !shop.health.is_cut(Link::Database)) {
-            shop.health.report(Link::Database.name(), audited.err().map(BackendError::into_sentence));
-        }
-        shop.wait_for_journal().await;
-        let Gauges { outbox_depth, consumer_lag, .. } = self.findings.gauges;
-        let is_drained = is_broker_read && are_tables_read && outbox_depth + consumer_lag == 0;
-        let is_stock_pending = shop.stock_audit.lock().await.is_pending();
-        let is_idle = is_drained && !is_stock_pending && shop.progress.is_quiet_since(revision);
-        self.findings.idle_at = is_idle.then_some(revision);
-        self.measure_rate();
-        *locked(&shop.findings) = self.findings.clone();
-    }
-
-    async fn read_broker(&mut self) -> bool {
-        let (gauges, lag) = (&mut self.findings.gauges, self.shop.network.topic.lag().await);
-        self.shop.network.adopt_dead_letters();
-        gauges.dead_letters = self.shop.network.dead_letter_count();
-        if let Ok(lag) = &lag {
-            gauges.consumer_lag = lag.iter().sum();
-            gauges.partition_lag.clone_from(lag);
-        }
-        let is_read = lag.is_ok();
-        let error = lag.err().map(BackendError::into_sentence).or_else(|| self.shop.network.publish_error());
-        self.shop.health.report(Link::Broker.name(), error);
-        is_read
-    }
-
-    async fn read_tables(&mut self) -> Result<(), BackendError> {
-        self.announced = 0;
-        self.read_outbox().await?;
-        let shop = self.shop.clone();
-        let mut stock = shop.stock_audit.lock().await;
-        self.count_new_orders(&mut stock).await?;
-        self.findings.orders = stock.run(&shop, &mut self.findings.anomalies).await?;
-        self.findings.compensations = stock.returned();
-        let counted_up_to = stock.counted_up_to;
-        drop(stock);
-        // The stock's audit has waited for the journal, so this counter is current.
-        if shop.counters().events_buffered > 0 {
-            self.read_buffer().await?;
-        }
-        self.settle_orders().await?;
-        // First, so that the totals are never behind a result that has settled.
-        *locked(&shop.findings) = self.findings.clone();
-        shop.complete_results(counted_up_to).await.map_err(|error| BackendError::Lost(error.to_string()))?;
-        self.prune(counted_up_to).await
-    }
-
-    async fn read_outbox(&mut self) -> Result<(), BackendError> {
-        let select = format!(
-            "select id, revision, (select count(*) from outbox where state = '{WAITS}') as depth \
-             from outbox where state = '{WAITS}' order by place limit 1"
-        );
-        let rows = self.shop.inspector.run(query(select, [])).await?;
-        let queued_ms =
-            |row: &Record| self.shop.progress.queued_ms(order_of(row.text("id"))?, count(row, "revision"));
-        let oldest_ms =
-            rows.first().and_then(queued_ms).map(|at_ms| self.shop.feed.now_ms().saturating_sub(at_ms));
-        self.findings.gauges.outbox_depth = rows.first().map_or(0, |row| count(row, "depth"));
-        self.findings.gauges.outbox_oldest_ms = oldest_ms.unwrap_or(0);
-        Ok(())
-    }
-
-    async fn read_buffer(&mut self) -> Result<(), BackendError> {
-        let rows = self.shop.inspector.run(query("select count(*) as depth from buffer", [])).await?;
-        self.findings.gauges.buffer_depth = rows.first().map_or(0, |row| count(row, "depth"));
-        Ok(())
-    }
-
-    /// Adds the orders that were placed since the last audit to the totals, and finds those that repeat a key.
-    async fn count_new_orders(&mut self, stock: &mut StockAudit) -> Result<(), BackendError> {
-        let (from, up_to) = (stock.counted_up_to, self.shop.progress.placed_up_to());
-        if from == up_to {
-            return Ok(());
-        }
-        let select = "select id, product, coalesce(customer, '') as customer, \
-                      (select min(e.id) from orders e where e.request_key = o.request_key) as first \
-                      from orders o where id > $1 and id <= $2 order by id";
-        let rows = self.shop.inspector.run(query(select, [integer(from), integer(up_to)])).await?;
-        self.shop.wait_for_journal().await;
-        for row in &rows {
-            stock.count_order(&self.shop, row);
-            let (id, first) = (count(row, "id"), count(row, "first"));
-            if !self.shop.progress.is_placed(id) {
-                let text =
-                    format!("Order {id} is in the table, but its request was refused. It will not ship.");
-                self.shop.feed.notice(NoticeKind::Fault, "abandoned-order", text);
-            }
-            if (1..id).contains(&first) {
-                self.findings.anomalies.duplicate_orders += 1;
-                locked(&self.shop.ledger).totals_of(id).duplicate_orders += 1;
-                self.shop.progress.mark_duplicate(id);
-                let text = format!("One request placed two orders: {first} and {id}.");
-                self.announce(|trails| trails.of_duplicate_order(first, id, text));
-            }
-        }
-        stock.counted_up_to = up_to;
-        Ok(())
-    }
-
-    /// Compares each order that has come to rest with its view, its shipments and what the broker received.
-    async fn settle_orders(&mut self) -> Result<(), BackendError> {
-        let shop = self.shop.clone();
-        let settling = shop.progress.settling(self.findings.gauges.outbox_depth > 0, ORDERS_MAX);
-        let select = format!(
-            "select o.id, o.version, o.status, o.product, coalesce(v.version, 0) as shown, \
-             (select count(*) from shipments s where s.order_id = o.id) as shipments, \
-             (select count(*) from compensations c where c.order_id = o.id) as compensations, \
-             (select count(*) from buffer w where w.order_id = o.id) as buffered, \
-             (select count(case when b.state = '{WAITS}' then 1 end) from outbox b \
-              where b.id in ('order-' || o.id || '.1', 'order-' || o.id || '.2', 'order-' || o.id || '.3')) as unsent \
-             from orders o left join order_view v on v.order_id = o.id where o.id >= $1 and o.id <= $2"
-        );
-        let span = ORDERS_MAX as u64;
-        for orders in settling.chunk_by(|one, next| one.0 / span == next.0 / span) {
-            let range = [orders[0].0, orders[orders.len() - 1].0].map(integer);
-            let rows = shop.inspector.run(query(select.as_str(), range)).await?;
-            shop.wait_for_journal().await;
-            for row in rows.iter().filter(|row| count(row, "unsent") == 0) {
-                if let Ok(index) = orders.binary_search_by_key(&count(row, "id"), |(id, _)| *id) {
-                    self.settle(row, &orders[index].1);
-                }
-            }
-        }
-        Ok(())
-    }
-
-    fn settle(&mut self, row: &Record, seen: &Order) {
-        let (id, shown, shipments) = (count(row, "id"), count(row, "shown"), count(row, "shipments"));
-        let committed = (1..=count(row, "version")).zip(seen.reached);
-        let lost: Vec<u64> =
-            committed.filter_map(|(version, reached)| (!reached).then_some(version)).collect();
-        let (handled, before) = (u64::from(seen.handled), seen.found);
-        let (is_cancelled, compensations) = (row.text("status") == CANCELLED, count(row, "compensations"));
-        let status = |version| if is_cancelled && version > 1 { CANCELLED } else { status(version) };
-        let found = OrderFindings {
-            lost_events: u32::try_from(lost.len()).unwrap_or(u32::MAX),
-            surplus_shipments: u32::try_from(shipments.saturating_sub(1)).unwrap_or(u32::MAX),
-            // A buffered event was acknowledged, but is not meant to be in the view yet.
-            is_stale: shown < handled && count(row, "buffered") == 0,
-            is_stranded: is_cancelled && compensations == 0,
-            surplus_compensations: u32::try_from(compensations.saturating_sub(1)).unwrap_or(u32::MAX),
-        };
-        if !self.shop.progress.settle(id, seen, found) {
-            return;
-        }
-        // A late redelivery has an order audited again, so its earlier findings are replaced.
-        for totals in [&mut self.findings.anomalies, locked(&self.shop.ledger).totals_of(id)] {
-            for ((kind, old), (_, new)) in before.counts().into_iter().zip(found.counts()) {
-                *totals.of_mut(kind) = totals.of(kind) + new - old;
-            }
-        }
-        if found.lost_events > before.lost_events {
-            let names: Vec<&str> = lost.iter().map(|version| status(*version)).collect();
-            let events = if lost.len() == 1 { "Event" } else { "Events" };
-            let text = format!("{events} of order {id} never reached the broker: {}.", names.join(", "));
-            self.announce(|trails| trails.of_lost_events(id, &lost, text));
-        }
-        if found.surplus_shipments > before.surplus_shipments {
-            let times = if shipments == 2 { "twice".to_owned() } else { format!("{shipments} times") };
-            self.announce(|trails| {
-                trails.of_double_shipment(id, LAST_VERSION, format!("Order {id} shipped {times}."))
-            });
-        }
-        if found.is_stale && !before.is_stale {
-            let text =
-                format!("The view of order {id} went back from {} to {}.", status(handled), status(shown));
-            self.announce(|trails| trails.of_stale_view(id, shown, handled, text));
-        }
-        let product = row.text("product");
-        if found.is_stranded && !before.is_stranded {
-            let text = format!("Order {id} is cancelled, but its unit of {product} was not returned.");
-            // With the saga, only a lost event strands a unit.
-            let is_for_lost_event = self.shop.progress.has_saga(id) && !lost.is_empty();
-            let missing = if is_for_lost_event { Protection::Publishing } else { Protection::Compensation };
-            self.announce(|trails| trails.of_cancellation(AnomalyKind::StrandedUnits, missing, id, text));
-        }
-        if found.surplus_compensations > before.surplus_compensations {
-            let text = format!("Order {id} took one unit of {product}, and {compensations} were returned.");
-            self.announce(|trails| {
-                trails.of_cancellation(AnomalyKind::DoubleCompensations, Protection::Dedup, id, text)
-            });
-        }
-        self.shop.trails().settle(id);
-    }
-
-    fn announce(&mut self, evidence: impl FnOnce(&EvidenceLog) -> Evidence) {
-        if self.announced < ANNOUNCED_MAX {
-            self.announced += 1;
-            let evidence = evidence(&self.shop.trails());
-            let (kind, text, order) = (evidence.kind, evidence.text.clone(), evidence.orders.last().copied());
-            let id = self.shop.publish_anomaly(evidence);
-            let mut ledger = locked(&self.shop.ledger);
-            let is_new = ledger.is_new(order.unwrap_or(0));
-            ledger.list(Finding::new(id, kind, text, is_new), None);
+    pub fn new(wiring: &Wiring) -> Self {
+        let Wiring { limits, inspector, network, products, progress, health, journal, results, feed, .. } =
+            wiring.clone();
+        let (findings, stock, ledger) = Default::default();
+        Self {
+            findings,
+            stock,
+            ledger,
+            limits,
+            inspector,
+            network,
+            products,
+            progress,
+            health,
+            journal,
+            results,
+            feed,
         }
     }
 
-    /// Deletes the oldest settled orders with all their rows. The totals keep what was found in them.
-    async fn prune(&self, counted_up_to: u64) -> Result<(), BackendError> {
-        let (progress, kept) = (&self.shop.progress, self.shop.limits.orders_kept);
-        let Some(ids) = progress.surplus(kept, counted_up_to, PRUNED_MAX) else { return Ok(()) };
-        let events = "id in (select 'order-' || o.id || v.suffix from orders o, \
-                      (select '.1' as suffix union all select '.2' union all select '.3') v \
-                      where o.id >= $1 and o.id <= $2)";
-        let (by_order, by_id) = ("order_id >= $1 and order_id <= $2", "id >= $1 and id <= $2");
-        let tables = [
-            ("inbox", events),
-            ("outbox", events),
-            ("shipments", by_order),
-            ("buffer", by_order),
-            ("compensations", by_order),
-            ("order_view", by_order),
-            ("requests", by_order),
-            ("orders", by_id),
-        ];
-        for (table, condition) in tables {
-            let range = [integer(*ids.start()), integer(*ids.end())];
-            self.shop.inspector.run(query(format!("delete from {table} where {condition}"), range)).await?;
-        }
-        progress.forget(ids);
-        Ok(())
+    /// Audits the tables for as long as the shop runs.
+    pub async fn run(self: Arc<Self>) {
+        rounds::run(&self).await;
     }
 
-    fn measure_rate(&mut self) {
-        let (began, orders_before) = self.window;
-        let elapsed = began.elapsed();
-        if elapsed < RATE_WINDOW {
-            return;
-        }
-        let findings = &mut self.findings;
-        let rate = u128::from(findings.orders.saturating_sub(orders_before)) * 1_000 / elapsed.as_millis();
-        let rate = u64::try_from(rate).unwrap_or(u64::MAX);
-        let has_backlog = findings.gauges.outbox_depth > findings.orders_per_s;
-        findings.orders_per_s = if has_backlog { findings.orders_per_s.max(rate) } else { rate };
-        self.window = (Instant::now(), findings.orders);
+    pub fn findings(&self) -> impl Deref<Target = Findings> {
+        locked(&self.findings)
+    }
+
+    pub fn summary(&self) -> AuditSummary {
+        locked(&self.ledger).summary()
+    }
+
+    pub fn pages(&self) -> Pages<'_> {
+        let Self { inspector, network, products, progress, stock, .. } = self;
+        Pages { inspector, network, products, progress, stock }
+    }
+
+    /// One product's level now.
+    pub async fn stock_level(&self, product: &str) -> Result<Level, SystemError> {
+        self.stock.lock().await.level(&self.inspector, product).await
+    }
+
+    /// Runs `restock`, which adds units to a product, between two audits. Units that were oversold stay counted.
+    pub async fn count_restock(
+        &self,
+        product: &str,
+        units: u64,
+        restock: impl Future<Output = Result<(), SystemError>>,
+    ) -> Result<(), SystemError> {
+        let mut stock = self.stock.lock().await;
+        let before = stock.level(&self.inspector, product).await?;
+        restock.await.map(|()| stock.restocked(product, before, units))
+    }
+
+    /// Announces an anomaly on the feed, and returns the id of its evidence.
+    fn publish_anomaly(&self, mut evidence: Evidence) -> u64 {
+        evidence.id = self.feed.anomaly(evidence.clone());
+        self.results.keep_evidence(&evidence);
+        evidence.id
+    }
+
+    /// Makes all anomalies so far earlier ones, including those that the audit has yet to find.
+    pub async fn split_at_fix(&self, protections: Vec<Protection>) {
+        let last_order = self.progress.last_id();
+        let mut stock = self.stock.lock().await;
+        let mut fix = Fix::default();
+        (fix.protections, fix.orders_before) = (protections, stock.split(self).await);
+        locked(&self.ledger).split(fix, last_order);
     }
 }

@@ -13,11 +13,13 @@ use lab::shop::{Engines, WRITERS};
 use tokio::time::timeout;
 use tokio_util::sync::CancellationToken;
 
-pub(super) use self::admission::Admission;
 use self::workload::ScratchShop;
 use super::state::SERVICE_CONNECTIONS;
 use super::{Registry, SystemError, locked};
 use crate::runs::Priority;
+
+pub(super) use self::admission::Admission;
+pub(super) use self::workload::Workload;
 
 /// How long the clients order for each row of a full comparison. Their last orders take up to as long again.
 pub const COMPARISON_ROW_TIME: Duration = Duration::from_millis(1_500);
@@ -28,7 +30,7 @@ const COMPARISON_MAX: Duration = Duration::from_secs(90);
 #[derive(Default)]
 pub(super) struct Comparisons(Mutex<VecDeque<Arc<Mutex<Comparison>>>>);
 
-/// What a comparison needs from its system and its caller.
+/// The settings that a comparison takes from its system and its caller.
 pub(super) struct Plan {
     pub registry: Arc<Registry>,
     pub engines: Engines,
@@ -74,7 +76,7 @@ impl Plan {
         let engines = ended.run_until_cancelled(self.registry.comparing.engines()).await;
         let _engines = engines.ok_or_else(|| self.why_cancelled())?;
         let mut shop = ScratchShop::open(&self.registry, &self.engines).await?;
-        let measuring = timeout(COMPARISON_MAX, shop.measure_all(self.row_time, comparison));
+        let measuring = timeout(COMPARISON_MAX, shop.workload.measure_all(self.row_time, comparison));
         let outcome = match ended.run_until_cancelled(measuring).await {
             Some(Ok(outcome)) => outcome,
             Some(Err(_)) => Err(SystemError::Unavailable(format!(

@@ -2,36 +2,67 @@
 
 use std::sync::Arc;
 
-use lab::event::{Effect, Event, Message, UNREADABLE};
+use lab::event::{Effect, Event, Message, Record, UNREADABLE};
 use lab::names::SHIPMENTS;
 use lab::shop::{NoticeKind, Ordering, Process};
 use tokio::time::sleep;
 
-use super::breakpoints::Point;
 use super::network::POISON;
-use super::progress::TargetedFault;
+use super::orders::event;
+use super::protections::saga::Saga;
 use super::protections::{buffer, inbox, saga, version_check};
-use super::schema::{LAST_VERSION, locking, order_of, row, stored, text};
-use super::state::Shop;
+use super::schema::{LAST_VERSION, count, locking, order_of, row, stored, text};
 use super::triggers::{rebalance, slow_consumer};
 use super::workers::{RECONNECT_EVERY, recover};
+use super::{
+    Breakpoints, Feed, Health, Point, Progress, Results, ShopNetwork, Switches, TargetedFault, Wiring,
+};
 use crate::backends::broker::Broker;
 use crate::backends::store::StatementResult;
 use crate::bench::{Bench, Delivery, Halt, Isolation, integer};
 
 /// The place from which a consumer has an event.
 #[derive(Clone, Copy)]
-pub(super) enum Source {
+enum Source {
     Broker,
     Buffer { id: u64 },
 }
 
-impl Shop {
+/// The consumers of one shop.
+pub(super) struct Consumers {
+    flush: buffer::Flush,
+    saga: Saga,
+    network: Arc<ShopNetwork>,
+    switches: Arc<Switches>,
+    progress: Arc<Progress>,
+    health: Arc<Health>,
+    breakpoints: Arc<Breakpoints>,
+    results: Arc<Results>,
+    feed: Arc<Feed>,
+}
+
+impl Consumers {
+    pub fn new(wiring: &Wiring, saga: Saga) -> Self {
+        let Wiring { network, switches, progress, health, breakpoints, results, feed, .. } = wiring.clone();
+        let flush = buffer::Flush::default();
+        Self { flush, saga, network, switches, progress, health, breakpoints, results, feed }
+    }
+
+    /// Has one consumer apply all buffered events, without waiting for the missing ones.
+    pub fn flush_buffer(&self) {
+        self.flush.request(self.progress.work());
+    }
+
     pub async fn consume(self: Arc<Self>, mut bench: Bench, consumer: u64) {
         loop {
             tokio::select! {
                 () = self.network.wait(consumer) => {}
-                _work = self.buffer_flush.requested() => buffer::apply_all(&self, &mut bench).await,
+                _work = self.flush.requested() => {
+                    for waiting in buffer::all(&mut bench).await {
+                        self.handle_buffered(&mut bench, &waiting).await;
+                        self.results.read_again(count(&waiting, "order_id"));
+                    }
+                }
             }
             match bench.take_message(consumer).await {
                 Ok(Some(delivery)) => self.process(&mut bench, consumer, &delivery).await,
@@ -52,10 +83,15 @@ impl Shop {
             return;
         }
         if event.version == LAST_VERSION - 1 && self.progress.take_fault(order, TargetedFault::Stall) {
-            slow_consumer::stall(self, bench, consumer, order).await;
+            slow_consumer::stall(&self.health, bench, consumer, order).await;
         }
         if event.version == LAST_VERSION && self.progress.take_fault(order, TargetedFault::Rebalance) {
-            return rebalance::lose_partition(self, bench, consumer, order, delivery).await;
+            self.network.topic.stall(consumer, delivery);
+            rebalance::stall(&self.health, &self.progress, bench, consumer, order).await;
+            // The consumer goes on as if the event were still its own.
+            self.handle_to_end(bench, order, event).await;
+            self.acknowledge(bench, consumer, order, delivery).await;
+            return self.network.topic.rejoin(consumer);
         }
         self.handle_to_end(bench, order, event).await;
         if event.version == LAST_VERSION && self.progress.take_fault(order, TargetedFault::CrashConsumer) {
@@ -75,7 +111,7 @@ impl Shop {
         self.breakpoints.pass(order, Point::AfterAck(event.version)).await;
     }
 
-    pub async fn acknowledge(&self, bench: &mut Bench, consumer: u64, order: u64, delivery: &Delivery) {
+    async fn acknowledge(&self, bench: &mut Bench, consumer: u64, order: u64, delivery: &Delivery) {
         while bench.ack(delivery).await.is_err() {
             if let Some(why) = self.network.take_refusal(delivery) {
                 let text = format!("Consumer {} could not acknowledge order {order}: {why}.", consumer + 1);
@@ -88,15 +124,27 @@ impl Shop {
     }
 
     /// Handles a delivered event, and the buffered ones that have waited for it.
-    pub async fn handle_to_end(&self, bench: &mut Bench, order: u64, event: &Message) {
+    async fn handle_to_end(&self, bench: &mut Bench, order: u64, event: &Message) {
         self.handle_from(bench, order, event, Source::Broker).await;
         if self.switches.protections().ordering == Ordering::Buffer {
-            buffer::apply_due(self, bench, order, event).await;
+            while let Some(due) = buffer::next_due(bench, order).await {
+                self.handle_buffered(bench, &due).await;
+                bench.work_on(event.id.clone());
+            }
         }
     }
 
+    async fn handle_buffered(&self, bench: &mut Bench, waiting: &Record) {
+        let order = count(waiting, "order_id");
+        let event = event(order, count(waiting, "version"), waiting.text("status"));
+        bench.work_on(event.id.clone());
+        self.progress.opened(order);
+        self.handle_from(bench, order, &event, Source::Buffer { id: count(waiting, "id") }).await;
+        self.progress.closed(order, None);
+    }
+
     /// Handles one event, across any outage.
-    pub async fn handle_from(&self, bench: &mut Bench, order: u64, event: &Message, source: Source) {
+    async fn handle_from(&self, bench: &mut Bench, order: u64, event: &Message, source: Source) {
         while let Err(halt) = self.try_to_handle(bench, order, event, source).await {
             recover(bench, &halt).await;
         }
@@ -109,10 +157,10 @@ impl Shop {
         event: &Message,
         source: Source,
     ) -> Result<(), Halt> {
-        let undo = saga::prepare(self, bench, order, event).await?;
+        let undo = self.saga.prepare(bench, order, event).await?;
         let committed = self.commit_effects(bench, order, event, source, undo.as_ref()).await;
         if let Some(undo) = undo {
-            undo.finish(self, bench, committed.is_ok()).await;
+            self.saga.finish(undo, bench, committed.is_ok()).await;
         }
         committed
     }

@@ -5,8 +5,7 @@ use std::time::Duration;
 
 use lab::shop::{Down, Link, NoticeKind, Process};
 
-use super::feed::Feed;
-use super::{SystemError, locked};
+use super::{Feed, SystemError, locked};
 
 /// The name of the lock service among the engines that do not answer.
 pub(super) const LOCKS: &str = "locks";
@@ -92,9 +91,11 @@ impl Health {
         }
     }
 
-    pub fn set_stalled(&self, consumer: u64, is_stalled: bool) {
-        let mut down = locked(&self.down);
-        down.stalled.retain(|other| *other != consumer);
-        down.stalled.extend(is_stalled.then_some(consumer));
+    /// Announces that a consumer stalls, and shows it as stalled until `pause` ends.
+    pub async fn stall(&self, consumer: u64, trigger: &str, text: String, pause: impl Future) {
+        self.feed.notice(NoticeKind::Fault, trigger, text);
+        locked(&self.down).stalled.push(consumer);
+        pause.await;
+        locked(&self.down).stalled.retain(|other| *other != consumer);
     }
 }

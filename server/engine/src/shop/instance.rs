@@ -7,27 +7,23 @@ use std::time::Duration;
 use lab::shop::comparison::Comparison;
 use lab::shop::{
     Accepted, Action, ActionResult, AuditSummary, BrokerState, EngineNames, Engines, Evidence, FrameDetails,
-    Held, Link, MarkedRows, NoticeKind, OrderPlaced, OrderRequest, Patch, Protection, Protections, RowFilter,
-    Rows, Settings, State, Status, Stock, Trace, Traffic,
+    Held, MarkedRows, OrderPlaced, OrderRequest, Patch, Protections, RowFilter, Rows, Settings, State,
+    Status, Trace, Traffic,
 };
 use tokio::time::timeout;
 use tokio_util::sync::CancellationToken;
 
 use super::comparison::{Comparisons, Plan};
-use super::feed::{Feed, Watcher};
-use super::health::LOCKS;
-use super::protections::outbox;
-use super::schema::query;
+use super::feed::Watcher;
 use super::state::{CONNECTIONS, Resources, Shop};
-use super::switches::{self, Switches};
 use super::tables::unavailable;
-use super::{Registry, SystemError, detached, locked, triggers, validation};
+use super::{Feed, Registry, Switches, SystemError, detached, locked, validation};
 use crate::StartError;
 use crate::runs::Priority;
 
 /// The time between two samples.
 const SAMPLE_EVERY: Duration = Duration::from_millis(200);
-/// The same right after a trigger or a switch, so that its effect shows at once.
+/// The time between two samples right after a trigger or a switch, so that its effect shows at once.
 const EAGER_SAMPLE_EVERY: Duration = Duration::from_millis(50);
 /// For how long samples are that frequent, in milliseconds.
 const EAGER_MS: u64 = 500;
@@ -98,7 +94,7 @@ impl System {
             lab::spec::ZOOKEEPER => "ZooKeeper",
             _ => "lease table",
         };
-        let (store, broker) = (resources.engines.ground.version(), shop.network.topic.version());
+        let (store, broker) = (resources.engines.ground.version(), shop.topic().version());
         let system = Self(Arc::new(Inner {
             id,
             registry: Arc::downgrade(registry),
@@ -125,37 +121,14 @@ impl System {
     /// Returns the system's current status.
     pub fn report(&self) -> Status {
         let (inner, shop) = (&self.0, self.shop());
-        // In this order, an idle system's counters are never older than its audit.
-        let findings = shop.findings().clone();
-        let (counters, latency) = {
-            let meter = locked(&shop.meter);
-            (meter.counters, meter.latency(shop.recorder.elapsed_us()))
-        };
-        let (idle, down) = (findings.idle_at == Some(shop.progress.revision()), shop.health.down());
-        let state = match () {
+        let mut status = Status::new(inner.id.clone());
+        status.versions = inner.versions.clone();
+        shop.report(&mut status);
+        status.state = match () {
             () if inner.stopped.is_cancelled() => State::Stopped,
-            () if down.cut.is_empty() && down.unreachable.is_empty() => State::Running,
+            () if status.down.cut.is_empty() && status.down.unreachable.is_empty() => State::Running,
             () => State::Degraded,
         };
-        let mut status = Status::new(inner.id.clone());
-        status.state = state;
-        status.idle = idle;
-        status.protections = inner.switches.protections();
-        status.traffic = inner.switches.traffic();
-        status.engine = inner.engine.clone();
-        status.versions = inner.versions.clone();
-        status.down = down;
-        status.sale = locked(&shop.products.sale).clone();
-        let sample = &mut status.sample;
-        sample.at_ms = inner.feed.now_ms();
-        sample.counters = counters;
-        sample.counters.orders = findings.orders;
-        sample.gauges = findings.gauges;
-        sample.gauges.relay_limit_per_s = outbox::relay_limit(status.traffic, findings.orders_per_s);
-        sample.counters.compensations = findings.compensations;
-        sample.gauges.writer_backlog = shop.writers.backlogs();
-        sample.anomalies = findings.anomalies;
-        sample.latency = latency;
         status
     }
 
@@ -177,38 +150,9 @@ impl System {
         let (traffic, protections) = (old.with(patch.traffic), before.with(patch.protections));
         // Both the old and the new rate stay within the server's limit until the switch has succeeded.
         registry.set_traffic(self.id(), traffic.orders_per_s.max(old.orders_per_s))?;
-        let switched = switches.switch(protections, traffic, &*shop.network.topic).await;
+        let switched = shop.switch(protections, traffic).await;
         registry.set_traffic(self.id(), switches.traffic().orders_per_s)?;
-        let switched = switched?;
-        if before.ordering == lab::shop::Ordering::Buffer && protections.ordering != before.ordering {
-            shop.buffer_flush.request(shop.progress.work());
-        }
-        let mut affected = switched.clone();
-        if traffic.replicas != old.replicas {
-            self.0.feed.notice(NoticeKind::Switch, "replicas", format!("Replicas: {}", traffic.replicas));
-            affected.extend((protections.stock == Stock::Mutex).then_some(Protection::Stock));
-        }
-        if !affected.is_empty() {
-            shop.results.switch(protections, traffic.replicas, &affected);
-        }
-        let is_fix = |it: &Protection| {
-            protections.is_safe(*it, traffic.replicas) && !before.is_safe(*it, old.replicas)
-        };
-        let fixes: Vec<Protection> = Protection::ALL.iter().copied().filter(is_fix).collect();
-        if !fixes.is_empty() {
-            shop.split_audit(fixes).await;
-        }
-        for protection in switched {
-            if protection == Protection::Stock {
-                shop.health.forget(LOCKS);
-            }
-            self.0.feed.notice(
-                NoticeKind::Switch,
-                protection.name(),
-                switches::announcement(protections, protection),
-            );
-        }
-        Ok(())
+        switched
     }
 
     /// Starts a trigger, and returns the number of its [result](System::action_result); a delivery returns that of its hold.
@@ -223,7 +167,7 @@ impl System {
         } else {
             // The first steps are sent while the trigger's first order is still being placed.
             self.changed();
-            triggers::start(&self.running_shop().await?, action).await?
+            self.running_shop().await?.trigger(action).await?
         };
         Ok(Accepted::new(number, self.changed()))
     }
@@ -239,15 +183,11 @@ impl System {
     ) -> Result<OrderPlaced, SystemError> {
         validation::order(&request, key.as_deref())?;
         let shop = self.running_shop().await?;
-        let queued = shop.enqueue();
-        if matches!(queued, Err(SystemError::Busy(_))) {
+        let placing = shop.intake().submit(request, key);
+        if matches!(placing, Err(SystemError::Busy(_))) {
             tokio::time::sleep(BUSY_DELAY).await;
         }
-        let queued = queued?;
-        let placing = shop.clone().spawn(async move {
-            let _queued = queued;
-            shop.order(&shop.request(request, key).await?).await
-        });
+        let placing = placing?;
         let unavailable = |sentence: &str| Err(SystemError::Unavailable(sentence.to_owned()));
         match timeout(RESPONSE_WAIT_MAX, placing).await {
             Ok(Ok(Some(response))) => response,
@@ -266,7 +206,7 @@ impl System {
         Ok(self.page(name, &RowFilter::default(), before, limit).await?.page)
     }
 
-    /// The same for the rows that match a filter, with the wrong ones marked.
+    /// A page of the rows that match a filter, with the wrong ones marked.
     ///
     /// # Errors
     /// As [`System::table`].
@@ -277,23 +217,22 @@ impl System {
         before: Option<u64>,
         limit: u64,
     ) -> Result<MarkedRows, SystemError> {
-        self.running_shop().await?.page(name, filter, before, limit).await
+        self.running_shop().await?.audit().pages().page(name, filter, before, limit).await
     }
 
     /// The result of a trigger, while it is among the newest since the last reset.
     pub fn action_result(&self, action: u64) -> Option<ActionResult> {
-        let shop = self.shop();
-        shop.results.get(action, &shop.progress)
+        self.shop().results().get(action)
     }
 
     /// The audit's findings, and its totals split at the last fix.
     pub fn audit_summary(&self) -> AuditSummary {
-        locked(&self.shop().ledger).summary()
+        self.shop().audit().summary()
     }
 
     /// The evidence of the anomaly whose notice has this id, while it is among the newest or belongs to a result.
     pub fn anomaly(&self, id: u64) -> Option<Evidence> {
-        self.0.feed.evidence(id).or_else(|| self.shop().results.evidence(id))
+        self.0.feed.evidence(id).or_else(|| self.shop().results().evidence(id))
     }
 
     /// Starts to compare the stock's safe protections in scratch tables, with clients that order for `row_time` in each
@@ -325,24 +264,24 @@ impl System {
 
     /// The steps of an order, if it belongs to one of the newest triggers or was traced for the feed.
     pub fn trace(&self, order: u64) -> Option<Trace> {
-        self.shop().current_tracer().trace(order)
+        self.shop().journal().tracer().trace(order)
     }
 
     /// The events that wait for the user to deliver them.
     pub fn held(&self) -> Held {
         let mut held = Held::default();
-        held.events = locked(&self.shop().network.held).list();
+        held.events = self.shop().messaging().held().list();
         held
     }
 
     /// The broker's partitions or queues, with their owners.
     pub fn broker(&self) -> BrokerState {
-        self.shop().network.topic.broker_state()
+        self.shop().topic().broker_state()
     }
 
     pub(super) fn resend_ongoing_traces(&self) {
         let shop = self.shop();
-        shop.current_tracer().resend(|action| shop.results.is_ongoing(action));
+        shop.journal().tracer().resend(|action| shop.results().is_ongoing(action));
     }
 
     /// Stops the system and drops its tables.
@@ -386,7 +325,7 @@ impl System {
 
     /// The content of a feed's snapshot.
     pub(super) fn snapshot(&self) -> (Status, FrameDetails) {
-        self.with_details(self.shop().results.newest())
+        self.with_details(self.shop().results().newest())
     }
 
     fn with_details(&self, results: Vec<ActionResult>) -> (Status, FrameDetails) {
@@ -394,7 +333,7 @@ impl System {
         (details.results, details.audit) = (results, Some(self.audit_summary()));
         details.broker = Some(self.broker());
         let status = self.report();
-        details.tickets_left = status.sale.as_ref().and_then(|sale| self.shop().products.tickets_left(sale));
+        details.tickets_left = status.sale.as_ref().and_then(|sale| self.shop().tickets_left(sale));
         (status, details)
     }
 
@@ -423,8 +362,7 @@ impl System {
         let guard = self.0.resources.lock().await;
         let (resources, old) = (guard.as_ref().ok_or(SystemError::Stopped)?, self.shop());
         // The old shop runs on if an engine is down.
-        triggers::outage::restore(&old, None, Link::Database);
-        old.inspector.run(query("select 'up' as state", [])).await.map_err(unavailable)?;
+        old.reach_database().await?;
         // The server is asked, and not the topic, which NATS may have lost with its store.
         if let Some(nats) = &resources.engines.nats {
             nats.check_jetstream().await.map_err(|error| SystemError::Unavailable(error.into_sentence()))?;
@@ -436,11 +374,7 @@ impl System {
         match Shop::open(resources).await {
             Ok(shop) => {
                 *locked(&self.0.shop) = shop.clone();
-                let _work = shop.progress.work();
-                self.0.feed.restart(|| self.snapshot());
-                let number = triggers::begin_result(&shop, &Action::Reset {}, "Reset".into());
-                shop.results.finish(number, None);
-                Ok(number)
+                Ok(shop.announce_reset(|| self.snapshot()))
             }
             Err(error) => {
                 drop(guard);
@@ -463,12 +397,9 @@ impl System {
         while !inner.stopped.is_cancelled() {
             let began = tokio::time::Instant::now();
             // Before the sample, so that a result does not overtake its steps.
-            let traces = self.shop().current_tracer().take_unsent();
+            let traces = self.shop().journal().tracer().take_unsent();
             inner.feed.send_traces(&traces);
-            inner.feed.sample(|| {
-                let shop = self.shop();
-                self.with_details(shop.results.take_unsent(&shop.progress))
-            });
+            inner.feed.sample(|| self.with_details(self.shop().results().take_unsent()));
             if inner.feed.has_watchers() {
                 self.touch();
             }

@@ -3,9 +3,6 @@
 use lab::event::{Entry, Event};
 use serde::{Deserialize, Serialize};
 
-use super::orders::actor;
-use super::schema::order_name;
-use super::state::Shop;
 use crate::journal::recorder::Draft;
 
 /// The key of a mark among an entry's `raw` fields.
@@ -30,13 +27,11 @@ impl Mark {
         serde_json::from_str(entry.raw.get(RAW_KEY)?).ok()
     }
 
-    pub async fn record(self, shop: &Shop, order: u64) {
+    /// The journal entry for this mark.
+    pub fn draft(self) -> Draft {
         let mut draft = Draft::of_run(0, Event::Note { text: self.sentence() });
-        draft.actor = Some(actor(order));
-        draft.operation = Some(order_name(order));
         draft.raw.insert(RAW_KEY.into(), serde_json::to_string(&self).unwrap_or_default());
-        // The write fails only when the shop stops.
-        let _ = shop.recorder.write(draft).await;
+        draft
     }
 
     fn sentence(self) -> String {

@@ -1,38 +1,37 @@
 //! Takes an order from its request to its last version: placed, paid and shipped, or placed and cancelled.
 
+pub(super) mod placement;
+
 use std::sync::Arc;
+use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
 
+use lab::dice::NamedRng;
 use lab::event::{Effect, Event, Message, Outcome, Reason, Text};
 use lab::names::ORDERS;
-use lab::shop::{Compensation, OrderPlaced, OrderRequest, Process, Publishing};
+use lab::shop::{Compensation, Engines, OrderPlaced, OrderRequest, Process, Publishing};
 use smol_str::format_smolstr;
-use tokio::sync::OwnedSemaphorePermit;
 use tokio::time::sleep;
+use uuid::Uuid;
 
-use super::breakpoints::Point;
-use super::marks::Mark;
-use super::placement::{Overlap, Placement};
-use super::products::Product;
-use super::progress::{TargetedFault, Work};
-use super::protections::outbox;
+use self::placement::{Overlap, Placement};
+use super::products::REGULAR;
+use super::protections::StockLocks;
 use super::schema::{
     CANCELLED, LAST_VERSION, STATUSES, event_id, locking, order_name, row, status, stored, text,
 };
-use super::state::{Scope, Shop};
-use super::switches::Pinned;
-use super::triggers::hold;
-use super::workers::{Worker, recover};
-use super::{SystemError, locked};
+use super::state::Scope;
+use super::workers::{Pool, Worker, recover};
+use super::{
+    Breakpoints, Health, Inventory, Journal, Mark, Messaging, Pinned, Point, Product, Products, Progress,
+    Results, Switches, SystemError, TargetedFault, Tasks, Wiring,
+};
 use crate::bench::{Bench, Halt, Isolation, fields, integer};
-use crate::journal::recorder::Draft;
 
 /// The time from one version of an order to the next.
 const NEXT_VERSION: Duration = Duration::from_millis(150);
-/// The same for an order that a trigger has placed, whose effect should show at once.
+/// The time between the versions of an order that a trigger has placed, whose effect should show at once.
 const NEXT_VERSION_AIMED: Duration = Duration::from_millis(20);
-/// The most orders whose last version is not yet written.
-const UNFINISHED_MAX: usize = 4_096;
 /// The actors of the order service are named after the order that they work on.
 pub(super) const SERVICE_ACTOR: &str = "request-";
 
@@ -47,18 +46,12 @@ pub(super) struct Request {
     pub not_on_sale: Option<&'static str>,
     pub aim: Option<TargetedFault>,
     pub overlap: Option<Arc<Overlap>>,
-    /// The trigger that sends it.
+    /// The trigger that sends the request.
     pub action: Option<u64>,
     /// The order's id, if the trigger has allotted it to set a breakpoint.
     pub id: Option<u64>,
     /// The client's number in a burst. Clients go to the replicas in turn, and other orders by their ids.
     pub client: Option<u64>,
-}
-
-/// A place in the order service's queue.
-pub(super) struct Queued {
-    _place: OwnedSemaphorePermit,
-    _work: Work,
 }
 
 pub(super) fn actor(order: u64) -> Text {
@@ -71,32 +64,93 @@ pub(super) fn event(order: u64, version: u64, status: &str) -> Message {
     Message { id: event_id(order, version), key: order_name(order), version, body }
 }
 
-impl Shop {
-    /// Takes a place in the queue, unless the shop is overloaded or its database is down. The journal never sees
-    /// such a refusal, so it is counted here.
-    pub fn enqueue(&self) -> Result<Queued, SystemError> {
-        self.try_enqueue().inspect_err(|_| {
-            locked(&self.meter).counters.refused += 1;
-            self.results.count_failure();
-        })
+/// The order service of one shop.
+pub(super) struct OrderService {
+    dice: NamedRng,
+    /// Keeps the shop's own idempotency keys apart from those of callers.
+    key_prefix: u64,
+    last_number: AtomicU64,
+    scope: Scope,
+    pool: Pool,
+    inventory: Arc<Inventory>,
+    locks: Arc<StockLocks>,
+    messaging: Arc<Messaging>,
+    engines: Engines,
+    products: Arc<Products>,
+    switches: Arc<Switches>,
+    progress: Arc<Progress>,
+    health: Arc<Health>,
+    breakpoints: Arc<Breakpoints>,
+    journal: Arc<Journal>,
+    results: Arc<Results>,
+    tasks: Tasks,
+}
+
+impl OrderService {
+    pub fn new(
+        wiring: &Wiring,
+        scope: Scope,
+        pool: Pool,
+        inventory: Arc<Inventory>,
+        locks: Arc<StockLocks>,
+        messaging: Arc<Messaging>,
+    ) -> Self {
+        let Wiring {
+            engines,
+            products,
+            switches,
+            progress,
+            health,
+            breakpoints,
+            journal,
+            results,
+            tasks,
+            ..
+        } = wiring.clone();
+        let unique = Uuid::now_v7().as_u64_pair().1;
+        Self {
+            dice: NamedRng::new(unique >> 16),
+            key_prefix: unique & 0xffff,
+            last_number: AtomicU64::new(0),
+            scope,
+            pool,
+            inventory,
+            locks,
+            messaging,
+            engines,
+            products,
+            switches,
+            progress,
+            health,
+            breakpoints,
+            journal,
+            results,
+            tasks,
+        }
     }
 
-    fn try_enqueue(&self) -> Result<Queued, SystemError> {
-        self.health.check_database()?;
-        let most = self.limits.outbox_depth;
-        if self.findings().gauges.outbox_depth > most {
-            return Err(SystemError::Busy(format!(
-                "The outbox holds more than {most} unsent events; orders are taken again when it has drained."
-            )));
-        }
-        let place = self.queue.clone().try_acquire_owned().ok();
-        let place = place.filter(|_| self.progress.unfinished() < UNFINISHED_MAX).ok_or_else(|| {
-            let most = self.limits.orders_in_flight;
-            SystemError::Busy(format!(
-                "The order service is full: it queues at most {most} orders. Try again shortly."
-            ))
-        })?;
-        Ok(Queued { _place: place, _work: self.progress.work() })
+    pub fn close_connections(&self) {
+        self.pool.close();
+    }
+
+    fn next_number(&self) -> u64 {
+        self.last_number.fetch_add(1, Ordering::Relaxed) + 1
+    }
+
+    fn new_key(&self) -> String {
+        format!("key-{:04x}-{}", self.key_prefix, self.next_number())
+    }
+
+    /// A regular product for an order that names none.
+    async fn pick_product(&self) -> Result<Arc<Product>, SystemError> {
+        let draw = self.dice.below(&["product", &self.next_number().to_string()], REGULAR.len() as u64);
+        self.inventory.regular_product(REGULAR[usize::try_from(draw).unwrap_or(0)]).await
+    }
+
+    /// A request with a key of its own, for one product or for any regular one.
+    pub async fn own_request(&self, product: Option<&str>) -> Result<Request, SystemError> {
+        let body = OrderRequest { product: product.map(str::to_owned), customer: None };
+        self.request(body, Some(self.new_key())).await
     }
 
     /// Resolves the product of a request.
@@ -105,7 +159,7 @@ impl Shop {
             Some(name) => self.products.named(name)?,
             None => self.pick_product().await?,
         };
-        let check = self.payment_check(&product);
+        let check = self.inventory.payment_check(&product);
         let (payment_check, not_on_sale) = (check.unwrap_or_default(), check.err());
         Ok(Request {
             body,
@@ -123,7 +177,7 @@ impl Shop {
 
     /// Waits for a connection, and pins the protections for one operation on it. An operation that still waits lets a
     /// switch go first; otherwise the switch would have to wait for the whole queue.
-    pub async fn start_operation(&self) -> (Pinned, Worker) {
+    async fn start_operation(&self) -> (Pinned, Worker) {
         let _turn = self.pool.wait_for_turn().await;
         loop {
             let pinned = self.switches.pin_service().await;
@@ -135,28 +189,33 @@ impl Shop {
         }
     }
 
-    /// Places an order. Its later versions follow in the background.
-    pub async fn order(self: &Arc<Self>, request: &Request) -> Result<OrderPlaced, SystemError> {
-        let began_us = self.recorder.elapsed_us();
-        let _no_restock = request.product.orders.read().await;
-        self.place(request, began_us).await
+    /// Places one order for the trigger `action`, with a fault aimed at it, and returns the order's id.
+    pub async fn aim(self: &Arc<Self>, action: u64, aim: Option<TargetedFault>) -> Result<u64, SystemError> {
+        Ok(self.order(&Request { aim, action: Some(action), ..self.own_request(None).await? }).await?.id)
     }
 
-    /// The same for a caller that already holds [`Product::orders`].
-    pub async fn place(
-        self: &Arc<Self>,
-        request: &Request,
-        began_us: u64,
-    ) -> Result<OrderPlaced, SystemError> {
+    /// Places an order, whose later versions follow in the background.
+    pub async fn order(self: &Arc<Self>, request: &Request) -> Result<OrderPlaced, SystemError> {
+        let began_us = self.journal.now_us();
+        let _no_restock = request.product.orders.read().await;
+        self.respond(request, began_us).await
+    }
+
+    /// Places an order for a caller that already holds [`Product::orders`].
+    pub async fn place(self: &Arc<Self>, request: &Request) -> Result<OrderPlaced, SystemError> {
+        self.respond(request, self.journal.now_us()).await
+    }
+
+    async fn respond(self: &Arc<Self>, request: &Request, began_us: u64) -> Result<OrderPlaced, SystemError> {
         let id = request.id.unwrap_or_else(|| self.progress.begin(request.aim));
         let row = request.product.row.clone();
         if let Some(action) = request.action {
-            locked(&self.network.held).assign(action, id);
+            self.messaging.held().assign(action, id);
             self.results.add(action, [id]);
         } else if request.product.is_ticket && request.not_on_sale.is_none() {
             self.results.add_to_sale(&row.key, id);
         }
-        self.note(id, None, Event::OperationBegan { row, quantity: 1, to: None }).await;
+        self.journal.note(id, None, Event::OperationBegan { row, quantity: 1, to: None }).await;
         let result = match self.admit(request) {
             Ok(()) => self.commit_order(request, id).await,
             Err(refusal) => {
@@ -170,7 +229,7 @@ impl Shop {
             Err(SystemError::OutOfRetries(_)) => Outcome::Refused(Reason::GaveUp),
             Err(_) => Outcome::Refused(Reason::EngineRefused),
         };
-        self.note(id, Some(began_us), Event::OperationEnded { outcome }).await;
+        self.journal.note(id, Some(began_us), Event::OperationEnded { outcome }).await;
         result
     }
 
@@ -179,7 +238,7 @@ impl Shop {
         if request.aim == Some(TargetedFault::Outage) {
             self.health.check_database()?;
         }
-        self.writers.check_room(&request.product.row.key)
+        self.locks.writers().check_room(&request.product.row.key)
     }
 
     async fn commit_order(self: &Arc<Self>, request: &Request, id: u64) -> Result<OrderPlaced, SystemError> {
@@ -194,33 +253,13 @@ impl Shop {
         self.progress.end_placing(id, is_placed);
         if is_placed && self.scope == Scope::Whole {
             let publishing = placement.protections.publishing;
-            self.announce(placement.bench().await, id, &event(id, 1, status(1)), publishing).await;
+            self.messaging
+                .after_commit(placement.bench().await, id, &event(id, 1, status(1)), publishing)
+                .await;
             let pause = if request.aim.is_some() { NEXT_VERSION_AIMED } else { NEXT_VERSION };
-            self.spawn(self.clone().advance(id, pause));
+            self.tasks.spawn(self.clone().advance(id, pause));
         }
         result
-    }
-
-    /// Records an event of an order's request that needs no connection.
-    pub async fn note(&self, order: u64, began_us: Option<u64>, event: Event) {
-        let (actor, operation) = (Some(actor(order)), Some(order_name(order)));
-        // It fails only when the shop stops.
-        let _ = self.recorder.write(Draft { actor, operation, began_us, ..Draft::of_run(0, event) }).await;
-    }
-
-    /// Passes a committed event on: wakes the relay, or publishes once.
-    async fn announce(&self, bench: &mut Bench, order: u64, event: &Message, publishing: Publishing) {
-        self.results.add_to_outage(order);
-        if publishing == Publishing::Outbox {
-            return self.outbox_written.notify_one();
-        }
-        bench.work_as(actor(order), event.id.clone(), 1);
-        // Nothing remembers an event whose publish fails. That is the flaw of a dual write.
-        if !matches!(bench.publish(event).await, Ok(true)) {
-            hold::give_up_holding(self, order, event.version);
-        }
-        // The outage may have begun during the publish.
-        self.results.add_to_outage(order);
     }
 
     async fn advance(self: Arc<Self>, order: u64, pause: Duration) {
@@ -232,7 +271,7 @@ impl Shop {
             let event = event(order, version, status);
             let (pinned, mut bench) = self.start_operation().await;
             if is_declined {
-                Mark::PaymentDeclined.record(&self, order).await;
+                self.journal.mark(order, Mark::PaymentDeclined).await;
             }
             let publishing = pinned.protections.publishing;
             bench.work_as(actor(order), event_id(order, version), 1);
@@ -240,7 +279,7 @@ impl Shop {
                 recover(&mut bench, &halt).await;
             }
             if version < LAST_VERSION || !self.progress.take_fault(order, TargetedFault::CrashService) {
-                self.announce(&mut bench, order, &event, publishing).await;
+                self.messaging.after_commit(&mut bench, order, &event, publishing).await;
                 continue;
             }
             if let Err(halt) = bench.crash_before("publish").await {
@@ -253,7 +292,7 @@ impl Shop {
         self.progress.finish(order);
     }
 
-    /// Commits an order's next version. It may be repeated after a commit whose answer was lost.
+    /// Commits an order's next version. The call may be repeated after a commit whose answer was lost.
     async fn write_version(
         &self,
         bench: &mut Bench,
@@ -267,8 +306,8 @@ impl Shop {
             locking(&row, update, [text(event.text("status")), integer(event.version), integer(order)]);
         bench.begin(Isolation::Standard).await?;
         let written = bench.run_sql("change", update, |answer| stored(row, Effect::Updated, answer)).await?;
-        if publishing == Publishing::Outbox && !written.records.is_empty() {
-            outbox::write(self, bench, order, event).await?;
+        if !written.records.is_empty() {
+            self.messaging.before_commit(bench, order, event, publishing).await?;
         }
         bench.commit().await
     }

@@ -7,14 +7,13 @@ use std::time::Duration;
 
 use lab::event::{RowRef, Text};
 use lab::names::STOCK;
-use lab::shop::Sale;
+use lab::shop::{Sale, Stock};
 use tokio::sync::RwLock;
 
 use super::protections::mutex::Mutexes;
 use super::schema::{query, row, text};
-use super::state::Shop;
 use super::tables::unavailable;
-use super::{SystemError, locked, validation};
+use super::{Audit, Feed, Inspector, Switches, SystemError, Wiring, locked, validation};
 use crate::bench::integer;
 
 /// The products that background traffic orders.
@@ -27,9 +26,9 @@ const REGULAR_UNITS: u64 = 1_000;
 /// A regular product with fewer units is restocked when the shop picks it next.
 pub(super) const LOW_UNITS: u64 = 500;
 /// The first product of bursts.
-pub(super) const SCARCE: &str = "console";
-/// Its units: fewer than the orders of a default burst, so that an unprotected one oversells.
-pub(super) const SCARCE_UNITS: u64 = 10;
+const SCARCE: &str = "console";
+/// The scarce product's units: fewer than the orders of a default burst, so that an unprotected one oversells.
+const SCARCE_UNITS: u64 = 10;
 /// The most products. Each flash sale adds one, and so does a burst after one that lost updates.
 const PRODUCTS_MAX: usize = 500;
 
@@ -37,7 +36,7 @@ pub(super) struct Product {
     pub row: RowRef,
     /// Each order holds this for reading until it has committed, and a restock for writing.
     pub orders: Arc<RwLock<()>>,
-    /// Set by the audit.
+    /// Whether the last audit found few units.
     pub is_low: AtomicBool,
     /// The units in its stock row at the last audit.
     pub amount: AtomicU64,
@@ -48,12 +47,27 @@ pub(super) struct Product {
 #[derive(Default)]
 pub(super) struct Products {
     by_name: Mutex<BTreeMap<Text, Arc<Product>>>,
-    pub sale: Mutex<Option<Sale>>,
+    sale: Mutex<Option<Sale>>,
 }
 
 impl Products {
     pub fn get(&self, name: &str) -> Option<Arc<Product>> {
         locked(&self.by_name).get(name).cloned()
+    }
+
+    pub fn sale(&self) -> Option<Sale> {
+        locked(&self.sale).clone()
+    }
+
+    pub fn end_sale(&self) {
+        *locked(&self.sale) = None;
+    }
+
+    /// Shows who has bought a ticket, unless its sale has ended.
+    pub fn list_holders(&self, ticket: &str, sold: u64, holders: Vec<String>) {
+        if let Some(sale) = locked(&self.sale).as_mut().filter(|sale| sale.product == ticket) {
+            (sale.sold, sale.holders) = (sold, holders);
+        }
     }
 
     /// The stock of a sale's product at the last audit.
@@ -76,13 +90,29 @@ impl Products {
     }
 
     /// The first free name of the form `stem-N`.
-    pub fn next_name(&self, stem: &str, from: usize) -> String {
+    fn next_name(&self, stem: &str, from: usize) -> String {
         let names = (from..=PRODUCTS_MAX).map(|number| format!("{stem}-{number}"));
         names.into_iter().find(|name| self.get(name).is_none()).unwrap_or_default()
     }
 }
 
-impl Shop {
+/// Adds products and units to the `stock` table, and decides what is on sale.
+pub(super) struct Inventory {
+    /// The name of the product with few units, which background orders leave alone.
+    scarce: tokio::sync::Mutex<String>,
+    audit: Arc<Audit>,
+    products: Arc<Products>,
+    inspector: Arc<Inspector>,
+    switches: Arc<Switches>,
+    feed: Arc<Feed>,
+}
+
+impl Inventory {
+    pub fn new(wiring: &Wiring, audit: Arc<Audit>) -> Self {
+        let Wiring { products, inspector, switches, feed, .. } = wiring.clone();
+        Self { scarce: SCARCE.to_owned().into(), audit, products, inspector, switches, feed }
+    }
+
     /// Fills the stock of a new shop.
     pub async fn add_first_products(&self) -> Result<(), SystemError> {
         for name in REGULAR {
@@ -91,7 +121,7 @@ impl Shop {
         self.add_product(SCARCE, SCARCE_UNITS, false).await.map(drop)
     }
 
-    pub async fn add_product(
+    async fn add_product(
         &self,
         name: &str,
         units: u64,
@@ -118,21 +148,50 @@ impl Shop {
     /// Adds units once the product's orders in flight have ended, so that no stale write replaces them.
     pub async fn restock(&self, product: &Product, units: u64) -> Result<(), SystemError> {
         let _no_orders = product.orders.write().await;
-        let mut audit = self.stock_audit.lock().await;
-        let before = audit.level(self, &product.row.key).await?;
         let update = "update stock set amount = amount + $1, supplied = supplied + $1, version = version + 1, \
                       previous_op = last_op, last_op = 'restock' where product = $2";
-        let restocked = self.inspector.run(query(update, [integer(units), text(&product.row.key)])).await;
-        product.is_low.store(false, Ordering::Relaxed);
-        restocked.map_err(unavailable)?;
-        audit.restocked(&product.row.key, before, units);
-        Ok(())
+        let restock = async {
+            let restocked = self.inspector.run(query(update, [integer(units), text(&product.row.key)])).await;
+            product.is_low.store(false, Ordering::Relaxed);
+            restocked.map(drop).map_err(unavailable)
+        };
+        self.audit.count_restock(&product.row.key, units, restock).await
     }
 
-    /// A regular product for an order that names none.
-    pub async fn pick_product(&self) -> Result<Arc<Product>, SystemError> {
-        let draw = self.dice.below(&["product", &self.next_number().to_string()], REGULAR.len() as u64);
-        self.regular_product(REGULAR[usize::try_from(draw).unwrap_or(0)]).await
+    /// Waits until no other trigger uses the scarce product. The guard has the product's name.
+    pub async fn reserve_scarce(&self) -> tokio::sync::MutexGuard<'_, String> {
+        self.scarce.lock().await
+    }
+
+    /// A product with a few units. One that has lost updates holds units that do not exist, and selling them would
+    /// oversell under any protection, so a protected burst gets a new product.
+    pub async fn prepare_scarce(&self, current: &mut String) -> Result<Arc<Product>, SystemError> {
+        let product = self.products.named(current)?;
+        let level = self.audit.stock_level(current).await?;
+        let is_protected = self.switches.protections().stock != Stock::None;
+        if level.lost_updates() > 0 && (is_protected || level.amount == 0) {
+            let name = self.products.next_name(SCARCE, 2);
+            let product = self.add_product(&name, SCARCE_UNITS, false).await?;
+            *current = name;
+            return Ok(product);
+        }
+        if level.lost_updates() == 0 && level.amount < SCARCE_UNITS / 2 {
+            self.restock(&product, SCARCE_UNITS - level.amount).await?;
+        }
+        Ok(product)
+    }
+
+    /// Adds the product of a new flash sale, and returns its name.
+    pub async fn add_tickets(&self, tickets: u64) -> Result<String, SystemError> {
+        let name = self.products.next_name("ticket", 1);
+        self.add_product(&name, tickets, true).await.map(|_| name)
+    }
+
+    /// Starts the countdown of a flash sale, which replaces any earlier one.
+    pub fn open_sale(&self, product: String, tickets: u64, countdown_s: u64, payment_check_ms: u64) {
+        let opens_at_ms = self.feed.now_ms() + countdown_s * 1_000;
+        let sale = Sale { product, tickets, opens_at_ms, payment_check_ms, sold: 0, holders: Vec::new() };
+        *locked(&self.products.sale) = Some(sale);
     }
 
     /// One of the regular products, restocked if it runs low.

@@ -15,25 +15,24 @@ mod unfenced_lock;
 mod unprotected;
 pub mod version_check;
 
+use std::sync::Arc;
+
 use lab::shop::Stock;
 use tokio::sync::OwnedMutexGuard;
 
-use super::SystemError;
-use super::placement::{Attempt, Placement};
-use super::products::Product;
-use super::state::Shop;
-use super::switches::Pinned;
+use super::orders::placement::{Attempt, Placement};
+use super::{Health, Journal, Pinned, Product, Switches, SystemError, Wiring};
 use crate::bench::Halt;
 
 /// Makes one attempt at an order, from its first read to its commit, as the `stock` switch says.
-pub async fn buy(order: &mut Placement<'_>) -> Result<Attempt, Halt> {
+pub async fn buy(order: &mut Placement<'_>, locks: &StockLocks) -> Result<Attempt, Halt> {
     match order.protections.stock {
         Stock::Optimistic => optimistic::buy(order).await,
         Stock::RowLock => row_lock::buy(order).await,
         Stock::AtomicUpdate => atomic_update::buy(order).await,
-        Stock::DistributedLock => distributed_lock::buy(order).await,
-        Stock::UnfencedLock => unfenced_lock::buy(order).await,
-        Stock::Mutex => mutex::buy(order).await,
+        Stock::DistributedLock => distributed_lock::buy(order, locks).await,
+        Stock::UnfencedLock => unfenced_lock::buy(order, locks).await,
+        Stock::Mutex => mutex::buy(order, locks.switches.traffic().replicas).await,
         Stock::SingleWriter => single_writer::buy(order).await,
         Stock::None => unprotected::buy(order).await,
         other => Ok(Attempt::Failed(SystemError::NotNow(format!("This shop has no {}.", other.name())))),
@@ -50,19 +49,39 @@ pub struct Permit {
     _writer: Option<single_writer::Place>,
 }
 
-impl Permit {
-    /// Waits for the permit. Successive values of `client` go to the replicas in turn.
-    pub async fn wait(shop: &Shop, product: &Product, client: u64, order: Option<u64>) -> Self {
-        let (stock, replicas) = (shop.switches.protections().stock, shop.switches.traffic().replicas);
-        let replica = u8::try_from(client % replicas).unwrap_or(0);
-        let (mutex, writer) = match stock {
-            Stock::Mutex => (Some(mutex::lock(shop, product, replica, order).await), None),
-            Stock::SingleWriter => (None, Some(single_writer::queue(shop, product, order).await)),
-            _ => (None, None),
-        };
-        Self { stock, replicas, _mutex: mutex, _writer: writer }
+/// The locks on the stock that are not the database's own: mutexes, writers and leases.
+pub struct StockLocks {
+    writers: single_writer::Writers,
+    has_lock_service: bool,
+    switches: Arc<Switches>,
+    health: Arc<Health>,
+    journal: Arc<Journal>,
+}
+
+impl StockLocks {
+    pub fn new(wiring: &Wiring, has_lock_service: bool) -> Self {
+        let Wiring { switches, health, journal, .. } = wiring.clone();
+        Self { writers: Default::default(), has_lock_service, switches, health, journal }
     }
 
+    pub fn writers(&self) -> &single_writer::Writers {
+        &self.writers
+    }
+
+    /// Waits for the permit. Successive values of `client` go to the replicas in turn.
+    pub async fn permit(&self, product: &Product, client: u64, order: Option<u64>) -> Permit {
+        let (stock, replicas) = (self.switches.protections().stock, self.switches.traffic().replicas);
+        let replica = u8::try_from(client % replicas).unwrap_or(0);
+        let (mutex, writer) = match stock {
+            Stock::Mutex => (Some(mutex::lock(&self.journal, product, replica, order).await), None),
+            Stock::SingleWriter => (None, Some(self.writers.queue(&self.journal, product, order).await)),
+            _ => (None, None),
+        };
+        Permit { stock, replicas, _mutex: mutex, _writer: writer }
+    }
+}
+
+impl Permit {
     /// False if the protection was switched during the wait.
     pub fn is_valid(&self, pinned: &Pinned) -> bool {
         self.stock == pinned.protections.stock

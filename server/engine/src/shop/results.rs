@@ -4,39 +4,47 @@ mod reading;
 mod record;
 
 use std::collections::VecDeque;
-use std::sync::Mutex;
+use std::sync::{Arc, Mutex};
 
 use lab::event::Entry;
 use lab::shop::{Action, ActionResult, Evidence, Link, Protection, Protections, RESULTS_KEPT};
 
 use self::record::Record;
-use super::locked;
-use super::progress::Progress;
 use super::schema::order_of;
+use super::{Progress, Switches, locked};
 
 /// A feed's snapshot has this many results.
 const SNAPSHOT_RESULTS_MAX: usize = 24;
 
-/// The results of one shop, oldest first. Its lock may be held while that of [`Progress`] is taken.
-#[derive(Default)]
-pub(super) struct Results(Mutex<VecDeque<Record>>);
+/// The results of one shop.
+pub(super) struct Results {
+    /// The records, oldest first. This lock may be held while that of [`Progress`] is taken.
+    records: Mutex<VecDeque<Record>>,
+    progress: Arc<Progress>,
+    switches: Arc<Switches>,
+}
 
 impl Results {
+    pub fn new(progress: Arc<Progress>, switches: Arc<Switches>) -> Self {
+        Self { records: Mutex::default(), progress, switches }
+    }
+
     /// Changes one result, if it is still kept.
     fn change(&self, action: u64, change: impl FnOnce(&mut Record)) {
         self.change_newest(|record| record.result.action == action, change);
     }
 
     fn change_newest(&self, is_meant: impl Fn(&Record) -> bool, change: impl FnOnce(&mut Record)) {
-        if let Some(record) = locked(&self.0).iter_mut().rev().find(|record| is_meant(record)) {
+        if let Some(record) = locked(&self.records).iter_mut().rev().find(|record| is_meant(record)) {
             change(record);
             record.is_unsent = true;
         }
     }
 
     /// Starts the result of a trigger that was accepted.
-    pub fn begin(&self, action: u64, trigger: &Action, protections: Protections, replicas: u64) {
-        let mut records = locked(&self.0);
+    pub fn begin(&self, action: u64, trigger: &Action) {
+        let (protections, replicas) = (self.switches.protections(), self.switches.traffic().replicas);
+        let mut records = locked(&self.records);
         let mut record = Record::new(ActionResult::new(action, trigger.clone(), protections));
         record.result.replicas = replicas;
         // A second cut of a link, or a second sale, takes over from the first.
@@ -121,26 +129,28 @@ impl Results {
     }
 
     /// A held event is on its way, so the result of its hold must settle again. The last one ends the hold.
-    pub fn resume_hold(&self, action: u64, was_last: bool, protections: Protections) {
-        self.change(action, |record| record.resume(was_last, protections));
+    pub fn resume_hold(&self, action: u64, was_last: bool) {
+        self.change(action, |record| record.resume(was_last, self.switches.protections()));
     }
 
     /// An order's rows have changed without a delivery, so its ongoing results must settle again.
     pub fn read_again(&self, order: u64) {
-        for record in locked(&self.0).iter_mut().filter(|record| record.result.ongoing && record.has(order)) {
+        for record in
+            locked(&self.records).iter_mut().filter(|record| record.result.ongoing && record.has(order))
+        {
             (record.result.settled, record.is_unsent) = (false, true);
             record.resumptions += 1;
         }
     }
 
     pub fn is_ongoing(&self, action: u64) -> bool {
-        locked(&self.0).iter().any(|record| record.result.action == action && record.result.ongoing)
+        locked(&self.records).iter().any(|record| record.result.action == action && record.result.ongoing)
     }
 
     /// The orders that have joined a result since the last call, each after the number of its trigger.
     pub fn take_joined(&self) -> Vec<(u64, u64)> {
         let mut joined = Vec::new();
-        for record in locked(&self.0).iter_mut() {
+        for record in locked(&self.records).iter_mut() {
             joined.extend(record.joined.drain(..).map(|order| (record.result.action, order)));
         }
         joined
@@ -148,14 +158,14 @@ impl Results {
 
     /// Notes a switch in the results that have not settled.
     pub fn switch(&self, now: Protections, replicas: u64, changed: &[Protection]) {
-        for record in locked(&self.0).iter_mut().filter(|record| record.result.is_open()) {
+        for record in locked(&self.records).iter_mut().filter(|record| record.result.is_open()) {
             record.switch(now, replicas, changed);
         }
     }
 
     /// Counts journal entries for the results of their orders.
     pub fn count(&self, entries: &[Entry]) {
-        for record in locked(&self.0).iter_mut().filter(|record| record.result.is_open()) {
+        for record in locked(&self.records).iter_mut().filter(|record| record.result.is_open()) {
             for entry in entries {
                 if let Some(order) = entry.operation.as_deref().and_then(order_of)
                     && record.has(order)
@@ -166,9 +176,9 @@ impl Results {
         }
     }
 
-    /// Gives an anomaly's evidence to the open results of its orders. It then lasts as long as they do.
+    /// Gives an anomaly's evidence to the open results of its orders. The evidence then lasts as long as they do.
     pub fn keep_evidence(&self, evidence: &Evidence) {
-        for record in locked(&self.0).iter_mut().filter(|record| record.result.is_open()) {
+        for record in locked(&self.records).iter_mut().filter(|record| record.result.is_open()) {
             let is_first = record.evidence.iter().all(|kept| kept.kind != evidence.kind);
             if is_first && evidence.orders.iter().any(|order| record.has(*order)) {
                 record.evidence.push(evidence.clone());
@@ -178,28 +188,32 @@ impl Results {
     }
 
     pub fn evidence(&self, id: u64) -> Option<Evidence> {
-        locked(&self.0).iter().flat_map(|record| &record.evidence).find(|evidence| evidence.id == id).cloned()
+        locked(&self.records)
+            .iter()
+            .flat_map(|record| &record.evidence)
+            .find(|evidence| evidence.id == id)
+            .cloned()
     }
 
     /// The complete result of one trigger.
-    pub fn get(&self, action: u64, progress: &Progress) -> Option<ActionResult> {
-        let mut records = locked(&self.0);
+    pub fn get(&self, action: u64) -> Option<ActionResult> {
+        let mut records = locked(&self.records);
         let record = records.iter_mut().find(|record| record.result.action == action)?;
-        record.follow(progress);
+        record.follow(&self.progress);
         Some(record.result.clone())
     }
 
     /// The short form of the newest results, for a snapshot.
     pub fn newest(&self) -> Vec<ActionResult> {
-        let records = locked(&self.0);
+        let records = locked(&self.records);
         records.iter().skip(records.len().saturating_sub(SNAPSHOT_RESULTS_MAX)).map(Record::brief).collect()
     }
 
     /// The short form of the results that have changed since the last call, for a sample.
-    pub fn take_unsent(&self, progress: &Progress) -> Vec<ActionResult> {
-        let mut records = locked(&self.0);
+    pub fn take_unsent(&self) -> Vec<ActionResult> {
+        let mut records = locked(&self.records);
         let take = |record: &mut Record| {
-            record.follow(progress);
+            record.follow(&self.progress);
             std::mem::take(&mut record.is_unsent).then(|| record.brief())
         };
         records.iter_mut().filter_map(take).collect()

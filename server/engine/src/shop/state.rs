@@ -1,45 +1,34 @@
 //! Sets up one shop on a system's engines, starts its actors, and stops them. A reset replaces the shop.
 
+use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
-use std::sync::{Arc, Mutex, MutexGuard};
-use std::time::Duration;
 
-use lab::dice::NamedRng;
 use lab::event::{Entry, Text};
-use lab::shop::{Counters, Engines, Routing};
+use lab::shop::{
+    Action, Engines, FrameDetails, NoticeKind, Protection, Protections, Routing, Sale, Status, Stock, Traffic,
+};
 use smol_str::format_smolstr;
-use tokio::sync::{Notify, Semaphore, mpsc, watch};
-use tokio::task::JoinHandle;
+use tokio::sync::{Notify, mpsc};
 use tokio::time::sleep;
-use tokio_util::sync::CancellationToken;
-use tokio_util::task::TaskTracker;
 use uuid::Uuid;
 
-use super::audit::{self, Findings};
-use super::breakpoints::Breakpoints;
-use super::evidence::EvidenceLog;
-use super::feed::Feed;
-use super::health::Health;
-use super::ledger::Ledger;
-use super::meter::Meter;
-use super::network::ShopNetwork;
-use super::products::Products;
-use super::progress::Progress;
-use super::protections::buffer::Flush;
-use super::protections::outbox;
-use super::protections::single_writer::Writers;
-use super::results::Results;
-use super::schema::{self, query};
-use super::stock_audit::StockAudit;
-use super::switches::Switches;
-use super::tables::{INSPECTOR, Inspector, unavailable};
-use super::tracer::Tracer;
-use super::triggers::{self, Turns};
+use super::comparison::Workload;
+use super::consumer::Consumers;
+use super::health::LOCKS;
+use super::intake::Intake;
+use super::protections::StockLocks;
+use super::protections::outbox::{Outbox, relay_limit};
+use super::protections::saga::Saga;
+use super::schema::query;
+use super::tables::{INSPECTOR, unavailable};
+use super::triggers::Triggers;
 use super::workers::{Pool, RECONNECT_EVERY};
-use super::{Limits, PARTITIONS, SystemError, locked};
+use super::{
+    Audit, Feed, Health, Inspector, Inventory, Journal, Limits, Messaging, OrderService, PARTITIONS,
+    Progress, Results, ShopNetwork, Switches, SystemError, Tasks, Wiring, schema, switches,
+};
 use crate::backends::broker::shop_brokers::topic_name;
 use crate::backends::broker::standing::{MemoryTopic, Topic};
-use crate::backends::store::cable::DatabaseLink;
 use crate::backends::store::{BackendError, RunDatabase};
 use crate::bench::{Bench, StandingSettings};
 use crate::journal::recorder::{QUEUE_MAX, Recorder};
@@ -52,10 +41,8 @@ pub(super) const SERVICE_CONNECTIONS: u64 = 6;
 pub(super) const CONNECTIONS: u64 = 2 + PARTITIONS + SERVICE_CONNECTIONS;
 /// A lease outlasts the longest payment check.
 pub(super) const LEASE_MS: u64 = 5_000;
-/// Entries are read in batches this far apart: waking for each would cost more than reading it.
-const JOURNAL_READ_EVERY: Duration = Duration::from_millis(2);
 
-/// The engines and shared state that a system gives its shop. They outlast a reset.
+/// The engines and shared state that a system gives its shop, and that outlast a reset.
 pub(super) struct Resources {
     pub system_id: String,
     /// The shops that the system has opened so far.
@@ -76,87 +63,73 @@ pub(super) enum Scope {
     OrderService,
 }
 
-/// What the actors beside the order service need to start.
+/// The parts of one shop. Each part owns its state, and none of them knows the shop.
+pub(super) struct Shop {
+    wiring: Wiring,
+    intake: Arc<Intake>,
+    orders: Arc<OrderService>,
+    inventory: Arc<Inventory>,
+    locks: Arc<StockLocks>,
+    outbox: Arc<Outbox>,
+    messaging: Arc<Messaging>,
+    consumers: Arc<Consumers>,
+    audit: Arc<Audit>,
+    triggers: Triggers,
+}
+
+/// The journal's ends and the connections with which the actors beside the order service start.
 struct Actors {
-    journal: mpsc::Receiver<Entry>,
+    recorder: Recorder,
+    entries: mpsc::Receiver<Entry>,
     flights: LockWaitSampler,
     relay: Option<Bench>,
     consumers: Vec<(u64, Bench)>,
 }
 
-/// The state that a shop's actors share.
-pub(super) struct Shop {
-    pub scope: Scope,
-    pub switches: Arc<Switches>,
-    pub feed: Arc<Feed>,
-    pub limits: Limits,
-    pub engines: Engines,
-    pub is_postgres: bool,
-    pub has_lock_service: bool,
-    pub cable: Option<Arc<dyn DatabaseLink>>,
-    pub network: Arc<ShopNetwork>,
-    pub inspector: Inspector,
-    pub pool: Pool,
-    pub recorder: Recorder,
-    pub dice: NamedRng,
-    pub health: Health,
-    pub products: Products,
-    pub progress: Arc<Progress>,
-    pub findings: Mutex<Findings>,
-    pub stock_audit: tokio::sync::Mutex<StockAudit>,
-    pub meter: Mutex<Meter>,
-    pub results: Results,
-    pub tracer: Mutex<Tracer>,
-    pub ledger: Mutex<Ledger>,
-    /// Wakes the relay.
-    pub outbox_written: Notify,
-    /// Places for orders that wait for their response.
-    pub queue: Arc<Semaphore>,
-    pub turns: Turns,
-    pub breakpoints: Breakpoints,
-    pub writers: Writers,
-    pub buffer_flush: Flush,
-    trails: Mutex<EvidenceLog>,
-    /// The last entry that the meter, the tracer and the evidence log have seen.
-    journal_read: watch::Sender<u64>,
-    /// Keeps the shop's own idempotency keys apart from those of callers.
-    key_prefix: u16,
-    last_number: AtomicU64,
-    tasks: TaskTracker,
-    stop: CancellationToken,
-}
-
 impl Shop {
     /// Creates empty tables and a topic, and starts the actors.
     pub async fn open(resources: &Resources) -> Result<Arc<Self>, SystemError> {
-        let (shop, actors) = Self::assemble(resources, Scope::Whole).await?;
+        let (shop, actors) = Self::set_up(resources, Scope::Whole).await?;
         let (ground, names) = (resources.engines.ground.clone(), actor_names(Scope::Whole));
-        shop.spawn(shop.clone().read_journal(actors.journal));
-        shop.spawn(watch_locks(ground, actors.flights, names, shop.recorder.clone()));
-        shop.start(actors.relay, actors.consumers);
-        Ok(shop)
+        let Wiring { tasks, journal, network, .. } = &shop.wiring;
+        tasks.spawn(journal.clone().read(actors.entries));
+        tasks.spawn(watch_locks(ground, actors.flights, names, actors.recorder));
+        let topic = network.topic.clone();
+        tasks.spawn(async move { topic.drive().await });
+        tasks.spawn(network.clone().resolve_doubts());
+        tasks.spawn(network.clone().requeue_overtaken());
+        if let Some(bench) = actors.relay {
+            tasks.spawn(shop.outbox.clone().relay(bench));
+        }
+        for (number, bench) in actors.consumers {
+            tasks.spawn(shop.consumers.clone().consume(bench, number));
+        }
+        tasks.spawn(shop.audit.clone().run());
+        tasks.spawn(shop.messaging.clone().release_abandoned());
+        tasks.spawn(shop.intake.clone().generate_traffic());
+        Ok(Arc::new(shop))
     }
 
-    /// Creates a shop that only places orders. The caller must keep reading the journal.
-    pub async fn open_order_service(
-        resources: &Resources,
-    ) -> Result<(Arc<Self>, mpsc::Receiver<Entry>), SystemError> {
-        let (shop, actors) = Self::assemble(resources, Scope::OrderService).await?;
-        Ok((shop, actors.journal))
+    /// Creates a shop that only places orders. The workload reads its journal.
+    pub async fn open_order_service(resources: &Resources) -> Result<(Self, Workload), SystemError> {
+        let (shop, actors) = Self::set_up(resources, Scope::OrderService).await?;
+        let workload =
+            Workload::new(&shop.wiring, shop.orders.clone(), shop.inventory.clone(), actors.entries);
+        Ok((shop, workload))
     }
 
-    async fn assemble(resources: &Resources, scope: Scope) -> Result<(Arc<Self>, Actors), SystemError> {
+    async fn set_up(resources: &Resources, scope: Scope) -> Result<(Self, Actors), SystemError> {
         let is_postgres = resources.engine_names.store == "postgres";
-        let inspector = Inspector::new(resources.engines.ground.clone());
+        let inspector = Arc::new(Inspector::new(resources.engines.ground.clone()));
         create_tables(&inspector, &*resources.engines.ground, is_postgres).await.map_err(unavailable)?;
-        let (entries, journal) = mpsc::channel(QUEUE_MAX);
-        let (recorder, progress) = (Recorder::open_ended(entries), Arc::<Progress>::default());
+        let (sender, entries) = mpsc::channel(QUEUE_MAX);
+        let (recorder, progress) = (Recorder::open_ended(sender), Arc::<Progress>::default());
         let arrivals = Arc::new(Notify::new());
         let topic = open_topic(resources, arrivals.clone())
             .await
             .map_err(|error| SystemError::Unavailable(error.into_sentence()))?;
         let network = Arc::new(ShopNetwork::new(topic.clone(), arrivals, progress.clone(), recorder.clone()));
-        let (names, unique) = (actor_names(scope), Uuid::now_v7().as_u64_pair().1);
+        let names = actor_names(scope);
         let flights = LockWaitSampler::new(names.len());
         let benches = benches(resources, &names, &network, &recorder, &flights).await;
         let mut benches = match benches {
@@ -168,62 +141,151 @@ impl Shop {
             Scope::OrderService => (None, Vec::new()),
         };
         let lab::spec::Engines { store, broker, locks } = resources.engine_names.clone();
-        let shop = Arc::new(Self {
-            scope,
+        let results = Arc::new(Results::new(progress.clone(), resources.switches.clone()));
+        let wiring = Wiring {
+            limits: resources.limits,
             engines: Engines { store, broker, locks },
             switches: resources.switches.clone(),
             feed: resources.feed.clone(),
-            limits: resources.limits,
-            is_postgres,
-            has_lock_service: resources.engines.locks.is_some(),
-            cable: resources.engines.ground.cable(),
+            journal: Arc::new(Journal::new(recorder.clone(), results.clone(), resources.feed.clone())),
+            results,
+            progress,
+            health: Arc::new(Health::new(resources.feed.clone())),
+            breakpoints: Arc::default(),
             network,
             inspector,
-            pool: Pool::new(benches.collect()),
-            recorder,
-            dice: NamedRng::new(unique >> 16),
-            health: Health::new(resources.feed.clone()),
-            products: Products::default(),
-            progress,
-            findings: Mutex::default(),
-            stock_audit: StockAudit::default().into(),
-            meter: Mutex::default(),
-            results: Results::default(),
-            tracer: Mutex::default(),
-            ledger: Mutex::default(),
-            outbox_written: Notify::new(),
-            queue: Arc::new(Semaphore::new(resources.limits.orders_in_flight)),
-            turns: Turns::new(),
-            breakpoints: Breakpoints::default(),
-            writers: Writers::default(),
-            buffer_flush: Flush::default(),
-            trails: Mutex::default(),
-            journal_read: watch::Sender::new(0),
-            key_prefix: u16::try_from(unique & 0xffff).unwrap_or(0),
-            last_number: AtomicU64::new(0),
-            tasks: TaskTracker::new(),
-            stop: CancellationToken::new(),
-        });
-        if let Err(error) = shop.add_first_products().await {
+            products: Arc::default(),
+            tasks: Tasks::default(),
+        };
+        let pool = Pool::new(benches.collect());
+        let shop = Self::assemble(wiring, scope, pool, resources.engines.locks.is_some());
+        if let Err(error) = shop.inventory.add_first_products().await {
             return Err(remove_topic(&*topic, error).await);
         }
-        Ok((shop, Actors { journal, flights, relay, consumers }))
+        Ok((shop, Actors { recorder, entries, flights, relay, consumers }))
     }
 
-    fn start(self: &Arc<Self>, relay: Option<Bench>, consumers: Vec<(u64, Bench)>) {
-        let topic = self.network.topic.clone();
-        self.spawn(async move { topic.drive().await });
-        self.spawn(self.network.clone().resolve_doubts());
-        self.spawn(self.network.clone().requeue_overtaken());
-        if let Some(bench) = relay {
-            self.spawn(outbox::relay(self.clone(), bench));
+    /// Builds the parts. Each may use only those before it.
+    fn assemble(wiring: Wiring, scope: Scope, pool: Pool, has_lock_service: bool) -> Self {
+        let audit = Arc::new(Audit::new(&wiring));
+        let inventory = Arc::new(Inventory::new(&wiring, audit.clone()));
+        let locks = Arc::new(StockLocks::new(&wiring, has_lock_service));
+        let outbox = Arc::new(Outbox::new(&wiring, audit.clone()));
+        let messaging = Arc::new(Messaging::new(&wiring, outbox.clone()));
+        let consumers = Arc::new(Consumers::new(&wiring, Saga::new(&wiring, locks.clone())));
+        let orders =
+            OrderService::new(&wiring, scope, pool, inventory.clone(), locks.clone(), messaging.clone());
+        let orders = Arc::new(orders);
+        let intake = Arc::new(Intake::new(&wiring, orders.clone(), audit.clone()));
+        let triggers =
+            Triggers::new(&wiring, orders.clone(), inventory.clone(), messaging.clone(), audit.clone());
+        Self { wiring, intake, orders, inventory, locks, outbox, messaging, consumers, audit, triggers }
+    }
+
+    pub fn intake(&self) -> &Intake {
+        &self.intake
+    }
+
+    pub fn messaging(&self) -> &Messaging {
+        &self.messaging
+    }
+
+    pub fn audit(&self) -> &Audit {
+        &self.audit
+    }
+
+    pub fn journal(&self) -> &Journal {
+        &self.wiring.journal
+    }
+
+    pub fn results(&self) -> &Results {
+        &self.wiring.results
+    }
+
+    pub fn topic(&self) -> &dyn Topic {
+        &*self.wiring.network.topic
+    }
+
+    pub fn tickets_left(&self, sale: &Sale) -> Option<u64> {
+        self.wiring.products.tickets_left(sale)
+    }
+
+    pub async fn trigger(&self, action: Action) -> Result<u64, SystemError> {
+        self.triggers.start(action).await
+    }
+
+    /// Writes the shop's settings, health and latest sample into a status.
+    pub fn report(&self, status: &mut Status) {
+        let Wiring { engines, switches, feed, journal, progress, health, products, .. } = &self.wiring;
+        // In this order, an idle system's counters are never older than its audit.
+        let findings = self.audit.findings().clone();
+        let sample = &mut status.sample;
+        sample.counters = journal.counters();
+        sample.latency = journal.latency();
+        status.idle = findings.idle_at == Some(progress.revision());
+        status.protections = switches.protections();
+        status.traffic = switches.traffic();
+        status.engine = engines.clone();
+        status.down = health.down();
+        status.sale = products.sale();
+        sample.at_ms = feed.now_ms();
+        sample.counters.orders = findings.orders;
+        sample.counters.compensations = findings.compensations;
+        sample.gauges = findings.gauges;
+        sample.gauges.relay_limit_per_s = relay_limit(status.traffic, findings.orders_per_s);
+        sample.gauges.writer_backlog = self.locks.writers().backlogs();
+        sample.anomalies = findings.anomalies;
+    }
+
+    /// Changes the settings once the operations in flight have ended, and announces the change.
+    pub async fn switch(&self, protections: Protections, traffic: Traffic) -> Result<(), SystemError> {
+        let Wiring { switches, feed, results, health, .. } = &self.wiring;
+        let (old, before) = (switches.traffic(), switches.protections());
+        let switched = switches.switch(protections, traffic, self.topic()).await?;
+        if before.ordering == lab::shop::Ordering::Buffer && protections.ordering != before.ordering {
+            self.consumers.flush_buffer();
         }
-        for (number, bench) in consumers {
-            self.spawn(self.clone().consume(bench, number));
+        let mut affected = switched.clone();
+        if traffic.replicas != old.replicas {
+            feed.notice(NoticeKind::Switch, "replicas", format!("Replicas: {}", traffic.replicas));
+            affected.extend((protections.stock == Stock::Mutex).then_some(Protection::Stock));
         }
-        self.spawn(audit::run(self.clone()));
-        self.spawn(triggers::hold::release_abandoned(self.clone()));
-        self.spawn(self.clone().generate_traffic());
+        if !affected.is_empty() {
+            results.switch(protections, traffic.replicas, &affected);
+        }
+        let is_fix = |it: &Protection| {
+            protections.is_safe(*it, traffic.replicas) && !before.is_safe(*it, old.replicas)
+        };
+        let fixes: Vec<Protection> = Protection::ALL.iter().copied().filter(is_fix).collect();
+        if !fixes.is_empty() {
+            self.audit.split_at_fix(fixes).await;
+        }
+        for protection in switched {
+            if protection == Protection::Stock {
+                health.forget(LOCKS);
+            }
+            feed.notice(
+                NoticeKind::Switch,
+                protection.name(),
+                switches::announcement(protections, protection),
+            );
+        }
+        Ok(())
+    }
+
+    /// Restores the link to the database, and checks that the database answers.
+    pub async fn reach_database(&self) -> Result<(), SystemError> {
+        self.triggers.restore_database();
+        self.wiring.inspector.run(query("select 'up' as state", [])).await.map(drop).map_err(unavailable)
+    }
+
+    /// Restarts the feed for this new shop, and returns the number of the reset's result.
+    pub fn announce_reset(&self, snapshot: impl FnOnce() -> (Status, FrameDetails)) -> u64 {
+        let _work = self.wiring.progress.work();
+        self.wiring.feed.restart(snapshot);
+        let number = self.journal().begin_trigger(&Action::Reset {}, "Reset".into());
+        self.results().finish(number, None);
+        number
     }
 
     /// Stops every actor, closes the connections and removes the topic. The tables stay.
@@ -235,93 +297,20 @@ impl Shop {
 
     /// Stops every actor and closes the connections. Returns true for the first caller, who must remove the topic.
     pub async fn stop_actors(&self) -> bool {
-        self.stop.cancel();
-        if !self.tasks.close() {
-            return false;
+        let is_first = self.wiring.tasks.stop().await;
+        if is_first {
+            self.orders.close_connections();
+            self.wiring.inspector.close().await;
         }
-        self.tasks.wait().await;
-        self.pool.close();
-        self.inspector.close().await;
-        if let Some(cable) = &self.cable {
-            // PostgreSQL would keep the locks of a backend that still waits.
-            let _ = cable.cut().await;
-            cable.lift();
-        }
-        true
+        is_first
     }
 
     pub async fn remove_topic(&self) {
-        remove_topic(&*self.network.topic, ()).await;
+        remove_topic(self.topic(), ()).await;
     }
 
     pub fn is_closed(&self) -> bool {
-        self.stop.is_cancelled()
-    }
-
-    /// Runs a task until it ends or the shop stops; it yields `None` in the second case.
-    pub fn spawn<T: Send + 'static>(
-        &self,
-        task: impl Future<Output = T> + Send + 'static,
-    ) -> JoinHandle<Option<T>> {
-        self.tasks.spawn(self.stop.clone().run_until_cancelled_owned(task))
-    }
-
-    pub fn findings(&self) -> MutexGuard<'_, Findings> {
-        locked(&self.findings)
-    }
-
-    pub fn counters(&self) -> Counters {
-        locked(&self.meter).counters
-    }
-
-    pub fn trails(&self) -> MutexGuard<'_, EvidenceLog> {
-        locked(&self.trails)
-    }
-
-    /// The tracer, after it has been told of the orders that joined a trigger.
-    pub fn current_tracer(&self) -> MutexGuard<'_, Tracer> {
-        let mut tracer = locked(&self.tracer);
-        for (action, order) in self.results.take_joined() {
-            tracer.follow(action, order, self.trails().entries(order));
-        }
-        tracer
-    }
-
-    pub fn next_number(&self) -> u64 {
-        self.last_number.fetch_add(1, Ordering::Relaxed) + 1
-    }
-
-    pub fn new_key(&self) -> String {
-        format!("key-{:04x}-{}", self.key_prefix, self.next_number())
-    }
-
-    /// Waits until counters and evidence have every entry written so far.
-    pub async fn wait_for_journal(&self) {
-        let written = self.recorder.last_seq();
-        let _ = self.journal_read.subscribe().wait_for(|read| *read >= written).await.map(drop);
-    }
-
-    async fn read_journal(self: Arc<Self>, mut journal: mpsc::Receiver<Entry>) {
-        let mut entries = Vec::new();
-        while journal.recv_many(&mut entries, QUEUE_MAX).await > 0 {
-            let last = entries.last().map_or(0, |entry| entry.seq);
-            let notices: Vec<_> = {
-                let mut meter = locked(&self.meter);
-                entries.iter().filter_map(|entry| meter.see(entry)).collect()
-            };
-            self.results.count(&entries);
-            {
-                let wants_background = self.feed.has_trace_watchers();
-                let mut tracer = self.current_tracer();
-                entries.iter().for_each(|entry| tracer.see(entry, wants_background));
-                // Under the tracer's lock, so that an order that joins a trigger finds each entry in exactly one of them.
-                let mut trails = self.trails();
-                entries.drain(..).for_each(|entry| trails.see(entry));
-            }
-            notices.into_iter().for_each(|(kind, name, text)| self.feed.notice(kind, name, text));
-            self.journal_read.send_replace(last);
-            sleep(JOURNAL_READ_EVERY).await;
-        }
+        self.wiring.tasks.are_stopped()
     }
 }
 

@@ -48,8 +48,24 @@ impl Inspector {
         Ok(answer.records)
     }
 
+    /// Cuts the link of all the shop's connections, if the database has one.
+    pub async fn cut_link(&self) {
+        if let Some(cable) = self.ground.cable() {
+            // The sockets are closed in any case; an error only says that the server was not told.
+            let _ = cable.cut().await;
+        }
+    }
+
+    pub fn restore_link(&self) {
+        self.ground.cable().iter().for_each(|cable| cable.lift());
+    }
+
+    /// Closes this connection, and ends those that the shop's actors have left behind.
     pub async fn close(&self) {
         self.session.lock().await.take();
+        // PostgreSQL would keep the locks of a backend that still waits.
+        self.cut_link().await;
+        self.restore_link();
     }
 }
 

@@ -5,12 +5,13 @@ mod burst;
 mod crash;
 mod decline_payment;
 mod duplicate;
-pub(super) mod hold;
+mod hold;
 mod hot_key;
 mod lose_response;
-pub(super) mod outage;
+mod outage;
 mod pause_holder;
 mod poison;
+mod press;
 pub(super) mod rebalance;
 mod redrive;
 mod reorder;
@@ -22,157 +23,181 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use futures::future::BoxFuture;
-use lab::shop::{Action, NoticeKind, OrderRequest};
-use tokio::sync::Mutex;
-use tokio::sync::Semaphore;
+use lab::shop::{Action, Engines, Link, NoticeKind};
+use tokio::sync::{Mutex, Semaphore};
 use tokio::time::{Instant, timeout};
 
-use super::orders::Request;
-use super::products::SCARCE;
-use super::progress::TargetedFault;
-use super::state::Shop;
-use super::{SystemError, locked};
+use self::add_partition::KeyMove;
+use self::hold::Holds;
+use self::outage::Links;
+use self::press::Press;
+use super::{
+    Audit, Health, Inventory, Messaging, OrderService, Switches, SystemError, TargetedFault, Wiring,
+};
 
 /// The most triggers that wait or run at once.
 const TRIGGERS_MAX: usize = 64;
 /// How long a call waits for its trigger's first order; the trigger then goes on without the caller.
 const FIRST_ORDER_WAIT_MAX: Duration = Duration::from_secs(5);
 
-/// The registry. A reset and the actions on held events are not in it, because they have no task of their own.
-fn trigger_of(action: Action) -> Option<Box<dyn Trigger>> {
-    Some(match action {
-        Action::Burst { clients } => Box::new(burst::Burst { clients }),
-        Action::Crash { target } => Box::new(crash::Crash { target }),
-        Action::Cut { target } => Box::new(outage::Cut { link: target }),
-        Action::Restore { target } => Box::new(outage::Restore { link: target }),
-        Action::LoseResponse {} => Box::new(lose_response::LoseResponse),
-        Action::Duplicate {} => Box::new(duplicate::Duplicate),
-        Action::Reorder {} => Box::new(reorder::Reorder),
-        Action::SlowConsumer {} => Box::new(slow_consumer::SlowConsumer),
-        Action::Rebalance {} => Box::new(rebalance::Rebalance),
-        Action::Poison {} => Box::new(poison::Poison),
-        Action::Redrive {} => Box::new(redrive::Redrive),
-        Action::PauseHolder {} => Box::new(pause_holder::PauseHolder),
-        Action::DeclinePayment {} => Box::new(decline_payment::DeclinePayment),
-        Action::HotKey {} => Box::new(hot_key::HotKey),
-        Action::AddPartition {} => Box::new(add_partition::AddPartition),
-        Action::Restock { amount, product } => Box::new(restock::Restock { amount, product }),
-        Action::FlashSale { tickets, countdown_s, payment_check_ms } => {
-            Box::new(sale::FlashSale { tickets, countdown_s, payment_check_ms })
-        }
-        Action::EndSale {} => Box::new(sale::EndSale),
-        _ => return None,
-    })
-}
-
 /// The work of a trigger, which ends when all its orders are placed.
-type Strike<'a> = BoxFuture<'a, Result<(), SystemError>>;
+type Strike = BoxFuture<'static, Result<(), SystemError>>;
+/// A lock at which triggers that would disturb each other take turns.
+type Turn<T = ()> = Arc<Mutex<T>>;
 
-/// One kind of fault or load, with the values that the caller sent.
-trait Trigger: Send + Sync {
+/// One fault or load that is ready to strike.
+struct Trigger {
     /// The text of the trigger's notice.
-    fn announcement(&self) -> String;
-
-    /// Refuses a value that is out of range, or a moment at which the trigger cannot strike.
-    fn check(&self, shop: &Shop) -> Result<(), SystemError> {
-        shop.health.check_database()
-    }
-
-    /// Whether the caller gets its response without waiting for the strike.
-    fn takes_long(&self) -> bool {
-        false
-    }
-
-    /// Places the orders and injects the fault. `number` names the trigger's result.
-    fn strike<'a>(&'a self, shop: &'a Arc<Shop>, number: u64) -> Strike<'a>;
+    announcement: String,
+    /// Refuses the trigger while a link that it needs is down.
+    check_links: fn(&Health) -> Result<(), SystemError>,
+    takes_long: bool,
+    strike: Box<dyn FnOnce(Press) -> Strike + Send>,
 }
 
-/// The locks at which triggers that would disturb each other take turns.
-pub(super) struct Turns {
+impl Trigger {
+    /// A trigger that needs the database. `strike` places the orders and injects the fault.
+    fn new<F>(announcement: impl Into<String>, strike: impl FnOnce(Press) -> F + Send + 'static) -> Self
+    where
+        F: Future<Output = Result<(), SystemError>> + Send + 'static,
+    {
+        Self {
+            announcement: announcement.into(),
+            check_links: Health::check_database,
+            takes_long: false,
+            strike: Box::new(|press| Box::pin(strike(press))),
+        }
+    }
+
+    /// A trigger that places one order, and aims a fault at it.
+    fn aiming(announcement: impl Into<String>, fault: TargetedFault) -> Self {
+        Self::new(announcement, move |press| async move { press.aim(Some(fault)).await.map(drop) })
+    }
+
+    /// Gives the caller its response without waiting for the strike.
+    fn taking_long(self) -> Self {
+        Self { takes_long: true, ..self }
+    }
+
+    fn needing_both_links(self) -> Self {
+        Self { check_links: Health::check_links, ..self }
+    }
+
+    fn needing_no_link(self) -> Self {
+        Self { check_links: |_| Ok(()), ..self }
+    }
+}
+
+#[derive(Clone, Default)]
+struct Turns {
+    /// The earliest start of the next slow consumer.
+    next_stall: Turn<Option<Instant>>,
+    /// Locked while a consumer is held back until another has handled an event.
+    rebalance: Turn,
+    hot_key: Turn,
+    redrive: Turn,
+}
+
+/// Starts the triggers of one shop, and gives each the parts that it needs.
+#[derive(Clone)]
+pub(super) struct Triggers {
     /// Places for triggers in progress.
     places: Arc<Semaphore>,
-    /// The product with few units, which background orders leave alone.
-    scarce_product: Mutex<String>,
-    /// The earliest start of the next slow consumer.
-    next_stall: Mutex<Instant>,
-    /// Locked while a consumer is held back until another has handled an event.
-    rebalance: Mutex<()>,
-    hot_key: Mutex<()>,
-    redrive: Mutex<()>,
+    turns: Turns,
+    wiring: Wiring,
+    orders: Arc<OrderService>,
+    inventory: Arc<Inventory>,
+    messaging: Arc<Messaging>,
+    audit: Arc<Audit>,
 }
 
-impl Turns {
-    pub fn new() -> Self {
-        Self {
-            places: Arc::new(Semaphore::new(TRIGGERS_MAX)),
-            scarce_product: SCARCE.to_owned().into(),
-            next_stall: Instant::now().into(),
-            rebalance: Mutex::default(),
-            hot_key: Mutex::default(),
-            redrive: Mutex::default(),
+impl Triggers {
+    pub fn new(
+        wiring: &Wiring,
+        orders: Arc<OrderService>,
+        inventory: Arc<Inventory>,
+        messaging: Arc<Messaging>,
+        audit: Arc<Audit>,
+    ) -> Self {
+        let places = Arc::new(Semaphore::new(TRIGGERS_MAX));
+        Self { places, turns: Turns::default(), wiring: wiring.clone(), orders, inventory, messaging, audit }
+    }
+
+    /// The registry. A reset and the actions on held events are not in it, because they have no task of their own.
+    fn trigger_of(&self, action: Action) -> Result<Trigger, SystemError> {
+        let Self { turns, wiring, inventory, messaging, .. } = self.clone();
+        Ok(match action {
+            Action::Burst { clients } => burst::trigger(clients, inventory, wiring.journal)?,
+            Action::Crash { target } => crash::trigger(target),
+            Action::Cut { target } => outage::cut(target, Links::new(&wiring)),
+            Action::Restore { target } => outage::restore(target, Links::new(&wiring)),
+            Action::LoseResponse {} => lose_response::trigger(wiring.journal),
+            Action::Duplicate {} => duplicate::trigger(),
+            Action::Reorder {} => reorder::trigger(),
+            Action::SlowConsumer {} => slow_consumer::trigger(turns.next_stall),
+            Action::Rebalance {} => rebalance::trigger(turns.rebalance, wiring.progress),
+            Action::Poison {} => poison::trigger(&wiring.network)?,
+            Action::Redrive {} => redrive::trigger(turns.redrive, messaging),
+            Action::PauseHolder {} => pause_holder::trigger(inventory, wiring.progress, wiring.breakpoints),
+            Action::DeclinePayment {} => decline_payment::trigger(inventory, wiring.results),
+            Action::HotKey {} => hot_key::trigger(turns.hot_key, inventory, wiring.journal),
+            Action::AddPartition {} => add_partition::trigger(turns.rebalance, KeyMove::new(&wiring))?,
+            Action::Restock { amount, product } => {
+                restock::trigger(amount, product, &wiring.products, inventory)?
+            }
+            Action::FlashSale { tickets, countdown_s, payment_check_ms } => {
+                sale::open(tickets, countdown_s, payment_check_ms, inventory, wiring.results)?
+            }
+            Action::EndSale {} => sale::end(wiring.products),
+            _ => return Err(SystemError::NotNow(format!("This shop has no trigger {}.", action.kind()))),
+        })
+    }
+
+    /// Accepts a trigger, and returns the number of its result. The shop is not idle again before its effects have settled.
+    pub async fn start(&self, action: Action) -> Result<u64, SystemError> {
+        if matches!(action, Action::Hold {} | Action::Deliver { .. } | Action::Release {}) {
+            return Holds::new(&self.wiring, self.orders.clone(), self.messaging.clone()).act(action).await;
+        }
+        let Wiring { engines, switches, feed, journal, results, progress, health, tasks, .. } =
+            self.wiring.clone();
+        check_settings(&action, &switches, &engines)?;
+        let trigger = self.trigger_of(action.clone())?;
+        (trigger.check_links)(&health)?;
+        let place = self.places.clone().try_acquire_owned().map_err(|_| {
+            SystemError::Busy(format!(
+                "{TRIGGERS_MAX} triggers are in progress, the most that may be; try again shortly."
+            ))
+        })?;
+        let (kind, work) = (action.kind(), progress.work());
+        let number = journal.begin_trigger(&action, trigger.announcement);
+        let press = Press::new(&self.wiring, number, action, self.orders.clone(), self.audit.clone());
+        let strike = (trigger.strike)(press);
+        let task = tasks.spawn(async move {
+            let done = strike.await;
+            if let Err(error) = &done {
+                feed.notice(NoticeKind::Fault, kind, format!("The trigger did not strike. {error}"));
+            }
+            results.finish(number, done.as_ref().err().map(ToString::to_string));
+            drop((place, work));
+            done
+        });
+        if trigger.takes_long {
+            return Ok(number);
+        }
+        match timeout(FIRST_ORDER_WAIT_MAX, task).await {
+            Ok(Ok(Some(done))) => done.map(|()| number),
+            _ => Ok(number),
         }
     }
-}
 
-/// Accepts a trigger, and returns the number of its result. The shop is not idle again before its effects have settled.
-pub(super) async fn start(shop: &Arc<Shop>, action: Action) -> Result<u64, SystemError> {
-    if matches!(action, Action::Hold {} | Action::Deliver { .. } | Action::Release {}) {
-        return hold::act(shop, action).await;
-    }
-    let kind = action.kind();
-    let trigger = trigger_of(action.clone())
-        .ok_or_else(|| SystemError::NotNow(format!("This shop has no trigger {kind}.")))?;
-    check_settings(shop, &action)?;
-    trigger.check(shop)?;
-    let place = shop.turns.places.clone().try_acquire_owned().map_err(|_| {
-        SystemError::Busy(format!(
-            "{TRIGGERS_MAX} triggers are in progress, the most that may be; try again shortly."
-        ))
-    })?;
-    let (shop, work, takes_long) = (shop.clone(), shop.progress.work(), trigger.takes_long());
-    let number = begin_result(&shop, &action, trigger.announcement());
-    let task = shop.clone().spawn(async move {
-        let done = trigger.strike(&shop, number).await;
-        if let Err(error) = &done {
-            shop.feed.notice(NoticeKind::Fault, kind, format!("The trigger did not strike. {error}"));
-        }
-        shop.results.finish(number, done.as_ref().err().map(ToString::to_string));
-        drop((place, work));
-        done
-    });
-    if takes_long {
-        return Ok(number);
-    }
-    match timeout(FIRST_ORDER_WAIT_MAX, task).await {
-        Ok(Ok(Some(done))) => done.map(|()| number),
-        _ => Ok(number),
+    /// Ends an outage of the database without a trigger, as a reset does.
+    pub fn restore_database(&self) {
+        Links::new(&self.wiring).restore(Link::Database, None);
     }
 }
 
-/// Refuses a trigger that lacks a setting. A trigger that has waited for its turn asks again.
-fn check_settings(shop: &Shop, action: &Action) -> Result<(), SystemError> {
-    let need = action.needs(shop.switches.protections(), &shop.engines);
+/// Refuses a trigger that lacks a setting.
+fn check_settings(action: &Action, switches: &Switches, engines: &Engines) -> Result<(), SystemError> {
+    let need = action.needs(switches.protections(), engines);
     need.map_or(Ok(()), |need| Err(SystemError::NotNow(need.reason.into())))
-}
-
-/// Announces a trigger and starts its result. Returns the number of both.
-pub(super) fn begin_result(shop: &Shop, action: &Action, text: String) -> u64 {
-    let number = shop.feed.notice_with_id(NoticeKind::Trigger, action.kind(), text);
-    shop.results.begin(number, action, shop.switches.protections(), shop.switches.traffic().replicas);
-    let mut tracer = locked(&shop.tracer);
-    tracer.begin(number, action, shop.recorder.last_seq());
-    tracer.prune(|action| shop.results.is_ongoing(action));
-    shop.feed.wake();
-    number
-}
-
-/// Places one order with a fault aimed at it.
-async fn aim(shop: &Arc<Shop>, number: u64, aim: Option<TargetedFault>) -> Result<(), SystemError> {
-    shop.order(&Request { aim, action: Some(number), ..shop.own_request().await? }).await.map(drop)
-}
-
-/// A trigger's request for one product, with a key of its own.
-async fn request_for(shop: &Shop, number: u64, product: &str) -> Result<Request, SystemError> {
-    let body = OrderRequest { product: Some(product.to_owned()), customer: None };
-    Ok(Request { action: Some(number), ..shop.request(body, Some(shop.new_key())).await? })
 }

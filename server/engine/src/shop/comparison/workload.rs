@@ -17,14 +17,15 @@ use uuid::Uuid;
 
 use super::tally::Tally;
 use crate::StartError;
-use crate::shop::feed::Feed;
 use crate::shop::instance::TEAR_DOWN_MAX;
 use crate::shop::products::REGULAR;
 use crate::shop::schema::{count, query};
 use crate::shop::state::{Resources, SERVICE_CONNECTIONS, Shop};
-use crate::shop::switches::Switches;
 use crate::shop::tables::unavailable;
-use crate::shop::{Registry, SystemError, locked};
+use crate::shop::{
+    Feed, Inspector, Inventory, Journal, OrderService, Registry, ShopNetwork, Switches, SystemError, Tasks,
+    Wiring, locked,
+};
 
 /// The order service's connections, and one that fills and checks the tables.
 const CONNECTIONS: u64 = SERVICE_CONNECTIONS + 1;
@@ -36,8 +37,8 @@ const COUNT_EVERY: Duration = Duration::from_millis(50);
 /// A shop with tables and locks of its own, on the engines of a system.
 pub(super) struct ScratchShop {
     resources: Resources,
-    shop: Arc<Shop>,
-    journal: mpsc::Receiver<Entry>,
+    shop: Shop,
+    pub workload: Workload,
 }
 
 impl ScratchShop {
@@ -58,7 +59,7 @@ impl ScratchShop {
             lease_ms: registry.lease_ms,
         };
         match Shop::open_order_service(&resources).await {
-            Ok((shop, journal)) => Ok(Self { resources, shop, journal }),
+            Ok((shop, workload)) => Ok(Self { resources, shop, workload }),
             Err(error) => {
                 resources.engines.tear_down().await;
                 Err(error)
@@ -71,6 +72,30 @@ impl ScratchShop {
         let _ = timeout(TEAR_DOWN_MAX, self.shop.close()).await;
         let _ = timeout(TEAR_DOWN_MAX, self.resources.engines.tear_down()).await;
     }
+}
+
+/// The clients of a scratch shop.
+pub struct Workload {
+    orders: Arc<OrderService>,
+    inventory: Arc<Inventory>,
+    entries: mpsc::Receiver<Entry>,
+    switches: Arc<Switches>,
+    network: Arc<ShopNetwork>,
+    inspector: Arc<Inspector>,
+    journal: Arc<Journal>,
+    tasks: Tasks,
+}
+
+impl Workload {
+    pub fn new(
+        wiring: &Wiring,
+        orders: Arc<OrderService>,
+        inventory: Arc<Inventory>,
+        entries: mpsc::Receiver<Entry>,
+    ) -> Self {
+        let Wiring { switches, network, inspector, journal, tasks, .. } = wiring.clone();
+        Self { orders, inventory, entries, switches, network, inspector, journal, tasks }
+    }
 
     /// Adds every row to the comparison.
     pub async fn measure_all(
@@ -79,8 +104,8 @@ impl ScratchShop {
         comparison: &Mutex<Comparison>,
     ) -> Result<(), SystemError> {
         for name in REGULAR {
-            let product = self.shop.products.named(name)?;
-            self.shop.restock(&product, UNITS).await?;
+            let product = self.inventory.regular_product(name).await?;
+            self.inventory.restock(&product, UNITS).await?;
         }
         for products in WORKLOADS {
             for stock in STOCKS {
@@ -104,23 +129,22 @@ impl ScratchShop {
         row_time: Duration,
         show: impl Fn(Measurement),
     ) -> Result<(), SystemError> {
-        let shop = &self.shop;
         let protections = Protections::ON.with_stock(row.stock);
-        shop.switches.switch(protections, shop.switches.traffic(), &*shop.network.topic).await?;
-        let start_us = shop.recorder.elapsed_us();
+        self.switches.switch(protections, self.switches.traffic(), &*self.network.topic).await?;
+        let start_us = self.journal.now_us();
         let end_us = start_us.saturating_add(u64::try_from(row_time.as_micros()).unwrap_or(u64::MAX));
         let mut tally = Tally::new(row, start_us..end_us);
         let clients = (0..CLIENTS).map(|client| {
             let product = REGULAR[usize::try_from(client % row.products).unwrap_or(0)];
-            shop.spawn(keep_ordering(shop.clone(), product, end_us))
+            self.tasks.spawn(keep_ordering(self.orders.clone(), self.journal.clone(), product, end_us))
         });
         let mut clients = try_join_all(clients);
         loop {
             let ended = timeout(COUNT_EVERY, &mut clients).await;
-            while let Ok(entry) = self.journal.try_recv() {
+            while let Ok(entry) = self.entries.try_recv() {
                 tally.count(&entry.event, entry.began_us.unwrap_or(entry.at_us)..entry.at_us);
             }
-            show(tally.row(shop.recorder.elapsed_us()));
+            show(tally.row(self.journal.now_us()));
             if let Ok(ended) = ended {
                 let outcomes = ended.map_err(|error| StartError::Broken(error.to_string()))?;
                 return outcomes.into_iter().flatten().collect();
@@ -131,7 +155,7 @@ impl ScratchShop {
     /// Checks the journal's count against the stock table: a rate means nothing if updates were lost.
     async fn check_units_taken(&self, orders: u64) -> Result<(), SystemError> {
         let select = query("select supplied - amount as taken from stock", []);
-        let stock = self.shop.inspector.run(select).await.map_err(unavailable)?;
+        let stock = self.inspector.run(select).await.map_err(unavailable)?;
         let taken: u64 = stock.iter().map(|product| count(product, "taken")).sum();
         if taken == orders {
             return Ok(());
@@ -141,15 +165,20 @@ impl ScratchShop {
 }
 
 /// One client, which orders at least once, and then until `end_us`.
-async fn keep_ordering(shop: Arc<Shop>, product: &'static str, end_us: u64) -> Result<(), SystemError> {
+async fn keep_ordering(
+    orders: Arc<OrderService>,
+    journal: Arc<Journal>,
+    product: &'static str,
+    end_us: u64,
+) -> Result<(), SystemError> {
     loop {
         let body = OrderRequest { product: Some(product.into()), ..OrderRequest::default() };
-        match shop.order(&shop.request(body, None).await?).await {
+        match orders.order(&orders.request(body, None).await?).await {
             // The journal counts both.
             Ok(_) | Err(SystemError::OutOfRetries(_)) => {}
             Err(error) => return Err(error),
         }
-        if shop.recorder.elapsed_us() >= end_us {
+        if journal.now_us() >= end_us {
             return Ok(());
         }
     }

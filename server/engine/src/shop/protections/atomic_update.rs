@@ -1,7 +1,7 @@
 //! The atomic update: one statement checks and lowers the amount, so the payment check cannot depend on a read.
 
 use crate::bench::Halt;
-use crate::shop::placement::{Attempt, Placement, Write};
+use crate::shop::orders::placement::{Attempt, Placement, Write};
 
 pub async fn buy(order: &mut Placement<'_>) -> Result<Attempt, Halt> {
     order.return_connection();

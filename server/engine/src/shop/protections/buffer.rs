@@ -5,19 +5,15 @@
 
 use std::sync::Mutex;
 
-use lab::event::Record;
-use lab::event::{Effect, Message};
+use lab::event::{Effect, Message, Record};
 use lab::shop::BUFFER;
 use tokio::sync::Notify;
 
 use crate::backends::store::Custom;
 use crate::bench::{Bench, Halt, integer};
-use crate::shop::consumer::Source;
 use crate::shop::locked;
-use crate::shop::orders::event;
 use crate::shop::progress::Work;
-use crate::shop::schema::{count, locking, looked, query, row, stored, text};
-use crate::shop::state::Shop;
+use crate::shop::schema::{locking, looked, order_name, query, row, stored, text};
 use crate::shop::workers::recover;
 
 /// While this many events wait, an early event skips its gap, as with the version check.
@@ -57,34 +53,18 @@ pub async fn take(bench: &mut Bench, id: u64, event: &Message) -> Result<bool, H
     Ok(!taken.records.is_empty())
 }
 
-/// Applies an order's buffered events for as long as the next one is there.
-pub async fn apply_due(shop: &Shop, bench: &mut Bench, order: u64, handled: &Message) {
+/// The buffered event that an order's view needs next, if it is there.
+pub async fn next_due(bench: &mut Bench, order: u64) -> Option<Record> {
     let select = format!(
         "select * from buffer where order_id = $1 and version <= {NEXT_VERSION} order by version, id limit 1"
     );
-    while let Some(due) = read(bench, &handled.key, query(select.as_str(), [integer(order)])).await.first() {
-        apply(shop, bench, due).await;
-        bench.work_on(handled.id.clone());
-    }
+    read(bench, &order_name(order), query(select, [integer(order)])).await.pop()
 }
 
-/// Applies all buffered events, each order's by version, without waiting for the missing ones.
-pub async fn apply_all(shop: &Shop, bench: &mut Bench) {
+/// All buffered events, each order's by version.
+pub async fn all(bench: &mut Bench) -> Vec<Record> {
     bench.work_on(BUFFER.into());
-    for waiting in read(bench, "all", query("select * from buffer order by order_id, version, id", [])).await
-    {
-        apply(shop, bench, &waiting).await;
-        shop.results.read_again(count(&waiting, "order_id"));
-    }
-}
-
-async fn apply(shop: &Shop, bench: &mut Bench, waiting: &Record) {
-    let order = count(waiting, "order_id");
-    let event = event(order, count(waiting, "version"), waiting.text("status"));
-    bench.work_on(event.id.clone());
-    shop.progress.opened(order);
-    shop.handle_from(bench, order, &event, Source::Buffer { id: count(waiting, "id") }).await;
-    shop.progress.closed(order, None);
+    read(bench, "all", query("select * from buffer order by order_id, version, id", [])).await
 }
 
 /// Reads rows of the buffer, across any outage.

@@ -2,38 +2,37 @@
 
 use lab::event::{Event, FenceRaised, Value};
 
+use super::StockLocks;
 use crate::backends::store::StatementResult;
 use crate::bench::{Bench, Halt, Lease};
-use crate::shop::SystemError;
-use crate::shop::breakpoints::Point;
 use crate::shop::health::LOCKS;
-use crate::shop::placement::{Attempt, Placement, Write};
+use crate::shop::orders::placement::{Attempt, Placement, Write};
 use crate::shop::schema::{counter, locking, text};
-use crate::shop::state::Shop;
 use crate::shop::workers::recover;
+use crate::shop::{Point, SystemError};
 
-pub async fn buy(order: &mut Placement<'_>) -> Result<Attempt, Halt> {
-    let lease = match acquire(order).await? {
+pub async fn buy(order: &mut Placement<'_>, locks: &StockLocks) -> Result<Attempt, Halt> {
+    let lease = match acquire(order, locks).await? {
         Ok(lease) => lease,
         Err(attempt) => return Ok(attempt),
     };
     let attempt = behind_fence(order, lease.token()).await;
-    release(order.shop, order.bench().await, &lease, attempt.is_ok()).await;
+    release(locks, order.bench().await, &lease, attempt.is_ok()).await;
     attempt
 }
 
 /// Waits for the lease on the order's product. Without one, the inner error is the attempt's outcome.
-pub async fn acquire(order: &mut Placement<'_>) -> Result<Result<Lease, Attempt>, Halt> {
-    let (shop, request) = (order.shop, order.request);
-    shop.breakpoints.pass(order.id, Point::BeforeLease).await;
+pub async fn acquire(order: &mut Placement<'_>, locks: &StockLocks) -> Result<Result<Lease, Attempt>, Halt> {
+    let request = order.request;
+    order.pass(Point::BeforeLease).await;
     match order.bench().await.acquire(&request.product.row).await {
         Ok(Some(lease)) => {
-            shop.health.report(LOCKS, None);
+            locks.health.report(LOCKS, None);
             Ok(Ok(lease))
         }
         Ok(None) => Ok(Err(Attempt::Conflict)),
-        Err(Halt::Broken(error)) if shop.has_lock_service => {
-            shop.health.report(LOCKS, Some(error.to_string()));
+        Err(Halt::Broken(error)) if locks.has_lock_service => {
+            locks.health.report(LOCKS, Some(error.to_string()));
             let sentence = format!("The lock service does not answer: {error}");
             Ok(Err(Attempt::Failed(SystemError::Unavailable(sentence))))
         }
@@ -43,13 +42,13 @@ pub async fn acquire(order: &mut Placement<'_>) -> Result<Result<Lease, Attempt>
 
 /// Releases a lease. A failure must not fail the attempt, which may have committed; the lease then expires.
 /// So does a lease in the table whose holder's connection is not usable.
-pub async fn release(shop: &Shop, bench: &mut Bench, lease: &Lease, is_connection_usable: bool) {
-    if !is_connection_usable && !shop.has_lock_service {
+pub async fn release(locks: &StockLocks, bench: &mut Bench, lease: &Lease, is_connection_usable: bool) {
+    if !is_connection_usable && !locks.has_lock_service {
         return;
     }
     match bench.release(lease).await {
         Ok(()) => {}
-        Err(_) if shop.has_lock_service => bench.close_lock_client(),
+        Err(_) if locks.has_lock_service => bench.close_lock_client(),
         Err(halt) => recover(bench, &halt).await,
     }
 }

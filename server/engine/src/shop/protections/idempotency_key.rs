@@ -5,7 +5,7 @@ use lab::shop::{OrderPlaced, Requests};
 
 use crate::bench::{Halt, Isolation, integer};
 use crate::shop::SystemError;
-use crate::shop::placement::Placement;
+use crate::shop::orders::placement::Placement;
 use crate::shop::schema::{REQUESTS, count, locking, query, row, stored, text};
 
 /// The key, if the protection is on and the request has one.
@@ -32,7 +32,7 @@ pub async fn stored_response(order: &mut Placement<'_>) -> Option<Result<OrderPl
         ))));
     }
     let body: Fields = [("order".into(), integer(id))].into_iter().collect();
-    order.shop.note(order.id, None, Event::CallAnswered { status: 201, replayed: true, body }).await;
+    order.note(Event::CallAnswered { status: 201, replayed: true, body }).await;
     Some(Ok(OrderPlaced { id, product: found.text("product").to_owned(), replayed: true }))
 }
 

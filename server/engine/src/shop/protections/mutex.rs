@@ -6,38 +6,41 @@ use lab::shop::REPLICAS;
 use tokio::sync::{Mutex, OwnedMutexGuard};
 
 use crate::bench::Halt;
-use crate::shop::marks::Mark;
-use crate::shop::placement::{Attempt, Placement, Write};
-use crate::shop::products::Product;
-use crate::shop::state::Shop;
+use crate::shop::orders::placement::{Attempt, Placement, Write};
+use crate::shop::{Journal, Mark, Product};
 
 /// One product's mutex in each replica.
 #[derive(Default)]
 pub struct Mutexes([Arc<Mutex<()>>; *REPLICAS.end() as usize]);
 
 /// Locks a product's mutex in one replica. The steps are recorded for `order`, if there is one.
-pub async fn lock(shop: &Shop, product: &Product, replica: u8, order: Option<u64>) -> OwnedMutexGuard<()> {
+pub async fn lock(
+    journal: &Journal,
+    product: &Product,
+    replica: u8,
+    order: Option<u64>,
+) -> OwnedMutexGuard<()> {
     let mutex = product.mutexes.0[usize::from(replica)].clone();
     let Some(order) = order else { return mutex.lock_owned().await };
     let guard = match mutex.clone().try_lock_owned() {
         Ok(guard) => guard,
         Err(_) => {
-            Mark::MutexAwaited { replica }.record(shop, order).await;
+            journal.mark(order, Mark::MutexAwaited { replica }).await;
             mutex.lock_owned().await
         }
     };
-    Mark::MutexLocked { replica }.record(shop, order).await;
+    journal.mark(order, Mark::MutexLocked { replica }).await;
     guard
 }
 
 /// Reads and writes without any check, trusting the mutex that the order holds.
-pub async fn buy(order: &mut Placement<'_>) -> Result<Attempt, Halt> {
+pub async fn buy(order: &mut Placement<'_>, replicas: u64) -> Result<Attempt, Halt> {
     let Some(seen) = order.read(false).await?.filter(|seen| seen.amount > 0) else {
         return Ok(Attempt::SoldOut);
     };
     order.return_connection();
     if let Some(overlap) = &order.request.overlap
-        && order.shop.switches.traffic().replicas > 1
+        && replicas > 1
     {
         overlap.until_both_replicas_have_read().await;
     }

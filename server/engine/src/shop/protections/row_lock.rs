@@ -2,7 +2,7 @@
 
 use super::idempotency_key;
 use crate::bench::{Halt, Isolation};
-use crate::shop::placement::{Attempt, Placement, Write};
+use crate::shop::orders::placement::{Attempt, Placement, Write};
 
 pub async fn buy(order: &mut Placement<'_>) -> Result<Attempt, Halt> {
     if !idempotency_key::begin(order, Isolation::ToWrite).await? {

@@ -10,13 +10,11 @@ use lab::names::ORDERS;
 use lab::shop::{COMPENSATIONS, Compensation, Stock};
 use tokio::sync::OwnedRwLockWriteGuard;
 
-use super::{Permit, distributed_lock};
+use super::{Permit, StockLocks, distributed_lock};
 use crate::backends::store::StatementResult;
 use crate::bench::{Bench, Halt, Lease, integer};
-use crate::shop::products::Product;
 use crate::shop::schema::{CANCELLED, locking, looked, order_name, query, row, stored, text};
-use crate::shop::state::Shop;
-use crate::shop::switches::Pinned;
+use crate::shop::{Pinned, Product, Products, Progress, Switches, Wiring};
 
 /// The right to return a unit to one product's row.
 pub struct Undo {
@@ -28,38 +26,67 @@ pub struct Undo {
     _no_orders: Option<OwnedRwLockWriteGuard<()>>,
 }
 
-/// Prepares the compensation that an event calls for, if any. A saga that has begun ends even if it is switched off.
-pub async fn prepare(
-    shop: &Shop,
-    bench: &mut Bench,
-    order: u64,
-    event: &Message,
-) -> Result<Option<Undo>, Halt> {
-    let has_saga =
-        || shop.switches.protections().compensation == Compensation::Saga || shop.progress.has_saga(order);
-    if event.text("status") != CANCELLED || !has_saga() {
-        return Ok(None);
+/// Takes and releases the locks that a compensation needs.
+pub struct Saga {
+    locks: Arc<StockLocks>,
+    switches: Arc<Switches>,
+    progress: Arc<Progress>,
+    products: Arc<Products>,
+}
+
+impl Saga {
+    pub fn new(wiring: &Wiring, locks: Arc<StockLocks>) -> Self {
+        let Wiring { switches, progress, products, .. } = wiring.clone();
+        Self { locks, switches, progress, products }
     }
-    let select = query("select product from orders where id = $1", [integer(order)]);
-    let found =
-        bench.run_sql("look", select, |answer| looked(row(ORDERS, order_name(order)), answer)).await?;
-    let Some(product) = found.records.first().and_then(|order| shop.products.get(order.text("product")))
-    else {
-        return Ok(None);
-    };
-    loop {
-        let is_safe = shop.switches.protections().stock.is_safe(shop.switches.traffic().replicas);
-        let no_orders = if is_safe { None } else { Some(product.orders.clone().write_owned().await) };
-        let permit = Permit::wait(shop, &product, 0, None).await;
-        let pinned = shop.switches.pin_service().await;
-        if !permit.is_valid(&pinned) || is_safe != pinned.protections.stock.is_safe(pinned.replicas) {
-            continue;
-        }
-        let lease = match pinned.protections.stock {
-            Stock::DistributedLock => Some(bench.acquire(&product.row).await?.ok_or_else(no_lease)?),
-            _ => None,
+
+    /// Prepares the compensation that an event calls for, if any. A saga that has begun ends even if it is switched off.
+    pub async fn prepare(
+        &self,
+        bench: &mut Bench,
+        order: u64,
+        event: &Message,
+    ) -> Result<Option<Undo>, Halt> {
+        let has_saga = || {
+            self.switches.protections().compensation == Compensation::Saga || self.progress.has_saga(order)
         };
-        return Ok(Some(Undo { product, lease, _pinned: pinned, _permit: permit, _no_orders: no_orders }));
+        if event.text("status") != CANCELLED || !has_saga() {
+            return Ok(None);
+        }
+        let select = query("select product from orders where id = $1", [integer(order)]);
+        let found =
+            bench.run_sql("look", select, |answer| looked(row(ORDERS, order_name(order)), answer)).await?;
+        let Some(product) = found.records.first().and_then(|order| self.products.get(order.text("product")))
+        else {
+            return Ok(None);
+        };
+        loop {
+            let is_safe = self.switches.protections().stock.is_safe(self.switches.traffic().replicas);
+            let no_orders = if is_safe { None } else { Some(product.orders.clone().write_owned().await) };
+            let permit = self.locks.permit(&product, 0, None).await;
+            let pinned = self.switches.pin_service().await;
+            if !permit.is_valid(&pinned) || is_safe != pinned.protections.stock.is_safe(pinned.replicas) {
+                continue;
+            }
+            let lease = match pinned.protections.stock {
+                Stock::DistributedLock => Some(bench.acquire(&product.row).await?.ok_or_else(no_lease)?),
+                _ => None,
+            };
+            return Ok(Some(Undo {
+                product,
+                lease,
+                _pinned: pinned,
+                _permit: permit,
+                _no_orders: no_orders,
+            }));
+        }
+    }
+
+    /// Lets the product's orders go on, after the consumer's transaction.
+    pub async fn finish(&self, undo: Undo, bench: &mut Bench, has_committed: bool) {
+        if let Some(lease) = &undo.lease {
+            distributed_lock::release(&self.locks, bench, lease, has_committed).await;
+        }
     }
 }
 
@@ -88,12 +115,5 @@ impl Undo {
         let insert = "insert into compensations (order_id, product, event) values ($1, $2, $3) returning *";
         let insert = locking(&row, insert, [integer(order), text(&stock.key), text(&event.id)]);
         bench.run_sql("compensate", insert, |answer| stored(row, Effect::Inserted, answer)).await.map(drop)
-    }
-
-    /// Lets the product's orders go on, after the consumer's transaction.
-    pub async fn finish(self, shop: &Shop, bench: &mut Bench, has_committed: bool) {
-        if let Some(lease) = &self.lease {
-            distributed_lock::release(shop, bench, lease, has_committed).await;
-        }
     }
 }

@@ -3,18 +3,14 @@
 //! A writer is simulated as a first-in, first-out queue whose head runs. All its products share that queue.
 
 use std::sync::Arc;
-use std::sync::atomic::AtomicU32;
-use std::sync::atomic::Ordering;
+use std::sync::atomic::{AtomicU32, Ordering};
 
 use lab::shop::{WRITERS, writer_of};
 use tokio::sync::{Mutex, OwnedMutexGuard};
 
 use crate::bench::Halt;
-use crate::shop::SystemError;
-use crate::shop::marks::Mark;
-use crate::shop::placement::{Attempt, Placement, Write};
-use crate::shop::products::Product;
-use crate::shop::state::Shop;
+use crate::shop::orders::placement::{Attempt, Placement, Write};
+use crate::shop::{Journal, Mark, Product, SystemError};
 
 /// A writer refuses orders beyond this many, so that a hot key leaves room in the service for the other writers.
 const WRITER_BACKLOG_MAX: u32 = 128;
@@ -56,19 +52,19 @@ impl Writers {
             "The writer of {product} is full: it queues at most {WRITER_BACKLOG_MAX} orders. Try again shortly."
         )))
     }
-}
 
-/// Joins the queue of a product's writer, and returns at its head. The step is recorded for `order`, if there is one.
-pub async fn queue(shop: &Shop, product: &Product, order: Option<u64>) -> Place {
-    let writer = writer_of(&product.row.key);
-    let Writer { head, backlog } = &shop.writers.0[usize::from(writer)];
-    let ahead = backlog.fetch_add(1, Ordering::Relaxed);
-    let mut place = Place { backlog: backlog.clone(), head: None };
-    if let Some(order) = order {
-        Mark::Queued { writer, ahead }.record(shop, order).await;
+    /// Joins the queue of a product's writer, and returns at its head. The step is recorded for `order`, if there is one.
+    pub async fn queue(&self, journal: &Journal, product: &Product, order: Option<u64>) -> Place {
+        let writer = writer_of(&product.row.key);
+        let Writer { head, backlog } = &self.0[usize::from(writer)];
+        let ahead = backlog.fetch_add(1, Ordering::Relaxed);
+        let mut place = Place { backlog: backlog.clone(), head: None };
+        if let Some(order) = order {
+            journal.mark(order, Mark::Queued { writer, ahead }).await;
+        }
+        place.head = Some(head.clone().lock_owned().await);
+        place
     }
-    place.head = Some(head.clone().lock_owned().await);
-    place
 }
 
 /// Reads and writes without any check, at the head of the writer's queue.

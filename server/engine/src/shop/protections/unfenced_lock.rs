@@ -1,16 +1,16 @@
 //! A distributed lock without fencing: the write trusts a lease that may have expired since the read.
 
-use super::distributed_lock;
+use super::{StockLocks, distributed_lock};
 use crate::bench::Halt;
-use crate::shop::placement::{Attempt, Placement, Write};
+use crate::shop::orders::placement::{Attempt, Placement, Write};
 
-pub async fn buy(order: &mut Placement<'_>) -> Result<Attempt, Halt> {
-    let lease = match distributed_lock::acquire(order).await? {
+pub async fn buy(order: &mut Placement<'_>, locks: &StockLocks) -> Result<Attempt, Halt> {
+    let lease = match distributed_lock::acquire(order, locks).await? {
         Ok(lease) => lease,
         Err(attempt) => return Ok(attempt),
     };
     let attempt = read_then_write(order).await;
-    distributed_lock::release(order.shop, order.bench().await, &lease, attempt.is_ok()).await;
+    distributed_lock::release(locks, order.bench().await, &lease, attempt.is_ok()).await;
     attempt
 }
 

@@ -6,11 +6,10 @@ use lab::names::STOCK;
 use lab::shop::{ActionResult, AnomalyKind, MarkedRows, RowFilter, TABLE_ROWS_MAX, TABLES, WrongRow};
 
 use super::record::Record;
+use crate::shop::audit::Level;
 use crate::shop::meter::Meter;
 use crate::shop::progress::OrderState;
-use crate::shop::state::Shop;
-use crate::shop::stock_audit::Level;
-use crate::shop::{SystemError, locked};
+use crate::shop::{Audit, Feed, Journal, Results, SystemError, locked};
 
 /// A result has the rows of this many orders: all those of the largest burst.
 const ORDERS_READ_MAX: usize = 64;
@@ -23,7 +22,7 @@ struct Due {
     examples: Vec<u64>,
     ticket: Option<String>,
     shown_product: Option<String>,
-    /// Its extent, if all orders were judged.
+    /// The result's extent, if all orders were judged.
     settled_as: Option<Extent>,
 }
 
@@ -64,29 +63,35 @@ fn store(result: &mut ActionResult, table: &str, marked: MarkedRows) {
     result.wrong.insert(table.to_owned(), wrong);
 }
 
-impl Shop {
-    /// Completes the results whose orders the audit has judged. It must run before those orders are pruned.
-    pub(in crate::shop) async fn complete_results(&self, counted_up_to: u64) -> Result<(), SystemError> {
+impl Results {
+    /// Completes the results whose orders the audit has judged, which must happen before those orders are pruned.
+    pub async fn complete(
+        &self,
+        audit: &Audit,
+        journal: &Journal,
+        feed: &Feed,
+        counted_up_to: u64,
+    ) -> Result<(), SystemError> {
         let due = |record: &mut Record| {
             record.follow(&self.progress);
             record.due(counted_up_to)
         };
-        let due: Vec<Due> = locked(&self.results.0).iter_mut().filter_map(due).collect();
+        let due: Vec<Due> = locked(&self.records).iter_mut().filter_map(due).collect();
         for Due { action, examples, ticket, shown_product, settled_as } in due {
             if let Some(ticket) = &ticket {
-                self.record_stock(action, Some(ticket), Some(Level::default())).await?;
+                self.record_stock(audit, action, Some(ticket), Some(Level::default())).await?;
             }
             if let Some(product) = &shown_product {
-                self.record_stock(action, Some(product), None).await?;
+                self.record_stock(audit, action, Some(product), None).await?;
             }
             let mut pages = Vec::new();
             for table in TABLES {
                 if *table != STOCK {
-                    pages.push((*table, self.rows_of_orders(table, &examples).await?));
+                    pages.push((*table, audit.pages().rows_of_orders(table, &examples).await?));
                 }
             }
-            self.wait_for_journal().await;
-            self.results.change(action, |record| {
+            journal.catch_up().await;
+            self.change(action, |record| {
                 record.follow(&self.progress);
                 pages.into_iter().for_each(|(table, page)| store(&mut record.result, table, page));
                 record.rows_read = Instant::now();
@@ -95,24 +100,25 @@ impl Shop {
                     record.meter = Meter::default();
                 }
             });
-            self.feed.wake();
+            feed.wake();
         }
         Ok(())
     }
 
     /// Stores the stock of one product, or of all, in a result. With the level from `before` the trigger, it also
     /// stores the rise of the product's anomalies.
-    pub(in crate::shop) async fn record_stock(
+    pub async fn record_stock(
         &self,
+        audit: &Audit,
         action: u64,
         product: Option<&str>,
         before: Option<Level>,
     ) -> Result<(), SystemError> {
         let filter = product.map(RowFilter::of_product).unwrap_or_default();
-        let mut page = self.page(STOCK, &filter, None, TABLE_ROWS_MAX).await?;
+        let mut page = audit.pages().page(STOCK, &filter, None, TABLE_ROWS_MAX).await?;
         let mut rise = (0, 0);
         if let Some((product, before)) = product.zip(before) {
-            let now = self.stock_level(product).await?;
+            let now = audit.stock_level(product).await?;
             rise = (
                 now.lost_updates().saturating_sub(before.lost_updates()),
                 now.oversold().saturating_sub(before.oversold()),
@@ -121,7 +127,7 @@ impl Shop {
             let is_wrong = now.lost_updates() > 0 && !page.page.rows.is_empty();
             page.wrong = Vec::from_iter(is_wrong.then(|| WrongRow::new(0, AnomalyKind::LostUpdates)));
         }
-        self.results.change(action, |record| {
+        self.change(action, |record| {
             (record.result.anomalies.lost_updates, record.result.anomalies.oversold) = rise;
             store(&mut record.result, STOCK, page);
         });

@@ -3,32 +3,56 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use lab::shop::{Action, PARTITIONS_MAX, StepKind, TraceStep};
+use lab::shop::{PARTITIONS_MAX, StepKind, TraceStep};
 use tokio::time::{Instant, sleep};
 
-use super::{Strike, Trigger, check_settings};
-use crate::shop::breakpoints::Point;
-use crate::shop::marks::Mark;
+use super::press::Press;
+use super::{Trigger, Turn};
 use crate::shop::network::partition_of;
-use crate::shop::orders::Request;
 use crate::shop::schema::{LAST_VERSION, order_name};
-use crate::shop::state::Shop;
-use crate::shop::{PARTITIONS, SystemError};
+use crate::shop::{
+    Breakpoints, Health, Journal, Mark, PARTITIONS, Point, Progress, Request, ShopNetwork, SystemError,
+    Wiring,
+};
 
 /// How long the trigger waits for an event to be published, or to be handled.
 const EVENT_WAIT_MAX: Duration = Duration::from_secs(30);
 const EVENT_LOOK_EVERY: Duration = Duration::from_millis(10);
 const PAID: u8 = 2;
 
-pub struct AddPartition;
+pub fn trigger(turn: Turn, key_move: KeyMove) -> Result<Trigger, SystemError> {
+    key_move.check()?;
+    Ok(Trigger::new("Partition added: keys move", |press| async move {
+        let _alone = turn.lock().await;
+        press.check_settings()?;
+        key_move.check()?;
+        // Before a consumer is held back, because Kafka's rebalance needs them all.
+        let added = key_move.network.topic.add_partition().await;
+        let partitions = added.map_err(|error| SystemError::Unavailable(error.into_sentence()))?;
+        let moved = key_move.run(&press, partitions).await;
+        // The publishers use the new partition even if the order has failed.
+        key_move.network.set_partitions(partitions);
+        moved
+    }))
+}
 
-impl Trigger for AddPartition {
-    fn announcement(&self) -> String {
-        "Partition added: keys move".into()
+/// Moves an order's key to a new partition.
+pub struct KeyMove {
+    network: Arc<ShopNetwork>,
+    health: Arc<Health>,
+    progress: Arc<Progress>,
+    breakpoints: Arc<Breakpoints>,
+    journal: Arc<Journal>,
+}
+
+impl KeyMove {
+    pub fn new(wiring: &Wiring) -> Self {
+        let Wiring { network, health, progress, breakpoints, journal, .. } = wiring.clone();
+        Self { network, health, progress, breakpoints, journal }
     }
 
-    fn check(&self, shop: &Shop) -> Result<(), SystemError> {
-        let topic = &shop.network.topic;
+    fn check(&self) -> Result<(), SystemError> {
+        let topic = &self.network.topic;
         if !topic.abilities().adds_partitions {
             return Err(SystemError::NotNow(format!(
                 "{} cannot add a partition; choose another engine.broker.",
@@ -40,60 +64,46 @@ impl Trigger for AddPartition {
                 "The topic has {PARTITIONS_MAX} partitions, the most that it may; reset the shop first."
             )));
         }
-        shop.health.check_links()
+        self.health.check_links()
     }
 
-    fn strike<'a>(&'a self, shop: &'a Arc<Shop>, number: u64) -> Strike<'a> {
-        Box::pin(async move {
-            let _alone = shop.turns.rebalance.lock().await;
-            check_settings(shop, &Action::AddPartition {})?;
-            self.check(shop)?;
-            // Before a consumer is held back, because Kafka's rebalance needs them all.
-            let added = shop.network.topic.add_partition().await;
-            let partitions = added.map_err(|error| SystemError::Unavailable(error.into_sentence()))?;
-            let moved = move_key(shop, number, partitions).await;
-            // The publishers use the new partition even if the order has failed.
-            shop.network.set_partitions(partitions);
-            moved
-        })
+    /// Places an order whose key moves to the last of `partitions`, and tells the publishers of that one between two events.
+    async fn run(&self, press: &Press, partitions: u64) -> Result<(), SystemError> {
+        let (request, to) = (press.request(None).await?, partitions - 1);
+        let old_partition = |id| partition_of(&order_name(id), partitions - 1);
+        let changes_consumer = |id| {
+            partition_of(&order_name(id), partitions) == to
+                && old_partition(id) % PARTITIONS != to % PARTITIONS
+        };
+        let id = self.progress.begin_where(None, changes_consumer);
+        let old_consumer = self.breakpoints.set(id, Point::AfterAck(1));
+        let shipping = self.breakpoints.set(id, Point::BeforeVersion(LAST_VERSION));
+        press.orders.order(&Request { id: Some(id), ..request }).await?;
+        self.until(|| old_consumer.is_reached() && self.is_paid_published(id)).await?;
+        self.network.set_partitions(partitions);
+        self.journal.mark(id, Mark::KeyMoved { from: old_partition(id), to }).await;
+        drop(shipping);
+        self.until(|| self.progress.handled(id) == LAST_VERSION).await
     }
-}
 
-/// Places an order whose key moves to the last of `partitions`, and tells the publishers of that one between two events.
-async fn move_key(shop: &Arc<Shop>, number: u64, partitions: u64) -> Result<(), SystemError> {
-    let (request, to) = (shop.own_request().await?, partitions - 1);
-    let old_partition = |id| partition_of(&order_name(id), partitions - 1);
-    let changes_consumer = |id| {
-        partition_of(&order_name(id), partitions) == to && old_partition(id) % PARTITIONS != to % PARTITIONS
-    };
-    let id = shop.progress.begin_where(None, changes_consumer);
-    let old_consumer = shop.breakpoints.set(id, Point::AfterAck(1));
-    let shipping = shop.breakpoints.set(id, Point::BeforeVersion(LAST_VERSION));
-    shop.order(&Request { id: Some(id), action: Some(number), ..request }).await?;
-    until(shop, || old_consumer.is_reached() && is_paid_published(shop, id)).await?;
-    shop.network.set_partitions(partitions);
-    Mark::KeyMoved { from: old_partition(id), to }.record(shop, id).await;
-    drop(shipping);
-    until(shop, || shop.progress.handled(id) == LAST_VERSION).await
-}
+    /// Whether the broker has "paid", and the order's trace shows it.
+    fn is_paid_published(&self, order: u64) -> bool {
+        let is_publish = |step: &TraceStep| step.kind == StepKind::Published && step.version == Some(PAID);
+        self.progress.has_reached(order, PAID.into())
+            && self.journal.tracer().trace(order).is_none_or(|trace| trace.steps.iter().any(is_publish))
+    }
 
-/// Whether the broker has "paid", and the order's trace shows it.
-fn is_paid_published(shop: &Shop, order: u64) -> bool {
-    let is_publish = |step: &TraceStep| step.kind == StepKind::Published && step.version == Some(PAID);
-    shop.progress.has_reached(order, PAID.into())
-        && shop.current_tracer().trace(order).is_none_or(|trace| trace.steps.iter().any(is_publish))
-}
-
-/// Waits for a fact, and gives up in an outage.
-async fn until(shop: &Shop, holds: impl Fn() -> bool) -> Result<(), SystemError> {
-    let began = Instant::now();
-    while !holds() {
-        if shop.health.check_links().is_err() || began.elapsed() > EVENT_WAIT_MAX {
-            return Err(SystemError::Unavailable(
-                "The partition was added, but an outage or a backlog held up the order's events.".into(),
-            ));
+    /// Waits for a fact, and gives up in an outage.
+    async fn until(&self, holds: impl Fn() -> bool) -> Result<(), SystemError> {
+        let began = Instant::now();
+        while !holds() {
+            if self.health.check_links().is_err() || began.elapsed() > EVENT_WAIT_MAX {
+                return Err(SystemError::Unavailable(
+                    "The partition was added, but an outage or a backlog held up the order's events.".into(),
+                ));
+            }
+            sleep(EVENT_LOOK_EVERY).await;
         }
-        sleep(EVENT_LOOK_EVERY).await;
+        Ok(())
     }
-    Ok(())
 }

@@ -2,25 +2,15 @@
 
 use std::sync::Arc;
 
-use super::{Strike, Trigger, burst, request_for};
-use crate::shop::orders::Request;
-use crate::shop::progress::TargetedFault;
-use crate::shop::state::Shop;
+use super::Trigger;
+use crate::shop::{Inventory, Request, Results, TargetedFault};
 
-pub struct DeclinePayment;
-
-impl Trigger for DeclinePayment {
-    fn announcement(&self) -> String {
-        "Payment declined: an order is cancelled".into()
-    }
-
-    fn strike<'a>(&'a self, shop: &'a Arc<Shop>, number: u64) -> Strike<'a> {
-        Box::pin(async move {
-            let mut name = shop.turns.scarce_product.lock().await;
-            burst::prepare_product(shop, &mut name).await?;
-            shop.results.show_stock(number, &name);
-            let request = request_for(shop, number, &name).await?;
-            shop.order(&Request { aim: Some(TargetedFault::DeclinePayment), ..request }).await.map(drop)
-        })
-    }
+pub fn trigger(inventory: Arc<Inventory>, results: Arc<Results>) -> Trigger {
+    Trigger::new("Payment declined: an order is cancelled", |press| async move {
+        let mut name = inventory.reserve_scarce().await;
+        inventory.prepare_scarce(&mut name).await?;
+        results.show_stock(press.number, &name);
+        let request = press.request(Some(&name)).await?;
+        press.orders.order(&Request { aim: Some(TargetedFault::DeclinePayment), ..request }).await.map(drop)
+    })
 }

@@ -4,53 +4,35 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use futures::future::join_all;
-use lab::shop::{Action, HOT_KEY_ORDERS, WRITERS, writer_of};
+use lab::shop::{HOT_KEY_ORDERS, WRITERS, writer_of};
 
-use super::{Strike, Trigger, burst, check_settings, request_for};
-use crate::shop::locked;
-use crate::shop::orders::Request;
+use super::{Trigger, Turn};
 use crate::shop::products::REGULAR;
-use crate::shop::state::Shop;
+use crate::shop::{Inventory, Journal, Request};
 
 const HOT_PRODUCT: &str = "camera";
 /// Each order takes its writer at least this long, so that the backlog can be seen.
 const PAYMENT_CHECK_MIN: Duration = Duration::from_millis(50);
 
-pub struct HotKey;
-
-impl Trigger for HotKey {
-    fn announcement(&self) -> String {
-        format!("Hot key: {HOT_KEY_ORDERS} orders for {HOT_PRODUCT}")
-    }
-
-    fn takes_long(&self) -> bool {
-        true
-    }
-
-    fn strike<'a>(&'a self, shop: &'a Arc<Shop>, number: u64) -> Strike<'a> {
-        Box::pin(async move {
-            let _alone = shop.turns.hot_key.lock().await;
-            check_settings(shop, &Action::HotKey {})?;
-            let mut requests = Vec::new();
-            for product in (0..HOT_KEY_ORDERS)
-                .map(|_| HOT_PRODUCT)
-                .chain((0..WRITERS).filter_map(cold_product))
-                .collect::<Vec<_>>()
-            {
-                shop.regular_product(product).await?;
-                let request = request_for(shop, number, product).await?;
-                requests
-                    .push(Request { payment_check: request.payment_check.max(PAYMENT_CHECK_MIN), ..request });
-            }
-            // A switch can take the writer away while the orders wait, and they may then lose updates.
-            let before = shop.stock_level(HOT_PRODUCT).await?;
-            locked(&shop.tracer).draw_all(number);
-            // A full writer refuses some, which the journal counts.
-            join_all(requests.iter().map(|request| shop.order(request))).await;
-            burst::record_rise(shop, number, HOT_PRODUCT, before).await;
-            Ok(())
-        })
-    }
+pub fn trigger(turn: Turn, inventory: Arc<Inventory>, journal: Arc<Journal>) -> Trigger {
+    let hot = (0..HOT_KEY_ORDERS).map(|_| HOT_PRODUCT);
+    let products: Vec<_> = hot.chain((0..WRITERS).filter_map(cold_product)).collect();
+    Trigger::new(format!("Hot key: {HOT_KEY_ORDERS} orders for {HOT_PRODUCT}"), |press| async move {
+        let _alone = turn.lock().await;
+        press.check_settings()?;
+        let mut requests = Vec::new();
+        for product in products {
+            inventory.regular_product(product).await?;
+            let request = press.request(Some(product)).await?;
+            requests.push(Request { payment_check: request.payment_check.max(PAYMENT_CHECK_MIN), ..request });
+        }
+        journal.tracer().draw_all(press.number);
+        // A full writer refuses some, which the journal counts.
+        let orders = join_all(requests.iter().map(|request| press.orders.order(request)));
+        // A switch can take the writer away while the orders wait, and they may then lose updates.
+        press.record_rise(HOT_PRODUCT, orders).await.map(drop)
+    })
+    .taking_long()
 }
 
 /// A product of this writer other than the hot one.

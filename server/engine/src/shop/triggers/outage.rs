@@ -4,75 +4,62 @@ use std::sync::Arc;
 
 use lab::shop::Link;
 
-use super::{Strike, Trigger, aim};
-use crate::shop::SystemError;
-use crate::shop::progress::TargetedFault;
-use crate::shop::state::Shop;
+use super::Trigger;
+use super::press::Press;
+use crate::shop::{Health, Inspector, Progress, Results, ShopNetwork, SystemError, TargetedFault, Wiring};
 
-pub struct Cut {
-    pub link: Link,
+pub fn cut(link: Link, links: Links) -> Trigger {
+    let strike = move |press| async move { links.cut(link, &press).await };
+    Trigger::new(format!("Link to the {} cut", link.name()), strike).needing_no_link()
 }
 
-impl Trigger for Cut {
-    fn announcement(&self) -> String {
-        format!("Link to the {} cut", self.link.name())
-    }
-
-    fn check(&self, _: &Shop) -> Result<(), SystemError> {
+pub fn restore(link: Link, links: Links) -> Trigger {
+    Trigger::new(format!("Link to the {} restored", link.name()), move |press| async move {
+        links.restore(link, Some(press.number));
         Ok(())
+    })
+    .needing_no_link()
+}
+
+/// A shop's links to its broker and its database.
+pub struct Links {
+    network: Arc<ShopNetwork>,
+    inspector: Arc<Inspector>,
+    health: Arc<Health>,
+    progress: Arc<Progress>,
+    results: Arc<Results>,
+}
+
+impl Links {
+    pub fn new(wiring: &Wiring) -> Self {
+        let Wiring { network, inspector, health, progress, results, .. } = wiring.clone();
+        Self { network, inspector, health, progress, results }
     }
 
-    fn strike<'a>(&'a self, shop: &'a Arc<Shop>, number: u64) -> Strike<'a> {
-        Box::pin(async move {
-            shop.health.set_cut(self.link, true);
-            if self.link == Link::Broker {
-                shop.network.set_cut(true);
-                // One order meets the outage, however short it is.
-                return if shop.health.check_database().is_ok() {
-                    aim(shop, number, None).await
-                } else {
-                    Ok(())
-                };
+    async fn cut(&self, link: Link, press: &Press) -> Result<(), SystemError> {
+        self.health.set_cut(link, true);
+        if link == Link::Broker {
+            self.network.set_cut(true);
+            // One order meets the outage, however short it is.
+            if self.health.check_database().is_ok() {
+                press.aim(None).await?;
             }
-            shop.results.add(number, shop.progress.in_flight());
-            // The sockets are closed in any case; an error only says that the server was not told.
-            if let Some(cable) = &shop.cable {
-                let _ = cable.cut().await;
-            }
+        } else {
+            self.results.add(press.number, self.progress.in_flight());
+            self.inspector.cut_link().await;
             // The refusal of this order is the effect that the trigger shows.
-            let _ = aim(shop, number, Some(TargetedFault::Outage)).await;
-            Ok(())
-        })
-    }
-}
-
-pub struct Restore {
-    pub link: Link,
-}
-
-impl Trigger for Restore {
-    fn announcement(&self) -> String {
-        format!("Link to the {} restored", self.link.name())
-    }
-
-    fn check(&self, _: &Shop) -> Result<(), SystemError> {
+            let _ = press.aim(Some(TargetedFault::Outage)).await;
+        }
         Ok(())
     }
 
-    fn strike<'a>(&'a self, shop: &'a Arc<Shop>, number: u64) -> Strike<'a> {
-        Box::pin(async move {
-            restore(shop, Some(number), self.link);
-            Ok(())
-        })
+    /// Ends an outage; `number` is the trigger that does so.
+    pub fn restore(&self, link: Link, number: Option<u64>) {
+        match link {
+            Link::Broker => self.network.set_cut(false),
+            Link::Database => self.inspector.restore_link(),
+        }
+        self.health.set_cut(link, false);
+        self.results.end_outage(link, number);
     }
-}
-
-/// Ends an outage; `number` is the trigger that does so.
-pub fn restore(shop: &Shop, number: Option<u64>, link: Link) {
-    match link {
-        Link::Broker => shop.network.set_cut(false),
-        Link::Database => shop.cable.iter().for_each(|cable| cable.lift()),
-    }
-    shop.health.set_cut(link, false);
-    shop.results.end_outage(link, number);
 }

@@ -2,50 +2,35 @@
 
 use std::sync::Arc;
 
-use lab::shop::Action;
 use tokio::sync::Notify;
 
-use super::{Strike, Trigger, burst, check_settings, request_for};
-use crate::shop::SystemError;
-use crate::shop::breakpoints::Point;
-use crate::shop::orders::Request;
-use crate::shop::state::Shop;
+use super::Trigger;
+use crate::shop::{Breakpoints, Inventory, OrderService, Point, Progress, Request, SystemError};
 
-pub struct PauseHolder;
-
-impl Trigger for PauseHolder {
-    fn announcement(&self) -> String {
-        "Pause: a lock's holder outlasts its lease".into()
-    }
-
-    fn takes_long(&self) -> bool {
-        true
-    }
-
-    fn strike<'a>(&'a self, shop: &'a Arc<Shop>, number: u64) -> Strike<'a> {
-        Box::pin(async move {
-            let mut name = shop.turns.scarce_product.lock().await;
-            check_settings(shop, &Action::PauseHolder {})?;
-            let product = burst::prepare_product(shop, &mut name).await?;
-            let _no_restock = product.orders.read().await;
-            let before = shop.stock_level(&name).await?;
-            let raced =
-                race(shop, request_for(shop, number, &name).await?, request_for(shop, number, &name).await?)
-                    .await;
-            burst::record_rise(shop, number, &name, before).await;
-            raced
-        })
-    }
+pub fn trigger(inventory: Arc<Inventory>, progress: Arc<Progress>, breakpoints: Arc<Breakpoints>) -> Trigger {
+    Trigger::new("Pause: a lock's holder outlasts its lease", |press| async move {
+        let mut name = inventory.reserve_scarce().await;
+        press.check_settings()?;
+        let product = inventory.prepare_scarce(&mut name).await?;
+        let _no_restock = product.orders.read().await;
+        let requests = [press.request(Some(&name)).await?, press.request(Some(&name)).await?];
+        press.record_rise(&name, race(&press.orders, &progress, &breakpoints, requests)).await?
+    })
+    .taking_long()
 }
 
 /// Both orders start at once, so that no switch comes between them.
-async fn race(shop: &Arc<Shop>, mut holder: Request, mut successor: Request) -> Result<(), SystemError> {
-    let pause = shop.breakpoints.set(*holder.id.insert(shop.progress.begin(None)), Point::AfterLeasedRead);
-    let start = shop.breakpoints.set(*successor.id.insert(shop.progress.begin(None)), Point::BeforeLease);
-    let began_us = shop.recorder.elapsed_us();
+async fn race(
+    orders: &Arc<OrderService>,
+    progress: &Progress,
+    breakpoints: &Breakpoints,
+    [mut holder, mut successor]: [Request; 2],
+) -> Result<(), SystemError> {
+    let pause = breakpoints.set(*holder.id.insert(progress.begin(None)), Point::AfterLeasedRead);
+    let start = breakpoints.set(*successor.id.insert(progress.begin(None)), Point::BeforeLease);
     let holder_ended = Notify::new();
     let first = async {
-        let placed = shop.place(&holder, began_us).await;
+        let placed = orders.place(&holder).await;
         holder_ended.notify_one();
         placed
     };
@@ -57,7 +42,7 @@ async fn race(shop: &Arc<Shop>, mut holder: Request, mut successor: Request) -> 
             }
             drop(start);
         };
-        let (placed, ()) = tokio::join!(shop.place(&successor, began_us), start_in_pause);
+        let (placed, ()) = tokio::join!(orders.place(&successor), start_in_pause);
         drop(pause);
         placed
     };

@@ -7,12 +7,12 @@ use lab::shop::{
     TableRow, WrongRow, order_of_row,
 };
 
-use super::schema::{LAST_VERSION, count, event_id, order_of, query, text};
-use super::state::Shop;
-use super::tables::unavailable;
-use super::{SystemError, validation};
+use super::stock::StockAudit;
 use crate::backends::broker::{Broker, DeadLetter};
 use crate::bench::integer;
+use crate::shop::schema::{LAST_VERSION, count, event_id, order_of, query, text};
+use crate::shop::tables::unavailable;
+use crate::shop::{Inspector, Products, Progress, ShopNetwork, SystemError, validation};
 
 /// The filter for wrong rows finds those of this many orders, the newest.
 const WRONG_ORDERS_MAX: usize = 1_000;
@@ -28,7 +28,16 @@ struct Selection<'a> {
     wrong_products: Option<Vec<String>>,
 }
 
-impl Shop {
+/// A reader of the shop's tables that knows the audit's findings.
+pub struct Pages<'a> {
+    pub(super) inspector: &'a Inspector,
+    pub(super) network: &'a ShopNetwork,
+    pub(super) products: &'a Products,
+    pub(super) progress: &'a Progress,
+    pub(super) stock: &'a tokio::sync::Mutex<StockAudit>,
+}
+
+impl Pages<'_> {
     /// One page of a table, newest first.
     pub async fn page(
         &self,
@@ -40,7 +49,7 @@ impl Shop {
         let (orders, product) = (filter.order_id.map(|id| vec![id]), filter.product.as_deref());
         let mut selection = Selection { orders, product, wrong_products: None };
         if filter.is_wrong && table == STOCK {
-            selection.wrong_products = Some(self.stock_audit.lock().await.wrong_products());
+            selection.wrong_products = Some(self.stock.lock().await.wrong_products());
         } else if filter.is_wrong {
             let orders = filter.order_id.map_or(0..=u64::MAX, |id| id..=id);
             selection.orders = Some(self.progress.wrong_orders(table, orders, WRONG_ORDERS_MAX));
@@ -93,8 +102,7 @@ impl Shop {
     }
 
     async fn marks(&self, table: &str, rows: &[TableRow]) -> Vec<WrongRow> {
-        let products =
-            if table == STOCK { self.stock_audit.lock().await.wrong_products() } else { Vec::new() };
+        let products = if table == STOCK { self.stock.lock().await.wrong_products() } else { Vec::new() };
         let kind = |row: &TableRow| match order_of_row(table, row) {
             Some(order) => self.progress.anomaly_in(table, order),
             None => {

@@ -1,7 +1,6 @@
 //! Provides the reads, waits and writes from which the stock's protections are built.
 
-use std::sync::atomic::AtomicBool;
-use std::sync::atomic::Ordering;
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
 use lab::event::{Basis, Counter, Effect, Event, Value};
@@ -11,11 +10,10 @@ use tokio::time::{sleep, timeout};
 use super::{Attempt, Placement};
 use crate::backends::store::{Custom, StatementResult};
 use crate::bench::{Halt, Isolation};
-use crate::shop::breakpoints::Point;
-use crate::shop::marks::Mark;
 use crate::shop::protections::idempotency_key;
 use crate::shop::schema::{counter, locking, order_name, query, text};
 use crate::shop::state::LEASE_MS;
+use crate::shop::{Mark, Point};
 
 /// How long a client of a burst waits for the others.
 const OVERLAP_WAIT_MAX: Duration = Duration::from_secs(5);
@@ -94,7 +92,7 @@ impl Placement<'_> {
     pub async fn read(&mut self, for_update: bool) -> Result<Option<Counter>, Halt> {
         let row = self.request.product.row.clone();
         // SQLite has no row locks: BEGIN IMMEDIATE has locked the whole database.
-        let select = if for_update && self.shop.is_postgres {
+        let select = if for_update && self.service.engines.store == "postgres" {
             locking(&row, format!("{READ} for update"), [text(&row.key)])
         } else {
             query(READ, [text(&row.key)])
@@ -132,7 +130,7 @@ impl Placement<'_> {
             Write::Decrement => Attempt::SoldOut,
             Write::IfFence { .. } => {
                 let fence = answer.records.first().map_or(0, |stock| stock.number("fence"));
-                Mark::FenceSeen { fence }.record(self.shop, self.id).await;
+                self.service.journal.mark(self.id, Mark::FenceSeen { fence }).await;
                 Attempt::Conflict
             }
             _ => Attempt::Conflict,
@@ -141,17 +139,17 @@ impl Placement<'_> {
 
     /// The simulated wait between the read and the write.
     pub async fn check_payment(&mut self) {
-        let (wait, began_us) = (self.request.payment_check, self.shop.recorder.elapsed_us());
+        let (wait, began_us) = (self.request.payment_check, self.service.journal.now_us());
         if !wait.is_zero() {
             sleep(wait).await;
-            let for_us = self.shop.recorder.elapsed_us() - began_us;
-            self.shop.note(self.id, Some(began_us), Event::Thought { for_us }).await;
+            let for_us = self.service.journal.now_us() - began_us;
+            self.service.journal.note(self.id, Some(began_us), Event::Thought { for_us }).await;
         }
     }
 
     /// The payment check of a lease's holder, before which a trigger can pause the process.
     pub async fn check_payment_under_lease(&mut self) -> Result<(), Halt> {
-        if let Some(stop) = self.shop.breakpoints.take(self.id, Point::AfterLeasedRead) {
+        if let Some(stop) = self.service.breakpoints.take(self.id, Point::AfterLeasedRead) {
             let bench = self.bench().await;
             bench.record(Event::PauseBegan { for_us: LEASE_MS * 1_000 }).await?;
             let released = stop.reach();
@@ -165,11 +163,11 @@ impl Placement<'_> {
 
     /// The payment check of a lock's holder. In a burst, the first holder keeps it until another client is seen waiting.
     pub async fn check_payment_under_lock(&mut self) {
-        let (shop, overlap) = (self.shop, self.request.overlap.as_ref());
+        let (journal, overlap) = (&self.service.journal, self.request.overlap.as_ref());
         if let Some(overlap) = overlap.filter(|overlap| !overlap.has_held_lock.swap(true, Ordering::Relaxed))
         {
             let contended = async {
-                while shop.counters().lock_waits == overlap.lock_waits_before {
+                while journal.counters().lock_waits == overlap.lock_waits_before {
                     sleep(OVERLAP_LOOK_EVERY).await;
                 }
             };

@@ -2,16 +2,13 @@
 
 use std::collections::VecDeque;
 
-use lab::shop::{Anomalies, AnomalyKind, AuditSummary, Evidence, Finding, Fix, Protection};
-
-use super::locked;
-use super::state::Shop;
+use lab::shop::{Anomalies, AnomalyKind, AuditSummary, Finding, Fix};
 
 /// The most findings that are listed.
 const FINDINGS_MAX: usize = 40;
 
 #[derive(Default)]
-pub(super) struct Ledger {
+pub struct Ledger {
     fix: Option<Fix>,
     /// The last order that began before the fix.
     last_earlier_order: u64,
@@ -45,29 +42,11 @@ impl Ledger {
         summary
     }
 
-    fn split(&mut self, fix: Fix, last_order: u64) {
+    pub fn split(&mut self, fix: Fix, last_order: u64) {
         for kind in AnomalyKind::ALL {
             *self.earlier.of_mut(*kind) += std::mem::take(self.new.of_mut(*kind));
         }
         self.findings.iter_mut().for_each(|(finding, _)| finding.is_new = false);
         (self.fix, self.last_earlier_order) = (Some(fix), last_order);
-    }
-}
-
-impl Shop {
-    /// Announces an anomaly on the feed, and returns the id of its evidence.
-    pub fn publish_anomaly(&self, mut evidence: Evidence) -> u64 {
-        evidence.id = self.feed.anomaly(evidence.clone());
-        self.results.keep_evidence(&evidence);
-        evidence.id
-    }
-
-    /// Makes all anomalies so far earlier ones, including those that the audit has yet to find.
-    pub async fn split_audit(&self, protections: Vec<Protection>) {
-        let last_order = self.progress.last_id();
-        let mut stock = self.stock_audit.lock().await;
-        let mut fix = Fix::default();
-        (fix.protections, fix.orders_before) = (protections, stock.split(self).await);
-        locked(&self.ledger).split(fix, last_order);
     }
 }

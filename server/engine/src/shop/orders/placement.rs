@@ -7,19 +7,17 @@ use std::time::Duration;
 use lab::event::{Effect, Event, Value};
 use lab::names::ORDERS;
 use lab::retry::{Policy, Retry};
-use lab::shop::{OrderPlaced, Protections, Publishing};
+use lab::shop::{OrderPlaced, Protections};
 
-use super::orders::{Request, actor, event};
-use super::protections::{Permit, idempotency_key, outbox};
-use super::schema::{locking, looked, order_name, query, row, status, stored, text};
-use super::state::Shop;
-use super::switches::Pinned;
-use super::workers::{Worker, recover};
-use super::{SystemError, protections};
+use super::{actor, event};
 use crate::backends::store::StatementResult;
 use crate::bench::{Bench, Halt, integer};
+use crate::shop::protections::{Permit, idempotency_key};
+use crate::shop::schema::{locking, looked, order_name, query, row, status, stored, text};
+use crate::shop::workers::{Worker, recover};
+use crate::shop::{OrderService, Pinned, Point, Request, SystemError, protections};
 
-pub(super) use stock::{Overlap, Write};
+pub use stock::{Overlap, Write};
 
 /// Enough attempts for every client of a burst to get a unit or to find none left.
 const RETRY: Retry = Retry { policy: Policy::ExponentialJitter, attempts_max: 12, base_ms: 5 };
@@ -27,7 +25,7 @@ const RETRY: Retry = Retry { policy: Policy::ExponentialJitter, attempts_max: 12
 const RETRY_WAIT_MAX: Duration = Duration::from_millis(200);
 
 /// The outcome of one attempt. No transaction is open afterwards.
-pub(super) enum Attempt {
+pub enum Attempt {
     Placed,
     /// Another request has the idempotency key.
     KeyTaken,
@@ -37,8 +35,8 @@ pub(super) enum Attempt {
 }
 
 /// One request on its way to an order.
-pub(super) struct Placement<'a> {
-    pub shop: &'a Shop,
+pub struct Placement<'a> {
+    service: &'a OrderService,
     pub request: &'a Request,
     /// The protections of the current attempt.
     pub protections: Protections,
@@ -54,13 +52,13 @@ pub(super) struct Placement<'a> {
 
 impl<'a> Placement<'a> {
     /// Waits until the first attempt may begin.
-    pub async fn start(shop: &'a Shop, request: &'a Request, id: u64) -> Self {
+    pub async fn start(service: &'a OrderService, request: &'a Request, id: u64) -> Self {
         loop {
-            let permit = Permit::wait(shop, &request.product, request.client.unwrap_or(id), Some(id)).await;
-            let (pinned, worker) = shop.start_operation().await;
+            let permit = service.locks.permit(&request.product, request.client.unwrap_or(id), Some(id)).await;
+            let (pinned, worker) = service.start_operation().await;
             if permit.is_valid(&pinned) {
                 return Self {
-                    shop,
+                    service,
                     request,
                     protections: pinned.protections,
                     pinned: Some(pinned),
@@ -76,10 +74,20 @@ impl<'a> Placement<'a> {
     pub async fn bench(&mut self) -> &mut Bench {
         let mut worker = match self.worker.take() {
             Some(worker) => worker,
-            None => self.shop.pool.borrow().await,
+            None => self.service.pool.borrow().await,
         };
         worker.work_as(actor(self.id), order_name(self.id), self.attempt);
         self.worker.insert(worker)
+    }
+
+    /// Records an event that needs no connection.
+    pub async fn note(&mut self, event: Event) {
+        self.service.journal.note(self.id, None, event).await;
+    }
+
+    /// Waits at this point if a trigger has set a breakpoint there.
+    pub async fn pass(&mut self, point: Point) {
+        self.service.breakpoints.pass(self.id, point).await;
     }
 
     /// Gives the connection back to the pool for the time of a wait.
@@ -118,7 +126,8 @@ impl<'a> Placement<'a> {
     }
 
     async fn try_once(&mut self) -> Attempt {
-        let halt = match protections::buy(self).await {
+        let service = self.service;
+        let halt = match protections::buy(self, &service.locks).await {
             Ok(attempt) => return attempt,
             Err(halt) => halt,
         };
@@ -132,14 +141,14 @@ impl<'a> Placement<'a> {
     /// Waits before the next attempt; false when there is none.
     async fn back_off(&mut self) -> bool {
         let name = ["retry", &order_name(self.id), &self.attempt.to_string()];
-        let Some(wait_us) = RETRY.wait_us(self.attempt, &self.shop.dice, &name) else { return false };
+        let Some(wait_us) = RETRY.wait_us(self.attempt, &self.service.dice, &name) else { return false };
         let wait = Duration::from_micros(wait_us).min(RETRY_WAIT_MAX);
         self.attempt += 1;
         (self.worker, self.pinned, self.permit) = (None, None, None);
         let wait_us = u64::try_from(wait.as_micros()).unwrap_or(u64::MAX);
-        self.shop.note(self.id, None, Event::RetryPlanned { next_attempt: self.attempt, wait_us }).await;
+        self.note(Event::RetryPlanned { next_attempt: self.attempt, wait_us }).await;
         tokio::time::sleep(wait).await;
-        *self = Self { attempt: self.attempt, ..Self::start(self.shop, self.request, self.id).await };
+        *self = Self { attempt: self.attempt, ..Self::start(self.service, self.request, self.id).await };
         true
     }
 
@@ -160,7 +169,8 @@ impl<'a> Placement<'a> {
 
     /// Commits the order if the stock write succeeded, and rolls everything back otherwise.
     pub async fn end(&mut self, attempt: Attempt) -> Result<Attempt, Halt> {
-        let (shop, request, id, publishing) = (self.shop, self.request, self.id, self.protections.publishing);
+        let (service, request, id, publishing) =
+            (self.service, self.request, self.id, self.protections.publishing);
         let bench = self.bench().await;
         if !matches!(attempt, Attempt::Placed) {
             return bench.rollback().await.map(|()| attempt);
@@ -174,9 +184,7 @@ impl<'a> Placement<'a> {
         bench
             .run_sql("order", locking(&row, insert, values), |answer| stored(row, Effect::Inserted, answer))
             .await?;
-        if publishing == Publishing::Outbox {
-            outbox::write(shop, bench, id, &event(id, 1, status(1))).await?;
-        }
+        service.messaging.before_commit(bench, id, &event(id, 1, status(1)), publishing).await?;
         bench.commit().await.map(|()| attempt)
     }
 }

@@ -6,13 +6,12 @@ use std::sync::atomic::Ordering;
 use lab::event::Record;
 use lab::shop::{Anomalies, AnomalyKind, Finding};
 
-use super::products::LOW_UNITS;
-use super::schema::{count, query, text};
-use super::state::Shop;
-use super::tables::unavailable;
-use super::{SystemError, locked};
 use crate::backends::store::BackendError;
 use crate::bench::integer;
+use crate::shop::products::LOW_UNITS;
+use crate::shop::schema::{count, query, text};
+use crate::shop::tables::unavailable;
+use crate::shop::{Audit, Inspector, Products, SystemError, locked};
 
 /// A finding waits for this many audits at most until the product has no order in flight.
 const POSTPONED_MAX: u32 = 10;
@@ -21,7 +20,7 @@ const HOLDERS_MAX: usize = 200;
 
 /// One product's row, and the number of its orders in the same snapshot.
 #[derive(Debug, Clone, Copy, Default)]
-pub(super) struct Level {
+pub struct Level {
     pub amount: u64,
     supplied: u64,
     /// The units that compensations have given back.
@@ -57,9 +56,9 @@ impl Level {
     }
 }
 
-/// The audit's totals for each product. They outlast the pruning of orders.
+/// The audit's totals for each product, which outlast the pruning of orders.
 #[derive(Default)]
-pub(super) struct StockAudit {
+pub struct StockAudit {
     /// Orders up to this id are in the totals.
     pub counted_up_to: u64,
     products: HashMap<String, Account>,
@@ -78,18 +77,18 @@ struct Account {
     totals: (u64, u64),
     /// The highest totals that were announced. Lost updates can fall again, by a later stale write.
     announced: (u64, u64),
-    /// The same two totals at the last fix.
+    /// The lost updates and oversold units at the last fix.
     before_fix: (u64, u64),
     postponed: u32,
 }
 
 impl StockAudit {
     /// Adds a row of `orders` to its product's totals.
-    pub fn count_order(&mut self, shop: &Shop, order: &Record) {
+    pub fn count_order(&mut self, products: &Products, order: &Record) {
         let product = order.text("product");
         let account = self.products.entry(product.to_owned()).or_default();
         account.counted_orders += 1;
-        let is_ticket = shop.products.get(product).is_some_and(|it| it.is_ticket);
+        let is_ticket = products.get(product).is_some_and(|it| it.is_ticket);
         if is_ticket && account.counted_holders.len() < HOLDERS_MAX {
             account.counted_holders.push(order.text("customer").to_owned());
         }
@@ -116,9 +115,9 @@ impl StockAudit {
 
     /// Takes the current levels as those from before a fix, and returns the number of all orders. While the database
     /// is down, the levels of the last audit stand in.
-    pub async fn split(&mut self, shop: &Shop) -> u64 {
-        let is_up = shop.health.check_database().is_ok();
-        let rows = if is_up { self.read(shop).await.unwrap_or_default() } else { Vec::new() };
+    pub async fn split(&mut self, audit: &Audit) -> u64 {
+        let is_up = audit.health.check_database().is_ok();
+        let rows = if is_up { self.read(audit).await.unwrap_or_default() } else { Vec::new() };
         let mut orders = 0;
         for (name, account) in &mut self.products {
             let record = rows.iter().find(|record| record.text("product") == name);
@@ -130,27 +129,27 @@ impl StockAudit {
     }
 
     /// Reads each product's row, with its orders that are not yet counted.
-    async fn read(&self, shop: &Shop) -> Result<Vec<Record>, BackendError> {
+    async fn read(&self, audit: &Audit) -> Result<Vec<Record>, BackendError> {
         // One statement sees one snapshot, and an order commits together with its stock write. The upper
         // bound makes the planner use the index.
         let select = "select s.product, s.amount, s.supplied, s.returned, coalesce(o.recent, 0) as recent \
                       from stock s left join \
                       (select product, count(*) as recent from orders where id > $1 and id <= $2 group by product) o \
                       on o.product = s.product";
-        shop.inspector.run(query(select, [integer(self.counted_up_to), integer(u64::MAX)])).await
+        audit.inspector.run(query(select, [integer(self.counted_up_to), integer(u64::MAX)])).await
     }
 
     /// Writes the totals of lost updates and oversold units, and returns the number of all orders.
-    pub async fn run(&mut self, shop: &Shop, totals: &mut Anomalies) -> Result<u64, BackendError> {
-        let rows = self.read(shop).await?;
-        shop.wait_for_journal().await;
+    pub async fn run(&mut self, audit: &Audit, totals: &mut Anomalies) -> Result<u64, BackendError> {
+        let rows = self.read(audit).await?;
+        audit.journal.catch_up().await;
         let mut orders = 0;
         for record in &rows {
             let name = record.text("product");
             let account = self.products.entry(name.to_owned()).or_default();
             let level = Level::of(record, account);
             orders += level.orders;
-            let Some(product) = shop.products.get(name) else { continue };
+            let Some(product) = audit.products.get(name) else { continue };
             product.is_low.store(level.amount < LOW_UNITS, Ordering::Relaxed);
             product.amount.store(level.amount, Ordering::Relaxed);
             let has_grown =
@@ -163,27 +162,27 @@ impl StockAudit {
                 continue;
             }
             account.postponed = 0;
-            account.announce(shop, name);
+            account.announce(audit, name);
             account.totals = (level.lost_updates(), level.oversold());
         }
         totals.lost_updates = self.products.values().map(|account| account.totals.0).sum();
         totals.oversold = self.products.values().map(|account| account.totals.1).sum();
-        self.split_totals(shop, totals);
-        self.list_holders(shop).await?;
+        self.split_totals(audit, totals);
+        self.list_holders(audit).await?;
         Ok(orders)
     }
 
-    fn split_totals(&self, shop: &Shop, totals: &Anomalies) {
+    fn split_totals(&self, audit: &Audit, totals: &Anomalies) {
         let lost = self.products.values().map(|it| it.totals.0.min(it.before_fix.0)).sum();
         let oversold = self.products.values().map(|it| it.totals.1.min(it.before_fix.1)).sum();
-        let mut ledger = locked(&shop.ledger);
+        let mut ledger = locked(&audit.ledger);
         (ledger.earlier.lost_updates, ledger.earlier.oversold) = (lost, oversold);
         (ledger.new.lost_updates, ledger.new.oversold) =
             (totals.lost_updates - lost, totals.oversold - oversold);
     }
 
-    async fn list_holders(&self, shop: &Shop) -> Result<(), BackendError> {
-        let Some(sale) = locked(&shop.products.sale).clone() else { return Ok(()) };
+    async fn list_holders(&self, audit: &Audit) -> Result<(), BackendError> {
+        let Some(sale) = audit.products.sale() else { return Ok(()) };
         let Some(account) = self.products.get(&sale.product) else { return Ok(()) };
         let sold = account.level.orders;
         if sold == sale.sold {
@@ -193,19 +192,16 @@ impl StockAudit {
                       order by id limit $3";
         let values =
             [text(&sale.product), integer(self.counted_up_to), integer(sold - account.counted_orders)];
-        let rows = shop.inspector.run(query(select, values)).await?;
+        let rows = audit.inspector.run(query(select, values)).await?;
         let recent = rows.iter().map(|row| row.text("customer").to_owned());
-        if let Some(current) = locked(&shop.products.sale).as_mut().filter(|it| it.product == sale.product) {
-            current.sold = sold;
-            current.holders =
-                account.counted_holders.iter().cloned().chain(recent).take(HOLDERS_MAX).collect();
-        }
+        let holders = account.counted_holders.iter().cloned().chain(recent).take(HOLDERS_MAX).collect();
+        audit.products.list_holders(&sale.product, sold, holders);
         Ok(())
     }
 }
 
 impl Account {
-    fn announce(&mut self, shop: &Shop, product: &str) {
+    fn announce(&mut self, audit: &Audit, product: &str) {
         let level @ Level { amount, supplied, orders, returned, .. } = self.level;
         let orders = orders.saturating_sub(returned);
         let (lost, oversold) = (level.lost_updates(), level.oversold());
@@ -214,8 +210,8 @@ impl Account {
         let lost_text =
             format!("{lost} {updates} lost on {product}: {orders} sold, but the stock fell by {taken}.");
         let publish = |kind, text| {
-            let evidence = shop.trails().of_stock(kind, product, text);
-            shop.publish_anomaly(evidence)
+            let evidence = audit.journal.evidence().of_stock(kind, product, text);
+            audit.publish_anomaly(evidence)
         };
         let of_lost = (lost > self.announced.0).then(|| publish(AnomalyKind::LostUpdates, lost_text.clone()));
         let of_oversold = (oversold > self.announced.1).then(|| {
@@ -227,7 +223,7 @@ impl Account {
         if let Some(id) = of_lost.or(of_oversold) {
             let text = if oversold > 0 { format!("{lost_text} Oversold: {oversold}.") } else { lost_text };
             let is_new = lost > self.before_fix.0 || oversold > self.before_fix.1;
-            locked(&shop.ledger)
+            locked(&audit.ledger)
                 .list(Finding::new(id, AnomalyKind::LostUpdates, text, is_new), Some(product));
         }
         self.announced = (self.announced.0.max(lost), self.announced.1.max(oversold));
@@ -237,12 +233,12 @@ impl Account {
 impl StockAudit {
     /// One product's level now, including its pruned orders. Only counted orders are pruned, and none is counted while
     /// the audit is borrowed.
-    pub async fn level(&mut self, shop: &Shop, product: &str) -> Result<Level, SystemError> {
+    pub async fn level(&mut self, inspector: &Inspector, product: &str) -> Result<Level, SystemError> {
         let select = "select amount, supplied, returned, \
                       (select count(*) from orders where product = $1 and id > $2) as recent \
                       from stock where product = $1";
         let select = query(select, [text(product), integer(self.counted_up_to)]);
-        let rows = shop.inspector.run(select).await.map_err(unavailable)?;
+        let rows = inspector.run(select).await.map_err(unavailable)?;
         let account = self.products.entry(product.to_owned()).or_default();
         Ok(rows.first().map(|record| Level::of(record, account)).unwrap_or_default())
     }
@@ -250,12 +246,5 @@ impl StockAudit {
     /// Notes that units were added to a product that was at the level `before`.
     pub fn restocked(&mut self, product: &str, before: Level, units: u64) {
         self.products.entry(product.to_owned()).or_default().covered += before.shortfall().min(units);
-    }
-}
-
-impl Shop {
-    /// One product's level now.
-    pub async fn stock_level(&self, product: &str) -> Result<Level, SystemError> {
-        self.stock_audit.lock().await.level(self, product).await
     }
 }

@@ -1,0 +1,305 @@
+//! Audits the shop's tables continuously: finds anomalies in settled orders, reads the gauges, and prunes.
+
+use std::time::{Duration, Instant};
+
+use lab::event::Record;
+use lab::names::WAITS;
+use lab::shop::{AnomalyKind, Evidence, Finding, Gauges, Link, NoticeKind, Protection};
+use tokio::time::sleep;
+
+use super::Findings;
+use super::stock::StockAudit;
+use crate::backends::store::BackendError;
+use crate::bench::integer;
+use crate::shop::evidence::EvidenceLog;
+use crate::shop::progress::{Order, OrderFindings};
+use crate::shop::schema::{CANCELLED, LAST_VERSION, count, order_of, query, status};
+use crate::shop::{Audit, PARTITIONS, locked};
+
+/// The wait between two audits.
+const AUDIT_EVERY: Duration = Duration::from_millis(80);
+/// An idle shop is audited this often, to notice an engine that has gone away.
+const IDLE_AUDIT_EVERY: Duration = Duration::from_secs(1);
+/// The most orders that one audit settles, and the widest range of ids in one statement.
+const ORDERS_MAX: usize = 2_000;
+/// The most anomalies of orders that one audit announces; the totals count all of them.
+const ANNOUNCED_MAX: usize = 5;
+/// The most orders that one audit prunes.
+const PRUNED_MAX: usize = 500;
+/// The order rate is measured over this long.
+const RATE_WINDOW: Duration = Duration::from_secs(1);
+
+/// The state that one round of the audit passes to the next.
+struct Rounds<'a> {
+    audit: &'a Audit,
+    findings: Findings,
+    announced: usize,
+    /// When the rate's window began, and the orders by then.
+    window: (Instant, u64),
+}
+
+pub async fn run(audit: &Audit) {
+    let mut findings = Findings::default();
+    findings.gauges.partition_lag = (0..PARTITIONS).map(|_| 0).collect();
+    let mut rounds = Rounds { audit, findings, announced: 0, window: (Instant::now(), 0) };
+    loop {
+        rounds.once().await;
+        let began = Instant::now();
+        sleep(AUDIT_EVERY).await;
+        while rounds.findings.idle_at == Some(audit.progress.revision()) && began.elapsed() < IDLE_AUDIT_EVERY
+        {
+            sleep(AUDIT_EVERY).await;
+        }
+    }
+}
+
+impl Rounds<'_> {
+    async fn once(&mut self) {
+        let audit = self.audit;
+        let revision = audit.progress.revision();
+        let is_broker_read = self.read_broker().await;
+        let was_cut = audit.health.is_cut(Link::Database);
+        let audited = if was_cut { None } else { Some(self.read_tables().await) };
+        let are_tables_read = matches!(audited, Some(Ok(())));
+        if let Some(audited) = audited.filter(|_| !audit.health.is_cut(Link::Database)) {
+            audit.health.report(Link::Database.name(), audited.err().map(BackendError::into_sentence));
+        }
+        audit.journal.catch_up().await;
+        let Gauges { outbox_depth, consumer_lag, .. } = self.findings.gauges;
+        let is_drained = is_broker_read && are_tables_read && outbox_depth + consumer_lag == 0;
+        let is_stock_pending = audit.stock.lock().await.is_pending();
+        let is_idle = is_drained && !is_stock_pending && audit.progress.is_quiet_since(revision);
+        self.findings.idle_at = is_idle.then_some(revision);
+        self.measure_rate();
+        *locked(&audit.findings) = self.findings.clone();
+    }
+
+    async fn read_broker(&mut self) -> bool {
+        let (gauges, lag) = (&mut self.findings.gauges, self.audit.network.topic.lag().await);
+        self.audit.network.adopt_dead_letters();
+        gauges.dead_letters = self.audit.network.dead_letter_count();
+        if let Ok(lag) = &lag {
+            gauges.consumer_lag = lag.iter().sum();
+            gauges.partition_lag.clone_from(lag);
+        }
+        let is_read = lag.is_ok();
+        let error = lag.err().map(BackendError::into_sentence).or_else(|| self.audit.network.publish_error());
+        self.audit.health.report(Link::Broker.name(), error);
+        is_read
+    }
+
+    async fn read_tables(&mut self) -> Result<(), BackendError> {
+        self.announced = 0;
+        self.read_outbox().await?;
+        let audit = self.audit;
+        let mut stock = audit.stock.lock().await;
+        self.count_new_orders(&mut stock).await?;
+        self.findings.orders = stock.run(audit, &mut self.findings.anomalies).await?;
+        self.findings.compensations = stock.returned();
+        let counted_up_to = stock.counted_up_to;
+        drop(stock);
+        // The stock's audit has waited for the journal, so this counter is current.
+        if audit.journal.counters().events_buffered > 0 {
+            self.read_buffer().await?;
+        }
+        self.settle_orders().await?;
+        // First, so that the totals are never behind a result that has settled.
+        *locked(&audit.findings) = self.findings.clone();
+        audit
+            .results
+            .complete(audit, &audit.journal, &audit.feed, counted_up_to)
+            .await
+            .map_err(|error| BackendError::Lost(error.to_string()))?;
+        self.prune(counted_up_to).await
+    }
+
+    async fn read_outbox(&mut self) -> Result<(), BackendError> {
+        let select = format!(
+            "select id, revision, (select count(*) from outbox where state = '{WAITS}') as depth \
+             from outbox where state = '{WAITS}' order by place limit 1"
+        );
+        let rows = self.audit.inspector.run(query(select, [])).await?;
+        let queued_ms =
+            |row: &Record| self.audit.progress.queued_ms(order_of(row.text("id"))?, count(row, "revision"));
+        let oldest_ms =
+            rows.first().and_then(queued_ms).map(|at_ms| self.audit.feed.now_ms().saturating_sub(at_ms));
+        self.findings.gauges.outbox_depth = rows.first().map_or(0, |row| count(row, "depth"));
+        self.findings.gauges.outbox_oldest_ms = oldest_ms.unwrap_or(0);
+        Ok(())
+    }
+
+    async fn read_buffer(&mut self) -> Result<(), BackendError> {
+        let rows = self.audit.inspector.run(query("select count(*) as depth from buffer", [])).await?;
+        self.findings.gauges.buffer_depth = rows.first().map_or(0, |row| count(row, "depth"));
+        Ok(())
+    }
+
+    /// Adds the orders that were placed since the last audit to the totals, and finds those that repeat a key.
+    async fn count_new_orders(&mut self, stock: &mut StockAudit) -> Result<(), BackendError> {
+        let (from, up_to) = (stock.counted_up_to, self.audit.progress.placed_up_to());
+        if from == up_to {
+            return Ok(());
+        }
+        let select = "select id, product, coalesce(customer, '') as customer, \
+                      (select min(e.id) from orders e where e.request_key = o.request_key) as first \
+                      from orders o where id > $1 and id <= $2 order by id";
+        let rows = self.audit.inspector.run(query(select, [integer(from), integer(up_to)])).await?;
+        self.audit.journal.catch_up().await;
+        for row in &rows {
+            stock.count_order(&self.audit.products, row);
+            let (id, first) = (count(row, "id"), count(row, "first"));
+            if !self.audit.progress.is_placed(id) {
+                let text =
+                    format!("Order {id} is in the table, but its request was refused. It will not ship.");
+                self.audit.feed.notice(NoticeKind::Fault, "abandoned-order", text);
+            }
+            if (1..id).contains(&first) {
+                self.findings.anomalies.duplicate_orders += 1;
+                locked(&self.audit.ledger).totals_of(id).duplicate_orders += 1;
+                self.audit.progress.mark_duplicate(id);
+                let text = format!("One request placed two orders: {first} and {id}.");
+                self.announce(|trails| trails.of_duplicate_order(first, id, text));
+            }
+        }
+        stock.counted_up_to = up_to;
+        Ok(())
+    }
+
+    /// Compares each order that has come to rest with its view, its shipments and what the broker received.
+    async fn settle_orders(&mut self) -> Result<(), BackendError> {
+        let audit = self.audit;
+        let settling = audit.progress.settling(self.findings.gauges.outbox_depth > 0, ORDERS_MAX);
+        let select = format!(
+            "select o.id, o.version, o.status, o.product, coalesce(v.version, 0) as shown, \
+             (select count(*) from shipments s where s.order_id = o.id) as shipments, \
+             (select count(*) from compensations c where c.order_id = o.id) as compensations, \
+             (select count(*) from buffer w where w.order_id = o.id) as buffered, \
+             (select count(case when b.state = '{WAITS}' then 1 end) from outbox b \
+              where b.id in ('order-' || o.id || '.1', 'order-' || o.id || '.2', 'order-' || o.id || '.3')) as unsent \
+             from orders o left join order_view v on v.order_id = o.id where o.id >= $1 and o.id <= $2"
+        );
+        let span = ORDERS_MAX as u64;
+        for orders in settling.chunk_by(|one, next| one.0 / span == next.0 / span) {
+            let range = [orders[0].0, orders[orders.len() - 1].0].map(integer);
+            let rows = audit.inspector.run(query(select.as_str(), range)).await?;
+            audit.journal.catch_up().await;
+            for row in rows.iter().filter(|row| count(row, "unsent") == 0) {
+                if let Ok(index) = orders.binary_search_by_key(&count(row, "id"), |(id, _)| *id) {
+                    self.settle(row, &orders[index].1);
+                }
+            }
+        }
+        Ok(())
+    }
+
+    fn settle(&mut self, row: &Record, seen: &Order) {
+        let (id, shown, shipments) = (count(row, "id"), count(row, "shown"), count(row, "shipments"));
+        let committed = (1..=count(row, "version")).zip(seen.reached);
+        let lost: Vec<u64> =
+            committed.filter_map(|(version, reached)| (!reached).then_some(version)).collect();
+        let (handled, before) = (u64::from(seen.handled), seen.found);
+        let (is_cancelled, compensations) = (row.text("status") == CANCELLED, count(row, "compensations"));
+        let status = |version| if is_cancelled && version > 1 { CANCELLED } else { status(version) };
+        let found = OrderFindings {
+            lost_events: u32::try_from(lost.len()).unwrap_or(u32::MAX),
+            surplus_shipments: u32::try_from(shipments.saturating_sub(1)).unwrap_or(u32::MAX),
+            // A buffered event was acknowledged, but is not meant to be in the view yet.
+            is_stale: shown < handled && count(row, "buffered") == 0,
+            is_stranded: is_cancelled && compensations == 0,
+            surplus_compensations: u32::try_from(compensations.saturating_sub(1)).unwrap_or(u32::MAX),
+        };
+        if !self.audit.progress.settle(id, seen, found) {
+            return;
+        }
+        // A late redelivery has an order audited again, so its earlier findings are replaced.
+        for totals in [&mut self.findings.anomalies, locked(&self.audit.ledger).totals_of(id)] {
+            for ((kind, old), (_, new)) in before.counts().into_iter().zip(found.counts()) {
+                *totals.of_mut(kind) = totals.of(kind) + new - old;
+            }
+        }
+        if found.lost_events > before.lost_events {
+            let names: Vec<&str> = lost.iter().map(|version| status(*version)).collect();
+            let events = if lost.len() == 1 { "Event" } else { "Events" };
+            let text = format!("{events} of order {id} never reached the broker: {}.", names.join(", "));
+            self.announce(|trails| trails.of_lost_events(id, &lost, text));
+        }
+        if found.surplus_shipments > before.surplus_shipments {
+            let times = if shipments == 2 { "twice".to_owned() } else { format!("{shipments} times") };
+            self.announce(|trails| {
+                trails.of_double_shipment(id, LAST_VERSION, format!("Order {id} shipped {times}."))
+            });
+        }
+        if found.is_stale && !before.is_stale {
+            let text =
+                format!("The view of order {id} went back from {} to {}.", status(handled), status(shown));
+            self.announce(|trails| trails.of_stale_view(id, shown, handled, text));
+        }
+        let product = row.text("product");
+        if found.is_stranded && !before.is_stranded {
+            let text = format!("Order {id} is cancelled, but its unit of {product} was not returned.");
+            // With the saga, only a lost event strands a unit.
+            let is_for_lost_event = self.audit.progress.has_saga(id) && !lost.is_empty();
+            let missing = if is_for_lost_event { Protection::Publishing } else { Protection::Compensation };
+            self.announce(|trails| trails.of_cancellation(AnomalyKind::StrandedUnits, missing, id, text));
+        }
+        if found.surplus_compensations > before.surplus_compensations {
+            let text = format!("Order {id} took one unit of {product}, and {compensations} were returned.");
+            self.announce(|trails| {
+                trails.of_cancellation(AnomalyKind::DoubleCompensations, Protection::Dedup, id, text)
+            });
+        }
+        self.audit.journal.evidence().settle(id);
+    }
+
+    fn announce(&mut self, evidence: impl FnOnce(&EvidenceLog) -> Evidence) {
+        if self.announced < ANNOUNCED_MAX {
+            self.announced += 1;
+            let evidence = evidence(&self.audit.journal.evidence());
+            let (kind, text, order) = (evidence.kind, evidence.text.clone(), evidence.orders.last().copied());
+            let id = self.audit.publish_anomaly(evidence);
+            let mut ledger = locked(&self.audit.ledger);
+            let is_new = ledger.is_new(order.unwrap_or(0));
+            ledger.list(Finding::new(id, kind, text, is_new), None);
+        }
+    }
+
+    /// Deletes the oldest settled orders with all their rows. The totals keep what was found in them.
+    async fn prune(&self, counted_up_to: u64) -> Result<(), BackendError> {
+        let (progress, kept) = (&self.audit.progress, self.audit.limits.orders_kept);
+        let Some(ids) = progress.surplus(kept, counted_up_to, PRUNED_MAX) else { return Ok(()) };
+        let events = "id in (select 'order-' || o.id || v.suffix from orders o, \
+                      (select '.1' as suffix union all select '.2' union all select '.3') v \
+                      where o.id >= $1 and o.id <= $2)";
+        let (by_order, by_id) = ("order_id >= $1 and order_id <= $2", "id >= $1 and id <= $2");
+        let tables = [
+            ("inbox", events),
+            ("outbox", events),
+            ("shipments", by_order),
+            ("buffer", by_order),
+            ("compensations", by_order),
+            ("order_view", by_order),
+            ("requests", by_order),
+            ("orders", by_id),
+        ];
+        for (table, condition) in tables {
+            let range = [integer(*ids.start()), integer(*ids.end())];
+            self.audit.inspector.run(query(format!("delete from {table} where {condition}"), range)).await?;
+        }
+        progress.forget(ids);
+        Ok(())
+    }
+
+    fn measure_rate(&mut self) {
+        let (began, orders_before) = self.window;
+        let elapsed = began.elapsed();
+        if elapsed < RATE_WINDOW {
+            return;
+        }
+        let findings = &mut self.findings;
+        let rate = u128::from(findings.orders.saturating_sub(orders_before)) * 1_000 / elapsed.as_millis();
+        let rate = u64::try_from(rate).unwrap_or(u64::MAX);
+        let has_backlog = findings.gauges.outbox_depth > findings.orders_per_s;
+        findings.orders_per_s = if has_backlog { findings.orders_per_s.max(rate) } else { rate };
+        self.window = (Instant::now(), findings.orders);
+    }
+}

@@ -1,0 +1,117 @@
+//! Admits orders to the order service's queue, and places background orders at an even rate.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use lab::shop::{OrderPlaced, OrderRequest};
+use tokio::sync::{OwnedSemaphorePermit, Semaphore};
+use tokio::task::JoinHandle;
+use tokio::time::{Instant, sleep};
+
+use super::progress::Work;
+use super::{Audit, Health, Journal, Limits, OrderService, Progress, Switches, SystemError, Tasks, Wiring};
+
+/// The generator wakes at most this often, and at least that often, to notice a new rate.
+const TICK: (Duration, Duration) = (Duration::from_millis(2), Duration::from_millis(50));
+/// After a delay, the orders of at most this much time are made up for.
+const CATCH_UP_MAX: Duration = Duration::from_millis(250);
+/// Background orders are skipped while this many orders wait, which leaves the queue to callers.
+const WAITING_MAX: usize = 64;
+/// The most orders whose last version is not yet written.
+const UNFINISHED_MAX: usize = 4_096;
+
+/// A place in the order service's queue.
+struct Queued {
+    _place: OwnedSemaphorePermit,
+    _work: Work,
+}
+
+/// The queue in front of the order service.
+pub(super) struct Intake {
+    /// Places for orders that wait for their response.
+    queue: Arc<Semaphore>,
+    orders: Arc<OrderService>,
+    audit: Arc<Audit>,
+    limits: Limits,
+    switches: Arc<Switches>,
+    progress: Arc<Progress>,
+    health: Arc<Health>,
+    journal: Arc<Journal>,
+    tasks: Tasks,
+}
+
+impl Intake {
+    pub fn new(wiring: &Wiring, orders: Arc<OrderService>, audit: Arc<Audit>) -> Self {
+        let Wiring { limits, switches, progress, health, journal, tasks, .. } = wiring.clone();
+        let queue = Arc::new(Semaphore::new(limits.orders_in_flight));
+        Self { queue, orders, audit, limits, switches, progress, health, journal, tasks }
+    }
+
+    /// Queues a caller's order. The task yields the response, or `None` if the shop stops first.
+    pub fn submit(
+        &self,
+        body: OrderRequest,
+        key: Option<String>,
+    ) -> Result<JoinHandle<Option<Result<OrderPlaced, SystemError>>>, SystemError> {
+        let (queued, orders) = (self.enqueue()?, self.orders.clone());
+        Ok(self.tasks.spawn(async move {
+            let _queued = queued;
+            orders.order(&orders.request(body, key).await?).await
+        }))
+    }
+
+    /// Takes a place in the queue, unless the shop is overloaded or its database is down.
+    fn enqueue(&self) -> Result<Queued, SystemError> {
+        self.try_enqueue().inspect_err(|_| self.journal.count_refusal())
+    }
+
+    fn try_enqueue(&self) -> Result<Queued, SystemError> {
+        self.health.check_database()?;
+        let most = self.limits.outbox_depth;
+        if self.audit.findings().gauges.outbox_depth > most {
+            return Err(SystemError::Busy(format!(
+                "The outbox holds more than {most} unsent events; orders are taken again when it has drained."
+            )));
+        }
+        let place = self.queue.clone().try_acquire_owned().ok();
+        let place = place.filter(|_| self.progress.unfinished() < UNFINISHED_MAX).ok_or_else(|| {
+            let most = self.limits.orders_in_flight;
+            SystemError::Busy(format!(
+                "The order service is full: it queues at most {most} orders. Try again shortly."
+            ))
+        })?;
+        Ok(Queued { _place: place, _work: self.progress.work() })
+    }
+
+    pub async fn generate_traffic(self: Arc<Self>) {
+        let (mut due, mut last) = (0.0, Instant::now());
+        loop {
+            let rate = u32::try_from(self.switches.traffic().orders_per_s).unwrap_or(u32::MAX);
+            sleep(Duration::from_secs(1).checked_div(rate).unwrap_or(TICK.1).clamp(TICK.0, TICK.1)).await;
+            // Held until the orders are queued, so that the system is not idle between a rate of 0 and its last order.
+            let _work = (rate > 0).then(|| self.progress.work());
+            let rate = rate.min(u32::try_from(self.switches.traffic().orders_per_s).unwrap_or(u32::MAX));
+            let now = Instant::now();
+            due +=
+                f64::from(rate) * (now - std::mem::replace(&mut last, now)).min(CATCH_UP_MAX).as_secs_f64();
+            while due >= 1.0 {
+                due -= 1.0;
+                self.place_background_order();
+            }
+        }
+    }
+
+    fn place_background_order(&self) {
+        if self.limits.orders_in_flight - self.queue.available_permits() >= WAITING_MAX {
+            return;
+        }
+        let (Ok(queued), orders) = (self.enqueue(), self.orders.clone()) else { return };
+        self.tasks.spawn(async move {
+            // The journal counts refusals.
+            if let Ok(request) = orders.own_request(None).await {
+                let _ = orders.order(&request).await;
+            }
+            drop(queued);
+        });
+    }
+}

@@ -1,0 +1,127 @@
+//! Writes a shop's journal, and reads it into the counters, traces and evidence that the feed shows.
+
+use std::sync::{Arc, Mutex, MutexGuard};
+use std::time::Duration;
+
+use lab::event::{Entry, Event};
+use lab::shop::{Action, Counters, Latency, NoticeKind};
+use tokio::sync::{mpsc, watch};
+use tokio::time::sleep;
+
+use super::evidence::EvidenceLog;
+use super::meter::Meter;
+use super::orders::actor;
+use super::schema::order_name;
+use super::tracer::Tracer;
+use super::{Feed, Mark, Results, locked};
+use crate::journal::recorder::{Draft, QUEUE_MAX, Recorder};
+
+/// Entries are read in batches this far apart: waking for each would cost more than reading it.
+const READ_EVERY: Duration = Duration::from_millis(2);
+
+/// One shop's journal. Entries are dropped once they have been read.
+pub(super) struct Journal {
+    recorder: Recorder,
+    meter: Mutex<Meter>,
+    tracer: Mutex<Tracer>,
+    evidence: Mutex<EvidenceLog>,
+    /// The last entry that the meter, the tracer and the evidence log have seen.
+    last_read: watch::Sender<u64>,
+    results: Arc<Results>,
+    feed: Arc<Feed>,
+}
+
+impl Journal {
+    pub fn new(recorder: Recorder, results: Arc<Results>, feed: Arc<Feed>) -> Self {
+        let (meter, tracer, evidence, last_read) = Default::default();
+        Self { recorder, meter, tracer, evidence, last_read, results, feed }
+    }
+
+    /// The time on the journal's clock.
+    pub fn now_us(&self) -> u64 {
+        self.recorder.elapsed_us()
+    }
+
+    /// Records an event of an order's request that needs no connection.
+    pub async fn note(&self, order: u64, began_us: Option<u64>, event: Event) {
+        self.write(order, Draft { began_us, ..Draft::of_run(0, event) }).await;
+    }
+
+    pub async fn mark(&self, order: u64, mark: Mark) {
+        self.write(order, mark.draft()).await;
+    }
+
+    async fn write(&self, order: u64, draft: Draft) {
+        let (actor, operation) = (Some(actor(order)), Some(order_name(order)));
+        // The write fails only when the shop stops.
+        let _ = self.recorder.write(Draft { actor, operation, ..draft }).await;
+    }
+
+    /// Counts an order that was refused before it could write an entry.
+    pub fn count_refusal(&self) {
+        locked(&self.meter).counters.refused += 1;
+        self.results.count_failure();
+    }
+
+    /// Announces a trigger, and starts its result and its traces. Returns the trigger's number.
+    pub fn begin_trigger(&self, action: &Action, announcement: String) -> u64 {
+        let number = self.feed.notice_with_id(NoticeKind::Trigger, action.kind(), announcement);
+        self.results.begin(number, action);
+        let mut tracer = locked(&self.tracer);
+        tracer.begin(number, action, self.recorder.last_seq());
+        tracer.prune(|action| self.results.is_ongoing(action));
+        self.feed.wake();
+        number
+    }
+
+    pub fn counters(&self) -> Counters {
+        locked(&self.meter).counters
+    }
+
+    pub fn latency(&self) -> Latency {
+        locked(&self.meter).latency(self.now_us())
+    }
+
+    pub fn evidence(&self) -> MutexGuard<'_, EvidenceLog> {
+        locked(&self.evidence)
+    }
+
+    /// The tracer, after it has learned of the orders that joined a trigger.
+    pub fn tracer(&self) -> MutexGuard<'_, Tracer> {
+        let mut tracer = locked(&self.tracer);
+        for (action, order) in self.results.take_joined() {
+            tracer.follow(action, order, self.evidence().entries(order));
+        }
+        tracer
+    }
+
+    /// Waits until counters and evidence have every entry written so far.
+    pub async fn catch_up(&self) {
+        let written = self.recorder.last_seq();
+        let _ = self.last_read.subscribe().wait_for(|read| *read >= written).await.map(drop);
+    }
+
+    /// Reads the entries for as long as the shop runs.
+    pub async fn read(self: Arc<Self>, mut journal: mpsc::Receiver<Entry>) {
+        let mut entries = Vec::new();
+        while journal.recv_many(&mut entries, QUEUE_MAX).await > 0 {
+            let last = entries.last().map_or(0, |entry| entry.seq);
+            let notices: Vec<_> = {
+                let mut meter = locked(&self.meter);
+                entries.iter().filter_map(|entry| meter.see(entry)).collect()
+            };
+            self.results.count(&entries);
+            {
+                let wants_background = self.feed.has_trace_watchers();
+                let mut tracer = self.tracer();
+                entries.iter().for_each(|entry| tracer.see(entry, wants_background));
+                // Under the tracer's lock, so that an order that joins a trigger finds each entry in exactly one of them.
+                let mut evidence = self.evidence();
+                entries.drain(..).for_each(|entry| evidence.see(entry));
+            }
+            notices.into_iter().for_each(|(kind, name, text)| self.feed.notice(kind, name, text));
+            self.last_read.send_replace(last);
+            sleep(READ_EVERY).await;
+        }
+    }
+}
