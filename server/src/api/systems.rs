@@ -1,5 +1,6 @@
 //! Handlers that start, show, change and stop the dashboard's systems, and place orders on them.
 
+mod act_text;
 mod body;
 mod calls;
 mod comparisons;
@@ -67,7 +68,7 @@ impl FromRequestParts<AppState> for Found {
     }
 }
 
-/// The same, for a caller who may change it.
+/// The running system that the path names, for a caller who may change it.
 struct Owned(System);
 
 impl FromRequestParts<AppState> for Owned {

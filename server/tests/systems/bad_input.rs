@@ -92,6 +92,22 @@ async fn a_wrong_field_is_named_and_changes_nothing() {
     assert!(server.get("/metrics").await.body.contains("interleave_systems 1\n"));
 }
 
+#[test]
+fn the_kinds_cover_every_trigger() {
+    let targets = ["service", "relay", "consumer", "broker", "database"];
+    let mut triggers = Vec::new();
+    for kind in Action::KINDS {
+        let bodies = targets.iter().map(|target| json!({ "kind": kind, "target": target }));
+        let bodies = bodies.chain([json!({ "kind": kind }), json!({ "kind": kind, "event": "order-1.1" })]);
+        for action in bodies.filter_map(|body| serde_json::from_value::<Action>(body).ok()) {
+            assert_eq!(action.kind(), *kind);
+            triggers.push(action.trigger());
+        }
+    }
+    triggers.sort();
+    assert_eq!(triggers, lab::shop::Trigger::ALL);
+}
+
 #[tokio::test]
 async fn every_trigger_kind_is_accepted() {
     let server = Server::start().await;

@@ -16,7 +16,6 @@ use tokio_util::sync::CancellationToken;
 use super::comparison::{Comparisons, Plan};
 use super::feed::Watcher;
 use super::state::{CONNECTIONS, Resources, Shop};
-use super::tables::unavailable;
 use super::{Feed, Registry, Switches, SystemError, detached, locked, validation};
 use crate::StartError;
 use crate::runs::Priority;

@@ -23,10 +23,11 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use futures::future::BoxFuture;
-use lab::shop::{Action, Engines, Link, NoticeKind};
+use lab::shop::{Action, Engines, Link, NoticeKind, Process, Trigger};
 use tokio::sync::{Mutex, Semaphore};
 use tokio::time::{Instant, timeout};
 
+use self::Start::{ByHolds, BySystem, Checked, Plain};
 use self::add_partition::KeyMove;
 use self::hold::Holds;
 use self::outage::Links;
@@ -40,24 +41,80 @@ const TRIGGERS_MAX: usize = 64;
 /// How long a call waits for its trigger's first order; the trigger then goes on without the caller.
 const FIRST_ORDER_WAIT_MAX: Duration = Duration::from_secs(5);
 
+/// The registry. The compiler checks that it has every trigger, in their order.
+const REGISTRY: [(Trigger, Start); Trigger::ALL.len()] = [
+    (Trigger::Burst, Checked(|it, action| burst::strike(action, it.inventory, it.wiring.journal))),
+    (Trigger::LoseResponse, Plain(|it| lose_response::strike(it.wiring.journal))),
+    (Trigger::HotKey, Plain(|it| hot_key::strike(it.turns.hot_key, it.inventory, it.wiring.journal))),
+    (
+        Trigger::PauseHolder,
+        Plain(|it| pause_holder::strike(it.inventory, it.wiring.progress, it.wiring.breakpoints)),
+    ),
+    (Trigger::DeclinePayment, Plain(|it| decline_payment::strike(it.inventory, it.wiring.results))),
+    (Trigger::CrashService, Plain(|_| crash::strike(Process::Service))),
+    (Trigger::CutBroker, Plain(|it| outage::cut(Link::Broker, Links::new(&it.wiring)))),
+    (Trigger::RestoreBroker, Plain(|it| outage::restore(Link::Broker, Links::new(&it.wiring)))),
+    (Trigger::SlowConsumer, Plain(|it| slow_consumer::strike(it.turns.next_stall))),
+    (
+        Trigger::AddPartition,
+        Checked(|it, _| add_partition::strike(it.turns.rebalance, KeyMove::new(&it.wiring))),
+    ),
+    (Trigger::Duplicate, Plain(|_| duplicate::strike())),
+    (Trigger::Reorder, Plain(|_| reorder::strike())),
+    (Trigger::Rebalance, Plain(|it| rebalance::strike(it.turns.rebalance, it.wiring.progress))),
+    (Trigger::CrashRelay, Plain(|_| crash::strike(Process::Relay))),
+    (Trigger::CrashConsumer, Plain(|_| crash::strike(Process::Consumer))),
+    (Trigger::CutDatabase, Plain(|it| outage::cut(Link::Database, Links::new(&it.wiring)))),
+    (Trigger::RestoreDatabase, Plain(|it| outage::restore(Link::Database, Links::new(&it.wiring)))),
+    (Trigger::Poison, Checked(|it, _| poison::strike(&it.wiring.network))),
+    (Trigger::Redrive, Plain(|it| redrive::strike(it.turns.redrive, it.messaging))),
+    (Trigger::Restock, Checked(|it, action| restock::strike(action, &it.wiring.products, it.inventory))),
+    (Trigger::FlashSale, Checked(|it, action| sale::open(action, it.inventory, it.wiring.results))),
+    (Trigger::EndSale, Plain(|it| sale::end(it.wiring.products))),
+    (Trigger::Reset, BySystem),
+    (Trigger::Hold, ByHolds),
+    (Trigger::Deliver, ByHolds),
+    (Trigger::Release, ByHolds),
+];
+
+const _: () = {
+    let mut index = 0;
+    while index < REGISTRY.len() {
+        assert!(REGISTRY[index].0 as usize == index, "list the triggers in the order of `Trigger`");
+        index += 1;
+    }
+};
+
+/// The way in which a trigger starts.
+#[derive(Clone, Copy)]
+enum Start {
+    Plain(fn(Triggers) -> Strike),
+    /// The trigger first checks the caller's values, or a limit.
+    Checked(fn(Triggers, Action) -> Result<Strike, SystemError>),
+    /// An action on held events answers only when it has ended.
+    ByHolds,
+    /// A reset replaces the whole shop.
+    BySystem,
+}
+
 /// The work of a trigger, which ends when all its orders are placed.
-type Strike = BoxFuture<'static, Result<(), SystemError>>;
+type Striking = BoxFuture<'static, Result<(), SystemError>>;
 /// A lock at which triggers that would disturb each other take turns.
 type Turn<T = ()> = Arc<Mutex<T>>;
 
 /// One fault or load that is ready to strike.
-struct Trigger {
+struct Strike {
     /// The text of the trigger's notice.
     announcement: String,
     /// Refuses the trigger while a link that it needs is down.
     check_links: fn(&Health) -> Result<(), SystemError>,
     takes_long: bool,
-    strike: Box<dyn FnOnce(Press) -> Strike + Send>,
+    run: Box<dyn FnOnce(Press) -> Striking + Send>,
 }
 
-impl Trigger {
-    /// A trigger that needs the database. `strike` places the orders and injects the fault.
-    fn new<F>(announcement: impl Into<String>, strike: impl FnOnce(Press) -> F + Send + 'static) -> Self
+impl Strike {
+    /// A trigger that needs the database. `run` places the orders and injects the fault.
+    fn new<F>(announcement: impl Into<String>, run: impl FnOnce(Press) -> F + Send + 'static) -> Self
     where
         F: Future<Output = Result<(), SystemError>> + Send + 'static,
     {
@@ -65,7 +122,7 @@ impl Trigger {
             announcement: announcement.into(),
             check_links: Health::check_database,
             takes_long: false,
-            strike: Box::new(|press| Box::pin(strike(press))),
+            run: Box::new(|press| Box::pin(run(press))),
         }
     }
 
@@ -123,57 +180,33 @@ impl Triggers {
         Self { places, turns: Turns::default(), wiring: wiring.clone(), orders, inventory, messaging, audit }
     }
 
-    /// The registry. A reset and the actions on held events are not in it, because they have no task of their own.
-    fn trigger_of(&self, action: Action) -> Result<Trigger, SystemError> {
-        let Self { turns, wiring, inventory, messaging, .. } = self.clone();
-        Ok(match action {
-            Action::Burst { clients } => burst::trigger(clients, inventory, wiring.journal)?,
-            Action::Crash { target } => crash::trigger(target),
-            Action::Cut { target } => outage::cut(target, Links::new(&wiring)),
-            Action::Restore { target } => outage::restore(target, Links::new(&wiring)),
-            Action::LoseResponse {} => lose_response::trigger(wiring.journal),
-            Action::Duplicate {} => duplicate::trigger(),
-            Action::Reorder {} => reorder::trigger(),
-            Action::SlowConsumer {} => slow_consumer::trigger(turns.next_stall),
-            Action::Rebalance {} => rebalance::trigger(turns.rebalance, wiring.progress),
-            Action::Poison {} => poison::trigger(&wiring.network)?,
-            Action::Redrive {} => redrive::trigger(turns.redrive, messaging),
-            Action::PauseHolder {} => pause_holder::trigger(inventory, wiring.progress, wiring.breakpoints),
-            Action::DeclinePayment {} => decline_payment::trigger(inventory, wiring.results),
-            Action::HotKey {} => hot_key::trigger(turns.hot_key, inventory, wiring.journal),
-            Action::AddPartition {} => add_partition::trigger(turns.rebalance, KeyMove::new(&wiring))?,
-            Action::Restock { amount, product } => {
-                restock::trigger(amount, product, &wiring.products, inventory)?
-            }
-            Action::FlashSale { tickets, countdown_s, payment_check_ms } => {
-                sale::open(tickets, countdown_s, payment_check_ms, inventory, wiring.results)?
-            }
-            Action::EndSale {} => sale::end(wiring.products),
-            _ => return Err(SystemError::NotNow(format!("This shop has no trigger {}.", action.kind()))),
-        })
-    }
-
     /// Accepts a trigger, and returns the number of its result. The shop is not idle again before its effects have settled.
     pub async fn start(&self, action: Action) -> Result<u64, SystemError> {
-        if matches!(action, Action::Hold {} | Action::Deliver { .. } | Action::Release {}) {
-            return Holds::new(&self.wiring, self.orders.clone(), self.messaging.clone()).act(action).await;
-        }
         let Wiring { engines, switches, feed, journal, results, progress, health, tasks, .. } =
             self.wiring.clone();
         check_settings(&action, &switches, &engines)?;
-        let trigger = self.trigger_of(action.clone())?;
-        (trigger.check_links)(&health)?;
+        let strike = match REGISTRY[action.trigger() as usize].1 {
+            Plain(strike) => strike(self.clone()),
+            Checked(strike) => strike(self.clone(), action.clone())?,
+            ByHolds => {
+                return Holds::new(&self.wiring, self.orders.clone(), self.messaging.clone())
+                    .act(action)
+                    .await;
+            }
+            BySystem => return Err(misrouted(&action)),
+        };
+        (strike.check_links)(&health)?;
         let place = self.places.clone().try_acquire_owned().map_err(|_| {
             SystemError::Busy(format!(
                 "{TRIGGERS_MAX} triggers are in progress, the most that may be; try again shortly."
             ))
         })?;
         let (kind, work) = (action.kind(), progress.work());
-        let number = journal.begin_trigger(&action, trigger.announcement);
+        let number = journal.begin_trigger(&action, strike.announcement);
         let press = Press::new(&self.wiring, number, action, self.orders.clone(), self.audit.clone());
-        let strike = (trigger.strike)(press);
+        let striking = (strike.run)(press);
         let task = tasks.spawn(async move {
-            let done = strike.await;
+            let done = striking.await;
             if let Err(error) = &done {
                 feed.notice(NoticeKind::Fault, kind, format!("The trigger did not strike. {error}"));
             }
@@ -181,7 +214,7 @@ impl Triggers {
             drop((place, work));
             done
         });
-        if trigger.takes_long {
+        if strike.takes_long {
             return Ok(number);
         }
         match timeout(FIRST_ORDER_WAIT_MAX, task).await {
@@ -200,4 +233,9 @@ impl Triggers {
 fn check_settings(action: &Action, switches: &Switches, engines: &Engines) -> Result<(), SystemError> {
     let need = action.needs(switches.protections(), engines);
     need.map_or(Ok(()), |need| Err(SystemError::NotNow(need.reason.into())))
+}
+
+/// The error for an action that has reached the code of another trigger.
+fn misrouted(action: &Action) -> SystemError {
+    SystemError::NotNow(format!("This shop has no trigger {}.", action.kind()))
 }

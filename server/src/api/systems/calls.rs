@@ -8,6 +8,7 @@ use lab::shop::{
     RESULTS_KEPT, TABLE_ROWS_MAX, TRACED_TRIGGERS,
 };
 
+use super::act_text::ACT_TEXT;
 use super::owners::{
     GUEST_ORDERS_PER_S_MAX, GUEST_SYSTEMS_MAX, GUESTS_ORDERS_PER_S_MAX, PROGRAMS_SYSTEMS_MAX,
 };
@@ -158,10 +159,7 @@ pub const ACT: Call = Call {
     method: Method::POST,
     path: "/api/v1/systems/{id}/actions",
     summary: "Trigger a race, a fault, a flash sale or a reset",
-    text: "`kind` is one of burst, lose-response, crash, cut, restore, duplicate, reorder, slow-consumer, rebalance, poison, \
-           redrive, pause-holder, decline-payment, hot-key, add-partition, restock, flash-sale, end-sale and reset. A trigger \
-           places the orders that it needs. If it needs another setting, not-possible has `setting` and `value`. With hold, deliver and \
-           release you deliver an order's events yourself; deliver returns when its event has been handled.",
+    text: ACT_TEXT.as_str(),
     query: &[],
     body: Some(json("SystemAction", Some(examples::ACTION))),
     answers: &[SuccessResponse {

@@ -5,8 +5,8 @@ use std::time::Instant;
 
 use lab::event::{Entry, Event, Text};
 use lab::shop::{
-    Action, ActionResult, Anomalies, Evidence, Link, Protection, Protections, RESULT_ORDERS_MAX, WrongRow,
-    order_of_row,
+    Action, ActionResult, Anomalies, AnomalyKind, Evidence, Link, Protection, Protections, RESULT_ORDERS_MAX,
+    WrongRow, order_of_row,
 };
 
 use crate::shop::meter::Meter;
@@ -88,7 +88,7 @@ impl Record {
         }
     }
 
-    /// Ends its outage or its sale. The audit then reads its rows once more.
+    /// Ends the result's outage or sale. The audit then reads its rows once more.
     pub fn end(&mut self) {
         (self.result.ongoing, self.result.settled, self.is_unsent) = (false, false, true);
     }
@@ -170,7 +170,7 @@ impl Record {
         !self.result.protections.is_on(Protection::Dedup) && self.orders.iter().any(is_outdated)
     }
 
-    /// At most `limit` of its orders: the wrong ones, then the oldest.
+    /// At most `limit` of the result's orders: the wrong ones, then the oldest.
     pub fn examples(&self, limit: usize) -> Vec<u64> {
         let mut orders = self.result.orders.clone();
         let is_wrong =
@@ -183,13 +183,9 @@ impl Record {
 
     /// The result with only the orders and rows that a card shows.
     pub fn brief(&self) -> ActionResult {
-        let is_about_several = matches!(
-            self.result.trigger,
-            Action::Burst { .. }
-                | Action::FlashSale { .. }
-                | Action::LoseResponse {}
-                | Action::PauseHolder {}
-        );
+        let description = self.result.trigger.description();
+        let is_about_several =
+            description.is_race() || description.anomalies.contains(&AnomalyKind::DuplicateOrders);
         let orders = self.examples(if is_about_several { 2 } else { 1 });
         let mut brief = ActionResult::clone(&self.result);
         brief.wrong.clear();

@@ -7,7 +7,7 @@ use lab::shop::{PARTITIONS_MAX, StepKind, TraceStep};
 use tokio::time::{Instant, sleep};
 
 use super::press::Press;
-use super::{Trigger, Turn};
+use super::{Strike, Turn};
 use crate::shop::network::partition_of;
 use crate::shop::schema::{LAST_VERSION, order_name};
 use crate::shop::{
@@ -20,9 +20,9 @@ const EVENT_WAIT_MAX: Duration = Duration::from_secs(30);
 const EVENT_LOOK_EVERY: Duration = Duration::from_millis(10);
 const PAID: u8 = 2;
 
-pub fn trigger(turn: Turn, key_move: KeyMove) -> Result<Trigger, SystemError> {
+pub fn strike(turn: Turn, key_move: KeyMove) -> Result<Strike, SystemError> {
     key_move.check()?;
-    Ok(Trigger::new("Partition added: keys move", |press| async move {
+    Ok(Strike::new("Partition added: keys move", |press| async move {
         let _alone = turn.lock().await;
         press.check_settings()?;
         key_move.check()?;

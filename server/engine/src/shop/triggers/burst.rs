@@ -4,10 +4,10 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use futures::future::join_all;
-use lab::shop::{BURST_CLIENTS, BURST_CLIENTS_DEFAULT, Stock};
+use lab::shop::{Action, BURST_CLIENTS, BURST_CLIENTS_DEFAULT, Stock};
 
-use super::Trigger;
 use super::press::Press;
+use super::{Strike, misrouted};
 use crate::shop::orders::placement::Overlap;
 use crate::shop::validation::within;
 use crate::shop::{Inventory, Journal, Request, SystemError};
@@ -15,14 +15,15 @@ use crate::shop::{Inventory, Journal, Request, SystemError};
 /// A burst's wait between read and write is at least this, so that its overlap shows in the evidence.
 const BURST_PAYMENT_CHECK_MIN: Duration = Duration::from_millis(20);
 
-pub fn trigger(
-    clients: Option<u64>,
+pub fn strike(
+    action: Action,
     inventory: Arc<Inventory>,
     journal: Arc<Journal>,
-) -> Result<Trigger, SystemError> {
+) -> Result<Strike, SystemError> {
+    let Action::Burst { clients } = action else { return Err(misrouted(&action)) };
     within("clients", clients, BURST_CLIENTS)?;
     let clients = clients.unwrap_or(BURST_CLIENTS_DEFAULT);
-    let strike = move |press: Press| async move {
+    let work = move |press: Press| async move {
         let mut name = inventory.reserve_scarce().await;
         let product = inventory.prepare_scarce(&mut name).await?;
         let _no_restock = product.orders.read().await;
@@ -46,5 +47,5 @@ pub fn trigger(
         let orders = join_all(requests.iter().map(|request| press.orders.place(request)));
         press.record_rise(&name, orders).await.map(drop)
     };
-    Ok(Trigger::new(format!("Burst: {clients} concurrent orders"), strike).taking_long())
+    Ok(Strike::new(format!("Burst: {clients} concurrent orders"), work).taking_long())
 }

@@ -2,14 +2,14 @@
 
 use lab::shop::Process;
 
-use super::Trigger;
+use super::Strike;
 use crate::shop::TargetedFault;
 
-pub fn trigger(target: Process) -> Trigger {
+pub fn strike(target: Process) -> Strike {
     let fault = match target {
         Process::Service => TargetedFault::CrashService,
         Process::Relay => TargetedFault::CrashRelay,
         Process::Consumer => TargetedFault::CrashConsumer,
     };
-    Trigger::aiming(format!("Crash of the {}", target.name()), fault)
+    Strike::aiming(format!("Crash of the {}", target.name()), fault)
 }

@@ -2,11 +2,11 @@
 
 use std::sync::Arc;
 
-use super::Trigger;
+use super::Strike;
 use crate::shop::{Inventory, Request, Results, TargetedFault};
 
-pub fn trigger(inventory: Arc<Inventory>, results: Arc<Results>) -> Trigger {
-    Trigger::new("Payment declined: an order is cancelled", |press| async move {
+pub fn strike(inventory: Arc<Inventory>, results: Arc<Results>) -> Strike {
+    Strike::new("Payment declined: an order is cancelled", |press| async move {
         let mut name = inventory.reserve_scarce().await;
         inventory.prepare_scarce(&mut name).await?;
         results.show_stock(press.number, &name);

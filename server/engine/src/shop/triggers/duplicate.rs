@@ -1,8 +1,8 @@
 //! Has the network deliver an order's last event twice.
 
-use super::Trigger;
+use super::Strike;
 use crate::shop::TargetedFault;
 
-pub fn trigger() -> Trigger {
-    Trigger::aiming("Duplicate: an event is delivered twice", TargetedFault::Duplicate)
+pub fn strike() -> Strike {
+    Strike::aiming("Duplicate: an event is delivered twice", TargetedFault::Duplicate)
 }

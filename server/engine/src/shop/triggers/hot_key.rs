@@ -6,7 +6,7 @@ use std::time::Duration;
 use futures::future::join_all;
 use lab::shop::{HOT_KEY_ORDERS, WRITERS, writer_of};
 
-use super::{Trigger, Turn};
+use super::{Strike, Turn};
 use crate::shop::products::REGULAR;
 use crate::shop::{Inventory, Journal, Request};
 
@@ -14,10 +14,10 @@ const HOT_PRODUCT: &str = "camera";
 /// Each order takes its writer at least this long, so that the backlog can be seen.
 const PAYMENT_CHECK_MIN: Duration = Duration::from_millis(50);
 
-pub fn trigger(turn: Turn, inventory: Arc<Inventory>, journal: Arc<Journal>) -> Trigger {
+pub fn strike(turn: Turn, inventory: Arc<Inventory>, journal: Arc<Journal>) -> Strike {
     let hot = (0..HOT_KEY_ORDERS).map(|_| HOT_PRODUCT);
     let products: Vec<_> = hot.chain((0..WRITERS).filter_map(cold_product)).collect();
-    Trigger::new(format!("Hot key: {HOT_KEY_ORDERS} orders for {HOT_PRODUCT}"), |press| async move {
+    Strike::new(format!("Hot key: {HOT_KEY_ORDERS} orders for {HOT_PRODUCT}"), |press| async move {
         let _alone = turn.lock().await;
         press.check_settings()?;
         let mut requests = Vec::new();

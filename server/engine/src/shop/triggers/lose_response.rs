@@ -2,11 +2,11 @@
 
 use std::sync::Arc;
 
-use super::Trigger;
+use super::Strike;
 use crate::shop::{Journal, Mark};
 
-pub fn trigger(journal: Arc<Journal>) -> Trigger {
-    Trigger::new("Response lost; the customer retries", |press| async move {
+pub fn strike(journal: Arc<Journal>) -> Strike {
+    Strike::new("Response lost; the customer retries", |press| async move {
         let request = press.request(None).await?;
         let first = press.orders.order(&request).await?;
         journal.mark(first.id, Mark::ResponseLost).await;

@@ -4,17 +4,17 @@ use std::sync::Arc;
 
 use lab::shop::Link;
 
-use super::Trigger;
+use super::Strike;
 use super::press::Press;
 use crate::shop::{Health, Inspector, Progress, Results, ShopNetwork, SystemError, TargetedFault, Wiring};
 
-pub fn cut(link: Link, links: Links) -> Trigger {
-    let strike = move |press| async move { links.cut(link, &press).await };
-    Trigger::new(format!("Link to the {} cut", link.name()), strike).needing_no_link()
+pub fn cut(link: Link, links: Links) -> Strike {
+    let work = move |press| async move { links.cut(link, &press).await };
+    Strike::new(format!("Link to the {} cut", link.name()), work).needing_no_link()
 }
 
-pub fn restore(link: Link, links: Links) -> Trigger {
-    Trigger::new(format!("Link to the {} restored", link.name()), move |press| async move {
+pub fn restore(link: Link, links: Links) -> Strike {
+    Strike::new(format!("Link to the {} restored", link.name()), move |press| async move {
         links.restore(link, Some(press.number));
         Ok(())
     })

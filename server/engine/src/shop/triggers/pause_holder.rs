@@ -4,11 +4,11 @@ use std::sync::Arc;
 
 use tokio::sync::Notify;
 
-use super::Trigger;
+use super::Strike;
 use crate::shop::{Breakpoints, Inventory, OrderService, Point, Progress, Request, SystemError};
 
-pub fn trigger(inventory: Arc<Inventory>, progress: Arc<Progress>, breakpoints: Arc<Breakpoints>) -> Trigger {
-    Trigger::new("Pause: a lock's holder outlasts its lease", |press| async move {
+pub fn strike(inventory: Arc<Inventory>, progress: Arc<Progress>, breakpoints: Arc<Breakpoints>) -> Strike {
+    Strike::new("Pause: a lock's holder outlasts its lease", |press| async move {
         let mut name = inventory.reserve_scarce().await;
         press.check_settings()?;
         let product = inventory.prepare_scarce(&mut name).await?;

@@ -2,20 +2,20 @@
 
 use lab::shop::Ordering;
 
-use super::Trigger;
+use super::Strike;
 use crate::shop::schema::LAST_VERSION;
 use crate::shop::{ShopNetwork, SystemError, TargetedFault};
 
 /// A poison message is refused while this many dead letters wait.
 const DEAD_LETTERS_MAX: u64 = 1_000;
 
-pub fn trigger(network: &ShopNetwork) -> Result<Trigger, SystemError> {
+pub fn strike(network: &ShopNetwork) -> Result<Strike, SystemError> {
     if network.dead_letter_count() >= DEAD_LETTERS_MAX {
         return Err(SystemError::NotNow(format!(
             "{DEAD_LETTERS_MAX} dead letters wait, the most that may; redrive them first."
         )));
     }
-    Ok(Trigger::new("Poison message", |press| async move {
+    Ok(Strike::new("Poison message", |press| async move {
         // The cost of the buffer shows only if another event follows the dead letter.
         let has_buffer = press.protections().ordering == Ordering::Buffer;
         let version = if has_buffer { LAST_VERSION - 1 } else { LAST_VERSION };

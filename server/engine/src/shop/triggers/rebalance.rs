@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use tokio::time::{Instant, sleep};
 
-use super::{Trigger, Turn};
+use super::{Strike, Turn};
 use crate::bench::Bench;
 use crate::shop::schema::LAST_VERSION;
 use crate::shop::workers::RECONNECT_EVERY;
@@ -15,8 +15,8 @@ use crate::shop::{Health, Progress, TargetedFault};
 const TAKEOVER_WAIT_MAX: Duration = Duration::from_mins(1);
 const TAKEOVER_LOOK_EVERY: Duration = Duration::from_millis(50);
 
-pub(super) fn trigger(turn: Turn, progress: Arc<Progress>) -> Trigger {
-    Trigger::new("Rebalance: a stalled consumer loses its partition", |press| async move {
+pub(super) fn strike(turn: Turn, progress: Arc<Progress>) -> Strike {
+    Strike::new("Rebalance: a stalled consumer loses its partition", |press| async move {
         // If all consumers stalled at once, none could take over.
         let _alone = turn.lock().await;
         let order = press.aim(Some(TargetedFault::Rebalance)).await?;

@@ -1,8 +1,8 @@
 //! Has the network delay an order's second event until the third has been handled.
 
-use super::Trigger;
+use super::Strike;
 use crate::shop::TargetedFault;
 
-pub fn trigger() -> Trigger {
-    Trigger::aiming("Reorder: shipped overtakes paid", TargetedFault::Reorder)
+pub fn strike() -> Strike {
+    Strike::aiming("Reorder: shipped overtakes paid", TargetedFault::Reorder)
 }

@@ -2,27 +2,23 @@
 
 use std::sync::Arc;
 
-use lab::shop::RESTOCK_AMOUNT;
+use lab::shop::{Action, RESTOCK_AMOUNT};
 
-use super::Trigger;
+use super::{Strike, misrouted};
 use crate::shop::validation::within;
 use crate::shop::{Inventory, Products, SystemError};
 
 const RESTOCK_DEFAULT: u64 = 100;
 
-pub fn trigger(
-    amount: Option<u64>,
-    name: Option<String>,
-    products: &Products,
-    inventory: Arc<Inventory>,
-) -> Result<Trigger, SystemError> {
+pub fn strike(action: Action, products: &Products, inventory: Arc<Inventory>) -> Result<Strike, SystemError> {
+    let Action::Restock { amount, product: name } = action else { return Err(misrouted(&action)) };
     within("amount", amount, RESTOCK_AMOUNT)?;
     let amount = amount.unwrap_or(RESTOCK_DEFAULT);
     let products = match &name {
         Some(name) => vec![products.named(name)?],
         None => products.all().into_iter().filter(|product| !product.is_ticket).collect(),
     };
-    Ok(Trigger::new(format!("Restock: {amount} units"), move |press| async move {
+    Ok(Strike::new(format!("Restock: {amount} units"), move |press| async move {
         for product in products {
             inventory.restock(&product, amount).await?;
         }

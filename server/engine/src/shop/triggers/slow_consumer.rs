@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use tokio::time::{Instant, sleep_until};
 
-use super::{Trigger, Turn};
+use super::{Strike, Turn};
 use crate::bench::Bench;
 use crate::shop::{Health, TargetedFault};
 
@@ -13,8 +13,8 @@ const STALL: Duration = Duration::from_secs(2);
 /// One slow consumer follows another after this, so that other consumers are free to overtake it.
 const STALLS_APART: Duration = Duration::from_millis(2_200);
 
-pub(super) fn trigger(next_start: Turn<Option<Instant>>) -> Trigger {
-    Trigger::new("Slow consumer", |press| async move {
+pub(super) fn strike(next_start: Turn<Option<Instant>>) -> Strike {
+    Strike::new("Slow consumer", |press| async move {
         let mut next_start = next_start.lock().await;
         sleep_until(next_start.unwrap_or_else(Instant::now)).await;
         press.aim(Some(TargetedFault::Stall)).await?;
