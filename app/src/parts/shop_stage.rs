@@ -28,7 +28,6 @@ pub use self::backdrop::Surroundings;
 pub use self::head::{Extras, Verdict};
 pub use self::layer::LAYER;
 pub use self::layout::Zone;
-pub use self::picture::StockLine;
 pub use self::player::{Player, change};
 pub use self::scene::{Scene, has_held_events};
 pub use self::script::Subject;

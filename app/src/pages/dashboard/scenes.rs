@@ -1,13 +1,10 @@
 //! Decides what the stage plays: the latest trigger, else the held events, else one background order at a time.
 
-use lab::event::Value;
-use lab::names::STOCK;
-use lab::shop::{Action, ActionResult, Link, Protections, Sample, Status, StockRow, Trace, TraceFrame};
+use lab::shop::{Action, ActionResult, Link, Protections, Sample, Status, Trace, TraceFrame};
 use leptos::prelude::*;
 
 use super::state::Shop;
-use crate::parts::shop_stage::triggers::verdict;
-use crate::parts::shop_stage::{Player, Scene, StockLine, Subject, change, has_held_events};
+use crate::parts::shop_stage::{Player, Scene, Subject, change, has_held_events};
 use crate::words::dashboard::stage::openings;
 
 /// A trigger's last picture and its verdict stay this long before a background order replaces them, in milliseconds.
@@ -49,33 +46,6 @@ fn is_manual(frame: &TraceFrame) -> bool {
     frame.trigger.as_deref().is_some_and(|kind| kinds.contains(&kind))
 }
 
-/// The first stock row of a result. A burst, a sale and a restock have one.
-fn stock_of(result: &ActionResult) -> Option<StockLine> {
-    let row = result.rows_of(STOCK).first()?;
-    match (row.get("product")?, row.get("amount")?, row.get("version")?) {
-        (Value::Text(product), Value::Integer(amount), Value::Integer(version)) => Some(StockLine {
-            product: product.to_string(),
-            row: StockRow::new(*amount, *version),
-            first_amount: *amount,
-            has_lost_update: result.anomalies.lost_updates > 0,
-        }),
-        _ => None,
-    }
-}
-
-/// Brings a scene up to date with its result.
-fn take_findings(scene: &mut Scene, result: &ActionResult) {
-    // In manual mode, the stage follows the switches itself.
-    if scene.subject() != Subject::Manual {
-        // A sale gets its orders, and its protection, after it has begun.
-        (scene.protections, scene.replicas) = (result.protections, result.replicas);
-        scene.findings.orders = result.counters.orders + result.counters.refused;
-        scene.findings.switched.clone_from(&result.switched);
-    }
-    scene.findings.stock = stock_of(result);
-    scene.findings.damage = (result.anomalies.total() > 0).then(|| verdict(result).1);
-}
-
 /// Gives a scene the broker's partitions, if it has more than at its start.
 fn count_partitions(scene: &mut Scene, sample: &Sample) {
     scene.partitions = scene.partitions.max(u8::try_from(sample.gauges.partition_lag.len()).unwrap_or(0));
@@ -110,7 +80,7 @@ impl Scenes {
             results.iter().rfind(|result| result.ongoing && result.trigger != Action::Hold {})
         {
             scene = Scene::of(result.action, &result.trigger, result.protections);
-            take_findings(&mut scene, result);
+            scene.take_findings(result);
             state.catches_up_until_ms = status.sample.at_ms + CATCH_UP_MS;
         }
         scene.is_always_partitioned = status.engine.broker == lab::shop::KAFKA;
@@ -175,7 +145,7 @@ impl Scenes {
             self.begin(shop, result);
         }
         if self.player.with_scene(|scene| scene.action == Some(result.action)) {
-            self.player.update(|scene| take_findings(scene, result));
+            self.player.update(|scene| scene.take_findings(result));
         }
     }
 

@@ -4,7 +4,7 @@ use lab::names::{SHIPMENTS, VIEW};
 use lab::shop::{Lane, Ordering, Protection, Protections};
 use leptos::prelude::*;
 
-use super::layout::{CONSUMERS, OUTBOX_SLOTS, Part, Plan, Point, SIZE, Zone};
+use super::layout::{CONSUMERS, Focus, OUTBOX_SLOTS, Part, Plan, Point, SIZE, Zone};
 use super::player::Shown;
 use super::script::Subject;
 use crate::parts::system_flow::Trouble;
@@ -159,6 +159,7 @@ fn heading(around: Memo<Surroundings>, plan: Memo<Plan>, zone: Zone) -> AnyView 
     view! {
         <div
             class="shop-part shop-zone"
+            class:is-enlarged=flag(move || matches!(plan.get().focus, Focus::CloseUp(zones) if zones.contains(&zone)))
             style=area_style(plan, Part::Zone(zone))
             data-zone=name
             data-testid=format!("node-{name}")

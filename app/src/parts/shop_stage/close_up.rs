@@ -1,54 +1,51 @@
-//! Draws the inside of the order service when it fills the stage, with parts that appear only while they matter.
+//! Defines a close-up: a drawing of the few parts that a scene is about, in which each attempt leaves a labelled trail.
 //!
-//! A close-up has x from 84 to 880 and y from 24 to 258; on a phone, x from 0 to 360 and y from 38 to 408.
+//! A close-up names its columns and rows (`grid`), and puts shapes into their cells (`shapes`).
 
-pub mod attempts;
+mod grid;
+mod shapes;
+
 pub mod lock_service;
 pub mod payment;
-pub mod replicas;
+pub mod race;
 pub mod writers;
 
-use lab::shop::StepKind;
-
-use super::layout::{Area, Both, Point, at};
+use self::grid::Cell;
+use self::shapes::Sheet;
+use super::layout::Zone;
 use super::picture::{Picture, Request};
-use super::sprite::{Sprite, stock_card};
-use crate::words::dashboard::stage::{self as words, Tone};
+use super::scene::{OrderStep, Scene};
+use super::script::Draw;
+use crate::words::dashboard::stage::{self as words, Tone, labels};
 
-/// The point from which requests enter.
-const DOOR: Both<Point> = at((40, 141), (180, 8));
-/// The centre of the stock row, and the point at which writes reach it.
-const STOCK: Both<Point> = at((766, 141), (180, 358));
-const STOCK_EDGE: Both<Point> = STOCK.moved((-116, 0), (0, -32));
-
-/// A rectangle from its top left corner and its size.
-const fn area(corner: Both<Point>, size: Both<Point>) -> Both<Area> {
-    Both {
-        wide: Area::new(corner.wide.x, corner.wide.y, size.wide.x, size.wide.y),
-        narrow: Area::new(corner.narrow.x, corner.narrow.y, size.narrow.x, size.narrow.y),
-    }
+/// One kind of close-up.
+#[derive(Debug)]
+pub struct CloseUp {
+    /// The parts of the shop that the close-up enlarges.
+    pub zones: &'static [Zone],
+    /// Removes the steps that the close-up has no place for.
+    pub select: fn(&Scene, &mut Vec<OrderStep<'_>>),
+    pub draw: Draw,
 }
 
-/// Draws the stock row with what the drawn requests have sold, so that a lost update can be counted.
-fn sales(picture: &Picture) -> Vec<Sprite> {
-    let detail = picture.stock().map(|stock| words::sold(stock.first_amount, picture.sold()));
-    let mut sprites = stock_card(picture.stock(), &detail.unwrap_or_default(), None, STOCK);
-    let refused = picture.requests.iter().filter(|request| request.last == StepKind::SoldOut).count();
-    if refused > 0 {
-        sprites.push(Sprite::label(Tone::Plain, &words::refused(refused), STOCK.moved((0, 44), (0, 40))));
+/// Keeps the steps from a request to its response.
+fn select_requests(_: &Scene, steps: &mut Vec<OrderStep<'_>>) {
+    steps.retain(|played| !played.is_of_event());
+}
+
+/// Draws the stock row with what the orders have sold, so that a lost update can be counted.
+fn sales(sheet: &mut Sheet, cell: Cell, scene: &Scene, picture: &Picture) {
+    let Some(stock) = picture.stock() else { return sheet.stock(cell, None, "", None) };
+    let total = scene.sales(picture);
+    let are_all_drawn = picture.requests.len() as u64 >= scene.order_count();
+    let sold = total.map(|total| total.sold).or(are_all_drawn.then(|| picture.sold()));
+    let damage = stock.has_lost_update.then_some(words::LOST_UPDATE);
+    sheet.stock(cell, Some(stock), &labels::sold(stock.first_amount, sold), damage);
+    if let Some(total) = total.filter(|total| total.refused > 0 && damage.is_none()) {
+        sheet.note(cell.below(), Tone::Plain, &labels::refused(total.refused));
     }
-    sprites
 }
 
 const fn tone_of_write(request: &Request) -> Tone {
     if request.has_overwritten { Tone::Bad } else { Tone::Good }
-}
-
-/// The requests whose last step is of a kind, in the order in which they took it.
-fn queue<'a>(requests: &[&'a Request], kind: StepKind) -> Vec<&'a Request> {
-    let mut queue: Vec<&Request> = Vec::new();
-    for request in requests.iter().filter(|request| request.last == kind) {
-        queue.insert(queue.partition_point(|other| other.last_seq < request.last_seq), request);
-    }
-    queue
 }

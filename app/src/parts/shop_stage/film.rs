@@ -49,6 +49,8 @@ pub struct Beat {
 pub struct Film {
     beats: Vec<Beat>,
     pub sentences: Vec<Caption>,
+    /// The drawn orders, the first to take a step first.
+    pub orders: Vec<u64>,
 }
 
 /// A request, or with a version an event.
@@ -77,7 +79,13 @@ impl Film {
         let first = steps.iter().position(|played| (scene.script.begins_at)(scene, played.step));
         let (past, played) = steps.split_at(first.unwrap_or(steps.len()).max(resumed));
 
-        let film = Self { beats: Vec::new(), sentences: vec![scene.script.opening.clone()] };
+        let mut orders = Vec::new();
+        for OrderStep { order, .. } in &steps {
+            if !orders.contains(order) {
+                orders.push(*order);
+            }
+        }
+        let film = Self { beats: Vec::new(), sentences: vec![scene.script.opening.clone()], orders };
         let mut builder = Builder { scene, film, picture: first_picture(scene, past), moved: Vec::new() };
         builder.push(Pace::Start);
         for step in played {
@@ -243,12 +251,14 @@ impl Builder<'_> {
     fn conclude(&mut self) {
         let Scene { findings, script, .. } = self.scene;
         let has_others = self.picture.requests.is_empty() || !self.scene.is_answered(&self.picture);
-        if let Some(stock) = findings.stock.as_ref().filter(|_| has_others) {
+        let stock = findings.stock.as_ref().filter(|_| has_others);
+        if let Some(stock) = stock {
             self.picture.tables.show_stock(stock.clone());
-            self.push(Pace::Plain);
         }
-        if let Some(ending) = (script.ending)(self.scene, &self.picture) {
-            self.say(ending);
+        self.picture.is_last = true;
+        match (script.ending)(self.scene, &self.picture) {
+            Some(ending) => self.say(ending),
+            None => self.join_or_push(stock.is_none(), Pace::Plain),
         }
         let is_unsent =
             |request: &Request| self.picture.has(request.order, LAST_VERSION, |place| place == Place::Outbox);

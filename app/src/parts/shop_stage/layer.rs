@@ -86,7 +86,7 @@ fn create(layer: &Element, sprite: &Sprite) -> Option<Element> {
     element.set_attribute(KEY, &sprite.key).ok()?;
     update(&element, sprite);
     if let Some(origin) = sprite.origin {
-        element.set_attribute("style", &origin.position_style()).ok()?;
+        element.set_attribute("style", &(sprite.style() + &origin.position_style())).ok()?;
     }
     layer.append_child(&element).ok()?;
     Some(element)

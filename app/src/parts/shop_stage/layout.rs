@@ -2,6 +2,7 @@
 //!
 //! A unit is the stage's width divided by the layout's. The style sheet picks the layout and has both sizes too.
 
+mod map;
 mod narrow;
 mod wide;
 
@@ -168,7 +169,8 @@ pub enum Spot {
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Focus {
     Whole,
-    Service,
+    /// A close-up of these parts takes the stage, and the shop shrinks to a map.
+    CloseUp(&'static [Zone]),
     /// The broker and the consumers.
     Delivery,
 }
@@ -178,7 +180,7 @@ impl Focus {
     pub const fn name(self) -> &'static str {
         match self {
             Self::Whole => "whole",
-            Self::Service => "service",
+            Self::CloseUp(_) => "close-up",
             Self::Delivery => "delivery",
         }
     }
@@ -194,6 +196,9 @@ pub struct Plan {
 
 impl Plan {
     pub fn area(self, part: Part) -> Both<Area> {
+        if matches!(self.focus, Focus::CloseUp(_)) {
+            return map::area(self, part);
+        }
         Both { wide: wide::area(self, part), narrow: narrow::area(self, part) }
     }
 

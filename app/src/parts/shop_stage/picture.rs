@@ -58,11 +58,11 @@ impl Place {
         }
     }
 
-    const fn is_before_broker(self) -> bool {
+    pub const fn is_before_broker(self) -> bool {
         matches!(self, Self::Sending | Self::Outbox | Self::AtRelay)
     }
 
-    const fn is_in_broker(self) -> bool {
+    pub const fn is_in_broker(self) -> bool {
         matches!(self, Self::Partition(_) | Self::Delayed(_) | Self::DeadLetter)
     }
 
@@ -132,6 +132,8 @@ pub struct Picture {
     pub leases: Vec<Lease>,
     pub crashed: Option<Crash>,
     pub new_partition: Option<u8>,
+    /// Whether all steps so far were played, so that the picture may show what only the result knows.
+    pub is_last: bool,
 }
 
 impl Picture {

@@ -101,7 +101,7 @@ pub struct Player {
 
 fn shown(Playback { scene, film, index, .. }: &Playback) -> Shown {
     let beat = film.beat(*index);
-    let drawn = scene.traces.len();
+    let drawn = film.orders.len();
     Shown {
         action: scene.action,
         subject: scene.subject(),

@@ -1,7 +1,11 @@
 //! Defines a scene: the traces that the stage plays for one trigger, or for one background order.
 
+use std::collections::BTreeMap;
+
+use lab::event::Value;
+use lab::names::STOCK;
 use lab::shop::{
-    Action, ActionResult, Ordering, Protection, Protections, StepKind, Trace, TraceFrame, TraceStep,
+    Action, ActionResult, Ordering, Protection, Protections, StepKind, StockRow, Trace, TraceFrame, TraceStep,
 };
 
 use super::layout::{CONSUMERS, Focus, Plan};
@@ -16,12 +20,24 @@ use super::triggers;
 pub struct Findings {
     /// The orders that were placed or refused.
     pub orders: u64,
+    pub refused: u64,
+    /// By product, the longest time from request to response, in milliseconds.
+    pub slowest_ms: BTreeMap<String, u64>,
     /// The product's row at the end.
     pub stock: Option<StockLine>,
     /// The anomalies, in a sentence.
     pub damage: Option<String>,
     /// The protections that were switched while the orders were on their way.
     pub switched: Vec<Protection>,
+}
+
+/// The outcome of all orders for one stock row.
+#[derive(Debug, Clone, Copy)]
+pub struct Sales {
+    pub sold: usize,
+    pub refused: usize,
+    /// The units by which the stock fell.
+    pub fall: i64,
 }
 
 /// Everything that a [`Film`](super::film::Film) is made of.
@@ -89,6 +105,21 @@ impl Scene {
         }
     }
 
+    /// Brings the scene up to date with its result.
+    pub fn take_findings(&mut self, result: &ActionResult) {
+        // In manual mode, the stage follows the switches itself.
+        if self.subject() != Subject::Manual {
+            // A sale gets its orders, and its protection, after it has begun.
+            (self.protections, self.replicas) = (result.protections, result.replicas);
+            self.findings.orders = result.counters.orders + result.counters.refused;
+            self.findings.refused = result.counters.refused;
+            self.findings.switched.clone_from(&result.switched);
+        }
+        self.findings.slowest_ms.clone_from(&result.slowest_ms);
+        self.findings.stock = stock_of(result);
+        self.findings.damage = (result.anomalies.total() > 0).then(|| triggers::verdict(result).1);
+    }
+
     pub const fn subject(&self) -> Subject {
         self.script.subject
     }
@@ -101,6 +132,21 @@ impl Scene {
     /// Whether every order of the trigger is in a picture, and has its answer there.
     pub fn is_answered(&self, picture: &Picture) -> bool {
         picture.requests.len() as u64 >= self.order_count() && picture.requests.iter().all(Request::has_ended)
+    }
+
+    /// The outcome of all orders, once a picture can show it. The result counts those that are not drawn.
+    pub fn sales(&self, picture: &Picture) -> Option<Sales> {
+        let fall = picture.stock().map(|stock| stock.first_amount - stock.row.amount)?;
+        if self.is_answered(picture) {
+            return Some(Sales {
+                sold: picture.sold(),
+                refused: picture.requests.len() - picture.sold(),
+                fall,
+            });
+        }
+        let Findings { orders, refused, .. } = self.findings;
+        let is_counted = picture.is_last && self.findings.stock.is_some() && orders >= self.script.orders;
+        is_counted.then_some(Sales { sold: (orders - refused) as usize, refused: refused as usize, fall })
     }
 
     /// Takes over the chips of the scene before that still matter: those that an outage or a poison message holds up.
@@ -137,16 +183,14 @@ impl Scene {
         }
     }
 
-    /// The steps that are drawn, in the order of the journal. A close-up leaves out the events that only pass by.
+    /// The steps that are drawn, in the order of the journal.
     pub fn steps(&self) -> Vec<OrderStep<'_>> {
         let mut steps = Vec::new();
         for trace in &self.traces {
             steps.extend(trace.steps.iter().map(|step| OrderStep { order: trace.order_id, step }));
         }
-        if self.is_close_up() {
-            steps.retain(|OrderStep { step, .. }| {
-                step.version.is_none() || step.stock.is_some() || step.cancelled
-            });
+        if let Shot::CloseUp(close_up) = (self.script.shot)(self) {
+            (close_up.select)(self, &mut steps);
         }
         steps.sort_by_key(|played| played.step.seq);
         steps
@@ -164,7 +208,7 @@ impl Scene {
     pub fn plan(&self, picture: &Picture) -> Plan {
         let is_buffered = self.all_steps().any(|step| step.kind == StepKind::Buffered);
         let focus = match (self.script.shot)(self) {
-            Shot::CloseUp(_) => Focus::Service,
+            Shot::CloseUp(close_up) => Focus::CloseUp(close_up.zones),
             Shot::Whole if !is_buffered => Focus::Whole,
             Shot::Whole | Shot::Delivery => Focus::Delivery,
         };
@@ -181,10 +225,10 @@ impl Scene {
 
     /// Draws one of the scene's pictures.
     pub fn sprites(&self, picture: &Picture) -> Vec<Sprite> {
-        let mut sprites = match (self.script.shot)(self) {
-            Shot::CloseUp(draw) => draw(self, picture),
-            Shot::Whole | Shot::Delivery => overview::draw(self, picture),
-        };
+        if let Shot::CloseUp(close_up) = (self.script.shot)(self) {
+            return (close_up.draw)(self, picture);
+        }
+        let mut sprites = overview::draw(self, picture);
         sprites.extend((self.script.marks)(self, picture));
         sprites
     }
@@ -195,6 +239,27 @@ impl Scene {
 pub struct OrderStep<'a> {
     pub order: u64,
     pub step: &'a TraceStep,
+}
+
+impl OrderStep<'_> {
+    /// Whether the step moves only an event, and neither a request nor the stock.
+    pub const fn is_of_event(self) -> bool {
+        self.step.version.is_some() && self.step.stock.is_none()
+    }
+}
+
+/// The first stock row of a result. A burst, a sale and a restock have one.
+fn stock_of(result: &ActionResult) -> Option<StockLine> {
+    let row = result.rows_of(STOCK).first()?;
+    match (row.get("product")?, row.get("amount")?, row.get("version")?) {
+        (Value::Text(product), Value::Integer(amount), Value::Integer(version)) => Some(StockLine {
+            product: product.to_string(),
+            row: StockRow::new(*amount, *version),
+            first_amount: *amount,
+            has_lost_update: result.anomalies.lost_updates > 0,
+        }),
+        _ => None,
+    }
 }
 
 fn count(trace: &Trace, is_meant: fn(&TraceStep) -> bool) -> usize {

@@ -5,6 +5,7 @@
 
 use lab::shop::{Ordering, Protection, TraceStep};
 
+use super::close_up::CloseUp;
 use super::layout::REQUEST_LINES;
 use super::picture::{Picture, Place};
 use super::scene::Scene;
@@ -36,8 +37,7 @@ pub enum Shot {
     Whole,
     /// The broker and the consumers grow.
     Delivery,
-    /// The order service grows, and has a drawing of its own.
-    CloseUp(Draw),
+    CloseUp(&'static CloseUp),
 }
 
 impl Shot {

@@ -24,8 +24,10 @@ pub struct Sprite {
     pub class: String,
     pub text: String,
     pub at: Both<Point>,
-    /// The size of a box, or the way from an arrow's tail to its head.
+    /// The size of a box, the room of a text, or the way from a stroke's tail to its head.
     pub size: Option<Both<Point>>,
+    /// The distance from `at`, downwards, in half lines of text.
+    pub line: i8,
     /// Where the sprite comes from when it first appears.
     pub origin: Option<Both<Point>>,
     /// The order that the sprite stands for.
@@ -42,6 +44,7 @@ impl Sprite {
             text: text.to_owned(),
             at,
             size: None,
+            line: 0,
             origin: None,
             order: None,
             chip: None,
@@ -71,9 +74,10 @@ impl Sprite {
         }
     }
 
-    pub fn arrow(tone: Tone, tail: Both<Point>, head: Both<Point>) -> Self {
+    /// A straight line.
+    pub fn stroke(class: &str, tail: Both<Point>, head: Both<Point>) -> Self {
         let way = head.moved((-tail.wide.x, -tail.wide.y), (-tail.narrow.x, -tail.narrow.y));
-        Self { size: Some(way), ..Self::new("shop-arrow", "", tail).toned(tone) }
+        Self { size: Some(way), ..Self::new(class, "", tail) }
     }
 
     /// The chip of an order's request.
@@ -112,7 +116,8 @@ impl Sprite {
     }
 
     pub fn style(&self) -> String {
-        self.at.position_style() + &self.size.map(Both::size_style).unwrap_or_default()
+        let size = self.size.map(Both::size_style).unwrap_or_default();
+        format!("{}{size}--lines:{};", self.at.position_style(), self.line)
     }
 
     /// Whether the user can deliver this event.
@@ -121,14 +126,9 @@ impl Sprite {
     }
 }
 
-/// Draws a stock row around a point. `detail` stands beside the amount, and `damage` turns the row red.
-pub fn stock_card(
-    stock: Option<&StockLine>,
-    detail: &str,
-    damage: Option<&str>,
-    at: Both<Point>,
-) -> Vec<Sprite> {
-    let damage = damage.or(stock.filter(|stock| stock.has_lost_update).map(|_| words::LOST_UPDATE));
+/// Draws a stock row around a point. `detail` stands beside the amount.
+pub fn stock_card(stock: Option<&StockLine>, detail: &str, at: Both<Point>) -> Vec<Sprite> {
+    let damage = stock.filter(|stock| stock.has_lost_update).map(|_| words::LOST_UPDATE);
     let part = |name: &str, text: &str| {
         Sprite::new(&format!("shop-stock-{name}"), text, at).with_class("is-wrong", damage.is_some())
     };

@@ -1,6 +1,7 @@
 //! Holds the texts of the stage: its labels, and the sentence for each moment of a scene.
 
 pub mod events;
+pub mod labels;
 pub mod openings;
 pub mod requests;
 
@@ -37,7 +38,6 @@ texts! {
     OVERWRITES = "overwrites";
     WAITS = "waits";
     WAITS_FOR_LOCK = "waits for lock";
-    WAITED_FOR_LOCK = "waited for lock";
     SOLD_OUT = "sold out";
     FAILED = "failed";
     RESPONSE_LOST = "response lost";
@@ -59,27 +59,8 @@ texts! {
     NEW = "new";
     BUFFER = "buffer";
     BUFFER_GATE = "next version only";
-    MUTEX = "mutex";
-    LOCK_SERVICE = "lock service";
-    LEASE_HELD = "held";
-    LEASE_EXPIRED = "expired";
-    LEASE_RELEASED = "released";
     PAUSED = "paused";
-    WOKE_UP = "woke up late";
-    RETRIES = "retries";
-    FENCE = "fence";
-    NO_FENCE = "no fence";
-    REJECTED = "rejected";
-    PAYMENT = "payment (simulated)";
     DECLINED = "declined";
-    TAKES_UNIT = "1. takes a unit, and commits";
-    UNDO = "2. undo: gives the unit back";
-    NO_UNDO = "no undo: the unit stays taken";
-    STRANDED = "1 unit stranded";
-    RETURNED_TWICE = "returned twice";
-    IN_OUTBOX = "not sent yet";
-    NO_BACKLOG = "no backlog";
-    ON_ITS_WAY = "on its way";
 
     HOLD = "Hold messages";
     HOLD_HELP = "Places an order and stops its three events, so that you can deliver them in any order, or twice.";
@@ -98,11 +79,6 @@ pub const CHAPTERS: [(&str, &str); 4] = [
     ("Duplicate", "With the inbox on, the dashed copy is thrown out."),
     ("Late event", "With the version check on, an older event is stopped."),
 ];
-
-/// The amount and the version that a request has read.
-pub fn read_row(amount: i64, version: i64) -> String {
-    format!("read {amount}, version {version}")
-}
 
 /// An order's status at a version.
 pub const fn status(version: u8) -> &'static str {
@@ -158,6 +134,11 @@ pub struct EventName {
 }
 
 impl EventName {
+    /// An event of an order that is not cancelled.
+    pub const fn new(order: u64, version: u8) -> Self {
+        Self { order, version, is_cancelled: false }
+    }
+
     /// The event of a step.
     pub fn of(order: u64, step: &TraceStep) -> Self {
         Self { order, version: step.version.unwrap_or(1), is_cancelled: step.cancelled }
@@ -223,39 +204,9 @@ pub fn more(count: u64) -> String {
     if count == 0 { String::new() } else { format!("+{} more", number(count as f64)) }
 }
 
-/// An order's number with its product.
-pub fn order_for(order: u64, product: &str) -> String {
-    format!("#{order} {product}")
-}
-
 /// One of several stock rows.
 pub fn stock_line(product: &str, amount: i64) -> String {
     format!("{product}: {}", left(amount))
-}
-
-/// The stock before a scene, and the units that its orders have taken.
-pub fn sold(first_amount: i64, sold: usize) -> String {
-    format!("had {first_amount}, sold {sold}")
-}
-
-/// The requests that found no unit.
-pub fn refused(count: usize) -> String {
-    format!("{count} refused: sold out")
-}
-
-/// The amounts that a stock row has had.
-pub fn amounts(amounts: &[i64]) -> String {
-    amounts.iter().map(i64::to_string).collect::<Vec<_>>().join(" \u{2192} ")
-}
-
-/// The amount that a request has read.
-pub fn read_amount(amount: i64) -> String {
-    format!("read {amount}")
-}
-
-/// The amount that a request has committed.
-pub fn wrote(amount: i64) -> String {
-    format!("wrote {amount}")
 }
 
 /// The title of a replica; `index` counts from 0.
@@ -268,49 +219,6 @@ pub fn writer(index: u8) -> String {
     format!("writer {}", u32::from(index) + 1)
 }
 
-/// A writer, with the number of the scene's orders that it has finished.
-pub fn writer_done(index: u8, done: usize) -> String {
-    if done == 0 { writer(index) } else { format!("{}: {done} done", writer(index)) }
-}
-
-/// The products of a writer's queue.
-pub fn queue_for(products: &[&str]) -> String {
-    format!(
-        "queue for {}",
-        if products.is_empty() { "other products".to_owned() } else { products.join(", ") }
-    )
-}
-
-/// The length of a queue.
-pub fn waiting(count: usize) -> String {
-    format!("{count} waiting")
-}
-
-/// The length that a queue has had.
-pub fn longest_queue(count: u32) -> String {
-    format!("up to {count} waited here")
-}
-
-/// The orders that a request found at its writer.
-pub fn waited_behind(ahead: u32) -> String {
-    format!("waited behind {ahead}")
-}
-
-/// A lease in the lock service.
-pub fn lease(token: i64, state: &str) -> String {
-    format!("token {token}: {state}")
-}
-
-/// The chip of a lease's holder.
-pub fn holder(order: u64, token: i64) -> String {
-    format!("#{order} token {token}")
-}
-
-/// The fence, once a holder has raised it.
-pub fn fence(token: i64) -> String {
-    format!("fence, now at {token}")
-}
-
 /// The gap before an event in the buffer.
 pub fn missing(version: u8) -> String {
     format!("v{version} is missing")
@@ -319,11 +227,6 @@ pub fn missing(version: u8) -> String {
 /// A version that has reached the view.
 pub fn version_applied(version: u8, has_waited: bool) -> String {
     if has_waited { format!("v{version} waited, applied") } else { format!("v{version} applied") }
-}
-
-/// The reason why the fence stops a write.
-pub fn older_token(token: i64, newer: i64) -> String {
-    format!("token {token} < {newer}")
 }
 
 /// The note that an event leaves in its partition.

@@ -1,57 +1,91 @@
-//! Draws an order's way from the stock to the payment, and the way back on which its compensation returns the unit.
+//! Draws an order that takes a unit and is declined, and the consumer whose compensation returns that unit.
 
-use lab::shop::{Protection, StepKind};
+use lab::shop::StepKind;
 
-use super::{DOOR, area};
-use crate::parts::shop_stage::layout::at;
-use crate::parts::shop_stage::picture::{EventChip, Picture, Place};
+use super::CloseUp;
+use super::grid::{Cell, Grid, Size};
+use super::shapes::Sheet;
+use crate::parts::shop_stage::layout::Zone;
+use crate::parts::shop_stage::picture::{Picture, Place};
 use crate::parts::shop_stage::scene::Scene;
-use crate::parts::shop_stage::sprite::{Sprite, stock_card};
-use crate::words::dashboard::stage::{self as words, EventName, Tone};
+use crate::parts::shop_stage::sprite::Sprite;
+use crate::words::dashboard::stage::{self as words, EventName, Tone, labels};
+
+pub const PAYMENT: CloseUp = CloseUp {
+    zones: &[Zone::Service, Zone::Broker, Zone::Consumers],
+    select: |_, steps| steps.retain(|played| !played.is_of_event() || played.step.cancelled),
+    draw,
+};
 
 /// How often the unit was returned.
 pub fn returns(picture: &Picture) -> usize {
     picture.events.iter().filter(|chip| chip.last == StepKind::Compensated).count()
 }
 
-pub fn draw(scene: &Scene, picture: &Picture) -> Vec<Sprite> {
-    let mut sprites = vec![Sprite::boxed(
-        "is-part",
-        words::PAYMENT,
-        area(at((700, 84), (60, 320)), at((176, 114), (240, 76))),
-    )];
-    let request = picture.requests.first();
+fn draw(_: &Scene, picture: &Picture) -> Vec<Sprite> {
+    let (mut sheet, part) = (Sheet::default(), Size::TRAIL.titled());
+    let [source, _, consumer, write, table] = Grid::WHOLE.columns([
+        Size::LABEL.titled(),
+        Size::ARROW,
+        Size::TABLE.titled(),
+        Size::LABEL,
+        Size::TABLE.titled(),
+    ]);
+    let [taking, _, paying, _, undoing] = Grid::WHOLE.rows([part, Size::ARROW, part, Size::ARROW, part]);
+    let [service, payment, broker] = [taking, paying, undoing].map(|row| source.at(row));
+    sheet.part(service, labels::SERVICE);
+    sheet.part(payment, labels::PAYMENT);
+    sheet.lane(broker, Tone::Plain, labels::BROKER);
+    sheet.part(consumer.at(undoing), labels::CONSUMER);
     let cancelled =
-        picture.events.iter().rfind(|chip| chip.is_cancelled && picture.request(chip.order).is_some());
+        picture.events.iter().find(|chip| chip.is_cancelled && picture.request(chip.order).is_some());
     let is_stranded = returns(picture) == 0
         && cancelled.is_some_and(|chip| matches!(chip.place, Place::Applied | Place::Lost));
-    sprites.extend(stock(picture, is_stranded));
-    let Some(request) = request else { return sprites };
+    stock(&mut sheet, table.at(taking.to(undoing)), picture, is_stranded);
+
+    let Some(request) = picture.requests.first() else { return sheet.sprites };
     if request.wrote.is_none() {
-        sprites.push(Sprite::request(request.order, "stock", at((198, 90), (36, 78))).coming_from(DOOR));
-        return sprites;
+        sheet.request(service, request.order, "stock", &words::number_of(request.order));
+        if request.has_ended() {
+            sheet.mark(consumer.at(taking), Tone::Plain, labels::refusal(request.last));
+        }
+        return sheet.sprites;
     }
-    let (bend, placed) =
-        (at((504, 72), (84, 214)), EventName { order: request.order, version: 1, is_cancelled: false });
-    sprites.extend([
-        Sprite::arrow(Tone::Plain, at((312, 124), (120, 110)), bend).with_class("is-headless", true),
-        Sprite::arrow(Tone::Plain, bend, at((696, 120), (120, 316))),
-        Sprite { text: placed.chip(false), ..Sprite::request(request.order, "service", bend) },
-        Sprite::label(Tone::Plain, words::TAKES_UNIT, bend.moved((0, -28), (2, -26)))
-            .with_class("has-ground", true),
-    ]);
+    sheet.request(service, request.order, "service", &EventName::new(request.order, 1).chip(false));
+    sheet.trail(Tone::Plain, service.centre(), table.at(taking).entry());
+    sheet.station(consumer.to(write).at(taking), labels::TAKES_UNIT);
     if request.last == StepKind::Declined {
-        sprites.push(Sprite::mark(Tone::Bad, words::DECLINED, at((788, 146), (180, 368))));
+        sheet.trail(Tone::Plain, service.bottom(), payment.top());
+        sheet.mark(payment, Tone::Bad, words::DECLINED);
     }
-    if let Some(chip) = cancelled {
-        let has_undo =
-            returns(picture) > 0 || !is_stranded && scene.protections.is_on(Protection::Compensation);
-        sprites.extend(way_back(chip, has_undo, is_stranded));
+
+    let Some(chip) = cancelled else { return sheet.sprites };
+    let (name, unsent) = (chip.name().chip(false), consumer.at(paying));
+    if chip.place.is_before_broker() || chip.place == Place::Lost {
+        sheet.event(unsent, chip, &name);
+        sheet.note(unsent.below(), Tone::Plain, if is_stranded { words::LOST } else { labels::UNSENT });
+        return sheet.sprites;
     }
-    sprites
+    sheet.trail(Tone::Plain, payment.bottom(), broker.top());
+    if chip.place.is_in_broker() {
+        sheet.event(broker, chip, &name);
+        return sheet.sprites;
+    }
+    let (consumer, undo) = (consumer.at(undoing), write.at(undoing));
+    sheet.imprint(broker, chip.order, &name);
+    sheet.trail(Tone::Plain, broker.centre(), consumer.entry());
+    sheet.put(consumer, Sprite::event(chip, &name, consumer.centre()).with_class("is-in-front", true));
+    if returns(picture) > 0 {
+        sheet.trail(Tone::Good, consumer.centre(), undo.exit());
+        sheet.mark(undo, Tone::Good, labels::UNDO);
+    } else if is_stranded {
+        sheet.trail(Tone::Bad, consumer.centre(), undo.centre());
+        sheet.mark(undo, Tone::Bad, labels::NO_UNDO);
+    }
+    sheet.sprites
 }
 
-fn stock(picture: &Picture, is_stranded: bool) -> Vec<Sprite> {
+fn stock(sheet: &mut Sheet, cell: Cell, picture: &Picture, is_stranded: bool) {
     let mut amounts = Vec::new();
     if let Some((stock, taken)) =
         picture.stock().zip(picture.requests.first().and_then(|request| request.wrote))
@@ -60,38 +94,6 @@ fn stock(picture: &Picture, is_stranded: bool) -> Vec<Sprite> {
         amounts.extend((returns(picture) > 0).then_some(stock.row.amount));
     }
     let damage =
-        is_stranded.then_some(words::STRANDED).or((returns(picture) > 1).then_some(words::RETURNED_TWICE));
-    stock_card(picture.stock(), &words::amounts(&amounts), damage, at((198, 141), (180, 78)))
-}
-
-/// Draws the event "cancelled". Only a compensation leads from it to the stock.
-fn way_back(chip: &EventChip, has_undo: bool, is_stranded: bool) -> Vec<Sprite> {
-    let bend = at((504, 210), (276, 214));
-    let (position, note) = match chip.place {
-        Place::Outbox => (at((616, 182), (252, 282)), words::IN_OUTBOX),
-        Place::Lost => (bend, words::LOST),
-        Place::Applied | Place::Dropped(_) | Place::Ignored(_) => (bend, ""),
-        _ => (at((560, 196), (264, 250)), words::ON_ITS_WAY),
-    };
-    let tone = match chip.last {
-        StepKind::Compensated => Tone::Good,
-        _ if is_stranded => Tone::Bad,
-        _ => Tone::Plain,
-    };
-    let mut sprites = vec![
-        Sprite::arrow(tone, at((698, 162), (240, 318)), bend).with_class("is-dashed is-headless", true),
-        Sprite::event(chip, &chip.name().chip(false), position)
-            .with_class("is-in-front", true)
-            .coming_from(at((788, 176), (240, 350))),
-        Sprite::label(Tone::Plain, note, position.moved((14, 25), (56, 21))),
-    ];
-    if has_undo {
-        sprites.push(Sprite::arrow(tone, bend, at((314, 160), (240, 112))).with_class("is-dashed", true));
-    }
-    if tone != Tone::Plain {
-        let text = if has_undo { words::UNDO } else { words::NO_UNDO };
-        sprites
-            .push(Sprite::label(tone, text, bend.moved((0, 30), (-10, -52))).with_class("has-ground", true));
-    }
-    sprites
+        is_stranded.then_some(labels::STRANDED).or((returns(picture) > 1).then_some(labels::RETURNED_TWICE));
+    sheet.stock(cell, picture.stock(), &labels::history(amounts.iter().map(i64::to_string)), damage);
 }

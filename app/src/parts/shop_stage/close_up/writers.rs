@@ -1,112 +1,102 @@
-//! Draws the writers, each with the queue for its products.
+//! Draws the writers, each with the queue for its products and the time that an order took there.
 
-use lab::shop::{StepKind, WRITERS};
+use lab::shop::{HOT_KEY_ORDERS, StepKind, WRITERS};
 
-use super::{DOOR, STOCK_EDGE, area, queue, sales};
-use crate::parts::shop_stage::layout::{Both, Point, at, nth};
+use super::grid::{Cell, Column, Grid, Row, Size};
+use super::shapes::Sheet;
+use super::{CloseUp, sales, select_requests};
+use crate::parts::shop_stage::layout::Zone;
 use crate::parts::shop_stage::picture::{Picture, Request};
 use crate::parts::shop_stage::scene::Scene;
 use crate::parts::shop_stage::script::Subject;
 use crate::parts::shop_stage::sprite::Sprite;
-use crate::words::dashboard::stage::{self as words, Tone};
+use crate::words::dashboard::stage::{self as words, Tone, labels};
 
-/// The chips of the first product that fit into a queue.
-const QUEUE_SLOTS: usize = 2;
-/// A queue of this length is drawn as a backlog.
+pub const QUEUES: CloseUp = CloseUp { zones: &[Zone::Service], select: select_requests, draw };
+
+/// A queue of this length is drawn as a backlog. A shorter wait is behind background orders, which are not drawn.
 const BACKLOG_MIN: u32 = 4;
 
-pub fn draw(scene: &Scene, picture: &Picture) -> Vec<Sprite> {
-    // A burst is about the stock row, and a hot key about the waits.
-    let is_burst = scene.subject() == Subject::Race;
-    let mut sprites = if is_burst { sales(picture) } else { Vec::new() };
-    let hot = picture.requests.first().map_or("", |request| &request.product);
-    for index in 0..WRITERS {
-        let row = i32::from(index);
-        let corner = at((84, 44 + 59 * row), (0, 60 + row * if is_burst { 66 } else { 92 }));
-        let requests: Vec<_> =
-            picture.requests.iter().filter(|request| request.writer == Some(index)).collect();
-        sprites.extend(lane(&requests, corner, is_burst));
-        sprites.extend(chips(&requests, hot, corner));
-        let done = requests.iter().filter(|request| request.has_ended()).count();
-        sprites.push(Sprite::boxed(
-            "is-writer",
-            "",
-            area(corner.moved((400, 0), (262, 0)), at((116, 34), (98, 32))),
-        ));
-        sprites.push(Sprite::label(
-            Tone::Plain,
-            &words::writer_done(index, done),
-            corner.moved((458, -9), (308, -9)),
-        ));
-        if is_burst && done > 0 {
-            sprites.push(Sprite::arrow(
-                Tone::Good,
-                corner.moved((518, 17), (256, 32)),
-                STOCK_EDGE.moved((0, 0), (76, 0)),
-            ));
+fn draw(scene: &Scene, picture: &Picture) -> Vec<Sprite> {
+    // A burst is about the stock row, and a hot key about the other products.
+    let (mut sheet, is_burst) = (Sheet::default(), scene.subject() == Subject::Race);
+    let [tail, head, writer, outcome, stock] = Grid::WHOLE.columns([
+        if is_burst { Size::WORD } else { Size::TABLE }.titled(),
+        Size::LABEL,
+        Size::TABLE,
+        if is_burst { Size::TABLE } else { Size::LABEL },
+        Size::TABLE.titled().when(is_burst),
+    ]);
+    let (lane, gap) = (Size::TRAIL.titled(), Size::GAP);
+    let [first, _, second, _, third, _, last] = Grid::WHOLE.rows([lane, gap, lane, gap, lane, gap, lane]);
+    let rows: [Row; WRITERS as usize] = [first, second, third, last];
+    if is_burst {
+        sales(&mut sheet, stock.at(first.to(last)), scene, picture);
+    }
+    let hot_product = picture.requests.first().map_or("", |request| &request.product);
+    for (index, row) in (0..).zip(rows) {
+        let requests = picture.requests.iter().filter(|request| request.writer == Some(index));
+        let done = requests.clone().filter(|request| request.has_ended()).count();
+        let (hot, others): (Vec<_>, Vec<_>) = requests.partition(|request| request.product == hot_product);
+        let (neighbour, outcome) = (others.first(), outcome.at(row));
+        let has_backlog = neighbour.is_some_and(|request| request.ahead >= BACKLOG_MIN);
+        let products: Vec<_> =
+            hot.first().into_iter().chain(neighbour).map(|it| it.product.as_str()).collect();
+        let tone = if has_backlog { Tone::Bad } else { Tone::Plain };
+        sheet.lane(tail.to(head).at(row), tone, &labels::queue_for(&products));
+        sheet.station(writer.at(row), &labels::writer_done(index, done));
+        backlog(&mut sheet, head, row, &hot);
+
+        let took_ms = |product: &str| scene.findings.slowest_ms.get(product).copied();
+        if let Some(request) = neighbour {
+            let cell = if hot.is_empty() { head } else { tail }.at(row);
+            sheet.request(
+                cell,
+                request.order,
+                place(request),
+                &labels::order_for(request.order, &request.product),
+            );
+            if request.wrote.is_some() {
+                sheet.trail(tone, head.at(row).exit(), outcome.centre());
+                wait(&mut sheet, outcome, request, took_ms(&request.product));
+            }
+        } else if is_burst && done > 0 {
+            sheet.trail(Tone::Good, head.at(row).exit(), outcome.exit());
+            if let Some(ms) = took_ms(hot_product).filter(|_| scene.is_answered(picture)) {
+                sheet.mark(outcome, Tone::Good, &labels::slowest(ms));
+            }
         }
     }
-    sprites
+    sheet.sprites
 }
 
-/// Draws a queue with its products and its length.
-fn lane(requests: &[&Request], corner: Both<Point>, is_burst: bool) -> Vec<Sprite> {
-    let mut products = Vec::new();
-    for request in requests {
-        if !products.contains(&request.product.as_str()) {
-            products.push(request.product.as_str());
-        }
+const fn place(request: &Request) -> &'static str {
+    match request.last {
+        StepKind::Queued => "queue",
+        _ if request.has_ended() => "service",
+        _ => "writer",
     }
-    let longest = requests.iter().map(|request| request.ahead).max().unwrap_or(0);
-    let tone = if longest >= BACKLOG_MIN && !is_burst { Tone::Bad } else { Tone::Plain };
-    let mut sprites = vec![
-        Sprite::boxed("is-part", "", area(corner, at((388, 34), (256, 32)))).toned(tone),
-        Sprite::note(&words::queue_for(&products), corner.moved((2, -9), (2, -9))),
-    ];
-    if longest >= BACKLOG_MIN && queue(requests, StepKind::Queued).is_empty() {
-        sprites.push(Sprite::label(tone, &words::longest_queue(longest), corner.moved((194, 17), (128, 16))));
-    }
-    sprites
 }
 
-/// Draws the head of a queue, and the order at its writer. An order for another product than `hot` is always drawn.
-fn chips(requests: &[&Request], hot: &str, corner: Both<Point>) -> Vec<Sprite> {
-    let chip = |request: &Request, place, at| {
-        let chip = Sprite::request(request.order, place, at).coming_from(DOOR);
-        if request.product == hot {
-            chip
-        } else {
-            Sprite { text: words::order_for(request.order, &request.product), ..chip }
-        }
+/// Draws a slim chip for each order of the busiest product. A finished order leaves its outline.
+fn backlog(sheet: &mut Sheet, queue: Column, row: Row, requests: &[&Request]) {
+    // The slot at the lane's edge stays empty.
+    let slots = queue.split(requests.len().max(HOT_KEY_ORDERS as usize) + 1);
+    for (request, slot) in requests.iter().zip(slots.iter().rev().skip(1)) {
+        let chip = Sprite::request(request.order, place(request), slot.at(row).centre())
+            .with_class("is-slim", true)
+            .coming_from(queue.at(row).entry());
+        sheet.put(slot.at(row), Sprite { text: String::new(), ..chip });
+    }
+}
+
+/// Says how long the order of another product has waited.
+fn wait(sheet: &mut Sheet, cell: Cell, request: &Request, took_ms: Option<u64>) {
+    let (tone, reason) = if request.ahead >= BACKLOG_MIN {
+        (Tone::Bad, labels::waited_behind(request.ahead))
+    } else {
+        (Tone::Good, labels::NO_BACKLOG.to_owned())
     };
-    let (waiting, mut sprites) = (queue(requests, StepKind::Queued), Vec::new());
-    let mut undrawn = 0;
-    for (index, request) in waiting.iter().enumerate() {
-        let slot = nth(index, QUEUE_SLOTS + 1);
-        if request.product != hot {
-            sprites.push(chip(request, "queue", corner.moved((322 - 85 * slot, 17), (204 - 52 * slot, 16))));
-        } else if index < QUEUE_SLOTS {
-            sprites.push(chip(request, "queue", corner.moved((354 - 62 * slot, 17), (230 - 49 * slot, 16))));
-        } else {
-            undrawn += 1;
-        }
-    }
-    sprites.push(
-        Sprite::label(Tone::Plain, &words::more(undrawn), corner.moved((198, 17), (126, 16)))
-            .with_class("is-strong", true),
-    );
-    if let Some(current) = queue(requests, StepKind::Read).last() {
-        sprites.push(chip(current, "writer", corner.moved((458, 17), (311, 16))));
-    }
-    if let Some(other) = requests.iter().find(|request| request.product != hot && request.wrote.is_some()) {
-        // A short wait is behind background orders, which are not drawn.
-        let (tone, wait) = if other.ahead >= BACKLOG_MIN {
-            (Tone::Bad, words::waited_behind(other.ahead))
-        } else {
-            (Tone::Good, words::NO_BACKLOG.to_owned())
-        };
-        sprites.push(chip(other, "service", corner.moved((586, 17), (160, 48))));
-        sprites.push(Sprite::mark(tone, &wait, corner.moved((726, 17), (290, 48))));
-    }
-    sprites
+    sheet.note(cell.above(), tone, &reason);
+    sheet.mark(cell, tone, &took_ms.map_or_else(|| words::COMMITS.to_owned(), labels::duration));
 }

@@ -1,8 +1,7 @@
 //! Arranges the shop from top to bottom, for a phone.
 
 use super::{
-    Area, CONSUMERS, Focus, OUTBOX_SLOTS, Part, Plan, Point, REQUEST_LINES, SIZE, Spot, TABLE_ROWS, Zone,
-    nth, wide,
+    Area, CONSUMERS, Focus, OUTBOX_SLOTS, Part, Plan, Point, REQUEST_LINES, SIZE, Spot, TABLE_ROWS, Zone, nth,
 };
 
 const WIDTH: i32 = SIZE.narrow.x;
@@ -17,25 +16,8 @@ fn column(top: i32, height: i32, index: u8, count: u8) -> Area {
     Area::new(pitch * i32::from(index) + 2, top, pitch - 4, height)
 }
 
-/// While the order service fills the stage, the other parts stand below it as a small copy of the wide layout.
-fn below_service(plan: Plan, part: Part) -> Area {
-    let Area { left, top, width, height } = wide::area(plan, part);
-    let (left, width) = ((left - 900) * 6 / 5, width * 6 / 5);
-    match part {
-        Part::Zone(Zone::Customers) => Area::new(0, 0, WIDTH, 17),
-        Part::Zone(Zone::Service) | Part::Service => Area::new(0, 18, WIDTH, 390),
-        Part::Zone(Zone::Relay) => Area::new(left + 4, 433, 36, 36),
-        Part::Zone(_) => Area::new(left, 414, width, 56),
-        _ => Area::new(left, 427 + top / 6, width, height / 6),
-    }
-}
-
 pub fn area(plan: Plan, part: Part) -> Area {
-    let shrunk = match plan.focus {
-        Focus::Service => return below_service(plan, part),
-        Focus::Whole => 0,
-        Focus::Delivery => GROWTH,
-    };
+    let shrunk = if plan.focus == Focus::Delivery { GROWTH } else { 0 };
     let (outbox, broker) = (149 - shrunk, 214 - shrunk);
     let consumers = if plan.has_buffer { 285 - BUFFER_ROOM } else { 285 };
     let lane_height = consumers - broker - 19 - shrunk / 6;
@@ -110,9 +92,6 @@ pub fn point(plan: Plan, spot: Spot) -> (i32, i32) {
 }
 
 pub fn wire(plan: Plan, lane: Option<u8>, consumer: u8, has_outbox: bool) -> String {
-    if plan.focus == Focus::Service {
-        return String::new();
-    }
     let (lane, consumer) = (area(plan, Part::Lane(lane)), area(plan, Part::Consumer(consumer)));
     let start = if has_outbox {
         area(plan, Part::Zone(Zone::Relay)).centre()

@@ -13,19 +13,14 @@ const BUFFER_HEIGHT: i32 = 58;
 const fn column(focus: Focus, zone: Zone) -> Area {
     let (left, width) = match (zone, focus) {
         (Zone::Customers, _) => (0, 76),
-        (Zone::Service, Focus::Whole) => (84, 256),
-        (Zone::Service, Focus::Service) => (84, 796),
         (Zone::Service, Focus::Delivery) => (84, 92),
-        (Zone::Outbox | Zone::Relay, Focus::Whole) => (356, 106),
-        (Zone::Outbox | Zone::Relay, Focus::Service) => (906, 32),
+        (Zone::Service, _) => (84, 256),
         (Zone::Outbox | Zone::Relay, Focus::Delivery) => (188, 124),
-        (Zone::Broker, Focus::Whole) => (526, 266),
-        (Zone::Broker, Focus::Service) => (990, 52),
+        (Zone::Outbox | Zone::Relay, _) => (356, 106),
         (Zone::Broker, Focus::Delivery) => (376, 290),
-        (Zone::Consumers, Focus::Whole) => (810, 235),
-        (Zone::Consumers, Focus::Service) => (1_054, 78),
+        (Zone::Broker, _) => (526, 266),
         (Zone::Consumers, Focus::Delivery) => (726, 319),
-        (Zone::Results, Focus::Service) => (1_146, 54),
+        (Zone::Consumers, _) => (810, 235),
         (Zone::Results, _) => (1_056, 144),
     };
     Area::new(left, TOP, width, HEIGHT)

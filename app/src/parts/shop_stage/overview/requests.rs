@@ -52,7 +52,7 @@ fn stock_rows(plan: Plan, rows: &[&StockLine]) -> Vec<Sprite> {
     let at = plan.point(Spot::StockRow);
     if rows.len() <= 1 {
         let version = rows.first().map(|only| words::version(only.row.version));
-        return stock_card(rows.first().copied(), &version.unwrap_or_default(), None, at);
+        return stock_card(rows.first().copied(), &version.unwrap_or_default(), at);
     }
     let mut sprites = vec![Sprite::new("shop-stock-row", "", at)];
     for (index, line) in rows.iter().enumerate() {

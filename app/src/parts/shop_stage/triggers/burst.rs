@@ -3,9 +3,9 @@
 use lab::shop::{Action, BURST_CLIENTS_DEFAULT, Protection, StepKind, Stock, Trigger};
 
 use super::{Group, TriggerButton, TriggerView};
-use crate::parts::shop_stage::close_up::{attempts, replicas, writers};
+use crate::parts::shop_stage::close_up::{race, writers};
 use crate::parts::shop_stage::picture::{Picture, Request};
-use crate::parts::shop_stage::scene::Scene;
+use crate::parts::shop_stage::scene::{Sales, Scene};
 use crate::parts::shop_stage::script::{Cue, Script, Shot, Subject};
 use crate::words::dashboard::result::none_lost;
 use crate::words::dashboard::sale;
@@ -61,8 +61,8 @@ pub fn two_orders() -> Script {
             _ => tell_race(cue),
         },
         ending: |_, _| None,
-        shot: |_| Shot::CloseUp(attempts::draw),
-        ..script(attempts::ORDERS as u64)
+        shot: |_| Shot::CloseUp(&race::RACE),
+        ..script(2)
     }
 }
 
@@ -82,8 +82,8 @@ fn shot(scene: &Scene) -> Shot {
     match scene.protections.stock {
         // The orders after a switch take no mutex, or pass no writer.
         _ if scene.findings.switched.contains(&Protection::Stock) => Shot::Whole,
-        Stock::Mutex => Shot::CloseUp(replicas::draw),
-        Stock::SingleWriter => Shot::CloseUp(writers::draw),
+        Stock::Mutex => Shot::CloseUp(&race::RACE),
+        Stock::SingleWriter => Shot::CloseUp(&writers::QUEUES),
         _ => Shot::Whole,
     }
 }
@@ -131,7 +131,7 @@ pub fn tell_contention(cue: &Cue<'_>) -> Option<Caption> {
 
 fn tell_mutex(cue: &Cue<'_>) -> Option<Caption> {
     let (request, amount) = (cue.after.request(cue.order)?, cue.step.stock?.amount);
-    let is_alone = replicas::count(cue.scene) == 1;
+    let is_alone = race::replicas(cue.scene) == 1;
     match cue.step.kind {
         StepKind::Read if is_alone => {
             (request.has_waited && cue.before.sold() == 1).then(|| requests::mutex_turn(cue.order, amount))
@@ -148,11 +148,11 @@ fn tell_mutex(cue: &Cue<'_>) -> Option<Caption> {
 }
 
 fn ending(scene: &Scene, picture: &Picture) -> Option<Caption> {
-    let stock = picture.stock().filter(|_| scene.is_close_up() && scene.is_answered(picture))?;
-    let (sold, fall) = (picture.sold(), stock.first_amount - stock.row.amount);
+    let stock = picture.stock().filter(|_| scene.is_close_up())?;
+    let Sales { sold, fall, .. } = scene.sales(picture)?;
     match scene.protections.stock {
         Stock::Mutex if stock.has_lost_update => Some(requests::mutexes_failed(sold, fall)),
-        Stock::Mutex => (replicas::count(scene) == 1).then(|| requests::mutex_held(sold, fall)),
+        Stock::Mutex => (race::replicas(scene) == 1).then(|| requests::mutex_held(sold, fall)),
         _ => Some(requests::writer_held(sold, fall)),
     }
 }

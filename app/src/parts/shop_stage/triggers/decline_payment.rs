@@ -29,7 +29,7 @@ fn script() -> Script {
     Script {
         guard: Some(Protection::Compensation),
         tell,
-        shot: |_| Shot::CloseUp(payment::draw),
+        shot: |_| Shot::CloseUp(&payment::PAYMENT),
         ..Script::new(Tone::Plain.says("An order", "A customer orders with a card that will be declined."))
     }
 }

@@ -32,7 +32,7 @@ fn script() -> Script {
         guard: Some(Protection::Stock),
         tell,
         ending,
-        shot: |_| Shot::CloseUp(writers::draw),
+        shot: |_| Shot::CloseUp(&writers::QUEUES),
         orders: HOT_KEY_ORDERS + u64::from(WRITERS),
         ..Script::new(Tone::Plain.says(
             "A hot product",

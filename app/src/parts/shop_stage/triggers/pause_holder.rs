@@ -29,7 +29,7 @@ fn script() -> Script {
         guard: Some(Protection::Stock),
         tell,
         ending,
-        shot: |_| Shot::CloseUp(lock_service::draw),
+        shot: |_| Shot::CloseUp(&lock_service::LOCK_SERVICE),
         ..Script::new(
             Tone::Plain.says("The lock is taken", "An order asks the lock service for the stock's lock."),
         )

@@ -1,0 +1,104 @@
+//! Draws the shapes of which all close-ups are composed: box, lane, gate, table and trail, with their chips and labels.
+
+use super::grid::{Cell, Row};
+use crate::parts::shop_stage::layout::{Both, Point};
+use crate::parts::shop_stage::picture::{EventChip, StockLine};
+use crate::parts::shop_stage::sprite::Sprite;
+use crate::words::dashboard::stage::{self as words, Tone};
+
+/// A close-up that is being drawn.
+#[derive(Default)]
+pub struct Sheet {
+    pub sprites: Vec<Sprite>,
+}
+
+impl Sheet {
+    /// Adds a sprite on a cell's line of text, no wider than the cell.
+    pub fn put(&mut self, cell: Cell, sprite: Sprite) {
+        self.sprites.push(Sprite { size: Some(cell.frame().size()), line: cell.line, ..sprite });
+    }
+
+    fn text(&mut self, cell: Cell, class: &str, tone: Tone, text: &str) {
+        let sprite = Sprite::new(class, text, cell.centre()).toned(tone);
+        self.put(cell, Sprite { key: format!("{}-{}", sprite.key, cell.line), ..sprite });
+    }
+
+    /// A box for a process, such as a server or a consumer.
+    pub fn part(&mut self, cell: Cell, title: &str) {
+        self.sprites.push(Sprite::boxed("is-part", "", cell.frame()));
+        // The title is a sprite of its own, so that trails pass behind it.
+        self.put(cell, Sprite::new("shop-title", title, cell.frame().corner()));
+    }
+
+    /// A box in which orders or events queue.
+    pub fn lane(&mut self, cell: Cell, tone: Tone, title: &str) {
+        self.sprites.push(Sprite::boxed("is-lane", title, cell.frame()).toned(tone));
+    }
+
+    pub fn table(&mut self, cell: Cell, tone: Tone, name: &str) {
+        self.sprites.push(Sprite::boxed("is-table", name, cell.frame()).toned(tone));
+    }
+
+    /// The table `stock` with one product's amount. `damage` turns it red.
+    pub fn stock(&mut self, cell: Cell, stock: Option<&StockLine>, detail: &str, damage: Option<&str>) {
+        let tone = if damage.is_some() { Tone::Bad } else { Tone::Plain };
+        self.table(cell, tone, &words::stock(stock.map_or("", |stock| &stock.product)));
+        if let Some(stock) = stock {
+            self.text(cell.above(), "shop-amount", tone, &words::left(stock.row.amount));
+            self.note(cell, Tone::Plain, detail);
+        }
+        if let Some(damage) = damage {
+            self.mark(cell.below(), tone, damage);
+        }
+    }
+
+    /// A protection, as a bar across the trails that it guards. One that is switched off is only dotted.
+    pub fn gate(&mut self, cell: Cell, first_trail: Row, is_on: bool, name: &str) {
+        let tone = if is_on { Tone::Good } else { Tone::Plain };
+        self.sprites.extend([
+            Sprite::stroke("shop-bar", cell.below_title(), cell.bottom()).toned(tone),
+            Sprite::label(tone, name, cell.gate_name(first_trail)).with_class("is-gate-name", true),
+        ]);
+    }
+
+    /// An arrow along a row or a column, for the way that a chip has come.
+    pub fn trail(&mut self, tone: Tone, tail: Both<Point>, head: Both<Point>) {
+        self.sprites.push(Sprite::stroke("shop-trail", tail, head).toned(tone));
+    }
+
+    /// The trail of a retry, a copy or a response.
+    pub fn dashed_trail(&mut self, tone: Tone, tail: Both<Point>, head: Both<Point>) {
+        self.sprites.push(Sprite::stroke("shop-trail is-dashed", tail, head).toned(tone));
+    }
+
+    /// An outcome or a wait, on a coloured ground.
+    pub fn mark(&mut self, cell: Cell, tone: Tone, text: &str) {
+        self.text(cell, "shop-mark", tone, text);
+    }
+
+    /// An ordinary step or a small process on a trail.
+    pub fn station(&mut self, cell: Cell, text: &str) {
+        self.text(cell, "shop-station", Tone::Plain, text);
+    }
+
+    pub fn note(&mut self, cell: Cell, tone: Tone, text: &str) {
+        self.text(cell, "shop-label", tone, text);
+    }
+
+    /// The chip of a request. `place` is its `data-place`.
+    pub fn request(&mut self, cell: Cell, order: u64, place: &'static str, text: &str) {
+        let chip = Sprite::request(order, place, cell.centre()).coming_from(cell.entry());
+        self.put(cell, Sprite { text: text.to_owned(), ..chip });
+    }
+
+    /// The chip of an event.
+    pub fn event(&mut self, cell: Cell, chip: &EventChip, text: &str) {
+        self.put(cell, Sprite::event(chip, text, cell.centre()));
+    }
+
+    /// The outline that a chip leaves where it has been.
+    pub fn imprint(&mut self, cell: Cell, order: u64, text: &str) {
+        let sprite = Sprite::new("shop-chip is-imprint", text, cell.centre()).of_order(order);
+        self.put(cell, Sprite { key: format!("{}-{}", sprite.key, cell.line), ..sprite });
+    }
+}
