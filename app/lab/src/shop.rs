@@ -4,6 +4,7 @@ mod action;
 mod broker;
 pub mod comparison;
 mod manual;
+mod play;
 mod report;
 mod result;
 pub mod scenes;
@@ -19,6 +20,7 @@ pub use action::{
 };
 pub use broker::{BrokerState, KAFKA, Lane, RABBITMQ, SHOP_BROKER_PORT};
 pub use manual::{HELD_ORDERS_MAX, Held, HeldEvent};
+pub use play::{CodeLine, Listing, PlayState, ScenePlay, SceneRequest};
 pub use report::{
     Anomalies, AnomalyKind, BUFFER, COMPENSATIONS, Counters, Down, EngineNames, Evidence, Frame, Gauges,
     Latency, Metric, Notice, NoticeKind, Rows, Sale, Sample, State, Status, TABLE_ROWS_MAX, TABLES,

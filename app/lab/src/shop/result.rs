@@ -4,7 +4,9 @@ use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
 
-use super::{Action, Anomalies, AnomalyKind, BrokerState, Counters, Protection, Protections, Rows, Status};
+use super::{
+    Action, Anomalies, AnomalyKind, BrokerState, Counters, Protection, Protections, Rows, ScenePlay, Status,
+};
 use crate::journal::event::Value;
 
 /// The results of this many triggers are kept.
@@ -249,4 +251,7 @@ pub struct FrameDetails {
     /// The broker's partitions or queues.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub broker: Option<BrokerState>,
+    /// The scene that the shop has open.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub scene: Option<ScenePlay>,
 }

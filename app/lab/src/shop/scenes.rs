@@ -1,11 +1,61 @@
-//! Defines a scene: one idea, with the settings and presses of each side of its switch.
+//! Lists the scenes. A scene is one idea, with the settings and presses of each side of its switch.
 //!
-//! The tour, the tips, the home page and the lessons all take their scenes from `list`.
+//! The dashboard, the tour, the tips, the home page and the lessons all take their scenes from here.
 
-mod list;
+mod duplicates;
+mod in_lessons;
+mod ordering;
+mod outbox;
+mod writes;
 
-pub use self::list::{SCENES, TIPS, TOUR};
 use super::{Action, Protections, Settings};
+
+const ON: Protections = Protections::ON;
+
+/// The scenes that have an address, in the order in which Next visits them.
+pub static CHAPTERS: &[Chapter] = &[
+    Chapter {
+        title: "Concurrent writes",
+        scenes: &[
+            &writes::LOST_UPDATE,
+            &writes::ROW_LOCK,
+            &writes::MUTEX,
+            &writes::FENCING,
+            &writes::HOT_KEY,
+            &writes::COMPENSATION,
+        ],
+    },
+    Chapter {
+        title: "Order of messages",
+        scenes: &[
+            &ordering::LATE_EVENT,
+            &ordering::GAP,
+            &ordering::PARTITIONING,
+            &ordering::NEW_PARTITION,
+            &ordering::DEAD_LETTER,
+        ],
+    },
+    Chapter { title: "Duplicates", scenes: &[&duplicates::RETRIED_REQUEST, &duplicates::SECOND_DELIVERY] },
+    Chapter { title: "Outbox", scenes: &[&outbox::DUAL_WRITE, &outbox::BROKER_OUTAGE, &outbox::RELAY_CRASH] },
+];
+
+/// The tour's scenes, which go through the shop from left to right.
+pub static TOUR: [&SceneSpec; 4] =
+    [&writes::LOST_UPDATE, &outbox::BROKER_OUTAGE, &duplicates::SECOND_DELIVERY, &ordering::LATE_EVENT];
+
+/// The sides that the dashboard suggests on a first visit.
+pub static TIPS: [&SideSpec; 3] =
+    [&duplicates::SECOND_DELIVERY.sides[0], &writes::LOST_UPDATE.sides[0], &outbox::BROKER_OUTAGE.sides[1]];
+
+/// The scenes about one topic.
+#[derive(Debug)]
+#[non_exhaustive]
+pub struct Chapter {
+    /// The heading in the list of scenes.
+    pub title: &'static str,
+    /// The scenes.
+    pub scenes: &'static [&'static SceneSpec],
+}
 
 /// One scene of the registry.
 #[derive(Debug, PartialEq, Eq)]
@@ -13,18 +63,44 @@ use super::{Action, Protections, Settings};
 pub struct SceneSpec {
     /// The scene's name in an address.
     pub name: &'static str,
+    /// The scene's heading.
+    pub title: &'static str,
+    /// The situation, in a sentence or two.
+    pub about: &'static str,
     /// The lesson that explains the scene.
     pub lesson: &'static str,
     /// The label of the button that plays the scene.
     pub button: &'static str,
+    /// The indexes of the sides through which the primary button leads. The first is the side that goes wrong.
+    pub path: &'static [usize],
     /// The two or three sides of the scene's switch.
     pub sides: &'static [SideSpec],
 }
 
 impl SceneSpec {
+    /// The scenes of all chapters.
+    pub fn all() -> impl Iterator<Item = &'static Self> + Clone {
+        CHAPTERS.iter().flat_map(|chapter| chapter.scenes).copied()
+    }
+
+    /// The scene with which a newcomer begins.
+    pub fn first() -> &'static Self {
+        CHAPTERS[0].scenes[0]
+    }
+
+    /// The scene with this address.
+    pub fn named(name: &str) -> Option<&'static Self> {
+        Self::all().find(|scene| scene.name == name)
+    }
+
+    /// The index of the side on which the scene opens.
+    pub const fn first_side(&self) -> usize {
+        self.path[0]
+    }
+
     /// The scene with which a lesson opens: the first that names the lesson.
     pub fn of_lesson(lesson: &str) -> Option<&'static Self> {
-        SCENES.iter().copied().find(|scene| scene.lesson == lesson)
+        Self::all().chain(&in_lessons::ALL).find(|scene| scene.lesson == lesson)
     }
 }
 
@@ -49,7 +125,20 @@ pub struct SideSpec {
     pub presses: &'static [Action],
     /// Whether an ordinary order follows the first press, to show what the fault means for other orders.
     pub adds_order: bool,
+    /// The reason why this side ends as it does, in a sentence.
+    pub reason: &'static str,
+    /// The end of the sentence "Cost:"; `None` for a side that is simply wrong.
+    pub cost: Option<&'static str>,
     ending: Ending,
+}
+
+const fn side(
+    label: &'static str,
+    protections: Protections,
+    presses: &'static [Action],
+    ending: Ending,
+) -> SideSpec {
+    SideSpec { label, protections, replicas: 1, presses, adds_order: false, reason: "", cost: None, ending }
 }
 
 impl SideSpec {
