@@ -8,7 +8,7 @@ use crate::journal::event::{Sql, Text};
 /// The orders of this many triggers keep their traces.
 pub const TRACED_TRIGGERS: usize = 10;
 
-/// What happened in one step.
+/// The event of one step.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema), schemars(rename = "SystemStepKind"))]
 #[serde(rename_all = "kebab-case")]
@@ -123,7 +123,7 @@ impl ViewChange {
 pub struct TraceStep {
     /// The number of its journal entry, which orders the steps of all orders.
     pub seq: u64,
-    /// What happened.
+    /// The step's event.
     pub kind: StepKind,
     /// The event's version: 1 for placed, 2 for paid, and 3 for shipped.
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -164,7 +164,7 @@ pub struct TraceStep {
     /// The id of the new row in `shipments`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub shipment: Option<u64>,
-    /// The replica whose mutex the request takes, from 0.
+    /// The replica that serves the request, from 0, if there are two or if it has a mutex.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub replica: Option<u8>,
     /// The fencing token of the request's lease.
@@ -182,6 +182,9 @@ pub struct TraceStep {
     /// The partition that the order's key had before.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub from_partition: Option<u8>,
+    /// The hash of the order's key, scaled to 0 to 99. The partitions divide that range evenly.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub key_hash: Option<u8>,
     /// The version that the view needs next.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub missing: Option<u8>,
@@ -221,6 +224,7 @@ impl TraceStep {
             writer: None,
             ahead: None,
             from_partition: None,
+            key_hash: None,
             missing: None,
             cancelled: false,
             from_buffer: false,

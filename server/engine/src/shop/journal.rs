@@ -3,7 +3,7 @@
 use std::sync::{Arc, Mutex, MutexGuard};
 use std::time::Duration;
 
-use lab::event::{Entry, Event};
+use lab::event::{Entry, Event, RowRef};
 use lab::shop::{Action, Counters, Latency, NoticeKind};
 use tokio::sync::{mpsc, watch};
 use tokio::time::sleep;
@@ -45,6 +45,13 @@ impl Journal {
     /// Records an event of an order's request that needs no connection.
     pub async fn note(&self, order: u64, began_us: Option<u64>, event: Event) {
         self.write(order, Draft { began_us, ..Draft::of_run(0, event) }).await;
+    }
+
+    /// Records the start of a request, with its replica if there are several.
+    pub async fn begin_request(&self, order: u64, row: RowRef, replica: Option<u8>) {
+        let raw = replica.map(|replica| Mark::Routed { replica }.draft().raw).unwrap_or_default();
+        let began = Event::OperationBegan { row, quantity: 1, to: None };
+        self.write(order, Draft { raw, ..Draft::of_run(0, began) }).await;
     }
 
     pub async fn mark(&self, order: u64, mark: Mark) {

@@ -12,13 +12,30 @@ const RAW_KEY: &str = "shop";
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub(super) enum Mark {
+    /// One of several replicas serves the request. The entry that begins the request has this mark.
+    Routed {
+        replica: u8,
+    },
     ResponseLost,
-    MutexAwaited { replica: u8 },
-    MutexLocked { replica: u8 },
-    Queued { writer: u8, ahead: u32 },
-    FenceSeen { fence: i64 },
+    MutexAwaited {
+        replica: u8,
+    },
+    MutexLocked {
+        replica: u8,
+    },
+    Queued {
+        writer: u8,
+        ahead: u32,
+    },
+    FenceSeen {
+        fence: i64,
+    },
     PaymentDeclined,
-    KeyMoved { from: u64, to: u64 },
+    KeyMoved {
+        from: u64,
+        to: u64,
+        hash: u64,
+    },
 }
 
 impl Mark {
@@ -36,6 +53,7 @@ impl Mark {
 
     fn sentence(self) -> String {
         match self {
+            Self::Routed { replica } => format!("Replica {} serves the request.", replica + 1),
             Self::ResponseLost => {
                 "The response is lost on its way. The customer retries with the same key.".into()
             }
@@ -46,7 +64,7 @@ impl Mark {
             }
             Self::FenceSeen { fence } => format!("The row has seen token {fence}."),
             Self::PaymentDeclined => "The payment is declined.".into(),
-            Self::KeyMoved { from, to } => {
+            Self::KeyMoved { from, to, .. } => {
                 format!("The order's key moves from partition {from} to the new partition {to}.")
             }
         }

@@ -16,7 +16,7 @@ use uuid::Uuid;
 
 use self::placement::{Overlap, Placement};
 use super::products::REGULAR;
-use super::protections::StockLocks;
+use super::protections::{StockLocks, replica_of};
 use super::schema::{
     CANCELLED, LAST_VERSION, STATUSES, event_id, locking, order_name, row, status, stored, text,
 };
@@ -215,7 +215,9 @@ impl OrderService {
         } else if request.product.is_ticket && request.not_on_sale.is_none() {
             self.results.add_to_sale(&row.key, id);
         }
-        self.journal.note(id, None, Event::OperationBegan { row, quantity: 1, to: None }).await;
+        let replicas = self.switches.traffic().replicas;
+        let replica = (replicas > 1).then(|| replica_of(request.client.unwrap_or(id), replicas));
+        self.journal.begin_request(id, row, replica).await;
         let result = match self.admit(request) {
             Ok(()) => self.commit_order(request, id).await,
             Err(refusal) => {

@@ -68,10 +68,10 @@ impl StockLocks {
         &self.writers
     }
 
-    /// Waits for the permit. Successive values of `client` go to the replicas in turn.
+    /// Waits for the permit.
     pub async fn permit(&self, product: &Product, client: u64, order: Option<u64>) -> Permit {
         let (stock, replicas) = (self.switches.protections().stock, self.switches.traffic().replicas);
-        let replica = u8::try_from(client % replicas).unwrap_or(0);
+        let replica = replica_of(client, replicas);
         let (mutex, writer) = match stock {
             Stock::Mutex => (Some(mutex::lock(&self.journal, product, replica, order).await), None),
             Stock::SingleWriter => (None, Some(self.writers.queue(&self.journal, product, order).await)),
@@ -87,4 +87,9 @@ impl Permit {
         self.stock == pinned.protections.stock
             && (self.stock != Stock::Mutex || self.replicas == pinned.replicas)
     }
+}
+
+/// The replica of a client. Successive clients go to the replicas in turn.
+pub fn replica_of(client: u64, replicas: u64) -> u8 {
+    u8::try_from(client % replicas).unwrap_or(0)
 }

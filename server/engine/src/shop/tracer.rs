@@ -141,6 +141,13 @@ impl Tracer {
 
     /// Takes the journal's next entry. With `wants_background`, it may start the trace of a background order.
     pub fn see(&mut self, entry: &Entry, wants_background: bool) {
+        if let Event::Marked(marked) = &entry.event {
+            for event in &marked.rows {
+                if let Some(traced) = order_of(event).and_then(|order| self.orders.get_mut(&order)) {
+                    traced.steps.see_marked(event, &entry.sql);
+                }
+            }
+        }
         let Some(order) = entry.operation.as_deref().and_then(order_of) else { return };
         if wants_background
             && matches!(entry.event, Event::OperationBegan { .. })

@@ -44,7 +44,7 @@ struct Access {
     writer: Option<u8>,
 }
 
-/// What an actor has done since its last step.
+/// The work of an actor since its last step.
 #[derive(Default)]
 struct Transaction {
     sql: Vec<Sql>,
@@ -104,6 +104,10 @@ impl Steps {
         };
         match step {
             Some(step) => self.push(step, transaction.sql),
+            // The relay's publish has confirmed this commit already.
+            None if entry.event == Event::Committed && actor.starts_with(SERVICE_ACTOR) => {
+                self.add_sql(StepKind::Committed, version.or(Some(1)), &transaction.sql);
+            }
             None if matches!(entry.event, Event::Acked { .. } | Event::OperationEnded { .. }) => {}
             None => drop(self.by_actor.insert(actor, transaction)),
         }
@@ -118,9 +122,23 @@ impl Steps {
             step.cancelled = self.is_cancelled && step.version == Some(2);
             Access { replica: step.replica, token: step.token, writer: step.writer } = self.access;
             if matches!(step.kind, StepKind::Committed | StepKind::Retry) {
-                self.access = Access::default();
+                let replica = self.access.replica.filter(|_| step.kind == StepKind::Retry);
+                self.access = Access { replica, ..Access::default() };
             }
             self.done.push(step);
+        }
+    }
+
+    /// Adds the statement with which the relay has marked an event as sent to that event's publish.
+    pub fn see_marked(&mut self, event: &str, sql: &[Sql]) {
+        self.add_sql(StepKind::Published, version_of(event), sql);
+    }
+
+    /// Adds statements to the latest step of a kind.
+    fn add_sql(&mut self, kind: StepKind, version: Option<u8>, sql: &[Sql]) {
+        let step = self.done.iter_mut().rfind(|step| step.kind == kind && step.version == version);
+        if let Some(step) = step.filter(|step| self.keeps_sql && step.sql.len() < STATEMENTS_MAX) {
+            step.sql.extend_from_slice(sql);
         }
     }
 
@@ -160,7 +178,12 @@ impl Steps {
         let mut step = TraceStep::new(entry.seq, StepKind::Requested, None);
         let is_request = version.is_none();
         match &entry.event {
-            Event::OperationBegan { row, .. } => step.product = Some(row.key.clone()),
+            Event::OperationBegan { row, .. } => {
+                step.product = Some(row.key.clone());
+                if let Some(mark) = Mark::of(entry) {
+                    self.read_mark(mark, &mut step);
+                }
+            }
             Event::Read { found: Some(found), .. }
             | Event::FenceRaised(lab::event::FenceRaised { found: Some(found), .. }) => {
                 self.read_version = Some(found.version);
@@ -208,6 +231,10 @@ impl Steps {
 
     fn read_mark(&mut self, mark: Mark, step: &mut TraceStep) {
         step.kind = match mark {
+            Mark::Routed { replica } => {
+                self.access.replica = Some(replica);
+                StepKind::Requested
+            }
             Mark::ResponseLost => StepKind::ResponseLost,
             Mark::MutexAwaited { replica } => {
                 self.access.replica = Some(replica);
@@ -230,7 +257,8 @@ impl Steps {
                 self.is_cancelled = true;
                 StepKind::Declined
             }
-            Mark::KeyMoved { from, to } => {
+            Mark::KeyMoved { from, to, hash } => {
+                step.key_hash = u8::try_from(hash).ok();
                 step.from_partition = u8::try_from(from).ok();
                 step.partition = u8::try_from(to).ok();
                 StepKind::PartitionAdded
@@ -330,7 +358,7 @@ impl Steps {
         Some(step)
     }
 
-    /// What a consumer's committed transaction did with its event; `None` if another consumer took it from the buffer.
+    /// The effect of a consumer's committed transaction; `None` if another consumer took it from the buffer.
     fn outcome(&self, version: Option<u8>, transaction: &Transaction) -> Option<StepKind> {
         Some(if transaction.is_known_to_inbox {
             StepKind::DuplicateDropped

@@ -18,6 +18,8 @@ use crate::shop::{
 /// How long the trigger waits for an event to be published, or to be handled.
 const EVENT_WAIT_MAX: Duration = Duration::from_secs(30);
 const EVENT_LOOK_EVERY: Duration = Duration::from_millis(10);
+/// A trace shows a key's hash as its partition among this many.
+const HASH_SCALE: u64 = 100;
 const PAID: u8 = 2;
 
 pub fn strike(turn: Turn, key_move: KeyMove) -> Result<Strike, SystemError> {
@@ -81,7 +83,8 @@ impl KeyMove {
         press.orders.order(&Request { id: Some(id), ..request }).await?;
         self.until(|| old_consumer.is_reached() && self.is_paid_published(id)).await?;
         self.network.set_partitions(partitions);
-        self.journal.mark(id, Mark::KeyMoved { from: old_partition(id), to }).await;
+        let hash = partition_of(&order_name(id), HASH_SCALE);
+        self.journal.mark(id, Mark::KeyMoved { from: old_partition(id), to, hash }).await;
         drop(shipping);
         self.until(|| self.progress.handled(id) == LAST_VERSION).await
     }
