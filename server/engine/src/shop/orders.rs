@@ -211,7 +211,7 @@ impl OrderService {
         let row = request.product.row.clone();
         if let Some(action) = request.action {
             self.messaging.held().assign(action, id);
-            self.results.add(action, [id]);
+            self.results.add_own(action, id);
         } else if request.product.is_ticket && request.not_on_sale.is_none() {
             self.results.add_to_sale(&row.key, id);
         }

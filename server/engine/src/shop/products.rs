@@ -40,6 +40,8 @@ pub(super) struct Product {
     pub is_low: AtomicBool,
     /// The units in its stock row at the last audit.
     pub amount: AtomicU64,
+    /// Whether the audit has found a cancelled order whose unit was not returned exactly once.
+    pub has_wrong_return: AtomicBool,
     pub is_ticket: bool,
     pub mutexes: Mutexes,
 }
@@ -139,6 +141,7 @@ impl Inventory {
             orders: Arc::default(),
             is_low: AtomicBool::new(false),
             amount: AtomicU64::new(units),
+            has_wrong_return: AtomicBool::new(false),
             mutexes: Mutexes::default(),
             is_ticket,
         };
@@ -170,14 +173,25 @@ impl Inventory {
         let level = self.audit.stock_level(current).await?;
         let is_protected = self.switches.protections().stock != Stock::None;
         if level.lost_updates() > 0 && (is_protected || level.amount == 0) {
-            let name = self.products.next_name(SCARCE, 2);
-            let product = self.add_product(&name, SCARCE_UNITS, false).await?;
-            *current = name;
-            return Ok(product);
+            return self.replace_scarce(current).await;
         }
         if level.lost_updates() == 0 && level.amount < SCARCE_UNITS / 2 {
             self.restock(&product, SCARCE_UNITS - level.amount).await?;
         }
+        Ok(product)
+    }
+
+    /// A product with a few units and no damage of any kind, so that its amount shows the effect of one order.
+    pub async fn prepare_undamaged(&self, current: &mut String) -> Result<Arc<Product>, SystemError> {
+        let is_damaged = self.products.named(current)?.has_wrong_return.load(Ordering::Relaxed)
+            || self.audit.stock_level(current).await?.lost_updates() > 0;
+        if is_damaged { self.replace_scarce(current).await } else { self.prepare_scarce(current).await }
+    }
+
+    async fn replace_scarce(&self, current: &mut String) -> Result<Arc<Product>, SystemError> {
+        let name = self.products.next_name(SCARCE, 2);
+        let product = self.add_product(&name, SCARCE_UNITS, false).await?;
+        *current = name;
         Ok(product)
     }
 

@@ -80,6 +80,14 @@ impl Results {
         self.change(action, |record| orders.into_iter().for_each(|order| record.add(order)));
     }
 
+    /// Adds an order that a trigger places itself.
+    pub fn add_own(&self, action: u64, order: u64) {
+        self.change(action, |record| {
+            record.first_own.get_or_insert(order);
+            record.add(order);
+        });
+    }
+
     /// Adds orders to the result of the trigger that was aimed at `target`.
     pub fn add_beside(&self, target: u64, orders: impl IntoIterator<Item = u64>) {
         let is_aimed =

@@ -126,6 +126,9 @@ pub async fn a_declined_payment_strands_a_unit_without_the_saga(on: &str) {
     let none = shop.settled("decline-payment").await;
     assert_eq!((none.anomalies.stranded_units, number(&none.rows["stock"][0], "amount")), (1, 9));
     assert_eq!(shop.anomaly(none.evidence[0]).expect("evidence").protections, [Protection::Compensation]);
+    shop.choose("compensation", "saga").await;
+    let repeat = shop.settled("decline-payment").await;
+    assert_eq!(number(&repeat.rows["stock"][0], "amount"), 10, "the repeat has an undamaged product");
     assert_eq!(shop.audited().await.sample.anomalies.total(), 1);
     shop.stop().await;
 }

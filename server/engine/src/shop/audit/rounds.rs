@@ -1,5 +1,6 @@
 //! Audits the shop's tables continuously: finds anomalies in settled orders, reads the gauges, and prunes.
 
+use std::sync::atomic::Ordering;
 use std::time::{Duration, Instant};
 
 use lab::event::Record;
@@ -235,6 +236,11 @@ impl Rounds<'_> {
             self.announce(|trails| trails.of_stale_view(id, shown, handled, text));
         }
         let product = row.text("product");
+        if (found.is_stranded || found.surplus_compensations > 0)
+            && let Some(product) = self.audit.products.get(product)
+        {
+            product.has_wrong_return.store(true, Ordering::Relaxed);
+        }
         if found.is_stranded && !before.is_stranded {
             let text = format!("Order {id} is cancelled, but its unit of {product} was not returned.");
             // With the saga, only a lost event strands a unit.

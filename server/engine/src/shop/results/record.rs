@@ -17,6 +17,8 @@ use crate::shop::progress::{OrderState, Progress};
 pub(super) struct Record {
     pub result: ActionResult,
     pub orders: BTreeMap<u64, OrderState>,
+    /// The first order that the trigger placed itself. The stage draws no order from before it.
+    pub first_own: Option<u64>,
     /// The orders that the tracer does not know of yet.
     pub joined: Vec<u64>,
     /// How often a held event was delivered, or a switch took one out of the buffer.
@@ -41,6 +43,7 @@ impl Record {
         Self {
             result,
             orders: BTreeMap::new(),
+            first_own: None,
             joined: Vec::new(),
             resumptions: 0,
             meter: Meter::default(),
@@ -113,6 +116,7 @@ impl Record {
         (self.result.protections, self.result.switched, self.result.truncated) =
             (protections, switched, truncated);
         (self.orders, self.meter, self.evidence) = (outage.orders, outage.meter, outage.evidence);
+        self.first_own = outage.first_own;
         self.joined = self.orders.keys().copied().collect();
     }
 
@@ -170,12 +174,12 @@ impl Record {
         !self.result.protections.is_on(Protection::Dedup) && self.orders.iter().any(is_outdated)
     }
 
-    /// At most `limit` of the result's orders: the wrong ones, then the oldest.
+    /// At most `limit` of the result's orders: the wrong ones, then the oldest from the trigger's own on.
     pub fn examples(&self, limit: usize) -> Vec<u64> {
         let mut orders = self.result.orders.clone();
         let is_wrong =
             |id: &u64| matches!(self.orders.get(id), Some(OrderState::Settled(it)) if it.is_wrong());
-        orders.sort_by_key(|id| !is_wrong(id));
+        orders.sort_by_key(|id| (!is_wrong(id), Some(*id) < self.first_own));
         orders.truncate(limit);
         orders.sort_unstable();
         orders

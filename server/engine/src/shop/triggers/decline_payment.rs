@@ -8,7 +8,7 @@ use crate::shop::{Inventory, Request, Results, TargetedFault};
 pub fn strike(inventory: Arc<Inventory>, results: Arc<Results>) -> Strike {
     Strike::new("Payment declined: an order is cancelled", |press| async move {
         let mut name = inventory.reserve_scarce().await;
-        inventory.prepare_scarce(&mut name).await?;
+        inventory.prepare_undamaged(&mut name).await?;
         results.show_stock(press.number, &name);
         let request = press.request(Some(&name)).await?;
         press.orders.order(&Request { aim: Some(TargetedFault::DeclinePayment), ..request }).await.map(drop)
