@@ -17,5 +17,7 @@ mod comparisons;
 mod feed;
 #[path = "systems/routes.rs"]
 mod routes;
+#[path = "systems/scenes.rs"]
+mod scenes;
 #[path = "systems/traces.rs"]
 mod traces;

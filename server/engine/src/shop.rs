@@ -26,6 +26,7 @@ mod products;
 mod progress;
 mod protections;
 mod results;
+mod scenes;
 mod schema;
 mod state;
 mod switches;
@@ -66,7 +67,7 @@ use crate::runs::{Lab, Priority};
 pub use comparison::COMPARISON_ROW_TIME;
 pub use feed::Watcher;
 pub use instance::System;
-pub use tour::{record_tour, record_triggers};
+pub use tour::{record_side, record_tour, record_triggers};
 
 /// The most systems on one server. One place is reserved for the teacher.
 pub const SYSTEMS_MAX: usize = 64;

@@ -19,6 +19,8 @@ mod released;
 mod results;
 #[path = "system/scale_out.rs"]
 mod scale_out;
+#[path = "system/scenes.rs"]
+mod scenes;
 #[path = "system/sequences.rs"]
 mod sequences;
 #[path = "system/traces.rs"]

@@ -64,12 +64,14 @@ pub const ALL: [&Call; 47] = [
     &metrics::METRICS,
 ];
 
-const FURTHER: [&Call; 7] = [
+const FURTHER: [&Call; 9] = [
     &systems::TRACE,
     &systems::HELD,
     &systems::BROKER,
     &systems::COMPARE,
     &systems::COMPARISON,
+    &systems::OPEN_SCENE,
+    &systems::SCENE,
     &exercises::QUEUE,
     &super::postgres::STATE,
 ];

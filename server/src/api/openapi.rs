@@ -299,6 +299,8 @@ fn schemas() -> Map<String, Value> {
     generator.subschema_for::<shop::OrderRequest>();
     generator.subschema_for::<shop::Patch>();
     generator.subschema_for::<shop::Rows>();
+    generator.subschema_for::<shop::ScenePlay>();
+    generator.subschema_for::<shop::SceneRequest>();
     generator.subschema_for::<shop::Settings>();
     generator.subschema_for::<shop::Status>();
     generator.subschema_for::<shop::Trace>();

@@ -7,6 +7,7 @@ mod comparisons;
 mod examples;
 mod feed;
 pub mod owners;
+mod scenes;
 
 use axum::Json;
 use axum::extract::{FromRequestParts, Path, RawPathParams, Request, State};
@@ -31,10 +32,11 @@ use crate::state::AppState;
 pub use self::calls::{ACT, CHANGE, CREATE, EVIDENCE, FEED, ORDER, RESULT, SHOW, STOP, TABLE};
 pub(super) use self::calls::{BROKER, HELD, TRACE};
 pub(super) use self::comparisons::{COMPARE, COMPARISON};
+pub(super) use self::scenes::{OPEN_SCENE, SCENE};
 
 /// The path of all calls on systems.
 pub const SYSTEMS: &str = "/api/v1/systems";
-/// In place of an id, this names the teacher's newest running system.
+/// In place of an id, this names the teacher's system that was last created, triggered or played on.
 pub const TEACHERS: &str = "teacher";
 /// The request header that makes an order safe to repeat.
 pub const IDEMPOTENCY_KEY: &str = "Idempotency-Key";
@@ -48,8 +50,8 @@ const TABLE_ROWS_DEFAULT: u64 = 100;
 const ROW_NUMBER_MAX: u64 = i64::MAX.unsigned_abs();
 /// The values of the filter `wrong`; the first is the default.
 const WRONG_ONLY: &[&str] = &["false", "true"];
-/// The values of the feed's `traces`; the first is the default.
-const WITH_TRACES: &[&str] = &["0", "1"];
+/// The values of `standby` and of the feed's `traces`; the first is the default.
+const FLAG: &[&str] = &["0", "1"];
 
 /// The running system that the path names.
 struct Found(System);
@@ -92,8 +94,11 @@ async fn create(
     State(state): State<AppState>,
     session: Session,
     shown: HeaderMap,
+    mut query: Pairs,
     request: Request,
 ) -> Result<Response, ApiError> {
+    let is_standby = query.name("standby", FLAG) == "1";
+    query.end()?;
     let settings: Settings = body::read(request, &body::SETTINGS).await?;
     let owner = Owner::of(&state, &shown, &session);
     if let Owner::Guest(_) = owner {
@@ -103,7 +108,11 @@ async fn create(
             Traffic::DEFAULT.with(settings.traffic).orders_per_s,
         )?;
     }
-    let place = state.owners.reserve(&state.systems, owner)?;
+    if is_standby && let Some(abandoned) = state.owners.replaceable(&state.systems, owner) {
+        abandoned.stop().await;
+    }
+    let place = state.owners.reserve(&state.systems, owner, is_standby)?;
+    let takes_over = !is_standby || !state.owners.has_system(owner);
     let rank = if owner == Owner::Teacher { Priority::First } else { Priority::InTurn };
     let systems = state.systems.clone();
     // In a task, so that the system counts for its owner even if the client disconnects.
@@ -112,7 +121,9 @@ async fn create(
     });
     let system =
         starting.await.map_err(|error| ApiError::Broken(format!("a system did not start: {error}")))??;
-    follow::lead_to_system(&state, &shown, system.id());
+    if takes_over {
+        take_over(&state, &shown, system.id());
+    }
     let path = format!("{SYSTEMS}/{}", system.id());
     let mut headers = owner_header(true);
     if let Ok(location) = path.as_str().try_into() {
@@ -124,6 +135,12 @@ async fn create(
     }
     session.give(&mut headers);
     Ok((StatusCode::CREATED, headers, Json(system.report())).into_response())
+}
+
+/// Shows a system to those who watch its owner or follow the leader.
+fn take_over(state: &AppState, headers: &HeaderMap, system: &str) {
+    state.owners.put_first(system);
+    follow::lead_to_system(state, headers, system);
 }
 
 fn owner_header(is_owner: bool) -> HeaderMap {
@@ -176,7 +193,7 @@ async fn act(
     if is_sale && state.is_teacher(&shown) {
         state.room.set_activity(Activity::buy());
     }
-    follow::lead_to_system(&state, &shown, system.id());
+    take_over(&state, &shown, system.id());
     Ok((StatusCode::ACCEPTED, Json(accepted)).into_response())
 }
 

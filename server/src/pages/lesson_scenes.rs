@@ -9,9 +9,10 @@ use app::pages::route::Route;
 use axum::Json;
 use axum::extract::{Path, State};
 use engine::Lab;
-use engine::shop::{SystemError, record_triggers};
+use engine::shop::{SystemError, record_side};
 use futures::future::join_all;
 use lab::event::{Entry, Event};
+use lab::shop::scenes::SceneSpec;
 use tokio::sync::watch;
 use tokio::time::timeout;
 
@@ -92,8 +93,9 @@ async fn record(lab: &Lab, plan: &'static Plan) -> Result<Recording, SystemError
 }
 
 async fn record_shops(lab: &Lab, plan: &'static Plan) -> Result<Recording, SystemError> {
-    let shops =
-        plan.sides.each_ref().map(|side| record_triggers(lab.clone(), side.settings(), side.triggers));
+    let specs = SceneSpec::of_lesson(plan.lesson).map_or(&[][..], |scene| scene.sides);
+    let shops: Vec<_> =
+        specs.iter().take(plan.sides.len()).map(|side| record_side(lab.clone(), side)).collect();
     let mut sides = Vec::new();
     for (triggers, side) in join_all(shops).await.into_iter().zip(&plan.sides) {
         let triggers = triggers?;

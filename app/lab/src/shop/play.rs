@@ -5,7 +5,7 @@ use serde::{Deserialize, Serialize};
 use super::settings::named;
 use super::{ActionResult, Trace};
 
-/// The body that opens a scene. It resets the shop, and gives it the settings of one side.
+/// The body that opens a scene, which resets the shop and gives it the settings of one side.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema), schemars(rename = "SystemSceneRequest"))]
 #[non_exhaustive]
@@ -110,6 +110,8 @@ pub struct CodeLine {
     pub is_added: bool,
     /// Whether the outcome depends on this line. The projector's view shows only those.
     pub decides: bool,
+    /// Whether the line was not reached. A statement is then shown as it ran for the first delivery.
+    pub is_skipped: bool,
     /// The outcome of the statement that ends on this line, in a few words.
     pub result: Option<String>,
     /// Whether that outcome damages the data.

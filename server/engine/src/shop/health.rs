@@ -61,7 +61,7 @@ impl Health {
     /// Records whether an engine answered, and announces a change.
     pub fn report(&self, engine: &str, error: Option<String>) {
         let mut down = locked(&self.down);
-        let shown = if engine == LOCKS { "lock service" } else { engine };
+        let shown = engine_in_words(engine);
         let change = match error {
             Some(error) => {
                 let text = format!("The {shown} is down: {error}");
@@ -98,4 +98,8 @@ impl Health {
         pause.await;
         locked(&self.down).stalled.retain(|other| *other != consumer);
     }
+}
+
+pub(super) fn engine_in_words(engine: &str) -> &str {
+    if engine == LOCKS { "lock service" } else { engine }
 }

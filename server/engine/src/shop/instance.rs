@@ -5,16 +5,18 @@ use std::sync::{Arc, Mutex, Weak};
 use std::time::Duration;
 
 use lab::shop::comparison::Comparison;
+use lab::shop::scenes::SideSpec;
 use lab::shop::{
     Accepted, Action, ActionResult, AuditSummary, BrokerState, EngineNames, Engines, Evidence, FrameDetails,
-    Held, MarkedRows, OrderPlaced, OrderRequest, Patch, Protections, RowFilter, Rows, Settings, State,
-    Status, Trace, Traffic,
+    Held, MarkedRows, OrderPlaced, OrderRequest, Patch, PlayState, Protections, RowFilter, Rows, ScenePlay,
+    SceneRequest, Settings, State, Status, Trace, Traffic,
 };
 use tokio::time::timeout;
 use tokio_util::sync::CancellationToken;
 
 use super::comparison::{Comparisons, Plan};
 use super::feed::Watcher;
+use super::scenes::{Plays, SCENE_LEASE_MS};
 use super::state::{CONNECTIONS, Resources, Shop};
 use super::{Feed, Registry, Switches, SystemError, detached, locked, validation};
 use crate::StartError;
@@ -49,6 +51,7 @@ struct Inner {
     /// Locked by one switch, reset or stop at a time; `None` once the system has stopped.
     resources: tokio::sync::Mutex<Option<Resources>>,
     comparisons: Comparisons,
+    plays: Plays,
     last_used_ms: AtomicU64,
     eager_until_ms: AtomicU64,
     stopped: CancellationToken,
@@ -104,6 +107,7 @@ impl System {
             shop: Mutex::new(shop),
             resources: Some(resources).into(),
             comparisons: Comparisons::default(),
+            plays: Plays::default(),
             last_used_ms: AtomicU64::new(0),
             eager_until_ms: AtomicU64::new(0),
             stopped: CancellationToken::new(),
@@ -137,6 +141,7 @@ impl System {
     /// When a value is out of range, the server's traffic limit is reached, or an engine is down.
     pub async fn change(&self, patch: Patch) -> Result<Status, SystemError> {
         validation::traffic(patch.traffic)?;
+        self.0.plays.interrupt("a switch").await;
         let system = self.clone();
         detached(async move { system.apply(patch).await.map(|()| system.changed()) }).await
     }
@@ -160,9 +165,10 @@ impl System {
     /// # Errors
     /// When a value is out of range, the trigger has no meaning now, or the database is down.
     pub async fn trigger(&self, action: Action) -> Result<Accepted, SystemError> {
+        self.0.plays.interrupt("a trigger").await;
         let number = if action == (Action::Reset {}) {
             let system = self.clone();
-            detached(async move { system.reset().await }).await?
+            detached(async move { system.reset(None).await }).await?
         } else {
             // The first steps are sent while the trigger's first order is still being placed.
             self.changed();
@@ -181,6 +187,7 @@ impl System {
         key: Option<String>,
     ) -> Result<OrderPlaced, SystemError> {
         validation::order(&request, key.as_deref())?;
+        self.0.plays.interrupt("an order").await;
         let shop = self.running_shop().await?;
         let placing = shop.intake().submit(request, key);
         if matches!(placing, Err(SystemError::Busy(_))) {
@@ -249,6 +256,36 @@ impl System {
     /// A comparison, while it is among this system's newest.
     pub fn comparison(&self, id: u64) -> Option<Comparison> {
         self.0.comparisons.get(id)
+    }
+
+    /// Opens one side of a scene in place of the current play. In the background, the shop is reset, gets the side's
+    /// settings, and has its triggers pressed if the request says so.
+    ///
+    /// # Errors
+    /// When there is no such scene or side, or the system's engines cannot play it.
+    pub fn open_scene(&self, request: &SceneRequest) -> Result<ScenePlay, SystemError> {
+        let (scene, index) = validation::scene(request)?;
+        let side = &scene.sides[index];
+        if let Some(need) =
+            side.presses.iter().find_map(|press| press.needs(side.protections, &self.0.engine))
+        {
+            return Err(SystemError::NotNow(need.reason.into()));
+        }
+        let state = if request.play { PlayState::Playing } else { PlayState::Ready };
+        let play = self.0.plays.start(self.clone(), scene, index, state);
+        self.0.feed.wake();
+        Ok(play)
+    }
+
+    /// The play of the scene that was opened last.
+    pub fn scene(&self) -> Option<ScenePlay> {
+        self.0.plays.current()
+    }
+
+    /// The time since the system's last watcher or request; `None` while it has a watcher.
+    pub fn unwatched_for(&self) -> Option<Duration> {
+        let unused_ms = self.0.feed.now_ms().saturating_sub(self.0.last_used_ms.load(Ordering::Relaxed));
+        (!self.0.feed.has_watchers()).then(|| Duration::from_millis(unused_ms))
     }
 
     /// Joins the feed.
@@ -324,12 +361,13 @@ impl System {
 
     /// The content of a feed's snapshot.
     pub(super) fn snapshot(&self) -> (Status, FrameDetails) {
-        self.with_details(self.shop().results().newest())
+        self.with_details(self.shop().results().newest(), self.scene())
     }
 
-    fn with_details(&self, results: Vec<ActionResult>) -> (Status, FrameDetails) {
+    fn with_details(&self, results: Vec<ActionResult>, scene: Option<ScenePlay>) -> (Status, FrameDetails) {
         let mut details = FrameDetails::default();
         (details.results, details.audit) = (results, Some(self.audit_summary()));
+        details.scene = scene;
         details.broker = Some(self.broker());
         let status = self.report();
         details.tickets_left = status.sale.as_ref().and_then(|sale| self.shop().tickets_left(sale));
@@ -345,7 +383,11 @@ impl System {
         self.0.last_used_ms.store(self.0.feed.now_ms(), Ordering::Relaxed);
     }
 
-    fn shop(&self) -> Arc<Shop> {
+    pub(super) fn plays(&self) -> &Plays {
+        &self.0.plays
+    }
+
+    pub(super) fn shop(&self) -> Arc<Shop> {
         locked(&self.0.shop).clone()
     }
 
@@ -357,9 +399,32 @@ impl System {
         if self.0.stopped.is_cancelled() { Err(SystemError::Stopped) } else { Ok(self.shop()) }
     }
 
-    async fn reset(&self) -> Result<u64, SystemError> {
-        let guard = self.0.resources.lock().await;
-        let (resources, old) = (guard.as_ref().ok_or(SystemError::Stopped)?, self.shop());
+    /// Returns a shop with the first rows and a side's settings. An untouched shop needs no reset.
+    pub(super) async fn prepare(&self, side: &SideSpec) -> Result<Arc<Shop>, SystemError> {
+        let (resources, shop) = (self.0.resources.lock().await, self.shop());
+        let lease_ms = self.lease_ms(Some(side))?;
+        if shop.is_untouched() && resources.as_ref().is_some_and(|it| it.lease_ms == lease_ms) {
+            return shop.switch(side.protections, traffic_of(side)).await.map(|()| shop);
+        }
+        drop(resources);
+        self.reset(Some(side)).await.map(|_| self.shop())
+    }
+
+    /// The lease of the next shop. Only the lease table can shorten it; a lock service keeps the one from its start.
+    fn lease_ms(&self, side: Option<&SideSpec>) -> Result<u64, SystemError> {
+        let expires = side.is_some_and(|side| side.presses.iter().any(|it| it.description().expires_lease()));
+        let is_short = expires && self.0.engine.locks == lab::spec::LEASE_TABLE;
+        Ok(if is_short { SCENE_LEASE_MS } else { self.registry()?.lease_ms })
+    }
+
+    fn registry(&self) -> Result<Arc<Registry>, SystemError> {
+        self.0.registry.upgrade().ok_or(SystemError::Stopped)
+    }
+
+    /// Replaces the shop. The new one has the settings of `side`, or else those of the old one.
+    async fn reset(&self, side: Option<&SideSpec>) -> Result<u64, SystemError> {
+        let mut guard = self.0.resources.lock().await;
+        let (resources, old) = (guard.as_mut().ok_or(SystemError::Stopped)?, self.shop());
         // The old shop runs on if an engine is down.
         old.reach_database().await?;
         // The server is asked, and not the topic, which NATS may have lost with its store.
@@ -369,7 +434,13 @@ impl System {
         if let Some(server) = &resources.engines.topic_server {
             server.check().await.map_err(|error| SystemError::Unavailable(error.into_sentence()))?;
         }
+        resources.lease_ms = self.lease_ms(side)?;
         old.close().await;
+        if let Some(side) = side {
+            let traffic = traffic_of(side);
+            self.registry()?.set_traffic(self.id(), traffic.orders_per_s)?;
+            self.0.switches.replace(side.protections, traffic);
+        }
         match Shop::open(resources).await {
             Ok(shop) => {
                 *locked(&self.0.shop) = shop.clone();
@@ -398,12 +469,13 @@ impl System {
             // Before the sample, so that a result does not overtake its steps.
             let traces = self.shop().journal().tracer().take_unsent();
             inner.feed.send_traces(&traces);
-            inner.feed.sample(|| self.with_details(self.shop().results().take_unsent()));
+            inner
+                .feed
+                .sample(|| self.with_details(self.shop().results().take_unsent(), inner.plays.take_unsent()));
             if inner.feed.has_watchers() {
                 self.touch();
             }
-            let unused_ms = inner.feed.now_ms().saturating_sub(inner.last_used_ms.load(Ordering::Relaxed));
-            if Duration::from_millis(unused_ms) >= unwatched_max {
+            if self.unwatched_for() >= Some(unwatched_max) {
                 let minutes = unwatched_max.as_secs() / 60;
                 return self
                     .stop_because(&format!("The system had no watcher and no request for {minutes} minutes."))
@@ -415,4 +487,8 @@ impl System {
             }
         }
     }
+}
+
+fn traffic_of(side: &SideSpec) -> Traffic {
+    Traffic::DEFAULT.with(side.settings().traffic)
 }

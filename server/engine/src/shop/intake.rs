@@ -60,6 +60,19 @@ impl Intake {
         }))
     }
 
+    /// Places an ordinary order as part of a trigger's result, under the next id that is usable.
+    pub async fn add_order(
+        &self,
+        action: u64,
+        product: Option<&str>,
+        is_usable: impl Fn(u64) -> bool,
+    ) -> Result<(), SystemError> {
+        let (orders, mut request) = (self.orders.clone(), self.orders.own_request(product).await?);
+        (request.id, request.action) = (Some(self.progress.begin_where(None, is_usable)), Some(action));
+        let placed = self.tasks.spawn(async move { orders.order(&request).await.map(drop) }).await;
+        placed.ok().flatten().ok_or(SystemError::Stopped)?
+    }
+
     /// Takes a place in the queue, unless the shop is overloaded or its database is down.
     fn enqueue(&self) -> Result<Queued, SystemError> {
         self.try_enqueue().inspect_err(|_| self.journal.count_refusal())

@@ -66,6 +66,7 @@ pub(super) fn event(order: u64, version: u64, status: &str) -> Message {
 
 /// The order service of one shop.
 pub(super) struct OrderService {
+    /// Every shop has the same seed, so that both sides of a scene order the same product.
     dice: NamedRng,
     /// Keeps the shop's own idempotency keys apart from those of callers.
     key_prefix: u64,
@@ -107,10 +108,9 @@ impl OrderService {
             tasks,
             ..
         } = wiring.clone();
-        let unique = Uuid::now_v7().as_u64_pair().1;
         Self {
-            dice: NamedRng::new(unique >> 16),
-            key_prefix: unique & 0xffff,
+            dice: NamedRng::new(0),
+            key_prefix: Uuid::now_v7().as_u64_pair().1 & 0xffff,
             last_number: AtomicU64::new(0),
             scope,
             pool,

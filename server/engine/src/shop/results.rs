@@ -151,6 +151,11 @@ impl Results {
         }
     }
 
+    /// Whether any trigger but a reset has a result.
+    pub fn has_trigger(&self) -> bool {
+        locked(&self.records).iter().any(|record| record.result.trigger != Action::Reset {})
+    }
+
     pub fn is_ongoing(&self, action: u64) -> bool {
         locked(&self.records).iter().any(|record| record.result.action == action && record.result.ongoing)
     }

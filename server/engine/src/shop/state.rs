@@ -5,7 +5,8 @@ use std::sync::atomic::{AtomicU64, Ordering};
 
 use lab::event::{Entry, Text};
 use lab::shop::{
-    Action, Engines, FrameDetails, NoticeKind, Protection, Protections, Routing, Sale, Status, Stock, Traffic,
+    Action, Down, Engines, FrameDetails, NoticeKind, Protection, Protections, Routing, Sale, Status, Stock,
+    Traffic,
 };
 use smol_str::format_smolstr;
 use tokio::sync::{Notify, mpsc};
@@ -204,6 +205,16 @@ impl Shop {
 
     pub fn topic(&self) -> &dyn Topic {
         &*self.wiring.network.topic
+    }
+
+    pub fn down(&self) -> Down {
+        self.wiring.health.down()
+    }
+
+    /// Whether the shop has had no order and no trigger, and has no background traffic.
+    pub fn is_untouched(&self) -> bool {
+        let Wiring { switches, progress, results, .. } = &self.wiring;
+        switches.traffic().orders_per_s == 0 && progress.last_id() == 0 && !results.has_trigger()
     }
 
     pub fn tickets_left(&self, sale: &Sale) -> Option<u64> {

@@ -18,7 +18,7 @@ pub(super) struct Switches {
     settings: Mutex<(Protections, Traffic)>,
     /// Each operation of the order service holds this for reading, and a switch for writing.
     service: Arc<RwLock<()>>,
-    /// The same for the consumers.
+    /// The consumers' counterpart of `service`.
     consumers: Arc<RwLock<()>>,
     /// Whether a switch waits for the order service.
     is_service_awaited: watch::Sender<bool>,
@@ -47,6 +47,11 @@ impl Switches {
 
     pub fn traffic(&self) -> Traffic {
         locked(&self.settings).1
+    }
+
+    /// Replaces the settings between two shops, when no operation is in flight.
+    pub fn replace(&self, protections: Protections, traffic: Traffic) {
+        *locked(&self.settings) = (protections, traffic);
     }
 
     pub async fn pin_service(&self) -> Pinned {

@@ -1,26 +1,12 @@
 //! Records the tour and the lessons' scenes on shops of their own, so that pages can play them without a running system.
 
-use std::time::Duration;
+use futures::future::join_all;
+use lab::shop::scenes::{self, SideSpec};
+use lab::shop::{Action, ActionResult, Settings, TourRecording, TourStop, Trace};
 
-use futures::future::try_join_all;
-use lab::event::Value;
-use lab::names::ORDERS;
-use lab::shop::{
-    Action, ActionResult, Link, OrderRequest, Settings, StepKind, TourRecording, TourStop, Trace, scenes,
-};
-use tokio::time::{sleep, timeout};
-
-use super::schema::LAST_VERSION;
-use super::tracer::without_sql;
+use super::scenes::{Player, SCENE_LEASE_MS};
 use super::{Limits, System, SystemError, Systems};
 use crate::runs::{Lab, Priority};
-
-/// A recording takes about a second on an idle machine.
-const RECORDING_MAX: Duration = Duration::from_mins(1);
-const LOOK_EVERY: Duration = Duration::from_millis(10);
-
-/// A paused holder outlasts its lease while the first learner waits for the recording, so the lease is short.
-const SCENE_LEASE_MS: u64 = 800;
 
 /// Sends these triggers to a new shop, one after the other, and returns the result and the traces of each.
 ///
@@ -31,19 +17,24 @@ pub async fn record_triggers(
     settings: Settings,
     triggers: &[Action],
 ) -> Result<Vec<(ActionResult, Vec<Trace>)>, SystemError> {
-    let systems = Systems::with_lease(lab, Limits::default(), SCENE_LEASE_MS);
-    let record = async {
-        let system = systems.start(settings, Priority::InTurn).await?;
+    on_new_system(lab, settings, |system| async move {
         let mut recorded = Vec::new();
         for trigger in triggers {
-            let action = system.trigger(trigger.clone()).await?.action;
-            recorded.push(wait_for_end(&system, action, 1).await?);
+            let number = system.trigger(trigger.clone()).await?.action;
+            recorded.push(player(&system).follow(number, false).await?);
         }
         Ok(recorded)
-    };
-    let recorded = timeout(RECORDING_MAX, record).await;
-    systems.close().await;
-    recorded.map_err(|_| SystemError::Unavailable("The scene's shop did not settle in time.".into()))?
+    })
+    .await
+}
+
+/// Plays one side of a scene on a new shop, and returns the result and the traces of each trigger. The last trigger has
+/// the traces of all orders.
+///
+/// # Errors
+/// As [`record_triggers`].
+pub async fn record_side(lab: Lab, side: &SideSpec) -> Result<Vec<(ActionResult, Vec<Trace>)>, SystemError> {
+    on_new_system(lab, side.settings(), |system| async move { player(&system).play(side).await }).await
 }
 
 /// Runs the tour's triggers on SQLite and the embedded broker, and returns their traces.
@@ -51,72 +42,41 @@ pub async fn record_triggers(
 /// # Errors
 /// When a shop cannot start, or does not settle in time.
 pub async fn record_tour(lab: Lab) -> Result<TourRecording, SystemError> {
-    let systems = Systems::new(lab);
-    let recorded = timeout(
-        RECORDING_MAX,
-        try_join_all(scenes::TOUR.map(|scene| record_stops(&systems, TourStop::all_of(scene)))),
-    )
-    .await;
-    systems.close().await;
-    let too_slow = |_| SystemError::Unavailable("The tour's shops did not settle in time.".into());
+    let scenes = scenes::TOUR.map(|scene| {
+        on_new_system(lab.clone(), scene.sides[0].settings(), move |system| {
+            record_stops(system, TourStop::all_of(scene))
+        })
+    });
     let mut recording = TourRecording::default();
-    recording.stops = recorded.map_err(too_slow)??.into_iter().flatten().collect();
+    for stops in join_all(scenes).await {
+        recording.stops.extend(stops?);
+    }
     Ok(recording)
 }
 
-async fn record_stops(systems: &Systems, stops: Vec<TourStop>) -> Result<Vec<Vec<Trace>>, SystemError> {
-    let mut settings = Settings::default();
-    settings.traffic.orders_per_s = Some(0);
-    let system = systems.start(settings, Priority::InTurn).await?;
+async fn record_stops(system: System, stops: Vec<TourStop>) -> Result<Vec<Vec<Trace>>, SystemError> {
     let mut recorded = Vec::new();
     for stop in stops {
         system.change(stop.protections.into()).await?;
-        let action = system.trigger(stop.trigger.clone()).await?.action;
-        if stop.adds_order {
-            // The same product, so that one stock row accounts for both orders.
-            let first =
-                system.table(ORDERS, None, 1).await?.rows.pop().and_then(|mut order| order.remove("product"));
-            let product = if let Some(Value::Text(name)) = first { Some(name.into()) } else { None };
-            system.order(OrderRequest { product, customer: None }, None).await?;
-        }
-        let (_, traces) = wait_for_end(&system, action, 1 + usize::from(stop.adds_order)).await?;
+        let (_, traces) = player(&system).press(&stop.trigger, stop.adds_order).await?;
         recorded.push(traces);
     }
     Ok(recorded)
 }
 
-/// Waits until the scene of a trigger has ended. An outage must have held up at least `orders_min` orders.
-async fn wait_for_end(
-    system: &System,
-    action: u64,
-    orders_min: usize,
-) -> Result<(ActionResult, Vec<Trace>), SystemError> {
-    loop {
-        let result = system.action_result(action).ok_or(SystemError::Stopped)?;
-        let traces = traces_of(system, &result);
-        if has_ended(&result, &traces, orders_min) {
-            return Ok((result, traces));
-        }
-        sleep(LOOK_EVERY).await;
-    }
+/// A player that shows its progress to no one.
+fn player(system: &System) -> Player<impl FnMut(&[ActionResult], &[Trace])> {
+    Player::new(system.shop(), |_: &[ActionResult], _: &[Trace]| ())
 }
 
-fn traces_of(system: &System, result: &ActionResult) -> Vec<Trace> {
-    let short = |trace: Trace| Trace::new(trace.order_id, trace.steps.into_iter().map(without_sql).collect());
-    // A retry that gets a stored response takes the next id, but becomes no order.
-    let replay =
-        result.orders.last().filter(|_| result.counters.requests_replayed > 0).map(|order| order + 1);
-    result.orders.iter().copied().chain(replay).filter_map(|order| system.trace(order)).map(short).collect()
-}
-
-/// Orders whose events wait in the outbox do not settle, so that scene ends with their last commits.
-fn has_ended(result: &ActionResult, traces: &[Trace], orders_min: usize) -> bool {
-    if result.trigger != (Action::Cut { target: Link::Broker }) || result.settled {
-        return result.settled;
-    }
-    let is_in_outbox = |trace: &Trace| {
-        let commits = trace.steps.iter().filter(|step| step.kind == StepKind::Committed && step.in_outbox);
-        commits.count() as u64 == LAST_VERSION
-    };
-    traces.len() >= orders_min && traces.iter().all(is_in_outbox)
+/// Starts a system for one recording, and stops it however the recording ends.
+async fn on_new_system<T, F: Future<Output = Result<T, SystemError>>>(
+    lab: Lab,
+    settings: Settings,
+    record: impl FnOnce(System) -> F,
+) -> Result<T, SystemError> {
+    let systems = Systems::with_lease(lab, Limits::default(), SCENE_LEASE_MS);
+    let recorded = record(systems.start(settings, Priority::InTurn).await?).await;
+    systems.close().await;
+    recorded
 }

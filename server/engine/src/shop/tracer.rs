@@ -210,6 +210,14 @@ impl Tracer {
         Some(Trace::new(order, self.orders.get(&order)?.steps.done.clone()))
     }
 
+    /// The traces of all triggers' orders, without their SQL.
+    pub fn of_triggers(&self) -> Vec<Trace> {
+        let traced = self.orders.iter().filter(|(_, it)| it.action.is_some());
+        traced
+            .map(|(order, it)| Trace::new(*order, it.steps.done.iter().cloned().map(without_sql).collect()))
+            .collect()
+    }
+
     /// Has the feed send the drawn orders of ongoing triggers again, for a watcher who has just joined.
     pub fn resend(&mut self, is_ongoing: impl Fn(u64) -> bool) {
         let ongoing = self.triggers.iter().filter(|trigger| is_ongoing(trigger.action));
@@ -247,7 +255,7 @@ impl Tracer {
 }
 
 /// The step as the feed and the home page get it.
-pub(super) fn without_sql(mut step: TraceStep) -> TraceStep {
+fn without_sql(mut step: TraceStep) -> TraceStep {
     step.sql = Vec::new();
     step
 }

@@ -2,9 +2,10 @@
 
 use std::ops::RangeInclusive;
 
+use lab::shop::scenes::SceneSpec;
 use lab::shop::{
     CUSTOMER_CHARS_MAX, IDEMPOTENCY_KEY_BYTES_MAX, KAFKA, ORDERS_PER_S, OrderRequest, PAYMENT_CHECK_MS,
-    RABBITMQ, RELAY_LIMIT_PER_S, REPLICAS, Settings, TrafficPatch,
+    RABBITMQ, RELAY_LIMIT_PER_S, REPLICAS, SceneRequest, Settings, TrafficPatch,
 };
 use lab::spec::{FieldError, LEASE_TABLE, RAFT, ZOOKEEPER};
 
@@ -46,6 +47,20 @@ pub(super) fn order(request: &OrderRequest, key: Option<&str>) -> Result<(), Sys
         return Err(invalid("Idempotency-Key", message));
     }
     Ok(())
+}
+
+/// The scene and the side that a request names.
+pub(super) fn scene(request: &SceneRequest) -> Result<(&'static SceneSpec, usize), SystemError> {
+    let scene = SceneSpec::named(&request.scene).ok_or_else(|| {
+        let (given, names) = (echo(&request.scene), SceneSpec::all().map(|scene| scene.name));
+        let likeness = |name: &str| strsim::sorensen_dice(&given.to_lowercase(), name);
+        let nearest = names.clone().max_by(|a, b| likeness(a).total_cmp(&likeness(b))).unwrap_or_default();
+        let all = names.collect::<Vec<_>>().join(", ");
+        invalid("scene", format!("scene is {given}; the nearest name is {nearest}. The scenes are {all}."))
+    })?;
+    let side = request.side.unwrap_or(scene.first_side());
+    within("side", Some(side as u64), 0..=scene.sides.len() as u64 - 1)?;
+    Ok((scene, side))
 }
 
 /// A caller's text, shortened and quoted for an error.

@@ -4,7 +4,7 @@ use std::process::{Child, Command, Stdio};
 use std::time::Duration;
 
 use engine::shop::SystemError;
-use lab::shop::{Action, NoticeKind, OrderRequest, State};
+use lab::shop::{Action, NoticeKind, OrderRequest, PlayState, State};
 use serde_json::json;
 use tempfile::TempDir;
 
@@ -90,6 +90,9 @@ async fn a_reset_recovers_from_a_lost_store() {
     let shop = server.shop(json!({ "engine": { "broker": "nats" } })).await;
     drop(nats);
     shop.until("an outage", |it| it.state == State::Degraded).await;
+    shop.open("second-delivery", 1, true);
+    let play = shop.play_when(|play| play.state != PlayState::Playing).await;
+    assert!(play.error.as_ref().is_some_and(|error| error.contains("broker is down")), "{play:?}");
     assert!(matches!(shop.0.trigger(Action::Reset {}).await, Err(SystemError::Unavailable(_))));
 
     let _nats = NatsServer::start(url.rsplit(':').next().expect("a port")).await;

@@ -6,6 +6,7 @@ use serde_json::{Value as Json, json};
 
 use crate::harness::{Server, Shop};
 use crate::scale_out::*;
+use crate::scenes::every_side_plays;
 use crate::sequences::*;
 
 pub fn engines(name: &str) -> Json {
@@ -272,6 +273,7 @@ on_all_engines!(
         each_stock_protection_prevents_oversell,
         protections_survive_random_triggers;
     slow:
+        every_side_plays,
         held_events_are_delivered_in_any_order,
         a_full_writer_refuses_and_a_switch_loses_none,
         the_audit_agrees_with_the_tables_after_random_switches;

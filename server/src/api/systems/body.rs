@@ -5,7 +5,7 @@
 use std::sync::LazyLock;
 
 use axum::extract::Request;
-use lab::shop::{Action, OrderRequest, Patch, Settings};
+use lab::shop::{Action, OrderRequest, Patch, SceneRequest, Settings};
 use lab::spec::{FieldError, FieldErrors};
 use schemars::JsonSchema;
 use schemars::generate::SchemaSettings;
@@ -26,6 +26,7 @@ pub(super) static SETTINGS: LazyLock<Value> = LazyLock::new(schema::<Settings>);
 pub(super) static PATCH: LazyLock<Value> = LazyLock::new(schema::<Patch>);
 pub(super) static ACTION: LazyLock<Value> = LazyLock::new(schema::<Action>);
 pub(super) static ORDER: LazyLock<Value> = LazyLock::new(schema::<OrderRequest>);
+pub(super) static SCENE: LazyLock<Value> = LazyLock::new(schema::<SceneRequest>);
 
 fn schema<T: JsonSchema>() -> Value {
     let settings = SchemaSettings::draft2020_12().with(|settings| settings.inline_subschemas = true);
@@ -76,7 +77,7 @@ fn parse<T: DeserializeOwned>(bytes: &[u8], schema: &Value) -> Result<T, ApiErro
     Ok(read.map_err(SystemProblem::BadBody)?)
 }
 
-/// Checks a value against the forms of schema that schemars derives for the four bodies.
+/// Checks a value against the forms of schema that schemars derives for these bodies.
 fn check(value: &Value, schema: &Value, field: &str, faults: &mut Vec<FieldError>) {
     let is = |kind: &str| schema["type"] == kind || items(&schema["type"]).any(|listed| listed == kind);
     // An optional enum is "any of" the enum and null.

@@ -13,8 +13,8 @@ use super::owners::{
     GUEST_ORDERS_PER_S_MAX, GUEST_SYSTEMS_MAX, GUESTS_ORDERS_PER_S_MAX, PROGRAMS_SYSTEMS_MAX,
 };
 use super::{
-    OWNER, SYSTEMS, TABLE_ROWS_DEFAULT, WITH_TRACES, WRONG_ONLY, act, change, create, evidence, examples,
-    feed, held, order, result, show, stop, table, trace,
+    FLAG, OWNER, SYSTEMS, TABLE_ROWS_DEFAULT, WRONG_ONLY, act, change, create, evidence, examples, feed,
+    held, order, result, show, stop, table, trace,
 };
 use crate::api::calls::{Call, Content, Limit, Parameter, ParameterType, SuccessResponse};
 use crate::api::feed::CLIENT_MESSAGE_BYTES_MAX;
@@ -53,7 +53,12 @@ pub const CREATE: Call = Call {
     text: "Every field is optional, and an empty body counts as {}: all protections on, 20 orders a second, SQLite and the \
            embedded broker. The caller gets the owner's token; only a shared server asks for it. A system does not outlive \
            its server.",
-    query: &[],
+    query: &[Parameter {
+        name: "standby",
+        text: "With 1, the system leaves the teacher's watchers where they are until it gets a trigger or plays a scene. At \
+               a guest's limit, it replaces that guest's standby system that has been unwatched for the longest.",
+        takes: ParameterType::Name(FLAG),
+    }],
     body: Some(json("SystemSettings", Some(examples::SETTINGS))),
     answers: &[SuccessResponse {
         status: 201,
@@ -112,7 +117,8 @@ pub const SHOW: Call = Call {
     path: "/api/v1/systems/{id}",
     summary: "A system's settings, counters, gauges and anomalies",
     text: "With traffic at 0 and `idle` true, the anomalies agree with the tables. In this call and all others, the id \
-           `teacher` names the teacher's newest running system on a shared server: /api/v1/systems/teacher.",
+           `teacher` names the teacher's system on a shared server that was last created, triggered or played on: \
+           /api/v1/systems/teacher.",
     query: &[],
     body: None,
     answers: &[SuccessResponse {
@@ -394,7 +400,7 @@ pub const FEED: Call = Call {
     query: &[Parameter {
         name: "traces",
         text: "With 1, the feed also has messages of the type `trace`: SystemTraceFrame.",
-        takes: ParameterType::Name(WITH_TRACES),
+        takes: ParameterType::Name(FLAG),
     }],
     body: None,
     answers: &[SuccessResponse {

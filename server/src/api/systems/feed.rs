@@ -11,7 +11,7 @@ use engine::shop::Watcher;
 use lab::shop::Frame;
 use tokio_util::sync::CancellationToken;
 
-use super::{Found, WITH_TRACES};
+use super::{FLAG, Found};
 use crate::api::feed::socket::{DeliveryOptions, Disconnect, FeedSocket};
 use crate::api::feed::{CLIENT_MESSAGE_BYTES_MAX, permit};
 use crate::api::query::Pairs;
@@ -26,7 +26,7 @@ pub(super) async fn open(
     mut query: Pairs,
     upgrade: Result<WebSocketUpgrade, WebSocketUpgradeRejection>,
 ) -> Result<Response, ApiError> {
-    let wants_traces = query.name("traces", WITH_TRACES) == "1";
+    let wants_traces = query.name("traces", FLAG) == "1";
     query.end()?;
     let upgrade = upgrade.map_err(|rejection| ApiError::NotAWebsocket(rejection.body_text()))?;
     let permit = permit(&state, &shown)?;

@@ -54,10 +54,23 @@ pub struct Owners(Arc<Mutex<Lists>>);
 
 #[derive(Debug, Default)]
 struct Lists {
-    /// Owners and ids, oldest first. Systems that have stopped are removed at the next reservation.
-    running: Vec<(Owner, String)>,
+    /// The systems, first the one that took over last. Those that have stopped are removed at the next reservation.
+    running: Vec<Running>,
     /// One owner for each system that is being started.
     starting: Vec<Owner>,
+}
+
+impl Lists {
+    fn of(&self, owner: Owner) -> impl Iterator<Item = &Running> {
+        self.running.iter().filter(move |running| running.owner == owner)
+    }
+}
+
+#[derive(Debug)]
+struct Running {
+    owner: Owner,
+    id: String,
+    is_standby: bool,
 }
 
 /// An owner's reservation for one more system, held while it starts.
@@ -65,6 +78,7 @@ struct Lists {
 pub(super) struct Reservation {
     owners: Owners,
     owner: Owner,
+    is_standby: bool,
     system: Option<String>,
 }
 
@@ -81,24 +95,57 @@ impl Drop for Reservation {
         if let Some(index) = lists.starting.iter().position(|owner| *owner == self.owner) {
             lists.starting.swap_remove(index);
         }
-        lists.running.extend(self.system.take().map(|id| (self.owner, id)));
+        lists.running.extend(self.system.take().map(|id| Running {
+            owner: self.owner,
+            id,
+            is_standby: self.is_standby,
+        }));
     }
 }
 
 impl Owners {
-    /// The teacher's newest running system.
+    /// The teacher's running system that was last created, triggered or played on.
     pub fn teachers(&self, systems: &Systems) -> Option<System> {
-        let lists = self.lock();
-        let teachers = lists.running.iter().rev().filter(|(owner, _)| *owner == Owner::Teacher);
-        teachers.map(|(_, id)| id).find_map(|id| systems.get(id))
+        self.lock().of(Owner::Teacher).find_map(|running| systems.get(&running.id))
+    }
+
+    /// Makes a system the one that its owner's watchers see.
+    pub(super) fn put_first(&self, id: &str) {
+        self.lock().running.sort_by_key(|running| running.id != id);
+    }
+
+    /// Whether an owner had a running system at the last reservation, or has got one since.
+    pub(super) fn has_system(&self, owner: Owner) -> bool {
+        self.lock().of(owner).next().is_some()
+    }
+
+    /// If a guest is at the limit, that guest's standby system that has been unwatched for the longest.
+    pub(super) fn replaceable(&self, systems: &Systems, owner: Owner) -> Option<System> {
+        // Programs without cookies share a session, so one could stop another's system.
+        let max = owner.systems_max().filter(|_| owner != Owner::Guest(Uuid::nil()))?;
+        let (lists, mut own) = (self.lock(), systems.all());
+        let record = |system: &System| lists.of(owner).find(|running| running.id == system.id());
+        own.retain(|system| record(system).is_some());
+        if own.len() < max {
+            return None;
+        }
+        own.retain(|system| {
+            record(system).is_some_and(|it| it.is_standby) && system.unwatched_for().is_some()
+        });
+        own.into_iter().max_by_key(System::unwatched_for)
     }
 
     /// Reserves a place, unless the owner has as many systems as one may.
-    pub(super) fn reserve(&self, systems: &Systems, owner: Owner) -> Result<Reservation, SystemProblem> {
+    pub(super) fn reserve(
+        &self,
+        systems: &Systems,
+        owner: Owner,
+        is_standby: bool,
+    ) -> Result<Reservation, SystemProblem> {
         let mut lists = self.lock();
         let all = systems.all();
-        lists.running.retain(|(_, id)| all.iter().any(|system| system.id() == id));
-        let owners = lists.running.iter().map(|(owner, _)| owner).chain(&lists.starting);
+        lists.running.retain(|Running { id, .. }| all.iter().any(|system| system.id() == id));
+        let owners = lists.running.iter().map(|running| &running.owner).chain(&lists.starting);
         let count = owners.filter(|other| **other == owner).count();
         if let Some(max) = owner.systems_max().filter(|max| count >= *max) {
             return Err(SystemProblem::Limit(format!(
@@ -106,7 +153,7 @@ impl Owners {
             )));
         }
         lists.starting.push(owner);
-        Ok(Reservation { owners: self.clone(), owner, system: None })
+        Ok(Reservation { owners: self.clone(), owner, is_standby, system: None })
     }
 
     /// Checks the background traffic that a guest asks for, on a running system or a new one. Requests that arrive together
@@ -128,7 +175,7 @@ impl Owners {
                 && lists
                     .running
                     .iter()
-                    .any(|(owner, id)| matches!(owner, Owner::Guest(_)) && id == system.id())
+                    .any(|Running { owner, id, .. }| matches!(owner, Owner::Guest(_)) && id == system.id())
         };
         let all = systems.all();
         let others = all.iter().filter(is_other_guests).map(|system| system.report().traffic.orders_per_s);

@@ -73,6 +73,9 @@ impl Record {
             self.result.truncated = true;
             return;
         }
+        if !self.result.is_open() {
+            self.meter.counters = self.result.counters;
+        }
         self.orders.insert(order, OrderState::Placing);
         self.joined.push(order);
         self.result.settled = false;

@@ -1,0 +1,135 @@
+//! Keeps a system's current play of a scene. The latest request wins, and an earlier play can no longer report.
+
+mod code;
+mod player;
+
+use std::sync::Mutex;
+
+use lab::shop::scenes::SceneSpec;
+use lab::shop::{PlayState, ScenePlay};
+use tokio_util::sync::CancellationToken;
+
+pub(super) use self::player::Player;
+use super::{System, SystemError, locked};
+
+/// The lease in a scene whose viewer waits for a lease to expire.
+pub(super) const SCENE_LEASE_MS: u64 = 800;
+
+/// The plays of one system.
+#[derive(Default)]
+pub(super) struct Plays {
+    /// The feed's lock may be held while this one is taken.
+    current: Mutex<Option<Current>>,
+    /// Locked while a play prepares the shop.
+    preparing: tokio::sync::Mutex<()>,
+}
+
+struct Current {
+    play: ScenePlay,
+    signals: Signals,
+    /// Whether the feed has not yet sent the latest change.
+    is_unsent: bool,
+}
+
+#[derive(Clone, Default)]
+struct Signals {
+    /// The play was replaced or interrupted.
+    cancelled: CancellationToken,
+    /// The play no longer resets or switches the shop.
+    prepared: CancellationToken,
+}
+
+impl Plays {
+    pub fn current(&self) -> Option<ScenePlay> {
+        locked(&self.current).as_ref().map(|current| current.play.clone())
+    }
+
+    /// The current play, if it has changed since the last call.
+    pub fn take_unsent(&self) -> Option<ScenePlay> {
+        let mut current = locked(&self.current);
+        let current = current.as_mut()?;
+        std::mem::take(&mut current.is_unsent).then(|| current.play.clone())
+    }
+
+    /// Replaces the current play with one of this side, which must exist, and runs it in the background.
+    pub fn start(
+        &self,
+        system: System,
+        scene: &'static SceneSpec,
+        side: usize,
+        state: PlayState,
+    ) -> ScenePlay {
+        let mut current = locked(&self.current);
+        let earlier = current.take().inspect(|earlier| earlier.signals.cancelled.cancel());
+        let number = earlier.map_or(0, |earlier| earlier.play.number) + 1;
+        let (play, signals) = (ScenePlay::new(number, scene.name, side, state), Signals::default());
+        *current = Some(Current { play: play.clone(), signals: signals.clone(), is_unsent: true });
+        tokio::spawn(run(system, scene, play.clone(), signals));
+        play
+    }
+
+    /// Fails a play in progress, because a caller is about to change its shop. Returns once the shop is prepared.
+    pub async fn interrupt(&self, change: &str) {
+        let prepared = {
+            let mut current = locked(&self.current);
+            let Some(Current { play, signals, is_unsent }) = current.as_mut() else { return };
+            if play.state == PlayState::Playing {
+                signals.cancelled.cancel();
+                fail(play, format!("The scene was interrupted by {change} from outside. Play it again."));
+                *is_unsent = true;
+            }
+            signals.prepared.clone()
+        };
+        prepared.cancelled().await;
+    }
+
+    /// Stores the progress of a play, unless it was cancelled. Returns whether anything has changed.
+    fn report(&self, play: &ScenePlay, signals: &Signals) -> bool {
+        match locked(&self.current).as_mut() {
+            Some(current) if !signals.cancelled.is_cancelled() && current.play != *play => {
+                (current.play, current.is_unsent) = (play.clone(), true);
+                true
+            }
+            _ => false,
+        }
+    }
+}
+
+fn fail(play: &mut ScenePlay, reason: String) {
+    (play.state, play.error) = (PlayState::Failed, Some(reason));
+}
+
+/// Prepares the shop for a play, and plays it if that was asked for.
+async fn run(system: System, scene: &SceneSpec, mut play: ScenePlay, signals: Signals) {
+    let side = &scene.sides[play.side];
+    let shop = {
+        let _prepared = signals.prepared.drop_guard_ref();
+        let turn = signals.cancelled.run_until_cancelled(system.plays().preparing.lock()).await;
+        let Some(_turn) = turn.filter(|_| !signals.cancelled.is_cancelled()) else { return };
+        // A reset is never cancelled, because half of one would leave no shop.
+        system.prepare(side).await
+    };
+    let report = |play: &ScenePlay| {
+        if system.plays().report(play, &signals) {
+            system.feed().wake();
+        }
+    };
+    let playing = async {
+        let shop = shop?;
+        if play.state == PlayState::Playing {
+            let mut player = Player::new(shop, |results, traces| {
+                (play.results, play.traces) = (results.to_vec(), traces.to_vec());
+                play.traces.retain(|trace| !trace.steps.is_empty());
+                report(&play);
+            });
+            player.play(side).await?;
+            play.code = Some(player.conclude(scene, side).await?);
+            play.state = PlayState::Ended;
+        }
+        Ok::<_, SystemError>(())
+    };
+    if let Some(Err(error)) = signals.cancelled.run_until_cancelled(playing).await {
+        fail(&mut play, error.to_string());
+    }
+    report(&play);
+}
