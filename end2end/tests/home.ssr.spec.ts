@@ -32,7 +32,7 @@ test.describe('home', () => {
   test('has the stage as a still picture of a conflict and its retry', async ({ lab }) => {
     await lab.page.goto('/');
     await expect(lab.at('stage')).toBeInViewport({ ratio: 1 });
-    await expect(lab.at('stage').locator('.shop-mark')).toHaveText([/commits|conflict/, /commits|conflict/, 'commits']);
+    await expect(lab.at('stage').locator('.shop-mark')).toHaveText([/wrote 9/, 'conflict', 'retry', /wrote 8/]);
     await expect(lab.at('stage-caption')).toContainText('retries');
   });
 

@@ -1,8 +1,8 @@
 // What each sentence of the stage claims about the picture below it.
 import type { Page } from '@playwright/test';
 
-/** One drawn element. `lane` is the partition in which it lies, or -1. */
-type Sprite = { classes: string[]; text: string; order?: string; place?: string; lane: number; y: number };
+/** One drawn element. `lane` is the title of the lane in which it lies. */
+type Sprite = { classes: string[]; text: string; order?: string; place?: string; lane?: string; y: number };
 
 /** The stage at one moment, as it is drawn. */
 export class Picture {
@@ -14,14 +14,17 @@ export class Picture {
 
   static async of(page: Page): Promise<Picture> {
     const { sentence, sprites, isCut } = await page.getByTestId('stage').evaluate((stage: Element) => {
-      const lanes = [...stage.querySelectorAll('[data-testid=lane]')].map((lane) => lane.getBoundingClientRect());
+      const lanes = [...stage.querySelectorAll('.is-lane')];
       return {
         sentence: stage.querySelector('[data-testid=stage-caption]')?.textContent ?? '',
         isCut: stage.querySelector('.is-cut') !== null,
         sprites: [...stage.querySelectorAll<HTMLElement>('.shop-sprites > *')].map((sprite) => {
           const box = sprite.getBoundingClientRect();
           const [x, y] = [box.x + box.width / 2, box.y + box.height / 2];
-          const lane = lanes.findIndex(({ left, right, top, bottom }) => left < x && x < right && top < y && y < bottom);
+          const lane = lanes.find((it) => {
+            const { left, right, top, bottom } = it.getBoundingClientRect();
+            return left < x && x < right && top < y && y < bottom;
+          })?.textContent ?? undefined;
           return { ...sprite.dataset, classes: [...sprite.classList], text: sprite.textContent ?? '', lane, y };
         }),
       };
@@ -77,18 +80,20 @@ export class Picture {
 type Claim = [RegExp, (picture: Picture, first: string, second: string, third: string) => boolean];
 
 const REQUESTS: Claim[] = [
-  [/^Orders (\d+) and (\d+) read the same version/, (it, one, other) => /read v/.test(it.beside(one)) && it.beside(one) === it.beside(other)],
-  [/UPDATE of order (\d+) asked for version (\d+)/, (it, order, version) => it.beside(order).includes('conflict') && !it.sprites.some(({ text }) => text === `version ${version}`)],
-  [/^Order (\d+) hits a conflict/, (it, order) => it.beside(order).includes('commits') && it.shows('retry')],
+  [/^Orders (\d+) and (\d+) both (read \d+)/, (it, one, other, read) => [one, other].every((order) => it.beside(order).includes(read))],
+  [/UPDATE of order (\d+) asked for (version \d+)/, (it, order, version) => it.beside(order).includes('conflict') && it.shows(`${version} is old`)],
+  [/row has changed since order (\d+)/, (it, order) => it.beside(order).includes('conflict')],
+  [/^Order (\d+) fails/, (it, order) => it.beside(order).includes('failed')],
+  [/^Order (\d+) hits a conflict/, (it, order) => it.beside(order).includes('wrote') && it.shows('conflict', 'retry')],
   [/^Order (\d+) found the stock locked/, (it, order) => it.beside(order).includes('wait')],
-  [/^Order (\d+) waited for the lock/, (it, order) => ['waited', 'commits'].every((word) => it.beside(order).includes(word))],
-  [/in one UPDATE/, (it) => it.shows('commits') && !it.shows('read')],
+  [/^Order (\d+) waited for the lock/, (it, order) => ['waited', 'wrote'].every((word) => it.beside(order).includes(word))],
+  [/in one UPDATE/, (it) => it.shows('amount - 1') && !it.shows('read')],
   [/order (\d+) overwrites the write of order (\d+),/, (it, one, other) => /overwrites|wrote/.test(it.beside(one)) && /commits|overwrites|wrote/.test(it.beside(other))],
   [/order (\d+) overwrites the write of another/, (it, order) => /overwrites|wrote/.test(it.beside(order)) && it.shows('update lost')],
   [/^Order (\d+) finds no unit/, (it, order) => it.beside(order).includes('sold out') && it.shows('0 left')],
   [/new orders fail/, (it) => it.shows('failed') && !it.shows('commits')],
   [/response to order (\d+) is lost/, (it, order) => it.beside(order).includes('commits') && it.shows('response lost')],
-  [/retry gets order (\d+) again/, (it, order) => it.beside(order).includes('replayed') && it.count('commits') === 1],
+  [/retry gets order (\d+) again/, (it, order) => it.beside(order).includes('key is known') && it.count('commits') === 1],
   [/places order (\d+), although order (\d+)/, (it, second, first) => it.beside(second).includes('second order') && it.beside(first).includes('commits')],
 ];
 
@@ -96,9 +101,7 @@ const CLOSE_UPS: Claim[] = [
   [/(\d+) sold, \w+ the stock fell by (\d+)/, (it, sold, fall) => it.hasSold(sold, fall)],
   [/orders (\d+) and (\d+) both read (\d+)/, (it, one, other, amount) => it.chipsIn('mutex').length === 2 && [one, other].every((order) => it.beside(order).includes(`read ${amount}`))],
   [/orders (\d+) and (\d+) each sold a unit, and both wrote (\d+)/, (it, one, other, amount) => [one, other].every((order) => it.beside(order).includes(`wrote ${amount}`))],
-  [/Neither mutex/, (it) => it.count('mutex') === 2],
   [/^Order (\d+) waited for the mutex.* (\d+)\./, (it, order, amount) => it.beside(order).includes(`read ${amount}`) && it.shows(`${amount} left`)],
-  [/follow, one at a time/, (it) => it.count('mutex') === 1 && it.chipsIn('mutex').length <= 1],
   [/this product goes to (writer \d)/, (it, writer) => it.shows(`${writer}: 1 done`) && it.chipsIn('writer').length === 1],
   [/^Every (\w+) order goes to writer/, (it, product) => it.count(`queue for ${product}`) === 1 && it.chipsIn('queue').length > 1],
   [/^Order (\d+) is for a (\w+)/, (it, order, product) => it.chipsIn('queue').some(({ text }) => text === `#${order} ${product}`)],
@@ -110,7 +113,7 @@ const CLOSE_UPS: Claim[] = [
   [/^Order (\d+) takes a unit and commits: (\d+ left)/, (it, order, left) => it.shows(`#${order} placed`, left)],
   [/rollback. Order (\d+) is cancelled/, (it, order) => it.shows('declined', `#${order} cancelled`)],
   [/returns the unit of order \d+: (\d+) left/, (it, left) => it.shows(`${left} left`, `${left} → ${Number(left) - 1} → ${left}`)],
-  [/Nothing returns the unit/, (it) => it.shows('1 unit stranded', 'no undo')],
+  [/Nothing returns the unit/, (it) => it.shows('unit stranded', 'no undo')],
 ];
 
 const EVENTS: Claim[] = [
@@ -118,7 +121,10 @@ const EVENTS: Claim[] = [
   [/drains the outbox/, (it) => !it.isCut && it.chipsIn('partition').length + it.chipsIn('applied').length > 0],
   [/” of order \d+ is lost/, (it) => it.isIn('lost')],
   [/nothing remembers/, (it) => !it.isCut && it.chipsIn('lost').length > 0],
-  [/has put .* into the outbox/, (it) => it.shows('crash') && it.isIn('outbox', 'partition', 'consumer', 'applied')],
+  [/has put .* into the outbox/, (it) => it.shows('2.\u00a0crash') && it.isIn('outbox', 'partition', 'consumer', 'applied')],
+  [/relay has published/, (it) => it.isIn('applied') && it.rows('parcel') === 1],
+  [/no parcel leaves/, (it) => it.rows('shipped') === 1 && it.chipsIn('lost').length === 1 && it.rows('parcel') === 0],
+  [/dead-letter queue, while order (\d+)/, (it, other) => it.isIn('dead-letter') && it.chipsIn('applied').some(({ order }) => order === other)],
   [/relay crashes/, (it) => it.shows('crash') && it.isIn('outbox')],
   [/consumer crashes/, (it) => it.shows('crash') && it.isIn('partition') && it.isIn('applied')],
   [/network duplicates/, (it) => it.event('partition').some(({ classes }) => classes.includes('is-copy'))],
@@ -131,16 +137,16 @@ const EVENTS: Claim[] = [
   [/keeps it out of the view/, (it) => it.isIn('ignored') && it.rows('shipped') === 1],
   [/^“(\w+)”.* comes late, and overwrites “(\w+)”/, (it, late, newer) => it.rows(late) === 1 && it.event('applied', newer).length === 1],
   [/and stalls/, (it) => it.isIn('consumer') && it.shows('stalls')],
-  [/kept their order|leaves the buffer/, (it) => it.chipsIn('applied').length === 3 && it.rows('shipped') === 1],
+  [/kept their order|leaves the buffer/, (it) => it.isIn('applied') && it.event('applied', 'paid').length === 1 && it.rows('shipped') === 1],
   [/Another one gets/, (it) => it.event('consumer').length === 2],
   [/consumer wakes up/, (it) => it.isIn('consumer') && !it.shows('stalls')],
-  [/(?:waits in|goes to) partition (\d)/, (it, lane) => it.event('partition')[0]?.lane === Number(lane)],
+  [/(?:waits in|goes to) partition (\d)/, (it, lane) => it.event('partition')[0]?.lane?.endsWith(lane) === true],
   [/in the buffer for version (\d)/, (it, version) => it.isIn('buffer') && it.shows(`v${version} is missing`)],
   [/the missing version (\d)/, (it, version) => it.rows(`v${version}`) === 1 && it.chipsIn('buffer').length > 0],
   [/stuck until you redrive “(\w+)”/, (it, dead) => it.isIn('buffer') && it.event('dead-letter', dead).length === 1],
-  [/cannot read/, (it) => it.isIn('partition') && it.shows('unreadable')],
+  [/cannot read/, (it) => it.isIn('partition') && (it.shows('unreadable') || it.shows('failed once'))],
   [/becomes a dead letter/, (it) => it.isIn('dead-letter')],
-  [/^“(\w+)”.* (?:can be read now|is applied: the view says)/, (it, status) => it.isIn('applied') && it.rows(status) === 1],
+  [/“(\w+)”.* (?:can be read now|is applied: the view says)/, (it, status) => it.isIn('applied') && it.rows(status) === 1],
 ];
 
 /** Whether a picture bears its sentence out; undefined for a sentence that is not listed here. */

@@ -11,12 +11,12 @@ const LOOK_MS = 500;
 
 /** By title, the settings of a shop and the triggers that are pressed in it. */
 const SHOPS: Record<string, [string, ...Press[]]> = {
-  'protected requests': ['', ['burst', /retries|no unit/], ['lose-response', /key matches/], ['decline-payment', /second transaction/], ['restock', /added/]],
+  'protected requests': ['', ['burst', /No order overwrote/], ['lose-response', /key matches/], ['decline-payment', /second transaction/], ['restock', /added/]],
   'unprotected requests': ['stock=none&requests=none&compensation=none', ['burst', /Lost update/], ['lose-response', /although/], ['decline-payment', /Nothing returns/]],
-  'a row lock': ['stock=row-lock', ['burst', /waited for the lock|no unit/]],
-  'an atomic update': ['stock=atomic-update', ['burst', /one UPDATE/]],
+  'a row lock': ['stock=row-lock', ['burst', /No order overwrote/]],
+  'an atomic update': ['stock=atomic-update', ['burst', /No order overwrote/]],
   'a mutex on one replica': ['stock=mutex', ['burst', /share the mutex/]],
-  'a mutex on two replicas': ['stock=mutex&replicas=2', ['burst', /only its own replica/]],
+  'a mutex on two replicas': ['stock=mutex&replicas=2', ['burst', /only its own server/]],
   'a fenced lock': ['stock=distributed-lock', ['pause-holder', /2 sold, and the stock fell by 2/]],
   'an unfenced lock': ['stock=unfenced-lock', ['pause-holder', /2 sold, but the stock fell by 1/]],
   'single writers': ['stock=single-writer', ['burst', /needs no lock/], ['hot-key', /waited behind/]],
@@ -27,8 +27,8 @@ const SHOPS: Record<string, [string, ...Press[]]> = {
   'a shared queue': ['ordering=last-write-wins&routing=shared-queue', ['slow-consumer', /overwrites/]],
   'a buffer': ['ordering=buffer', ['reorder', /leaves the buffer/], ['add-partition', /leaves the buffer/], ['poison', /stuck/], ['redrive', /leaves the buffer/]],
   'held events': ['', ['hold', /You are the network/], ['release', /view says shipped/]],
-  'an outbox': ['', ['crash service', /into the outbox/], ['cut broker', /still commit/], ['duplicate', /until you restore/], ['restore broker', /drains|drops/]],
-  'no outbox': ['publishing=after-commit', ['crash service', /is lost/], ['cut broker', /is lost/], ['restore broker', /nothing remembers/]],
+  'an outbox': ['', ['crash service', /from the outbox/], ['cut broker', /still commit/], ['duplicate', /until you restore/], ['restore broker', /drains|drops/]],
+  'no outbox': ['publishing=after-commit', ['crash service', /no parcel/], ['cut broker', /is lost/], ['restore broker', /nothing remembers/]],
   'no database': ['store=postgres', ['cut database', /orders fail/], ['restore database', /is back|drops/]],
 };
 

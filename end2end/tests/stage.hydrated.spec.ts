@@ -7,10 +7,10 @@ import { isLive, open, rows, settled, status, stopShop, systemPath, violations }
 type Scene = { trigger: string; off: string; protectedEnd: string; openEnd: string; isInMenu?: boolean };
 
 const SCENES: Scene[] = [
-  { trigger: 'burst', off: 'stock=none', protectedEnd: 'applied', openEnd: 'applied' },
+  { trigger: 'burst', off: 'stock=none', protectedEnd: 'service', openEnd: 'service' },
   { trigger: 'duplicate', off: 'dedup=none', protectedEnd: 'dropped', openEnd: 'applied' },
   { trigger: 'reorder', off: 'ordering=last-write-wins', protectedEnd: 'ignored', openEnd: 'applied' },
-  { trigger: 'lose-response', off: 'requests=none', protectedEnd: 'applied', openEnd: 'applied' },
+  { trigger: 'lose-response', off: 'requests=none', protectedEnd: 'service', openEnd: 'service' },
   { trigger: 'crash-service', off: 'publishing=after-commit', protectedEnd: 'applied', openEnd: 'lost' },
   { trigger: 'slow-consumer', off: 'routing=shared-queue&ordering=last-write-wins', protectedEnd: 'applied', openEnd: 'applied' },
   { trigger: 'crash-relay', off: 'dedup=none', protectedEnd: 'dropped', openEnd: 'applied', isInMenu: true },
@@ -47,9 +47,14 @@ async function matchesTables(lab: Lab): Promise<void> {
   await settled(page);
   const [views, shipments] = [await rows(page, 'order_view'), await rows(page, 'shipments')];
   const shownViews = lab.at('stage').locator('[data-key^="view-"]');
-  const statuses = (await ordersOf(shownViews)).map((order) => `#${order} ${views.find((row) => row.order_id === order)?.status}`);
-  expect(statuses.length).toBeGreaterThan(0);
-  await expect(shownViews).toHaveText(statuses);
+  const statusOf = (order: number): RegExp => new RegExp(`^#${order} ${views.find((row) => row.order_id === order)?.status}`);
+  await expect(shownViews).toHaveText((await ordersOf(shownViews)).map(statusOf));
+  // A close-up shows only the tables that its scene is about.
+  const placed = await ordersOf(lab.at('stage').locator('.shop-row'));
+  expect((await rows(page, 'orders')).map((row) => row.id)).toEqual(expect.arrayContaining(placed));
+  const amounts = await lab.at('stage').locator('.shop-amount').allTextContents();
+  expect((await rows(page, 'stock')).map((row) => `${row.amount} left`)).toEqual(expect.arrayContaining(amounts));
+  expect(placed.length + amounts.length).toBeGreaterThan(0);
   const shipped = await ordersOf(chips(page, '[data-version="3"][data-place="applied"]'));
   for (const order of new Set(await ordersOf(chips(page, '[data-version]')))) {
     expect(shipped.filter((it) => it === order).length, `shipments of ${order}`).toBe(shipments.filter((row) => row.order_id === order).length);
@@ -108,7 +113,7 @@ test.describe('with chips that jump', () => {
     await lab.at('trigger-poison').click();
     await expect(chips(page, '[data-place="dead-letter"]')).toHaveAttribute('data-version', '3');
     await lab.at('result-next').click();
-    await expect(chips(page, '[data-place="applied"]')).toHaveCount(3);
+    await expect(chips(page, '[data-place="applied"][data-version="3"]')).toHaveCount(1);
     await matchesTables(lab);
   });
 

@@ -58,11 +58,23 @@ pub fn stage(player: Player, around: Memo<Surroundings>, extras: Option<Extras>)
                     style=text(move || format!("--orders:{}", shown.with(|shown| shown.orders)))
                 >
                     {backdrop::backdrop(around, shown)}
-                    <div style=text(move || format!("--move:{}ms", player.move_ms.get()))>
-                        {layer::layer(Arc::new(move || player.sprites.get()))}
-                    </div>
+                    {sprites(player)}
                 </div>
             </div>
+        </div>
+    }
+    .into_any()
+}
+
+/// Renders only a scene's close-up. It fills its parent, which needs a definite size; on a phone it sets its own height.
+pub fn picture_alone(player: Player) -> AnyView {
+    view! { <div class="shop-alone" data-focus="close-up">{sprites(player)}</div> }.into_any()
+}
+
+fn sprites(player: Player) -> AnyView {
+    view! {
+        <div style=text(move || format!("--move:{}ms", player.move_ms.get()))>
+            {layer::layer(Arc::new(move || player.sprites.get()))}
         </div>
     }
     .into_any()

@@ -1,7 +1,7 @@
 //! Draws the fixed parts of the stage: the service, the outbox, the lanes, the consumers, the gates and the tables.
 
 use lab::names::{SHIPMENTS, VIEW};
-use lab::shop::{Lane, Ordering, Protection, Protections};
+use lab::shop::{Lane, Protection, Protections};
 use leptos::prelude::*;
 
 use super::layout::{CONSUMERS, Focus, OUTBOX_SLOTS, Part, Plan, Point, SIZE, Zone};
@@ -131,7 +131,7 @@ pub fn backdrop(around: Memo<Surroundings>, shown: RwSignal<Shown>) -> AnyView {
             <div class="shop-part shop-cut" style=area_style(plan, Part::Zone(Zone::Broker))><span>{words::CUT}</span></div>
             {(0..CONSUMERS).map(consumer).each()}
             {gate(Part::InboxGate, Protection::Dedup, inbox_gate)}
-            {gate(Part::VersionGate, Protection::Ordering, version_gate)}
+            {gate(Part::VersionGate, Protection::Ordering, words::version_gate)}
             {table(Part::Views, VIEW)}
             {table(Part::Shipments, SHIPMENTS)}
         </div>
@@ -143,14 +143,6 @@ pub fn backdrop(around: Memo<Surroundings>, shown: RwSignal<Shown>) -> AnyView {
 
 fn inbox_gate(protections: Protections) -> &'static str {
     if protections.is_on(Protection::Dedup) { words::INBOX_GATE } else { words::NO_INBOX }
-}
-
-const fn version_gate(protections: Protections) -> &'static str {
-    match protections.ordering {
-        Ordering::LastWriteWins => words::NO_VERSION_GATE,
-        Ordering::Buffer => words::BUFFER_GATE,
-        _ => words::VERSION_GATE,
-    }
 }
 
 fn heading(around: Memo<Surroundings>, plan: Memo<Plan>, zone: Zone) -> AnyView {

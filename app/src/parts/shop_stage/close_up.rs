@@ -3,11 +3,18 @@
 //! A close-up names its columns and rows (`grid`), and puts shapes into their cells (`shapes`).
 
 mod grid;
+mod order;
 mod shapes;
 
+pub mod copies;
+pub mod dead_letter;
+pub mod dual_write;
 pub mod lock_service;
+pub mod outage;
+pub mod overtaking;
 pub mod payment;
 pub mod race;
+pub mod retry;
 pub mod writers;
 
 use self::grid::Cell;

@@ -40,6 +40,8 @@ pub struct Beat {
     pub picture: Picture,
     /// The position of its sentence among those of the film.
     pub sentence: usize,
+    /// The journal entry of the last step that the picture shows.
+    pub seq: u64,
     pub duration_ms: u32,
     pace: Pace,
 }
@@ -64,17 +66,14 @@ struct Builder<'a> {
     scene: &'a Scene,
     film: Film,
     picture: Picture,
+    seq: u64,
     /// What has moved in the last beat.
     moved: Vec<Mover>,
 }
 
 impl Film {
     pub fn of(scene: &Scene) -> Self {
-        let mut steps = scene.steps();
-        if scene.is_brief && scene.subject() == Subject::Race {
-            let last_write = steps.iter().rposition(|played| played.step.stock.is_some());
-            steps.truncate(last_write.map_or(steps.len(), |index| index + 1));
-        }
+        let steps = scene.steps();
         let resumed = steps.partition_point(|played| played.step.seq <= scene.played_seq);
         let first = steps.iter().position(|played| (scene.script.begins_at)(scene, played.step));
         let (past, played) = steps.split_at(first.unwrap_or(steps.len()).max(resumed));
@@ -86,7 +85,9 @@ impl Film {
             }
         }
         let film = Self { beats: Vec::new(), sentences: vec![scene.script.opening.clone()], orders };
-        let mut builder = Builder { scene, film, picture: first_picture(scene, past), moved: Vec::new() };
+        let seq = past.last().map_or(0, |played| played.step.seq);
+        let mut builder =
+            Builder { scene, seq, film, picture: first_picture(scene, past), moved: Vec::new() };
         builder.push(Pace::Start);
         for step in played {
             builder.play(*step);
@@ -110,11 +111,14 @@ impl Film {
         &self.sentences[self.beat(index).sentence]
     }
 
-    /// The beat that shows a sentence best: its first, or for the opening the last in which no chip is on its way.
+    /// The beat that shows a sentence best. That is its first, but its last if it ends the film or is about many steps.
+    /// For the opening it is the last in which no chip is on its way.
     pub fn picture_of(&self, sentence: usize) -> usize {
         let mut beats = self.beats.iter();
         let found = match sentence {
             0 => beats.rposition(|beat| beat.sentence == 0 && beat.pace != Pace::Slow),
+            _ if sentence + 1 >= self.sentences.len() => None,
+            _ if self.sentences[sentence].is_running => beats.rposition(|beat| beat.sentence == sentence),
             _ => beats.position(|beat| beat.sentence == sentence),
         };
         found.unwrap_or_else(|| self.last_index())
@@ -175,12 +179,18 @@ impl Builder<'_> {
     fn push(&mut self, pace: Pace) {
         self.moved.clear();
         let sentence = self.film.sentences.len() - 1;
-        self.film.beats.push(Beat { picture: self.picture.clone(), sentence, duration_ms: 0, pace });
+        self.film.beats.push(Beat {
+            picture: self.picture.clone(),
+            sentence,
+            seq: self.seq,
+            duration_ms: 0,
+            pace,
+        });
     }
 
     fn join_or_push(&mut self, joins: bool, pace: Pace) {
         match self.film.beats.last_mut().filter(|_| joins) {
-            Some(beat) => beat.picture = self.picture.clone(),
+            Some(beat) => (beat.picture, beat.seq) = (self.picture.clone(), self.seq),
             None => self.push(pace),
         }
     }
@@ -199,28 +209,36 @@ impl Builder<'_> {
         self.film.caption(usize::MAX).tone
     }
 
-    fn play(&mut self, OrderStep { order, step }: OrderStep<'_>) {
+    fn play(&mut self, played: OrderStep<'_>) {
+        let OrderStep { order, step } = played;
         let (scene, mut after) = (self.scene, self.picture.clone());
         after.apply(order, step);
-        if after == self.picture {
-            return;
+        self.seq = step.seq;
+        // A close-up draws only some events of an order. The others take no time, and get no sentence.
+        let may_be_unseen = played.is_of_event() && scene.is_close_up();
+        if after == self.picture || may_be_unseen && scene.sprites(&after) == scene.sprites(&self.picture) {
+            self.picture = after;
+            return self.join_or_push(true, Pace::Plain);
         }
         let cue = Cue { scene, order, step, before: &self.picture, after: &after };
         let caption = (scene.script.tell)(&cue).or_else(|| moments::tell(&cue));
         let caption = caption.filter(|caption| self.deserves_telling(&cue, caption));
         let is_followed = match (scene.subject(), step.kind) {
             (Subject::Race, StepKind::Committed) => self.picture.sold() == 0,
-            (Subject::Outage, StepKind::Committed) | (Subject::Recovery, StepKind::Published) => true,
+            (Subject::Outage, StepKind::Committed)
+            | (Subject::Outage | Subject::Recovery, StepKind::Published) => true,
             _ => false,
         };
-        if (is_followed || caption.is_some()) && !scene.is_close_up() && self.picture.approach(order, step) {
+        let is_relayed = is_followed && step.kind == StepKind::Published && caption.is_none();
+        let shows_approach = if scene.is_close_up() { is_relayed } else { is_followed || caption.is_some() };
+        if shows_approach && self.picture.approach(order, step) {
             // The next row leaves the outbox while the one before it enters its partition.
             self.join_or_push(step.kind == StepKind::Published && self.last_pace() == Pace::Slow, Pace::Slow);
         }
         self.picture = after;
         let mover = Mover { order, version: step.version.filter(|_| step.stock.is_none()) };
         match caption {
-            Some(caption) => self.say(caption),
+            Some(caption) => self.say(Caption { order: caption.order.or(Some(order)), ..caption }),
             None if is_followed => self.push(Pace::Slow),
             None => self.join_or_push(self.can_join(mover), Pace::Plain),
         }

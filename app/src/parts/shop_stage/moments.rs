@@ -15,6 +15,7 @@ pub fn tell(cue: &Cue<'_>) -> Option<Caption> {
             requests::lost_update(cue.order, other.map(|other| other.order))
         }
         StepKind::SoldOut if !cue.scene.is_close_up() => requests::sold_out(cue.order),
+        StepKind::Failed => requests::failed(cue.order),
         StepKind::PublishFailed if cue.was_in(Place::Sending) => events::lost_in_outage(event),
         StepKind::Crashed => match step.process? {
             Process::Service if cue.was_in(Place::Sending) => events::lost_in_crash(event),

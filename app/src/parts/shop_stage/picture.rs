@@ -3,7 +3,7 @@
 mod request;
 mod tables;
 
-use lab::shop::{Process, StepKind, TraceStep};
+use lab::shop::{Process, StepKind, TraceStep, ViewChange};
 
 pub use self::request::{Lease, Request};
 use self::tables::{Shipment, ViewRow};
@@ -58,7 +58,17 @@ impl Place {
         }
     }
 
-    pub const fn is_before_broker(self) -> bool {
+    /// Whether the broker has not got the event.
+    pub const fn is_unpublished(self) -> bool {
+        self.is_before_broker() || matches!(self, Self::Lost)
+    }
+
+    /// Whether a consumer has committed an outcome for the event.
+    pub const fn is_handled(self) -> bool {
+        matches!(self, Self::Applied | Self::Dropped(_) | Self::Ignored(_) | Self::Buffer)
+    }
+
+    const fn is_before_broker(self) -> bool {
         matches!(self, Self::Sending | Self::Outbox | Self::AtRelay)
     }
 
@@ -106,9 +116,21 @@ pub struct EventChip {
     pub since_seq: u64,
     /// The kind of its last step.
     pub last: StepKind,
+    /// The kinds of the steps that have moved this copy, oldest first.
+    pub steps: Vec<StepKind>,
+    /// Whether the event committed as a row of the outbox.
+    pub in_outbox: bool,
+    /// The write of this copy to `order_view`.
+    pub view: Option<ViewChange>,
+    /// The id of the row that this copy added to `shipments`.
+    pub shipment: Option<u64>,
 }
 
 impl EventChip {
+    pub fn has_taken(&self, kind: StepKind) -> bool {
+        self.steps.contains(&kind)
+    }
+
     pub const fn name(&self) -> EventName {
         EventName { order: self.order, version: self.version, is_cancelled: self.is_cancelled }
     }
@@ -158,6 +180,21 @@ impl Picture {
         self.requests.iter().find(|request| request.order == order)
     }
 
+    /// The copies of an event, the original first.
+    pub fn copies(&self, order: u64, version: u8) -> impl Iterator<Item = &EventChip> {
+        self.events.iter().filter(move |chip| (chip.order, chip.version) == (order, version))
+    }
+
+    /// The original of an event.
+    pub fn event(&self, order: u64, version: u8) -> Option<&EventChip> {
+        self.copies(order, version).next()
+    }
+
+    /// The event of an order's latest commit.
+    pub fn newest_event(&self, order: u64) -> Option<&EventChip> {
+        (1..=LAST_VERSION).rev().find_map(|version| self.event(order, version))
+    }
+
     /// The stock row of the first request's product.
     pub fn stock(&self) -> Option<&StockLine> {
         self.tables.stock_of(&self.requests.first()?.product)
@@ -175,7 +212,7 @@ impl Picture {
 
     /// Whether a copy of an event is in a place of this kind.
     pub fn has(&self, order: u64, version: u8, is_meant: impl Fn(Place) -> bool) -> bool {
-        self.events.iter().any(|chip| (chip.order, chip.version) == (order, version) && is_meant(chip.place))
+        self.copies(order, version).any(|chip| is_meant(chip.place))
     }
 
     /// Moves a chip up to the row, the relay or the gate that takes this step. False if the step has none.
@@ -301,7 +338,7 @@ impl Picture {
 
     fn add(&mut self, order: u64, step: &TraceStep, place: Place) {
         let version = step.version.unwrap_or(1);
-        let copy = self.events.iter().filter(|chip| (chip.order, chip.version) == (order, version)).count();
+        let copy = self.copies(order, version).count();
         self.events.push(EventChip {
             order,
             version,
@@ -311,6 +348,10 @@ impl Picture {
             place,
             since_seq: step.seq,
             last: step.kind,
+            steps: vec![step.kind],
+            in_outbox: step.in_outbox,
+            view: step.view,
+            shipment: step.shipment,
         });
     }
 
@@ -322,6 +363,8 @@ impl Picture {
                 let since_seq = if step.kind == StepKind::Rejected { 0 } else { step.seq };
                 (chip.place, chip.since_seq, chip.last) = (place, since_seq, step.kind);
                 chip.partition = step.partition.unwrap_or(chip.partition);
+                (chip.view, chip.shipment) = (step.view, step.shipment);
+                chip.steps.push(step.kind);
             }
             None => self.add(order, step, place),
         }

@@ -11,11 +11,14 @@ use super::picture::{Place, Tables};
 use super::scene::Scene;
 use super::script::Subject;
 use super::sprite::Sprite;
-use crate::words::dashboard::stage::{self as words, Caption, Tone};
+use crate::words::dashboard::stage::{self as words, Caption};
 
 /// A chip's move takes at least and at most this long, in milliseconds.
 const MOVE_MS_MIN: u32 = 180;
 const MOVE_MS_MAX: u32 = 420;
+
+/// The time to read a verdict, in milliseconds.
+const VERDICT_MS: u32 = 3_000;
 
 /// What the stage shows besides its sprites.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -24,6 +27,10 @@ pub struct Shown {
     pub action: Option<u64>,
     pub subject: Subject,
     pub caption: Caption,
+    /// The journal entry of the last step that the picture shows; 0 before the first.
+    pub seq: u64,
+    /// The order that the sentence is about, or else the scene's main order.
+    pub order: Option<u64>,
     pub plan: Plan,
     /// The protection that the scene is about, in words, and whether it is on.
     pub guard: Option<(String, bool)>,
@@ -93,6 +100,7 @@ pub struct Player {
     pub sentences: RwSignal<Vec<Caption>>,
     /// The position of the current one among them.
     pub sentence: RwSignal<usize>,
+    sentence_count: RwSignal<usize>,
     pub move_ms: RwSignal<u32>,
     pub is_paused: RwSignal<bool>,
     /// Whether every step that has arrived was played.
@@ -101,10 +109,13 @@ pub struct Player {
 
 fn shown(Playback { scene, film, index, .. }: &Playback) -> Shown {
     let beat = film.beat(*index);
+    let is_outage = matches!(scene.subject(), Subject::Outage | Subject::Recovery);
     let drawn = film.orders.len();
     Shown {
         action: scene.action,
-        subject: scene.subject(),
+        subject: if scene.is_broker_back(&beat.picture) { Subject::Recovery } else { scene.subject() },
+        seq: beat.seq,
+        order: film.caption(*index).order.or(film.orders.first().copied()),
         plan: scene.plan(&beat.picture),
         caption: film.caption(*index).clone(),
         guard: scene.script.guard.map(|guard| {
@@ -123,7 +134,7 @@ fn shown(Playback { scene, film, index, .. }: &Playback) -> Shown {
         crashed: beat.picture.crashed.map(|crash| crash.process),
         orders: drawn,
         has_held: beat.picture.count(Place::Held) > 0,
-        unsent: if scene.is_close_up() { 0 } else { beat.picture.count(Place::Outbox) },
+        unsent: if scene.is_close_up() && !is_outage { 0 } else { beat.picture.count(Place::Outbox) },
     }
 }
 
@@ -151,6 +162,7 @@ impl Player {
             shown: RwSignal::new(shown(&playback)),
             sentences: RwSignal::new(playback.sentences()),
             sentence: RwSignal::new(playback.sentence()),
+            sentence_count: RwSignal::new(playback.film.sentences.len()),
             move_ms: RwSignal::new(MOVE_MS_MIN),
             is_paused: RwSignal::new(false),
             has_ended: RwSignal::new(true),
@@ -162,9 +174,14 @@ impl Player {
         self.playback.with_value(|playback| read(&playback.scene))
     }
 
-    /// How long the tour shows the scene's last picture, in milliseconds. A protection at work gets the longest look.
-    pub fn tour_pause_ms(self) -> u32 {
-        self.shown.with_untracked(|shown| if shown.caption.tone == Tone::Good { 900 } else { 200 })
+    /// The number of sentences in the whole film so far, played or not (tracked).
+    pub fn sentence_count(self) -> usize {
+        self.sentence_count.get()
+    }
+
+    /// How long the tour shows the scene's last picture with its verdict, in milliseconds.
+    pub const fn tour_pause_ms(self) -> u32 {
+        VERDICT_MS
     }
 
     /// The rows with which the scene ends, for the next one.
@@ -278,6 +295,7 @@ impl Player {
         let (sprites, shown) = self.playback.with_value(|playback| (playback.sprites(), shown(playback)));
         change(self.sprites, sprites);
         change(self.shown, shown);
+        change(self.sentence_count, self.playback.with_value(|playback| playback.film.sentences.len()));
         change(self.sentences, self.playback.with_value(Playback::sentences));
         change(self.sentence, self.playback.with_value(Playback::sentence));
     }

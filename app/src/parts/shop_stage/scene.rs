@@ -4,16 +4,18 @@ use std::collections::BTreeMap;
 
 use lab::event::Value;
 use lab::names::STOCK;
+use lab::shop::scenes::SceneSpec;
 use lab::shop::{
     Action, ActionResult, Ordering, Protection, Protections, StepKind, StockRow, Trace, TraceFrame, TraceStep,
 };
 
 use super::layout::{CONSUMERS, Focus, Plan};
 use super::overview;
-use super::picture::{Picture, Request, StockLine, Tables};
+use super::picture::{LAST_VERSION, Picture, Request, StockLine, Tables};
 use super::script::{Script, Shot, Subject};
 use super::sprite::Sprite;
 use super::triggers;
+use crate::words::dashboard::stage::openings;
 
 /// What the tables and the audit say about all orders of a trigger, drawn or not.
 #[derive(Debug, Clone, Default)]
@@ -57,8 +59,12 @@ pub struct Scene {
     pub findings: Findings,
     /// The steps up to this journal entry were played in the scene that this one continues.
     pub played_seq: u64,
-    /// Whether the scene is part of the tour. It then skips its lead-in, and tells only its opening and its outcome.
+    /// Whether the scene is part of the tour. It then tells only its opening and its outcome.
     pub is_brief: bool,
+    /// Whether the scene is a side from the registry, which keeps its close-up whatever happens.
+    pub is_side: bool,
+    /// Whether a second press has ended the fault of that side.
+    pub is_fault_over: bool,
     /// The rows that earlier scenes have left.
     pub earlier: Tables,
     /// An order of an earlier scene whose events still wait in the outbox.
@@ -80,6 +86,8 @@ impl Scene {
             findings: Findings::default(),
             played_seq: 0,
             is_brief: false,
+            is_side: false,
+            is_fault_over: false,
             earlier: Tables::default(),
             unsent: None,
         }
@@ -95,14 +103,30 @@ impl Scene {
         Self { action: Some(action), script: triggers::script(trigger), ..Self::idle(protections) }
     }
 
-    /// The scene with which a lesson opens, still without traces.
-    pub fn for_lesson(result: &ActionResult) -> Self {
-        Self {
-            action: Some(result.action),
-            script: triggers::for_lesson(result),
-            replicas: result.replicas,
-            ..Self::idle(result.protections)
+    /// One side of a scene from the registry, with all its presses so far. Without results it is unplayed.
+    pub fn of_side(
+        spec: &'static SceneSpec,
+        side: usize,
+        results: &[ActionResult],
+        traces: &[Trace],
+    ) -> Self {
+        let Some(side) = spec.sides.get(side) else { return Self::idle(Protections::ON) };
+        let mut scene = Self {
+            action: results.first().map(|result| result.action),
+            script: side.presses.first().map_or_else(triggers::idle, triggers::script),
+            replicas: side.replicas,
+            is_side: true,
+            is_fault_over: results.len() > 1,
+            ..Self::idle(side.protections)
+        };
+        match results.last() {
+            Some(result) => {
+                scene.traces = traces.to_vec();
+                scene.take_findings(result);
+            }
+            None => scene.script.opening = openings::unplayed(spec.button),
         }
+        scene
     }
 
     /// Brings the scene up to date with its result.
@@ -122,6 +146,26 @@ impl Scene {
 
     pub const fn subject(&self) -> Subject {
         self.script.subject
+    }
+
+    /// The order whose last event met a crash, or else the first. A crash can strike background orders too.
+    pub fn main_order(&self) -> Option<u64> {
+        let is_crash =
+            |step: &TraceStep| step.kind == StepKind::Crashed && step.version == Some(LAST_VERSION);
+        let crashed = self.traces.iter().find(|trace| trace.steps.iter().any(is_crash));
+        crashed.or(self.traces.first()).map(|trace| trace.order_id)
+    }
+
+    /// Whether an order's id picks the partition of its events.
+    pub fn has_keys(&self) -> bool {
+        self.protections.is_on(Protection::Routing)
+    }
+
+    /// Whether an outage has ended in a picture. No step says so: the first publish shows it, or else the film's end.
+    pub fn is_broker_back(&self, picture: &Picture) -> bool {
+        let is_shown = picture.is_last || picture.events.iter().any(|chip| !chip.place.is_unpublished());
+        self.subject() == Subject::Recovery
+            || self.subject() == Subject::Outage && self.is_fault_over && is_shown
     }
 
     /// The number of the trigger's orders, drawn or not.
@@ -170,11 +214,7 @@ impl Scene {
 
     /// Adds a frame's steps, unless the scene has no room for its order or has missed its earlier steps.
     pub fn add(&mut self, frame: TraceFrame) {
-        let has_room = if self.is_close_up() {
-            (self.traces.len() as u64) < *lab::shop::BURST_CLIENTS.end()
-        } else {
-            self.traces.len() < self.script.drawn_max
-        };
+        let has_room = self.traces.len() < self.script.drawn_max;
         match self.traces.iter_mut().find(|known| known.order_id == frame.trace.order_id) {
             Some(known) if frame.from == 0 => *known = frame.trace,
             Some(known) if frame.from == known.steps.len() => known.steps.extend(frame.trace.steps),

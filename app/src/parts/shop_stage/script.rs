@@ -41,6 +41,20 @@ pub enum Shot {
 }
 
 impl Shot {
+    /// A close-up, unless a protection was switched in mid-scene: its gates would be wrong for some orders.
+    pub fn close_up(scene: &Scene, close_up: &'static CloseUp) -> Self {
+        if scene.is_side || scene.findings.switched.is_empty() {
+            Self::CloseUp(close_up)
+        } else {
+            Self::Whole
+        }
+    }
+
+    /// The same for a close-up of events that must reach the broker.
+    pub fn behind_broker(scene: &Scene, close_up: &'static CloseUp) -> Self {
+        if scene.is_broker_cut && !scene.is_side { Self::Whole } else { Self::close_up(scene, close_up) }
+    }
+
     /// The shot of a scene in which an event may come early.
     pub fn with_buffer(scene: &Scene) -> Self {
         if scene.protections.ordering == Ordering::Buffer { Self::Delivery } else { Self::Whole }
@@ -79,13 +93,13 @@ pub struct Script {
     /// The sentence that sums up the last picture.
     pub ending: fn(&Scene, &Picture) -> Option<Caption>,
     pub shot: fn(&Scene) -> Shot,
-    /// Further labels for a picture.
+    /// Further labels for a picture of the whole shop.
     pub marks: Draw,
     /// Finds the first step that is played. The steps before it are part of the first picture.
     pub begins_at: fn(&Scene, &TraceStep) -> bool,
     /// The number of orders that the trigger is known to place.
     pub orders: u64,
-    /// The most orders that are drawn, except in a close-up.
+    /// The most orders whose traces the scene keeps.
     pub drawn_max: usize,
 }
 

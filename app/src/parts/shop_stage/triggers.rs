@@ -17,9 +17,9 @@ mod reorder;
 mod slow_consumer;
 mod upkeep;
 
-use lab::shop::{Action, ActionResult, StepKind, Trigger};
+use lab::shop::{Action, ActionResult, Trigger};
 
-use super::script::{Script, Shot, Subject};
+use super::script::{Script, Subject};
 use crate::words::dashboard::result::{self, Outcome};
 use crate::words::dashboard::stage::openings;
 
@@ -119,24 +119,6 @@ pub fn verdict(result: &ActionResult) -> (Outcome, String) {
 /// The script of a trigger.
 pub fn script(action: &Action) -> Script {
     (of(action).script)(action)
-}
-
-/// The script of a trigger in a lesson, which shows only the part of the shop that it is about.
-pub fn for_lesson(result: &ActionResult) -> Script {
-    match result.trigger {
-        Action::Burst { clients: Some(2) } => burst::two_orders(),
-        Action::Redrive {} => Script { shot: |_| Shot::Delivery, ..poison::redrive() },
-        Action::AddPartition {}
-        | Action::Duplicate {}
-        | Action::Poison {}
-        | Action::Rebalance {}
-        | Action::Reorder {} => Script {
-            shot: |_| Shot::Delivery,
-            begins_at: |_, step| matches!(step.kind, StepKind::Published | StepKind::Delivered),
-            ..script(&result.trigger)
-        },
-        _ => script(&result.trigger),
-    }
 }
 
 /// The script of the empty stage.

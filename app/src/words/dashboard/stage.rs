@@ -56,7 +56,6 @@ texts! {
     REPEAT_IGNORED = "ignored";
     LOST_UPDATE = "update lost";
 
-    NEW = "new";
     BUFFER = "buffer";
     BUFFER_GATE = "next version only";
     PAUSED = "paused";
@@ -104,7 +103,7 @@ pub enum Tone {
 
 impl Tone {
     pub fn says(self, label: &str, text: impl Into<String>) -> Caption {
-        Caption { label: label.to_owned(), text: text.into(), tone: self, is_running: false }
+        Caption { label: label.to_owned(), text: text.into(), tone: self, order: None, is_running: false }
     }
 }
 
@@ -115,11 +114,17 @@ pub struct Caption {
     pub label: String,
     pub text: String,
     pub tone: Tone,
+    /// The order that the sentence is about.
+    pub order: Option<u64>,
     /// Whether the sentence is about many steps, so that the chips go on while it is read.
     pub is_running: bool,
 }
 
 impl Caption {
+    fn about(self, order: u64) -> Self {
+        Self { order: Some(order), ..self }
+    }
+
     fn running(self) -> Self {
         Self { is_running: true, ..self }
     }
@@ -184,6 +189,15 @@ pub fn switched(protection: Protection) -> String {
     format!("{} was switched", flow::switch_name(protection))
 }
 
+/// The name of the gate before the view.
+pub const fn version_gate(protections: Protections) -> &'static str {
+    match protections.ordering {
+        Ordering::LastWriteWins => NO_VERSION_GATE,
+        Ordering::Buffer => BUFFER_GATE,
+        _ => VERSION_GATE,
+    }
+}
+
 /// Says how many of a trigger's orders are on the stage.
 pub fn drawn(drawn: usize, all: u64) -> String {
     format!("{drawn} of {} orders drawn", number(all as f64))
@@ -211,7 +225,7 @@ pub fn stock_line(product: &str, amount: i64) -> String {
 
 /// The title of a replica; `index` counts from 0.
 pub fn replica(index: u8) -> String {
-    format!("replica {}", u32::from(index) + 1)
+    format!("server {}", u32::from(index) + 1)
 }
 
 /// The title of a writer; `index` counts from 0.
@@ -227,11 +241,6 @@ pub fn missing(version: u8) -> String {
 /// A version that has reached the view.
 pub fn version_applied(version: u8, has_waited: bool) -> String {
     if has_waited { format!("v{version} waited, applied") } else { format!("v{version} applied") }
-}
-
-/// The note that an event leaves in its partition.
-pub fn carried(version: u8) -> String {
-    format!("had {}", quoted(version))
 }
 
 /// The stock version that a request has read.

@@ -18,20 +18,30 @@ pub struct Size {
 }
 
 impl Size {
-    /// A column for an order's number, or for one word.
-    pub const WORD: Self = Self::new(80, 36);
+    /// A column for a word or two.
+    pub const WORD: Self = Self::new(90, 36);
     /// A column for a chip or a short label.
     pub const CHIP: Self = Self::new(130, 56);
     /// A column for a label of several words.
     pub const LABEL: Self = Self::new(200, 80);
     /// A column for a table with up to three lines.
     pub const TABLE: Self = Self::new(156, 80);
+    /// A column for three short lines.
+    pub const NOTES: Self = Self::new(130, 90);
+    /// A column for a table with one row on each trail.
+    pub const ROW: Self = Self::new(156, 40);
     pub const GATE: Self = Self::new(44, 30);
     /// A column or a row for a short arrow between two boxes.
     pub const ARROW: Self = Self::new(28, 18);
     /// A row for one trail.
     pub const TRAIL: Self = Self::new(80, 100);
-    /// A row that keeps two boxes apart.
+    /// A row for two trails with labels on both sides.
+    pub const TWO_TRAILS: Self = Self::new(240, 250);
+    /// A row for one line of text.
+    pub const LINE: Self = Self::new(44, 90);
+    /// A row for a trail with one word.
+    pub const RETURN: Self = Self::new(44, 56);
+    /// A column or a row that keeps two boxes apart.
     pub const GAP: Self = Self::new(10, 6);
 
     const fn new(wide: i32, narrow: i32) -> Self {
@@ -197,6 +207,12 @@ impl Cell {
     /// The line of text below this one.
     pub const fn below(self) -> Self {
         Self { line: self.line + 2, ..self }
+    }
+
+    /// Lines of text that are centred on this one, from the top.
+    pub fn lines(self, count: u8) -> impl Iterator<Item = Self> {
+        let count = count.cast_signed();
+        (0..count).map(move |index| Self { line: self.line + 2 * index + 1 - count, ..self })
     }
 
     /// The cell with its title.

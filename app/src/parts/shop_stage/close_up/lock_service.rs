@@ -22,21 +22,28 @@ struct Way {
     read: Column,
     write: Column,
     fence: Column,
+    stock: Column,
 }
 
 fn draw(scene: &Scene, picture: &Picture) -> Vec<Sprite> {
     let (mut sheet, is_fenced) = (Sheet::default(), scene.protections.stock != Stock::UnfencedLock);
-    let [service, holder, read, write, fence, stock] = Grid::WHOLE.columns([
-        Size::CHIP.titled(),
-        Size::TABLE,
-        Size::WORD,
-        Size::CHIP,
+    let [service, _, holder, _, read, write, fence, _, stock] = Grid::WHOLE.columns([
+        Size::ROW.titled(),
+        Size::GAP,
+        Size::TABLE.titled(),
+        Size::GAP,
+        Size::WORD.titled(),
+        Size::NOTES,
         Size::GATE,
+        Size::GAP,
         Size::TABLE.titled(),
     ]);
     let [all] = Grid::WHOLE.rows([Size::TRAIL.titled()]);
-    let (way, rows) = (Way { holder, read, write, fence }, all.split(HOLDERS + usize::from(is_fenced)));
+    let (way, rows) =
+        (Way { holder, read, write, fence, stock }, all.split(HOLDERS + usize::from(is_fenced)));
     sheet.part(service.at(all), labels::LOCK_SERVICE);
+    sheet.part(holder.at(all), labels::SERVICE);
+    sheet.part(read.to(stock).at(all), labels::DATABASE);
     // A holder raises the fence with the statement that reads the row.
     let raised = picture.leases.iter().rfind(|lease| lease.holder.read.is_some()).map(|lease| lease.token);
     sheet.gate(fence.at(all), rows[0], is_fenced, &labels::fence(is_fenced, raised));
@@ -87,7 +94,7 @@ impl Way {
         let Some(read) = holder.read else { return };
         sheet.station(self.read.at(row), &labels::read(read.amount, None));
         if let Some(written) = holder.wrote {
-            sheet.trail(tone_of_write(holder), start.centre(), self.fence.at(row).exit());
+            sheet.trail(tone_of_write(holder), start.centre(), self.stock.at(row).entry());
             sheet.mark(write, tone_of_write(holder), &labels::wrote(written.amount, None));
             if holder.has_overwritten {
                 sheet.note(write.above(), Tone::Bad, labels::WRITES_LAST);

@@ -61,7 +61,7 @@ fn draw(_: &Scene, picture: &Picture) -> Vec<Sprite> {
 
     let Some(chip) = cancelled else { return sheet.sprites };
     let (name, unsent) = (chip.name().chip(false), consumer.at(paying));
-    if chip.place.is_before_broker() || chip.place == Place::Lost {
+    if chip.place.is_unpublished() {
         sheet.event(unsent, chip, &name);
         sheet.note(unsent.below(), Tone::Plain, if is_stranded { words::LOST } else { labels::UNSENT });
         return sheet.sprites;

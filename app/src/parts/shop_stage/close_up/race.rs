@@ -28,7 +28,7 @@ const OPTIMISTIC_ORDERS: usize = 2;
 /// The number of replicas that are drawn. They matter only for the question of who shares a lock.
 pub fn replicas(scene: &Scene) -> u8 {
     let has_two = scene.replicas > 1 || scene.all_steps().any(|step| step.replica > Some(0));
-    if has_two && scene.protections.stock == Stock::Mutex { 2 } else { 1 }
+    if has_two && takes_lock(scene.protections.stock) { 2 } else { 1 }
 }
 
 fn orders_per_replica(scene: &Scene) -> usize {
@@ -77,6 +77,9 @@ fn draw(scene: &Scene, picture: &Picture) -> Vec<Sprite> {
     let [first, _, second] = grid.rows([server, Size::GAP.when(replicas > 1), server.when(replicas > 1)]);
     let (all, is_optimistic) = (first.to(second), way.protection == Stock::Optimistic);
     let trails = orders_per_replica(scene) + usize::from(is_optimistic);
+    if is_in_database(way.protection) {
+        sheet.part(way.wait.to(way.stock).at(all), labels::DATABASE);
+    }
     way.shared_gate(&mut sheet, all, first.split(trails)[0]);
     sales(&mut sheet, way.stock.at(all), scene, picture);
 
@@ -84,14 +87,20 @@ fn draw(scene: &Scene, picture: &Picture) -> Vec<Sprite> {
         let rows = room.split(trails);
         let is_numbered = replicas > 1 || way.protection == Stock::Mutex;
         let title = if is_numbered { words::replica(replica) } else { labels::SERVICE.to_owned() };
-        let last = if way.protection == Stock::RowLock { way.wait } else { way.write };
+        let last = if is_in_database(way.protection) { way.order } else { way.check };
         sheet.part(way.order.to(last).at(room), &title);
         if way.protection == Stock::Mutex {
             sheet.gate(way.lock.at(room), rows[0], true, labels::MUTEX);
         }
+        if scene.action.is_none() {
+            rows[..orders_per_replica(scene)].iter().for_each(|row| way.outline(&mut sheet, *row));
+        }
         for (index, order) in orders_of(scene, replica).into_iter().enumerate() {
             let Some(request) = picture.request(order) else { continue };
             let has_retried = is_optimistic && index > 0 && request.has_conflicted && request.retries > 0;
+            if request.has_overwritten && undrawn == 0 {
+                sheet.note(way.write.at(rows[index]).above(), Tone::Bad, words::OVERWRITES);
+            }
             if has_retried {
                 way.first_attempt(&mut sheet, request, rows[index], rows[index + 1]);
             }
@@ -105,16 +114,24 @@ const fn takes_lock(protection: Stock) -> bool {
     matches!(protection, Stock::Mutex | Stock::RowLock | Stock::DistributedLock | Stock::UnfencedLock)
 }
 
+/// Whether the orders first meet in the database, and not at a lock that the service takes.
+const fn is_in_database(protection: Stock) -> bool {
+    !takes_lock(protection) || matches!(protection, Stock::RowLock)
+}
+
 impl Way {
     fn new(grid: Grid, protection: Stock) -> Self {
         let has_lock = takes_lock(protection);
-        let [order, wait, lock, read, write, check, stock] = grid.columns([
-            Size::WORD.titled(),
-            Size::WORD.when(has_lock),
+        let is_in_database = is_in_database(protection);
+        let [order, _, wait, lock, read, write, check, _, stock] = grid.columns([
+            Size::CHIP.titled(),
+            Size::GAP.when(is_in_database),
+            if is_in_database { Size::WORD.when(has_lock).titled() } else { Size::WORD.when(has_lock) },
             Size::GATE.when(has_lock),
-            if has_lock { Size::CHIP } else { Size::LABEL },
-            if has_lock { Size::CHIP } else { Size::LABEL },
-            Size::GATE,
+            if has_lock { Size::WORD } else { Size::LABEL },
+            if has_lock { Size::TABLE } else { Size::LABEL },
+            Size::GATE.when(protection == Stock::Optimistic),
+            Size::ARROW,
             Size::TABLE.titled(),
         ]);
         Self { protection, order, wait, lock, read, write, check, stock }
@@ -124,11 +141,19 @@ impl Way {
     fn shared_gate(&self, sheet: &mut Sheet, all: Row, first_trail: Row) {
         let (column, name) = match self.protection {
             Stock::Optimistic => (self.check, words::VERSION_GATE),
-            Stock::RowLock => (self.lock, labels::DATABASE_LOCK),
+            Stock::RowLock => (self.lock, labels::LOCK),
             Stock::DistributedLock | Stock::UnfencedLock => (self.lock, labels::LOCK_SERVICE),
             _ => return,
         };
         sheet.gate(column.at(all), first_trail, true, name);
+    }
+
+    /// Draws the steps that an order will take, before the scene is played.
+    fn outline(&self, sheet: &mut Sheet, row: Row) {
+        sheet.dashed_trail(Tone::Plain, self.order.at(row).centre(), self.stock.at(row).entry());
+        sheet.station(self.order.at(row), labels::ORDER);
+        sheet.station(self.read.at(row), labels::READ);
+        sheet.station(self.write.at(row), labels::WRITE);
     }
 
     /// Draws a request's latest attempt.
@@ -140,7 +165,7 @@ impl Way {
             _ => "service",
         };
         let (start, write) = (self.order.at(row), self.write.at(row));
-        sheet.request(start, request.order, place, &words::number_of(request.order));
+        sheet.request(start, request.order, place, &words::order(request.order));
         if request.has_waited && takes_lock(self.protection) {
             let text = if request.last == StepKind::Waited { words::WAITS } else { labels::WAITED };
             sheet.mark(self.wait.at(row), Tone::Plain, text);
@@ -166,7 +191,7 @@ impl Way {
 
     /// Draws an attempt that met a conflict, and the way to its retry.
     fn first_attempt(&self, sheet: &mut Sheet, request: &Request, row: Row, retry: Row) {
-        sheet.imprint(self.order.at(row), request.order, &words::number_of(request.order));
+        sheet.imprint(self.order.at(row), request.order, &words::order(request.order));
         self.show_read(sheet, request.stale_read, row);
         self.conflict(sheet, request.stale_read, row);
         sheet.dashed_trail(Tone::Plain, self.order.at(row).centre(), self.order.at(retry).centre());

@@ -39,6 +39,13 @@ impl Sheet {
         self.sprites.push(Sprite::boxed("is-table", name, cell.frame()).toned(tone));
     }
 
+    /// A table's row that belongs to an order.
+    pub fn row(&mut self, cell: Cell, key: String, order: u64, text: &str, is_wrong: bool) {
+        let row =
+            Sprite::new("shop-row", text, cell.centre()).of_order(order).with_class("is-wrong", is_wrong);
+        self.put(cell, Sprite { key, ..row });
+    }
+
     /// The table `stock` with one product's amount. `damage` turns it red.
     pub fn stock(&mut self, cell: Cell, stock: Option<&StockLine>, detail: &str, damage: Option<&str>) {
         let tone = if damage.is_some() { Tone::Bad } else { Tone::Plain };

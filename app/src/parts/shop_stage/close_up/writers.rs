@@ -24,7 +24,7 @@ fn draw(scene: &Scene, picture: &Picture) -> Vec<Sprite> {
         if is_burst { Size::WORD } else { Size::TABLE }.titled(),
         Size::LABEL,
         Size::TABLE,
-        if is_burst { Size::TABLE } else { Size::LABEL },
+        Size::LABEL,
         Size::TABLE.titled().when(is_burst),
     ]);
     let (lane, gap) = (Size::TRAIL.titled(), Size::GAP);

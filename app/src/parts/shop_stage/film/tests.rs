@@ -1,14 +1,18 @@
 //! Tests films and their sprites on traces as the shop writes them.
 
+mod close_ups;
+
 use lab::shop::{Action, Link, Protections, Trace};
 use serde_json::{Value, json};
 
 use super::*;
 use crate::parts::shop_stage::layout::SIZE;
+use crate::parts::shop_stage::script::Shot;
 
-/// Builds a scene from steps in the journal's order, each with its `order`.
+/// Builds a scene of the whole shop from steps in the journal's order, each with its `order`.
 fn scene(action: Action, steps: impl IntoIterator<Item = Value>) -> Scene {
     let mut scene = Scene::of(1, &action, Protections::ON);
+    scene.script.shot = |_| Shot::Whole;
     for (mut step, seq) in steps.into_iter().zip(1..) {
         step["seq"] = seq.into();
         let order = step["order"].as_u64().unwrap_or(1);
@@ -185,8 +189,9 @@ fn each_sentence_can_be_read_and_each_sprite_stays_on_the_stage() {
         let film = Film::of(&scene);
         assert!(film.sentences.len() >= 3);
         for sentence in 1..film.sentences.len() {
-            let beat = film.beat(film.picture_of(sentence));
-            assert!(beat.sentence == sentence && beat.duration_ms >= SENTENCE_MS_MIN, "{beat:?}");
+            assert_eq!(film.beat(film.picture_of(sentence)).sentence, sentence);
+            let beat = film.beats.iter().find(|beat| beat.sentence == sentence).expect("a beat");
+            assert!(beat.duration_ms >= SENTENCE_MS_MIN, "{beat:?}");
         }
         assert!(film.beats.iter().map(|beat| beat.duration_ms).sum::<u32>() <= 15_000);
         for sprite in film.beats.iter().flat_map(|beat| scene.sprites(&beat.picture)) {
@@ -227,6 +232,7 @@ fn unsent_events_stay_in_the_outbox_until_the_broker_is_back() {
     for trigger in [Action::Duplicate {}, Action::Reorder {}, Action::Restore { target: Link::Broker }] {
         let mut next = Scene { is_broker_cut: true, ..Scene::of(2, &trigger, Protections::ON) };
         next.follow(&before);
+        assert_eq!(next.is_close_up(), next.subject() == Subject::Recovery);
         assert_eq!(Film::of(&next).beat(0).picture.count(Place::Outbox), 3, "{trigger:?}");
         before = next;
     }

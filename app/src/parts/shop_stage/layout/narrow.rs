@@ -36,7 +36,9 @@ pub fn area(plan: Plan, part: Part) -> Area {
         Part::Tray => Area::new(0, consumers - 74, WIDTH, 74),
         Part::Consumer(index) => column(consumers + 17, 26, index, CONSUMERS),
         Part::InboxGate => Area::new(0, consumers + 53, WIDTH, 5),
-        Part::VersionGate => Area::new(0, 376, WIDTH, 5),
+        Part::VersionGate => {
+            Area::new(0, 376, if plan.has_buffer { WIDTH } else { area(plan, Part::Views).width }, 5)
+        }
         Part::Buffer => Area::new(0, 316, WIDTH, 50),
         Part::Views => Area::new(0, 388, 176, 82),
         Part::Shipments => Area::new(184, 388, 176, 82),

@@ -53,7 +53,13 @@ pub fn area(plan: Plan, part: Part) -> Area {
             Area { width: consumers.width * 46 / 100, ..row(plan, consumers, index, CONSUMERS) }
         }
         Part::InboxGate => Area::new(consumers.centre().x + 2, TOP + 14, 7, gate_height),
-        Part::VersionGate => Area::new(consumers.right() - 7, TOP + 14, 7, gate_height),
+        // The buffer holds back all effects of an event. The version check guards only the view.
+        Part::VersionGate => Area::new(
+            consumers.right() - 7,
+            TOP + 14,
+            7,
+            if plan.has_buffer { gate_height } else { area(plan, Part::Views).height - 14 },
+        ),
         Part::Buffer => {
             Area::new(consumers.right() - 372, consumers.bottom() - BUFFER_HEIGHT, 372, BUFFER_HEIGHT)
         }

@@ -2,7 +2,7 @@
 
 use lab::shop::{Routing, StepKind};
 
-use crate::parts::shop_stage::layout::{Both, OUTBOX_SLOTS, Part, Plan, Point, Spot};
+use crate::parts::shop_stage::layout::{Both, CONSUMERS, OUTBOX_SLOTS, Part, Plan, Point, Spot};
 use crate::parts::shop_stage::picture::{EventChip, LAST_VERSION, Picture, Place};
 use crate::parts::shop_stage::scene::Scene;
 use crate::parts::shop_stage::script::Subject;
@@ -130,7 +130,10 @@ fn spot(scene: &Scene, picture: &Picture, chip: &EventChip) -> Spot {
         Place::DeadLetter => Spot::DeadLetter,
         Place::Consumer(consumer) => Spot::Consumer(consumer),
         Place::AtInbox(consumer) => Spot::AtInbox(consumer),
-        Place::AtVersionCheck(consumer) | Place::Ignored(consumer) => Spot::BetweenGates(consumer),
+        // The view and its gate lie behind the first half of the consumers.
+        Place::AtVersionCheck(consumer) | Place::Ignored(consumer) => {
+            Spot::BetweenGates(consumer % (CONSUMERS / 2))
+        }
         Place::Dropped(consumer) => Spot::Dropped(consumer),
         // A copy that only shipped again goes to that row. Each comes to rest behind its row.
         Place::Applied => {

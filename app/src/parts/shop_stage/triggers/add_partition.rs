@@ -3,14 +3,12 @@
 use lab::shop::{Action, Protection, StepKind, Trigger};
 
 use super::{Group, TriggerButton, TriggerView};
-use crate::parts::shop_stage::layout::{Part, Spot};
+use crate::parts::shop_stage::close_up::overtaking::NEW_PARTITION;
 use crate::parts::shop_stage::moments::overtaking;
 use crate::parts::shop_stage::picture::{EventChip, LAST_VERSION, Picture, Place};
-use crate::parts::shop_stage::scene::Scene;
 use crate::parts::shop_stage::script::{Cue, Script, Shot};
-use crate::parts::shop_stage::sprite::Sprite;
 use crate::words::dashboard::result::{first_order, view_says};
-use crate::words::dashboard::stage::{self as words, Caption, Tone, events};
+use crate::words::dashboard::stage::{Caption, Tone, events};
 
 pub const ADD_PARTITION: TriggerView = TriggerView {
     trigger: Trigger::AddPartition,
@@ -30,10 +28,10 @@ fn script() -> Script {
     Script {
         guard: Some(Protection::Ordering),
         tell,
-        shot: |_| Shot::Delivery,
-        marks,
+        shot: |scene| Shot::behind_broker(scene, &NEW_PARTITION),
         ..Script::new(
-            Tone::Plain.says("An order", "An order is placed. Its key picks its events' partition."),
+            Tone::Plain
+                .says("An order", "A customer orders. The hash of the order's key picks the partition."),
         )
     }
 }
@@ -54,24 +52,4 @@ fn tell(cue: &Cue<'_>) -> Option<Caption> {
         }
         _ => overtaking(cue),
     }
-}
-
-/// Frames the new partition, and leaves a note in each partition on the event that went through it.
-fn marks(scene: &Scene, picture: &Picture) -> Vec<Sprite> {
-    let (plan, mut sprites) = (scene.plan(picture), Vec::new());
-    if let Some(partition) = picture.new_partition {
-        sprites.push(Sprite::boxed("is-new", words::NEW, plan.area(Part::Lane(Some(partition)))));
-    }
-    for chip in picture.events.iter().filter(|chip| chip.version > 1) {
-        let at = |ahead| plan.point(Spot::Lane(Some(chip.partition), ahead));
-        if waiting(picture) == Some(chip) {
-            sprites.push(Sprite::mark(Tone::Plain, words::WAITS, at(1)));
-        } else if !matches!(
-            chip.place,
-            Place::Sending | Place::Outbox | Place::AtRelay | Place::Lost | Place::Partition(_)
-        ) {
-            sprites.push(Sprite::new("shop-chip is-ghost", &words::carried(chip.version), at(0)));
-        }
-    }
-    sprites
 }

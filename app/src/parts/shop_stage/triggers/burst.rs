@@ -49,20 +49,8 @@ fn script(clients: u64) -> Script {
         ending,
         shot,
         orders: clients,
+        drawn_max: clients as usize,
         ..flash_sale()
-    }
-}
-
-/// A close-up of two orders. The lesson asks how the database reports a conflict, so no sentence says that.
-pub fn two_orders() -> Script {
-    Script {
-        tell: |cue| match cue.step.kind {
-            StepKind::Conflict => Some(requests::stale_read(cue.order)),
-            _ => tell_race(cue),
-        },
-        ending: |_, _| None,
-        shot: |_| Shot::CloseUp(&race::RACE),
-        ..script(2)
     }
 }
 
@@ -80,34 +68,39 @@ fn flash_sale() -> Script {
 
 fn shot(scene: &Scene) -> Shot {
     match scene.protections.stock {
-        // The orders after a switch take no mutex, or pass no writer.
-        _ if scene.findings.switched.contains(&Protection::Stock) => Shot::Whole,
-        Stock::Mutex => Shot::CloseUp(&race::RACE),
-        Stock::SingleWriter => Shot::CloseUp(&writers::QUEUES),
-        _ => Shot::Whole,
+        Stock::SingleWriter => Shot::close_up(scene, &writers::QUEUES),
+        _ => Shot::close_up(scene, &race::RACE),
     }
 }
 
 fn tell(cue: &Cue<'_>) -> Option<Caption> {
-    match cue.scene.protections.stock {
+    match (cue.step.kind, cue.scene.protections.stock) {
         _ if !cue.scene.is_close_up() => tell_race(cue),
-        Stock::Mutex => tell_mutex(cue),
-        _ => (cue.step.kind == StepKind::Read && cue.before.sold() > 0)
-            .then_some(requests::routed(cue.after.request(cue.order)?.writer?)),
+        (StepKind::Read, Stock::SingleWriter) if cue.before.sold() > 0 => {
+            Some(requests::routed(cue.after.request(cue.order)?.writer?))
+        }
+        (StepKind::Committed, _) if cue.step.overwrote.is_some() => same_write(cue),
+        (StepKind::Read, Stock::Mutex) => tell_mutex(cue),
+        (_, Stock::Mutex | Stock::SingleWriter) => None,
+        // A lesson asks how the database reports a conflict, so its scene does not say that.
+        (StepKind::Conflict, Stock::Optimistic) if cue.scene.is_side => Some(requests::stale_read(cue.order)),
+        _ => tell_race(cue),
+    }
+}
+
+fn tell_race(cue: &Cue<'_>) -> Option<Caption> {
+    match (cue.step.kind, cue.scene.protections.stock) {
+        (StepKind::Read, _) => {
+            Some(requests::same_read(rival(cue)?.order, cue.order, cue.step.stock?.amount))
+        }
+        (StepKind::Committed, Stock::AtomicUpdate) => Some(requests::atomic()),
+        _ => tell_contention(cue),
     }
 }
 
 /// Another request that has read the row which this step reads, and has not written yet.
 fn rival<'a>(cue: &Cue<'a>) -> Option<&'a Request> {
     cue.before.requests.iter().find(|other| other.last == StepKind::Read && other.read == cue.step.stock)
-}
-
-fn tell_race(cue: &Cue<'_>) -> Option<Caption> {
-    match (cue.step.kind, cue.scene.protections.stock) {
-        (StepKind::Read, _) => Some(requests::same_read(rival(cue)?.order, cue.order)),
-        (StepKind::Committed, Stock::AtomicUpdate) => Some(requests::atomic()),
-        _ => tell_contention(cue),
-    }
 }
 
 /// Tells how a protection of the stock deals with a request that meets another.
@@ -129,30 +122,35 @@ pub fn tell_contention(cue: &Cue<'_>) -> Option<Caption> {
     }
 }
 
+/// Tells a read under a mutex.
 fn tell_mutex(cue: &Cue<'_>) -> Option<Caption> {
     let (request, amount) = (cue.after.request(cue.order)?, cue.step.stock?.amount);
-    let is_alone = race::replicas(cue.scene) == 1;
-    match cue.step.kind {
-        StepKind::Read if is_alone => {
-            (request.has_waited && cue.before.sold() == 1).then(|| requests::mutex_turn(cue.order, amount))
-        }
-        StepKind::Read => Some(requests::two_mutexes(rival(cue)?.order, cue.order, amount)),
-        StepKind::Committed if is_alone => (cue.before.sold() > 1).then(requests::one_at_a_time),
-        StepKind::Committed if cue.before.stock()?.has_lost_update => Some(requests::side_by_side()),
-        StepKind::Committed => {
-            let other = cue.after.request(cue.step.overwrote?)?;
-            (other.wrote?.amount == amount).then(|| requests::same_write(other.order, cue.order, amount))
-        }
-        _ => None,
+    if race::replicas(cue.scene) > 1 {
+        return Some(requests::two_mutexes(rival(cue)?.order, cue.order, amount));
     }
+    (request.has_waited && cue.before.sold() == 1).then(|| requests::mutex_turn(cue.order, amount))
+}
+
+/// Tells a lost update by a drawn order that has written the same amount.
+fn same_write(cue: &Cue<'_>) -> Option<Caption> {
+    let amount = cue.step.stock?.amount;
+    let other =
+        cue.before.requests.iter().find(|other| other.wrote.is_some_and(|row| row.amount == amount))?;
+    Some(requests::same_write(other.order, cue.order, amount))
 }
 
 fn ending(scene: &Scene, picture: &Picture) -> Option<Caption> {
-    let stock = picture.stock().filter(|_| scene.is_close_up())?;
-    let Sales { sold, fall, .. } = scene.sales(picture)?;
+    let Sales { sold, fall, .. } =
+        scene.sales(picture).filter(|sales| scene.is_close_up() && sales.sold > 0)?;
+    let (has_lost_update, is_alone) = (picture.stock()?.has_lost_update, race::replicas(scene) == 1);
     match scene.protections.stock {
-        Stock::Mutex if stock.has_lost_update => Some(requests::mutexes_failed(sold, fall)),
-        Stock::Mutex => (race::replicas(scene) == 1).then(|| requests::mutex_held(sold, fall)),
-        _ => Some(requests::writer_held(sold, fall)),
+        Stock::Mutex if has_lost_update => Some(requests::mutexes_failed(sold, fall)),
+        Stock::Mutex => is_alone.then(|| requests::mutex_held(sold, fall)),
+        Stock::SingleWriter => Some(requests::writer_held(sold, fall)),
+        _ if !is_alone && !has_lost_update => Some(requests::lock_shared(sold, fall)),
+        // The trails of a few orders need no sum.
+        _ if scene.is_answered(picture) => None,
+        _ if has_lost_update => Some(requests::updates_lost(sold, fall)),
+        _ => Some(requests::none_lost(sold, fall)),
     }
 }

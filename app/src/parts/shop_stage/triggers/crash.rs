@@ -3,9 +3,13 @@
 use lab::shop::{Action, KAFKA, Process, Protection, Trigger};
 
 use super::{Group, TriggerButton, TriggerView};
-use crate::parts::shop_stage::script::Script;
+use crate::parts::shop_stage::close_up::copies::FROM_RELAY;
+use crate::parts::shop_stage::close_up::dual_write::DUAL_WRITE;
+use crate::parts::shop_stage::picture::{LAST_VERSION, Picture, Place};
+use crate::parts::shop_stage::scene::Scene;
+use crate::parts::shop_stage::script::{Script, Shot};
 use crate::words::dashboard::result::first_order;
-use crate::words::dashboard::stage::Tone;
+use crate::words::dashboard::stage::{Caption, Tone, events};
 
 pub const CRASH_SERVICE: TriggerView = TriggerView {
     trigger: Trigger::CrashService,
@@ -18,7 +22,11 @@ pub const CRASH_SERVICE: TriggerView = TriggerView {
     }),
     fault: |result| format!("it commits {} as shipped, then dies", first_order(result)),
     success: |_| None,
-    script: |_| script(Process::Service),
+    script: |_| Script {
+        shot: |scene| Shot::behind_broker(scene, &DUAL_WRITE),
+        ending: fate_of_event,
+        ..script(Process::Service)
+    },
 };
 
 pub const CRASH_RELAY: TriggerView = TriggerView {
@@ -32,7 +40,7 @@ pub const CRASH_RELAY: TriggerView = TriggerView {
     }),
     fault: |_| "it publishes, then dies before marking the rows".to_owned(),
     success: |_| None,
-    script: |_| script(Process::Relay),
+    script: |_| Script { shot: |scene| Shot::behind_broker(scene, &FROM_RELAY), ..script(Process::Relay) },
 };
 
 pub const CRASH_CONSUMER: TriggerView = TriggerView {
@@ -58,7 +66,17 @@ fn script(process: Process) -> Script {
         guard: Some(guard),
         ..Script::new(
             Tone::Plain
-                .says("An order", format!("An order is placed, and the {} will crash.", process.name())),
+                .says("An order", format!("A customer orders, and the {} will crash.", process.name())),
         )
+    }
+}
+
+/// Tells what became of the event that the service had when it crashed.
+fn fate_of_event(scene: &Scene, picture: &Picture) -> Option<Caption> {
+    let chip = picture.event(scene.main_order()?, LAST_VERSION).filter(|_| picture.crashed.is_some())?;
+    match chip.place {
+        Place::Lost => Some(events::never_shipped(chip.order)),
+        Place::Applied if chip.in_outbox => Some(events::relayed(chip.name())),
+        _ => None,
     }
 }

@@ -3,10 +3,10 @@
 use lab::shop::{Action, KAFKA, Link, Protection, RABBITMQ, StepKind, Trigger};
 
 use super::{Group, TriggerButton, TriggerView};
-use crate::parts::shop_stage::layout::OUTBOX_SLOTS;
-use crate::parts::shop_stage::picture::{LAST_VERSION, Picture, Place};
+use crate::parts::shop_stage::close_up::outage::{ORDERS_MAX, OUTAGE};
+use crate::parts::shop_stage::picture::{Picture, Place};
 use crate::parts::shop_stage::scene::Scene;
-use crate::parts::shop_stage::script::{Script, Subject};
+use crate::parts::shop_stage::script::{Cue, Script, Shot, Subject};
 use crate::words::dashboard::result::outage;
 use crate::words::dashboard::stage::{Caption, Tone, events};
 
@@ -44,8 +44,10 @@ fn script() -> Script {
     Script {
         subject: Subject::Outage,
         guard: Some(Protection::Publishing),
-        tell: |cue| (cue.step.in_outbox && cue.step.overwrote.is_none()).then(events::kept),
-        drawn_max: OUTBOX_SLOTS / usize::from(LAST_VERSION),
+        tell,
+        ending,
+        shot: |scene| Shot::close_up(scene, &OUTAGE),
+        drawn_max: ORDERS_MAX,
         ..Script::new(Tone::Plain.says("Broker cut", "The broker is cut off."))
     }
 }
@@ -54,15 +56,20 @@ fn restore() -> Script {
     Script {
         subject: Subject::Recovery,
         opening: Tone::Plain.says("Broker back", "The broker is back."),
-        tell: |cue| {
-            (cue.step.kind == StepKind::Published && cue.was_in(Place::Outbox)).then(events::draining)
-        },
-        ending,
+
         begins_at: |_, step| matches!(step.kind, StepKind::Published | StepKind::Delivered),
         ..script()
     }
 }
 
-fn ending(_: &Scene, picture: &Picture) -> Option<Caption> {
-    (picture.count(Place::Lost) > 0).then(events::still_lost)
+fn tell(cue: &Cue<'_>) -> Option<Caption> {
+    if cue.scene.is_broker_back(cue.after) {
+        (cue.step.kind == StepKind::Published && cue.was_in(Place::Outbox)).then(events::draining)
+    } else {
+        (cue.step.in_outbox && cue.step.overwrote.is_none()).then(events::kept)
+    }
+}
+
+fn ending(scene: &Scene, picture: &Picture) -> Option<Caption> {
+    (scene.is_broker_back(picture) && picture.count(Place::Lost) > 0).then(events::still_lost)
 }

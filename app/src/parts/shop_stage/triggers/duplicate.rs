@@ -3,8 +3,9 @@
 use lab::shop::{Action, KAFKA, Protection, RABBITMQ, StepKind, Trigger};
 
 use super::{Group, TriggerButton, TriggerView};
-use crate::parts::shop_stage::picture::{LAST_VERSION, Place};
-use crate::parts::shop_stage::script::{Cue, Script};
+use crate::parts::shop_stage::close_up::copies::FROM_BROKER;
+use crate::parts::shop_stage::picture::Place;
+use crate::parts::shop_stage::script::{Cue, Script, Shot};
 use crate::words::dashboard::result::first_order;
 use crate::words::dashboard::stage::{Caption, Tone, events};
 
@@ -34,8 +35,10 @@ fn script() -> Script {
     Script {
         guard: Some(Protection::Dedup),
         tell,
-        begins_at: |scene, step| !scene.is_brief || step.version == Some(LAST_VERSION),
-        ..Script::new(Tone::Plain.says("An order", "An order is placed. Its last event will come twice."))
+        shot: |scene| Shot::behind_broker(scene, &FROM_BROKER),
+        ..Script::new(
+            Tone::Plain.says("An order", "A customer orders. The order's last event will come twice."),
+        )
     }
 }
 

@@ -34,6 +34,7 @@ fn script() -> Script {
         ending,
         shot: |_| Shot::CloseUp(&writers::QUEUES),
         orders: HOT_KEY_ORDERS + u64::from(WRITERS),
+        drawn_max: HOT_KEY_ORDERS as usize + usize::from(WRITERS),
         ..Script::new(Tone::Plain.says(
             "A hot product",
             format!("{HOT_KEY_ORDERS} customers order one product, and a few order others."),
@@ -62,5 +63,5 @@ fn tell(cue: &Cue<'_>) -> Option<Caption> {
 
 fn ending(scene: &Scene, picture: &Picture) -> Option<Caption> {
     let bystander = bystander(picture).filter(|_| scene.is_answered(picture))?;
-    Some(requests::hot_key_cost(&bystander.product, bystander.ahead))
+    Some(requests::hot_key_cost(bystander.order, &bystander.product, bystander.ahead))
 }

@@ -3,7 +3,8 @@
 use lab::shop::{Action, Protection, StepKind, Trigger};
 
 use super::{Group, TriggerButton, TriggerView};
-use crate::parts::shop_stage::script::{Cue, Script};
+use crate::parts::shop_stage::close_up::retry::RETRY;
+use crate::parts::shop_stage::script::{Cue, Script, Shot};
 use crate::words::dashboard::result::{first_order, only_order};
 use crate::words::dashboard::stage::{Caption, Tone, requests};
 
@@ -25,6 +26,7 @@ fn script() -> Script {
     Script {
         guard: Some(Protection::Requests),
         tell,
+        shot: |scene| Shot::close_up(scene, &RETRY),
         ..Script::new(Tone::Plain.says("An order", "A customer orders, and the response will be lost."))
     }
 }

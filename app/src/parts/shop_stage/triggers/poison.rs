@@ -1,10 +1,11 @@
 //! Shows an unreadable event that becomes a dead letter, and its redrive.
 
-use lab::shop::{Action, StepKind, TraceStep, Trigger};
+use lab::shop::{Action, Ordering, StepKind, TraceStep, Trigger};
 
 use super::{Group, TriggerButton, TriggerView};
+use crate::parts::shop_stage::close_up::dead_letter::{DEAD_LETTER, other_order};
 use crate::parts::shop_stage::moments;
-use crate::parts::shop_stage::picture::{Picture, Place};
+use crate::parts::shop_stage::picture::{LAST_VERSION, Picture, Place};
 use crate::parts::shop_stage::scene::Scene;
 use crate::parts::shop_stage::script::{Cue, Script, Shot, Subject};
 use crate::words::dashboard::result::first_order;
@@ -41,29 +42,23 @@ pub const REDRIVE: TriggerView = TriggerView {
 fn script() -> Script {
     Script {
         subject: Subject::Poison,
-        tell: |cue| (cue.step.kind == StepKind::Rejected).then(|| events::unreadable(cue.event())),
+        tell,
         ending,
-        shot: Shot::with_buffer,
+        shot,
         ..Script::new(
-            Tone::Plain.says("An order", "An order is placed. One of its events will be unreadable."),
+            Tone::Plain.says("An order", "A customer orders. One of the order's events will be unreadable."),
         )
     }
 }
 
-pub fn redrive() -> Script {
+fn redrive() -> Script {
     Script {
         subject: Subject::Redrive,
-        tell: tell_redrive,
-        shot: Shot::with_buffer,
+        tell,
+        shot,
         begins_at: is_redriven,
         ..Script::new(Tone::Plain.says("Redrive", "Any dead letters are published again."))
     }
-}
-
-/// The cost of the buffer: a dead letter blocks the later events of its order.
-fn ending(_: &Scene, picture: &Picture) -> Option<Caption> {
-    let find = |place| picture.events.iter().find(|chip| chip.place == place);
-    Some(events::blocked(find(Place::Buffer)?.name(), find(Place::DeadLetter)?.version))
 }
 
 /// Whether a step comes after the last dead letter, and is about an event of that version.
@@ -73,6 +68,31 @@ fn is_redriven(scene: &Scene, step: &TraceStep) -> bool {
     last.is_none_or(|dead| step.seq > dead.seq && step.version == dead.version)
 }
 
-fn tell_redrive(cue: &Cue<'_>) -> Option<Caption> {
-    moments::tell(cue).or_else(|| (cue.step.kind == StepKind::Applied).then(|| events::redriven(cue.event())))
+/// With the buffer, an earlier event is poisoned and blocks the last one. The close-up has no place for that.
+fn shot(scene: &Scene) -> Shot {
+    let is_earlier = |step: &TraceStep| step.kind == StepKind::Rejected && step.version != Some(LAST_VERSION);
+    if scene.protections.ordering == Ordering::Buffer || scene.all_steps().any(is_earlier) {
+        return Shot::Delivery;
+    }
+    Shot::behind_broker(scene, &DEAD_LETTER)
+}
+
+fn tell(cue: &Cue<'_>) -> Option<Caption> {
+    let was_dead = cue.before.event(cue.order, cue.step.version?)?.has_taken(StepKind::DeadLettered);
+    match cue.step.kind {
+        StepKind::Rejected => Some(events::unreadable(cue.event())),
+        StepKind::Applied if was_dead => moments::tell(cue).or_else(|| Some(events::redriven(cue.event()))),
+        _ => None,
+    }
+}
+
+/// Tells whom a dead letter holds up: with the buffer the later events of its order, but no other order.
+fn ending(scene: &Scene, picture: &Picture) -> Option<Caption> {
+    let find = |place| picture.events.iter().find(|chip| chip.place == place);
+    let dead = find(Place::DeadLetter)?;
+    if let Some(early) = find(Place::Buffer) {
+        return Some(events::blocked(early.name(), dead.version));
+    }
+    let other = other_order(scene).filter(|other| picture.tables.shipments_of(*other) > 0)?;
+    Some(events::set_aside(dead.name(), other))
 }

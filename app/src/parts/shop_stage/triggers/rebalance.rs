@@ -5,7 +5,7 @@ use lab::shop::{Action, Protection, StepKind, Trigger};
 use super::{Group, TriggerButton, TriggerView};
 use crate::parts::shop_stage::overview::stall_mark;
 use crate::parts::shop_stage::picture::{LAST_VERSION, Place};
-use crate::parts::shop_stage::script::{Cue, Script};
+use crate::parts::shop_stage::script::{Cue, Script, Shot};
 use crate::words::dashboard::result::first_order;
 use crate::words::dashboard::stage::{Caption, Tone, events};
 
@@ -27,9 +27,10 @@ fn script() -> Script {
     Script {
         guard: Some(Protection::Dedup),
         tell,
+        shot: |scene| if scene.is_side { Shot::Delivery } else { Shot::Whole },
         marks: |scene, picture| stall_mark(scene, picture, LAST_VERSION),
         ..Script::new(
-            Tone::Plain.says("An order", "An order is placed, and its consumer will stall for too long."),
+            Tone::Plain.says("An order", "A customer orders, and a consumer will stall for too long."),
         )
     }
 }

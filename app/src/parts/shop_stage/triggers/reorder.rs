@@ -3,8 +3,8 @@
 use lab::shop::{Action, Protection, RABBITMQ, StepKind, Trigger};
 
 use super::{Group, TriggerButton, TriggerView};
+use crate::parts::shop_stage::close_up::overtaking::DELAY;
 use crate::parts::shop_stage::moments::overtaking;
-use crate::parts::shop_stage::picture::LAST_VERSION;
 use crate::parts::shop_stage::script::{Cue, Script, Shot};
 use crate::words::dashboard::result::{first_order, view_says};
 use crate::words::dashboard::stage::{Caption, Tone, events};
@@ -36,9 +36,8 @@ fn script() -> Script {
     Script {
         guard: Some(Protection::Ordering),
         tell,
-        shot: Shot::with_buffer,
-        begins_at: |scene, step| !scene.is_brief || step.version == Some(LAST_VERSION - 1),
-        ..Script::new(Tone::Plain.says("An order", "An order is placed. Two of its events will swap."))
+        shot: |scene| Shot::behind_broker(scene, &DELAY),
+        ..Script::new(Tone::Plain.says("An order", "A customer orders. Two of the order's events will swap."))
     }
 }
 

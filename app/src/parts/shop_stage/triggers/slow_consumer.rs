@@ -3,10 +3,11 @@
 use lab::shop::{Action, Protection, StepKind, Trigger};
 
 use super::{Group, TriggerButton, TriggerView};
+use crate::parts::shop_stage::close_up::overtaking::STALL;
 use crate::parts::shop_stage::moments::overtaking;
 use crate::parts::shop_stage::overview::stall_mark;
 use crate::parts::shop_stage::picture::LAST_VERSION;
-use crate::parts::shop_stage::script::{Cue, Script};
+use crate::parts::shop_stage::script::{Cue, Script, Shot};
 use crate::words::dashboard::result::{first_order, view_says};
 use crate::words::dashboard::stage::{Caption, Tone, events};
 
@@ -30,8 +31,9 @@ fn script() -> Script {
     Script {
         guard: Some(Protection::Routing),
         tell,
+        shot: |scene| Shot::behind_broker(scene, &STALL),
         marks: |scene, picture| stall_mark(scene, picture, STALLED_VERSION),
-        ..Script::new(Tone::Plain.says("An order", "An order is placed, and its consumer will stall."))
+        ..Script::new(Tone::Plain.says("An order", "A customer orders, and a consumer will stall."))
     }
 }
 

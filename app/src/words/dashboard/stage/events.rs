@@ -22,6 +22,7 @@ pub fn draining() -> Caption {
 
 pub fn lost_in_outage(event: EventName) -> Caption {
     Bad.says("An event is lost", format!("The broker is cut off. The order commits, but {event} is lost."))
+        .running()
 }
 
 pub fn still_lost() -> Caption {
@@ -172,8 +173,31 @@ pub fn dead_letter(event: EventName) -> Caption {
     Plain.says("A dead letter", format!("{event} fails in every delivery, and becomes a dead letter."))
 }
 
+pub fn set_aside(dead: EventName, other: u64) -> Caption {
+    Plain
+        .says(
+            "The others go on",
+            format!("{dead} stays in the dead-letter queue, while order {other} is shipped."),
+        )
+        .about(dead.order)
+}
+
+pub fn relayed(event: EventName) -> Caption {
+    Good.says(
+        "The relay sends it",
+        format!("The crash lost nothing: the relay has published {event} from the outbox."),
+    )
+}
+
+pub fn never_shipped(order: u64) -> Caption {
+    Bad.says(
+        "No parcel",
+        format!("Order {order} is stored as shipped, but its event is lost, so no parcel leaves."),
+    )
+}
+
 pub fn redriven(event: EventName) -> Caption {
-    Good.says("Applied at last", format!("{event} is delivered again, and can be read now."))
+    Good.says("Applied at last", format!("A redrive publishes {event} again, and it can be read now."))
 }
 
 pub fn applied(event: EventName) -> Caption {

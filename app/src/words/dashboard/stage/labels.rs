@@ -1,17 +1,22 @@
 //! Holds the labels of the close-ups. A label has room for about three words.
 
-use lab::shop::StepKind;
+use lab::shop::{HeldEvent, StepKind, ViewChange};
 
-use super::{FAILED, RETRY, SOLD_OUT, retries, writer};
+use super::{EventName, FAILED, RETRY, SOLD_OUT, retries, writer};
 use crate::words::dashboard::{many, number, texts};
 
 texts! {
     SERVICE = "order service";
     BROKER = "broker";
     CONSUMER = "consumer";
+    CONSUMERS = "consumers";
 
+    ORDER = "an order";
+    READ = "read";
+    WRITE = "write";
     MUTEX = "mutex";
-    DATABASE_LOCK = "database lock";
+    DATABASE = "database";
+    LOCK = "lock";
     WAITED = "waited";
     NO_BACKLOG = "no backlog";
 
@@ -20,17 +25,57 @@ texts! {
     LEASE_EXPIRED = "expired";
     LEASE_RELEASED = "released";
     WOKE_UP = "paused too long";
-    WRITES_LAST = "without the lock";
+    WRITES_LAST = "last, no lock";
     RETRIES = "retries";
     REJECTED = "rejected";
 
     PAYMENT = "payment (simulated)";
     TAKES_UNIT = "takes a unit, and commits";
-    UNDO = "undo: gives the unit back";
+    UNDO = "returns the unit";
     NO_UNDO = "no undo";
-    STRANDED = "1 unit stranded";
+    STRANDED = "unit stranded";
     RETURNED_TWICE = "returned twice";
     UNSENT = "not sent yet";
+
+    OWN_PARTITION = "the order's partition";
+    ANY_PARTITION = "any partition";
+    STALLED = "stalled";
+    TOO_OLD = "2nd: older, ignored";
+
+    DEAD_LETTERS = "dead-letter queue";
+    TAKEN_OUT = "taken out";
+    REDRIVE = "redrive";
+    APPLIED = "applied";
+    APPLIED_AT_LAST = "applied at last";
+    OTHERS_GO_ON = "others go on";
+
+    CUSTOMER = "customer";
+    REQUEST = "request";
+    COMMITS_KEY = "commits with its key";
+    KNOWN_KEY = "key is known";
+
+    FIRST_DELIVERY = "first delivery";
+    SAME_EVENT = "the same event again";
+    NEW_ID = "id is new";
+    KNOWN_ID = "id is known";
+    SHIPS = "ships";
+    SHIPS_AGAIN = "ships again";
+    CRASHES = "crashes";
+    NOT_MARKED = "not marked as sent";
+    SAME_ROW = "the same row";
+    RESTARTED = "restarted";
+
+    COMMIT = "1. commit";
+    SAME_COMMIT = "same commit";
+    THEN_CRASH = "2.\u{a0}crash";
+    STORED = "a stored row";
+    IN_MEMORY = "only in memory";
+    NEVER_PUBLISHED = "3. publish: never happens";
+    NO_EVENT = "no event";
+    NO_PARCEL = "no parcel";
+    BROKER_CUT = "broker: cut off";
+    BROKER_BACK = "broker: back";
+    ROWS_WAIT = "outage: rows wait";
 }
 
 /// The end of a request that placed no order.
@@ -139,4 +184,112 @@ pub fn fence(is_on: bool, raised: Option<i64>) -> String {
 /// The reason why the fence stops a write.
 pub fn older_token(token: i64, newer: i64) -> String {
     format!("token {token} < {newer}")
+}
+
+/// A version of an order.
+pub fn version(version: u8) -> String {
+    format!("v{version}")
+}
+
+/// One of an order's commits.
+pub fn commit(event: EventName) -> String {
+    format!("{}, v{}", event.status(), event.version)
+}
+
+/// A row of the inbox.
+pub fn event_id(event: EventName) -> String {
+    HeldEvent::new(event.order, event.version.into()).event
+}
+
+/// The first or the second of two writes to the view.
+pub fn view_write(is_second: bool, ViewChange { from, to, .. }: ViewChange) -> String {
+    let turn = if is_second { "2nd" } else { "1st" };
+    if to < from {
+        format!("{turn}: overwrites v{from}")
+    } else if to > from + 1 {
+        format!("{turn}: skips v{}", to - 1)
+    } else {
+        format!("{turn}: applied")
+    }
+}
+
+/// The state of an event in the buffer, while the view needs the version `next`.
+pub fn gap(next: u8, buffered: u8) -> String {
+    if next < buffered { super::missing(next) } else { format!("v{buffered} is next") }
+}
+
+/// The note that an event leaves in the buffer.
+pub fn waited_in_buffer(version: u8) -> String {
+    format!("v{version} came early, waited")
+}
+
+/// The title of a partition, whose number is known once it has an event.
+pub fn partition(number: Option<u8>, is_new: bool) -> String {
+    let name = number.map_or_else(|| "partition".to_owned(), |number| super::partition(number.into()));
+    if is_new { format!("new {name}") } else { name }
+}
+
+/// The size of the topic.
+pub fn partitions(count: u8) -> String {
+    format!("{count} partitions:")
+}
+
+/// The hash of an order's key, from 0 to 99.
+pub fn key_hash(hash: u8) -> String {
+    format!("key hash {hash}")
+}
+
+/// The hashes of one of `count` partitions, which divide the range from 0 to 99 evenly.
+pub fn hash_range(partition: u8, count: u8) -> String {
+    let (partition, count) = (u32::from(partition), u32::from(count.max(1)));
+    format!("is in {}\u{2013}{}", 100 * partition / count, (100 * (partition + 1)).div_ceil(count) - 1)
+}
+
+/// The deliveries in which an event could not be read.
+pub fn failures(count: usize) -> String {
+    if count == 1 { "failed once".to_owned() } else { format!("failed {count} times") }
+}
+
+/// The cost of a dead letter.
+pub fn not_shipped(order: u64) -> String {
+    format!("no parcel for #{order}")
+}
+
+/// A request on its way to the service.
+pub fn purchase(product: &str, has_key: bool, is_retry: bool) -> String {
+    match (has_key, is_retry) {
+        (false, _) => format!("buy 1 {product}"),
+        (true, false) => format!("1 {product}, new key"),
+        (true, true) => format!("1 {product}, same key"),
+    }
+}
+
+/// The response that reaches a customer.
+pub fn response(order: u64) -> String {
+    format!("response: #{order}")
+}
+
+/// The row of an idempotency key.
+pub fn stored_key(order: u64) -> String {
+    format!("key of #{order}")
+}
+
+/// The events of an order whose publish failed.
+pub fn lost_in_outage(count: usize) -> String {
+    format!("outage: {count} lost")
+}
+
+/// The events of an order that the broker has got after its outage.
+pub fn sent_afterwards(count: usize) -> String {
+    format!("later: {count} sent")
+}
+
+/// An event that has reached the broker.
+pub fn sent(event: EventName) -> String {
+    format!("{}: sent", event.status())
+}
+
+/// An order that has no row in the view.
+pub fn missing_order(order: u64) -> String {
+    format!("#{order} is missing")
 }

@@ -7,11 +7,12 @@ pub fn idle() -> Caption {
     Plain.says("Ready", "Press a trigger, or start the tour.")
 }
 
+pub fn unplayed(button: &str) -> Caption {
+    Plain.says("Ready", format!("Press \u{201c}{button}\u{201d}."))
+}
+
 pub fn background(order: u64) -> Caption {
-    Plain.says(
-        "An ordinary order",
-        format!("Order {order} takes a unit of stock, and its three events travel to the tables."),
-    )
+    Plain.says("An ordinary order", format!("Order {order} arrives. The stage follows it through the shop."))
 }
 
 pub fn switched() -> Caption {

@@ -4,9 +4,8 @@ use super::Tone::{Bad, Good, Plain};
 use super::{Caption, writer};
 use crate::words::dashboard::many;
 
-pub fn same_read(first: u64, second: u64) -> Caption {
-    Plain
-        .says("The same read", format!("Orders {first} and {second} read the same version of the stock row."))
+pub fn same_read(first: u64, second: u64, amount: i64) -> Caption {
+    Plain.says("The same read", format!("Orders {first} and {second} both read {amount} from the stock row."))
 }
 
 pub fn conflict(order: u64, version: i64) -> Caption {
@@ -50,6 +49,28 @@ pub fn sold_out(order: u64) -> Caption {
     Plain.says("Sold out", format!("Order {order} finds no unit left, and is refused."))
 }
 
+pub fn failed(order: u64) -> Caption {
+    Plain.says("The order fails", format!("Order {order} fails, and is not placed."))
+}
+
+pub fn updates_lost(sold: usize, fall: i64) -> Caption {
+    Bad.says(
+        "All orders",
+        format!("Lost updates among all orders: {sold} sold, but the stock fell by {fall}."),
+    )
+}
+
+pub fn none_lost(sold: usize, fall: i64) -> Caption {
+    Good.says("All orders", format!("No order overwrote another: {sold} sold, and the stock fell by {fall}."))
+}
+
+pub fn lock_shared(sold: usize, fall: i64) -> Caption {
+    Good.says(
+        "The stock is right",
+        format!("Both servers wait for the same lock: {sold} sold, and the stock fell by {fall}."),
+    )
+}
+
 pub fn no_database() -> Caption {
     Plain.says("Orders fail", "The database is cut off, so new orders fail. They write nothing.").running()
 }
@@ -66,6 +87,7 @@ pub fn replayed(first: u64) -> Caption {
         "The key matches",
         format!("The idempotency key matches, so the retry gets order {first} again."),
     )
+    .about(first)
 }
 
 pub fn second_order(order: u64, first: u64) -> Caption {
@@ -75,7 +97,7 @@ pub fn second_order(order: u64, first: u64) -> Caption {
 pub fn two_mutexes(first: u64, second: u64, amount: i64) -> Caption {
     Plain.says(
         "Two mutexes",
-        format!("Each replica has its own mutex, so orders {first} and {second} both read {amount}."),
+        format!("Each server has its own mutex, so orders {first} and {second} both read {amount}."),
     )
 }
 
@@ -86,14 +108,10 @@ pub fn same_write(first: u64, second: u64, amount: i64) -> Caption {
     )
 }
 
-pub fn side_by_side() -> Caption {
-    Bad.says("The others follow", "The other orders follow. Neither mutex stops the other replica.").running()
-}
-
 pub fn mutexes_failed(sold: usize, fall: i64) -> Caption {
     Bad.says(
         "The stock is wrong",
-        format!("A mutex guards only its own replica: {sold} sold, but the stock fell by {fall}."),
+        format!("A mutex guards only its own server: {sold} sold, but the stock fell by {fall}."),
     )
 }
 
@@ -104,14 +122,10 @@ pub fn mutex_turn(order: u64, amount: i64) -> Caption {
     )
 }
 
-pub fn one_at_a_time() -> Caption {
-    Good.says("The others follow", "The other orders follow, one at a time.").running()
-}
-
 pub fn mutex_held(sold: usize, fall: i64) -> Caption {
     Good.says(
         "The stock is right",
-        format!("On one replica, all orders share the mutex: {sold} sold, and the stock fell by {fall}."),
+        format!("On one server, all orders share the mutex: {sold} sold, and the stock fell by {fall}."),
     )
 }
 
@@ -137,20 +151,24 @@ pub fn hot_writer(product: &str, index: u8) -> Caption {
 }
 
 pub fn shares_writer(order: u64, product: &str) -> Caption {
-    Plain.says(
-        "Its other products wait",
-        format!("Order {order} is for a {product}, but has to go through the same queue."),
-    )
+    Plain
+        .says(
+            "Its other products wait",
+            format!("Order {order} is for a {product}, but has to go through the same queue."),
+        )
+        .about(order)
 }
 
-pub fn hot_key_cost(product: &str, ahead: u32) -> Caption {
-    Plain.says(
-        "The cost",
-        format!(
-            "No locks and no conflicts, but the {product} waited behind {} at the hot writer.",
-            many(ahead.into(), "order", "orders")
-        ),
-    )
+pub fn hot_key_cost(order: u64, product: &str, ahead: u32) -> Caption {
+    Plain
+        .says(
+            "The cost",
+            format!(
+                "No locks and no conflicts, but the {product} waited behind {} at the hot writer.",
+                many(ahead.into(), "order", "orders")
+            ),
+        )
+        .about(order)
 }
 
 pub fn paused(order: u64, amount: i64) -> Caption {
@@ -190,6 +208,7 @@ pub fn fence_held(order: u64, sold: usize, fall: i64) -> Caption {
         "It retries",
         format!("The fence made order {order} start again: {sold} sold, and the stock fell by {fall}."),
     )
+    .about(order)
 }
 
 pub fn took_unit(order: u64, amount: i64) -> Caption {

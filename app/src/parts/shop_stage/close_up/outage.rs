@@ -1,0 +1,136 @@
+//! Draws the orders that commit while the broker is cut off, and what becomes of their events when it is back.
+
+use lab::names::{OUTBOX, VIEW};
+use lab::shop::Protection;
+
+use super::grid::{Column, Grid, Row, Size};
+use super::shapes::Sheet;
+use super::{CloseUp, order};
+use crate::parts::shop_stage::layout::Zone;
+use crate::parts::shop_stage::picture::{EventChip, LAST_VERSION, Picture, Place};
+use crate::parts::shop_stage::scene::Scene;
+use crate::parts::shop_stage::sprite::Sprite;
+use crate::words::dashboard::stage::{self as words, Tone, labels};
+
+pub const OUTAGE: CloseUp = CloseUp {
+    zones: &[Zone::Service, Zone::Outbox, Zone::Relay, Zone::Broker, Zone::Results],
+    select: |scene, steps| {
+        steps.retain(|played| {
+            scene.traces.iter().take(ORDERS_MAX).any(|trace| trace.order_id == played.order)
+        });
+    },
+    draw,
+};
+
+/// The orders that fit.
+pub const ORDERS_MAX: usize = 2;
+
+/// The stations of an order's events.
+struct Way {
+    is_back: bool,
+    /// The outbox, or the service's memory.
+    store: Column,
+    link: Column,
+    broker: Column,
+    view: Column,
+}
+
+fn draw(scene: &Scene, picture: &Picture) -> Vec<Sprite> {
+    let (mut sheet, is_back) = (Sheet::default(), scene.is_broker_back(picture));
+    let [service, _, store, link, broker, _, view] = Grid::WHOLE.columns([
+        Size::ROW.titled(),
+        Size::ARROW,
+        Size::TABLE.titled(),
+        Size::LABEL,
+        Size::TABLE.titled(),
+        Size::ARROW,
+        Size::ROW.titled(),
+    ]);
+    let [all] = Grid::WHOLE.rows([Size::TRAIL.titled()]);
+    let way = Way { is_back, store, link, broker, view };
+    sheet.part(service.at(all), labels::SERVICE);
+    if scene.protections.is_on(Protection::Publishing) {
+        sheet.table(store.at(all), Tone::Good, OUTBOX);
+    } else {
+        sheet.part(store.at(all), labels::IN_MEMORY);
+    }
+    match scene.action {
+        None => sheet.lane(broker.at(all), Tone::Plain, labels::BROKER),
+        Some(_) if is_back => sheet.lane(broker.at(all), Tone::Plain, labels::BROKER_BACK),
+        Some(_) => sheet.lane(broker.at(all), Tone::Bad, labels::BROKER_CUT),
+    }
+    sheet.table(view.at(all), Tone::Plain, VIEW);
+
+    for (trace, row) in scene.traces.iter().zip(all.split(scene.traces.len().min(ORDERS_MAX))) {
+        let (order, cell) = (trace.order_id, service.at(row));
+        if let Some(newest) = picture.newest_event(order) {
+            sheet.request(cell, order, "service", &newest.name().chip(false));
+            sheet.trail(Tone::Plain, cell.exit(), store.at(row).entry());
+            way.events(&mut sheet, row, picture, order);
+        } else if let Some(request) = picture.request(order) {
+            sheet.request(cell, order, "service", &words::order(order));
+            if request.has_ended() {
+                sheet.mark(store.at(row), Tone::Plain, labels::refusal(request.last));
+            }
+        }
+    }
+    sheet.sprites
+}
+
+impl Way {
+    fn events(&self, sheet: &mut Sheet, row: Row, picture: &Picture, order: u64) {
+        let [store, link, broker, view] =
+            [self.store, self.link, self.broker, self.view].map(|it| it.at(row));
+        let chips: Vec<_> = (1..=LAST_VERSION).filter_map(|version| picture.event(order, version)).collect();
+        for (chip, (stored, sent)) in
+            chips.iter().zip(store.lines(LAST_VERSION).zip(broker.lines(LAST_VERSION)))
+        {
+            let name = chip.name().chip(false);
+            let cell = match chip.place {
+                Place::AtRelay => link,
+                Place::Applied => view,
+                place if place.is_unpublished() => stored,
+                _ => sent,
+            };
+            sheet.event(cell, chip, &name);
+            if !chip.place.is_unpublished() {
+                sheet.imprint(stored, order, &labels::sent(chip.name()));
+            }
+            if chip.place == Place::Applied {
+                sheet.imprint(sent, order, &name);
+            }
+        }
+        self.link(sheet, row, &chips);
+        if picture.tables.view_of(order).is_some() {
+            sheet.trail(Tone::Good, broker.exit(), view.entry());
+            order::view_row(sheet, view, picture, order, false);
+        } else if chips.iter().any(|chip| chip.place == Place::Lost) {
+            sheet.note(view, Tone::Bad, &labels::missing_order(order));
+        }
+    }
+
+    /// Says what happened to an order's events during the outage, and after it.
+    fn link(&self, sheet: &mut Sheet, row: Row, chips: &[&EventChip]) {
+        let link = self.link.at(row);
+        let lost = chips.iter().filter(|chip| chip.place == Place::Lost).count();
+        let sent = chips.iter().filter(|chip| !chip.place.is_unpublished()).count();
+        if lost > 0 {
+            sheet.mark(link.above(), Tone::Bad, &labels::lost_in_outage(lost));
+        } else if chips.iter().any(|chip| chip.in_outbox) {
+            sheet.mark(link.above(), Tone::Plain, labels::ROWS_WAIT);
+            sheet.station(link, words::RELAY);
+        }
+        if sent > 0 {
+            sheet.trail(Tone::Good, link.entry(), link.exit());
+        } else {
+            sheet.dashed_trail(if lost > 0 { Tone::Bad } else { Tone::Plain }, link.entry(), link.centre());
+        }
+        if self.is_back && sent + lost > 0 {
+            sheet.mark(
+                link.below(),
+                if lost > 0 { Tone::Bad } else { Tone::Good },
+                &labels::sent_afterwards(sent),
+            );
+        }
+    }
+}

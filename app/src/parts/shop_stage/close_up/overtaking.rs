@@ -1,0 +1,249 @@
+//! Draws "paid" and "shipped" side by side, from their partitions through their consumers to the view.
+
+use lab::names::VIEW;
+use lab::shop::{BUFFER, Ordering, StepKind, TraceStep};
+
+use super::CloseUp;
+use super::grid::{Cell, Column, Grid, Row, Size};
+use super::order::{self, Route, select_main};
+use super::shapes::Sheet;
+use crate::parts::shop_stage::layout::Zone;
+use crate::parts::shop_stage::picture::{EventChip, LAST_VERSION, Picture, Place};
+use crate::parts::shop_stage::scene::Scene;
+use crate::parts::shop_stage::sprite::Sprite;
+use crate::words::dashboard::brokers;
+use crate::words::dashboard::stage::{self as words, Tone, labels};
+
+pub const DELAY: CloseUp = CloseUp {
+    zones: &[Zone::Broker, Zone::Consumers, Zone::Results],
+    select: select_main,
+    draw: |scene, picture| draw(scene, picture, Cause::Delay),
+};
+pub const STALL: CloseUp = CloseUp { draw: |scene, picture| draw(scene, picture, Cause::Stall), ..DELAY };
+pub const NEW_PARTITION: CloseUp =
+    CloseUp { draw: |scene, picture| draw(scene, picture, Cause::NewPartition), ..DELAY };
+
+/// The versions of the two trails.
+const VERSIONS: [u8; 2] = [LAST_VERSION - 1, LAST_VERSION];
+
+/// The fault that holds "paid" up.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Cause {
+    Delay,
+    Stall,
+    NewPartition,
+}
+
+/// One picture's stations and rows.
+struct Way<'a> {
+    scene: &'a Scene,
+    picture: &'a Picture,
+    cause: Cause,
+    order: u64,
+    broker: Column,
+    consumer: Column,
+    gate: Column,
+    table: Column,
+    view: Cell,
+    buffer: Cell,
+    rows: [Row; 2],
+}
+
+fn draw(scene: &Scene, picture: &Picture, cause: Cause) -> Vec<Sprite> {
+    let (mut sheet, grid, ordering) = (Sheet::default(), Grid::BELOW_STRIP, scene.protections.ordering);
+    let has_buffer = ordering == Ordering::Buffer;
+    let [key, broker, _, consumer, gate, _, table] = grid.columns([
+        Size::NOTES.when(cause == Cause::NewPartition),
+        Size::TABLE.titled(),
+        Size::GAP,
+        Size::LABEL.titled(),
+        Size::GATE,
+        Size::ARROW,
+        Size::TABLE.titled(),
+    ]);
+    let [first, _, second, _, foot] = grid.rows([
+        Size::TRAIL.titled(),
+        Size::GAP,
+        if cause == Cause::Delay { Size::TRAIL } else { Size::TRAIL.titled() },
+        Size::GAP.when(has_buffer),
+        Size::LINE.titled().when(has_buffer),
+    ]);
+    let (order, both) = (scene.main_order().unwrap_or_default(), first.to(second));
+    let (view, buffer, rows) = (table.at(both), consumer.at(foot), [first, second]);
+    let way = Way { scene, picture, cause, order, broker, consumer, gate, table, view, buffer, rows };
+
+    order::commits(&mut sheet, picture, order);
+    if cause == Cause::NewPartition {
+        way.partitions(&mut sheet, key);
+    } else {
+        way.queue(&mut sheet);
+    }
+    way.consumers(&mut sheet);
+    sheet.gate(
+        gate.at(both),
+        first,
+        ordering != Ordering::LastWriteWins,
+        words::version_gate(scene.protections),
+    );
+    if has_buffer {
+        sheet.table(buffer, Tone::Good, BUFFER);
+    }
+    way.view(&mut sheet);
+    for (version, row) in VERSIONS.into_iter().zip(rows) {
+        if let Some(chip) = picture.event(order, version) {
+            way.event(&mut sheet, row, chip);
+            way.wait(&mut sheet, row, chip);
+        }
+    }
+    sheet.sprites
+}
+
+impl Way<'_> {
+    const fn both(&self) -> Row {
+        self.rows[0].to(self.rows[1])
+    }
+
+    /// The order's first step of a kind, even if it is not played yet, so that a box keeps its name.
+    fn step(&self, kind: StepKind, version: Option<u8>) -> Option<&TraceStep> {
+        let trace = self.scene.traces.iter().find(|trace| trace.order_id == self.order)?;
+        trace.steps.iter().find(|step| step.kind == kind && (version.is_none() || step.version == version))
+    }
+
+    fn partition_of(&self, version: u8) -> Option<u8> {
+        self.step(StepKind::Published, Some(version))?.partition
+    }
+
+    fn queue(&self, sheet: &mut Sheet) {
+        let title = match self.cause {
+            Cause::Stall if self.scene.has_keys() => labels::OWN_PARTITION,
+            Cause::Stall if self.scene.is_always_partitioned => labels::ANY_PARTITION,
+            Cause::Stall => words::SHARED_QUEUE,
+            Cause::Delay | Cause::NewPartition => labels::BROKER,
+        };
+        sheet.lane(self.broker.at(self.both()), Tone::Plain, title);
+    }
+
+    /// Draws the partition of each event, and the range of hashes that led the key there.
+    fn partitions(&self, sheet: &mut Sheet, key: Column) {
+        let added = self.step(StepKind::PartitionAdded, None);
+        for ((version, row), is_after) in VERSIONS.into_iter().zip(self.rows).zip([false, true]) {
+            let partition = self.partition_of(version);
+            let is_new =
+                is_after && (partition.is_none() || partition == added.and_then(|step| step.partition));
+            sheet.lane(self.broker.at(row), Tone::Plain, &labels::partition(partition, is_new));
+            let is_shown = self.picture.has(self.order, version, |place| !place.is_unpublished());
+            if let Some((added, partition)) = added.zip(partition).filter(|_| is_shown && is_new == is_after)
+                && let Some((hash, count_before)) = added.key_hash.zip(added.partition)
+            {
+                let count = count_before + u8::from(is_after);
+                sheet.note(key.at(row).above(), Tone::Plain, &labels::partitions(count));
+                sheet.station(key.at(row), &labels::key_hash(hash));
+                sheet.note(key.at(row).below(), Tone::Plain, &labels::hash_range(partition, count));
+            }
+        }
+    }
+
+    /// Draws one consumer, or one for each event. Until both are delivered, the routing decides.
+    fn consumers(&self, sheet: &mut Sheet) {
+        let numbers = VERSIONS.map(|version| self.step(StepKind::Delivered, Some(version))?.consumer);
+        let are_two = match (self.cause, numbers) {
+            (Cause::Stall, [Some(one), Some(other)]) => one != other,
+            (Cause::Stall, _) => !self.scene.has_keys(),
+            _ => return sheet.part(self.consumer.to(self.gate).at(self.both()), labels::CONSUMERS),
+        };
+        let rows = if are_two { self.rows.to_vec() } else { vec![self.both()] };
+        for (row, number) in rows.into_iter().zip(numbers) {
+            sheet.part(
+                self.consumer.to(self.gate).at(row),
+                &number.map_or_else(|| labels::CONSUMER.to_owned(), brokers::consumer),
+            );
+        }
+    }
+
+    /// Draws the order's row, with the versions that it has had.
+    fn view(&self, sheet: &mut Sheet) {
+        let is_wrong = self.picture.tables.view_of(self.order).is_some_and(|view| view.is_wrong());
+        let tone = if is_wrong { Tone::Bad } else { Tone::Plain };
+        sheet.table(self.view, tone, VIEW);
+        order::view_row(sheet, self.view, self.picture, self.order, true);
+        let written =
+            self.picture.events.iter().filter(|chip| chip.order == self.order && chip.view.is_some());
+        let mut written: Vec<_> = written.collect();
+        written.sort_by_key(|chip| chip.since_seq);
+        if written.len() > 1 {
+            let versions = written.iter().map(|chip| labels::version(chip.version));
+            sheet.note(self.view.below(), tone, &labels::history(versions));
+        }
+    }
+
+    /// The event of the other trail.
+    fn rival(&self, chip: &EventChip) -> Option<&EventChip> {
+        self.picture.event(self.order, VERSIONS.into_iter().find(|version| *version != chip.version)?)
+    }
+
+    fn event(&self, sheet: &mut Sheet, row: Row, chip: &EventChip) {
+        let (broker, consumer, name) = (self.broker.at(row), self.consumer.at(row), chip.name().chip(true));
+        // The buffer has room for one chip. "paid" is early only if "placed" was held up too.
+        let used_buffer = chip.version == LAST_VERSION && chip.has_taken(StepKind::Buffered);
+        Route { broker, consumer: if used_buffer { self.buffer } else { consumer }, written: self.view }
+            .chip(sheet, chip, &name);
+        if used_buffer {
+            sheet.dashed_trail(Tone::Plain, consumer.centre(), self.buffer.top());
+            if chip.place != Place::Buffer {
+                sheet.imprint(self.buffer, self.order, &labels::waited_in_buffer(chip.version));
+            }
+        }
+        let is_second = self.rival(chip).is_some_and(|it| it.view.is_some() && it.since_seq < chip.since_seq);
+        match (chip.place, chip.view) {
+            (Place::Applied, Some(change)) => {
+                let tone = if change.to < change.from { Tone::Bad } else { Tone::Good };
+                sheet.trail(tone, broker.centre(), self.table.at(row).entry());
+                sheet.mark(consumer, tone, &labels::view_write(is_second, change));
+            }
+            (Place::Ignored(_), _) => {
+                sheet.trail(Tone::Plain, broker.centre(), self.gate.at(row).centre());
+                sheet.mark(consumer.below(), Tone::Good, labels::TOO_OLD);
+            }
+            (Place::Buffer, _) if used_buffer => {
+                let reached = self.picture.tables.view_of(self.order).map_or(0, |view| view.version);
+                sheet.trail(Tone::Plain, broker.centre(), consumer.centre());
+                sheet.mark(consumer, Tone::Plain, &labels::gap(reached + 1, chip.version));
+            }
+            _ if chip.has_taken(StepKind::Delivered) => {
+                sheet.trail(Tone::Plain, broker.centre(), consumer.centre())
+            }
+            _ => {}
+        }
+    }
+
+    /// Says what has held an event up.
+    fn wait(&self, sheet: &mut Sheet, row: Row, chip: &EventChip) {
+        let (in_broker, is_earlier) = (self.broker.at(row).below(), chip.version < LAST_VERSION);
+        let seq = |kind, version| self.step(kind, Some(version)).map_or(u64::MAX, |step| step.seq);
+        let (published, delivered) =
+            (seq(StepKind::Published, chip.version), seq(StepKind::Delivered, chip.version));
+        let has_waited = match self.cause {
+            Cause::Stall => {
+                !is_earlier && (published..=delivered).contains(&seq(StepKind::Stalled, VERSIONS[0]))
+            }
+            Cause::NewPartition => is_earlier && delivered >= seq(StepKind::Published, LAST_VERSION),
+            Cause::Delay => false,
+        };
+        if chip.has_taken(StepKind::Delayed) {
+            sheet.mark(in_broker, Tone::Plain, words::DELAYED);
+        } else if has_waited && !chip.place.is_unpublished() {
+            sheet.mark(
+                in_broker,
+                Tone::Plain,
+                if chip.place.is_in_broker() { words::WAITS } else { labels::WAITED },
+            );
+        }
+        // The journal records a stall only at its end.
+        let at_consumer = self.consumer.at(row);
+        if self.cause == Cause::Stall && is_earlier && chip.last == StepKind::Delivered {
+            sheet.mark(at_consumer.above(), Tone::Plain, words::STALLS);
+        } else if chip.has_taken(StepKind::Stalled) {
+            sheet.mark(at_consumer.above(), Tone::Plain, labels::STALLED);
+        }
+    }
+}

@@ -1,0 +1,90 @@
+//! Draws a request whose response is lost, and its retry, which places a second order or finds its key.
+
+use lab::names::ORDERS;
+use lab::shop::{Protection, StepKind};
+
+use super::grid::{Grid, Size};
+use super::shapes::Sheet;
+use super::{CloseUp, select_requests};
+use crate::parts::shop_stage::layout::Zone;
+use crate::parts::shop_stage::picture::Picture;
+use crate::parts::shop_stage::scene::Scene;
+use crate::parts::shop_stage::sprite::Sprite;
+use crate::words::dashboard::stage::{self as words, Tone, labels};
+
+pub const RETRY: CloseUp =
+    CloseUp { zones: &[Zone::Customers, Zone::Service], select: select_requests, draw };
+
+/// The table of the idempotency keys.
+const REQUESTS: &str = "requests";
+
+fn draw(scene: &Scene, picture: &Picture) -> Vec<Sprite> {
+    let (mut sheet, has_keys) = (Sheet::default(), scene.protections.is_on(Protection::Requests));
+    let [customer, network, service, _, tables] = Grid::WHOLE.columns([
+        Size::CHIP.titled(),
+        Size::LABEL,
+        Size::LABEL.titled(),
+        Size::ARROW,
+        Size::TABLE.titled(),
+    ]);
+    let [first, lost, _, second, answered] =
+        Grid::WHOLE.rows([Size::TRAIL.titled(), Size::LINE, Size::GAP, Size::TRAIL.titled(), Size::LINE]);
+    let attempts = [(first, lost), (second, answered)];
+    sheet.part(customer.at(first.to(answered)), labels::CUSTOMER);
+    sheet.part(service.at(first.to(answered)), labels::SERVICE);
+    // A switch between the two requests can let the retry through, whose row then needs the room.
+    let shows_keys = has_keys && picture.sold() < attempts.len();
+    sheet.table(tables.at(first.to(if shows_keys { lost } else { answered })), Tone::Plain, ORDERS);
+    if shows_keys {
+        sheet.table(tables.at(second.to(answered)), Tone::Good, REQUESTS);
+        if let Some(placed) = picture.requests.first().filter(|request| request.wrote.is_some()) {
+            sheet.row(
+                tables.at(second),
+                REQUESTS.to_owned(),
+                placed.order,
+                &labels::stored_key(placed.order),
+                false,
+            );
+        }
+    }
+    for (request, (row, back)) in picture.requests.iter().zip(attempts) {
+        let (start, inside, stored) = (customer.at(row), service.at(row), tables.at(row));
+        // A repeated request has no number of its own, unless it becomes an order.
+        let order = request.repeats.filter(|_| !request.is_second_order).unwrap_or(request.order);
+        let is_retry = request.repeats.is_some();
+        let chip = Sprite::request(order, "service", start.centre()).with_class("is-copy", is_retry);
+        let text = if is_retry { words::RETRY } else { labels::REQUEST }.to_owned();
+        sheet.put(start, Sprite { key: format!("request-{}", request.order), text, ..chip });
+        sheet.station(network.at(row), &labels::purchase(&request.product, has_keys, is_retry));
+
+        let (tone, outcome) = match request.last {
+            StepKind::Replayed => (Tone::Good, labels::KNOWN_KEY),
+            _ if request.is_second_order => (Tone::Bad, words::SECOND_ORDER),
+            _ if request.wrote.is_some() => {
+                (Tone::Good, if has_keys { labels::COMMITS_KEY } else { words::COMMITS })
+            }
+            last => {
+                sheet.trail(Tone::Plain, start.centre(), inside.entry());
+                if request.has_ended() {
+                    sheet.mark(inside, Tone::Plain, labels::refusal(last));
+                }
+                continue;
+            }
+        };
+        sheet.trail(tone, start.centre(), stored.entry());
+        sheet.mark(inside, tone, outcome);
+        if request.wrote.is_some() {
+            let text = labels::order_for(order, &request.product);
+            sheet.row(stored, format!("order-{order}"), order, &text, request.is_second_order);
+        }
+        let response = network.at(back);
+        if request.last == StepKind::ResponseLost {
+            sheet.dashed_trail(Tone::Bad, service.at(back).centre(), response.centre());
+            sheet.mark(response, Tone::Bad, words::RESPONSE_LOST);
+        } else if is_retry {
+            sheet.dashed_trail(Tone::Plain, service.at(back).centre(), response.entry());
+            sheet.station(response, &labels::response(order));
+        }
+    }
+    sheet.sprites
+}

@@ -1,0 +1,121 @@
+//! Tests the films of the registry's scenes, and what their last pictures show.
+
+use lab::shop::scenes::SceneSpec;
+use lab::shop::{ActionResult, Stock, StockRow};
+
+use super::*;
+use crate::parts::shop_stage::picture::StockLine;
+use crate::words::dashboard::stage::labels;
+
+/// A side after all its presses.
+fn side(name: &str, index: usize, traces: &[Trace]) -> Scene {
+    let spec = SceneSpec::named(name).expect("a scene");
+    let side = &spec.sides[index];
+    let result = |(press, number): (&Action, u64)| ActionResult::new(number, press.clone(), side.protections);
+    Scene::of_side(spec, index, &side.presses.iter().zip(1..).map(result).collect::<Vec<_>>(), traces)
+}
+
+fn traces(steps: impl IntoIterator<Item = Value>) -> Vec<Trace> {
+    scene(Action::Reset {}, steps).traces
+}
+
+/// How often the last picture has a text.
+fn shown(scene: &Scene, text: &str) -> usize {
+    scene.sprites(&end(&Film::of(scene)).picture).iter().filter(|sprite| sprite.text == text).count()
+}
+
+fn all_sides() -> impl Iterator<Item = (&'static SceneSpec, usize)> {
+    SceneSpec::all().flat_map(|spec| (0..spec.sides.len()).map(move |index| (spec, index)))
+}
+
+#[test]
+fn an_unplayed_side_has_its_parts_but_no_chip_and_no_damage() {
+    for (spec, index) in all_sides() {
+        let scene = Scene::of_side(spec, index, &[], &[]);
+        let sprites = scene.sprites(&end(&Film::of(&scene)).picture);
+        assert!(scene.is_close_up() && !sprites.is_empty(), "{}", spec.name);
+        assert!(sprites.iter().all(|it| it.order.is_none() && !it.class.contains("is-bad")), "{}", spec.name);
+    }
+}
+
+#[test]
+fn a_failed_order_is_told_as_failed_in_every_scene() {
+    let failed = traces([json!({ "kind": "requested", "replica": 0 }), json!({ "kind": "failed" })]);
+    let sides = all_sides().map(|(spec, index)| side(spec.name, index, &failed));
+    for scene in sides.chain([Scene::background(failed[0].clone(), Protections::ON)]) {
+        let expected = crate::words::dashboard::stage::requests::failed(1);
+        assert_eq!(Film::of(&scene).caption(usize::MAX).text, expected.text);
+    }
+}
+
+#[test]
+fn an_order_that_met_no_fault_shows_no_damage() {
+    let life = |version| {
+        sent(version)
+            .into_iter()
+            .chain([step("delivered", version), applied(version - 1, version, (version == 3).then_some(1))])
+    };
+    let healthy = traces([json!({ "kind": "requested" })].into_iter().chain((1..=3).flat_map(life)));
+    for (spec, index) in all_sides() {
+        let scene = side(spec.name, index, &healthy);
+        let film = Film::of(&scene);
+        let sprites = scene.sprites(&end(&film).picture);
+        let is_red = sprites.iter().any(|it| it.class.contains("is-bad") || it.class.contains("is-wrong"));
+        assert!(!is_red && tone(&film) != Tone::Bad, "{}", spec.name);
+    }
+}
+
+#[test]
+fn each_delivery_leaves_its_trail() {
+    let broken = side("second-delivery", 0, &duplicate(applied(3, 3, Some(9))).traces);
+    let fixed = side("second-delivery", 1, &duplicate(step("duplicate-dropped", 3)).traces);
+    let texts = [labels::SHIPS, labels::SHIPS_AGAIN, labels::NEW_ID, labels::KNOWN_ID];
+    assert_eq!(texts.map(|text| shown(&broken, text)), [1, 1, 0, 0]);
+    assert_eq!(texts.map(|text| shown(&fixed, text)), [0, 0, 1, 1]);
+}
+
+#[test]
+fn a_sentence_knows_its_order_and_its_step() {
+    let scene = side("lost-update", 1, &burst(2).traces);
+    let film = Film::of(&scene);
+    let conflict = scene.all_steps().find(|step| step.kind == StepKind::Conflict).expect("a conflict");
+    assert_eq!((film.beat(film.picture_of(2)).seq, film.sentences[2].order), (conflict.seq, Some(2)));
+    assert!(film.beats.is_sorted_by_key(|beat| beat.seq));
+}
+
+#[test]
+fn a_large_burst_draws_its_first_writes_and_takes_its_sum_from_the_result() {
+    let read = |order| {
+        [
+            json!({ "order": order, "kind": "requested", "product": "lamp" }),
+            json!({ "order": order, "kind": "read", "stock": StockRow::new(10, 0) }),
+        ]
+    };
+    let write = |order: i64| {
+        let (stock, overwrote) = (StockRow::new(9, order), (order > 1).then_some(order - 1));
+        json!({ "order": order, "kind": "committed", "version": 1, "stock": stock, "overwrote": overwrote })
+    };
+    let mut scene = Scene::of(1, &Action::Burst { clients: None }, Protections::ON.with_stock(Stock::None));
+    scene.traces = traces((1..=6).flat_map(read).chain((1..=6).map(write)));
+    let texts = [labels::read(10, None), labels::wrote(9, None), labels::sold(10, None)];
+    assert_eq!(texts.map(|text| shown(&scene, &text)), [4, 4, 1]);
+
+    scene.findings.orders = 16;
+    scene.findings.stock = Some(StockLine {
+        product: "lamp".to_owned(),
+        row: StockRow::new(9, 16),
+        first_amount: 9,
+        has_lost_update: true,
+    });
+    assert_eq!(shown(&scene, &labels::sold(10, Some(16))), 1);
+}
+
+#[test]
+fn an_outage_and_its_end_are_one_film() {
+    let steps = ["committed", "published"].into_iter().flat_map(|kind| [1, 2, 3].map(|it| step(kind, it)));
+    let scene = side("broker-outage", 1, &traces(steps));
+    let film = Film::of(&scene);
+    let is_back = |sentence| scene.is_broker_back(&film.beat(film.picture_of(sentence)).picture);
+    assert_eq!([0, 1, 2].map(is_back), [false, false, true]);
+    assert_eq!(journey(&film, 3, 0), [Place::Outbox, Place::AtRelay, Place::Partition(2)]);
+}
