@@ -1,5 +1,5 @@
 // Measures the dashboard's frame times and memory at 200 orders a second, with a trigger every five seconds, and the
-// time from each press to its first chip.
+// time from each press to its first chip. A second test measures the same times for each scene.
 //
 //   npx playwright test -c dashboard-frames.config.ts
 //
@@ -87,4 +87,26 @@ test(`the dashboard stays smooth at ${ORDERS_PER_S} orders a second`, async ({ l
   const rate = (times.length * 1_000) / times.reduce((all, time) => all + time, 0);
   console.log(`${rate.toFixed(1)} frames a second; first chip after ${waits[waits.length >> 1]!.toFixed(0)} ms (median), ${waits.at(-1)!.toFixed(0)} ms at most`);
   expect(share).toBeGreaterThanOrEqual(0.99);
+});
+
+test('a press moves the picture of a scene', async ({ lab, page }) => {
+  await lab.open('/dashboard?scene=lost-update');
+  await expect(lab.at('dashboard')).toHaveAttribute('data-phase', 'live');
+  const times: number[] = [];
+  const waits: number[] = [];
+  for (const link of await lab.at('scene-list').getByRole('listitem').getByRole('link').all()) {
+    await link.click();
+    await frames(page, 1_000);
+    const wait = page.evaluate(async (): Promise<number> => {
+      const start = performance.now();
+      document.querySelector<HTMLElement>('[data-testid="scene-trigger"]')!.click();
+      while (!document.querySelector('[data-testid="stage-chip"]')) await new Promise(requestAnimationFrame);
+      return Math.round(performance.now() - start);
+    });
+    waits.push(await wait);
+    times.push(...(await frames(page, 2_500)));
+    await expect(lab.at('dashboard')).toHaveAttribute('data-play', 'ended');
+  }
+  const rate = (times.length * 1_000) / times.reduce((all, time) => all + time, 0);
+  console.log(`${rate.toFixed(1)} frames a second; first chip of each scene after ${waits.join(', ')} ms`);
 });

@@ -1,18 +1,20 @@
-// Records the home page's tour as docs/tour.gif, for the README. It needs ffmpeg.
+// Records both sides of the first scene as docs/tour.gif, for the README. It needs ffmpeg.
 //
 //   npm run tour-picture
 //
 // The page's timers and animations are stepped by hand, so the picture is as smooth on a slow machine as on a fast one.
 import { execFileSync } from 'node:child_process';
-import { mkdirSync, statSync } from 'node:fs';
+import { copyFileSync, mkdirSync, statSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import type { Page } from '@playwright/test';
 import { expect, test } from './tests/lab.js';
 
 const PICTURE: string = fileURLToPath(new URL('../docs/tour.gif', import.meta.url));
 const FRAME_MS = 80;
-/** Eighty seconds: the tour takes under a minute. */
+/** Eighty seconds: the scene takes under a minute. */
 const FRAMES_MAX = 1_000;
+/** A verdict stays for four seconds. */
+const VERDICT_FRAMES = 50;
 const BYTES_MAX = 2_000_000;
 /** Few colours without dithering, and only the part of a frame that has changed. */
 const FILTER = 'split[a][b];[a]palettegen=max_colors=96[p];[b][p]paletteuse=dither=none:diff_mode=rectangle';
@@ -30,23 +32,24 @@ async function step(page: Page): Promise<void> {
   }, FRAME_MS);
 }
 
-test('the tour as a moving picture', async ({ lab, page }, info) => {
+test('a scene as a moving picture', async ({ lab, page }, info) => {
   const frames = info.outputPath('frames');
   mkdirSync(frames);
-  await page.setViewportSize({ width: 1120, height: 800 });
+  await page.setViewportSize({ width: 1366, height: 650 });
   await page.clock.install();
-  await lab.open('/');
+  await lab.open('/dashboard?scene=lost-update');
+  await expect(lab.at('dashboard')).toHaveAttribute('data-phase', 'live');
   await page.clock.pauseAt((await page.evaluate(() => Date.now())) + 5_000);
-  const chapters = lab.at('tour').getByRole('listitem').getByRole('button');
-  await chapters.first().dispatchEvent('click');
-  const clip = (await lab.at('tour').boundingBox())!;
-  let hasLeftFirst = false;
-  for (let frame = 0; frame < FRAMES_MAX; frame++) {
-    await step(page);
-    const isInFirst = (await chapters.first().getAttribute('aria-current')) !== null;
-    if (isInFirst && hasLeftFirst) break;
-    hasLeftFirst ||= !isInFirst;
-    await page.screenshot({ path: `${frames}/${frame}.png`, clip });
+  const clip = (await lab.at('stage').boundingBox())!;
+  let frame = 0;
+  for (const side of [0, 1]) {
+    await lab.at(`scene-switch-${side}`).dispatchEvent('click');
+    await expect(lab.at('dashboard')).toHaveAttribute('data-play', 'ended');
+    while (frame < FRAMES_MAX && !(await lab.at('stage-verdict').textContent())) {
+      await step(page);
+      await page.screenshot({ path: `${frames}/${frame++}.png`, clip });
+    }
+    for (const end = frame + VERDICT_FRAMES; frame < end; frame++) copyFileSync(`${frames}/${frame - 1}.png`, `${frames}/${frame}.png`);
   }
   execFileSync('ffmpeg', ['-y', '-loglevel', 'error', '-framerate', String(1_000 / FRAME_MS), '-i', `${frames}/%d.png`, '-vf', FILTER, PICTURE]);
   expect(statSync(PICTURE).size).toBeLessThan(BYTES_MAX);

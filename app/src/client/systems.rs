@@ -2,7 +2,8 @@
 
 use lab::shop::comparison::Comparison;
 use lab::shop::{
-    Action, Evidence, MarkedRows, OrderPlaced, OrderRequest, Patch, RowFilter, Settings, Status, Trace,
+    Action, Evidence, MarkedRows, OrderPlaced, OrderRequest, Patch, RowFilter, ScenePlay, SceneRequest,
+    Settings, Status, Trace,
 };
 
 use super::transport::{Failure, Method, call, json};
@@ -16,9 +17,9 @@ pub fn path(id: &str, rest: &str) -> String {
     format!("{SYSTEMS}/{id}{rest}")
 }
 
-/// Starts a system.
+/// Starts a system, which does not draw the watchers of the teacher's other systems until it is used.
 pub async fn create(settings: &Settings) -> Result<Status, Failure> {
-    call(Method::Post, SYSTEMS, json(settings)).await?.parse()
+    call(Method::Post, &format!("{SYSTEMS}?standby=1"), json(settings)).await?.parse()
 }
 
 /// A system's status, and whether this browser may control it.
@@ -35,6 +36,19 @@ pub async fn patch(id: &str, patch: &Patch) -> Result<Status, Failure> {
 /// Sends a trigger.
 pub async fn act(id: &str, action: &Action) -> Result<Status, Failure> {
     call(Method::Post, &path(id, "/actions"), json(action)).await?.parse()
+}
+
+/// Opens or plays one side of a scene.
+pub(crate) async fn scene(id: &str, request: &SceneRequest) -> Result<ScenePlay, Failure> {
+    call(Method::Post, &path(id, "/scene"), json(request)).await?.parse()
+}
+
+/// Whether a system has a scene open.
+pub(crate) async fn has_scene(id: &str) -> bool {
+    call(Method::Get, &path(id, "/scene"), None)
+        .await
+        .and_then(|response| response.parse::<ScenePlay>())
+        .is_ok()
 }
 
 /// Fetches the steps of an order.

@@ -10,6 +10,7 @@ mod flow;
 mod head;
 mod history;
 mod integrity;
+mod interrupted;
 mod manual;
 mod metrics;
 mod notices;
@@ -18,6 +19,7 @@ mod pair;
 mod rows;
 mod sale;
 pub(crate) mod scene_link;
+mod scene_page;
 mod scenes;
 mod session;
 mod settings;
@@ -31,6 +33,7 @@ mod tips;
 mod tour;
 mod triggers;
 mod verdict;
+mod watching;
 mod why;
 
 use std::rc::Rc;
@@ -62,10 +65,13 @@ pub const PAGE: &str = "/dashboard";
 #[non_exhaustive]
 pub struct TeachersSystem;
 
-/// The dashboard, or the customer's view of it.
+/// The dashboard, one of its scenes, or the customer's view of it.
 pub fn show(PageData { catalog, .. }: PageData) -> AnyView {
     set_title(|| crate::words::titled(words::TITLE));
     let request = Request::read(&address::query());
+    if let Some(name) = request.scene.clone() {
+        return scene_page::show(&name, request);
+    }
     let is_customer = address::initial_value(BUY_KEY).is_some();
     let has_settings = request.has_settings && request.system.is_none();
     let shop = Shop::new(&request);
@@ -76,6 +82,7 @@ pub fn show(PageData { catalog, .. }: PageData) -> AnyView {
     keep_address(shop);
     sync_followers(shop);
     listen_to_keys(shop);
+    interrupted::resume_and_remember(shop);
     tour::prepare(shop, has_settings);
     scene_link::press_named_trigger(shop);
     let costs = Costs::new(shop);
@@ -88,9 +95,12 @@ pub fn show(PageData { catalog, .. }: PageData) -> AnyView {
             data-testid=testids::DASHBOARD
             data-phase=text(move || shop.phase.with(|phase| phase.name()))
             data-system=text(move || shop.id.get().unwrap_or_default())
+            on:click=keys::blur_clicked_button
         >
             {head::head(shop, costs)}
             {head::banners(shop)}
+            {tour::ending(shop)}
+            {scene_page::list::invitation(shop)}
             {flow::diagram(shop)}
             {tips::tips(shop)}
             <div class="dash-bottom" class:has-sale=flag(move || shows_sale.get())>

@@ -10,6 +10,7 @@ use std::sync::Arc;
 use lab::catalog::{Catalog, LabCard, ScenarioCard};
 use lab::fold::Stage;
 use lab::schedule::Schedule;
+use lab::shop::scenes::SceneSpec;
 use lab::spec::{Engines, Pace, Spec};
 use leptos::prelude::*;
 
@@ -78,6 +79,10 @@ pub fn show(PageData { catalog, shown, .. }: PageData) -> AnyView {
         }
         .into_any()
     });
+    let first_scene = (!is_static).then(|| {
+        let address = dashboard::scene_link::scene_address(SceneSpec::first(), Vec::new());
+        view! { <a class="button primary" href=address data-testid="open-scenes">{words::OPEN_SCENES}</a> }
+    });
     let (start, testid, label) = if is_static {
         (super::lessons::PAGE, "open-lessons", static_site::TO_LESSONS)
     } else {
@@ -91,7 +96,7 @@ pub fn show(PageData { catalog, shown, .. }: PageData) -> AnyView {
                     <p class="quiet">{words::PRODUCT_MORE}</p>
                 </div>
                 {resume}
-                <a class="button primary" href=start data-testid=testid>{label}</a>
+                <div class="home-buttons">{first_scene}<a class="button" class:primary=is_static href=start data-testid=testid>{label}</a></div>
             </div>
             {tour}
             {fixed("home-doors", doors::show)}

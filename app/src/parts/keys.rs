@@ -72,6 +72,13 @@ pub fn leave_space_to_the_page() {
     });
 }
 
+/// Takes the focus off a button that a pointer has pressed, so that Space pauses the page. A dialog keeps its focus.
+pub(crate) fn blur_clicked_button(event: web_sys::MouseEvent) {
+    if event.detail() > 0 && matches!(document().query_selector("dialog[open]"), Ok(None)) {
+        browser::blur_button();
+    }
+}
+
 /// Executes a key's shortcut. Returns `false` if it has none.
 fn run_shortcut(
     event: &KeyboardEvent,

@@ -25,7 +25,7 @@ use std::sync::Arc;
 use leptos::prelude::*;
 
 pub use self::backdrop::Surroundings;
-pub use self::head::{Extras, Verdict};
+pub use self::head::{Extras, Verdict, head};
 pub use self::layer::LAYER;
 pub use self::layout::Zone;
 pub use self::player::{Player, change};

@@ -282,6 +282,11 @@ pub fn is_revisited() -> bool {
     has_root_attribute("data-revisited")
 }
 
+/// Returns whether the user has reloaded this page, or come back to it through the history.
+pub(crate) fn is_reloaded() -> bool {
+    has_root_attribute("data-reloaded") || is_revisited()
+}
+
 /// Returns whether `theme.js` has set this attribute on the document.
 fn has_root_attribute(attribute: &str) -> bool {
     document().document_element().is_some_and(|root| root.has_attribute(attribute))

@@ -7,6 +7,7 @@ pub mod integrity;
 pub mod metrics;
 pub(crate) mod result;
 pub mod sale;
+pub(crate) mod scenes;
 pub(crate) mod stage;
 pub(crate) mod stepping;
 pub mod triggers;

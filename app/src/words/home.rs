@@ -11,8 +11,10 @@ pub fn titled() -> String {
 pub const PRODUCT: &str = "Break data on purpose, then fix it.";
 /// The introduction.
 pub const PRODUCT_MORE: &str = "Real orders meet races, duplicates and outages on a real database.";
-/// The button on the first screen.
-pub(crate) const OPEN_DASHBOARD: &str = "Try it yourself";
+/// The button to the first scene.
+pub(crate) const OPEN_SCENES: &str = "Try it yourself";
+/// The button to the full dashboard.
+pub(crate) const OPEN_DASHBOARD: &str = "All controls";
 
 /// Describes the section Dashboard.
 pub(crate) const DASHBOARD: &str =

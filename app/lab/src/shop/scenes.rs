@@ -69,6 +69,8 @@ pub struct SceneSpec {
     pub about: &'static str,
     /// The lesson that explains the scene.
     pub lesson: &'static str,
+    /// The recipe that has the fix in TypeScript and Python.
+    pub recipe: Option<&'static str>,
     /// The label of the button that plays the scene.
     pub button: &'static str,
     /// The indexes of the sides through which the primary button leads. The first is the side that goes wrong.

@@ -40,25 +40,12 @@ impl Shop {
 
     /// Moves one switch to its position in `all`.
     pub fn switch(self, protection: Protection, all: Protections) {
-        self.switch_all([protection], all);
+        self.set_protections(ProtectionsPatch::of(protection, all.value(protection)).unwrap_or_default());
     }
 
-    /// The same for several switches at once.
-    pub fn switch_all(self, protections: impl IntoIterator<Item = Protection>, all: Protections) {
-        let mut patch = ProtectionsPatch::default();
-        for protection in protections {
-            match protection {
-                Protection::Stock => patch.stock = Some(all.stock),
-                Protection::Requests => patch.requests = Some(all.requests),
-                Protection::Publishing => patch.publishing = Some(all.publishing),
-                Protection::Routing => patch.routing = Some(all.routing),
-                Protection::Dedup => patch.dedup = Some(all.dedup),
-                Protection::Ordering => patch.ordering = Some(all.ordering),
-                Protection::Compensation => patch.compensation = Some(all.compensation),
-                _ => {}
-            }
-        }
-        self.set_protections(patch);
+    /// Queues a change of any settings.
+    pub fn change(self, patch: Patch) {
+        self.submit(Command::Patch(patch));
     }
 
     /// Queues a change of traffic.

@@ -37,7 +37,7 @@ pub fn diagram(shop: Shop) -> AnyView {
     let note = Memo::new(move |_| note(shop));
     let has_order = flag(move || player.shown.with(|shown| shown.orders > 0));
     let show_steps = move || {
-        if let Some(order) = player.with_scene(|scene| scene.traces.last().map(|trace| trace.order_id)) {
+        if let Some(order) = player.shown.with_untracked(|shown| shown.order) {
             steps::open(shop, order);
         }
     };
@@ -131,8 +131,8 @@ fn is_draining(shop: Shop) -> bool {
 fn surroundings(shop: Shop) -> Surroundings {
     let (shown, gauges) = (shop.scenes.player.shown.get(), shop.sample.with(|sample| sample.gauges.clone()));
     // A scene plays with the gates that its orders met, even if the user has switched one since.
-    let is_in_past =
-        !shop.scenes.player.has_ended.get() && shown.subject != Subject::Manual && shown.orders > 0;
+    let has_own_gates = shown.subject != Subject::Manual && shown.orders > 0;
+    let is_in_past = has_own_gates && !shop.scenes.player.has_ended.get();
     let rate = |series| shop.value(Series::Rate(series));
     let requests = rate(|counters| counters.orders + counters.refused + counters.requests_replayed);
     let orders = shop.sample.with(|sample| sample.counters.orders);
@@ -146,7 +146,7 @@ fn surroundings(shop: Shop) -> Surroundings {
         Zone::Relay | Zone::Results => String::new(),
     };
     Surroundings {
-        protections: if is_in_past && !shown.is_switched { shown.protections } else { shop.protections() },
+        protections: if has_own_gates && !shown.is_switched { shown.protections } else { shop.protections() },
         is_broker_cut: shop.is_down(Link::Broker) || is_in_past && shown.subject == Subject::Outage,
         has_traffic: requests >= 1.0 && !shop.is_paused.get(),
         outbox_depth: gauges.outbox_depth,

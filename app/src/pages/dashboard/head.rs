@@ -17,8 +17,6 @@ const QUIET: &str = "button quiet-button";
 /// Renders the title, the status and the page's tools.
 pub fn head(shop: Shop, costs: Costs) -> AnyView {
     let pause = text(move || if shop.is_paused.get() { words::RESUME } else { words::PAUSE });
-    let present =
-        text(move || if shop.is_presenting.get() { words::STOP_PRESENTING } else { words::PRESENT });
     // A guest with their own system needs a link back to the teacher's.
     let is_away = move || shop.has_teacher.get() && shop.can_control();
     let to_teacher = || view! { <a class=QUIET href=teacher_address()>{words::TEACHERS_SHOP}</a> };
@@ -39,13 +37,19 @@ pub fn head(shop: Shop, costs: Costs) -> AnyView {
                     .on_press(move || shop.pause(!shop.is_paused.get_untracked()))}
                 {Button::new("trigger-reset", words::RESET).class(QUIET).enabled(shop.control_flag()).on_press(move || shop.act(Action::Reset {}))}
                 {Button::new(testids::SETTINGS, words::SETTINGS).class(QUIET).on_press(|| widgets::open(settings::DIALOG))}
-                {Button::changing(testids::PRESENT, present)
-                    .class("button quiet-button dash-present")
-                    .on_press(move || shop.is_presenting.update(|is_on| *is_on = !*is_on))}
+                {present_button(shop)}
             </div>
         </div>
     }
     .into_any()
+}
+
+/// Renders the button that enters and leaves the projector's view.
+pub fn present_button(shop: Shop) -> AnyView {
+    let label = text(move || if shop.is_presenting.get() { words::STOP_PRESENTING } else { words::PRESENT });
+    Button::changing(testids::PRESENT, label)
+        .class("button quiet-button dash-present")
+        .on_press(move || shop.is_presenting.update(|is_on| *is_on = !*is_on))
 }
 
 /// The state of the connection, in a word or two.
@@ -131,7 +135,7 @@ fn guest(shop: Shop) -> AnyView {
     view! {
         <div class="dash-banner" data-testid=testids::GUEST>
             <p>{text(sentence)}</p>
-            {piece(move || view! { <a class="button primary" href=buy::address(shop)>{words::sale::BUY}</a> })}
+            {(!shop.is_for_scenes).then(|| piece(move || view! { <a class="button primary" href=buy::address(shop)>{words::sale::BUY}</a> }))}
             {start}
         </div>
     }

@@ -1,6 +1,6 @@
 //! Sends a trigger, or offers to make the setting that it needs.
 
-use lab::shop::{Action, PARTITIONS_MAX, ProtectionsPatch};
+use lab::shop::{Action, PARTITIONS_MAX, Patch, ProtectionsPatch};
 use leptos::prelude::*;
 
 use super::state::Shop;
@@ -14,6 +14,8 @@ use crate::words::dashboard::{DISMISS, triggers as words};
 /// A trigger that cannot run yet, and what would let it.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Offer {
+    /// The settings that go with the trigger. They are made only if it runs.
+    patches: Vec<Patch>,
     trigger: Action,
     remedy: Remedy,
 }
@@ -27,9 +29,10 @@ enum Remedy {
     Reset,
 }
 
-fn remedy(shop: Shop, trigger: &Action) -> Option<Remedy> {
+fn remedy(shop: Shop, patches: &[Patch], trigger: &Action) -> Option<Remedy> {
     let setup = shop.expected_setup();
-    if let Some(need) = trigger.needs(setup.protections, &setup.engine) {
+    let protections = patches.iter().fold(setup.protections, |all, patch| all.with(patch.protections));
+    if let Some(need) = trigger.needs(protections, &setup.engine) {
         return Some(need.patch().map_or(Remedy::ChooseEngine, Remedy::Switch));
     }
     let partitions = shop.sample.with_untracked(|sample| sample.gauges.partition_lag.len() as u64);
@@ -38,13 +41,21 @@ fn remedy(shop: Shop, trigger: &Action) -> Option<Remedy> {
 
 /// Queues a trigger if the settings allow it, and otherwise shows the offer.
 pub fn send_or_offer(shop: Shop, trigger: Action) {
+    switch_and_send(shop, Vec::new(), trigger);
+}
+
+/// Queues settings and a trigger, or neither: if the trigger cannot run, the offer is shown first.
+pub fn switch_and_send(shop: Shop, patches: Vec<Patch>, trigger: Action) {
     if !untrack(|| shop.can_control()) {
         return;
     }
     // The user's own switches count, and not the tour's.
     shop.end_tour();
-    let Some(remedy) = remedy(shop, &trigger) else { return shop.act(trigger) };
-    shop.offer.set(Some(Offer { trigger, remedy }));
+    let Some(remedy) = remedy(shop, &patches, &trigger) else {
+        patches.into_iter().for_each(|patch| shop.change(patch));
+        return shop.act(trigger);
+    };
+    shop.offer.set(Some(Offer { patches, trigger, remedy }));
     request_animation_frame(|| browser::move_keyboard_focus(testids::OFFER_ACCEPT));
 }
 
@@ -57,15 +68,16 @@ pub fn close(shop: Shop) -> Option<Offer> {
 }
 
 fn accept(shop: Shop) {
-    let Some(Offer { trigger, remedy }) = close(shop) else { return };
+    let Some(Offer { mut patches, trigger, remedy }) = close(shop) else { return };
     match remedy {
         Remedy::Switch(patch) => {
-            shop.set_protections(patch);
-            send_or_offer(shop, trigger);
+            patches.push(patch.into());
+            switch_and_send(shop, patches, trigger);
         }
         Remedy::ChooseEngine => widgets::open(settings::DIALOG),
         Remedy::Reset => {
             shop.act(Action::Reset {});
+            patches.into_iter().for_each(|patch| shop.change(patch));
             shop.act(trigger);
         }
     }
@@ -73,7 +85,7 @@ fn accept(shop: Shop) {
 
 /// Renders the offer, while there is one.
 pub fn banner(shop: Shop) -> AnyView {
-    let banner = move |Offer { trigger, remedy }| {
+    let banner = move |Offer { trigger, remedy, .. }| {
         let (sentence, label) = match trigger.description().requirement.filter(|_| remedy != Remedy::Reset) {
             Some(required) => {
                 (words::need(shop_stage::triggers::of(&trigger).label, required.summary), required.offer)

@@ -2,12 +2,14 @@
 
 use lab::event::Value;
 use lab::names::{ORDERS, SHIPMENTS, STOCK, VIEW};
-use lab::shop::{Action, Anomalies, COMPENSATIONS, DEAD_LETTERS, MarkedRows, RowFilter, TABLES, TableRow};
+use lab::shop::{
+    Action, Anomalies, COMPENSATIONS, DEAD_LETTERS, MarkedRows, RowFilter, TABLES, TableRow, order_of_row,
+};
 use leptos::prelude::*;
 use leptos::task::spawn_local;
 
 use super::state::Shop;
-use super::testids;
+use super::{steps, testids};
 use crate::client::systems;
 use crate::client::transport::Failure;
 use crate::parts::widgets::{self, Button};
@@ -65,7 +67,7 @@ pub fn dialog(shop: Shop) -> AnyView {
             view! { <p class="quiet">{if is_filtered { words::NO_MATCH } else { words::NO_ROWS }}</p> }
                 .into_any()
         }
-        Some((name, Ok(rows))) => table(name, &rows),
+        Some((name, Ok(rows))) => table_with_links(name, &rows, Some(shop)),
     });
     let body = view! {
         <div class="dash-tables">
@@ -82,6 +84,12 @@ pub fn dialog(shop: Shop) -> AnyView {
 
 fn filters(shop: Shop) -> AnyView {
     let filter = shop.filter;
+    // A search starts afresh, because the page may have set the other conditions without the user.
+    let search = move |set: &dyn Fn(&mut RowFilter)| {
+        let mut wanted = RowFilter::default();
+        set(&mut wanted);
+        filter.set(wanted);
+    };
     view! {
         <div class="dash-filters">
             <label>
@@ -91,7 +99,7 @@ fn filters(shop: Shop) -> AnyView {
                     min="1"
                     data-testid=testids::FILTER_ORDER
                     prop:value=text(move || filter.get().order_id.map(|id| id.to_string()).unwrap_or_default())
-                    on:input=move |event| filter.update(|it| it.order_id = event_target_value(&event).parse().ok())
+                    on:input=move |event| search(&|it| it.order_id = event_target_value(&event).parse().ok())
                 />
             </label>
             <label>
@@ -102,7 +110,7 @@ fn filters(shop: Shop) -> AnyView {
                     data-testid=testids::FILTER_PRODUCT
                     prop:value=text(move || filter.get().product.unwrap_or_default())
                     on:input=move |event| {
-                        filter.update(|it| it.product = Some(event_target_value(&event)).filter(|name| !name.is_empty()));
+                        search(&|it| it.product = Some(event_target_value(&event)).filter(|name| !name.is_empty()));
                     }
                 />
             </label>
@@ -146,12 +154,27 @@ pub fn cell(value: Option<&Value>) -> String {
 
 /// Renders rows. If any is wrong, a last column names its anomaly.
 pub fn table(name: &'static str, marked: &MarkedRows) -> AnyView {
+    table_with_links(name, marked, None)
+}
+
+/// Renders rows. With a shop, the first cell of an order's row opens that order's steps.
+fn table_with_links(name: &'static str, marked: &MarkedRows, shop: Option<Shop>) -> AnyView {
     let (columns, has_marks) = (&marked.page.columns, !marked.wrong.is_empty());
     let row = |(index, row): (usize, &TableRow)| {
         let kind = marked.wrong.iter().find(|mark| mark.index == index).map(|mark| mark.kind);
+        let content = |index: usize, value: String| match shop
+            .zip(order_of_row(name, row))
+            .filter(|_| index == 0)
+        {
+            Some((shop, order)) => {
+                let open = press(move || steps::open(shop, order));
+                view! { <button type="button" class="link-button" title=words::scenes::all_steps(order) on:click=open>{value}</button> }.into_any()
+            }
+            None => value.into_any(),
+        };
         view! {
             <tr data-wrong=kind.map(|kind| kind.name())>
-                {columns.iter().map(|column| view! { <td>{cell(row.get(column))}</td> }).each()}
+                {columns.iter().enumerate().map(|(index, column)| view! { <td>{content(index, cell(row.get(column)))}</td> }).each()}
                 {has_marks.then(|| view! { <td>{kind.map(words::integrity::anomaly_label)}</td> })}
             </tr>
         }

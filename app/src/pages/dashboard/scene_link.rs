@@ -1,6 +1,6 @@
-//! Links a lesson's scene to the dashboard, and a trigger's result back to its lesson.
+//! Makes the addresses of scenes and their sides, and links a trigger's result back to its lesson.
 
-use lab::shop::scenes::SideSpec;
+use lab::shop::scenes::{SceneSpec, SideSpec};
 use lab::shop::{ActionResult, Traffic};
 use leptos::prelude::*;
 
@@ -10,12 +10,21 @@ use super::state::{Phase, Shop};
 use super::{PAGE, triggers};
 use crate::pages::lessons;
 use crate::platform::reactive::effect;
-use crate::state::address;
+use crate::state::address::{self, Pairs};
 use crate::state::draft::encode;
 use crate::words::dashboard::integrity;
 
 /// Names a trigger that is pressed once, when the page opens.
 pub(super) const TRIGGER_KEY: &str = "trigger";
+
+/// Names the scene to show in place of the full dashboard.
+pub(super) const SCENE_KEY: &str = "scene";
+
+/// The address of a scene, with further keys.
+pub fn scene_address(scene: &SceneSpec, mut pairs: Pairs) -> String {
+    pairs.insert(0, (SCENE_KEY.to_owned(), scene.name.to_owned()));
+    [PAGE, &encode(&pairs)].concat()
+}
 
 /// The address that makes a side's settings, and presses its first trigger.
 pub fn address(side: &SideSpec) -> Option<String> {

@@ -39,6 +39,8 @@ struct State {
     played_ms: u64,
     /// Steps that arrive up to this time happened before the page connected, and are shown without being played.
     catches_up_until_ms: u64,
+    /// The switches when a trigger's scene was last seen playing.
+    played_with: Option<Protections>,
 }
 
 fn is_manual(frame: &TraceFrame) -> bool {
@@ -106,6 +108,17 @@ impl Scenes {
         let scene = replaced.unwrap_or_else(|| self.player.with_scene(Scene::clone));
         change(self.is_premiere, false);
         self.player.play(scene);
+    }
+
+    /// Plays a trigger of the past from its whole traces, unless a newer one has been pressed.
+    pub fn resume(self, shop: Shop, result: &ActionResult, frames: Vec<TraceFrame>) {
+        if result.action == self.newest_action() {
+            self.begin(shop, result);
+            self.player.update(|scene| {
+                scene.take_findings(result);
+                frames.into_iter().for_each(|frame| scene.add(frame));
+            });
+        }
     }
 
     /// Takes the results of a sample, and the frames that came before it.
@@ -190,10 +203,18 @@ impl Scenes {
         });
     }
 
-    /// Takes a finished scene off the stage when a switch moves, since its chips met other gates.
+    /// Takes a finished scene off the stage when a switch moves, since its chips met other gates. A switch in
+    /// mid-scene leaves the scene its ending.
     fn follow_switches(self, shop: Shop) {
         let (player, protections) = (self.player, untrack(|| shop.protections()));
-        let is_outdated = player.with_scene(|scene| scene.protections != protections);
+        let is_of_trigger =
+            player.with_scene(|scene| !matches!(scene.subject(), Subject::Manual | Subject::Background));
+        if !player.has_ended.get_untracked() {
+            self.state.update_value(|state| state.played_with = Some(protections));
+        }
+        let keeps_ending =
+            is_of_trigger && self.state.with_value(|state| state.played_with == Some(protections));
+        let is_outdated = !keeps_ending && player.with_scene(|scene| scene.protections != protections);
         if !is_outdated || !player.has_ended.get_untracked() || shop.is_touring.get_untracked() {
             return;
         }

@@ -6,7 +6,7 @@ use leptos::task::spawn_local;
 
 use super::setup::{Request, Setup};
 use super::state::{Phase, Shop, change};
-use super::storage;
+use super::{storage, watching};
 use crate::client::systems::{self, TEACHER};
 use crate::client::transport::{Failure, Socket};
 use crate::platform::browser::sleep;
@@ -20,8 +20,8 @@ const BACKOFF_MS_MAX: u32 = 4_000;
 const ATTEMPTS_MAX: u32 = 150;
 /// The interval at which a guest polls for the teacher's system.
 const POLL_INTERVAL_MS: u32 = 1_000;
-/// The most polls: about three hours.
-const POLLS_MAX: u32 = 10_000;
+/// The most polls: about a day.
+const POLLS_MAX: u32 = 86_400;
 /// How the server begins a message of the type `trace`.
 const TRACE_START: &str = r#"{"type":"trace""#;
 
@@ -37,6 +37,15 @@ pub fn page_attribute(name: &str) -> Option<String> {
 
 /// Connects the page to the system that its address and this browser call for.
 pub fn open(shop: Shop, request: Request, is_customer: bool) {
+    let borrow = |key, is_used: bool| {
+        storage::borrow_from_tab(key, move || shop.started.get_value().filter(|_| is_used))
+    };
+    let of_scenes = borrow(storage::TAB_SCENE_SYSTEM, shop.is_for_scenes);
+    let of_dashboard = borrow(storage::TAB_SYSTEM, !shop.is_for_scenes);
+    shop.started.set_value(if shop.is_for_scenes { of_scenes } else { of_dashboard });
+    if !is_customer {
+        watching::keep_matching_view(shop);
+    }
     spawn_local(async move {
         let outcome = match request.system.as_deref() {
             Some(TEACHER) => watch_teacher(shop).await,
@@ -60,7 +69,7 @@ pub fn start(shop: Shop, setup: Setup) {
     shop.phase.set(Phase::Starting);
     shop.problem.set(None);
     spawn_local(async move {
-        match create(&setup, replaced).await {
+        match create(shop, &setup, replaced).await {
             Ok(status) => {
                 shop.named_system.set(None);
                 follow(shop, status, true).await;
@@ -75,9 +84,12 @@ pub fn start(shop: Shop, setup: Setup) {
     });
 }
 
-async fn create(setup: &Setup, replaced: Option<String>) -> Result<Status, Failure> {
+async fn create(shop: Shop, setup: &Setup, replaced: Option<String>) -> Result<Status, Failure> {
     let status = systems::create(&setup.settings()).await?;
-    storage::set(storage::SYSTEM, &status.id);
+    shop.started.set_value(Some(status.id.clone()));
+    if !shop.is_for_scenes {
+        storage::set(storage::SYSTEM, &status.id);
+    }
     if let Some(id) = replaced {
         // If this fails, the server stops it when it has been unwatched for long enough.
         spawn_local(async move { drop(systems::stop(&id).await) });
@@ -103,55 +115,80 @@ async fn watch(shop: Shop, id: &str) -> Result<(), Failure> {
     Ok(())
 }
 
-/// Watches the teacher's system, and the next one when that stops, until the guest starts their own.
+/// Watches whichever system the teacher has used last, until the guest starts their own.
 async fn watch_teacher(shop: Shop) -> Result<(), Failure> {
     let mut generation = shop.generation.get_value();
     for _ in 0..POLLS_MAX {
-        let found = match find(TEACHER).await {
-            Err(failure) if failure.is_temporary() => None,
-            found => found?,
+        let is_followed = |id: &str| {
+            shop.id.get_untracked().as_deref() == Some(id) && shop.phase.get_untracked() != Phase::Waiting
+        };
+        let other = match systems::find(TEACHER).await {
+            Ok((status, _)) if !is_followed(&status.id) => find(&status.id).await.unwrap_or_default(),
+            Err(failure) if !failure.is_missing() && !failure.is_temporary() => return Err(failure),
+            _ => None,
         };
         if shop.generation.get_value() != generation {
             return Ok(());
         }
-        if let Some((status, is_owner)) = found {
+        if let Some((status, is_owner)) = other {
             generation += 1;
             shop.has_teacher.set(!is_owner);
-            follow(shop, status, is_owner).await;
-            if shop.generation.get_value() != generation {
-                return Ok(());
-            }
+            spawn_local(async move {
+                follow(shop, status, is_owner).await;
+                if shop.generation.get_value() == generation {
+                    shop.phase.set(Phase::Waiting);
+                }
+            });
+        } else if shop.id.with_untracked(Option::is_none) {
+            change(shop.phase, Phase::Waiting);
         }
-        change(shop.phase, Phase::Waiting);
         sleep(POLL_INTERVAL_MS).await;
     }
     shop.phase.set(Phase::Gone(words::NO_TEACHER.to_owned()));
     Ok(())
 }
 
+async fn find_own(id: Option<String>) -> Result<Option<Status>, Failure> {
+    let Some(id) = id else { return Ok(None) };
+    Ok(find(&id).await?.filter(|(_, is_owner)| *is_owner).map(|(status, _)| status))
+}
+
+/// Uses this tab's system. Another tab's is shared only if the address asks for nothing else, and never for scenes.
 async fn reuse_or_start(shop: Shop, request: &Request) -> Result<(), Failure> {
-    let mut found = match storage::get(storage::SYSTEM) {
-        Some(id) => find(&id).await?.filter(|(_, is_owner)| *is_owner),
-        None => None,
-    };
-    if page_attribute("data-teachers-system").is_some() {
-        let teachers = find(TEACHER).await?;
-        shop.has_teacher.set(teachers.as_ref().is_some_and(|(_, is_owner)| !is_owner));
-        found = found.or(teachers);
-    }
-    let status = match found {
-        Some((_, false)) => return watch_teacher(shop).await,
-        Some((status, _)) if request.has_engine && status.engine != request.setup.engine => {
-            create(&request.setup, Some(status.id)).await?
+    let own = find_own(shop.started.get_value()).await?;
+    let mut shared = None;
+    if !shop.is_for_scenes {
+        if own.is_none() {
+            shared = find_own(storage::get(storage::SYSTEM)).await?;
         }
-        Some((status, _)) if request.has_settings => {
+        if page_attribute("data-teachers-system").is_some()
+            && let Some((teachers, is_owner)) = find(TEACHER).await?
+        {
+            shop.has_teacher.set(!is_owner);
+            match is_owner {
+                _ if own.is_some() || shared.is_some() => {}
+                true => shared = (!systems::has_scene(&teachers.id).await).then_some(teachers),
+                false => return watch_teacher(shop).await,
+            }
+        }
+    }
+    let wanted = &request.setup;
+    let has_other_engine =
+        |status: &Status| (request.has_engine || shop.is_for_scenes) && status.engine != wanted.engine;
+    let has_other_settings = |status: &Status| {
+        request.has_settings && (status.protections, status.traffic) != (wanted.protections, wanted.traffic)
+    };
+    let status = match (own, shared) {
+        (Some(status), _) if has_other_engine(&status) => create(shop, wanted, Some(status.id)).await?,
+        (Some(status), _) if has_other_settings(&status) && !shop.is_for_scenes => {
             apply_settings(&status, request).await.unwrap_or_else(|failure| {
                 shop.problem.set(Some(failure.detail));
                 status
             })
         }
-        Some((status, _)) => status,
-        None => create(&request.setup, None).await?,
+        (Some(status), _) => status,
+        (None, Some(status)) if !has_other_engine(&status) && !has_other_settings(&status) => status,
+        (None, _) => create(shop, wanted, None).await?,
     };
     follow(shop, status, true).await;
     Ok(())
@@ -174,11 +211,14 @@ async fn follow(shop: Shop, status: Status, is_owner: bool) {
     let is_current = || shop.generation.get_value() == generation;
     shop.id.set(Some(id.clone()));
     shop.is_owner.set(is_owner);
+    change(shop.phase, Phase::Starting);
+    shop.play.set(None);
+    let feed = systems::path(&id, if shop.is_for_scenes { "/feed" } else { "/feed?traces=1" });
     shop.clock_ms.set(0);
     shop.apply_status(&status);
     let mut attempts = 0;
     let reason = loop {
-        if let Some(mut socket) = Socket::open(&systems::path(&id, "/feed?traces=1")) {
+        if let Some(mut socket) = Socket::open(&feed) {
             while let Some(text) = socket.next().await.filter(|_| is_current()) {
                 if text.starts_with(TRACE_START)
                     && let Ok(frame) = serde_json::from_str(&text)

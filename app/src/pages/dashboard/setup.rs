@@ -7,7 +7,7 @@ use lab::shop::{
     RELAY_LIMIT_PER_S, REPLICAS, Settings, Status, Traffic,
 };
 
-use super::scene_link::TRIGGER_KEY;
+use super::scene_link::{SCENE_KEY, TRIGGER_KEY};
 use super::triggers;
 use crate::state::address::Pairs;
 use crate::state::draft::PRESENT_KEY;
@@ -87,6 +87,11 @@ impl Setup {
         self.all_pairs().into_iter().filter(|pair| !defaults.contains(pair)).collect()
     }
 
+    /// The engines that differ from the defaults, for the address.
+    pub fn engine_pairs(&self) -> Pairs {
+        Self { engine: self.engine.clone(), ..Self::default() }.pairs()
+    }
+
     fn all_pairs(&self) -> Pairs {
         let protections =
             Protection::ALL.iter().map(|key| (key.name(), self.protections.value(*key).to_owned()));
@@ -113,6 +118,7 @@ pub struct Request {
     /// Whether it names an engine. If not, a system on any engines is reused.
     pub has_engine: bool,
     pub system: Option<String>,
+    pub scene: Option<String>,
     pub wants_sale: bool,
     pub is_presenting: bool,
     /// One sentence for each value that was ignored.
@@ -142,6 +148,7 @@ impl Request {
             PAYMENT_KEY => traffic.payment_check_ms = number(PAYMENT_CHECK_MS)?,
             RELAY_KEY => traffic.relay_limit_per_s = Some(number(RELAY_LIMIT_PER_S)?),
             REPLICAS_KEY => traffic.replicas = number(REPLICAS)?,
+            SCENE_KEY => self.scene = Some(value.to_owned()),
             SALE_KEY => self.wants_sale = value != "0",
             PRESENT_KEY => self.is_presenting = true,
             // The id becomes part of a path.

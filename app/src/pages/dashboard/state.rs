@@ -4,7 +4,7 @@ use std::collections::VecDeque;
 
 use lab::shop::{
     ActionResult, AuditSummary, BrokerState, Down, EngineNames, Frame, FrameDetails, KAFKA, Link, Metric,
-    Notice, NoticeKind, Protection, Protections, RowFilter, Sale, Sample, Status, Trigger,
+    Notice, NoticeKind, Protection, Protections, RowFilter, Sale, Sample, ScenePlay, Status, Trigger,
 };
 use leptos::prelude::*;
 
@@ -53,6 +53,8 @@ impl Phase {
 pub struct Shop {
     pub phase: RwSignal<Phase>,
     pub id: RwSignal<Option<String>>,
+    /// The system that this tab has started. Only that one takes the settings of an address.
+    pub started: StoredValue<Option<String>>,
     /// The system that the address names, if it names one.
     pub named_system: RwSignal<Option<String>>,
     /// Incremented when the page switches to another system. Tasks of an earlier generation then end.
@@ -99,10 +101,16 @@ pub struct Shop {
     pub table: RwSignal<Option<&'static str>>,
     pub filter: RwSignal<RowFilter>,
     pub scenes: Scenes,
+    /// Whether the page shows one scene at a time, on a shop that it may reset.
+    pub is_for_scenes: bool,
+    /// The scene that the shop has open.
+    pub play: RwSignal<Option<ScenePlay>>,
     /// The order whose steps were last asked for.
     pub selected_order: RwSignal<Option<u64>>,
     pub tour: StoredValue<Option<Tour>>,
     pub is_touring: RwSignal<bool>,
+    /// The number of the tour's scenes that have been played to their end.
+    pub toured: RwSignal<usize>,
 }
 
 impl Shop {
@@ -110,6 +118,7 @@ impl Shop {
         Self {
             phase: RwSignal::new(Phase::Starting),
             id: RwSignal::default(),
+            started: StoredValue::default(),
             named_system: RwSignal::new(request.system.clone()),
             generation: StoredValue::default(),
             is_owner: RwSignal::new(true),
@@ -141,9 +150,12 @@ impl Shop {
             table: RwSignal::default(),
             filter: RwSignal::default(),
             scenes: Scenes::new(request.setup.protections),
+            is_for_scenes: request.scene.is_some(),
+            play: RwSignal::default(),
             selected_order: RwSignal::default(),
             tour: StoredValue::default(),
             is_touring: RwSignal::default(),
+            toured: RwSignal::default(),
         }
     }
 
@@ -225,7 +237,10 @@ impl Shop {
     }
 
     /// Applies one frame of the feed.
-    pub fn apply(self, frame: Frame, details: FrameDetails) {
+    pub fn apply(self, frame: Frame, mut details: FrameDetails) {
+        if details.scene.is_some() || matches!(frame, Frame::Snapshot { .. }) {
+            self.play.set(details.scene.take());
+        }
         if matches!(frame, Frame::Snapshot { .. } | Frame::Sample(_)) {
             change(self.tickets_left, details.tickets_left);
         }
@@ -250,7 +265,7 @@ impl Shop {
             Frame::Stopped { reason } => self.phase.set(Phase::Gone(reason)),
             _ => {}
         }
-        let changed = is_sample.then(|| details.results.clone());
+        let changed = (is_sample && !self.is_for_scenes).then(|| details.results.clone());
         self.apply_details(details);
         if let Some(changed) = changed {
             self.scenes.advance(self, &changed);

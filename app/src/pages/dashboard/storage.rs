@@ -1,9 +1,17 @@
 //! Stores what the dashboard remembers across reloads.
 
-use leptos::prelude::window;
+use leptos::ev::Custom;
+use leptos::prelude::*;
 
-/// The id of this browser's own system.
+use crate::platform::browser;
+
+/// The id of the system that this browser has started last.
 pub const SYSTEM: &str = "dashboard-system";
+/// The ids of the systems that this tab has started: for the full dashboard, and for its scenes.
+pub const TAB_SYSTEM: &str = "tab-system";
+pub const TAB_SCENE_SYSTEM: &str = "tab-scene-system";
+/// The trigger that the stage was playing when the page closed.
+pub const INTERRUPTED: &str = "interrupted-scene";
 /// The number of first-visit suggestions that are done.
 pub const TIPS: &str = "dashboard-tips";
 /// While a tour runs: its system, and the switches before it.
@@ -27,4 +35,17 @@ pub fn set(key: &str, value: &str) {
     if let Some(storage) = storage() {
         let _ = storage.set_item(key, value);
     }
+}
+
+/// Takes a value out of the tab's storage, and puts `current` back when the page closes. A browser copies that storage
+/// into a duplicated tab, which must not inherit the value.
+pub fn borrow_from_tab(key: &'static str, current: impl Fn() -> Option<String> + 'static) -> Option<String> {
+    let stored = browser::load_from_tab(key).filter(|value| !value.is_empty());
+    browser::save_in_tab(key, "");
+    let unchanged = stored.clone();
+    let handle = window_event_listener(Custom::<web_sys::Event>::new("pagehide"), move |_| {
+        browser::save_in_tab(key, &untrack(&current).or_else(|| unchanged.clone()).unwrap_or_default());
+    });
+    on_cleanup(move || handle.remove());
+    stored
 }

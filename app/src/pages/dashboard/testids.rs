@@ -70,3 +70,7 @@ pub const SALE_HOLDERS: &str = "sale-holders";
 pub const NICKNAME: &str = "nickname";
 pub const BUY: &str = "buy";
 pub const RECEIPT: &str = "receipt";
+pub const SCENE_LIST: &str = "scene-list";
+pub const SCENE_CODE: &str = "scene-code";
+pub const SCENE_TRIGGER: &str = "scene-trigger";
+pub const SCENE_SWITCH: &str = "scene-switch";

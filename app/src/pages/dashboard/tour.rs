@@ -12,15 +12,17 @@ use leptos::task::spawn_local;
 use wasm_bindgen::JsCast;
 
 use super::commands::Command;
+use super::scene_link::scene_address;
 use super::state::{Phase, Shop};
 use super::{storage, testids};
 use crate::client::systems;
 use crate::parts::shop_stage::change;
 use crate::parts::widgets::Button;
 use crate::platform::browser::sleep;
-use crate::platform::reactive::{effect, flag, text};
+use crate::platform::reactive::{effect, flag, piece, piece_when, text};
 use crate::state::address;
 use crate::words::dashboard::stage::{self as words, Tone};
+use crate::words::dashboard::{DISMISS, scenes};
 
 /// Starts the tour when the page opens.
 const KEY: &str = "tour";
@@ -30,8 +32,6 @@ const KEEPS_TOUR: &str =
 const LOOK_EVERY_MS: u32 = 50;
 /// The tour goes on after this many looks, even if a scene has no outcome: about twenty seconds.
 const LOOKS_MAX: u32 = 400;
-/// The time to read that the broker is back, in milliseconds.
-const RESTORED_MS: u32 = 2_500;
 const RESTORE: Action = Action::Restore { target: Link::Broker };
 
 /// A tour in progress.
@@ -66,6 +66,7 @@ impl Shop {
             last_action,
             has_cut_broker: false,
         }));
+        self.toured.set(0);
         self.is_touring.set(true);
         let undo = self.id.get_untracked().map(|id| (id, protections));
         storage::set(storage::TOUR, &serde_json::to_string(&undo).unwrap_or_default());
@@ -82,10 +83,13 @@ impl Shop {
             if !self.wait_in_tour(number, is_quiet).await {
                 return;
             }
-            for stop in TOUR.into_iter().flat_map(TourStop::all_of) {
-                if !self.end_outage_before(number, &stop).await || !self.play_stop(number, &stop).await {
-                    return;
+            for scene in TOUR {
+                for stop in TourStop::all_of(scene) {
+                    if !self.play_stop(number, &stop).await {
+                        return;
+                    }
                 }
+                self.toured.update(|scenes| *scenes += 1);
             }
             self.end_tour();
         });
@@ -133,19 +137,6 @@ impl Shop {
         let mut patch = Patch::default();
         patch.traffic.orders_per_s = Some(orders_per_s);
         self.enqueue(Command::Patch(patch));
-    }
-
-    /// Ends the tour's outage before a stop with other switches, so that no result mixes two settings; false if the
-    /// tour has ended meanwhile.
-    async fn end_outage_before(self, number: u64, stop: &TourStop) -> bool {
-        let Some(tour) = self.tour.get_value() else { return false };
-        if !tour.has_cut_broker || stop.protections == untrack(|| self.protections()) {
-            return true;
-        }
-        self.enqueue(Command::Act(RESTORE));
-        self.wait_in_tour(number, || self.has_settled_after(tour.last_action)).await;
-        sleep(RESTORED_MS).await;
-        self.wait_in_tour(number, || true).await
     }
 
     /// Orders the product of the scene's order once more, so that both stand under one stock row.
@@ -245,12 +236,34 @@ pub fn prepare(shop: Shop, address_has_settings: bool) {
 pub fn button(shop: Shop) -> AnyView {
     let label = text(move || if shop.is_touring.get() { words::END_TOUR } else { words::TOUR });
     let button = Button::changing(testids::TOUR, label).primary().enabled(shop.control_flag());
+    let progress = move || {
+        let played = shop.toured.get();
+        let scene = TOUR.get(played).filter(|_| shop.is_touring.get())?;
+        Some(
+            view! { <span class="dash-tour-progress" data-testid="tour-progress"><b>{scenes::position(played + 1, TOUR.len())}</b>" "{scene.title}</span> },
+        )
+    };
     view! {
+        {piece(progress)}
         <span class="dash-tour" class:is-running=flag(move || shop.is_touring.get()) title=words::TOUR_HELP>
             {button.on_press(move || if shop.is_touring.get_untracked() { shop.end_tour() } else { shop.start_tour() })}
         </span>
     }
     .into_any()
+}
+
+/// Renders the banner that follows a whole tour.
+pub fn ending(shop: Shop) -> AnyView {
+    let banner = move || {
+        view! {
+            <div class="dash-banner" role="status" data-testid="tour-ending">
+                <p>{scenes::TOUR_ENDED}</p>
+                <a class="button primary" href=scene_address(TOUR[0], shop.setup.get_untracked().engine_pairs())>{scenes::TO_FIRST}</a>
+                {Button::new("tour-dismiss", DISMISS).class("button quiet-button").on_press(move || shop.toured.set(0))}
+            </div>
+        }
+    };
+    piece_when(move || shop.toured.get() == TOUR.len(), banner).into_any()
 }
 
 fn end_on_any_press(shop: Shop) {

@@ -1,9 +1,9 @@
 //! Puts a trigger's verdict on the stage, with the one button that leads on from it.
 
-use lab::shop::{Action, Protection, Protections, Stock};
+use lab::shop::{Action, Patch, Protections, ProtectionsPatch, Stock};
 use leptos::prelude::*;
 
-use super::offer::send_or_offer;
+use super::offer::{send_or_offer, switch_and_send};
 use super::pair::{Pair, Step};
 use super::state::Shop;
 use super::testids;
@@ -29,7 +29,8 @@ pub fn of_scene(shop: Shop) -> Option<Verdict> {
             _ => Some(result.action) == action,
         })?;
         let (outcome, headline) = triggers::headline(result);
-        let is_judged = outcome != Outcome::Waiting && !result.orders.is_empty();
+        let is_judged =
+            outcome != Outcome::Waiting && (!result.orders.is_empty() || result.counters.refused > 0);
         let sentence = format!("{}.", headline.trim_end_matches('.'));
         (is_judged || result.error.is_some())
             .then_some(Verdict { sentence, is_broken: outcome == Outcome::Broken })
@@ -66,19 +67,24 @@ fn label(shop: Shop, pair: &Pair) -> String {
 /// Takes the step that the button offers.
 pub fn take_step(shop: Shop) {
     let Some(pair) = shop.results.with_untracked(|results| Pair::of(results)) else { return };
-    let choose = |stock| shop.switch(Protection::Stock, Protections::ON.with_stock(stock));
+    shop.end_tour();
+    let mut all = shop.expected_setup().protections;
+    let mut patch = Patch::default();
     match pair.next_step() {
         Step::Send(trigger) | Step::ShowCost(trigger) => return send_or_offer(shop, trigger),
-        Step::Choose(stock) => choose(stock),
-        Step::AddReplica => {
-            choose(Stock::Mutex);
-            shop.set_traffic(|traffic| traffic.replicas = Some(2));
-        }
+        Step::Choose(stock) => all.stock = stock,
+        Step::AddReplica => (all.stock, patch.traffic.replicas) = (Stock::Mutex, Some(2)),
         Step::Switch(protections, is_on) => {
-            // A switch that is on stays as it is: the stock has several protections.
-            let moved = protections.into_iter().filter(|it| untrack(|| shop.is_on(*it)) != is_on);
-            shop.switch_all(moved, if is_on { Protections::ON } else { Protections::OFF });
+            let wanted = if is_on { Protections::ON } else { Protections::OFF };
+            for protection in protections {
+                // A switch that is on stays as it is: the stock has several protections.
+                if all.is_on(protection) != is_on {
+                    all = all
+                        .with(ProtectionsPatch::of(protection, wanted.value(protection)).unwrap_or_default());
+                }
+            }
         }
     }
-    send_or_offer(shop, pair.latest.trigger);
+    patch.protections = all.into();
+    switch_and_send(shop, vec![patch], pair.latest.trigger);
 }

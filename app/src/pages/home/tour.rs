@@ -6,9 +6,11 @@ use lab::shop::scenes::TOUR;
 use lab::shop::{Protections, TourRecording, TourStop};
 use leptos::prelude::*;
 
+use crate::pages::dashboard::scene_link::scene_address;
 use crate::parts::shop_stage::{self, Player, Scene, Surroundings};
 use crate::platform::embedded::{self, Embedded};
-use crate::platform::reactive::{Each, attribute, effect, press};
+use crate::platform::reactive::{Each, attribute, effect, piece_when, press};
+use crate::words::dashboard::scenes::{TO_FIRST, TOUR_ENDED, position};
 use crate::words::dashboard::stage as words;
 
 /// The scene whose last picture the server renders: the conflict and its retry.
@@ -43,6 +45,7 @@ pub(crate) fn show() -> AnyView {
         scenes.get(STILL).map_or_else(|| Scene::idle(Protections::ON), |(_, scene)| scene.clone()),
     );
     let (scenes, current) = (StoredValue::new(scenes), RwSignal::new(0));
+    let is_last = move || current.get() + 1 >= scenes.with_value(Vec::len);
     effect(move || {
         let index = current.get();
         if let Some((_, scene)) = scenes.with_value(|scenes| scenes.get(index).cloned()) {
@@ -50,10 +53,10 @@ pub(crate) fn show() -> AnyView {
         }
     });
     effect(move || {
-        if !player.has_ended.get() || player.is_paused.get() {
+        if !player.has_ended.get() || player.is_paused.get() || untrack(is_last) {
             return;
         }
-        let next = move || current.update(|index| *index = (*index + 1) % scenes.with_value(Vec::len).max(1));
+        let next = move || current.update(|index| *index += 1);
         if let Ok(timer) = set_timeout_with_handle(next, Duration::from_millis(player.tour_pause_ms().into()))
         {
             on_cleanup(move || timer.clear());
@@ -72,7 +75,7 @@ pub(crate) fn show() -> AnyView {
         view! {
             <li>
                 <button type="button" aria-current=attribute(move || is_current().then_some("step")) on:click=press(start)>
-                    <b>{title}</b>
+                    <b>{title}" "<span class="quiet">{position(chapter + 1, TOUR.len())}</span></b>
                     <span class="home-key" aria-hidden="true">{key(chapter)}</span>
                     <span class="quiet">{about}</span>
                 </button>
@@ -82,8 +85,19 @@ pub(crate) fn show() -> AnyView {
     view! {
         <section class="panel" aria-label=words::TOUR data-testid="tour">
             {shop_stage::stage(player, around, None)}
+            {piece_when(move || current.get() > 0 && is_last() && player.has_ended.get(), ending)}
             <ol class="home-chapters">{words::CHAPTERS.into_iter().enumerate().map(chapter).each()}</ol>
         </section>
+    }
+    .into_any()
+}
+
+fn ending() -> AnyView {
+    view! {
+        <div class="dash-banner" role="status" data-testid="tour-ending">
+            <p>{TOUR_ENDED}</p>
+            <a class="button primary live-only" href=scene_address(TOUR[0], Vec::new())>{TO_FIRST}</a>
+        </div>
     }
     .into_any()
 }

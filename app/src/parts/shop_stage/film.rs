@@ -117,7 +117,7 @@ impl Film {
         let mut beats = self.beats.iter();
         let found = match sentence {
             0 => beats.rposition(|beat| beat.sentence == 0 && beat.pace != Pace::Slow),
-            _ if sentence + 1 >= self.sentences.len() => None,
+            _ if sentence.saturating_add(1) >= self.sentences.len() => None,
             _ if self.sentences[sentence].is_running => beats.rposition(|beat| beat.sentence == sentence),
             _ => beats.position(|beat| beat.sentence == sentence),
         };

@@ -59,4 +59,5 @@ addEventListener("resize", function () {
         // Storage may be forbidden; then screens follow with the next change.
     }
     if (went) document.documentElement.setAttribute("data-revisited", "");
+    if (way && way.type === "reload") document.documentElement.setAttribute("data-reloaded", "");
 })();

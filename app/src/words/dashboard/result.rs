@@ -224,6 +224,10 @@ pub fn view_says(result: &ActionResult) -> Option<String> {
 
 fn no_harm(result: &ActionResult) -> String {
     match only_order(result) {
+        _ if result.counters.refused > 0 => format!(
+            "No data is wrong, but {} not placed",
+            many(result.counters.refused, "order was", "orders were")
+        ),
         _ if result.orders.is_empty() => "No order was harmed".to_owned(),
         Some(id) if result.rows_of(SHIPMENTS).len() == 1 => format!("Order {id} shipped once"),
         _ => format!("No problems in {}", all_orders(result)),
@@ -268,6 +272,14 @@ mod tests {
         assert_eq!(headline(&result, |_| None).0, Outcome::Intact);
         result.anomalies.double_shipments = 1;
         assert_eq!(headline(&result, |_| None).0, Outcome::Broken);
+    }
+
+    #[test]
+    fn failed_orders_are_in_the_headline() {
+        let mut result = ActionResult::new(1, Action::Restore { target: Link::Database }, Protections::ON);
+        (result.orders, result.counters.orders, result.counters.refused) = (vec![1, 2], 2, 193);
+        result.settled = true;
+        assert!(headline(&result, |_| None).1.contains("193"));
     }
 
     #[test]

@@ -12,6 +12,7 @@ pub static RETRIED_REQUEST: SceneSpec = SceneSpec {
     title: "A retried request",
     about: "A customer who gets no response cannot know whether the order was placed, and retries.",
     lesson: "another-service",
+    recipe: Some("idempotency-keys"),
     button: "Lose a response",
     path: &[0, 1],
     sides: &[
@@ -32,6 +33,7 @@ pub static SECOND_DELIVERY: SceneSpec = SceneSpec {
     title: "A second delivery",
     about: "A broker delivers an event again if it is not sure that it was handled.",
     lesson: "once-more",
+    recipe: Some("inbox"),
     button: "Deliver twice",
     path: &[0, 1],
     sides: &[

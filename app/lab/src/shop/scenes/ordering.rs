@@ -14,6 +14,7 @@ pub static LATE_EVENT: SceneSpec = SceneSpec {
     title: "A late event",
     about: "An order is placed, paid and shipped. The event \u{201c}paid\u{201d} arrives last.",
     lesson: "out-of-order",
+    recipe: Some("version-check"),
     button: "Swap two events",
     path: &[0, 1],
     sides: &[
@@ -34,6 +35,7 @@ pub static GAP: SceneSpec = SceneSpec {
     title: "A gap in the versions",
     about: "Version 3 arrives before version 2. The consumer can skip the gap, or wait.",
     lesson: "out-of-order",
+    recipe: Some("version-check"),
     button: "Swap two events",
     path: &[0, 1],
     sides: &[
@@ -55,6 +57,7 @@ pub static PARTITIONING: SceneSpec = SceneSpec {
     title: "One key, one partition",
     about: "Several consumers work side by side, and one of them is slow.",
     lesson: "in-line",
+    recipe: None,
     button: "Stall a consumer",
     path: &[0, 1],
     sides: &[
@@ -75,6 +78,7 @@ pub static NEW_PARTITION: SceneSpec = SceneSpec {
     title: "A new partition",
     about: "A hash of the key picks the partition. With one more partition, keys move.",
     lesson: "kafka",
+    recipe: Some("version-check"),
     button: "Add a partition",
     path: &[0, 1],
     sides: &[
@@ -95,6 +99,7 @@ pub static DEAD_LETTER: SceneSpec = SceneSpec {
     title: "A dead letter",
     about: "One event fails in every delivery. It must not block the others for ever.",
     lesson: "dead-letters",
+    recipe: None,
     button: "Send a bad event",
     path: &[0, 1],
     sides: &[

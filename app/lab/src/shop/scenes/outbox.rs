@@ -13,6 +13,7 @@ pub static DUAL_WRITE: SceneSpec = SceneSpec {
     title: "A crash after the commit",
     about: "A service commits an order, and crashes before it publishes the event.",
     lesson: "two-systems",
+    recipe: Some("outbox"),
     button: "Crash the service",
     path: &[0, 1],
     sides: &[
@@ -33,6 +34,7 @@ pub static BROKER_OUTAGE: SceneSpec = SceneSpec {
     title: "A broker outage",
     about: "The broker cannot be reached for a while, and customers go on ordering.",
     lesson: "relay",
+    recipe: Some("outbox"),
     button: "Cut the broker",
     path: &[0, 1],
     sides: &[
@@ -55,6 +57,7 @@ pub static RELAY_CRASH: SceneSpec = SceneSpec {
     title: "The relay crashes",
     about: "The relay publishes a row of the outbox, and crashes before it marks the row as sent.",
     lesson: "relay",
+    recipe: Some("inbox"),
     button: "Crash the relay",
     path: &[0, 1],
     sides: &[

@@ -13,6 +13,7 @@ pub static LOST_UPDATE: SceneSpec = SceneSpec {
     title: "Lost update",
     about: "Two customers buy the same product at the same moment.",
     lesson: "versions",
+    recipe: Some("optimistic-locking"),
     button: "Two customers buy",
     path: &[0, 1],
     sides: &[
@@ -33,6 +34,7 @@ pub static ROW_LOCK: SceneSpec = SceneSpec {
     title: "Waiting for a lock",
     about: "Two orders want the same row. A lock makes the second one wait.",
     lesson: "wait-your-turn",
+    recipe: Some("row-locks"),
     button: "Two customers buy",
     path: &[0, 1],
     sides: &[
@@ -53,6 +55,7 @@ pub static MUTEX: SceneSpec = SceneSpec {
     title: "A mutex on two servers",
     about: "A mutex makes orders take turns, but only inside one process.",
     lesson: "lost-update",
+    recipe: Some("row-locks"),
     button: "Four customers buy",
     path: &[1, 2],
     sides: &[
@@ -80,6 +83,7 @@ pub static FENCING: SceneSpec = SceneSpec {
     title: "A lock that expires",
     about: "A distributed lock expires in case its holder has crashed. This holder only pauses.",
     lesson: "leases",
+    recipe: Some("fenced-lease"),
     button: "Pause the holder",
     path: &[0, 1],
     sides: &[
@@ -100,6 +104,7 @@ pub static HOT_KEY: SceneSpec = SceneSpec {
     title: "A hot key",
     about: "Each product has one writer, so no lock is needed. Then one product gets most orders.",
     lesson: "in-line",
+    recipe: None,
     button: "Send the orders",
     path: &[1, 0],
     sides: &[
@@ -121,6 +126,7 @@ pub static COMPENSATION: SceneSpec = SceneSpec {
     title: "Compensation",
     about: "An order has committed its unit of stock. Then its payment is declined.",
     lesson: "undo",
+    recipe: Some("saga"),
     button: "Decline a payment",
     path: &[0, 1],
     sides: &[
