@@ -75,10 +75,11 @@ fn check_code(listing: &Listing, steps: &[TraceStep], breaks: bool) {
     );
     assert!((1..=3).contains(&count(|line| line.result.is_some())), "{text}");
     assert!((2..=5).contains(&count(|line| line.decides)), "{text}");
-    assert_eq!(count(|line| line.is_wrong), usize::from(breaks), "{text}");
+    assert_eq!(count(|line| line.is_wrong && line.decides), usize::from(breaks), "{text}");
     assert!(!breaks || count(|line| line.is_added) == 0, "{text}");
     for lines in listing.lines.chunk_by(|_, next| next.text.starts_with(' ')) {
         let line = &lines[0];
+        assert!(lines.iter().all(|it| it.decides == line.decides), "a projector cuts a statement: {text}");
         assert!(steps.iter().any(|step| step.seq == line.seq), "{line:?} has no step");
         assert_eq!(line.statement.is_none(), line.text.starts_with("--"), "{line:?}");
         let Some(whole) = &line.statement else { continue };

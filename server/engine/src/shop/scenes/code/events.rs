@@ -44,8 +44,7 @@ fn write_late(code: &mut Code, trace: &Trace) -> Option<()> {
     const UPSERT: &[&str] = &[
         " > insert into order_view … (?, ?, ?)",
         " >   on conflict (order_id) do update",
-        " >   set status = excluded.status,",
-        "       version = excluded.version, …",
+        " >   set status = …, version = …",
         "+>   where order_view.version",
         "+>     < excluded.version",
     ];
@@ -71,12 +70,12 @@ pub fn moved_key(trace: &Trace, has_check: bool) -> Option<Code> {
 
 pub fn gap(trace: &Trace) -> Option<Code> {
     const CHECKED_UPSERT: &[&str] =
-        &[SHORT_UPSERT[0], "     where order_view.version", "       < excluded.version"];
+        &[SHORT_UPSERT[0], " >   where order_view.version", " >     < excluded.version"];
     let (paid, shipped) = (handling(trace, PAID)?, handling(trace, SHIPPED)?);
     let mut code = Code::new("The consumers, on both events", trace, true);
     receive(&mut code, trace, SHIPPED)?;
     let Some(buffered) = step(trace, StepKind::Buffered, SHIPPED) else {
-        write_view(&mut code, shipped, CHECKED_UPSERT)?;
+        write_view(&mut code, shipped, SHORT_UPSERT)?;
         receive(&mut code, trace, PAID)?;
         return write_view(&mut code, paid, CHECKED_UPSERT).map(|()| code);
     };
@@ -184,7 +183,7 @@ fn commit_version(trace: &Trace, version: u8, write: &[&str], has_outbox: bool) 
 }
 
 pub fn service_crash(trace: &Trace, has_outbox: bool) -> Option<Code> {
-    let write = [" > update orders set status = ?, …", "     where id = ? …"];
+    let write = [" > update orders set status = ?, …"];
     let (mut code, crash) =
         (commit_version(trace, SHIPPED, &write, has_outbox)?, first(trace, StepKind::Crashed)?);
     code.comment(crash, " > -- the service crashes");

@@ -4,8 +4,8 @@ use lab::shop::{ActionResult, StepKind, Stock, Trace, TraceStep};
 
 use super::{Code, first, steps};
 
-const READ: &[&str] = &[" > select amount, … from stock", "     where product = ?"];
-const WRITE: &[&str] = &[" > update stock set amount = ?, …", "     where product = ?"];
+const READ: &[&str] = &[" > select amount, … from stock", " >   where product = ?"];
+const WRITE: &[&str] = &[" > update stock set amount = ?, …", " >   where product = ?"];
 
 /// The second order to commit, which meets the write of the first.
 pub fn race(stock: Stock, traces: &[Trace]) -> Option<Code> {
@@ -58,11 +58,11 @@ fn check_version(code: &mut Code, trace: &Trace, read: &TraceStep, commit: &Trac
     const CHECKED_WRITE: &[&str] = &[
         " > update stock set amount = ?,",
         "+>   version = version + 1, …",
-        "     where product = ?",
+        " >   where product = ?",
         "+>   and version = ?",
     ];
     let (conflict, seen) = (first(trace, StepKind::Conflict)?, read.stock?);
-    code.sql(read, &[" > select amount, version, … from stock", "     where product = ?"])?;
+    code.sql(read, &["   select amount, version, … from stock", "     where product = ?"])?;
     code.result(format!("read {}, version {}", seen.amount, seen.version));
     code.sql(conflict, &["   begin"])?;
     code.sql(conflict, CHECKED_WRITE)?.result("0 rows: the version has changed");
@@ -83,7 +83,7 @@ fn lock_row(code: &mut Code, trace: &Trace, read: &TraceStep, commit: &TraceStep
         code.result(wait_of(trace));
         code.sql(read, READ)?.result(format!("read {amount}"));
     } else {
-        trace.steps.iter().find_map(|step| code.sql(step, &["+> begin"]).map(drop))?;
+        trace.steps.iter().find_map(|step| code.sql(step, &["+  begin"]).map(drop))?;
         code.sql(read, &[READ, &["+>   for update"]].concat())?;
         code.result(format!("{}, then read {amount}", wait_of(trace)));
     }
@@ -92,18 +92,15 @@ fn lock_row(code: &mut Code, trace: &Trace, read: &TraceStep, commit: &TraceStep
 }
 
 pub fn paused_holder(trace: &Trace, is_fenced: bool) -> Option<Code> {
-    const RAISE_FENCE: &[&str] = &[
-        "+> update stock set fence = ?",
-        "+    where product = ?",
-        "+>   and fence < ? returning amount, …",
-    ];
+    const RAISE_FENCE: &[&str] =
+        &["+> update stock set fence = ? where …", "+>   and fence < ? returning amount, …"];
     let (read, commit) = (first(trace, StepKind::Read)?, first(trace, StepKind::Committed)?);
     let locked = first(trace, StepKind::Locked)?;
     let mut code = Code::new(format!("Order {}, the holder that pauses", trace.order_id), trace, is_fenced);
     code.comment(locked, &format!("   -- take the lease, with token {}", locked.token?));
     code.sql(read, if is_fenced { RAISE_FENCE } else { READ })?;
     code.result(format!("read {}", read.stock?.amount));
-    code.comment(first(trace, StepKind::Paused)?, " > -- a long pause; the lease expires");
+    code.comment(first(trace, StepKind::Paused)?, "   -- a long pause; the lease expires");
     if !is_fenced {
         return write(&mut code, commit).map(|()| code);
     }
@@ -119,9 +116,10 @@ pub fn paused_holder(trace: &Trace, is_fenced: bool) -> Option<Code> {
 pub fn queued_order(verdict: &ActionResult, traces: &[Trace]) -> Option<Code> {
     let trace = traces.iter().max_by_key(|trace| first(trace, StepKind::Queued)?.ahead)?;
     let (queued, product) = (first(trace, StepKind::Queued)?, trace.steps.first()?.product.as_deref()?);
+    let writer = queued.writer? + 1;
     let mut code = Code::new(format!("Order {}, the last in its queue", trace.order_id), trace, false);
-    code.comment(queued, &format!(" > -- the hash of '{product}' picks writer {}", queued.writer? + 1));
-    code.comment(queued, " > -- wait in that writer's queue");
+    code.comment(queued, &format!("   -- the hash of '{product}' picks writer {writer}"));
+    code.comment(queued, &format!(" > -- wait in the queue of writer {writer}"));
     code.result(format!("{} ahead; answered after {} ms", queued.ahead?, verdict.slowest_ms.get(product)?));
     read_then_write(&mut code, first(trace, StepKind::Read)?, first(trace, StepKind::Committed)?)?;
     Some(code)
@@ -140,21 +138,17 @@ pub fn cancellation(trace: &Trace, has_saga: bool) -> Option<Code> {
     if !has_saga {
         code.wrong(format!("no undo: the stock stays at {}", placed.stock?.amount));
     }
-    code.sql(handled, &["   begin"])?.comment(handled, "   -- stop if the inbox has this event");
+    code.sql(handled, &["+  begin"])?.comment(handled, "+  -- stop if the inbox has this event");
     if has_saga {
         code.sql(handled, &["+> update stock set amount = amount + 1, …", "+>   where product = ?"])?;
         code.result(format!("the stock is back at {}", handled.stock?.amount));
     }
-    code.sql(handled, &["   commit"])?;
+    code.sql(handled, &["+  commit"])?;
     Some(code)
 }
 
 pub fn retried_request(request: &Trace, retry: &Trace, has_key: bool) -> Option<Code> {
-    const CLAIM_KEY: &[&str] = &[
-        "+> insert into requests (id, order_id, …)",
-        "+    values (?, ?, …)",
-        "+    on conflict (id) do nothing",
-    ];
+    const CLAIM_KEY: &[&str] = &["+> insert into requests … (?, ?, …)", "+>   on conflict (id) do nothing"];
     const ORDER: &[&str] = &[" > insert into orders …"];
     let placed = first(request, StepKind::Committed)?;
     let mut code = Code::new("The order service, on the request and its retry", request, has_key);
@@ -162,10 +156,10 @@ pub fn retried_request(request: &Trace, retry: &Trace, has_key: bool) -> Option<
     code.comment(placed, "+  -- if 0 rows: roll back, and look it up");
     code.sql(placed, ORDER)?.result(format!("order {}", request.order_id));
     code.sql(placed, &["   commit"])?;
-    code.comment(first(request, StepKind::ResponseLost)?, " > -- no response, so the customer retries");
+    code.comment(first(request, StepKind::ResponseLost)?, "   -- no response, so the customer retries");
     if let Some(replayed) = first(retry, StepKind::Replayed) {
         code.sql(replayed, &["+> select r.order_id, … from requests r …", "+>   where r.id = ?"])?;
-        code.result(format!("found: answer with order {}", replayed.other_order?));
+        code.result(format!("the retry gets order {}", replayed.other_order?));
     } else {
         let again = first(retry, StepKind::Committed)?;
         code.sql(again, &["   begin"])?.sql(again, ORDER)?;
