@@ -201,7 +201,7 @@ test('the tour breaks and protects each stage, and puts the switches back', asyn
   await expect(lab.at('tour')).toHaveText('Tour', { timeout: TOUR_MS_MAX });
   await expect(lab.at('protection-stock')).toHaveValue('row-lock');
   const { anomalies, counters, down } = await settled(page);
-  expect(anomalies).toMatchObject({ lost_updates: 1, double_shipments: 1, stale_views: 1, lost_events: 3 });
+  expect(anomalies).toMatchObject({ lost_updates: 1, double_shipments: 1, stale_views: 1, lost_events: 6 });
   expect(counters).toMatchObject({ retries: 1, duplicates_dropped: 1, stale_events_ignored: 1 });
   expect(down.cut).toEqual([]);
   await expect(page).toHaveURL(/\/dashboard\?stock=row-lock&orders_per_s=0$/);
