@@ -61,7 +61,7 @@ test.afterEach(({ page }) => stopShop(page));
 for (const [title, [settings, ...presses]] of Object.entries(SHOPS)) {
   test(`each sentence is true of its picture with ${title}`, async ({ lab }) => {
     await lab.page.emulateMedia({ reducedMotion: 'reduce' });
-    await open(lab, `orders_per_s=20&${settings}`);
+    await open(lab, `orders_per_s=5&${settings}`);
     for (const press of presses) {
       await play(lab, press);
       // The opening announces the trigger. The last sentence must also hold for the last picture.
