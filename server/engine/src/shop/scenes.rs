@@ -4,9 +4,11 @@ mod code;
 mod player;
 
 use std::sync::Mutex;
+use std::time::Duration;
 
 use lab::shop::scenes::SceneSpec;
 use lab::shop::{PlayState, ScenePlay};
+use tokio::time::timeout;
 use tokio_util::sync::CancellationToken;
 
 pub(super) use self::player::Player;
@@ -14,6 +16,8 @@ use super::{System, SystemError, locked};
 
 /// The lease in a scene whose viewer waits for a lease to expire.
 pub(super) const SCENE_LEASE_MS: u64 = 800;
+/// A play fails if its reset takes longer. New topics on a busy Kafka need the most time.
+const PREPARE_MAX: Duration = Duration::from_secs(45);
 
 /// The plays of one system.
 #[derive(Default)]
@@ -102,18 +106,25 @@ fn fail(play: &mut ScenePlay, reason: String) {
 /// Prepares the shop for a play, and plays it if that was asked for.
 async fn run(system: System, scene: &SceneSpec, mut play: ScenePlay, signals: Signals) {
     let side = &scene.sides[play.side];
-    let shop = {
-        let _prepared = signals.prepared.drop_guard_ref();
-        let turn = signals.cancelled.run_until_cancelled(system.plays().preparing.lock()).await;
-        let Some(_turn) = turn.filter(|_| !signals.cancelled.is_cancelled()) else { return };
-        // A reset is never cancelled, because half of one would leave no shop.
-        system.prepare(side).await
-    };
     let report = |play: &ScenePlay| {
         if system.plays().report(play, &signals) {
             system.feed().wake();
         }
     };
+    let mut preparing = Box::pin(async {
+        let _prepared = signals.prepared.drop_guard_ref();
+        let turn = signals.cancelled.run_until_cancelled(system.plays().preparing.lock()).await;
+        let _turn = turn.filter(|_| !signals.cancelled.is_cancelled())?;
+        Some(system.prepare(side).await)
+    });
+    let Ok(prepared) = timeout(PREPARE_MAX, &mut preparing).await else {
+        let seconds = PREPARE_MAX.as_secs();
+        fail(&mut play, format!("The shop was not reset within {seconds} s. An engine may be down."));
+        report(&play);
+        // A reset is never cancelled, because half of one would leave no shop.
+        return drop(preparing.await);
+    };
+    let Some(shop) = prepared else { return };
     let playing = async {
         let shop = shop?;
         if play.state == PlayState::Playing {

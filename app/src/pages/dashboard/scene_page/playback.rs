@@ -52,6 +52,12 @@ impl Playback {
             pace: StoredValue::new(Pace::Reading),
             requests: Requests::new(shop),
         };
+        effect(move || {
+            // Once the film runs again, a later pause must not return to the sentence at which it waited.
+            if !playback.player.is_paused.get() {
+                playback.pace.set_value(Pace::Reading);
+            }
+        });
         let mut joined = None;
         effect(move || {
             let (report, generation) = (playback.requests.report(), shop.generation.get_value());

@@ -86,6 +86,7 @@ pub fn gap(trace: &Trace) -> Option<Code> {
     write_view(&mut code, paid, SHORT_UPSERT)?;
     code.comment(shipped, "+  -- while the buffer has the needed version:");
     code.sql(shipped, &["+  begin"])?.sql(shipped, &["+> delete from buffer where id = ?"])?;
+    code.comment(shipped, "+  -- if 0 rows: skip to the commit");
     write_view(&mut code, shipped, SHORT_UPSERT)?;
     code.sql(shipped, &["+  commit"])?;
     Some(code)

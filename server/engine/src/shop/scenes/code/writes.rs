@@ -100,6 +100,7 @@ pub fn paused_holder(trace: &Trace, is_fenced: bool) -> Option<Code> {
     code.comment(locked, &format!("   -- take the lease, with token {}", locked.token?));
     code.sql(read, if is_fenced { RAISE_FENCE } else { READ })?;
     code.result(format!("read {}", read.stock?.amount));
+    code.comment(read, "+  -- this update commits on its own");
     code.comment(first(trace, StepKind::Paused)?, "   -- a long pause; the lease expires");
     if !is_fenced {
         return write(&mut code, commit).map(|()| code);
@@ -138,7 +139,7 @@ pub fn cancellation(trace: &Trace, has_saga: bool) -> Option<Code> {
     if !has_saga {
         code.wrong(format!("no undo: the stock stays at {}", placed.stock?.amount));
     }
-    code.sql(handled, &["+  begin"])?.comment(handled, "+  -- stop if the inbox has this event");
+    code.sql(handled, &["+  begin"])?.comment(handled, "+  -- insert into the inbox; if 0 rows: stop");
     if has_saga {
         code.sql(handled, &["+> update stock set amount = amount + 1, …", "+>   where product = ?"])?;
         code.result(format!("the stock is back at {}", handled.stock?.amount));
