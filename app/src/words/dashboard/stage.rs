@@ -19,7 +19,7 @@ texts! {
     STEPS = "Steps and SQL";
     TOUR = "Tour";
     END_TOUR = "End tour";
-    TOUR_HELP = "Plays four faults in under a minute, each without its protection and then with it.";
+    TOUR_HELP = "Plays four faults in under two minutes, each without its protection and then with it.";
 
     TABLES = "Tables";
     RELAY = "relay";
