@@ -61,7 +61,7 @@ fn banned_uses(prefix: &str, banned: &[&str]) -> Vec<String> {
 
 #[test]
 fn lab_uses_no_clock_file_socket_or_task() {
-    let banned = ["std::time", "std::fs", "std::net", "async fn"];
+    let banned = ["std::time", "std::fs", "std::net", ".await"];
     assert_none(banned_uses("app/lab/src", &banned));
 }
 

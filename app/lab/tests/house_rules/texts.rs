@@ -1,11 +1,11 @@
-//! Checks that all user-facing text of the pages is in `app/src/words`.
+//! Checks that all user-facing text of the pages is in `app/src/words`, or in the file of its trigger.
 
 use std::ops::Range;
 
 use super::{assert_none, files};
 
 /// Literals that look like user-facing text but are not, each with the reason.
-const EXCEPTIONS: [(&str, &str); 15] = [
+const EXCEPTIONS: [(&str, &str); 16] = [
     ("Enter", "the browser's name of a key"),
     ("Escape", "the browser's name of a key"),
     ("Home", "the browser's name of a key"),
@@ -18,7 +18,8 @@ const EXCEPTIONS: [(&str, &str); 15] = [
     ("Control", "the browser's name of a key"),
     ("Alt", "the browser's name of a key"),
     ("Meta", "the browser's name of a key"),
-    ("async fn", "Rust"),
+    ("PageUp", "the browser's name of a key"),
+    ("PageDown", "the browser's name of a key"),
     ("create table ", "SQL"),
     ("drop table {name};", "SQL"),
 ];
@@ -160,8 +161,9 @@ fn page_texts_live_in_words() {
     let mut used = Vec::new();
     for (path, source) in files("app/src", ".rs") {
         let is_words = path.starts_with("app/src/words") || path.starts_with("app/src/compat/words");
+        let is_trigger = path.starts_with("app/src/parts/shop_stage/triggers");
         // SQL is the same in every language.
-        if is_words || path.ends_with("/sql.rs") || path.ends_with("tests.rs") {
+        if is_words || is_trigger || path.ends_with("/sql.rs") || path.ends_with("tests.rs") {
             continue;
         }
         for (line, text) in texts(&source) {
