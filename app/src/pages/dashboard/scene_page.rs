@@ -14,7 +14,7 @@ use lab::shop::scenes::SceneSpec;
 use lab::wire::ViewState;
 use leptos::prelude::*;
 
-use self::playback::{Pace, Playback};
+use self::playback::{Pace, Playback, UNCONFIRMED};
 use self::route::Stop;
 use super::scene_link::{SCENE_KEY, scene_address};
 use super::setup::{Request, SYSTEM_KEY};
@@ -160,8 +160,10 @@ fn sync_followers(playback: Playback) {
         // A tab that is only prepared must not take the followers away from another.
         let id = shop.id.get().filter(|_| shop.is_owner.get() && playback.state() != PlayState::Ready)?;
         let sentence = || player.sentence.get() as u64 + u64::from(player.has_ended.get());
-        let (shown, picked) =
-            (player.is_paused.get().then(sentence), playback.play.with(|play| Some(play.number)));
+        let (shown, picked) = (
+            player.is_paused.get().then(sentence),
+            playback.play.with(|play| Some(play.number).filter(|number| *number != UNCONFIRMED)),
+        );
         let address = scene_address(SceneSpec::first(), vec![(SYSTEM_KEY.to_owned(), id)]);
         Some((address, ViewState { shown, picked, ..ViewState::default() }))
     });

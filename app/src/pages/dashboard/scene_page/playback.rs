@@ -14,7 +14,7 @@ use crate::platform::reactive::effect;
 use crate::words::dashboard::result::Outcome;
 
 /// The number of a play that the shop has not confirmed yet.
-const UNCONFIRMED: u64 = 0;
+pub const UNCONFIRMED: u64 = 0;
 
 /// The way in which a play's film is shown.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]

@@ -81,6 +81,7 @@ fn lock_row(code: &mut Code, trace: &Trace, read: &TraceStep, commit: &TraceStep
     let amount = read.stock?.amount;
     if code.sql(read, &["+> begin immediate"]).is_some() {
         code.result(wait_of(trace));
+        code.comment(read, "+  -- PostgreSQL: begin; select … for update");
         code.sql(read, READ)?.result(format!("read {amount}"));
     } else {
         trace.steps.iter().find_map(|step| code.sql(step, &["+  begin"]).map(drop))?;
