@@ -62,7 +62,7 @@ pub fn primary_button(playback: Playback) -> AnyView {
         }
     });
     let button = Button::changing(testids::RESULT_NEXT, label).with_id().primary();
-    button.enabled(flag(move || playback.can_lead())).on_press(move || take_step(playback))
+    button.enabled(playback.shop.control_flag()).on_press(move || take_step(playback))
 }
 
 /// Renders the row below the picture.
@@ -81,7 +81,7 @@ pub fn row(playback: Playback) -> AnyView {
     });
     view! {
         <div class="scene-controls">
-            <fieldset disabled=flag(move || !playback.can_lead())>
+            <fieldset disabled=flag(move || !playback.shop.can_control())>
                 {Button::changing(testids::SCENE_TRIGGER, text(move || scene.get().button))
                     .on_press(move || playback.start(stop.get_untracked(), Pace::Reading))}
                 {sides}

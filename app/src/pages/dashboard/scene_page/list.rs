@@ -22,7 +22,7 @@ pub fn menu(playback: Playback) -> AnyView {
     let link = |scene: &'static SceneSpec| {
         let open = move |event: MouseEvent| {
             let wants_other_tab = event.ctrl_key() || event.meta_key() || event.shift_key();
-            if !wants_other_tab && untrack(|| playback.can_lead()) {
+            if !wants_other_tab && untrack(|| shop.can_control()) {
                 event.prevent_default();
                 is_open.set(false);
                 browser::push_history();

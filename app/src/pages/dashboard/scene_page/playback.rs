@@ -64,13 +64,7 @@ impl Playback {
             let is_new_shop =
                 shop.phase.get() == Phase::Live && joined.replace(generation) != Some(generation);
             untrack(|| {
-                let is_pressed =
-                    play.with(|play| play.number == UNCONFIRMED && play.state == PlayState::Playing);
-                if is_new_shop
-                    && shop.can_control()
-                    && !is_pressed
-                    && !resumes(report.as_ref().and_then(Stop::of))
-                {
+                if is_new_shop && shop.can_control() && !resumes(report.as_ref().and_then(Stop::of)) {
                     playback.request(playback.stop.get(), PlayState::Ready, Pace::Reading);
                 } else if let Some(report) = report {
                     playback.show(report);
@@ -78,11 +72,6 @@ impl Playback {
             });
         });
         playback
-    }
-
-    /// Whether this page may choose the scene (tracked). A press while the shop starts is sent once it runs.
-    pub fn can_lead(self) -> bool {
-        self.shop.can_control() || self.shop.phase.get() == Phase::Starting && !self.shop.is_follower
     }
 
     pub fn state(self) -> PlayState {
@@ -151,7 +140,7 @@ impl Playback {
     }
 
     fn request(self, Stop { scene, index }: Stop, state: PlayState, pace: Pace) {
-        if !untrack(|| self.can_lead()) {
+        if !untrack(|| self.shop.can_control()) {
             return;
         }
         self.requests.submit(SceneRequest::new(scene.name, index, state == PlayState::Playing));
