@@ -50,7 +50,7 @@ impl Shot {
         }
     }
 
-    /// The same for a close-up of events that must reach the broker.
+    /// The shot for a close-up of events that must reach the broker, which an outage would leave empty.
     pub fn behind_broker(scene: &Scene, close_up: &'static CloseUp) -> Self {
         if scene.is_broker_cut && !scene.is_side { Self::Whole } else { Self::close_up(scene, close_up) }
     }

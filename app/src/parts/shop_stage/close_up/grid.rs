@@ -244,7 +244,7 @@ impl Cell {
         self.point(Span::middle, |row| row.start)
     }
 
-    /// The same edge, without the room for a title.
+    /// The edge towards the row before, without the room for a title.
     pub fn below_title(self) -> Both<Point> {
         self.point(Span::middle, |row| row.body)
     }
