@@ -16,6 +16,11 @@ pub const COMPARED_CAVEAT: &str = "SQLite has no row locks, so its lock stops al
 pub const COMPARED_STORE: &str = "SQLite";
 pub const COMPARED_LOCKS: &str = "a lease table";
 
+/// The sentence above a timeline that has not been played.
+pub fn unplayed(button: &str) -> String {
+    format!("Press \u{201c}{button}\u{201d}.")
+}
+
 /// Says in plain words what the verdict on a lesson's timeline means.
 pub fn ending(lesson: &str, is_broken: bool) -> &'static str {
     match (lesson, is_broken) {
@@ -46,9 +51,8 @@ pub const TWO_ROWS: &str = "Some rules span several rows. Two accounts hold 100 
 pub const LEVELS: &str = "The *isolation level* decides what a transaction sees of the others. Two rows always add up to \
     30. Session 1 reads them, while session 2 moves 2 from one to the other.";
 
-pub const LEASES: &str = "A *lease* is a lock that expires, in case its holder has crashed. A holder that only paused \
-    wakes up and still writes. So each lease has a rising number, a *fencing token*, which the row \
-    checks.";
+pub const LEASES: &str = "A *lease* is a lock that expires, in case its holder has crashed. But a holder may only \
+    have paused. Try it with and without a *fencing token*, a number that rises with each lease.";
 
 pub const UNDO: &str = "An order commits step by step, in several services. When a late step fails, a *saga* undoes \
     each earlier one with a *compensation*.";
@@ -60,8 +64,8 @@ pub const IN_LINE: &str = "Split the work by a key, here the product, and give e
     without a lock. But a *hot key*, here the camera with most of the orders, fills one queue while \
     the others idle.";
 
-pub const DEAD_LETTERS: &str = "Some events fail in every delivery. The broker sets them aside in a *dead-letter queue*. Once \
-    the consumer is fixed, a *redrive* publishes them again.";
+pub const DEAD_LETTERS: &str = "Some events fail in every delivery. They are set aside in a *dead-letter queue*: by \
+    the broker, or in a Kafka consumer group by your own code. After a fix, a *redrive* publishes them again.";
 
 pub const KAFKA: &str = "Kafka keeps the order within a partition, and a hash of the key picks the partition. Add a \
     partition, and some keys move while their older events still wait.";
@@ -70,10 +74,10 @@ pub const ONCE_MORE: &str = "The same event can arrive twice. An *inbox* is a ta
     handled, so that it can drop a copy.";
 
 pub const ANOTHER_SERVICE: &str = "A caller that gets no response cannot know whether its request worked, so it retries. An \
-    *idempotency key* lets the receiver recognise the retry.";
+    *idempotency key* is a name that the caller gives to its request.";
 
-pub const ACK_TIMEOUT: &str = "A broker cannot tell a slow consumer from a dead one. After its *ack timeout* it gives the \
-    event to another consumer, while the first may still be working.";
+pub const ACK_TIMEOUT: &str = "A broker waits for each acknowledgement, but only until its *ack timeout*. Here nothing \
+    crashes: one consumer is just slow.";
 
 pub const TWO_SYSTEMS: &str = "A service commits an order, and then publishes its event. This is a *dual write*: the database \
     and the broker share no transaction, and a crash can come between them.";

@@ -26,7 +26,7 @@ pub struct Plan {
     pub(super) scene: &'static SceneSpec,
     /// The two sides of the scene's switch.
     pub sides: [Side; 2],
-    /// The index of the side that the page opens with.
+    /// The index of the side that the page opens with: the one that goes wrong.
     pub(super) first_side: usize,
     /// The numbers of the parts that make the lesson, in the page's order. The other parts follow under "Go deeper".
     pub questions: &'static [usize],
@@ -37,12 +37,20 @@ impl Plan {
     pub fn of(lesson: &str) -> Option<&'static Self> {
         PLANS.iter().find(|plan| plan.lesson == lesson)
     }
+
+    /// Whether the answered questions finish the lesson.
+    pub(crate) fn is_done(&self, is_answered: impl Fn(usize) -> bool) -> bool {
+        let former = list::FORMER.iter().filter(|(lesson, _)| *lesson == self.lesson);
+        let mut sets = former.map(|(_, questions)| *questions).chain([self.questions]);
+        sets.any(|questions| questions.iter().copied().all(&is_answered))
+    }
 }
 
 static PLANS: LazyLock<Vec<Plan>> = LazyLock::new(|| {
-    let plan = |(lesson, idea, first_side, questions)| {
+    let plan = |(lesson, idea, questions)| {
         let scene = SceneSpec::of_lesson(lesson)?;
         let sides = scene.sides.first_chunk()?.each_ref().map(|spec| Side { triggers: spec.presses, spec });
+        let first_side = sides.iter().position(Side::breaks).unwrap_or(scene.first_side());
         Some(Plan { lesson, idea, scene, sides, first_side, questions })
     };
     list::ALL.into_iter().filter_map(plan).collect()

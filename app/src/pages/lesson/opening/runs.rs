@@ -17,11 +17,12 @@ use crate::words::{opening as words, summary};
 const STEP_EVERY: Duration = Duration::from_millis(600);
 /// The count of shown entries that stands for the whole run.
 const WHOLE: usize = usize::MAX;
+const UNPLAYED: usize = 0;
 
-/// Renders the whole run of the first side, and the controls.
+/// Renders the first side unplayed, and the controls.
 pub fn show(plan: &'static Plan, journals: Vec<Vec<Entry>>, shelf: CatalogHandle) -> AnyView {
     let (journals, side, shown) =
-        (StoredValue::new(journals), RwSignal::new(plan.first_side), RwSignal::new(WHOLE));
+        (StoredValue::new(journals), RwSignal::new(plan.first_side), RwSignal::new(UNPLAYED));
     let journal =
         move || journals.with_value(|journals| journals.get(side.get()).cloned().unwrap_or_default());
     let step_from = move |count: usize| {
@@ -29,7 +30,7 @@ pub fn show(plan: &'static Plan, journals: Vec<Vec<Entry>>, shelf: CatalogHandle
     };
     effect(move || {
         let count = shown.get();
-        if count != WHOLE
+        if ![UNPLAYED, WHOLE].contains(&count)
             && let Ok(timer) = set_timeout_with_handle(move || step_from(count), STEP_EVERY)
         {
             on_cleanup(move || timer.clear());
@@ -41,6 +42,9 @@ pub fn show(plan: &'static Plan, journals: Vec<Vec<Entry>>, shelf: CatalogHandle
     };
     let tone = attribute(move || Some(if verdict()?.is_broken() { "bad" } else { "good" }));
     let sentence = text(move || {
+        if shown.get() == UNPLAYED {
+            return words::unplayed(plan.scene.button);
+        }
         let Some(verdict) = verdict() else { return words::PLAYING.to_owned() };
         let describe = if verdict.is_broken() { summary::breaches } else { summary::verdict };
         let headline = shelf.with_value(|catalog| describe(&verdict, catalog));
@@ -57,7 +61,7 @@ pub fn show(plan: &'static Plan, journals: Vec<Vec<Entry>>, shelf: CatalogHandle
         view! { <RunTimeline entries shown shelf /> }
     });
     view! {
-        {controls(plan, side, Callback::new(move |()| step_from(0)))}
+        {controls(plan, side, Callback::new(move |()| step_from(UNPLAYED)))}
         <p class="opening-verdict" role="status" data-tone=tone>{sentence}</p>
         <div>{timeline}</div>
         <p class="opening-source quiet">{words::RECORDED_RUN}</p>

@@ -34,7 +34,7 @@ impl RecordedSide {
     }
 }
 
-/// Renders the stage at the end of the first side, and the controls.
+/// Renders the first side unplayed, and the controls.
 pub fn show(plan: &'static Plan, sides: Vec<Vec<RecordedTrigger>>) -> AnyView {
     let sides =
         sides.into_iter().enumerate().map(|(index, triggers)| RecordedSide::new(plan, index, triggers));
@@ -43,15 +43,22 @@ pub fn show(plan: &'static Plan, sides: Vec<Vec<RecordedTrigger>>) -> AnyView {
         let recorded = sides.with_value(|sides| Some(sides.get(side.get_untracked())?.scene.clone()));
         recorded.unwrap_or_else(|| Scene::idle(Protections::ON))
     };
-    let player = Player::new(scene());
+    let player = Player::new(Scene::of_side(plan.scene, plan.first_side, &[], &[]));
+    let is_played = RwSignal::new(false);
+    let play = Callback::new(move |()| {
+        player.play(scene());
+        is_played.set(true);
+    });
     let verdict = Memo::new(move |_| {
-        sides.with_value(|sides| sides.get(side.get())?.verdict.clone()).filter(|_| player.has_ended.get())
+        sides
+            .with_value(|sides| sides.get(side.get())?.verdict.clone())
+            .filter(|_| is_played.get() && player.has_ended.get())
     });
     let around = Memo::new(move |_| player.shown.with(Surroundings::recorded));
     let extras = Extras { verdict, button: ().into_any(), tools: ().into_any() };
     let address = attribute(move || scene_link::address(plan.sides.get(side.get())?.spec));
     view! {
-        {controls(plan, side, Callback::new(move |()| player.play(scene())))}
+        {controls(plan, side, play)}
         {shop_stage::stage(player, around, Some(extras))}
         <p class="opening-source quiet">{words::RECORDED_SHOP}</p>
         <a class="opening-link live-only" href=address data-testid="scene-dashboard">{words::IN_DASHBOARD}</a>

@@ -24,16 +24,19 @@ pub(super) const LESSON: LessonDef = LessonDef {
     challenge: "somebody-elses-machine",
     parts: &[
         PartDef {
-            text: &["A broker redelivers a message that is not acknowledged within its *ack timeout*. SQS \
-                 calls it the visibility timeout, and NATS the ack wait. In Kafka, `max.poll.interval.ms` \
-                 has the same effect. Here it is 500 ms, and there are two consumers, with no heartbeat \
-                 and no idempotency key."],
+            text: &["SQS calls the *ack timeout* the visibility timeout, and NATS the ack wait. In Kafka, \
+                 `max.poll.interval.ms` has the same effect. Here it is 500 ms, and there are two consumers, \
+                 with no heartbeat and no idempotency key."],
             scenario: "payments",
             strategy: "none",
             given: SLOW_CALL,
-            question: "Nothing crashes and nothing is lost, but the provider takes 600 ms to charge 1000 cents. \
-                       What is the total charged?",
-            answers: TOTALS,
+            question: "Nothing crashes and nothing is lost, but the payment provider takes 600 ms to answer \
+                       consumer 1. What happens meanwhile?",
+            answers: &[
+                ("The broker waits, since consumer 1 is connected", AllHold),
+                ("Consumer 2 gets the message, and charges too", Breaks("no-double-charge")),
+                ("The broker cancels the charge", Breaks("no-missing-charge")),
+            ],
             right: 1,
             after: &[
                 "The broker cannot tell a slow consumer from a dead one. After 500 ms it gave the message to \
@@ -66,14 +69,18 @@ pub(super) const LESSON: LessonDef = LessonDef {
             text: &[
                 "A consumer calls a payment provider, and the ack timeout is 500 ms. While it waits, the \
                  consumer sends a *heartbeat*, which restarts the timeout: `ChangeMessageVisibility` in \
-                 SQS, an in-progress ack in NATS. Kafka's heartbeats are different: they do not extend \
-                 `max.poll.interval.ms`.",
+                 SQS, an in-progress ack in NATS. In KafkaJS, call `heartbeat()` within `sessionTimeout`. The \
+                 heartbeats of Kafka's Java client and librdkafka do not extend `max.poll.interval.ms`.",
             ],
             scenario: "payments",
             strategy: "heartbeat",
             given: SLOW_CALL,
-            question: "The provider takes 600 ms to charge 1000 cents. What is the total charged?",
-            answers: TOTALS,
+            question: "The provider takes 600 ms again. Which consumers charge?",
+            answers: &[
+                ("Only the first", AllHold),
+                ("Both", Breaks("no-double-charge")),
+                ("Neither", Breaks("no-missing-charge")),
+            ],
             right: 0,
             after: &[
                 "Each heartbeat gave the consumer another 500 ms. The timeout can stay short, so a crash is \
@@ -95,8 +102,12 @@ pub(super) const LESSON: LessonDef = LessonDef {
                 "publisher/publish#1",
                 "consumer-1/receive#1",
             ],
-            question: "What is the total charged?",
-            answers: TOTALS,
+            question: "Does the heartbeat still protect the payment?",
+            answers: &[
+                ("Yes: consumer 1 keeps the message", AllHold),
+                ("No: both consumers charge", Breaks("no-double-charge")),
+                ("No: the message is dropped", Breaks("no-missing-charge")),
+            ],
             right: 1,
             after: &[
                 "A paused process sends no heartbeats. Timeouts and heartbeats make duplicates rarer; they \

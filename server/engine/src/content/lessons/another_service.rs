@@ -11,20 +11,18 @@ pub(super) const LESSON: LessonDef = LessonDef {
     parts: &[
         PartDef {
             text: &[
-                "Your service is a caller too. This consumer has an inbox, and charges by an HTTP call to \
-                 a payment provider, without a key.",
-                "The provider is a service built into this lab, with a real ledger and real connections.",
+                "Could an inbox replace the key? This consumer has an inbox, and calls the payment provider \
+                 without a key.",
             ],
             scenario: "payments",
             strategy: "inbox",
             given: &["effect=1", "publisher/publish#1", "consumer-1/receive#1", "crash consumer-1/commit#1"],
-            question: "The consumer begins a transaction, stores the ID, calls the provider to charge 1000 \
-                       cents, and crashes before the commit. The message is redelivered. What has the \
-                       provider charged in the end?",
+            question: "The consumer begins a transaction, stores the ID, calls the provider, and crashes before \
+                       the commit. What does the rollback undo?",
             answers: &[
-                ("1000 cents", AllHold),
-                ("2000 cents", Breaks("no-double-charge")),
-                ("Nothing", Breaks("no-missing-charge")),
+                ("The ID and the charge", AllHold),
+                ("Only the ID", Breaks("no-double-charge")),
+                ("Only the charge", Breaks("no-missing-charge")),
             ],
             right: 1,
             after: &[
@@ -35,8 +33,11 @@ pub(super) const LESSON: LessonDef = LessonDef {
             shows: &[Times("called", "consumer-1", 2), Times("call-answered", "consumer-1", 2)],
         },
         PartDef {
-            text: &["Here each call carries an *idempotency key* that is derived from the message. The \
-                 provider stores the keys that it has seen."],
+            text: &[
+                "Your service is a caller too. This consumer charges by an HTTP call to a payment provider, \
+                 with an *idempotency key* that is derived from the message.",
+                "The provider is a service built into this lab, with a real ledger and real connections.",
+            ],
             scenario: "payments",
             strategy: "idempotency-key",
             given: &[
@@ -46,11 +47,11 @@ pub(super) const LESSON: LessonDef = LessonDef {
                 "lost-answer consumer-1/call#1",
             ],
             question: "The provider charges, but its response is lost. The message is redelivered, and the \
-                       consumer calls with the same key. What is the total charged?",
+                       consumer calls with the same key. What does the provider do?",
             answers: &[
-                ("1000 cents", AllHold),
-                ("2000 cents", Breaks("no-double-charge")),
-                ("Nothing", Breaks("no-missing-charge")),
+                ("It repeats its first response", AllHold),
+                ("It charges again", Breaks("no-double-charge")),
+                ("It cancels the first charge", Breaks("no-missing-charge")),
             ],
             right: 0,
             after: &[
@@ -74,12 +75,12 @@ pub(super) const LESSON: LessonDef = LessonDef {
                 "consumer-1/receive#1",
                 "lost-answer consumer-1/call#1",
             ],
-            question: "The provider charges 1000 cents, its response is lost, and the message is redelivered. \
-                 What is the total charged?",
+            question: "The response is lost again, and the message is redelivered. How does the provider treat \
+                       the second call?",
             answers: &[
-                ("1000 cents", AllHold),
-                ("2000 cents", Breaks("no-double-charge")),
-                ("Nothing", Breaks("no-missing-charge")),
+                ("As a retry", AllHold),
+                ("As a new payment", Breaks("no-double-charge")),
+                ("As a conflict that cancels both", Breaks("no-missing-charge")),
             ],
             right: 1,
             after: &[

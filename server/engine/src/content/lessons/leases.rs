@@ -66,8 +66,9 @@ pub(super) const LESSON: LessonDef = LessonDef {
         },
         PartDef {
             text: &[
-                "Here a new holder stores its token *before it reads*. It does so in every row that its \
-                 decision depends on, and reads in the same statement or later.",
+                "Now each write carries its *fencing token*, and the row remembers the highest one. A new \
+                 holder stores its token *before it reads*. It does so in every row that its decision \
+                 depends on, and reads in the same statement or later.",
             ],
             scenario: "stock",
             strategy: "distributed-lock-fenced",

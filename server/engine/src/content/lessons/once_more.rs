@@ -70,11 +70,11 @@ pub(super) const LESSON: LessonDef = LessonDef {
             scenario: "payments",
             strategy: "dedup-then-effect",
             given: &["publisher/publish#1", "consumer-1/receive#1", "crash consumer-1/charge#1"],
-            question: "The consumer crashes between the two writes. What is the final total?",
+            question: "The consumer crashes between the two writes, and restarts. What becomes of the payment?",
             answers: &[
-                ("Nothing", Breaks("no-missing-charge")),
-                ("1000 cents", AllHold),
-                ("2000 cents", Breaks("no-double-charge")),
+                ("It is skipped, and never charged", Breaks("no-missing-charge")),
+                ("It is charged on the redelivery", AllHold),
+                ("It is charged twice", Breaks("no-double-charge")),
             ],
             right: 0,
             after: &[
@@ -110,11 +110,11 @@ pub(super) const LESSON: LessonDef = LessonDef {
             scenario: "payments",
             strategy: "inbox",
             given: &["publisher/publish#1", "consumer-1/receive#1", "crash consumer-1/ack#1"],
-            question: "The consumer crashes after the commit and before the ack. What is the final total?",
+            question: "The consumer crashes after the commit and before the ack. What does the redelivery find?",
             answers: &[
-                ("Nothing", Breaks("no-missing-charge")),
-                ("1000 cents", AllHold),
-                ("2000 cents", Breaks("no-double-charge")),
+                ("The ID, but no charge", Breaks("no-missing-charge")),
+                ("The ID and the charge", AllHold),
+                ("The charge, but no ID", Breaks("no-double-charge")),
             ],
             right: 1,
             after: &[

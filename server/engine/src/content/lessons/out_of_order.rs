@@ -67,7 +67,7 @@ pub(super) const LESSON: LessonDef = LessonDef {
             scenario: "order-status",
             strategy: "version-ignore-stale",
             given: &OVERTAKEN,
-            question: "The interleaving is the same: version 2 is written first, then version 1 arrives. \
+            question: "Consumer 2 writes version 2 first. Then consumer 1 tries to write version 1. \
                        What is the final status?",
             answers: &[("*placed*", Breaks("final-view-correct")), ("*paid*", AllHold)],
             right: 1,
@@ -112,14 +112,14 @@ pub(super) const LESSON: LessonDef = LessonDef {
         PartDef {
             text: &[
                 "Many events are *deltas*: they carry only a change, such as one more item or 50 added. \
-                 Here each event adds one to the order's step count. The consumer writes with `where \
-                 version < $1`.",
+                 Here each event adds one to the order's step count. To keep old events out, each has a \
+                 *version*, and the consumer writes with `where version < $1`.",
             ],
             scenario: "order-status",
             strategy: "version-ignore-stale",
             given: &DELTAS_OVERTAKEN,
-            question: "Version 2 is written first, then version 1 arrives. How many steps does the view \
-                       count?",
+            question: "Consumer 1 is slow with version 1, so consumer 2 writes version 2 first. How many \
+                       steps does the view count in the end?",
             answers: &[("Two", AllHold), ("One", Breaks("no-event-lost"))],
             right: 1,
             after: &[
@@ -137,8 +137,8 @@ pub(super) const LESSON: LessonDef = LessonDef {
             scenario: "order-status",
             strategy: "version-buffer",
             given: &BUFFERED,
-            question: "Version 2 arrives before version 1, and its consumer sets it aside. When is it safe \
-                       to acknowledge version 2?",
+            question: "Consumer 1 has received version 1, but not written it. So consumer 2 sets version 2 \
+                       aside. When is it safe to acknowledge version 2?",
             answers: &[
                 ("Once it is in the consumer's memory", Breaks("no-event-lost")),
                 ("Once it is stored in a table", Times("acked", "consumer-2", 1)),

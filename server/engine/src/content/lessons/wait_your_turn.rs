@@ -47,11 +47,8 @@ pub(super) const LESSON: LessonDef = LessonDef {
         },
         PartDef {
             text: &[
-                "With *pessimistic locking*, a transaction takes a lock and holds it until it commits. \
-                 PostgreSQL locks one row with `select .. for update`. SQLite locks the whole database with \
-                 `begin immediate`.",
-                "Both connections here have a *busy timeout*. Without one, SQLite returns an error as soon \
-                 as it finds the database locked.",
+                "Two buyers want the last unit, and both use *pessimistic locking*. This run is on SQLite, so \
+                 each starts with `begin immediate`.",
             ],
             scenario: "stock",
             strategy: "row-lock",
@@ -66,7 +63,8 @@ pub(super) const LESSON: LessonDef = LessonDef {
             after: &[
                 "Buyer 2 waited for the lock and then read what buyer 1 had committed: `0`. The read that \
                  decides must happen under the lock. If you lock after reading, read again.",
-                "The cost is waiting: buyer 2 is idle for as long as buyer 1 holds the lock.",
+                "The cost is waiting: buyer 2 is idle for as long as buyer 1 holds the lock. SQLite waits \
+                 only if the connection has a *busy timeout*, and otherwise returns an error at once.",
             ],
             shows: &[
                 AllHold,
