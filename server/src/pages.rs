@@ -34,7 +34,7 @@ use crate::http::problem::ApiError;
 use crate::state::AppState;
 
 /// The path of each page.
-const PATHS: [(&str, Route); 20] = [
+const PATHS: [(&str, Route); 21] = [
     ("/", Route::Home),
     ("/dashboard", Route::Dashboard),
     ("/sql", Route::Playground),
@@ -50,6 +50,7 @@ const PATHS: [(&str, Route); 20] = [
     ("/compare", Route::Compare),
     ("/lessons", Route::Lessons),
     ("/lessons/{lesson}", Route::Lesson),
+    ("/summary", Route::Summary),
     ("/challenges", Route::Challenges),
     ("/challenges/{challenge}", Route::Challenge),
     ("/exercises", Route::Exercises),
@@ -108,8 +109,10 @@ async fn show(state: AppState, page: Route, mut request: Request) -> Response {
     );
     let static_site = request.extensions().get::<StaticSite>().cloned();
     let parcel = pack(&state, page, &name, &query).await;
-    let is_on_path =
-        matches!(page, Route::Home | Route::Lessons | Route::Lesson | Route::Challenge | Route::Exercise);
+    let is_on_path = matches!(
+        page,
+        Route::Home | Route::Lessons | Route::Lesson | Route::Challenge | Route::Exercise | Route::Dashboard
+    );
     let path = is_on_path.then(|| LearningPath::new(&state.lab.catalog(), &outline(&state)));
     let path = if static_site.is_some() { path.map(LearningPath::lessons_only) } else { path };
     let lists_exercises = matches!(page, Route::Exercises | Route::Exercise | Route::Lessons | Route::Search);

@@ -30,6 +30,8 @@ pub mod home {
 #[doc(hidden)]
 pub mod lesson {
     #[deprecated = "no page uses this text"]
+    pub const AGAIN: &str = "Start again";
+    #[deprecated = "no page uses this text"]
     pub const UNDECIDED: &str = "The run matches none of the answers. Step through it to see why.";
     #[deprecated = "no page uses this text"]
     pub const ALL: &str = "All lessons";

@@ -92,7 +92,7 @@ pub(crate) fn show(name: &str) -> AnyView {
         >
             <header class="sql-head">
                 <h1>{title}</h1>
-                <a href=EXERCISES>{words::place(index + 1, all.len())}</a>
+                <a class="path-aside" href=EXERCISES>{words::place(index + 1, all.len())}</a>
                 {trail}
                 <p class="exercise-summary">{summary}</p>
             </header>

@@ -1,8 +1,10 @@
 //! Renders the glossary on the server.
 
 use lab::catalog::Catalog;
+use lab::shop::scenes::SceneSpec;
 use leptos::prelude::*;
 
+use super::dashboard::scene_link::scene_address;
 use super::frame::set_title;
 use super::lessons;
 use super::search::whole_catalog;
@@ -48,12 +50,16 @@ fn entry(term: &Term, catalog: Option<&Catalog>) -> AnyView {
         let (address, title) = (format!("{}/{}", lessons::PAGE, lesson.name), lesson.title.clone());
         view! { <dd class="quiet">{words::LESSON} <a href=address>{title}</a></dd> }
     });
+    let scene = term.scene().and_then(SceneSpec::named).map(|scene| {
+        view! { <dd class="quiet">{words::SCENE} <a href=scene_address(scene, Vec::new())>{scene.title}</a></dd> }
+    });
     view! {
         <div id=term.anchor() data-testid="glossary-term">
             <dt>{term.name}</dt>
             <dd>{term.meaning}</dd>
             {also}
             {lesson}
+            {scene}
         </div>
     }
     .into_any()

@@ -3,7 +3,7 @@
 mod comparison;
 mod opening;
 pub mod plan;
-mod prose;
+pub(super) mod prose;
 mod quiz;
 mod scene;
 
@@ -19,11 +19,11 @@ use self::scene::Scene;
 use super::frame::set_title;
 use super::lessons::PAGE;
 use super::lost::{Lost, unreadable};
-use super::path::{Kind, links, progress};
+use super::path::{Kind, links};
 use super::recipes;
 use crate::pages::page_data::PageData;
 use crate::parts::{challenge, keys};
-use crate::platform::reactive::{Each, effect, flag};
+use crate::platform::reactive::{Each, flag};
 use crate::state::CatalogHandle;
 use crate::state::address;
 use crate::state::draft::PRESENT_KEY;
@@ -47,12 +47,6 @@ pub fn show(PageData { catalog, problem, .. }: PageData, name: &str) -> AnyView 
 #[component]
 fn Body(index: usize, plan: &'static Plan, shelf: CatalogHandle) -> impl IntoView {
     let lesson = shelf.with_value(|catalog| catalog.lessons[index].clone());
-    let played = RwSignal::new(None);
-    effect(move || {
-        if let Some(number) = played.get() {
-            progress::answer(plan.lesson, number);
-        }
-    });
     let other_links = other_links(index, &lesson, shelf);
     let presenting = RwSignal::new(address::value(&address::query(), PRESENT_KEY).is_some());
     keys::listen(Rc::new(move |event| {
@@ -65,7 +59,7 @@ fn Body(index: usize, plan: &'static Plan, shelf: CatalogHandle) -> impl IntoVie
     }));
     let question = |number: usize| {
         let part = lesson.parts.get(number - 1)?.clone();
-        Some(view! { <Scene lesson=plan.lesson.to_owned() part number played shelf /> })
+        Some(view! { <Scene lesson=plan.lesson part number presenting shelf /> })
     };
     let main = plan.questions.iter().copied().filter_map(question).each();
     let others = (1..=lesson.parts.len()).filter(|number| !plan.questions.contains(number));

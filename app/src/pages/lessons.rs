@@ -8,7 +8,7 @@ use super::frame::set_title;
 use super::lost::unreadable;
 use super::outline::Outline;
 use super::path::progress::Progress;
-use super::path::{Kind, LearningPath, Step};
+use super::path::{Kind, LearningPath, Step, summary};
 use super::route::EXERCISES;
 use super::{glossary, labs, runs};
 use crate::pages::page_data::PageData;
@@ -18,18 +18,17 @@ use crate::platform::embedded;
 use crate::platform::static_site::StaticSite;
 use crate::state::CatalogHandle;
 use crate::testids;
-use crate::words::{challenge as challenge_words, frame, home, lesson as words};
+use crate::words::{challenge as challenge_words, frame, home, lesson as words, path as path_words};
 
 /// The path of this page. A lesson's path adds its name.
 pub const PAGE: &str = "/lessons";
 
-/// A lesson, and the challenges and exercises that practise it.
+/// A lesson, and the steps that practise it.
 #[derive(Clone)]
 struct Topic {
     lesson: Lesson,
     step: Step,
-    challenges: Vec<Step>,
-    exercises: Vec<Step>,
+    tasks: Vec<Step>,
 }
 
 /// Renders the path, or the reason why it could not be read.
@@ -43,13 +42,8 @@ pub fn show(PageData { catalog, problem, .. }: PageData) -> AnyView {
 
 fn topics(lessons: &[Lesson], path: &LearningPath) -> Vec<Topic> {
     let topic = |(index, lesson): (usize, &Lesson)| {
-        let steps = |kind| path.of_topic(index, kind).cloned();
-        Some(Topic {
-            lesson: lesson.clone(),
-            step: steps(Kind::Lesson).next()?,
-            challenges: steps(Kind::Challenge).collect(),
-            exercises: steps(Kind::Exercise).collect(),
-        })
+        let mut steps = path.steps.iter().filter(|step| step.topic == index).cloned();
+        Some(Topic { lesson: lesson.clone(), step: steps.next()?, tasks: steps.collect() })
     };
     lessons.iter().enumerate().filter_map(topic).collect()
 }
@@ -61,12 +55,12 @@ fn Topics(shelf: CatalogHandle) -> impl IntoView {
     let path =
         embedded::read().unwrap_or_else(|| shelf.with_value(|catalog| LearningPath::new(catalog, &outline)));
     let (labs, all) = shelf.with_value(|catalog| (catalog.labs.clone(), topics(&catalog.lessons, &path)));
-    let own: Vec<Step> = path.of_topic(path.topics, Kind::Exercise).cloned().collect();
+    let own: Vec<Step> = path.steps.iter().filter(|step| step.topic == path.topics).cloned().collect();
     let own = (!own.is_empty()).then(|| {
         view! {
             <section class="path panel" aria-labelledby="more-exercises">
                 <h2 id="more-exercises">{words::MORE_EXERCISES}</h2>
-                <Tasks label=words::EXERCISES tasks=own progress />
+                <Practice tasks=own progress />
             </section>
         }
     });
@@ -95,6 +89,12 @@ fn Topics(shelf: CatalogHandle) -> impl IntoView {
             </div>
             {labs}
             {own}
+            <section class="path panel" aria-labelledby="path-end">
+                <div class="path-head">
+                    <h2 id="path-end">{path_words::summary::TITLE}</h2>
+                    <a class="button" href=summary::PAGE>{path_words::TO_SUMMARY}</a>
+                </div>
+            </section>
             <p class="reference-links" data-testid="path-lists">{frame::LISTS}{lists}</p>
         </div>
     }
@@ -103,21 +103,24 @@ fn Topics(shelf: CatalogHandle) -> impl IntoView {
 /// The link to the open step, and the counts of the finished steps and lessons.
 #[component]
 fn Summary(path: LearningPath, progress: Progress) -> impl IntoView {
-    let (all, total, path) = (path.topics, path.steps.len(), StoredValue::new(path));
+    let (all, total, path) = (path.topics, path.main_steps().count(), StoredValue::new(path));
     let count = move |counts: fn(&Step) -> bool| {
         path.with_value(|path| {
-            path.steps.iter().filter(|step| counts(step) && progress.is_done(step)).count()
+            path.main_steps().filter(|step| counts(step) && progress.is_done(step)).count()
         })
     };
     let (done, finished) =
         (move || count(|step| step.kind == Kind::Lesson), Memo::new(move |_| count(|_| true)));
-    let next =
-        move || path.with_value(|path| progress.open_step(path).or(path.steps.first()).map(Step::address));
+    let next = move || {
+        path.with_value(|path| {
+            progress.open_step(path).map_or_else(|| summary::PAGE.to_owned(), Step::address)
+        })
+    };
     let label = move || {
         if progress.is_empty() {
             return words::BEGIN;
         }
-        path.with_value(|path| progress.open_step(path).map_or(words::AGAIN, |_| words::CONTINUE))
+        path.with_value(|path| progress.open_step(path).map_or(path_words::TO_SUMMARY, |_| words::CONTINUE))
     };
     view! {
         <p class="challenges-done">
@@ -153,7 +156,7 @@ fn LabTopics(lab: LabCard, topics: Vec<Topic>, progress: Progress) -> impl IntoV
 
 #[component]
 fn TopicRow(topic: Topic, progress: Progress) -> impl IntoView {
-    let Topic { lesson: Lesson { name, title, aim, .. }, step, challenges, exercises } = topic;
+    let Topic { lesson: Lesson { name, title, aim, .. }, step, tasks } = topic;
     let (number, href, testid) = (step.topic + 1, step.address(), format!("lesson-{name}"));
     let is_done = Signal::derive(move || progress.is_done(&step));
     view! {
@@ -166,26 +169,39 @@ fn TopicRow(topic: Topic, progress: Progress) -> impl IntoView {
                 </h3>
                 <p>{aim}</p>
             </div>
-            <div class="topic-practice">
-                <Tasks label=words::CHALLENGES tasks=challenges progress />
-                <Tasks label=words::EXERCISES tasks=exercises progress />
-            </div>
+            <Practice tasks progress />
         </article>
     }
 }
 
-/// Links to some challenges or exercises, if there are any.
+/// The steps on the path, and below them the extra ones.
+#[component]
+fn Practice(tasks: Vec<Step>, progress: Progress) -> impl IntoView {
+    let (extra, main): (Vec<Step>, Vec<Step>) = tasks.into_iter().partition(|step| step.is_extra);
+    view! {
+        <div class="topic-practice">
+            <Tasks label=words::THEN tasks=main progress />
+            <div class="topic-extra"><Tasks label=words::EXTRA tasks=extra progress /></div>
+        </div>
+    }
+}
+
+/// Links to some steps, if there are any.
 #[component]
 fn Tasks(label: &'static str, tasks: Vec<Step>, progress: Progress) -> impl IntoView {
     let links = tasks.into_iter().map(|step| {
-        let prefix = if step.kind == Kind::Challenge { "challenge" } else { "exercise" };
+        let (prefix, done) = match step.kind {
+            Kind::Challenge => ("challenge", challenge_words::IS_SOLVED),
+            Kind::Exercise => ("exercise", challenge_words::IS_SOLVED),
+            Kind::Lesson | Kind::Scene => ("scene", words::IS_DONE),
+        };
         let (testid, title, address) =
             (format!("{prefix}-{}", step.name), step.title.clone(), step.address());
         let is_solved = Signal::derive(move || progress.is_done(&step));
         view! {
             <li>
                 <a href=address data-testid=testid>{title}</a>
-                <Tick when=is_solved label=challenge_words::IS_SOLVED />
+                <Tick when=is_solved label=done />
             </li>
         }
         .into_any()

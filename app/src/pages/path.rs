@@ -1,45 +1,36 @@
-//! Defines the learning path: each topic's lesson, one challenge and one exercise, and then the next topic.
+//! Defines the learning path: each topic's lesson, the steps that cause and fix its bug, and at the end a summary.
 //!
-//! A topic's further challenges and exercises are optional. From each of them, Next leads back onto the path.
+//! A topic's other steps are extra. From each of them, Next leads back onto the path.
 
 pub(crate) mod links;
 pub(crate) mod progress;
+pub mod summary;
+mod topics;
 
 use lab::catalog::Catalog;
+use lab::shop::scenes::SceneSpec;
 use serde::{Deserialize, Serialize};
 
-use super::lessons;
 use super::outline::{ExerciseLink, Outline};
 use super::route::EXERCISES;
+use super::{dashboard, lessons};
 use crate::parts::challenge::game_address;
 use crate::platform::embedded::Embedded;
 use crate::words::lesson::exercise_title;
 
-/// The built-in exercises, each with the lesson that it practises.
-const EXERCISE_TOPICS: [(&str, &str); 12] = [
-    ("lost-update", "lost-update"),
-    ("oversell", "lost-update"),
-    ("optimistic-retry", "versions"),
-    ("job-queue", "wait-your-turn"),
-    ("deadlock", "wait-your-turn"),
-    ("write-skew", "two-rows"),
-    ("fenced-write", "leases"),
-    ("out-of-order", "out-of-order"),
-    ("inbox", "once-more"),
-    ("get-or-create", "once-more"),
-    ("idempotency-key", "another-service"),
-    ("outbox", "relay"),
-];
+/// Marks the address of a scene that was opened as a step of the path.
+pub(crate) const PATH_KEY: &str = "path";
 
-/// The kinds of step, in their order within a topic.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+/// The kinds of step.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) enum Kind {
     Lesson,
+    Scene,
     Challenge,
     Exercise,
 }
 
-/// A lesson, a challenge or an exercise.
+/// One page of a topic.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct Step {
     /// The index of the topic's lesson. A teacher's own exercises follow the last topic.
@@ -47,19 +38,29 @@ pub(crate) struct Step {
     pub kind: Kind,
     pub name: String,
     pub title: String,
+    /// Whether Next and the progress leave this step out.
+    pub is_extra: bool,
 }
 
 impl Step {
+    fn new(topic: usize, kind: Kind, name: &str, title: &str) -> Self {
+        Self { topic, kind, name: name.to_owned(), title: title.to_owned(), is_extra: false }
+    }
+
+    /// An exercise is extra if the server lacks its database, so that the path can still be finished.
+    fn of_exercise(topic: usize, exercise: &ExerciseLink, catalog: &Catalog) -> Self {
+        let ExerciseLink { name, title, database, .. } = exercise;
+        let is_extra = catalog.engines_of("store").any(|store| store.title == *database && !store.available);
+        Self { is_extra, ..Self::new(topic, Kind::Exercise, name, &exercise_title(title, database)) }
+    }
+
     pub fn address(&self) -> String {
         match self.kind {
             Kind::Lesson => format!("{}/{}", lessons::PAGE, self.name),
+            Kind::Scene => format!("{}?scene={}&{PATH_KEY}=1", dashboard::PAGE, self.name),
             Kind::Challenge => game_address(&self.name),
             Kind::Exercise => format!("{EXERCISES}/{}", self.name),
         }
-    }
-
-    const fn place(&self) -> (usize, Kind) {
-        (self.topic, self.kind)
     }
 }
 
@@ -78,64 +79,57 @@ impl Embedded for LearningPath {
 impl LearningPath {
     /// Assigns every challenge and exercise to a topic.
     pub fn new(catalog: &Catalog, outline: &Outline) -> Self {
-        let step = |topic, kind, name: &str, title: &str| Step {
-            topic,
-            kind,
-            name: name.to_owned(),
-            title: title.to_owned(),
-        };
-        let (lessons, mut steps) = (&catalog.lessons, Vec::new());
-        // A lesson names the last challenge of its topic, and the last topic takes the rest.
-        let mut topic = lessons.len().saturating_sub(1);
-        for challenge in catalog.challenges.iter().rev() {
-            topic = lessons.iter().position(|lesson| lesson.challenge == challenge.name).unwrap_or(topic);
-            steps.insert(0, step(topic, Kind::Challenge, &challenge.name, &challenge.title));
+        let mut path = Self { steps: Vec::new(), topics: catalog.lessons.len() };
+        for (topic, lesson) in catalog.lessons.iter().enumerate() {
+            path.steps.push(Step::new(topic, Kind::Lesson, &lesson.name, &lesson.title));
+            for &(kind, name, is_extra) in topics::after_lesson(&lesson.name) {
+                let titled = |title: &str| Step::new(topic, kind, name, title);
+                let step = match kind {
+                    Kind::Lesson => None,
+                    Kind::Scene => SceneSpec::named(name).map(|scene| titled(scene.title)),
+                    Kind::Challenge => catalog.challenge(name).map(|challenge| titled(&challenge.title)),
+                    Kind::Exercise => {
+                        let exercise = outline.0.iter().find(|exercise| exercise.name == name);
+                        exercise.map(|exercise| Step::of_exercise(topic, exercise, catalog))
+                    }
+                };
+                path.steps.extend(step.map(|step| Step { is_extra: is_extra || step.is_extra, ..step }));
+            }
         }
-        for (topic, lesson) in lessons.iter().enumerate() {
-            steps.push(step(topic, Kind::Lesson, &lesson.name, &lesson.title));
+        for exercise in &outline.0 {
+            if path.find(Kind::Exercise, &exercise.name).is_none() {
+                path.steps.push(Step::of_exercise(path.topics, exercise, catalog));
+            }
         }
-        for ExerciseLink { name, title, database, .. } in &outline.0 {
-            let topic = lessons
-                .iter()
-                .position(|lesson| EXERCISE_TOPICS.contains(&(name.as_str(), lesson.name.as_str())));
-            steps.push(step(
-                topic.unwrap_or(lessons.len()),
-                Kind::Exercise,
-                name,
-                &exercise_title(title, database),
-            ));
-        }
-        steps.sort_by_key(Step::place);
-        Self { steps, topics: lessons.len() }
+        path
     }
 
     /// Removes the challenges and the exercises, which need a server.
     #[must_use]
     pub fn lessons_only(mut self) -> Self {
-        self.steps.retain(|step| step.kind == Kind::Lesson);
+        self.steps.retain(|step| matches!(step.kind, Kind::Lesson | Kind::Scene));
         self
     }
 
-    /// A topic's steps of one kind. The first is on the path.
-    pub(crate) fn of_topic(&self, topic: usize, kind: Kind) -> impl Iterator<Item = &Step> {
-        self.steps.iter().filter(move |step| step.place() == (topic, kind))
+    /// The steps that Next visits.
+    pub(crate) fn main_steps(&self) -> impl Iterator<Item = &Step> {
+        self.steps.iter().filter(|step| !step.is_extra)
     }
 
     fn find(&self, kind: Kind, name: &str) -> Option<&Step> {
         self.steps.iter().find(|step| step.kind == kind && step.name == name)
     }
 
-    /// The step to which Next leads. All of a teacher's own exercises are on the path.
+    /// The step to which Next leads; none before the summary.
     fn after(&self, current: &Step) -> Option<&Step> {
-        let mut later = self.steps.iter().skip_while(|step| *step != current).skip(1);
-        later.find(|step| step.place() != current.place() || step.topic == self.topics)
+        self.steps.iter().skip_while(|step| *step != current).skip(1).find(|step| !step.is_extra)
     }
 
-    /// The first open step from the one that was visited last, or else the first open lesson.
+    /// The first open step from the one that was visited last, or else from the start.
     fn resume(&self, visited: Option<&str>, is_done: impl Fn(&Step) -> bool) -> Option<&Step> {
         let visited = self.steps.iter().find(|step| Some(step.address().as_str()) == visited);
         let onward = std::iter::successors(visited, |step| self.after(step));
-        onward.chain(self.steps.iter().filter(|step| step.kind == Kind::Lesson)).find(|step| !is_done(step))
+        onward.chain(&self.steps).find(|step| !step.is_extra && !is_done(step))
     }
 }
 
@@ -154,13 +148,15 @@ mod tests {
             (2, Exercise, "own-1"),
             (2, Exercise, "own-2"),
         ];
-        let steps =
-            steps.map(|(topic, kind, name)| Step { topic, kind, name: name.into(), title: String::new() });
+        let steps = steps.map(|(topic, kind, name)| Step {
+            is_extra: name == "optional",
+            ..Step::new(topic, kind, name, "")
+        });
         LearningPath { steps: steps.into(), topics: 2 }
     }
 
     #[test]
-    fn next_passes_one_step_of_each_kind_and_all_own_exercises() {
+    fn next_passes_every_step_that_is_not_extra() {
         let path = path();
         let walked = std::iter::successors(path.steps.first(), |step| path.after(step));
         assert_eq!(walked.map(|step| &step.name).collect::<Vec<_>>(), ["a", "b", "c", "d", "own-1", "own-2"]);
@@ -175,7 +171,7 @@ mod tests {
         };
         assert_eq!(resume(Some("/lessons/d"), &[]), Some("d"));
         assert_eq!(resume(Some("/lessons/a"), &["a", "b"]), Some("c"));
-        assert_eq!(resume(Some("/exercises/removed"), &["a"]), Some("d"));
-        assert_eq!(resume(None, &["a", "d"]), None);
+        assert_eq!(resume(Some("/exercises/removed"), &["a"]), Some("b"));
+        assert_eq!(resume(Some("/challenges/optional"), &["a", "b", "c", "d", "own-1", "own-2"]), None);
     }
 }

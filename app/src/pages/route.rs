@@ -58,6 +58,8 @@ pub enum Route {
     Install,
     /// The page for an unknown address.
     Missing,
+    /// The last page of the learning path.
+    Summary,
 }
 
 /// The request and its data, from which the server and the browser render the same page.

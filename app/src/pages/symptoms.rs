@@ -4,11 +4,13 @@ use lab::catalog::Catalog;
 use lab::query::encode;
 use leptos::prelude::*;
 
+use super::dashboard::scene_link::scene_address;
 use super::frame::set_title;
 use super::recipes::{self, with_code};
 use super::search::whole_catalog;
 use crate::parts::example_link::EXAMPLE;
 use crate::platform::reactive::Each;
+use crate::platform::static_site::StaticSite;
 use crate::state::address::{Pairs, value};
 use crate::state::draft::{START_KEY, SYMPTOM_KEY};
 use crate::words::symptoms::{self as words, SqlSymptom, Symptom};
@@ -94,7 +96,7 @@ pub fn show() -> AnyView {
         .map(|(number, (heading, _))| view! { <a href=format!("#group-{number}")>{*heading}</a> });
     let groups = groups.map(|(number, (heading, symptoms))| {
         let cards = symptoms.iter().filter_map(|symptom| Some(card(symptom, catalog.as_deref()?)));
-        let cards = cards.chain(words::in_sql_under(heading).map(sql_card));
+        let cards = cards.chain(words::without_lab_under(heading).map(sql_card));
         view! {
             <section aria-labelledby=format!("group-{number}")>
                 <h2 id=format!("group-{number}")>{*heading}</h2>
@@ -134,12 +136,21 @@ fn recipe_link(card: &str, recipe: &str) -> Option<AnyView> {
     Some(link(card, "", "symptom-recipe", recipes::address(recipe.name), &text))
 }
 
+/// Renders a card's links. `runs` need a server, so a static site leaves them out where it has a scene.
+fn links(card: &str, runs: Vec<AnyView>, recipe: &str) -> AnyView {
+    let scene = words::scene_of(card).map(|scene| {
+        link(card, "button primary", "symptom-scene", scene_address(scene, Vec::new()), words::WATCH)
+    });
+    let runs = (scene.is_none() || StaticSite::current().is_none()).then_some(runs);
+    view! { <p class="reference-links">{scene}{runs}{recipe_link(card, recipe)}</p> }.into_any()
+}
+
 fn sql_card(symptom: &SqlSymptom) -> AnyView {
     let examples = symptom.examples.iter().enumerate().map(|(index, (example, text))| {
         let class = if index < BUTTONS_MAX { "button" } else { "" };
         link(symptom.name, class, "symptom-example", format!("{EXAMPLE}{example}"), text)
     });
-    let (examples, recipe) = (examples.each(), recipe_link(symptom.name, symptom.recipe));
+    let links = links(symptom.name, examples.each(), symptom.recipe);
     let SqlSymptom { name, title, source, cause, fix, .. } = *symptom;
     let is_error = !source.is_empty();
     let testid = if is_error { "symptom-error" } else { "symptom-in-sql" };
@@ -153,7 +164,7 @@ fn sql_card(symptom: &SqlSymptom) -> AnyView {
                     <p><b>{words::CAUSE}</b>{with_code(cause)}</p>
                     <p><b>{words::FIX}</b>{with_code(fix)}</p>
                 </div>
-                <p class="reference-links">{examples}{recipe}</p>
+                {links}
             </article>
         </li>
     }
@@ -165,10 +176,10 @@ fn card(symptom: &Symptom, catalog: &Catalog) -> AnyView {
     let [failing, fixed] = run_addresses(symptom, catalog);
     let failing = link(symptom.name, "button", "symptom-run", failing, words::REPRODUCE);
     let fixed = link(symptom.name, "button", "symptom-fix", fixed, words::RUN_FIX);
-    let recipe = recipe_link(symptom.name, symptom.recipe);
     let example = words::EXAMPLES.iter().find(|(name, _)| *name == symptom.name).map(|(name, example)| {
         link(name, "", "symptom-example", format!("{EXAMPLE}{example}"), words::IN_SQL)
     });
+    let links = links(symptom.name, [failing, fixed].into_iter().chain(example).collect(), symptom.recipe);
     let store = value(&pairs(&[symptom.run, symptom.fixed_by]), "engine.store");
     let missing =
         catalog.engines_of("store").find(|engine| !engine.available && Some(&engine.name) == store.as_ref());
@@ -185,7 +196,7 @@ fn card(symptom: &Symptom, catalog: &Catalog) -> AnyView {
                     <p><b>{words::FIX}</b>{with_code(symptom.fix)}</p>
                     {missing}
                 </div>
-                <p class="reference-links">{failing}{fixed}{recipe}{example}</p>
+                {links}
             </article>
         </li>
     }

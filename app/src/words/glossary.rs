@@ -13,6 +13,8 @@ pub const ABOUT: &str =
 pub const ALSO: &str = "Also: ";
 /// Before the link to a term's lesson.
 pub const LESSON: &str = "Lesson: ";
+/// Before the link to a term's scene.
+pub(crate) const SCENE: &str = "Scene: ";
 /// Names the list of sections.
 pub const SECTIONS: &str = "Sections";
 
@@ -49,6 +51,11 @@ impl Term {
 
     const fn taught(self, lesson: &'static str, strategies: &'static [&'static str]) -> Self {
         Self { lesson, strategies, ..self }
+    }
+
+    /// The name of the scene that teaches a term without a lesson.
+    pub(crate) fn scene(&self) -> Option<&'static str> {
+        messaging::SCENES.iter().find(|(term, _)| *term == self.name).map(|(_, scene)| *scene)
     }
 
     /// Its id on the glossary page.

@@ -4,19 +4,18 @@
 pub const TITLE: &str = "Learn";
 /// The introduction.
 pub const ABOUT: &str = "Each topic builds on the last. In its lesson you play a scene, and predict \
-    real runs. In its challenges you cause the bug, or prevent it. In its exercises you write the fix.";
+    real runs. In its challenges you cause the bug, or prevent it. In its exercises you write the fix. \
+    You can skip any page, and extras do not count.";
 /// Opens the first lesson.
 pub const BEGIN: &str = "Start";
 /// Opens the step at which the learner stopped.
 pub(crate) const CONTINUE: &str = "Continue";
 /// Marks a lesson whose main questions are answered.
 pub const IS_DONE: &str = "Done";
-/// Opens the first lesson when all are done.
-pub const AGAIN: &str = "Start again";
-/// Precedes the challenges of a topic.
-pub(crate) const CHALLENGES: &str = "Challenges:";
-/// Precedes the exercises of a topic.
-pub(crate) const EXERCISES: &str = "Exercises:";
+/// Precedes the steps that follow a lesson on the path.
+pub(crate) const THEN: &str = "Then:";
+/// Precedes the steps of a topic that the path leaves out.
+pub(crate) const EXTRA: &str = "Extra:";
 /// The heading of a teacher's own exercises.
 pub(crate) const MORE_EXERCISES: &str = "More exercises";
 /// Clears the stored progress.
@@ -62,7 +61,7 @@ pub fn lacks(store: &str) -> String {
     )
 }
 
-/// The number of finished lessons, challenges and exercises.
+/// The number of finished steps of the path.
 pub(crate) fn finished_of(done: usize, all: usize) -> String {
     format!("{done} of {all} done")
 }

@@ -1,8 +1,11 @@
 //! Texts for the page that leads from an incident's symptom to its run, its fix and its recipe.
 
 mod errors;
+mod in_scenes;
 mod in_sql;
 mod list;
+
+use lab::shop::scenes::SceneSpec;
 
 pub use errors::{DatabaseError, ERRORS};
 pub use list::{EXAMPLES, GROUPS};
@@ -26,6 +29,8 @@ pub const FIX: &str = "Fix: ";
 pub const REPRODUCE: &str = "Reproduce it";
 /// Starts the run with the fix.
 pub const RUN_FIX: &str = "Run the fix";
+/// Opens the scene that shows the failure and its fix.
+pub(crate) const WATCH: &str = "Watch the scene";
 /// Opens a similar race in the playground.
 pub(crate) const IN_SQL: &str = "A similar race in SQL";
 /// The heading of the database errors.
@@ -62,12 +67,25 @@ pub struct Symptom {
     pub recipe: &'static str,
 }
 
-/// A symptom that the playground reproduces. Unless it is an error message, its `source` is empty.
+/// A symptom that the playground or a scene shows. Unless it is an error message, its `source` is empty.
 pub(crate) type SqlSymptom = DatabaseError;
 
-/// The symptoms under a heading of [`GROUPS`] that the playground reproduces.
-pub(crate) fn in_sql_under(heading: &str) -> impl Iterator<Item = &'static SqlSymptom> {
-    in_sql::GROUPS.iter().filter(move |(own, _)| *own == heading).flat_map(|(_, symptoms)| symptoms.iter())
+/// The symptoms under a heading of [`GROUPS`] that no lab reproduces.
+pub(crate) fn without_lab_under(heading: &str) -> impl Iterator<Item = &'static SqlSymptom> {
+    let in_sql = in_sql::GROUPS.iter().filter(move |(own, _)| *own == heading);
+    let in_scenes = in_scenes::SYMPTOMS.iter().filter(move |(own, _)| *own == heading);
+    in_sql.flat_map(|(_, symptoms)| symptoms.iter()).chain(in_scenes.map(|(_, symptom)| symptom))
+}
+
+/// Every symptom that no lab reproduces, and the database errors.
+pub(crate) fn all_without_lab() -> impl Iterator<Item = &'static SqlSymptom> {
+    all_in_sql().chain(in_scenes::SYMPTOMS.iter().map(|(_, symptom)| symptom))
+}
+
+/// The scene that shows the symptom with this name.
+pub(crate) fn scene_of(symptom: &str) -> Option<&'static SceneSpec> {
+    let (scene, _) = in_scenes::SCENES.iter().find(|(_, symptoms)| symptoms.contains(&symptom))?;
+    SceneSpec::named(scene)
 }
 
 /// Every symptom that the playground reproduces, and the database errors.
@@ -79,11 +97,25 @@ pub fn all_in_sql() -> impl Iterator<Item = &'static SqlSymptom> {
 pub(crate) fn of_recipe(recipe: &str) -> Vec<(&'static str, &'static str)> {
     let in_labs =
         all().filter(|symptom| symptom.recipe == recipe).map(|symptom| (symptom.name, symptom.title));
-    let in_sql = all_in_sql().filter(|symptom| symptom.recipe == recipe);
+    let in_sql = all_without_lab().filter(|symptom| symptom.recipe == recipe);
     in_labs.chain(in_sql.map(|symptom| (symptom.name, symptom.title))).collect()
 }
 
 /// Every symptom that a lab reproduces, in the order of the page.
 pub fn all() -> impl Iterator<Item = &'static Symptom> {
     GROUPS.iter().flat_map(|(_, symptoms)| symptoms.iter())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn scenes_and_their_symptoms_exist() {
+        let known: Vec<_> = all().map(|it| it.name).chain(all_without_lab().map(|it| it.name)).collect();
+        let listed = in_scenes::SCENES.iter().flat_map(|(_, symptoms)| symptoms.iter().copied());
+        for name in listed.chain(in_scenes::SYMPTOMS.iter().map(|(_, symptom)| symptom.name)) {
+            assert!(known.contains(&name) && scene_of(name).is_some(), "{name}");
+        }
+    }
 }

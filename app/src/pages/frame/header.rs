@@ -39,6 +39,7 @@ impl Section {
             | Route::Exercise
             | Route::Runs
             | Route::Run
+            | Route::Summary
             | Route::Glossary => Some(Self::Learn),
             Route::Playground | Route::Services => Some(Self::Check),
             Route::Symptoms | Route::Recipes | Route::Recipe => Some(Self::Symptoms),

@@ -7,7 +7,7 @@ use crate::platform::reactive::Each;
 use crate::words::glossary;
 
 /// Renders paragraphs. A paragraph that is all code becomes a code block.
-pub(super) fn paragraphs(texts: &[String]) -> Vec<AnyView> {
+pub fn paragraphs(texts: &[String]) -> Vec<AnyView> {
     texts.iter().map(|text| paragraph(text)).collect()
 }
 

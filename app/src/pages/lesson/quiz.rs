@@ -7,7 +7,8 @@ use lab::lesson::LessonPart;
 use leptos::prelude::*;
 use leptos::task::spawn_local;
 
-use crate::pages::recording::Recording;
+use crate::pages::path::progress;
+use crate::pages::recording::{Recording, question_key};
 use crate::platform::browser;
 use crate::platform::reactive::effect;
 
@@ -30,7 +31,10 @@ pub fn answer_order(part: &LessonPart) -> Vec<usize> {
 /// Copies refer to the same state.
 #[derive(Clone, Copy)]
 pub(super) struct Quiz {
-    key: StoredValue<String>,
+    lesson: &'static str,
+    number: usize,
+    /// Whether the answer is from an earlier visit.
+    pub is_restored: StoredValue<bool>,
     pub recording: RwSignal<Option<Arc<Recording>>>,
     /// Why the recording could not be loaded.
     pub problem: RwSignal<Option<String>>,
@@ -43,10 +47,12 @@ pub(super) struct Quiz {
 }
 
 impl Quiz {
-    pub fn new(key: String) -> Self {
+    pub fn new(lesson: &'static str, number: usize) -> Self {
         let quiz = Self {
-            recording: RwSignal::new(Recording::embedded(&key)),
-            key: StoredValue::new(key),
+            recording: RwSignal::new(Recording::embedded(&question_key(lesson, number))),
+            lesson,
+            number,
+            is_restored: StoredValue::new(false),
             problem: RwSignal::new(None),
             said: RwSignal::new(None),
             shown: RwSignal::new(None),
@@ -62,7 +68,7 @@ impl Quiz {
     pub fn load(self) {
         self.problem.set(None);
         spawn_local(async move {
-            match Recording::fetch(&self.key.get_value()).await {
+            match Recording::fetch(&question_key(self.lesson, self.number)).await {
                 Ok(recording) => {
                     self.recording.set(Some(Arc::new(recording)));
                     self.play().await;
@@ -75,9 +81,40 @@ impl Quiz {
     /// Takes the reader's first answer, and plays the rest of the run.
     pub fn submit(self, answer: usize) {
         if self.said.get_untracked().is_none() {
+            progress::set_choice(self.lesson, self.number, Some(answer));
             self.said.set(Some(answer));
             spawn_local(self.play());
         }
+    }
+
+    /// Shows the stored answer with the end of its run, unless its index is above `index_max`.
+    pub fn restore(self, index_max: usize) {
+        let stored = progress::choice(self.lesson, self.number).filter(|index| *index <= index_max);
+        if stored.is_some() && self.said.get_untracked().is_none() {
+            self.is_restored.set_value(true);
+            self.said.set(stored);
+            spawn_local(self.play());
+        }
+    }
+
+    /// Opens the question again if its answer is from an earlier visit. The answer stays stored.
+    pub fn hide_restored(self) {
+        if self.is_restored.get_value() {
+            self.reopen();
+        }
+    }
+
+    /// Removes the answer, also from storage.
+    pub fn forget(self) {
+        progress::set_choice(self.lesson, self.number, None);
+        self.reopen();
+    }
+
+    fn reopen(self) {
+        self.is_restored.set_value(false);
+        self.said.set(None);
+        self.shown.set(None);
+        self.right.set(None);
     }
 
     /// Reveals the whole run and the right answer.
@@ -90,13 +127,14 @@ impl Quiz {
         let (Some(recording), Some(_)) = (self.recording.get_untracked(), self.said.get_untracked()) else {
             return;
         };
-        if let Some(picture) = recording.picture.as_ref().filter(|_| !browser::prefers_less_motion()) {
+        let is_animated = !self.is_restored.get_value() && !browser::prefers_less_motion();
+        if let Some(picture) = recording.picture.as_ref().filter(|_| is_animated) {
             let frames = picture.steps_before_question() + 1..picture.steps.len();
             let pause_ms = STEP_MS.min(PLAYBACK_MS_MAX / frames.len().max(1));
             for shown in frames {
                 self.shown.set(Some(shown));
                 browser::sleep(u32::try_from(pause_ms).unwrap_or_default()).await;
-                if self.right.get_untracked().is_some() {
+                if self.shown.get_untracked() != Some(shown) {
                     return;
                 }
             }

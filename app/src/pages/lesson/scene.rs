@@ -7,7 +7,6 @@ use leptos::prelude::*;
 
 use super::prose::{line, paragraphs};
 use super::quiz::{Quiz, answer_order};
-use crate::pages::recording::question_key;
 use crate::parts::icon::{Icon, Sign};
 use crate::parts::play::workbench_of;
 use crate::platform::browser;
@@ -16,31 +15,33 @@ use crate::platform::static_site::StaticSite;
 use crate::state::CatalogHandle;
 use crate::state::draft::START_KEY;
 use crate::testids;
-use crate::words::{lesson as words, question, static_site};
+use crate::words::{lesson as words, path, question, static_site};
 
 /// One part of a lesson: the paragraphs, the question on its picture, and the text that follows the run.
 #[component]
 pub(super) fn Scene(
     /// The lesson's name.
-    lesson: String,
+    lesson: &'static str,
     /// The lesson's part.
     part: LessonPart,
     /// The part's number in the lesson, from 1.
     number: usize,
-    /// The part that was played last.
-    played: RwSignal<Option<usize>>,
+    /// Whether the lesson is shown to a room, which must not see the answers of a rehearsal.
+    presenting: RwSignal<bool>,
     /// The catalog.
     shelf: CatalogHandle,
 ) -> impl IntoView {
-    let quiz = Quiz::new(question_key(&lesson, number));
+    let quiz = Quiz::new(lesson, number);
+    let no_guess = part.answers.len();
+    effect(move || {
+        let is_presenting = presenting.get();
+        untrack(|| if is_presenting { quiz.hide_restored() } else { quiz.restore(no_guess) });
+    });
     let is_over = move || quiz.right.get().is_some();
     effect(move || {
-        if is_over() {
-            played.set(Some(number));
-            // Do not scroll back if the user has read on.
-            if !browser::is_above(&feedback_id(number)) {
-                browser::scroll_soon(&feedback_id(number), false);
-            }
+        // Do not scroll back if the user has read on.
+        if is_over() && !quiz.is_restored.get_value() && !browser::is_above(&feedback_id(number)) {
+            browser::scroll_soon(&feedback_id(number), false);
         }
     });
     let (strategy, store) = shelf.with_value(|catalog| titles(&part.spec, catalog));
@@ -70,7 +71,7 @@ pub(super) fn Scene(
             </details>
             <div class="scene-foot">
                 <p class="quiet">{about}</p>
-                // These open in a new tab, so that the lesson keeps its answers and pictures.
+                // These open in a new tab, so that the lesson keeps its place.
                 <p class="scene-links live-only">
                     {step_through}
                     <a href=workbench target="_blank">{words::WORKBENCH}</a>
@@ -180,12 +181,21 @@ fn Feedback(quiz: Quiz, answers: Vec<String>, number: usize) -> impl IntoView {
         move || quiz.shown.get().is_some() && quiz.right.get().is_none(),
         move || view! { <button type="button" class="link-button" on:click=press(skip)>{words::SKIP}</button> },
     );
+    let again = move || {
+        browser::move_keyboard_focus(&format!("picture-{number}"));
+        quiz.forget();
+    };
+    let again = piece_when(
+        move || quiz.right.get().is_some(),
+        move || view! { <button type="button" class="link-button" on:click=press(again)>{path::ANSWER_AGAIN}</button> },
+    );
     view! {
         <div class="scene-status">
             <div class="scene-told" id=feedback_id(number) tabindex="-1" aria-live="polite" data-testid=testids::TOLD_OF_LESSON>
                 <p>{piece(move || line(&status()))}</p>
             </div>
             {skip}
+            {again}
         </div>
     }
 }

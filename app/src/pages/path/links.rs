@@ -3,57 +3,86 @@
 use leptos::prelude::*;
 
 use super::progress::{self, Progress};
-use super::{Kind, LearningPath};
+use super::{Kind, LearningPath, PATH_KEY, summary};
+use crate::pages::lesson::prose;
 use crate::pages::lessons;
 use crate::platform::embedded;
-use crate::platform::reactive::{Each, piece};
+use crate::platform::reactive::{Each, effect, piece};
+use crate::state::address;
 use crate::words::path as words;
 
 const fn label(kind: Kind) -> &'static str {
     match kind {
         Kind::Lesson => words::LESSON,
+        Kind::Scene => words::SCENE,
         Kind::Challenge => words::CHALLENGE,
         Kind::Exercise => words::EXERCISE,
     }
 }
 
-/// Renders the steps of this page's topic and the next topic, and stores that the learner is here.
+/// Renders the steps of this page's topic and Skip, and stores that the learner is here.
 pub fn trail(kind: Kind, name: &str) -> Option<AnyView> {
     let path: LearningPath = embedded::read()?;
     let current = path.find(kind, name)?;
     progress::visit(current);
-    if current.topic == path.topics {
-        return None;
-    }
-    let steps = [Kind::Lesson, Kind::Challenge, Kind::Exercise].into_iter().filter_map(|each| {
-        if each == kind {
-            return Some(view! { <li aria-current="step">{label(each)}</li> }.into_any());
+    let steps = path.main_steps().filter(|step| step.topic == current.topic).map(|step| {
+        if step == current {
+            return view! { <li aria-current="step">{label(kind)}</li> }.into_any();
         }
-        let step = path.of_topic(current.topic, each).next()?;
-        Some(view! { <li><a href=step.address() title=step.title.clone()>{label(each)}</a></li> }.into_any())
+        view! { <li><a href=step.address() title=step.title.clone()>{label(step.kind)}</a></li> }.into_any()
     });
-    let steps = steps.each();
-    let next_topic = path.of_topic(current.topic + 1, Kind::Lesson).next();
-    let next_topic = next_topic.map(
-        |step| view! { <li class="path-next-topic"><a href=step.address()>{step.title.clone()}</a></li> },
-    );
+    let steps = (current.topic < path.topics).then(|| steps.each());
+    let extra = current.is_extra.then(|| view! { <li aria-current="step">{words::EXTRA}</li> });
+    let (onward, title) = onward(&path, kind, name);
     let trail = view! {
         <nav class="path-trail" aria-label=words::TRAIL data-testid="path-trail">
             <a href=lessons::PAGE>{words::topic(current.topic + 1, path.topics)}</a>
-            <ol>{steps}{next_topic}</ol>
+            <ol>{steps}{extra}</ol>
+            <a class="path-skip" href=onward title=title data-testid="path-skip">{words::SKIP}</a>
         </nav>
     };
     Some(trail.into_any())
 }
 
+/// The address and the text of the link that leads on from a step.
+fn onward(path: &LearningPath, kind: Kind, name: &str) -> (String, String) {
+    match path.find(kind, name).and_then(|current| path.after(current)) {
+        Some(step) => (step.address(), words::next(label(step.kind), &step.title)),
+        None => (summary::PAGE.to_owned(), words::AT_THE_END.to_owned()),
+    }
+}
+
 /// Renders the one button that leads on from a step.
 pub fn next(kind: Kind, name: &str) -> AnyView {
-    let path: LearningPath = embedded::read().unwrap_or_default();
-    let (address, text) = match path.find(kind, name).and_then(|current| path.after(current)) {
-        Some(step) => (step.address(), words::next(label(step.kind), &step.title)),
-        None => (lessons::PAGE.to_owned(), words::AT_THE_END.to_owned()),
-    };
+    let (address, text) = onward(&embedded::read().unwrap_or_default(), kind, name);
     view! { <a class="button primary path-next" href=address data-testid="path-next">{text}</a> }.into_any()
+}
+
+/// Whether the scene page was opened as a step of the path.
+pub fn is_scene_on_path() -> bool {
+    address::initial_value(PATH_KEY).is_some()
+}
+
+/// The address and the text of the link that leads on from a scene; none if the path lacks the scene.
+pub fn after_scene(name: &str) -> Option<(String, String)> {
+    let path: LearningPath = embedded::read()?;
+    path.find(Kind::Scene, name).map(|_| onward(&path, Kind::Scene, name))
+}
+
+/// Renders the trail and the introduction of a scene on the path, and stores when the scene is finished.
+pub fn scene_guide(name: Memo<&'static str>, is_finished: impl Fn() -> bool + 'static) -> AnyView {
+    effect(move || {
+        if is_finished() {
+            progress::finish_scene(name.get());
+        }
+    });
+    let guide = piece(move || {
+        let trail = trail(Kind::Scene, name.get())?;
+        let (_, idea) = words::SCENES.iter().find(|(scene, _)| *scene == name.get())?;
+        let idea = prose::paragraphs(&[(*idea).to_owned()]);
+        Some(view! { <div class="path-guide" data-testid="path-guide">{trail}{idea}</div> })
+    });
+    guide.into_any()
 }
 
 /// Renders the link to the step at which the learner stopped; nothing for a new visitor.

@@ -25,8 +25,38 @@ pub fn visit(step: &Step) {
     effect(move || browser::save_text(VISITED, &address));
 }
 
+/// Stores that a scene was played to its last side.
+pub fn finish_scene(name: &str) {
+    browser::remember(StoredList::Solved, &scene_key(name));
+}
+
+fn scene_key(name: &str) -> String {
+    format!("scene/{name}")
+}
+
+/// The index of the stored answer to a question, which may be out of range.
+pub fn choice(lesson: &str, number: usize) -> Option<usize> {
+    let prefix = choice_prefix(lesson, number);
+    browser::load_list(StoredList::Lessons).iter().find_map(|key| key.strip_prefix(&prefix)?.parse().ok())
+}
+
+/// Replaces or removes the stored answer to a question. A question that was answered once stays done.
+pub fn set_choice(lesson: &str, number: usize, choice: Option<usize>) {
+    let (prefix, mut keys) = (choice_prefix(lesson, number), browser::load_list(StoredList::Lessons));
+    keys.retain(|key| !key.starts_with(&prefix));
+    keys.extend(choice.map(|index| format!("{prefix}{index}")));
+    browser::save_list(StoredList::Lessons, &keys);
+    if choice.is_some() {
+        finish_question(lesson, number);
+    }
+}
+
+fn choice_prefix(lesson: &str, number: usize) -> String {
+    format!("{}=", answer_key(lesson, number))
+}
+
 /// Stores that a question was answered, and that its lesson is done if this was the last main question.
-pub fn answer(lesson: &str, number: usize) {
+fn finish_question(lesson: &str, number: usize) {
     browser::remember(StoredList::Lessons, &answer_key(lesson, number));
     if has_main_answers(&browser::load_list(StoredList::Lessons), lesson) {
         browser::remember(StoredList::Lessons, lesson);
@@ -38,8 +68,7 @@ fn answer_key(lesson: &str, number: usize) -> String {
 }
 
 fn has_main_answers(keys: &[String], lesson: &str) -> bool {
-    Plan::of(lesson)
-        .is_some_and(|plan| plan.questions.iter().all(|number| keys.contains(&answer_key(lesson, *number))))
+    Plan::of(lesson).is_some_and(|plan| plan.is_done(|number| keys.contains(&answer_key(lesson, number))))
 }
 
 impl Progress {
@@ -56,6 +85,7 @@ impl Progress {
             Kind::Lesson => {
                 self.lessons.with(|keys| keys.contains(&step.name) || has_main_answers(keys, &step.name))
             }
+            Kind::Scene => self.tasks.with(|keys| keys.contains(&scene_key(&step.name))),
             Kind::Challenge => self.tasks.with(|keys| keys.contains(&step.name)),
             Kind::Exercise => self.tasks.with(|keys| keys.contains(&solved_key(&step.name))),
         }

@@ -1,13 +1,17 @@
-//! Lists everything that search can find: glossary terms, lessons, symptoms, recipes, SQL examples, labs, strategies, settings, challenges and exercises.
+//! Lists everything that search can find: glossary terms, lessons, scenes, symptoms, recipes, SQL examples, labs, strategies, settings, challenges and exercises.
 
 use lab::catalog::{Catalog, ScenarioCard};
 use lab::query::encode;
+use lab::shop::scenes::SceneSpec;
 
+use crate::pages::dashboard::scene_link::scene_address;
+use crate::pages::path::summary;
 use crate::pages::route::SERVICES;
 use crate::pages::{lessons, outline, recipes, symptoms};
 use crate::parts::challenge::game_address;
 use crate::parts::example_link::EXAMPLE;
 use crate::words::glossary::{self, Term};
+use crate::words::path as path_words;
 use crate::words::recipes::Recipe;
 use crate::words::search as words;
 
@@ -94,6 +98,11 @@ pub fn documents(catalog: &Catalog) -> Vec<Document> {
         words::PAGES.map(|(address, title, summary)| document(words::PAGE, title, summary, address.into())),
     );
     all.push(services());
+    all.extend(scenes());
+    all.push(Document {
+        names: path_words::summary::ALSO.map(str::to_owned).to_vec(),
+        ..document(words::PAGE, path_words::summary::TITLE, path_words::summary::ABOUT, summary::PAGE.into())
+    });
     for scenario in &catalog.scenarios {
         let names = catalog.lab(&scenario.lab).map(|lab| lab.title.clone()).into_iter().collect();
         all.push(Document {
@@ -129,6 +138,18 @@ pub(super) fn exercises() -> impl Iterator<Item = Document> {
     })
 }
 
+/// The scenes that teach an idea in place of a lesson.
+fn scenes() -> impl Iterator<Item = Document> {
+    path_words::SCENES.into_iter().filter_map(|(name, idea)| {
+        let scene = SceneSpec::named(name)?;
+        Some(Document {
+            names: synonyms(|term| term.scene() == Some(name)),
+            body: idea.to_owned(),
+            ..document(path_words::SCENE, scene.title, scene.about, scene_address(scene, Vec::new()))
+        })
+    })
+}
+
 fn services() -> Document {
     use crate::words::services::{ABOUT, ALSO, TITLE};
 
@@ -156,7 +177,7 @@ fn symptoms_and_recipes() -> impl Iterator<Item = Document> {
         body: recipe_passages(recipe).join("\n"),
         ..document(recipe_words::KIND, recipe.title, recipe.summary, recipes::address(recipe.name))
     });
-    let errors = symptom_words::all_in_sql().map(move |error| Document {
+    let errors = symptom_words::all_without_lab().map(move |error| Document {
         names: error
             .also
             .iter()

@@ -28,7 +28,7 @@ pub fn links(Document { address, .. }: &Document) -> Vec<(String, String)> {
 fn origins() -> impl Iterator<Item = Origin> {
     let observed =
         symptom_words::all().map(|it| Origin { name: it.name, title: it.title, recipe: it.recipe });
-    observed.chain(symptom_words::all_in_sql().map(|it| Origin {
+    observed.chain(symptom_words::all_without_lab().map(|it| Origin {
         name: it.name,
         title: it.title,
         recipe: it.recipe,

@@ -2,6 +2,13 @@
 
 use super::{Term, term};
 
+/// Terms, each with the scene that teaches it.
+pub(super) const SCENES: [(&str, &str); 3] = [
+    ("Eventual consistency", "read-your-write"),
+    ("Read your writes", "read-your-write"),
+    ("Replay", "replay"),
+];
+
 pub(super) const TERMS: &[Term] = &[
     term("Broker", "A service that stores messages from producers and delivers them to consumers.")
         .also(&["message queue", "topic (Kafka)", "exchange and queue (RabbitMQ)", "queue (SQS)", "stream (NATS JetStream)"])
@@ -13,7 +20,7 @@ pub(super) const TERMS: &[Term] = &[
         .also(&["ack timeout", "ack wait (NATS)", "max.poll.interval.ms (Kafka)", "consumer_timeout (RabbitMQ)", "VisibilityTimeout (SQS)"])
         .taught("ack-timeout", &["payments/heartbeat"]),
     term("Heartbeat", "A consumer's signal that it is still working on a message. It restarts the visibility timeout. A paused process sends none.")
-        .also(&["ChangeMessageVisibility (SQS)", "in-progress ack (NATS)"])
+        .also(&["ChangeMessageVisibility (SQS)", "in-progress ack (NATS)", "heartbeat() (KafkaJS)"])
         .taught("ack-timeout", &["payments/heartbeat"]),
     term("At-least-once delivery", "The broker redelivers a message until it is acknowledged. No message is lost, and any message can arrive twice.")
         .also(&["at least once", "redelivery", "duplicate message", "double charge", "standard queue (SQS)", "webhook retries (Stripe)"])
@@ -54,6 +61,12 @@ pub(super) const TERMS: &[Term] = &[
     term("Read model", "A table that consumers keep up to date from events.")
         .also(&["view", "projection", "materialized view", "CQRS"])
         .taught("out-of-order", &[]),
+    term("Eventual consistency", "A copy, such as a read model or a replica, lags behind its source, and agrees with it once all changes have arrived. A read in between is stale. Waiting does not repair a lost or misapplied event.")
+        .also(&["eventually consistent", "replication lag", "projection lag"]),
+    term("Read your writes", "The guarantee that a client sees its own earlier writes. A read model gives it only if the read waits for the write's version. Otherwise answer from the write, or read the source.")
+        .also(&["read your own writes", "read-after-write consistency", "ConsistentRead (DynamoDB)"]),
+    term("Replay", "Stored events are delivered again, usually to rebuild a read model. An inbox drops those that it knows, and a consumer without one repeats its side effects.")
+        .also(&["event replay", "rebuild a projection", "reset offsets (Kafka)"]),
     term("Partition", "An ordered part of a topic. All messages with one key go to the same partition. Within a consumer group, one consumer handles them in order.")
         .also(&["partitioning", "partition key", "message key (Kafka)", "MessageGroupId (SQS FIFO)", "consistent hash exchange (RabbitMQ)", "shard (Kinesis)"])
         .taught("in-line", &["order-status/partitioned", "order-status/partitioned-versioned"]),

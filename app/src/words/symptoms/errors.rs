@@ -84,13 +84,15 @@ pub const ERRORS: &[DatabaseError] = &[
             "SerializationFailure",
             "could not serialize access due to concurrent update",
             "due to read/write dependencies among transactions",
+            "CannotAcquireLockException",
             "CannotSerializeTransactionException",
             "Prisma P2034: transaction failed due to a write conflict",
             "TransactionRetryWithProtoRefreshError",
             "ORA-08177",
         ],
         cause: "At REPEATABLE READ or SERIALIZABLE, PostgreSQL aborts a transaction that conflicts with a \
-            concurrent one. The isolation level is working as intended.",
+            concurrent one. The isolation level is working as intended. Spring can report this as \
+            `CannotAcquireLockException`, as it does a MySQL deadlock or a lock timeout, so read the SQL error in it.",
         fix: "Retry the whole transaction, with its reads, a limited number of times. A lower level removes the \
             error and the protection.",
         examples: &[
@@ -188,7 +190,6 @@ pub const ERRORS: &[DatabaseError] = &[
             "innodb_lock_wait_timeout",
             "canceling statement due to lock timeout",
             "try restarting transaction",
-            "CannotAcquireLockException",
             "PessimisticLockException",
             "LockTimeoutException",
             "LockNotAvailable: could not obtain lock on row",

@@ -3,15 +3,17 @@
 use super::Symptom;
 
 pub(super) const WRONG_NUMBERS: &str = "The numbers are wrong";
+pub(super) const TWICE: &str = "Something happened twice";
+pub(super) const MISSING_DATA: &str = "Something is missing";
 pub(super) const OLD_DATA: &str = "Old data replaced new data";
 pub(super) const STUCK_WORK: &str = "Something is stuck";
 
 /// The symptoms under their headings.
 pub const GROUPS: &[(&str, &[Symptom])] = &[
-    ("Something happened twice", DUPLICATES),
+    (TWICE, DUPLICATES),
     (WRONG_NUMBERS, NUMBERS),
     (OLD_DATA, ORDER),
-    ("Something is missing", MISSING),
+    (MISSING_DATA, MISSING),
     (STUCK_WORK, STUCK),
 ];
 
@@ -119,8 +121,9 @@ const DUPLICATES: &[Symptom] = &[
             "two consumers of one queue receive the same message",
         ],
         cause: "The job took longer than the broker's ack timeout, so the broker gave it to another worker.",
-        fix: "Extend the timeout with a heartbeat while the job runs. Kafka and RabbitMQ cannot extend it: \
-            raise `max.poll.interval.ms` or `consumer_timeout`, and fetch fewer messages at once. \
+        fix: "Extend the timeout with a heartbeat while the job runs; in KafkaJS, call `heartbeat()` within \
+            `sessionTimeout`. Kafka's Java client, librdkafka and RabbitMQ cannot extend it: raise \
+            `max.poll.interval.ms` or `consumer_timeout`, and fetch fewer messages at once. \
             Keep the handler idempotent too, because a paused process sends no heartbeats.",
         run: "scenario=payments&strategy=none&effect=provider-call&consumers=2&\
             late-answer=consumer-1/call#1&choices=publisher/publish#1,consumer-1/receive#1",
@@ -306,8 +309,9 @@ const NUMBERS: &[Symptom] = &[
         ],
         cause: "A worker's lock expired during a pause. Its late release then deleted the next worker's \
             lock, and a third worker got in.",
-        fix: "Release the lock only if you still own it. To stop a late write as well, add a fencing \
-            token.",
+        fix: "Release the lock only if you still own it. An error such as `LockNotOwnedError` means that your \
+            client has this check, and that the work outlasted the lease: renew or lengthen it. To stop a late \
+            write as well, add a fencing token.",
         run: "scenario=stock&strategy=distributed-lock-no-owner-check&buyers=3&quantity=2&think_ms=0&\
             pause=buyer-1/release#1&choices=buyer-1/acquire#1,buyer-1/read#1,buyer-1/write#1,\
             buyer-2/acquire#1,buyer-2/acquire#2,buyer-2/acquire#3,buyer-2/acquire#4,buyer-2/acquire#5,\
@@ -388,7 +392,8 @@ const ORDER: &[Symptom] = &[
             "OutOfOrderSequenceException",
         ],
         cause: "A send failed while later ones were in flight, and its retry was stored behind them.",
-        fix: "Use an idempotent producer, or allow only one send in flight.",
+        fix: "Use an idempotent producer, or allow only one send in flight. `OutOfOrderSequenceException` comes \
+            from a producer that is idempotent already: records may be lost, so check what the topic has.",
         run: "scenario=order-status&strategy=partitioned&consumers=1&in_flight=2&\
             failed-send=publisher/publish#1&choices=publisher/publish#1",
         breaks: "final-view-correct",
@@ -398,7 +403,12 @@ const ORDER: &[Symptom] = &[
     Symptom {
         name: "webhook-stale",
         title: "We refetch on every webhook and still store stale data",
-        also: &["webhooks out of order", "subscription status is stale", "concurrent webhooks race"],
+        also: &[
+            "webhooks out of order",
+            "subscription status is stale",
+            "order stays partially paid although it is fully charged",
+            "concurrent webhooks race",
+        ],
         cause: "Two handlers fetched the same object, and the one with the older response wrote last.",
         fix: "Hold a lock for that object around the fetch and the write. On SQLite, the lock covers the whole \
             database.",

@@ -9,6 +9,7 @@ use leptos::prelude::*;
 use super::playback::{Pace, Playback};
 use super::route::Stop;
 use crate::pages::dashboard::{testids, verdict};
+use crate::pages::path::links;
 use crate::pages::route::SERVICES;
 use crate::parts::shop_stage::TOOL;
 use crate::parts::widgets::Button;
@@ -24,45 +25,68 @@ enum Step {
     Retry,
     Skip,
     Proceed(Stop),
+    /// Leads to the next step of the learning path.
+    Leave {
+        address: String,
+        label: String,
+    },
     Finish,
 }
 
-fn next_step(playback: Playback) -> Step {
+fn next_step(playback: Playback, is_on_path: bool) -> Step {
     let stop = playback.stop.get();
     match (playback.state(), playback.verdict()) {
         (PlayState::Ready, _) => Step::Play,
         (PlayState::Failed, _) => Step::Retry,
         (_, None) => Step::Skip,
         (_, Some(verdict)) if verdict.is_broken != stop.side().breaks() => Step::Retry,
-        _ => stop.next().map_or(Step::Finish, Step::Proceed),
+        _ => match (is_on_path && is_finished(playback)).then(|| links::after_scene(stop.scene.name)) {
+            Some(Some((address, label))) => Step::Leave { address, label },
+            _ => stop.next().map_or(Step::Finish, Step::Proceed),
+        },
     }
 }
 
-fn take_step(playback: Playback) {
-    match untrack(|| next_step(playback)) {
+/// Whether the scene's last side has its verdict.
+fn is_finished(playback: Playback) -> bool {
+    let Stop { scene, index } = playback.stop.get();
+    scene.path.last() == Some(&index) && playback.verdict().is_some()
+}
+
+/// Renders the learning path's trail and introduction, if the learner came along the path.
+pub fn path_guide(playback: Playback) -> Option<AnyView> {
+    let name = Memo::new(move |_| playback.stop.get().scene.name);
+    links::is_scene_on_path().then(|| links::scene_guide(name, move || is_finished(playback)))
+}
+
+fn take_step(playback: Playback, is_on_path: bool) {
+    match untrack(|| next_step(playback, is_on_path)) {
         Step::Play | Step::Retry => playback.start(playback.stop.get_untracked(), Pace::Reading),
         Step::Skip => playback.set_pace(Pace::END),
         Step::Proceed(next) => playback.proceed(next, Pace::Reading),
+        Step::Leave { address, .. } => browser::navigate(&address),
         Step::Finish => browser::navigate(SERVICES),
     }
 }
 
 /// Renders the one button that leads on: play, fix and repeat, next scene.
 pub fn primary_button(playback: Playback) -> AnyView {
+    let is_on_path = links::is_scene_on_path();
     let label = text(move || {
         let stop = playback.stop.get();
-        match next_step(playback) {
+        match next_step(playback, is_on_path) {
             Step::Play => stop.scene.button.to_owned(),
             Step::Retry => words::TRY_AGAIN.to_owned(),
             Step::Skip => words::SKIP.to_owned(),
             Step::Proceed(next) if next.scene != stop.scene => words::next(next.scene.title),
             Step::Proceed(next) if stop.side().breaks() => words::fix_with(next.side().label),
             Step::Proceed(next) => words::compare_with(next.side().label),
+            Step::Leave { label, .. } => label,
             Step::Finish => words::FINISH.to_owned(),
         }
     });
     let button = Button::changing(testids::RESULT_NEXT, label).with_id().primary();
-    button.enabled(playback.shop.control_flag()).on_press(move || take_step(playback))
+    button.enabled(playback.shop.control_flag()).on_press(move || take_step(playback, is_on_path))
 }
 
 /// Renders the row below the picture.
@@ -99,13 +123,14 @@ pub fn row(playback: Playback) -> AnyView {
 
 pub fn listen_to_keys(playback: Playback) {
     let (is_presenting, player) = (playback.shop.is_presenting, playback.player);
+    let is_on_path = links::is_scene_on_path();
     keys::listen(Rc::new(move |event| {
         match event.key().as_str() {
             _ if event.repeat() => return false,
             "p" => is_presenting.update(|is_on| *is_on = !*is_on),
             "Escape" => is_presenting.set(false),
             " " => player.pause(!player.is_paused.get_untracked()),
-            verdict::KEY => take_step(playback),
+            verdict::KEY => take_step(playback, is_on_path),
             // Outside the projector's view these keys scroll.
             "PageDown" | "PageUp" | "ArrowDown" | "ArrowUp" if !is_presenting.get_untracked() => {
                 return false;

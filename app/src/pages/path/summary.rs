@@ -1,0 +1,51 @@
+//! Renders the path's last page on the server: each failure with its fix, its cost and its recipe, on one sheet.
+
+use leptos::prelude::*;
+
+use crate::pages::frame::set_title;
+use crate::pages::lessons;
+use crate::pages::recipes::{self, with_code};
+use crate::pages::route::SERVICES;
+use crate::platform::reactive::Each;
+use crate::words::path::summary::{self as words, Failure};
+
+/// The address of this page.
+pub const PAGE: &str = "/summary";
+
+pub(crate) fn show() -> AnyView {
+    set_title(|| crate::words::titled(words::TITLE));
+    let columns = [words::FAILURE, words::FIX, words::COST, words::RECIPE];
+    let columns = columns.into_iter().map(|title| view! { <th scope="col">{title}</th> }).each();
+    view! {
+        <div class="path-summary" data-testid="path-summary">
+            <header>
+                <h1>{words::TITLE}</h1>
+                <p>{words::ABOUT}</p>
+                <p class="reference-links">
+                    <a class="button primary" href=SERVICES data-testid="summary-test">{words::TEST}</a>
+                    <a href=lessons::PAGE>{words::PROGRESS}</a>
+                </p>
+            </header>
+            <table>
+                <thead><tr>{columns}</tr></thead>
+                <tbody>{words::FAILURES.iter().map(row).each()}</tbody>
+            </table>
+            <p>{with_code(words::ONWARD)}</p>
+        </div>
+    }
+    .into_any()
+}
+
+fn row(&Failure { name, address, cause, fix, cost, recipe }: &Failure) -> AnyView {
+    let recipe = crate::words::recipes::find(recipe)
+        .map(|recipe| view! { <a href=recipes::address(recipe.name)>{recipe.title}</a> });
+    view! {
+        <tr>
+            <th scope="row"><a href=address>{name}</a><p>{cause}</p></th>
+            <td data-column=words::FIX>{with_code(fix)}</td>
+            <td data-column=words::COST>{cost}</td>
+            <td data-column=words::RECIPE>{recipe}</td>
+        </tr>
+    }
+    .into_any()
+}

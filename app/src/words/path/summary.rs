@@ -1,0 +1,133 @@
+//! Holds the texts of the path's last page.
+
+pub const TITLE: &str = "Failures and their fixes";
+pub const ABOUT: &str = "The learning path ends here, on one sheet. Print it for your next code review.";
+/// Other names of the page, which search matches.
+pub const ALSO: [&str; 3] = ["summary", "cheat sheet", "checklist"];
+pub const TEST: &str = "Test your own code";
+pub const PROGRESS: &str = "Your progress";
+pub const ONWARD: &str = "A fix stops new damage, and repairs no data. To search your own service for races, lost events and \
+    duplicates, run `interleave test`.";
+pub const FAILURE: &str = "Failure";
+pub const FIX: &str = "Fix";
+pub const COST: &str = "Cost";
+pub const RECIPE: &str = "Recipe";
+
+/// One row of the summary.
+pub struct Failure {
+    pub name: &'static str,
+    /// The page that teaches the failure.
+    pub address: &'static str,
+    pub cause: &'static str,
+    pub fix: &'static str,
+    pub cost: &'static str,
+    /// The name of the recipe, or empty if none fits.
+    pub recipe: &'static str,
+}
+
+pub const FAILURES: &[Failure] = &[
+    Failure {
+        name: "Lost update",
+        address: "/lessons/lost-update",
+        cause: "Two writers read the same value.",
+        fix: "Use one atomic update, or check a version in the update and retry.",
+        cost: "Many retries on a busy row.",
+        recipe: "optimistic-locking",
+    },
+    Failure {
+        name: "A mutex on two servers",
+        address: "/lessons/wait-your-turn",
+        cause: "Each process has its own lock.",
+        fix: "Lock the row in the database: `select .. for update`.",
+        cost: "Writers wait, and can deadlock.",
+        recipe: "row-locks",
+    },
+    Failure {
+        name: "Write skew",
+        address: "/lessons/two-rows",
+        cause: "Two checks pass, and the writes change different rows.",
+        fix: "Lock every row that the rule reads, or run all writers at SERIALIZABLE.",
+        cost: "More waiting, or aborts to retry.",
+        recipe: "row-locks",
+    },
+    Failure {
+        name: "Expired lease",
+        address: "/lessons/leases",
+        cause: "A holder pauses, and writes late.",
+        fix: "Store a fencing token before the read, and check it in the write.",
+        cost: "One more write, by every writer.",
+        recipe: "fenced-lease",
+    },
+    Failure {
+        name: "Half-done order",
+        address: "/lessons/undo",
+        cause: "A late step fails in another service.",
+        fix: "Log each step of a saga, and compensate the earlier ones.",
+        cost: "Others see the unfinished order.",
+        recipe: "saga",
+    },
+    Failure {
+        name: "Late event",
+        address: "/lessons/out-of-order",
+        cause: "Old state overwrites new state.",
+        fix: "Write only a higher version.",
+        cost: "Each event must carry the whole state.",
+        recipe: "version-check",
+    },
+    Failure {
+        name: "Skipped delta",
+        address: "/lessons/in-line",
+        cause: "A version check drops a late change.",
+        fix: "Partition by key and keep the check, or buffer early events.",
+        cost: "A slow or missing event holds up others.",
+        recipe: "",
+    },
+    Failure {
+        name: "Poison message",
+        address: "/lessons/dead-letters",
+        cause: "One event always fails.",
+        fix: "Limit the deliveries, and move it to a dead-letter queue.",
+        cost: "A redrive comes late, so check versions.",
+        recipe: "version-check",
+    },
+    Failure {
+        name: "Second delivery",
+        address: "/lessons/once-more",
+        cause: "An ack is lost or late.",
+        fix: "Commit the message's ID with its effect, and then acknowledge.",
+        cost: "One more row for each message.",
+        recipe: "inbox",
+    },
+    Failure {
+        name: "Retried request",
+        address: "/lessons/another-service",
+        cause: "A response is lost.",
+        fix: "Send the same idempotency key with every attempt.",
+        cost: "The receiver stores keys and responses.",
+        recipe: "idempotency-keys",
+    },
+    Failure {
+        name: "Lost or phantom event",
+        address: "/lessons/two-systems",
+        cause: "A crash comes between commit and publish.",
+        fix: "Commit the event to an outbox, and let a relay publish it.",
+        cost: "A relay to run, a delay, and duplicates.",
+        recipe: "outbox",
+    },
+    Failure {
+        name: "Stale read",
+        address: "/dashboard?scene=read-your-write",
+        cause: "The view lags behind the write.",
+        fix: "Answer from the write, read the source, or wait for the version.",
+        cost: "A waiting read times out in an outage.",
+        recipe: "",
+    },
+    Failure {
+        name: "Replay repeats effects",
+        address: "/dashboard?scene=replay",
+        cause: "Old events ship orders again.",
+        fix: "Replay into the view alone.",
+        cost: "Events must be kept, and the view needs its own handler.",
+        recipe: "",
+    },
+];
