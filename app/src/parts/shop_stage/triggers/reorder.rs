@@ -1,6 +1,6 @@
 //! Shows an event that is delayed, so that the next one overtakes it.
 
-use lab::shop::{Action, Protection, RABBITMQ, StepKind, Trigger};
+use lab::shop::{Action, ActionResult, Protection, RABBITMQ, StepKind, Trigger};
 
 use super::{Group, TriggerButton, TriggerView};
 use crate::parts::shop_stage::close_up::overtaking::DELAY;
@@ -28,9 +28,19 @@ pub const REORDER: TriggerView = TriggerView {
     fault: |result| {
         format!("\u{201c}shipped\u{201d} of {} overtakes \u{201c}paid\u{201d}", first_order(result))
     },
-    success: view_says,
+    success,
     script: |_| script(),
 };
+
+/// A version check and a buffer end with the same view, so the headline also says what became of the late event.
+fn success(result: &ActionResult) -> Option<String> {
+    let late_event = match (result.counters.stale_events_ignored, result.counters.events_buffered) {
+        (0, 0) => "",
+        (0, _) => "; no event was skipped",
+        _ => "; the late event was skipped",
+    };
+    Some(view_says(result)? + late_event)
+}
 
 fn script() -> Script {
     Script {

@@ -147,6 +147,11 @@ pub fn queue_for(products: &[&str]) -> String {
     if products.is_empty() { "queue".to_owned() } else { format!("queue for {}", products.join(", ")) }
 }
 
+/// Names the slim chips in the hot product's queue.
+pub fn hot_orders(count: usize, product: &str) -> String {
+    format!("hot: {count}\u{a0}\u{d7}\u{a0}{product}")
+}
+
 /// The orders that a request found at its writer.
 pub fn waited_behind(ahead: u32) -> String {
     format!("waited behind {ahead}")

@@ -79,14 +79,14 @@ pub fn gap(trace: &Trace) -> Option<Code> {
         receive(&mut code, trace, PAID)?;
         return write_view(&mut code, paid, CHECKED_UPSERT).map(|()| code);
     };
-    code.comment(buffered, "+  -- needed is the view's version + 1");
-    code.sql(buffered, &["+> insert into buffer … where ? > needed …"])?;
-    code.result(format!("waits for version {}", buffered.missing?));
+    code.comment(buffered, &format!("+  -- version {} is missing, so store this one", buffered.missing?));
+    code.sql(buffered, &["+> insert into buffer …"])?;
+    code.result("“shipped” waits");
     receive(&mut code, trace, PAID)?;
     write_view(&mut code, paid, SHORT_UPSERT)?;
-    code.comment(shipped, "+  -- while the buffer has the needed version:");
+    code.comment(shipped, "+  -- the gap is closed: apply “shipped” now");
     code.sql(shipped, &["+  begin"])?.sql(shipped, &["+> delete from buffer where id = ?"])?;
-    code.comment(shipped, "+  -- if 0 rows: skip to the commit");
+    code.comment(shipped, "+  -- go on only if that deleted the row");
     write_view(&mut code, shipped, SHORT_UPSERT)?;
     code.sql(shipped, &["+  commit"])?;
     Some(code)
