@@ -33,9 +33,10 @@ jobs:
       - run: ./dev package
       - name: Record the runs and write the site
         run: >-
-          target/release/interleave export target/pages --base-path "$BASE_PATH"
+          target/release/interleave export target/pages --origin "$ORIGIN" --base-path "$BASE_PATH"
           --repository "$GITHUB_SERVER_URL/$GITHUB_REPOSITORY" --engine postgres=temporary
         env:
+          ORIGIN: ${{ steps.pages.outputs.origin }}
           BASE_PATH: ${{ steps.pages.outputs.base_path }}
       - uses: actions/upload-pages-artifact@v5
         with:

@@ -1,17 +1,18 @@
-//! Builds a static site: records the lessons' runs, renders their pages, and redirects the links to files.
+//! Builds a static site: records the scenes and the lessons' runs, renders their pages, and redirects the links to files.
 //!
 //! The pages come from the server's own router, without a socket. Its lab is new and has no class, so the site cannot
 //! hold a stored run or a join code.
 
+mod contents;
 pub mod folder;
 pub mod links;
 mod recordings;
+mod scenes;
 mod wasm_paths;
 
 use std::collections::BTreeMap;
 
-use app::pages::{glossary, lessons, recipes, symptoms};
-use app::platform::static_site::{INSTALL_PAGE, StaticSite};
+use app::platform::static_site::StaticSite;
 use axum::Router;
 use axum::body::{Body, to_bytes};
 use axum::http::{Request, StatusCode};
@@ -19,14 +20,13 @@ use indicatif::ProgressBar;
 use lab::catalog::Catalog;
 use tower::ServiceExt;
 
+use self::contents::Page;
 use self::links::Links;
 use crate::pages;
 use crate::state::AppState;
 
 /// The largest page or recording, in bytes.
 const RESPONSE_BYTES_MAX: usize = 32 << 20;
-/// The page that most static hosts show for an unknown address.
-const NOT_FOUND: &str = "/404.html";
 
 /// The content of each file, by its path from the site's root. A path begins with a slash.
 pub type Files = BTreeMap<String, Vec<u8>>;
@@ -35,11 +35,7 @@ pub type Files = BTreeMap<String, Vec<u8>>;
 pub fn describe(catalog: &Catalog, base: String, repository: Option<String>) -> StaticSite {
     let mut site = StaticSite::default();
     (site.base, site.repository) = (base, repository);
-    site.pages.extend(
-        ["/", lessons::PAGE, recipes::PAGE, symptoms::PAGE, glossary::PAGE, INSTALL_PAGE].map(String::from),
-    );
-    site.pages.extend(catalog.lessons.iter().map(|lesson| format!("{}/{}", lessons::PAGE, lesson.name)));
-    site.pages.extend(app::words::recipes::RECIPES.iter().map(|recipe| recipes::address(recipe.name)));
+    site.pages = contents::pages(catalog).into_iter().map(|page| page.path).collect();
     let questions = || catalog.lessons.iter().flat_map(|lesson| &lesson.parts);
     for store in catalog.engines_of("store") {
         if store.available && questions().any(|question| question.spec.engine.store == store.name) {
@@ -49,8 +45,13 @@ pub fn describe(catalog: &Catalog, base: String, repository: Option<String>) -> 
     site
 }
 
-/// Returns all files of the site, or a sentence that says what failed.
-pub async fn build(state: &AppState, site: &StaticSite, progress: &ProgressBar) -> Result<Files, String> {
+/// Returns all files of the site, or a sentence that says what failed. The caller closes the state's systems.
+pub async fn build(
+    state: &AppState,
+    site: &StaticSite,
+    origin: Option<&str>,
+    progress: &ProgressBar,
+) -> Result<Files, String> {
     let mut files =
         state.site.contents().map_err(|error| format!("The browser's files cannot be read: {error}."))?;
     let links = Links::new(site, files.keys().cloned().collect());
@@ -61,18 +62,25 @@ pub async fn build(state: &AppState, site: &StaticSite, progress: &ProgressBar) 
             _ => {}
         }
     }
-    let router = pages::static_router(state, site.clone());
     progress.inc_length(site.pages.len() as u64);
+    let (plays, engines) = scenes::record_all(state, progress).await?;
+    files.extend(plays);
+    let mut recorded = site.clone();
+    recorded.scene_engines = engines;
+    let router = pages::static_router(state, recorded);
     // A page embeds the recordings that exist, so those come first.
     files.extend(recordings::record_all(state, &router, progress).await?);
     progress.set_message("Rendering the pages");
-    for page in &site.pages {
-        let html = get(&router, page, StatusCode::OK).await?;
-        files.insert(format!("{}index.html", links::folder_of(page)), links.in_page(&html).into_bytes());
+    let root = origin.map(|origin| format!("{origin}{}", site.base));
+    for page in contents::pages(&state.lab.catalog()) {
+        let html = page.with_tags(&get(&router, &page.source, StatusCode::OK).await?, root.as_deref());
+        files
+            .insert(format!("{}index.html", links::folder_of(&page.path)), links.in_page(&html).into_bytes());
         progress.inc(1);
     }
-    let html = get(&router, NOT_FOUND, StatusCode::NOT_FOUND).await?;
-    files.insert(NOT_FOUND.to_owned(), links.in_page(&html).into_bytes());
+    let missing = Page::not_found();
+    let html = missing.with_tags(&get(&router, &missing.source, StatusCode::NOT_FOUND).await?, None);
+    files.insert(missing.path, links.in_page(&html).into_bytes());
     // GitHub Pages would otherwise pass a published branch through Jekyll.
     files.insert("/.nojekyll".to_owned(), Vec::new());
     Ok(files)

@@ -307,6 +307,8 @@ fn export_names_bad_input_and_writes_nothing() {
         (&["input"], "not a folder"),
         (&["out", "--base-path", "my/lab"], "'my/lab' for '--base-path"),
         (&["out", "--repository", "https://secret@example.org/lab"], "--repository"),
+        (&["out", "--origin", "https://secret@example.org"], "--origin"),
+        (&["out", "--origin", "https://example.org/lab"], "--base-path"),
         (&["out", "--engine", "postgres=user:secret@host"], "--engine postgres"),
     ] {
         let printed = folder.run(&[&["export", "--site", site], flags].concat(), "", 2);

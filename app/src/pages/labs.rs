@@ -1,33 +1,31 @@
-//! Renders the list of labs and their scenarios on the server.
+//! Renders the list of labs on the server, and a lab's card, which the home page has too.
 
-use lab::catalog::{Catalog, ScenarioCard};
+use lab::catalog::{Catalog, LabCard, ScenarioCard};
 use lab::query::{compare_address, workbench_address};
 use leptos::prelude::*;
 
 use super::frame::set_title;
-use crate::pages::page_data::PageData;
-use crate::platform::reactive::Each;
+use crate::pages::page_data::{EmbeddedRun, PageData};
+use crate::parts::run_timeline::{Focus, RunPicture};
+use crate::platform::reactive::{Each, fixed};
 use crate::state::draft::START_KEY;
-use crate::words::search as words;
+use crate::words::{home, search as words};
 
 /// The address of this page.
 pub const PAGE: &str = "/labs";
 
 /// Every lab with its scenarios.
-pub fn show(PageData { catalog, .. }: PageData) -> AnyView {
+pub fn show(PageData { catalog, shown, .. }: PageData) -> AnyView {
     set_title(|| crate::words::titled(words::LABS));
     let labs = catalog.labs.iter().map(|lab| {
-        let cards = catalog.scenarios.iter().filter(|card| card.lab == lab.name).map(|card| scenario(card, &catalog));
-        view! {
-            <section aria-labelledby=format!("lab-{}", lab.name)>
-                <h2 id=format!("lab-{}", lab.name)><a href=format!("{PAGE}/{}", lab.name)>{lab.title.clone()}</a></h2>
-                <p class="quiet">{lab.idea.clone()}</p>
-                <ul class="challenge-cards">{cards.each()}</ul>
-            </section>
-        }
+        let scenarios =
+            scenarios_of(lab, &catalog).enumerate().map(|(index, it)| scenario(it, index == 0, &catalog));
+        let (address, title) = (format!("{PAGE}/{}", lab.name), lab.title.clone());
+        let heading = view! { <h2><a href=address>{title}</a></h2> }.into_any();
+        card(lab, heading, scenarios.each().into_any(), &shown, &catalog)
     });
     view! {
-        <div class="challenges">
+        <div class="home">
             <div class="home-head">
                 <h1>{words::LABS}</h1>
                 <p>{words::LABS_ABOUT}</p>
@@ -38,7 +36,52 @@ pub fn show(PageData { catalog, .. }: PageData) -> AnyView {
     .into_any()
 }
 
-fn scenario(card: &ScenarioCard, catalog: &Catalog) -> AnyView {
+/// A lab's scenarios. The first has the card's picture and its button.
+pub(super) fn scenarios_of<'a>(
+    lab: &'a LabCard,
+    catalog: &'a Catalog,
+) -> impl Iterator<Item = &'a ScenarioCard> {
+    catalog.scenarios.iter().filter(move |scenario| scenario.lab == lab.name)
+}
+
+/// Renders a lab's sentence and links, beside a run of its typical failure.
+pub(super) fn card(
+    lab: &LabCard,
+    heading: AnyView,
+    links: AnyView,
+    runs: &[EmbeddedRun],
+    catalog: &Catalog,
+) -> AnyView {
+    let sentence = home::failure_of(&lab.name).unwrap_or(lab.idea.as_str()).to_owned();
+    let picture = fixed("lab-picture", || {
+        let first = scenarios_of(lab, catalog).next();
+        match first.and_then(|first| runs.iter().find(|shown| shown.run.spec.scenario == first.name)) {
+            Some(shown) => figure(shown, catalog),
+            None => view! { <p class="no-picture">{home::NO_PICTURE}</p> }.into_any(),
+        }
+    });
+    let (title, testid) = (lab.title.clone(), format!("lab-{}", lab.name));
+    view! {
+        <section class="lab-card panel" aria-label=title data-testid=testid>
+            <div class="lab-about">{heading}<p>{sentence}</p></div>
+            {picture}
+            <div class="lab-links">{links}</div>
+        </section>
+    }
+    .into_any()
+}
+
+fn figure(EmbeddedRun { run, entries, .. }: &EmbeddedRun, catalog: &Catalog) -> AnyView {
+    let timeline = RunPicture::of(entries, &Focus::WHOLE, Some(catalog)).view(usize::MAX);
+    let source = if run.id.is_empty() {
+        home::SAMPLE.into_any()
+    } else {
+        view! { <a href=format!("/runs/{}", run.id)>{home::LATEST}</a> }.into_any()
+    };
+    view! { <figure>{timeline}<figcaption>{source}</figcaption></figure> }.into_any()
+}
+
+fn scenario(card: &ScenarioCard, is_first: bool, catalog: &Catalog) -> AnyView {
     let started = |address: String| format!("{address}&{START_KEY}=1");
     let store = &card.classic.engine.store;
     let has_fix = catalog.strategy(&card.name, &card.cure).is_some_and(|fix| !fix.is_missing_on(store));
@@ -46,17 +89,13 @@ fn scenario(card: &ScenarioCard, catalog: &Catalog) -> AnyView {
         let address = compare_address(&card.classic, &[&card.classic.strategy, &card.cure], catalog);
         view! { <a href=started(address)>{words::COMPARE}</a> }
     });
+    let class = if is_first { "button primary" } else { "" };
     view! {
-        <li>
-            <article class="challenge-card panel" data-testid="lab-scenario">
-                <h3>{card.title.clone()}</h3>
-                <p>{card.story.clone()}</p>
-                <p class="reference-links">
-                    <a class="button primary" href=started(workbench_address(&card.classic, catalog))>{words::BREAK}</a>
-                    {compare}
-                </p>
-            </article>
-        </li>
+        <div class="lab-scenario small-links" data-testid="lab-scenario">
+            <h3 class:visually-hidden=is_first>{card.title.clone()}</h3>
+            <a class=class href=started(workbench_address(&card.classic, catalog))>{words::BREAK}</a>
+            {compare}
+        </div>
     }
     .into_any()
 }

@@ -60,12 +60,13 @@ pub fn end_navigation() {
     IS_NAVIGATING.store(false, Ordering::Relaxed);
 }
 
-/// Navigates to another page of this server.
+/// Navigates to another page of this server, or to its counterpart in a static site.
 pub fn navigate(path_and_query: &str) {
     IS_NAVIGATING.store(true, Ordering::Relaxed);
     // If the server sends no page, as after the last item of a talk, this page stays.
     set_timeout(end_navigation, NAVIGATION_TIMEOUT);
-    let _ = window().location().set_href(path_and_query);
+    let exported = super::static_site::StaticSite::current().map(|site| site.target(path_and_query));
+    let _ = window().location().set_href(exported.as_deref().unwrap_or(path_and_query));
 }
 
 /// Navigates to another item of a talk, and stays in presentation mode if it is on.

@@ -8,6 +8,7 @@ use leptos::prelude::*;
 
 use crate::platform::browser;
 use crate::platform::reactive::effect;
+use crate::platform::static_site::StaticSite;
 use crate::state::draft::{PICKED_KEY, PICTURE_KEY, PRESENT_KEY, SHOWN_KEY, encode};
 
 /// The key-value pairs of a query, not percent-encoded.
@@ -90,7 +91,9 @@ pub fn keep_updated(subject: LivePairs, view: LivePairs) {
         update_trigger.track();
         let mut pairs = subject();
         pairs.extend(untrack(|| view()));
-        let address = [browser::path(), encode(&pairs)].concat();
+        let query = encode(&pairs);
+        let exported_scene = StaticSite::current().and_then(|site| site.scene_target(&query));
+        let address = exported_scene.unwrap_or_else(|| browser::path() + &query);
         if before.as_ref() != Some(&address) && !browser::replace_address(&address) {
             schedule_update();
             return String::new();

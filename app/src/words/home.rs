@@ -35,27 +35,16 @@ pub(crate) const OWN_LINK: &str = "Test a service";
 /// The heading of the labs.
 pub const LABS: &str = "Labs";
 
-/// The heading of the race's column of stock values.
-pub(crate) const STOCK: &str = "stock";
-
-/// The caption of the race.
-pub(crate) fn race(buyers: usize, stock: i64) -> String {
-    format!("A real run: {buyers} buyers, {stock} in stock")
-}
-
-/// A read in the race.
-pub(crate) fn reads(amount: i64) -> String {
-    format!("reads {amount}")
-}
-
-/// A sale in the race.
-pub(crate) fn writes(amount: i64) -> String {
-    format!("sells, writes {amount}")
-}
-
-/// The result of the race, after the names of its violations.
-pub(crate) fn race_result(violations: &str, sold: i64, stock: i64) -> String {
-    format!("{violations}: {sold} sold, but the shop had {stock}.")
+/// The failure that a lab's picture shows, in one sentence.
+pub(crate) fn failure_of(lab: &str) -> Option<&'static str> {
+    Some(match lab {
+        "concurrency" => "Two buyers read the same stock, and both get the last unit.",
+        "messages" => "An old event is applied last, and overwrites the newer state.",
+        "duplicates" => "A message is delivered again, and the customer pays twice.",
+        "outbox" => "A service crashes after its commit, and the event is never sent.",
+        "whole" => "A retry and two crashes turn one purchase into two orders and two parcels.",
+        _ => return None,
+    })
 }
 
 /// Plays a lab's typical failure.
@@ -73,8 +62,6 @@ pub const OTHER_SITUATIONS: &str = "More scenarios:";
 /// The link to the lab.
 pub const WORKBENCH: &str = "Open the lab";
 
-/// Opens a diagram that is folded.
-pub(crate) const DIAGRAM: &str = "Diagram";
 /// The caption of a run that the server made at startup.
 pub const SAMPLE: &str = "A real run on this server.";
 /// The caption of a user's run.

@@ -2,7 +2,7 @@
 
 /// The link in the notice, and the title of the page.
 pub const TITLE: &str = "Run it yourself";
-pub const ABOUT: &str = "The dashboard, the labs, the challenges, the exercises and the tests of your own code run real \
+pub const ABOUT: &str = "The live shop, the labs, the challenges, the exercises and the tests of your own code run real \
     transactions. They need Interleave on your machine.";
 pub const GET_SOURCE: &str = "Get Interleave's source, and open a terminal in its folder.";
 pub const WITH_DOCKER: &str = "Build and start it with Docker:";
@@ -14,7 +14,12 @@ pub const OPEN: &str = "Open the link that it prints.";
 pub const WANTED: &str = "Your link leads to this path on that server:";
 pub const INSTALLED: &str = "If `interleave` is already installed, run `interleave serve --open`.";
 pub const REPOSITORY: &str = "Source and manual";
-/// The main button of the home page and of this page.
+/// Stands in for the state of a scene's connection.
+pub const RECORDED: &str = "Recorded";
+pub const NOT_LOADED: &str = "The recording could not be loaded. Check your connection, and try again.";
+/// Describes the section Dashboard on the home page.
+pub const DASHBOARD: &str = "Each scene plays one failure and its fix, beside the SQL that ran.";
+/// A button of the home page and of this page.
 pub const TO_LESSONS: &str = "Open the lessons";
 /// The introduction of the list of lessons.
 pub const ABOUT_LESSONS: &str = "Each lesson builds on the last. You play a scene, and predict real runs. Your progress \

@@ -1,4 +1,4 @@
-//! `interleave export`: writes the lessons as a static site.
+//! `interleave export`: writes the scenes and the lessons as a static site.
 
 use std::net::{Ipv4Addr, SocketAddr};
 use std::path::{Path, PathBuf};
@@ -33,6 +33,9 @@ pub(crate) struct ExportArguments {
     /// The https address from which the site tells its visitors to clone Interleave.
     #[arg(long, value_name = "URL")]
     repository: Option<String>,
+    /// The scheme and host of the published site, such as `https://example.org`. A shared link then has a picture.
+    #[arg(long, value_name = "URL")]
+    origin: Option<String>,
     #[command(flatten)]
     engines: EngineArguments,
     /// Do not start an installed PostgreSQL. Without --engine postgres=URL, its questions then have no picture.
@@ -46,9 +49,13 @@ pub(crate) struct ExportArguments {
 /// Checks the flags and the folder, records the runs, and writes the site.
 pub(super) async fn export(mut arguments: ExportArguments) -> Result<Exit, Failure> {
     arguments.repository.as_deref().map(check_repository).transpose()?;
+    arguments.origin = arguments.origin.as_deref().map(parse_origin).transpose()?;
     let folder = Folder::claim(&arguments.folder).map_err(|error| refusal(&arguments.folder, &error))?;
     let assets = serve::find_site(arguments.site.as_deref())?;
     assets.location().map_err(Failure::usage)?;
+    if arguments.repository.is_none() {
+        warn("The site will not say where to get Interleave. Before you publish it, add --repository URL.");
+    }
     let postgres = if temporary::is_installed() && !arguments.no_temporary_postgres {
         temporary::provide_by_default(&mut arguments.engines).await?
     } else {
@@ -77,9 +84,11 @@ async fn build(arguments: &ExportArguments, assets: Site) -> Result<(StaticSite,
     let (unbound, class) = (SocketAddr::from((Ipv4Addr::LOCALHOST, 0)), Class { share: None, talk: None });
     let state = AppState::new(headless.lab.clone(), unbound, assets, class, headless.stop.clone());
     let bar = progress::of_steps();
-    let built = state.stop.run_until_cancelled(export::build(&state, &site, &bar)).await;
+    let built =
+        state.stop.run_until_cancelled(export::build(&state, &site, arguments.origin.as_deref(), &bar)).await;
     bar.finish_and_clear();
     state.stop.cancel();
+    state.systems.close().await;
     headless.close().await;
     let (exit, cause) = match built {
         Some(Ok(files)) => return Ok((site, files)),
@@ -112,6 +121,20 @@ fn check_repository(address: &str) -> Result<(), Failure> {
         _ => {
             Err(Failure::usage("--repository must be https://HOST/PATH, without a login, a query or spaces."))
         }
+    }
+}
+
+/// Returns the origin without a final slash. The result needs no escaping in HTML.
+fn parse_origin(given: &str) -> Result<String, Failure> {
+    let origin = given.strip_suffix('/').unwrap_or(given);
+    let is_plain = |character: char| character.is_ascii_alphanumeric() || "-.:".contains(character);
+    match origin.split_once("://") {
+        Some(("https" | "http", host)) if !host.is_empty() && host.chars().all(is_plain) => {
+            Ok(origin.to_owned())
+        }
+        _ => Err(Failure::usage(
+            "--origin must be https://HOST, without a login. A path belongs in --base-path.",
+        )),
     }
 }
 

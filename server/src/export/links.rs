@@ -4,7 +4,7 @@
 use std::collections::BTreeSet;
 use std::sync::LazyLock;
 
-use app::platform::static_site::{INSTALL_PAGE, StaticSite};
+use app::platform::static_site::StaticSite;
 use regex::{Captures, Regex};
 
 /// The longest base path, in bytes.
@@ -59,16 +59,12 @@ impl<'a> Links<'a> {
         css.replace("url(/", &format!("url({base}/")).replace("url(\"/", &format!("url(\"{base}/"))
     }
 
+    /// Redirects an address that is escaped for HTML.
     fn target(&self, address: &str) -> String {
-        let base = &self.site.base;
-        let (path, rest) = address.split_at(address.find(['?', '#']).unwrap_or(address.len()));
-        if self.assets.contains(path) {
-            format!("{base}{address}")
-        } else if self.site.pages.iter().any(|page| page == path) {
-            format!("{base}{}{rest}", folder_of(path))
-        } else {
-            format!("{base}{INSTALL_PAGE}/?{}", address.split('#').next().unwrap_or_default())
+        if self.assets.contains(address.split(['?', '#']).next().unwrap_or_default()) {
+            return format!("{}{address}", self.site.base);
         }
+        self.site.target(&address.replace("&amp;", "&")).replace('&', "&amp;")
     }
 }
 
@@ -103,13 +99,22 @@ mod tests {
     #[test]
     fn links_lead_to_a_file_or_to_the_install_page() {
         let mut site = StaticSite::default();
-        (site.base, site.pages) = ("/lab".into(), vec!["/".into(), "/glossary".into()]);
+        (site.base, site.pages) =
+            ("/lab".into(), ["/", "/glossary", "/dashboard", "/dashboard/gap"].map(String::from).into());
         let links = Links::new(&site, ["/favicon.svg".to_owned()].into());
         for (address, target) in [
             ("/", "/lab/"),
             ("/glossary#lease", "/lab/glossary/#lease"),
             ("/favicon.svg", "/lab/favicon.svg"),
             ("/sql?a=1&amp;b=2#c", "/lab/install/?/sql?a=1&amp;b=2"),
+            ("/dashboard", "/lab/dashboard/"),
+            ("/dashboard?scene=gap", "/lab/dashboard/gap/"),
+            (
+                "/dashboard?scene=gap&amp;side=1&amp;present=1#main",
+                "/lab/dashboard/gap/?side=1&amp;present=1#main",
+            ),
+            ("/dashboard?scene=other", "/lab/install/?/dashboard?scene=other"),
+            ("/dashboard?inbox=off", "/lab/install/?/dashboard?inbox=off"),
             ("#main", "#main"),
         ] {
             let link = |href: &str| format!(r#"<a class="x" href="{href}">href="/text"</a>"#);

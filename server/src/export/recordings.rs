@@ -39,7 +39,8 @@ pub(super) async fn record_all(
     progress.set_message("Recording the lessons");
     let mut files = Files::new();
     for path in paths {
-        files.insert(StaticSite::data_file(&path), record(router, &path).await?.into_bytes());
+        let json = with_attempts(|| get(router, &path, StatusCode::OK)).await?;
+        files.insert(StaticSite::data_file(&path), json.into_bytes());
         progress.inc(1);
     }
     progress.set_message("Comparing the locks");
@@ -47,13 +48,17 @@ pub(super) async fn record_all(
     Ok(files)
 }
 
-async fn record(router: &Router, path: &str) -> Result<String, String> {
+/// Repeats a recording that fails, and returns the first success or the last failure.
+pub(super) async fn with_attempts<T, Attempt>(record: impl Fn() -> Attempt) -> Result<T, String>
+where
+    Attempt: Future<Output = Result<T, String>>,
+{
     for _ in 1..ATTEMPTS_MAX {
-        if let Ok(recording) = get(router, path, StatusCode::OK).await {
+        if let Ok(recording) = record().await {
             return Ok(recording);
         }
     }
-    get(router, path, StatusCode::OK).await
+    record().await
 }
 
 async fn compare(router: &Router) -> Result<String, String> {

@@ -21,7 +21,7 @@ const ENTRIES_IN_PAGE: usize = 200;
 const INLINE_STORY_ENTRIES_MAX: u64 = 20_000;
 /// The maximum number of pinned runs in the list, and also of recent runs.
 const RUNS_LISTED: usize = 100;
-/// The number of recent runs that are searched for the home page's diagrams.
+/// The number of recent runs that are searched for the labs' pictures.
 const RUNS_SEARCHED: usize = 50;
 /// The message for an internal error. It reveals no details.
 const BROKEN: &str = "The lab itself broke; the server's log says how.";
@@ -30,7 +30,7 @@ const BROKEN: &str = "The lab itself broke; the server's log says how.";
 pub(super) async fn pack(state: &AppState, page: Route, name: &str, query: &[(String, String)]) -> PageData {
     let lab = &state.lab;
     let found = match (page, value(query, RUN_KEY)) {
-        (Route::Home, _) => classics(state).await,
+        (Route::Home | Route::Labs, _) => classics(state).await,
         (Route::Workbench, Some(id)) => run_with_story(lab, &id).await,
         (Route::Run, _) => run_with_story(lab, name).await,
         (Route::Runs, _) => latest(lab).await,

@@ -6,17 +6,19 @@ use crate::pages::frame::Section;
 use crate::pages::recipes::with_code;
 use crate::pages::services::report;
 use crate::pages::{dashboard, route};
-use crate::words::home as words;
+use crate::platform::static_site::StaticSite;
+use crate::words::{home as words, static_site};
 
 pub(super) fn show() -> AnyView {
     let title = |section: Section, testid: &'static str| {
         view! { <h2><a href=section.address() data-testid=testid>{section.title()}</a></h2> }
     };
+    let about_dashboard = StaticSite::current().map_or(words::DASHBOARD, |_| static_site::DASHBOARD);
     view! {
         <section class="home-door panel">
             {title(Section::Dashboard, "door-dashboard")}
-            <p>{words::DASHBOARD}</p>
-            <p class="quiet" data-testid="home-dashboard">
+            <p>{about_dashboard}</p>
+            <p class="quiet live-only" data-testid="home-dashboard">
                 {words::WATCH_FIRST}" "<a href=dashboard::PAGE>{words::WATCH_LINK}</a>
             </p>
         </section>

@@ -96,7 +96,7 @@ fn ending() -> AnyView {
     view! {
         <div class="dash-banner" role="status" data-testid="tour-ending">
             <p>{TOUR_ENDED}</p>
-            <a class="button primary live-only" href=scene_address(TOUR[0], Vec::new())>{TO_FIRST}</a>
+            <a class="button primary" href=scene_address(TOUR[0], Vec::new())>{TO_FIRST}</a>
         </div>
     }
     .into_any()

@@ -1,23 +1,48 @@
-// Redirects the links that the browser renders in a static site. `server/src/export/links.rs` applies the same rule to the HTML.
-addEventListener("DOMContentLoaded", () => {
+// Redirects the links that the browser renders in a static site, by the rule of `StaticSite::target`, and gives a scene its query.
+(() => {
     const { base, pages } = JSON.parse(document.getElementById("static-site").textContent);
-    // The address that each link was last given. A base such as /lessons cannot be told from a page by its text.
-    const redirected = new WeakMap([...document.links].map((link) => [link, link.getAttribute("href")]));
-    const redirect = (link) => {
-        const href = link.getAttribute("href");
-        if (!href.startsWith("/") || redirected.get(link) === href) return;
-        const { pathname, search, hash } = new URL(href, location.href);
-        const folder = pathname.replace(/\/?$/, "/");
-        const address = base + (pages.includes(pathname) ? folder + search + hash : `/install/?${pathname}${search}`);
-        redirected.set(link, address);
-        link.setAttribute("href", address);
-    };
-    const observer = new MutationObserver(() => [...document.links].forEach(redirect));
-    observer.observe(document.body, { subtree: true, childList: true, attributeFilter: ["href"] });
+    const DASHBOARD = "/dashboard";
+    // The dashboard's other keys need a live shop.
+    const SCENE_KEYS = ["scene", "side", "present", "path"];
 
-    const wanted = document.getElementById("wanted-page");
-    if (wanted && location.search.startsWith("?/")) {
+    const pageTarget = (path, search) => (pages.includes(path) ? base + path.replace(/\/?$/, "/") + search : undefined);
+    const sceneTarget = (search) => {
+        const [, scene, others] = /^\?scene=([^&]*)(.*)/.exec(search) ?? [];
+        return scene && pageTarget(`${DASHBOARD}/${scene}`, others.replace("&", "?"));
+    };
+    const target = (href) => {
+        const { pathname, search, hash } = new URL(href, location.href);
+        const page = pathname === DASHBOARD && search ? sceneTarget(search) : pageTarget(pathname, search);
+        return page ? page + hash : `${base}/install/?${pathname}${search}`;
+    };
+
+    const redirectLinks = () => {
+        // The address that each link was last given. A base such as /lessons cannot be told from a page by its text.
+        const redirected = new WeakMap([...document.links].map((link) => [link, link.getAttribute("href")]));
+        const redirect = (link) => {
+            const href = link.getAttribute("href");
+            if (!href.startsWith("/") || redirected.get(link) === href) return;
+            redirected.set(link, target(href));
+            link.setAttribute("href", redirected.get(link));
+        };
+        const observer = new MutationObserver(() => [...document.links].forEach(redirect));
+        observer.observe(document.body, { subtree: true, childList: true, attributeFilter: ["href"] });
+    };
+
+    // A server puts the query into the document, where the wasm reads it.
+    const passQueryToScene = () => {
+        const element = document.getElementById("visit");
+        const visit = JSON.parse(element.textContent);
+        const asked = [...new URLSearchParams(location.search)].filter(([key]) => SCENE_KEYS.includes(key));
+        if (visit.page === "Dashboard") element.textContent = JSON.stringify({ ...visit, query: [...visit.query, ...asked] });
+    };
+
+    const showWantedPage = () => {
+        const wanted = document.getElementById("wanted-page");
+        if (!wanted || !location.search.startsWith("?/")) return;
         wanted.querySelector("code").textContent = location.search.slice(1);
         wanted.hidden = false;
-    }
-});
+    };
+
+    for (const step of [redirectLinks, passQueryToScene, showWantedPage]) addEventListener("DOMContentLoaded", step);
+})();

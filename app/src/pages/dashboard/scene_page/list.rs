@@ -10,6 +10,7 @@ use crate::pages::dashboard::state::Shop;
 use crate::pages::dashboard::{PAGE, testids};
 use crate::platform::browser;
 use crate::platform::reactive::{Each, attribute, flag, press, text};
+use crate::platform::static_site::{INSTALL_PAGE, StaticSite};
 use crate::state::draft::encode;
 use crate::words::dashboard::scenes as words;
 
@@ -33,7 +34,9 @@ pub fn menu(playback: Playback) -> AnyView {
         let current = attribute(move || (playback.stop.get().scene.name == scene.name).then_some("page"));
         view! { <a href=text(move || on_engines_of(shop, scene)) aria-current=current on:click=open>{scene.title}</a> }.into_any()
     };
-    let dashboard = text(move || [PAGE, &encode(&shop.setup.get().engine_pairs())].concat());
+    // In a static site, the dashboard's own address is its first scene.
+    let page = StaticSite::current().map_or_else(|| PAGE.to_owned(), |_| format!("{INSTALL_PAGE}?{PAGE}"));
+    let dashboard = text(move || [page.as_str(), &encode(&shop.setup.get().engine_pairs())].concat());
     view! {
         <nav class="scene-list" class:is-open=flag(move || is_open.get()) aria-label=words::LIST data-testid=testids::SCENE_LIST>
             <button
@@ -70,19 +73,24 @@ pub fn invitation(shop: Shop) -> AnyView {
 pub fn unknown(name: &str) -> AnyView {
     let name: String = name.chars().take(NAME_CHARS_MAX).collect();
     let nearest = nearest(&name);
-    let link = |scene: &'static SceneSpec| {
-        view! { <a href=scene_address(scene, Vec::new())>{scene.title}</a> }.into_any()
-    };
     view! {
         <div class="scene-unknown">
             <h1>{words::UNKNOWN}</h1>
             <p data-testid=testids::PROBLEM>
                 {words::not_a_scene(&name)}" "{words::NEAREST}" "<a href=scene_address(nearest, Vec::new())>{nearest.name}</a>"."
             </p>
-            <nav class="scene-chapters panel" aria-label=words::LIST data-testid=testids::SCENE_LIST>{chapters(&link)}</nav>
+            {all_scenes()}
         </div>
     }
     .into_any()
+}
+
+/// Renders a panel with a link to every scene.
+pub fn all_scenes() -> AnyView {
+    let link = |scene: &'static SceneSpec| {
+        view! { <a href=scene_address(scene, Vec::new())>{scene.title}</a> }.into_any()
+    };
+    view! { <nav class="scene-chapters panel" aria-label=words::LIST data-testid=testids::SCENE_LIST>{chapters(&link)}</nav> }.into_any()
 }
 
 /// The scene whose name, title or side is most like a name.

@@ -4,7 +4,7 @@ use lab::shop::{PlayState, ScenePlay, SceneRequest};
 use leptos::prelude::*;
 use leptos::task::spawn_local;
 
-use crate::client::systems;
+use crate::pages::dashboard::recorded;
 use crate::pages::dashboard::state::Shop;
 use crate::platform::reactive::effect;
 
@@ -70,7 +70,7 @@ impl Requests {
         let Some(request) = taken.flatten() else { return };
         let (id, generation) =
             (self.shop.id.get_untracked().unwrap_or_default(), self.shop.generation.get_value());
-        let answer = systems::scene(&id, &request).await.unwrap_or_else(|failure| {
+        let answer = recorded::play(&id, &request).await.unwrap_or_else(|failure| {
             // No report of an earlier play may replace the error.
             let mut failed =
                 ScenePlay::new(u64::MAX, &request.scene, request.side.unwrap_or(0), PlayState::Failed);
