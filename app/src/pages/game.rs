@@ -1,7 +1,7 @@
-//! Renders a challenge's own page: the task beside a stepper that has already started.
+//! Renders a challenge's own page: the task, each actor's code, the rows, the timeline and the goal.
 
 mod board;
-mod moments;
+mod goal;
 mod options;
 mod panes;
 mod plan;
@@ -12,7 +12,9 @@ mod subject;
 use lab::challenge::{Challenge, Goal};
 use leptos::prelude::*;
 
+use self::goal::GoalBar;
 use self::options::Options;
+use self::panes::{AllSteps, CommittedRows, Race};
 use self::plan::Plan;
 use self::state::Game;
 use self::stepper::Stepper;
@@ -20,7 +22,7 @@ use super::frame::set_title;
 use super::lost::{Lost, unreadable};
 use super::path::{Kind, links};
 use crate::pages::page_data::PageData;
-use crate::parts::challenge::{PAGE, address, invariant_title};
+use crate::parts::challenge::{PAGE, address};
 use crate::state::CatalogHandle;
 use crate::testids;
 use crate::words::{challenge as challenge_words, game as words};
@@ -46,48 +48,48 @@ fn Body(index: usize, shelf: CatalogHandle) -> impl IntoView {
     Effect::new(move || untrack(|| game.open()));
     game.follow_runs();
     let name = challenge.name.clone();
+    let place = words::place(index + 1, shelf.with_value(|catalog| catalog.challenges.len()));
+    let lab_address = address(&challenge, shelf);
     let options = (challenge.goal == Goal::Keep).then(|| view! { <Options game /> });
-    // A timeline needs the page's width, so its plan stands below it.
-    let (board, plan) =
-        if game.has_timeline() { ("timeline", None) } else { ("columns", Some(view! { <Plan game /> })) };
     view! {
         // The classroom's script reads these attributes.
         <div
             class="playground game"
             data-testid="game"
             data-challenge=name
-            data-board=board
             data-phase=move || game.phase()
             data-outcome=move || game.outcome_name()
             data-run=move || game.board.with(|board| board.run.clone())
         >
-            <div class="game-side">
-                <Task challenge index shelf />
+            <div class="game-board">
+                <Task challenge />
                 {options}
+                <Plan game />
+                <Stepper game />
+                <Race game />
+                <CommittedRows game />
             </div>
-            <Stepper game index />
-            {plan}
+            <GoalBar game index />
+            <div class="game-more">
+                <AllSteps game />
+                <p class="sql-row">
+                    <a href=PAGE>{place}</a>
+                    <a href=lab_address data-testid="game-lab">{words::IN_LAB}</a>
+                </p>
+            </div>
         </div>
     }
 }
 
 #[component]
-fn Task(challenge: Challenge, index: usize, shelf: CatalogHandle) -> impl IntoView {
-    let all = shelf.with_value(|catalog| catalog.challenges.len());
-    let aim = challenge_words::aim(&challenge, &invariant_title(&challenge.invariant, shelf));
-    let lab_address = address(&challenge, shelf);
+fn Task(challenge: Challenge) -> impl IntoView {
     let trail = links::trail(Kind::Challenge, &challenge.name);
     let Challenge { title, setting, hint, .. } = challenge;
     view! {
+        <div class="game-place">{trail}</div>
         <section class="game-task" aria-labelledby="game-title" data-testid=testids::CHALLENGE>
-            <div class="game-place quiet">
-                {trail}
-                <a href=PAGE>{words::place(index + 1, all)}</a>
-                <a href=lab_address data-testid="game-lab">{words::IN_LAB}</a>
-            </div>
             <h1 id="game-title">{title}</h1>
             <p>{setting}</p>
-            <p><strong data-testid=testids::AIM>{aim}</strong></p>
             <details data-testid="game-hint">
                 <summary>{challenge_words::HINT}</summary>
                 <p>{hint}</p>

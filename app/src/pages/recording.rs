@@ -12,6 +12,10 @@ use serde::{Deserialize, Serialize};
 
 use crate::client::transport::{self, Failure, Method};
 use crate::parts::run_timeline::{Focus, RunPicture, verdict_of};
+use crate::words::run_timeline::{Run, asked};
+
+/// The most pictures in which the rest of a run is played without scripts.
+const FRAMES_MAX: usize = 6;
 
 /// A real run, ready to be drawn.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -35,6 +39,28 @@ impl Recording {
     /// Draws the run that a lab opens on.
     pub fn of_classic(entries: &[Entry], catalog: &Catalog) -> Self {
         Self { right: None, picture: Some(RunPicture::of(entries, &Focus::WHOLE, Some(catalog))) }
+    }
+
+    /// Draws the first `shown` entries of a run, as a question about what follows them.
+    pub fn of_beginning(entries: &[Entry], shown: usize) -> Option<Self> {
+        let (past, future) = entries.split_at_checked(shown)?;
+        let actor = future.iter().chain(past.iter().rev()).find_map(|entry| entry.actor.as_deref())?;
+        let mut picture = RunPicture::of_beginning(past, entries, &Focus::WHOLE, None);
+        picture.announce(actor, asked(&Run::of(entries)?, None));
+        Some(Self { right: None, picture: Some(picture) })
+    }
+
+    /// Renders the run up to the step that its question asks about.
+    pub fn view_of_question(&self) -> Option<AnyView> {
+        self.picture.as_ref().map(RunPicture::view_of_question)
+    }
+
+    /// Renders the pictures that lead from the question to the end. The last one has the whole run.
+    pub fn frames_of_answer(&self) -> Vec<AnyView> {
+        let Some(picture) = &self.picture else { return Vec::new() };
+        let (first, last) = (picture.steps_before_question(), picture.steps.len());
+        let stride = (last - first).div_ceil(FRAMES_MAX - 1).max(1);
+        (first..last).step_by(stride).chain([last]).map(|shown| picture.view(shown)).collect()
     }
 
     /// Stands for a question whose database the server lacks. `right` is the answer that the lessons' tests confirm.

@@ -27,7 +27,7 @@ use crate::words::run_timeline::Run;
 pub(crate) struct RunPicture {
     lanes: Vec<String>,
     pub steps: Vec<Step>,
-    levels: Vec<Level>,
+    pub levels: Vec<Level>,
     question: Option<Question>,
 }
 
@@ -58,10 +58,29 @@ struct Question {
 impl RunPicture {
     /// Draws a journal, which may be unfinished. The catalog names the anomalies.
     pub fn of(entries: &[Entry], focus: &Focus, catalog: Option<&Catalog>) -> Self {
-        let Some(run) = Run::of(entries) else { return Self::default() };
+        Self::of_beginning(entries, entries, focus, catalog)
+    }
+
+    /// Draws the first steps of a run. A `whole` run of the same strategy decides which values are drawn, so that
+    /// the picture keeps its shape while it grows.
+    pub fn of_beginning(
+        entries: &[Entry],
+        whole: &[Entry],
+        focus: &Focus,
+        catalog: Option<&Catalog>,
+    ) -> Self {
+        let Some(mut run) = Run::of(whole).or_else(|| Run::of(entries)) else { return Self::default() };
+        let gauges = gauges::choose(&run, focus.emphasis);
+        run.entries = entries;
         let mut picture = chips::draw(&run, focus);
-        picture.levels = gauges::levels(&run, focus, &picture.steps, catalog);
+        picture.levels = gauges::levels(&run, &gauges, &picture.steps, catalog);
         picture
+    }
+
+    /// Adds a chip after the last step, which stands for an actor's next one.
+    pub fn announce(&mut self, actor: &str, label: String) {
+        let lane = self.lanes.iter().position(|lane| lane == actor);
+        self.question = lane.map(|lane| Question { steps: self.steps.len(), asked: Asked { lane, label } });
     }
 
     /// The number of steps that are drawn before the answer. Without a cut none is, so that nothing is given away.
@@ -76,24 +95,34 @@ impl RunPicture {
 
     /// Renders the first `shown` steps.
     pub fn view(&self, shown: usize) -> AnyView {
-        self.render(Playback { shown, asked: None })
+        render(self.timeline(Playback { shown, asked: None, is_in_card: true }))
     }
 
     /// Renders the steps before the question, and a chip for the step that it asks about.
     pub fn view_of_question(&self) -> AnyView {
         let asked = self.question.as_ref().map(|question| question.asked.clone());
-        self.render(Playback { shown: self.steps_before_question(), asked })
+        render(self.timeline(Playback { shown: self.steps_before_question(), asked, is_in_card: true }))
     }
 
-    fn render(&self, playback: Playback) -> AnyView {
-        let timeline = Timeline {
+    /// Renders all steps and the announced one, across the page. The latest steps of an unfinished run never fold.
+    pub fn view_across_page(&self, is_unfinished: bool) -> AnyView {
+        let asked = self.question.as_ref().map(|question| question.asked.clone());
+        let playback = Playback { shown: self.steps.len(), asked, is_in_card: false };
+        render(Timeline { is_unfinished, ..self.timeline(playback) })
+    }
+
+    fn timeline(&self, playback: Playback) -> Timeline {
+        Timeline {
             level: self.levels.first().cloned(),
             more_levels: self.levels.iter().skip(1).cloned().collect(),
             playback: Some(playback),
             ..Timeline::new(self.lanes.clone(), self.steps.iter().zip(1..).map(moment).collect())
-        };
-        view! { <div class="run-picture"><TimelineView timeline /></div> }.into_any()
+        }
     }
+}
+
+fn render(timeline: Timeline) -> AnyView {
+    view! { <div class="run-picture"><TimelineView timeline /></div> }.into_any()
 }
 
 fn moment((step, number): (&Step, usize)) -> Moment {

@@ -1,6 +1,6 @@
 //! Draws a run as a timeline: a lane for each actor, arrows for messages, and the wrong value as a line.
 //!
-//! Lessons and labs use it for small runs; `interleave test`, exercises and challenges for runs with messages or three
+//! Lessons, votes, challenges and labs use it for small runs; `interleave test` and exercises for runs with messages or three
 //! actors. Its steps are radio buttons, so a step can be selected in a page without scripts.
 //! Its style is `style/parts/timeline.css`.
 
@@ -14,7 +14,6 @@ mod view;
 
 use serde::{Deserialize, Serialize};
 
-pub(crate) use self::view::LATEST;
 pub use self::view::TimelineView;
 use super::step_view::Line;
 
@@ -46,6 +45,8 @@ pub(crate) struct Playback {
     pub shown: usize,
     /// The chip that follows them.
     pub asked: Option<Asked>,
+    /// Whether the picture stands in a card, and so has less than the page's width.
+    pub is_in_card: bool,
 }
 
 /// A chip that stands for the step that a question asks about.

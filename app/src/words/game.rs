@@ -1,14 +1,13 @@
 //! Holds the texts of a challenge's own page.
 
-pub mod labels;
-
 use lab::catalog::Catalog;
 use lab::challenge::{Challenge, ChallengeResult, Goal, Means};
+use lab::event::{Effect, Entry, Event};
 use lab::names::RESERVATIONS;
 use lab::spec::{FaultKind, Spec};
 use lab::verdict::{Ruling, Verdict};
 
-use super::challenge::{caveat, outcome};
+use super::challenge::outcome;
 use super::units::count;
 use super::{capital, hand};
 
@@ -38,8 +37,11 @@ pub const TRY: &str = "Replay with this choice";
 
 pub const PLAN: &str = "What each actor does";
 pub const ALL_STEPS: &str = "All steps";
-pub const EVENTS_APPLIED: &str = "events applied";
-pub const LATEST_EVENT: &str = "latest event";
+pub const NO_ROWS: &str = "No row is committed yet.";
+pub const NEXT: &str = "next";
+pub const GOAL: &str = "Goal: ";
+pub const TAUGHT: &str = "From the lessons so far";
+pub const NOT_TAUGHT: &str = "More strategies";
 
 pub const IS_PAUSED: &str = "is paused; Step waits until it resumes";
 pub const IS_IDLE: &str = "is idle; Step waits for its next poll";
@@ -71,6 +73,41 @@ pub fn how(means: Means) -> &'static str {
     }
 }
 
+/// One of the values that a challenge is about.
+pub fn value(name: &str, column: &str, value: &str) -> String {
+    format!("{} = {value}", [name, column].join(" ").trim_end())
+}
+
+/// The committed values, after the goal.
+pub fn so_far(values: &[String]) -> String {
+    if values.is_empty() { String::new() } else { format!("So far: {}.", values.join("; ")) }
+}
+
+/// The result of a step that was executed once, or several times in a row.
+pub fn result(executions: &[&Entry]) -> Option<String> {
+    let amount = |entry: &&Entry| match &entry.event {
+        Event::Read { found: Some(found), .. } => Some(found.amount.to_string()),
+        _ => None,
+    };
+    Some(match &executions.last()?.event {
+        Event::Read { found: Some(_), .. } => {
+            format!("got {}", Vec::from_iter(executions.iter().filter_map(amount)).join(", "))
+        }
+        Event::Delivered { message, .. } => format!("got {}", message.id.rsplit('.').next()?),
+        Event::CallAnswered { status, .. } => format!("got {status}"),
+        Event::Looked { found: Some(_), .. } => "1 row".to_owned(),
+        Event::Looked { .. }
+        | Event::Conflict { .. }
+        | Event::Fenced { .. }
+        | Event::Stored { effect: Effect::Unchanged, .. } => "0 rows".to_owned(),
+        Event::Blocked { .. } | Event::Queued { .. } => "waits".to_owned(),
+        Event::LeaseRefused { .. } => "refused".to_owned(),
+        Event::EngineRefused { code, .. } => format!("error {code}"),
+        Event::Crashed => "crashed".to_owned(),
+        _ => return None,
+    })
+}
+
 /// A challenge's position.
 pub fn place(number: usize, all: usize) -> String {
     format!("Challenge {number} of {all}")
@@ -98,7 +135,12 @@ pub fn ending(
     let sentence = outcome(challenge, result, found(&challenge.invariant), title);
     match result {
         ChallengeResult::Solved => {
-            sentence + &challenge.caveat(spec, catalog).map(|premises| caveat(&premises)).unwrap_or_default()
+            let flawed = |premises| {
+                format!(
+                    "Solved: every invariant held here. But this choice breaks in another case: {premises}."
+                )
+            };
+            challenge.caveat(spec, catalog).map_or(sentence, flawed)
         }
         ChallengeResult::Broke(name) => {
             format!("Not yet. \u{201c}{}\u{201d} is broken: {}.", title(name), found(name))

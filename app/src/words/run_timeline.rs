@@ -90,3 +90,18 @@ pub(crate) fn asked(run: &Run<'_>, entry: Option<&Entry>) -> String {
     };
     format!("{}: ?", label.text())
 }
+
+/// The label of any step, including those that a picture usually leaves out.
+pub(crate) fn any_step(run: &Run<'_>, entry: &Entry) -> Label {
+    match (&entry.event, step_name(entry)) {
+        (Event::Read { row, .. }, _) if !run.rows.contains(&row) => {
+            Label::new(format!("reads {}", row.key), "")
+        }
+        (Event::Wrote { row, .. }, _) if !run.rows.contains(&row) => {
+            Label::new(format!("writes {}", row.key), "")
+        }
+        (Event::OperationBegan { .. }, "accept") => Label::new("accepts", ""),
+        (Event::OperationEnded { .. }, "respond") => Label::new("responds", ""),
+        (_, name) => label(run, entry).unwrap_or_else(|| Label::new(name, "")),
+    }
+}

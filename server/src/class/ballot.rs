@@ -29,6 +29,8 @@ pub struct Question {
     pub picture: View,
     /// The HTML of the run's beginning, if it has any. It is drawn on first use and shared by all copies of the question.
     pub(super) preview: Arc<OnceCell<Option<String>>>,
+    /// The HTML of the pictures that play the rest of a lesson's run. They too are drawn once.
+    pub(super) frames: Arc<OnceCell<Vec<String>>>,
     /// The question and its answers, if they are a lesson's. Otherwise the answers are those of [`Guess::ALL`].
     pub(super) lesson: Option<Arc<LessonQuestion>>,
     /// The index of the lesson's answer that the run's journal confirms. It is read once.
@@ -78,6 +80,11 @@ impl Question {
         self.shown_result.is_some()
     }
 
+    /// Whether the run is played on the voting page. A lab's run, or one with another diagram, opens its own page.
+    pub(super) fn plays_in_place(&self) -> bool {
+        self.lesson.is_some() && self.picture == View::Lanes
+    }
+
     /// Whether the question still accepts votes.
     pub fn is_open(&self) -> bool {
         self.runs.is_empty()
@@ -124,6 +131,7 @@ impl Ballot {
             spec,
             picture,
             preview: Arc::default(),
+            frames: Arc::default(),
             lesson: lesson.map(Arc::new),
             confirmed: Arc::default(),
             votes: BTreeMap::new(),

@@ -38,6 +38,8 @@ struct SavedClass {
     keys: Keys,
     /// The title of the talk, and the number of its current stop.
     talk: Option<(String, usize)>,
+    /// The title of that stop, which finds it again after the talk was edited. Older files lack it.
+    stop_title: Option<String>,
     room: SavedRoom,
 }
 
@@ -83,11 +85,16 @@ impl ClassFile {
 
     /// Brings back the guests and, unless the talk is another, its stop. An open question starts without votes.
     pub fn restore(&mut self, state: &AppState) {
-        let Some(SavedClass { talk, room, .. }) = self.earlier.take() else { return };
+        let Some(SavedClass { talk, stop_title, room, .. }) = self.earlier.take() else { return };
         state.room.restore(room);
         let is_same_talk =
             talk.as_ref().map(|(title, _)| title) == state.talk.as_ref().map(|talk| &talk.title);
-        let stop = talk.filter(|_| is_same_talk).map_or(0, |(_, stop)| stop);
+        let stop = match (talk, &state.talk) {
+            (Some((_, number)), Some(current)) if is_same_talk => {
+                current.saved_stop(number, stop_title.as_deref())
+            }
+            _ => 0,
+        };
         state.talk_stop.store(stop, Ordering::Relaxed);
         let activity = state.room.activity();
         let question = clock::current_stop(state).filter(|stop| stop.ask);
@@ -133,6 +140,7 @@ fn snapshot(state: &AppState) -> Option<SavedClass> {
         version: VERSION,
         keys: state.share.as_ref()?.keys(),
         talk: state.talk.as_ref().map(|talk| (talk.title.clone(), state.talk_stop.load(Ordering::Relaxed))),
+        stop_title: clock::current_stop(state).map(|stop| stop.title.clone()),
         room: state.room.saved(),
     })
 }

@@ -6,6 +6,7 @@ use axum::http::Uri;
 use lab::catalog::{Catalog, EngineCard};
 use lab::lesson::LessonPart;
 use lab::query::workbench_address;
+use lab::shop::scenes::SceneSpec;
 use lab::shop::{ORDERS_PER_S, Protection, Protections, ProtectionsPatch, REPLICAS, SHOP_BROKER_PORT};
 use lab::spec::Spec;
 
@@ -39,6 +40,9 @@ pub(super) fn query_value(link: &str, key: &str) -> Option<String> {
 pub(super) struct LessonQuestion {
     /// The address that selects it.
     pub link: String,
+    /// The lesson's name, and the question's number in it, from 1.
+    pub lesson: String,
+    pub number: usize,
     pub part: LessonPart,
 }
 
@@ -55,12 +59,13 @@ pub(super) fn vote_at(link: &str, catalog: &Catalog) -> Result<(Spec, Option<Les
     let lesson = lesson.ok_or_else(|| format!("there is no lesson {:?}.", clip(name)))?;
     let number = query_value(link, PART).unwrap_or_else(|| "1".to_owned());
     let index = number.parse::<usize>().ok().and_then(|number| number.checked_sub(1));
-    let part = index.and_then(|index| lesson.parts.get(index)).ok_or_else(|| {
+    let (index, part) = index.and_then(|index| Some((index, lesson.parts.get(index)?))).ok_or_else(|| {
         format!("{PART} is {:?}; it must be a whole number from 1 to {}.", clip(&number), lesson.parts.len())
     })?;
     // The teacher starts the run from a lab's page, and only a run with the same spec answers the question.
     let spec = spec_of(&workbench_address(&part.spec, catalog), catalog)?;
-    Ok((spec, Some(LessonQuestion { link: format!("{LESSONS}{name}?{PART}={number}"), part: part.clone() })))
+    let link = format!("{LESSONS}{name}?{PART}={number}");
+    Ok((spec, Some(LessonQuestion { link, lesson: name.to_owned(), number: index + 1, part: part.clone() })))
 }
 
 /// Returns the spec that the lab page at this address would run.
@@ -121,7 +126,7 @@ pub(super) fn link_problem(link: &str, catalog: &Catalog) -> Option<String> {
     }
 }
 
-/// Checks the protections, the traffic and the engines in a dashboard's address.
+/// Checks the scene, the protections, the traffic and the engines in a dashboard's address.
 fn check_dashboard(link: &str, catalog: &Catalog) -> Result<(), String> {
     let uri: Uri = link.trim().parse().map_err(|_| "That is not a valid address.".to_owned())?;
     let Query(pairs) =
@@ -136,6 +141,13 @@ fn check_dashboard(link: &str, catalog: &Catalog) -> Result<(), String> {
         } else if key == "orders_per_s" {
             if !value.parse::<u64>().is_ok_and(|rate| ORDERS_PER_S.contains(&rate)) {
                 return wrong(format!("a whole number from 0 to {}", ORDERS_PER_S.end()));
+            }
+        } else if key == "scene" {
+            if !value.is_empty() && SceneSpec::named(value).is_none() {
+                return wrong(format!(
+                    "one of {}",
+                    Vec::from_iter(SceneSpec::all().map(|scene| scene.name)).join(", ")
+                ));
             }
         } else if key == "replicas" {
             if !value.parse::<u64>().is_ok_and(|replicas| REPLICAS.contains(&replicas)) {

@@ -49,7 +49,7 @@ const FROM_DESK: &str = "desk";
 /// The pages that have a presentation mode.
 const PRESENTABLE_PAGES: [&str; 4] = ["/labs/", "/runs/", "/compare?", "/dashboard"];
 /// The top-level pages, without the slash.
-const PAGES: [&str; 19] = [
+const PAGES: [&str; 20] = [
     "",
     "dashboard",
     "sql",
@@ -60,6 +60,7 @@ const PAGES: [&str; 19] = [
     "glossary",
     "labs",
     "lessons",
+    "summary",
     "challenges",
     "exercises",
     "runs",
@@ -70,6 +71,8 @@ const PAGES: [&str; 19] = [
     "class",
     "talk",
 ];
+/// The titles of the workshop's stops that did not exist when classes were saved without their stop's title.
+const LATER_STOPS: [&str; 2] = ["The room steps the race", "The same crash in a running shop"];
 const KEYS: &str = include_str!("keys.js");
 
 /// A talk: a list of pages to present, with notes.
@@ -121,6 +124,19 @@ impl Talk {
             let name = path_of(&stop.link).strip_prefix(EXERCISES).filter(|name| !name.is_empty())?;
             exercises.get(name).is_none().then(|| format!("there is no exercise {name:?}."))
         })
+    }
+
+    /// The number that the stop of a saved class has now.
+    pub(super) fn saved_stop(&self, number: usize, title: Option<&str>) -> usize {
+        let Some(index) = number.checked_sub(1) else { return 0 };
+        let stops = self.stops.iter().zip(1_usize..);
+        let found = match title {
+            Some(title) => {
+                stops.filter(|(stop, _)| stop.title == title).min_by_key(|(_, now)| now.abs_diff(number))
+            }
+            None => stops.filter(|(stop, _)| !LATER_STOPS.contains(&stop.title.as_str())).nth(index),
+        };
+        found.map_or(number, |(_, now)| now)
     }
 
     fn report(&self, problem: impl Fn(&Stop) -> Option<String>) -> Vec<String> {
@@ -422,6 +438,19 @@ mod tests {
             matches!(&problems[..], [only] if only.starts_with("stop 2") && only.contains("inbx")),
             "{problems:?}"
         );
+    }
+
+    #[test]
+    fn saved_class_continues_at_the_same_stop() {
+        let talk = Talk::read("workshop".as_ref()).unwrap();
+        let link = |number, title| talk.stops[talk.saved_stop(number, title) - 1].link.as_str();
+        assert_eq!(
+            [5, 10, 22].map(|number| link(number, None)),
+            ["/room/syntax", "/room/break", "/room/ending"]
+        );
+        assert_eq!(link(3, Some("Break")), "/room/break");
+        assert_eq!(link(5, Some("A deleted stop")), "/room/syntax");
+        assert_eq!(talk.saved_stop(0, None), 0);
     }
 
     #[test]

@@ -4,6 +4,8 @@ mod preview;
 mod views;
 mod wording;
 
+use std::time::Duration;
+
 use app::state::draft::{PICTURE_KEY, PRESENTED};
 use axum::Router;
 use axum::extract::{Form, RawQuery, State};
@@ -11,6 +13,7 @@ use axum::http::HeaderMap;
 use axum::response::{Html, IntoResponse, Redirect, Response};
 use axum::routing::{get, post};
 use engine::Priority;
+use lab::spec::{Pace, Spec};
 use lab::wire::{View, ViewState};
 use leptos::prelude::*;
 use serde::Deserialize;
@@ -47,8 +50,13 @@ pub(super) const FROM_WELCOME: &str = "from=class";
 const ASK: &str = "/room/ask";
 /// Redirects the teacher to the run that answers the question.
 const SEE: &str = "/room/answer";
-/// Starts that run from the teacher's desk.
+/// Starts that run.
 const RUN: &str = "/room/run";
+/// The query of a run that is started on the voting page, and not on the teacher's desk.
+const FROM_WALL: &str = "from=vote";
+/// How often, and at which interval, Run looks for its verdict. The pages' own polling finds a later one.
+const VERDICT_POLLS_MAX: u32 = 40;
+const VERDICT_INTERVAL: Duration = Duration::from_millis(50);
 /// Redirects to the current question.
 pub(super) const QUESTION: &str = "/room/question";
 /// The title of a question.
@@ -74,10 +82,7 @@ struct QuestionForm {
 /// The routes, which return 404 unless the server is shared.
 pub(super) fn routes() -> Router<AppState> {
     let teachers = Router::new().route(SEE, get(see_run)).route(QUESTION, get(see_question));
-    teachers
-        .route(RUN, post(run_from_desk))
-        .route(ASK, get(choose).post(ask))
-        .route(VOTE, get(show).post(vote))
+    teachers.route(RUN, post(start_run)).route(ASK, get(choose).post(ask)).route(VOTE, get(show).post(vote))
 }
 
 /// The voting page, for participants and the teacher. A following screen is redirected when the leader moves on.
@@ -131,18 +136,30 @@ pub(super) async fn render(
         return Ok((TITLE, body.into_any()));
     };
     let run = answer(state, &question).await?;
-    if !is_teacher && is_withheld(state, &question) {
-        let own_vote = voter_id(headers).and_then(|voter| question.choice(&voter));
-        return Ok((TITLE, views::awaiting_result(&question, own_vote)));
+    let frames = preview::frames(&state.lab, &question, run.as_ref()).await?;
+    if is_withheld(state, &question) {
+        let is_running = run.as_ref().is_some_and(|it| it.run.verdict.is_none());
+        if (is_teacher || follows(query)) && question.plays_in_place() && (is_running || !frames.is_empty()) {
+            return Ok((TITLE, (views::playing(&question, frames), navigation).into_any()));
+        }
+        if !is_teacher {
+            let own_vote = voter_id(headers).and_then(|voter| question.choice(&voter));
+            return Ok((TITLE, views::awaiting_result(&question, own_vote)));
+        }
     }
     let is_answered = run.as_ref().is_some_and(|run| run.right.is_some());
     let catalog = state.lab.catalog();
+    let drawn = if question.is_open() {
+        preview::beginning(&state.lab, &question).await
+    } else {
+        frames.last().map(String::as_str)
+    };
     let about = match &question.lesson {
-        Some(lesson) => views::paragraphs(if is_answered { &lesson.part.after } else { &lesson.part.text }),
-        None if question.is_open() => {
-            let drawn = question.preview.get_or_init(|| preview::draw(&state.lab, &question.spec)).await;
-            views::situation(&question.spec, drawn.as_deref(), &catalog)
+        Some(lesson) => {
+            let text = views::paragraphs(if is_answered { &lesson.part.after } else { &lesson.part.text });
+            (text, drawn.map(views::picture)).into_any()
         }
+        None if question.is_open() => views::situation(&question.spec, drawn, &catalog),
         None => views::about(&question.spec, &catalog),
     };
     // Nobody can answer before they have read the setup. A result comes first, so that it is visible without scrolling.
@@ -164,7 +181,9 @@ pub(super) async fn render(
             view! { <div class="wall follows" data-open=question.is_open()>{setup}{vote}{count}{about}{instructions}</div> }
                 .into_any()
         } else {
-            let previous = previous_result(state, &voter).await?;
+            // Under an open vote, an earlier answer would read as this one's. A talk shows each result in its turn.
+            let shows_previous = is_answered && state.talk.is_none();
+            let previous = if shows_previous { previous_result(state, &voter).await? } else { None };
             view! { <div class="voting">{setup}{vote}{about}{previous}</div> }.into_any()
         }
     };
@@ -173,7 +192,8 @@ pub(super) async fn render(
 
 /// Whether the projector still shows a talk's run. The phones get the answer when the teacher presses Next.
 fn is_withheld(state: &AppState, question: &Question) -> bool {
-    let is_at_run = state.room.activity().kind == Kind::Vote && !state.lead.is_at(VOTE);
+    let plays_here = question.plays_in_place() && question.votes() > 0;
+    let is_at_run = state.room.activity().kind == Kind::Vote && (plays_here || !state.lead.is_at(VOTE));
     state.talk.is_some() && is_at_run && !question.is_open() && !question.is_revealed()
 }
 
@@ -245,14 +265,44 @@ pub(super) fn run_button(state: &AppState) -> Option<AnyView> {
 }
 
 /// Closes the vote, starts its run, and shows that on the projector.
-async fn run_from_desk(State(state): State<AppState>, headers: HeaderMap) -> Result<Redirect, ApiError> {
+async fn start_run(
+    State(state): State<AppState>,
+    RawQuery(query): RawQuery,
+    headers: HeaderMap,
+) -> Result<Redirect, ApiError> {
     require_teacher(&state, &headers)?;
-    if let Some(question) = open_question(&state) {
-        let run = state.lab.start_as(Priority::First, question.spec).await?;
-        lead(&state, &headers, &run);
-        state.room.move_projector(lead_to_run(&state, &run.id, question.picture));
+    let is_from_wall = query.as_deref() == Some(FROM_WALL);
+    // The voting page also offers to repeat a run that gave no result.
+    let question = if is_from_wall {
+        state.ballot.question().filter(Question::takes_runs)
+    } else {
+        open_question(&state)
+    };
+    match question {
+        Some(question) if question.plays_in_place() => play_in_place(&state, question.spec).await?,
+        Some(question) => {
+            let run = state.lab.start_as(Priority::First, question.spec).await?;
+            lead(&state, &headers, &run);
+            state.room.move_projector(lead_to_run(&state, &run.id, question.picture));
+        }
+        None => {}
     }
-    Ok(Redirect::to(ROOM))
+    Ok(Redirect::to(if is_from_wall { VOTE } else { ROOM }))
+}
+
+/// Makes the run at full speed, because the voting page plays it at its own.
+async fn play_in_place(state: &AppState, spec: Spec) -> Result<(), ApiError> {
+    let run = state.lab.start_as(Priority::First, Spec { pace: Pace::Instant, ..spec }).await?;
+    state.ballot.started(&run.spec, &run.id);
+    for _ in 0..VERDICT_POLLS_MAX {
+        if state.lab.run(&run.id).await?.is_none_or(|run| run.state.is_over()) {
+            break;
+        }
+        tokio::time::sleep(VERDICT_INTERVAL).await;
+    }
+    state.lead.to_vote();
+    state.room.announce();
+    Ok(())
 }
 
 /// The first run with a result, or else the latest run that still exists.

@@ -4,6 +4,7 @@
 //! interactive.
 
 use lab::catalog::{Catalog, GuaranteeValue, ScenarioCard, StrategyCard};
+use lab::challenge::Means;
 use lab::spec::Spec;
 
 /// The teaching material that a page needs.
@@ -43,15 +44,15 @@ pub(super) fn excerpt(all: &Catalog, lab: Option<&str>, course: Course<'_>) -> C
     catalog
 }
 
-/// Gives an excerpt the source of a challenge's strategy, which the challenge's page shows.
-pub(super) fn add_challenge_source(excerpt: &mut Catalog, all: &Catalog, challenge: &str) {
-    let Some(spec) = all.challenge(challenge).map(|challenge| &challenge.spec) else { return };
-    for (card, whole) in excerpt.strategies.iter_mut().zip(&all.strategies) {
-        if card.name == spec.strategy && card.scenarios.contains(&spec.scenario) {
-            card.source.clone_from(&whole.source);
-        }
+/// Gives an excerpt the lessons with their questions about a challenge's scenario, if the challenge offers strategies.
+pub(super) fn add_challenge_lessons(excerpt: &mut Catalog, all: &Catalog, challenge: &str) {
+    let Some(challenge) = all.challenge(challenge).filter(|it| it.means == Means::Strategy) else { return };
+    excerpt.lessons.clone_from(&all.lessons);
+    for lesson in &mut excerpt.lessons {
+        lesson.parts.retain(|part| part.spec.scenario == challenge.spec.scenario);
     }
 }
+pub(super) use add_challenge_lessons as add_challenge_source;
 
 /// Returns a replacement for a classic failure whose database is unavailable: a counterexample on an available
 /// database, with the same workload if possible.

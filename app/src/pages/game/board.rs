@@ -9,9 +9,13 @@ use lab::spec::Spec;
 use lab::verdict::{Judgement, Ruling};
 use leptos::prelude::*;
 
+use crate::parts::run_timeline::{Emphasis, Focus, RunPicture};
 use crate::sql::{Weight, explaining_rows};
 use crate::state::replay::Replay;
 use crate::words::{game as words, hand};
+
+/// With more actors than this, the cards of those that cannot move fold up.
+const UNFOLDED_MAX: usize = 3;
 
 /// A run at a moment when it waits for the player, or has ended. The page keeps showing one while the next run starts.
 #[derive(Debug, Clone, Default, PartialEq)]
@@ -136,6 +140,29 @@ impl Board {
     /// The number of steps.
     pub fn steps(&self) -> usize {
         self.moves.iter().filter(|made| made.step.is_some()).count()
+    }
+
+    /// Whether an actor's card makes room for those of the actors that can move.
+    pub fn is_folded(&self, column: usize) -> bool {
+        let is_crowded = self.actors.len() > UNFOLDED_MAX && self.ending.is_none();
+        is_crowded && self.actors.get(column).is_some_and(|actor| !actor.can_step)
+    }
+
+    /// Draws the run. While it goes on, each step has a chip; at its end, only those that explain the result.
+    /// `whole` is any finished run of the same strategy.
+    pub fn picture(&self, whole: &[Entry], catalog: &Catalog) -> RunPicture {
+        if self.ending.is_some() {
+            let is_about_order = self.invariant == "order-kept-per-key";
+            let focus = if is_about_order { Focus::WHOLE.with(&["delivered"]) } else { Focus::WHOLE };
+            return RunPicture::of(&self.entries, &focus, Some(catalog));
+        }
+        let mut picture =
+            RunPicture::of_beginning(&self.entries, whole, &Focus::WHOLE.about(Emphasis::EveryStep), None);
+        let movable = Vec::from_iter(self.actors.iter().filter(|actor| actor.can_step));
+        if let [only] = movable[..] {
+            picture.announce(&only.name, words::NEXT.to_owned());
+        }
+        picture
     }
 
     /// Returns a finished run as it was after some of its steps. Only the actor that moved next can step.

@@ -2,11 +2,16 @@
 
 use lab::catalog::{Catalog, Setting, StrategyCard};
 use lab::challenge::{Challenge, Means};
+use lab::names::STOCK;
+use lab::shop::Protection;
+use lab::shop::scenes::SceneSpec;
 use lab::spec::Spec;
 use leptos::prelude::*;
 
 use super::state::Game;
+use crate::pages::path::{Kind, LearningPath};
 use crate::parts::widgets::{Button, option};
+use crate::platform::embedded;
 use crate::platform::reactive::{Each, flag};
 use crate::words::game as words;
 
@@ -28,7 +33,7 @@ pub fn Options(game: Game) -> impl IntoView {
     };
     let play = Button::new("game-try", words::TRY).primary().enabled(flag(move || !game.is_busy()));
     view! {
-        <div class="game-options panel" id=OPTIONS tabindex="-1">
+        <div class="game-options" id=OPTIONS tabindex="-1">
             {fields}
             {play.on_press(move || game.try_spec(chosen.get_untracked()))}
         </div>
@@ -38,13 +43,20 @@ pub fn Options(game: Game) -> impl IntoView {
 #[component]
 fn StrategyField(game: Game, chosen: RwSignal<Spec>) -> impl IntoView {
     let given = chosen.get_untracked();
-    let (options, specs): (Vec<AnyView>, Vec<Spec>) = game.shelf.with_value(|catalog| {
-        let offer = |card: &StrategyCard| {
-            let spec = with_strategy(&given, card, catalog)?;
-            Some((option(card.name.clone(), card.title.clone(), card.name == given.strategy), spec))
-        };
-        catalog.strategies_of(&given.scenario).filter_map(offer).unzip()
+    let taught =
+        game.challenge.with_value(|challenge| game.shelf.with_value(|catalog| taught(challenge, catalog)));
+    let (mut known, mut others, mut specs) = (Vec::new(), Vec::new(), Vec::new());
+    game.shelf.with_value(|catalog| {
+        for card in catalog.strategies_of(&given.scenario) {
+            let Some(spec) = with_strategy(&given, card, catalog) else { continue };
+            let group = if taught.contains(&card.name) { &mut known } else { &mut others };
+            group.push(option(card.name.clone(), card.title.clone(), card.name == given.strategy));
+            specs.push(spec);
+        }
     });
+    let groups = [(words::TAUGHT, known), (words::NOT_TAUGHT, others)].into_iter();
+    let groups = groups.filter(|(_, options)| !options.is_empty());
+    let options = groups.map(|(label, options)| view! { <optgroup label=label>{options}</optgroup> }).each();
     let choose = move |event| {
         let name = event_target_value(&event);
         if let Some(spec) = specs.iter().find(|spec| spec.strategy == name) {
@@ -69,14 +81,32 @@ fn StageField(stage: Setting, chosen: RwSignal<Spec>) -> impl IntoView {
         stage.words.iter().map(|word| option(word.name.clone(), word.title.clone(), word.name == given));
     let (options, label) = (options.each(), stage.label.clone());
     let (id, name) = (format!("game-{}", stage.name), stage.name.clone());
+    let (label_id, testid) = (id.clone(), id.clone());
     let choose = move |event| {
         let value = stage.value(&event_target_value(&event));
         chosen.update(|spec| spec.workload.extend(value.map(|value| (stage.name.clone(), value))));
     };
     view! {
-        <label for=id.clone()>{label}</label>
-        <select id=id.clone() name=name data-testid=id.clone() on:change=choose>{options}</select>
+        <div class="game-stage">
+            <label for=label_id>{label}</label>
+            <select id=id name=name data-testid=testid on:change=choose>{options}</select>
+        </div>
     }
+}
+
+/// The names of the strategies that a learner has met before a challenge, in the lessons' questions and scenes.
+fn taught(challenge: &Challenge, catalog: &Catalog) -> Vec<String> {
+    let path: LearningPath = embedded::read().unwrap_or_default();
+    let step = path.steps.iter().find(|step| step.kind == Kind::Challenge && step.name == challenge.name);
+    let lessons = step.map_or(0, |step| step.topic + 1);
+    let mut names = vec![challenge.spec.strategy.clone()];
+    for lesson in catalog.lessons.iter().take(lessons) {
+        names.extend(lesson.parts.iter().map(|part| part.spec.strategy.clone()));
+        if let Some(scene) = SceneSpec::of_lesson(&lesson.name).filter(|_| challenge.spec.scenario == STOCK) {
+            names.extend(scene.sides.iter().map(|side| side.protections.value(Protection::Stock).to_owned()));
+        }
+    }
+    names
 }
 
 /// Returns the spec with another strategy, on another database if it needs one; `None` if this server cannot run it.

@@ -1,14 +1,18 @@
-//! Turns a challenge's board into what the step view draws: its lines and the rows.
+//! Shows what has happened in a challenge: the timeline, the rows, and the list of all steps.
 
 use std::collections::BTreeMap;
 
 use lab::event::{Entry, Event, Fields, RowRef};
 use lab::tables::{Tables, key_of};
+use leptos::prelude::*;
 use script_report::Table;
 
 use super::board::{Board, Move, MoveKind};
+use super::state::Game;
 use super::subject::{self, text};
-use crate::parts::step_view::{Grid, Kind, Line, Rows, State, Trace};
+use crate::parts::step_view::{Grid, Kind, Line, Rows, State, StepView, Trace};
+use crate::platform::browser;
+use crate::platform::reactive::piece;
 use crate::words::game as words;
 
 /// Columns that only the checks and other strategies read.
@@ -30,9 +34,65 @@ const BOOKKEEPING: [&str; 15] = [
     "previous_version",
 ];
 
+/// The id of the element that follows the timeline.
+const END: &str = "game-end";
+
 type Row = (RowRef, Fields);
 
-pub fn trace(board: &Board) -> Trace {
+/// The timeline. On a phone it grows downwards, and the page follows it.
+#[component]
+pub fn Race(game: Game) -> impl IntoView {
+    Effect::new(move || {
+        if game.board.with(|board| !board.moves.is_empty()) {
+            browser::scroll_soon(END, false);
+        }
+    });
+    let timeline = piece(move || {
+        let is_unfinished = game.board.with(|board| board.ending.is_none());
+        game.picture.get().view_across_page(is_unfinished)
+    });
+    let how = words::how(game.challenge.with_value(|challenge| challenge.means));
+    let invitation = piece(move || {
+        game.board
+            .with(|board| board.moves.is_empty())
+            .then(|| view! { <p class="step-invitation">{how}</p> })
+    });
+    let latest = move || game.board.with(|board| board.moves.last().map(|last| last.sentence.clone()));
+    view! {
+        <section class="game-race panel" aria-label=words::MOVES data-testid="game-moves">
+            {timeline}
+            {invitation}
+            <p class="visually-hidden" aria-live="polite">{latest}</p>
+            <div id=END></div>
+        </section>
+    }
+}
+
+#[component]
+pub fn CommittedRows(game: Game) -> impl IntoView {
+    let tables = piece(move || match game.board.with(rows) {
+        Some(rows) => rows.view(),
+        None => view! { <p class="quiet">{words::NO_ROWS}</p> }.into_any(),
+    });
+    view! { <div class="step-view game-rows">{tables}</div> }
+}
+
+/// Each step with its sentence and its SQL, between the first and the final rows.
+#[component]
+pub fn AllSteps(game: Game) -> impl IntoView {
+    piece(move || {
+        let (setup, trace) = game.board.with(|board| (board.setup.clone(), trace(board)));
+        let final_rows = game.board.with(|board| board.ending.as_ref().map(|ending| ending.rows.clone()));
+        view! {
+            <h2>{words::ALL_STEPS}</h2>
+            <p class="quiet">{setup}</p>
+            <StepView trace label=words::STEPS testid="game-steps" mark_testid="game-evidence" />
+            <p class="quiet">{final_rows}</p>
+        }
+    })
+}
+
+fn trace(board: &Board) -> Trace {
     let mut steps = 0;
     let line = |(index, made): (usize, &Move)| {
         steps += usize::from(made.step.is_some());
@@ -64,9 +124,9 @@ pub fn trace(board: &Board) -> Trace {
     }
 }
 
-/// The committed rows, with the changes of the latest step. A finished run has the judged tables first, with the wrong rows
-/// marked.
-pub fn rows(board: &Board) -> Option<Rows> {
+/// The committed rows, with the changes of the latest step. The judged tables come first, and a finished run has its
+/// wrong rows marked.
+fn rows(board: &Board) -> Option<Rows> {
     let now = tables(&board.entries);
     let latest = board.moves.iter().rfind(|made| made.step.is_some()).filter(|_| board.ending.is_none());
     let before = tables(latest.map_or(&board.entries, |latest| &board.entries[..latest.entry]));
@@ -77,9 +137,9 @@ pub fn rows(board: &Board) -> Option<Rows> {
     };
     let mut rows = Rows::after_step(board.steps(), &[], None);
     rows.grids = now.iter().map(grid).collect();
+    let judged = subject::tables(board);
+    rows.grids.sort_by_key(|grid| judged.iter().position(|name| *name == grid.name).unwrap_or(judged.len()));
     if let Some(ending) = &board.ending {
-        let judged = subject::tables(board);
-        rows.grids.sort_by_key(|grid| !judged.contains(&grid.name.as_str()));
         let missing = judged.iter().filter(|name| ending.anomaly.is_some() && !now.contains_key(**name));
         rows.missing = missing.map(|name| words::no_row(name)).collect();
     }

@@ -5,10 +5,11 @@
 use lab::event::{Entry, Event, Sql};
 use leptos::prelude::*;
 
-use super::board::Actor;
+use super::board::{Actor, Board};
 use super::state::Game;
 use crate::parts::step_view::colour;
-use crate::platform::reactive::Each;
+use crate::platform::browser;
+use crate::platform::reactive::{Each, piece};
 use crate::sql::{Weight, explaining_rows};
 use crate::words::game as words;
 
@@ -25,6 +26,12 @@ struct Planned {
     label: String,
     table: Option<String>,
     statements: Vec<Vec<(Weight, String)>>,
+}
+
+impl Planned {
+    fn is(&self, step: Option<&str>) -> bool {
+        step.is_some_and(|step| label_of(step) == self.label)
+    }
 }
 
 fn label_of(step: &str) -> &str {
@@ -85,37 +92,73 @@ fn templates(statements: &[Sql]) -> Vec<Vec<(Weight, String)>> {
 #[component]
 pub fn Plan(game: Game) -> impl IntoView {
     let roles = Memo::new(move |_| game.with_known_entries(|actors, entries| roles(actors, entries)));
-    let lists = move || {
-        let actors = game.board.with(|board| board.actors.clone());
-        roles.with(|roles| roles.iter().map(|role| list(role, &actors)).each())
-    };
-    view! {
-        <section class="game-plan" aria-labelledby="game-plan" data-testid="game-program">
-            <h2 id="game-plan">{words::PLAN}</h2>
-            <div>{lists}</div>
-        </section>
-    }
+    let cards = piece(move || {
+        let (board, roles) = (game.board.get(), roles.get());
+        (0..board.actors.len()).map(|column| card(&board, column, &roles)).each()
+    });
+    Effect::new(move || {
+        roles.track();
+        for column in 0..game.board.with(|board| board.actors.len()) {
+            browser::reveal_soon(cursor_id(column), 0);
+        }
+    });
+    view! { <section class="game-plan" aria-label=words::PLAN data-testid="game-program">{cards}</section> }
 }
 
-fn list(role: &Role, actors: &[Actor]) -> AnyView {
-    let own = || actors.iter().enumerate().filter(|(_, actor)| role_of(&actor.name) == role.name);
-    let item = |planned: &Planned| {
-        let is_next = |(_, actor): &(usize, &Actor)| {
-            actor.step.as_deref().is_some_and(|step| label_of(step) == planned.label)
-        };
-        let cursor = |(lane, actor): (usize, &Actor)| {
-            view! { <b class="step-cursor" data-lane=colour(lane)>{actor.name.clone()}</b> }
-        };
-        let statement = |fragments: &Vec<(Weight, String)>| {
-            let fragment =
-                |(weight, sql): &(Weight, String)| view! { <span class=weight.class()>{sql.clone()}</span> };
-            view! { <code>{fragments.iter().map(fragment).each()}</code> }
-        };
-        let text = words::planned(&planned.label, planned.table.as_deref());
-        let (cursors, statements) =
-            (own().filter(is_next).map(cursor).each(), planned.statements.iter().map(statement).each());
-        view! { <li><span>{text}</span>{cursors}{statements}</li> }
+fn cursor_id(column: usize) -> String {
+    format!("game-cursor-{column}")
+}
+
+fn card(board: &Board, column: usize, roles: &[Role]) -> AnyView {
+    let actor = &board.actors[column];
+    let role = roles.iter().find(|role| role.name == role_of(&actor.name));
+    let steps = role.map_or(&[][..], |role| &role.steps);
+    let cursor = steps.iter().position(|planned| planned.is(actor.step.as_deref()));
+    let own = Vec::from_iter(
+        board
+            .entries
+            .iter()
+            .filter(|entry| entry.step.is_some() && entry.actor.as_deref() == Some(&actor.name)),
+    );
+    let item = |(index, planned): (usize, &Planned)| {
+        // In a loop, the steps from the cursor on are still to be taken again.
+        let past = if cursor.is_none_or(|cursor| index < cursor) { &own[..] } else { &[] };
+        let is_same = |entry: &&Entry| planned.is(entry.step.as_deref());
+        let mut stretches = past.chunk_by(|one, next| is_same(one) == is_same(next));
+        let taken = stretches.rfind(|stretch| is_same(&stretch[0])).unwrap_or_default();
+        step(planned, taken, (cursor == Some(index)).then(|| cursor_id(column)))
     };
-    let names = Vec::from_iter(own().map(|(_, actor)| actor.name.as_str())).join(", ");
-    view! { <div><h3>{names}</h3><ol>{role.steps.iter().map(item).each()}</ol></div> }.into_any()
+    let (name, items) = (actor.name.clone(), steps.iter().enumerate().map(item).each());
+    let is_folded = board.is_folded(column);
+    view! {
+        <div class="game-card" class:is-folded=is_folded data-lane=colour(column)>
+            <h2>{name}</h2>
+            <ol tabindex="0">{items}</ol>
+        </div>
+    }
+    .into_any()
+}
+
+/// Renders a step. `taken` has its latest executions in a row, whose values and results it then shows.
+fn step(planned: &Planned, taken: &[&Entry], cursor_id: Option<String>) -> AnyView {
+    let state = match taken.last().map(|entry| &entry.event) {
+        Some(Event::Crashed) => "crashed",
+        Some(Event::Blocked { .. } | Event::Queued { .. } | Event::LeaseRefused { .. }) | None => "open",
+        Some(_) => "done",
+    };
+    let statements = match taken {
+        [only] if !only.sql.is_empty() => explaining_rows(&only.sql),
+        _ => planned.statements.clone(),
+    };
+    let statement = |fragments: Vec<(Weight, String)>| {
+        let whole: String = fragments.iter().map(|(_, sql)| sql.as_str()).collect();
+        let fragment = |(weight, sql): (Weight, String)| view! { <span class=weight.class()>{sql}</span> };
+        let fragments = fragments.into_iter().map(fragment).each();
+        view! { <code title=whole>{fragments}</code> }
+    };
+    let text = words::planned(&planned.label, planned.table.as_deref());
+    let result = words::result(taken).map(|result| view! { <b>{result}</b> });
+    let (current, statements) =
+        (cursor_id.is_some().then_some("step"), statements.into_iter().map(statement).each());
+    view! { <li id=cursor_id aria-current=current data-state=state><span>{text}</span>{result}{statements}</li> }.into_any()
 }

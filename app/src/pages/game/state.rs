@@ -14,6 +14,7 @@ use leptos::task::{spawn_local, tick};
 use super::board::{Actor, Board};
 use crate::client::runs;
 use crate::pages::run::start_feed;
+use crate::parts::run_timeline::RunPicture;
 use crate::platform::browser::{self, StoredList};
 use crate::state::CatalogHandle;
 use crate::state::replay::{Connection, Replay};
@@ -35,6 +36,8 @@ pub struct Game {
     pub shelf: CatalogHandle,
     /// What the stepper shows.
     pub board: Memo<Board>,
+    /// The board as a timeline.
+    pub picture: Memo<RunPicture>,
     /// Why the last action failed.
     pub problem: RwSignal<Option<String>>,
     replay: Replay,
@@ -62,14 +65,25 @@ impl Game {
         let board = Memo::new(move |_| {
             latest.with(|latest| revealed.get().map_or_else(|| latest.clone(), |steps| latest.rewound(steps)))
         });
+        let rehearsal = RwSignal::new(Vec::<Entry>::new());
+        let picture = Memo::new(move |_| {
+            let board = board.get();
+            let draw = |whole: &[Entry]| shelf.with_value(|catalog| board.picture(whole, catalog));
+            match revealed.get() {
+                Some(_) => latest.with(|latest| draw(&latest.entries)),
+                None if board.entries.is_empty() => RunPicture::default(),
+                None => rehearsal.with(|rehearsal| draw(rehearsal)),
+            }
+        });
         Self {
             challenge: StoredValue::new(challenge),
             shelf,
             board,
+            picture,
             problem: RwSignal::new(None),
             replay: Replay::default(),
             latest,
-            rehearsal: RwSignal::default(),
+            rehearsal,
             revealed,
             history: RwSignal::default(),
             is_busy: RwSignal::new(true),
@@ -164,14 +178,6 @@ impl Game {
     ) -> T {
         self.rehearsal.with(|rehearsal| {
             self.latest.with(|latest| read(&latest.actors, &mut rehearsal.iter().chain(&latest.entries)))
-        })
-    }
-
-    /// Whether the board is a timeline. Two sessions of SQL read better as columns.
-    pub fn has_timeline(self) -> bool {
-        let spec = self.challenge.with_value(|challenge| challenge.spec.clone());
-        self.shelf.with_value(|catalog| {
-            catalog.scenario(&spec.lab, &spec.scenario).is_some_and(|card| card.messages)
         })
     }
 

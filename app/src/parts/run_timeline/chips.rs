@@ -53,7 +53,12 @@ pub(super) fn draw(run: &Run<'_>, focus: &Focus) -> RunPicture {
         let is_crowded_out = is_crowd && kind == Kind::Read && !is_before_cut(end);
         let is_left_out = is_crowded_out || focus.omits(entry) || is_minor(run, entry);
         let is_drawn = kind == Kind::Fault || focus.adds(entry) || !is_left_out;
-        let Some(label) = words::label(run, entry).filter(|_| is_drawn) else { continue };
+        let label = if focus.emphasis == Some(Emphasis::EveryStep) && entry.step.is_some() {
+            Some(words::any_step(run, entry))
+        } else {
+            words::label(run, entry).filter(|_| is_drawn)
+        };
+        let Some(label) = label else { continue };
         let label = if focus.is_dense() && !is_before_cut(end) { label.brief() } else { label };
         let lane = if is_crowd { usize::from(kind == Kind::Failure) } else { lane(&mut lanes, entry) };
         // A pause has the place of the entry before it.

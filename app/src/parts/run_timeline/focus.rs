@@ -33,6 +33,8 @@ pub(crate) enum Emphasis {
     Batches,
     /// The count of conflicts. All actors share one lane, and their conflicts another.
     Contention,
+    /// Each step of an actor, however minor, because a player has pressed a button for it.
+    EveryStep,
     /// The latest holder of the lease.
     Holder,
     /// The unsent rows of the outbox.

@@ -8,7 +8,7 @@ use lab::names::{LEDGER, ORDERS, OUTBOX, PAYMENTS, RESERVATIONS, SHIPMENTS, STEP
 use lab::tables::Tables;
 use lab::verdict::Judgement;
 
-use super::focus::{Emphasis, Focus};
+use super::focus::Emphasis;
 use super::{Step, broken};
 use crate::parts::timeline::Level;
 use crate::stage::picture::decisive;
@@ -29,7 +29,7 @@ const NOT_ABOUT_STORED_VALUES: [&str; 8] = [
 ];
 
 /// A value that is drawn as a level.
-enum Gauge<'a> {
+pub(super) enum Gauge<'a> {
     /// The amount in a row of stock or money.
     Counter(&'a RowRef),
     /// The sum of a customer's accounts.
@@ -64,8 +64,12 @@ impl Reading {
 }
 
 /// Returns the levels of a picture. A change by an entry without a chip is drawn at the chip before it.
-pub(super) fn levels(run: &Run<'_>, focus: &Focus, steps: &[Step], catalog: Option<&Catalog>) -> Vec<Level> {
-    let gauges = gauges(run, focus.emphasis);
+pub(super) fn levels(
+    run: &Run<'_>,
+    gauges: &[Gauge<'_>],
+    steps: &[Step],
+    catalog: Option<&Catalog>,
+) -> Vec<Level> {
     let mut levels = Vec::from_iter(gauges.iter().map(|gauge| gauge.level(run)));
     // The first reading is taken before the first step, and each further one before the next.
     let ends = steps.iter().map(|step| step.entries_before).chain([run.entries.len()]);
@@ -83,7 +87,7 @@ pub(super) fn levels(run: &Run<'_>, focus: &Focus, steps: &[Step], catalog: Opti
         }
     }
     if let Some(catalog) = catalog {
-        mark_anomalies(run, steps, &gauges, &mut levels, catalog);
+        mark_anomalies(run, steps, gauges, &mut levels, catalog);
     }
     levels
 }
@@ -127,7 +131,8 @@ fn mark_wrong_from(level: &mut Level, cause: usize) {
     level.first_wrong = (level.changes[first].0 == cause).then_some(first);
 }
 
-fn gauges<'a>(run: &Run<'a>, emphasis: Option<Emphasis>) -> Vec<Gauge<'a>> {
+/// Chooses the values that a run is about.
+pub(super) fn choose<'a>(run: &Run<'a>, emphasis: Option<Emphasis>) -> Vec<Gauge<'a>> {
     let spec = &run.header.spec;
     let few = |rows: Vec<&'a RowRef>| if rows.len() <= ROWS_MAX { rows } else { Vec::new() }.into_iter();
     let amounts = few(run.rows.clone()).map(Gauge::Counter);

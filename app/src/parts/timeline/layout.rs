@@ -67,7 +67,7 @@ impl Layout {
     }
 
     /// Removes the later chips, and the marks that would give the end away.
-    fn conceal(&mut self, Playback { shown, asked }: &Playback) {
+    fn conceal(&mut self, Playback { shown, asked, .. }: &Playback) {
         self.is_whole = false;
         self.chips.retain(|placed| placed.chip.moments.end <= *shown);
         self.chips.iter_mut().for_each(|placed| placed.chip.is_cause = false);
@@ -98,7 +98,8 @@ impl Layout {
     fn of_all_moments(timeline: &Timeline) -> Self {
         let all = chips::of(timeline);
         let width_max = match (timeline.is_unfinished, all.iter().any(|chip| chip.is_cause)) {
-            _ if timeline.playback.is_some() => PLAYED_WIDTH_MAX,
+            _ if timeline.playback.as_ref().is_some_and(|it| it.is_in_card) => PLAYED_WIDTH_MAX,
+            _ if timeline.playback.is_some() => WIDTH_MAX,
             (true, _) => UNFINISHED_WIDTH_MAX,
             (false, true) => WIDTH_MAX,
             (false, false) => SCROLLED_WIDTH_MAX,

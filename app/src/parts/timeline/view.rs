@@ -12,7 +12,7 @@ use crate::platform::reactive::Each;
 use crate::words::timeline as words;
 
 /// The id of the selected chip of an unfinished run.
-pub(crate) const LATEST: &str = "timeline-latest";
+const LATEST: &str = "timeline-latest";
 /// The moments of a chip whose details are shown.
 const DETAILS_MAX: usize = 5;
 /// Half a chip's share of its lane, on a wide screen and on a phone.

@@ -192,7 +192,7 @@ async fn leases_pass_and_weak_transfers_do_not() {
         let challenge = catalog.challenge(name).expect("it is there");
         (challenge, Spec { strategy: strategy.into(), ..challenge.spec.clone() })
     };
-    for strategy in ["distributed-lock", "distributed-lock-fenced-late"] {
+    for strategy in ["distributed-lock", "distributed-lock-fenced-late", "distributed-lock-no-owner-check"] {
         let (challenge, spec) = chosen("two-buyers-safe", strategy);
         assert!(challenge.caveat(&spec, &catalog).is_some_and(|by| by.contains("holder")), "{strategy}");
         assert_eq!(outcome(&lab, challenge, spec).await, ChallengeResult::Solved, "{strategy}");

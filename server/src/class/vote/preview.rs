@@ -1,20 +1,21 @@
-//! Draws a vote's run up to the step that decides its outcome.
+//! Draws a vote's run as a timeline: up to the step that decides its outcome, and afterwards the rest.
 
 use std::time::Duration;
 
+use app::pages::recording::Recording;
 use app::sql::filled;
-use app::stage::axis::Axis;
-use app::stage::picture::{DiagramOptions, Picture, decisive};
-use app::stage::svg::still;
-use app::words::summary;
-use engine::Lab;
+use app::stage::picture::decisive;
+use engine::{Error, Lab};
 use lab::catalog::Catalog;
 use lab::event::{Entry, Event};
-use lab::fold::Stage;
 use lab::spec::{Pace, Spec};
 use lab::verdict::Ruling;
 use leptos::prelude::*;
 use tokio::time::timeout;
+
+use super::views::Answering;
+use crate::class::ballot::Question;
+use crate::class::judged::judged_entries;
 
 /// The time limit of the headless run. The voting page waits for it, and has no diagram if it takes longer.
 const RUN_MAX: Duration = Duration::from_secs(10);
@@ -22,17 +23,49 @@ const RUN_MAX: Duration = Duration::from_secs(10);
 const ENTRIES_MAX: usize = 60;
 /// The maximum number of statements to list.
 const STATEMENTS_MAX: usize = 40;
-/// The diagram's CSS class and width, for a large screen and for a phone.
-const SIZES: [(&str, f64); 2] = [("for-wide", 760.0), ("for-narrow", 360.0)];
+/// The maximum number of lanes that fit on a phone.
+const ACTORS_MAX: usize = 6;
 
-/// Runs the spec headless and renders its beginning as HTML. Live and manual runs are not repeatable, so they get `None`.
-pub(super) async fn draw(lab: &Lab, spec: &Spec) -> Option<String> {
-    if !spec.is_scheduled() || spec.schedule.is_by_hand() {
+/// The HTML of the beginning of a question's run.
+pub(super) async fn beginning<'a>(lab: &Lab, question: &'a Question) -> Option<&'a str> {
+    question.preview.get_or_init(|| draw(lab, question)).await.as_deref()
+}
+
+/// The HTML of the pictures that play the rest of a lesson's run; none until the run has answered the question.
+pub(super) async fn frames<'a>(
+    lab: &Lab,
+    question: &'a Question,
+    run: Option<&Answering>,
+) -> Result<&'a [String], Error> {
+    let (Some(asked), Some(Answering { run, right: Some(_) })) = (&question.lesson, run) else {
+        return Ok(&[]);
+    };
+    let draw = || async move {
+        let entries = judged_entries(lab, &run.id).await?.map(|(entries, _)| entries).unwrap_or_default();
+        let recording = Recording::of_question(&asked.lesson, asked.number, &entries, &lab.catalog());
+        let html =
+            || recording.iter().flat_map(Recording::frames_of_answer).map(RenderHtml::to_html).collect();
+        Ok::<Vec<String>, Error>(Owner::new().with(html))
+    };
+    Ok(question.frames.get_or_try_init(draw).await?.as_slice())
+}
+
+/// Runs the spec headless and renders its beginning. A lab's live and manual runs are not repeatable, so they get `None`.
+async fn draw(lab: &Lab, question: &Question) -> Option<String> {
+    let spec = &question.spec;
+    if question.lesson.is_none() && (!spec.is_scheduled() || spec.schedule.is_by_hand()) {
         return None;
     }
     let instant = Spec { pace: Pace::Instant, ..spec.clone() };
     match timeout(RUN_MAX, lab.run_headless(instant, |_| ())).await {
-        Ok(Ok(entries)) => render(&entries, &lab.catalog()),
+        Ok(Ok(entries)) => match &question.lesson {
+            Some(asked) => {
+                let recording =
+                    Recording::of_question(&asked.lesson, asked.number, &entries, &lab.catalog())?;
+                Some(Owner::new().with(|| figure(&recording).to_html()))
+            }
+            None => render(&entries, &lab.catalog()),
+        },
         Ok(Err(error)) => {
             tracing::warn!(%error, "the vote has no diagram");
             None
@@ -51,9 +84,11 @@ fn render(entries: &[Entry], catalog: &Catalog) -> Option<String> {
     if shown.iter().all(|entry| entry.actor.is_none()) {
         return None;
     }
+    let fits = matches!(&entries[0].event, Event::Header(header) if header.actors.len() <= ACTORS_MAX);
+    let recording = fits.then(|| Recording::of_beginning(entries, end)).flatten();
     let html = Owner::new().with(|| {
         let preview = view! {
-            <figure class="preview">{diagrams(shown)}<figcaption>"The run so far."</figcaption></figure>
+            {recording.as_ref().map(figure)}
             {next_statement(&entries[end])}
             {statements(shown)}
         };
@@ -93,14 +128,8 @@ fn is_protection(event: &Event) -> bool {
     )
 }
 
-/// Renders the diagram in both sizes. The style sheet shows one of them.
-fn diagrams(entries: &[Entry]) -> Vec<AnyView> {
-    let stage = Stage::of(entries);
-    let drawn = SIZES.map(|(class, width)| {
-        let look = DiagramOptions::still(width, Axis::best_for(entries.len()), Vec::new());
-        still(class, || (Picture::of(&stage, &look), summary::stage(&stage)))
-    });
-    drawn.into()
+fn figure(recording: &Recording) -> AnyView {
+    view! { <figure class="preview">{recording.view_of_question()}</figure> }.into_any()
 }
 
 /// The first statement of the hidden step, not counting BEGIN. Later ones, or a ROLLBACK, would reveal the step's result.

@@ -6,14 +6,15 @@ use app::words::{ORDER, summary};
 use lab::catalog::Catalog;
 use lab::query::workbench_address;
 use lab::schedule::Choice;
+use lab::shop::scenes::SceneSpec;
 use lab::spec::{FaultKind, InjectedFault, Spec};
 use lab::verdict::Verdict;
 use lab::wire::{RunSummary, View};
 use leptos::prelude::*;
 
 use super::super::ballot::{Question, choice_of};
-use super::{ASK, SEE, wording};
-use crate::class::links::{LESSONS, PART, check_engines, path_of};
+use super::{ASK, FROM_WALL, RUN, SEE, wording};
+use crate::class::links::{DASHBOARD, LESSONS, PART, check_engines, path_of};
 use crate::class::plain::{Alert, Count, LinkButton, with_code};
 
 /// The maximum number of recorded steps to list.
@@ -41,9 +42,31 @@ pub(super) fn situation(spec: &Spec, preview: Option<&str>, catalog: &Catalog) -
     let strategy = catalog.strategy(&spec.scenario, &spec.strategy).filter(|_| needs_title);
     let strategy = strategy.map(|card| format!(" Strategy: {}.", card.title)).unwrap_or_default();
     let situation = format!("{}{strategy}", wording::of(&spec.scenario).situation);
-    let preview =
-        preview.map(str::to_owned).map(|html| view! { <div class="run-preview" inner_html=html></div> });
+    let preview = preview.map(picture);
     view! { <p>{situation}</p> {fact_list(spec, catalog)} {preview} }.into_any()
+}
+
+/// Wraps the HTML of a timeline.
+pub(super) fn picture(html: &str) -> AnyView {
+    view! { <div class="run-preview" inner_html=html.to_owned()></div> }.into_any()
+}
+
+/// Plays the rest of the run on the projector. The style sheet shows one frame after another.
+pub(super) fn playing(question: &Question, frames: &[String]) -> AnyView {
+    let frame = |(index, html): (usize, &String)| {
+        let is_passing = index + 1 < frames.len();
+        view! { <div style=format!("--frame:{index}") inert=is_passing inner_html=html.clone()></div> }
+            .into_any()
+    };
+    let frames = Vec::from_iter(frames.iter().enumerate().map(frame));
+    view! {
+        <div class="wall playing">
+            {prompt(question)}
+            <div class="run-preview frames" data-testid="vote-run">{frames}</div>
+            <p role="status" data-testid="vote-closed">"Voting is closed. Next shows who was right."</p>
+        </div>
+    }
+    .into_any()
 }
 
 fn prompt(question: &Question) -> AnyView {
@@ -180,8 +203,14 @@ pub(super) fn teachers_part(
 ) -> AnyView {
     let address = lab_address(&question.spec, question.picture, catalog);
     let start = format!("{address}&{START_KEY}=1&{}", PRESENTED.trim_start_matches('?'));
-    let run_button =
-        |label: &'static str| view! { <a id="run" href=start class="button primary">{label}</a> };
+    let run_button = |label: &'static str| {
+        if question.plays_in_place() {
+            let action = format!("{RUN}?{FROM_WALL}");
+            view! { <button id="run" formaction=action class="button primary">{label}</button> }.into_any()
+        } else {
+            view! { <a id="run" href=start class="button primary">{label}</a> }.into_any()
+        }
+    };
     if question.is_open() {
         let answers = question.lesson.as_ref().map(|_| {
             let answers = wording::shown_answers(question).into_iter();
@@ -193,11 +222,11 @@ pub(super) fn teachers_part(
             {prompt(question)}
             {answers}
             <div class="turnout">{count(question)}<p>{attendance}</p></div>
-            <div class="actions">
+            <form method="post" class="actions">
                 {run_button("Run it")}
                 <LinkButton href=ASK label="Ask another question" />
                 <small>"After the run, " <kbd>"n"</kbd> " shows who was right."</small>
-            </div>
+            </form>
             {join_instructions}
         }
         .into_any();
@@ -207,7 +236,10 @@ pub(super) fn teachers_part(
         run.is_none_or(|Answering { run, .. }| run.verdict.is_some() && outcome(run).is_none());
     let again = (is_unanswered && question.takes_runs()).then(|| run_button("Run it again"));
     let scene = question.lesson.as_ref().map(|lesson| {
-        let href = format!("{}{PRESENTED}", path_of(&lesson.link));
+        let href = match SceneSpec::of_lesson(&lesson.lesson) {
+            Some(scene) => format!("{DASHBOARD}{PRESENTED}&scene={}", scene.name),
+            None => format!("{}{PRESENTED}", path_of(&lesson.link)),
+        };
         view! { <LinkButton href label="Show the scene" /> }
     });
     let link = question
