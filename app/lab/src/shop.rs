@@ -5,6 +5,7 @@ mod broker;
 pub mod comparison;
 mod manual;
 mod play;
+mod race;
 mod report;
 mod result;
 pub mod scenes;
@@ -21,9 +22,10 @@ pub use action::{
 pub use broker::{BrokerState, KAFKA, Lane, RABBITMQ, SHOP_BROKER_PORT};
 pub use manual::{HELD_ORDERS_MAX, Held, HeldEvent};
 pub use play::{CodeLine, Listing, PlayState, ScenePlay, SceneRequest};
+pub use race::{Buyer, BuyerState, BuyerStep, Race, RaceEvent};
 pub use report::{
     Anomalies, AnomalyKind, BUFFER, COMPENSATIONS, Counters, Down, EngineNames, Evidence, Frame, Gauges,
-    Latency, Metric, Notice, NoticeKind, Rows, Sale, Sample, State, Status, TABLE_ROWS_MAX, TABLES,
+    LEASES, Latency, Metric, Notice, NoticeKind, Rows, Sale, Sample, State, Status, TABLE_ROWS_MAX, TABLES,
 };
 pub use result::{
     Accepted, ActionResult, AuditSummary, DEAD_LETTERS, Finding, Fix, FrameDetails, MarkedRows,

@@ -25,6 +25,7 @@ mod orders;
 mod products;
 mod progress;
 mod protections;
+mod race;
 mod results;
 mod scenes;
 mod schema;

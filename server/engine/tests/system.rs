@@ -13,6 +13,8 @@ mod harness;
 mod nats_outages;
 #[path = "system/operation.rs"]
 mod operation;
+#[path = "system/race.rs"]
+mod race;
 #[path = "system/released.rs"]
 mod released;
 #[path = "system/results.rs"]

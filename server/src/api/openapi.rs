@@ -168,7 +168,11 @@ fn system_parameters(call: &Call) -> impl Iterator<Item = Value> {
             "The system's id, or `teacher` for the teacher's newest system.",
             json!({ "type": "string" }),
         ),
-        in_path("name", "The table.", json!({ "type": "string", "enum": shop::TABLES })),
+        in_path(
+            "name",
+            "The table.",
+            json!({ "type": "string", "enum": ([shop::TABLES, &[shop::LEASES]].concat()) }),
+        ),
         in_path("n", "The id of the anomaly's notice.", json!({ "type": "integer", "minimum": 1 })),
         in_path(
             "action",

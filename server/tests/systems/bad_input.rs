@@ -99,6 +99,7 @@ fn the_kinds_cover_every_trigger() {
     for kind in Action::KINDS {
         let bodies = targets.iter().map(|target| json!({ "kind": kind, "target": target }));
         let bodies = bodies.chain([json!({ "kind": kind }), json!({ "kind": kind, "event": "order-1.1" })]);
+        let bodies = bodies.chain([json!({ "kind": kind, "buyer": 1 })]);
         for action in bodies.filter_map(|body| serde_json::from_value::<Action>(body).ok()) {
             assert_eq!(action.kind(), *kind);
             triggers.push(action.trigger());
@@ -115,6 +116,7 @@ async fn every_trigger_kind_is_accepted() {
     let id = caller.create(QUIET).await;
     for kind in Action::KINDS {
         let fields = match *kind {
+            "step" => r#","buyer":1"#,
             "crash" => r#","target":"consumer""#,
             "cut" | "restore" => r#","target":"broker""#,
             _ => "",

@@ -132,7 +132,7 @@ pub enum Action {
         #[serde(default)]
         keep: bool,
     },
-    /// Delivers all held events, each order's in the order of their versions.
+    /// Lets held buyers finish, and delivers all held events, each order's in the order of their versions.
     Release {},
     /// A lock's holder pauses until its lease or session has expired, and another order has taken the lock.
     PauseHolder {},
@@ -142,6 +142,16 @@ pub enum Action {
     HotKey {},
     /// The topic gets one more partition while an order's event waits, and the order's key moves there.
     AddPartition {},
+    /// Two buyers order one product, and each stops before its first step.
+    HoldWrites {},
+    /// A held buyer takes one step. The call returns when each buyer is stopped, done, or seen waiting.
+    Step {
+        /// The buyer's number.
+        #[cfg_attr(feature = "schema", schemars(range(min = 1, max = 2)))]
+        buyer: u64,
+    },
+    /// A `hold` of an order whose payment is declined, so that its events are "placed" and "cancelled".
+    HoldDeclined {},
 }
 
 impl Action {
@@ -169,6 +179,9 @@ impl Action {
         "decline-payment",
         "hot-key",
         "add-partition",
+        "hold-declined",
+        "hold-writes",
+        "step",
     ];
 
     /// The action's `kind` in JSON.
@@ -207,6 +220,9 @@ impl Action {
             Self::FlashSale { .. } => Trigger::FlashSale,
             Self::EndSale {} => Trigger::EndSale,
             Self::Reset {} => Trigger::Reset,
+            Self::HoldWrites {} => Trigger::HoldWrites,
+            Self::Step { .. } => Trigger::Step,
+            Self::HoldDeclined {} => Trigger::HoldDeclined,
             Self::Hold {} => Trigger::Hold,
             Self::Deliver { .. } => Trigger::Deliver,
             Self::Release {} => Trigger::Release,

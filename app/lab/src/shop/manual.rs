@@ -2,6 +2,8 @@
 
 use serde::{Deserialize, Serialize};
 
+use super::Buyer;
+
 /// The most orders whose events are held at once.
 pub const HELD_ORDERS_MAX: usize = 8;
 
@@ -14,7 +16,7 @@ pub struct HeldEvent {
     pub event: String,
     /// The event's order.
     pub order_id: u64,
-    /// 1 for placed, 2 for paid, and 3 for shipped.
+    /// 1 for placed, 2 for paid or cancelled, and 3 for shipped.
     pub version: u64,
 }
 
@@ -25,11 +27,14 @@ impl HeldEvent {
     }
 }
 
-/// All held events of a shop.
+/// All held events and buyers of a shop.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema), schemars(rename = "SystemHeld"))]
 #[non_exhaustive]
 pub struct Held {
     /// The events, by order and version.
     pub events: Vec<HeldEvent>,
+    /// The two buyers of the latest `hold-writes`, until another trigger follows it.
+    #[serde(default)]
+    pub buyers: Vec<Buyer>,
 }

@@ -21,6 +21,8 @@ pub const TABLES: &[&str] = &[
     COMPENSATIONS,
     DEAD_LETTERS,
 ];
+/// The table of leases. It can be read too, but its rows belong to no order.
+pub const LEASES: &str = "leases";
 /// The table of events that wait for an earlier version.
 pub const BUFFER: &str = "buffer";
 /// The table with a row for each unit that was returned to the stock.

@@ -5,7 +5,8 @@ use std::collections::BTreeMap;
 use serde::{Deserialize, Serialize};
 
 use super::{
-    Action, Anomalies, AnomalyKind, BrokerState, Counters, Protection, Protections, Rows, ScenePlay, Status,
+    Action, Anomalies, AnomalyKind, BrokerState, Counters, Protection, Protections, Race, Rows, ScenePlay,
+    Status,
 };
 use crate::journal::event::Value;
 
@@ -116,7 +117,7 @@ pub struct ActionResult {
     pub trigger: Action,
     /// True once the audit has judged all its orders. An order with a dead letter counts as judged.
     pub settled: bool,
-    /// True while its outage or its sale lasts, or its events are held. More orders can then join, and `settled` can turn false again.
+    /// True while its outage or its sale lasts, or its events or writes are held. More orders can then join, and `settled` can turn false again.
     pub ongoing: bool,
     /// The switches when it struck.
     pub protections: Protections,
@@ -251,6 +252,9 @@ pub struct FrameDetails {
     /// The broker's partitions or queues.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub broker: Option<BrokerState>,
+    /// The race by hand. Every sample has it, until another trigger follows it.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub race: Option<Race>,
     /// The scene that the shop has open.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub scene: Option<ScenePlay>,

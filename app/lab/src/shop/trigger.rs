@@ -57,6 +57,12 @@ named! {
         EndSale = "end-sale",
         /// A return to the first rows.
         Reset = "reset",
+        /// Two buyers who wait for the user.
+        HoldWrites = "hold-writes",
+        /// One step of a held buyer.
+        Step = "step",
+        /// A cancelled order whose events wait for the user.
+        HoldDeclined = "hold-declined",
         /// An order whose events wait for the user.
         Hold = "hold",
         /// The delivery of one held event.
@@ -133,7 +139,7 @@ impl Trigger {
     pub const fn description(self) -> Description {
         match self {
             Self::Burst => BURST,
-            Self::FlashSale => Description { metric: |_| None, ..BURST },
+            Self::FlashSale | Self::HoldWrites | Self::Step => Description { metric: |_| None, ..BURST },
             Self::LoseResponse => LOSE_RESPONSE,
             Self::HotKey => HOT_KEY,
             Self::PauseHolder => PAUSE_HOLDER,
@@ -151,7 +157,7 @@ impl Trigger {
             Self::Poison => POISON,
             Self::Redrive => Description { metric: |_| Some(Metric::Lag), ..POISON },
             Self::Restock | Self::EndSale | Self::Reset => HARMLESS,
-            Self::Hold | Self::Deliver | Self::Release => HOLD,
+            Self::HoldDeclined | Self::Hold | Self::Deliver | Self::Release => HOLD,
         }
     }
 }

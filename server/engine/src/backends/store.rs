@@ -388,6 +388,8 @@ pub trait RunDatabase: Send + Sync {
     fn cable(&self) -> Option<std::sync::Arc<dyn cable::DatabaseLink>> {
         None
     }
+    /// Restarts the timeout of every statement that waits for a lock, if the database has such a timeout.
+    fn restart_lock_timeouts(&self) {}
     /// Whether the database learns at once that a client's machine is gone. One that is reached over a network only
     /// stops hearing from the client, and keeps its locks until a timeout.
     fn notices_deaths(&self) -> bool {

@@ -10,6 +10,10 @@ use super::locked;
 /// A place at which an actor asks for a breakpoint.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
 pub(super) enum Point {
+    /// The request is about to begin the attempt with this number, and holds no lock.
+    BeforeAttempt(u64),
+    /// The attempt with this number has read the stock, and is about to write.
+    BeforeWrite(u64),
     /// The request is about to ask for its lease.
     BeforeLease,
     /// The request holds its lease and has read the stock.
@@ -44,6 +48,11 @@ impl Breakpoints {
         let stop = Stop::default();
         locked(&self.0).insert((order, point), stop.clone());
         Breakpoint { all: self, order, point, stop }
+    }
+
+    /// Whether an order has a breakpoint ahead.
+    pub fn is_set_for(&self, order: u64) -> bool {
+        locked(&self.0).keys().any(|(other, _)| *other == order)
     }
 
     /// Removes a breakpoint, so that it stops an actor only once.

@@ -28,7 +28,7 @@ pub(super) struct HeldEvents {
 struct Hold {
     /// `None` until its order has an id.
     order: Option<u64>,
-    /// The versions that were ever held, or were lost. A redelivery of one of them passes.
+    /// The versions that were ever held, or will not come. A redelivery of one of them passes.
     arrived: Vec<u64>,
     /// By version. `number` counts the deliveries so far.
     waiting: BTreeMap<u64, Delivery>,
@@ -52,6 +52,17 @@ pub(super) struct Released {
 impl HeldEvents {
     pub fn is_full(&self) -> bool {
         self.holds.len() >= HELD_ORDERS_MAX
+    }
+
+    pub fn is_empty(&self) -> bool {
+        self.holds.is_empty()
+    }
+
+    /// Tells a hold that its order will be cancelled, and so has no last version.
+    pub fn expect_cancellation(&mut self, action: u64) {
+        if let Some(hold) = self.holds.get_mut(&action) {
+            hold.arrived.push(LAST_VERSION);
+        }
     }
 
     pub fn begin(&mut self, action: u64, now: Instant) {

@@ -303,10 +303,11 @@ impl System {
         self.shop().journal().tracer().trace(order)
     }
 
-    /// The events that wait for the user to deliver them.
+    /// The events and the buyers that wait for the user.
     pub fn held(&self) -> Held {
         let mut held = Held::default();
         held.events = self.shop().messaging().held().list();
+        held.buyers = self.shop().races().report().map(|race| race.buyers).unwrap_or_default();
         held
     }
 
@@ -368,6 +369,7 @@ impl System {
         let mut details = FrameDetails::default();
         (details.results, details.audit) = (results, Some(self.audit_summary()));
         details.scene = scene;
+        details.race = self.shop().races().report();
         details.broker = Some(self.broker());
         let status = self.report();
         details.tickets_left = status.sale.as_ref().and_then(|sale| self.shop().tickets_left(sale));

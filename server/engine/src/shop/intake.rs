@@ -9,6 +9,7 @@ use tokio::task::JoinHandle;
 use tokio::time::{Instant, sleep};
 
 use super::progress::Work;
+use super::race::Races;
 use super::{Audit, Health, Journal, Limits, OrderService, Progress, Switches, SystemError, Tasks, Wiring};
 
 /// The generator wakes at most this often, and at least that often, to notice a new rate.
@@ -38,13 +39,14 @@ pub(super) struct Intake {
     health: Arc<Health>,
     journal: Arc<Journal>,
     tasks: Tasks,
+    races: Arc<Races>,
 }
 
 impl Intake {
     pub fn new(wiring: &Wiring, orders: Arc<OrderService>, audit: Arc<Audit>) -> Self {
-        let Wiring { limits, switches, progress, health, journal, tasks, .. } = wiring.clone();
+        let Wiring { limits, switches, progress, health, journal, tasks, races, .. } = wiring.clone();
         let queue = Arc::new(Semaphore::new(limits.orders_in_flight));
-        Self { queue, orders, audit, limits, switches, progress, health, journal, tasks }
+        Self { queue, orders, audit, limits, switches, progress, health, journal, tasks, races }
     }
 
     /// Queues a caller's order. The task yields the response, or `None` if the shop stops first.
@@ -53,6 +55,7 @@ impl Intake {
         body: OrderRequest,
         key: Option<String>,
     ) -> Result<JoinHandle<Option<Result<OrderPlaced, SystemError>>>, SystemError> {
+        self.races.check_order(body.product.as_deref())?;
         let (queued, orders) = (self.enqueue()?, self.orders.clone());
         Ok(self.tasks.spawn(async move {
             let _queued = queued;
@@ -115,7 +118,9 @@ impl Intake {
     }
 
     fn place_background_order(&self) {
-        if self.limits.orders_in_flight - self.queue.available_permits() >= WAITING_MAX {
+        if self.limits.orders_in_flight - self.queue.available_permits() >= WAITING_MAX
+            || self.races.pauses_traffic()
+        {
             return;
         }
         let (Ok(queued), orders) = (self.enqueue(), self.orders.clone()) else { return };

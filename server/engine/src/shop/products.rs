@@ -28,8 +28,8 @@ pub(super) const LOW_UNITS: u64 = 500;
 /// The first product of bursts.
 const SCARCE: &str = "console";
 /// The scarce product's units: fewer than the orders of a default burst, so that an unprotected one oversells.
-const SCARCE_UNITS: u64 = 10;
-/// The most products. Each flash sale adds one, and so does a burst after one that lost updates.
+pub(super) const SCARCE_UNITS: u64 = 10;
+/// The most products. Each flash sale or race by hand adds one, and so does a burst after one that lost updates.
 const PRODUCTS_MAX: usize = 500;
 
 pub(super) struct Product {
@@ -186,6 +186,15 @@ impl Inventory {
         let is_damaged = self.products.named(current)?.has_wrong_return.load(Ordering::Relaxed)
             || self.audit.stock_level(current).await?.lost_updates() > 0;
         if is_damaged { self.replace_scarce(current).await } else { self.prepare_scarce(current).await }
+    }
+
+    /// A product with exactly [`SCARCE_UNITS`], which has never been ordered.
+    pub async fn prepare_unsold(&self, current: &mut String) -> Result<Arc<Product>, SystemError> {
+        let level = self.audit.stock_level(current).await?;
+        if level.has_orders() || level.amount != SCARCE_UNITS {
+            return self.replace_scarce(current).await;
+        }
+        self.products.named(current)
     }
 
     async fn replace_scarce(&self, current: &mut String) -> Result<Arc<Product>, SystemError> {

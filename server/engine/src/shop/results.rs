@@ -56,8 +56,10 @@ impl Results {
         for other in records.iter_mut().filter(|other| other.result.ongoing && ends(&other.result.trigger)) {
             other.end();
         }
-        record.result.ongoing =
-            matches!(trigger, Action::Cut { .. } | Action::FlashSale { .. } | Action::Hold {});
+        record.result.ongoing = matches!(
+            trigger,
+            Action::Cut { .. } | Action::FlashSale { .. } | Action::Hold {} | Action::HoldWrites {}
+        );
         records.push_back(record);
         if records.len() > RESULTS_KEPT {
             // An outage that lasts must go on collecting its orders.
@@ -70,7 +72,7 @@ impl Results {
     pub fn finish(&self, action: u64, error: Option<String>) {
         self.change(action, |record| {
             record.is_running = false;
-            record.result.ongoing &= error.is_none();
+            record.result.ongoing &= error.is_none() && record.result.trigger != Action::HoldWrites {};
             record.result.error = error;
         });
     }

@@ -11,6 +11,7 @@ use lab::shop::{PlayState, ScenePlay};
 use tokio::time::timeout;
 use tokio_util::sync::CancellationToken;
 
+pub(super) use self::code::by_hand::latest_attempt;
 pub(super) use self::player::Player;
 use super::{System, SystemError, locked};
 

@@ -19,10 +19,12 @@ pub(super) const LAST_VERSION: u64 = 3;
 
 /// The labs' inbox, numbered so that it can be paged.
 static NUMBERED_INBOX: Table = Table { numbered: true, ..INBOX_TABLE };
+/// The labs' leases, numbered for the same reason.
+static NUMBERED_LEASES: Table = Table { numbered: true, ..LEASE_TABLE };
 
 /// The tables that the labs have too.
 pub(super) fn layout() -> Layout {
-    Layout { tables: vec![&OUTBOX_TABLE, &NUMBERED_INBOX, &LEASE_TABLE], ..Layout::default() }
+    Layout { tables: vec![&OUTBOX_TABLE, &NUMBERED_INBOX, &NUMBERED_LEASES], ..Layout::default() }
 }
 
 /// Drops every table, for a reset.

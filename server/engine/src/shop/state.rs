@@ -20,6 +20,7 @@ use super::intake::Intake;
 use super::protections::StockLocks;
 use super::protections::outbox::{Outbox, relay_limit};
 use super::protections::saga::Saga;
+use super::race::Races;
 use super::schema::query;
 use super::tables::{INSPECTOR, unavailable};
 use super::triggers::Triggers;
@@ -153,6 +154,7 @@ impl Shop {
             progress,
             health: Arc::new(Health::new(resources.feed.clone())),
             breakpoints: Arc::default(),
+            races: Arc::default(),
             network,
             inspector,
             products: Arc::default(),
@@ -201,6 +203,10 @@ impl Shop {
 
     pub fn results(&self) -> &Results {
         &self.wiring.results
+    }
+
+    pub fn races(&self) -> &Races {
+        &self.wiring.races
     }
 
     pub fn topic(&self) -> &dyn Topic {
@@ -252,6 +258,9 @@ impl Shop {
     pub async fn switch(&self, protections: Protections, traffic: Traffic) -> Result<(), SystemError> {
         let Wiring { switches, feed, results, health, .. } = &self.wiring;
         let (old, before) = (switches.traffic(), switches.protections());
+        if (protections, traffic.replicas) != (before, old.replicas) {
+            self.races().interrupt("A switch ended the race.").await;
+        }
         let switched = switches.switch(protections, traffic, self.topic()).await?;
         if before.ordering == lab::shop::Ordering::Buffer && protections.ordering != before.ordering {
             self.consumers.flush_buffer();

@@ -56,6 +56,10 @@ impl Inspector {
         }
     }
 
+    pub fn restart_lock_timeouts(&self) {
+        self.ground.restart_lock_timeouts();
+    }
+
     pub fn restore_link(&self) {
         self.ground.cable().iter().for_each(|cable| cable.lift());
     }

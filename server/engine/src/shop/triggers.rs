@@ -6,6 +6,7 @@ mod crash;
 mod decline_payment;
 mod duplicate;
 mod hold;
+mod hold_writes;
 mod hot_key;
 mod lose_response;
 mod outage;
@@ -27,7 +28,7 @@ use lab::shop::{Action, Engines, Link, NoticeKind, Process, Trigger};
 use tokio::sync::{Mutex, Semaphore};
 use tokio::time::{Instant, timeout};
 
-use self::Start::{ByHolds, BySystem, Checked, Plain};
+use self::Start::{ByHolds, ByRace, BySystem, Checked, Plain};
 use self::add_partition::KeyMove;
 use self::hold::Holds;
 use self::outage::Links;
@@ -72,6 +73,9 @@ const REGISTRY: [(Trigger, Start); Trigger::ALL.len()] = [
     (Trigger::FlashSale, Checked(|it, action| sale::open(action, it.inventory, it.wiring.results))),
     (Trigger::EndSale, Plain(|it| sale::end(it.wiring.products))),
     (Trigger::Reset, BySystem),
+    (Trigger::HoldWrites, Checked(|it, _| hold_writes::strike(&it.wiring, it.inventory))),
+    (Trigger::Step, ByRace),
+    (Trigger::HoldDeclined, ByHolds),
     (Trigger::Hold, ByHolds),
     (Trigger::Deliver, ByHolds),
     (Trigger::Release, ByHolds),
@@ -93,6 +97,8 @@ enum Start {
     Checked(fn(Triggers, Action) -> Result<Strike, SystemError>),
     /// An action on held events answers only when it has ended.
     ByHolds,
+    /// A step is a part of the race by hand, and has no result of its own.
+    ByRace,
     /// A reset replaces the whole shop.
     BySystem,
 }
@@ -185,6 +191,9 @@ impl Triggers {
         let Wiring { engines, switches, feed, journal, results, progress, health, tasks, .. } =
             self.wiring.clone();
         check_settings(&action, &switches, &engines)?;
+        if let Some(number) = self.pass_to_race(&action).await? {
+            return Ok(number);
+        }
         let strike = match REGISTRY[action.trigger() as usize].1 {
             Plain(strike) => strike(self.clone()),
             Checked(strike) => strike(self.clone(), action.clone())?,
@@ -193,9 +202,15 @@ impl Triggers {
                     .act(action)
                     .await;
             }
-            BySystem => return Err(misrouted(&action)),
+            ByRace | BySystem => return Err(misrouted(&action)),
         };
         (strike.check_links)(&health)?;
+        let is_race = action == Action::HoldWrites {};
+        if !is_race {
+            // The audit cannot judge later orders while those of a race are open.
+            self.wiring.races.interrupt("Another trigger ended the race.").await;
+            self.wiring.races.forget_ended();
+        }
         let place = self.places.clone().try_acquire_owned().map_err(|_| {
             SystemError::Busy(format!(
                 "{TRIGGERS_MAX} triggers are in progress, the most that may be; try again shortly."
@@ -214,12 +229,26 @@ impl Triggers {
             drop((place, work));
             done
         });
-        if strike.takes_long {
+        if is_race && self.wiring.races.has_begun(number).await || strike.takes_long {
             return Ok(number);
         }
         match timeout(FIRST_ORDER_WAIT_MAX, task).await {
             Ok(Ok(Some(done))) => done.map(|()| number),
             _ => Ok(number),
+        }
+    }
+
+    /// Gives the race by hand its part of an action. Returns the race's number if nothing else is left to do.
+    async fn pass_to_race(&self, action: &Action) -> Result<Option<u64>, SystemError> {
+        let races = &self.wiring.races;
+        match action {
+            Action::Step { buyer } => races.step(*buyer).await.map(Some),
+            Action::Release {} => Ok(races.release().await.filter(|_| self.messaging.held().is_empty())),
+            Action::Hold {} | Action::HoldDeclined {} | Action::Deliver { .. } => {
+                races.forget_ended();
+                races.check_unlocked().map(|()| None)
+            }
+            _ => Ok(None),
         }
     }
 

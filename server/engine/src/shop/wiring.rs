@@ -7,6 +7,7 @@ use tokio::task::JoinHandle;
 use tokio_util::sync::CancellationToken;
 use tokio_util::task::TaskTracker;
 
+use super::race::Races;
 use super::{
     Breakpoints, Feed, Health, Inspector, Journal, Limits, Products, Progress, Results, ShopNetwork, Switches,
 };
@@ -23,6 +24,7 @@ pub(super) struct Wiring {
     pub progress: Arc<Progress>,
     pub health: Arc<Health>,
     pub breakpoints: Arc<Breakpoints>,
+    pub races: Arc<Races>,
     pub network: Arc<ShopNetwork>,
     pub inspector: Arc<Inspector>,
     pub products: Arc<Products>,

@@ -55,6 +55,9 @@ async fn every_trigger_works() {
     rounds.extend(
         ["reset", "rebalance", "add-partition", "decline-payment", "pause-holder", "hot-key"].map(plain),
     );
+    rounds
+        .push([plain("hold-writes"), vec![json!({ "kind": "step", "buyer": 1 })], plain("release")].concat());
+    rounds.push([plain("hold-declined"), plain("release")].concat());
     let fired: BTreeSet<_> = rounds.iter().flatten().filter_map(|action| action["kind"].as_str()).collect();
     assert_eq!(fired, Action::KINDS.iter().copied().collect());
     for round in rounds {

@@ -76,6 +76,14 @@ async fn press(shop: &Shop, action: Action, stays_safe: bool) {
         shop.0.change(needed.into()).await.expect("it is switched");
     }
     match shop.0.trigger(action.clone()).await {
+        // A race may pause the background orders, for which the test waits next.
+        Ok(_) if action == Action::HoldWrites {} => {
+            for action in [Action::Step { buyer: 1 }, Action::Step { buyer: 2 }, Action::Release {}] {
+                let taken = shop.0.trigger(action).await;
+                // A connection that an earlier outage has closed ends the race.
+                assert!(matches!(taken, Ok(_) | Err(SystemError::NotNow(_))), "{taken:?}");
+            }
+        }
         Ok(_) => {}
         Err(SystemError::NotNow(_)) if !now.down.cut.is_empty() => {}
         Err(error) => panic!("{action:?}: {error}"),

@@ -97,6 +97,10 @@ impl SqliteRunDatabase {
 }
 
 impl RunDatabase for SqliteRunDatabase {
+    fn restart_lock_timeouts(&self) {
+        self.write_lock.restart_timeouts();
+    }
+
     fn version(&self) -> String {
         self.version.clone()
     }

@@ -3,7 +3,7 @@
 use lab::event::{Record, Value};
 use lab::names::{INBOX, ORDERS, OUTBOX, STOCK};
 use lab::shop::{
-    AnomalyKind, BUFFER, COMPENSATIONS, DEAD_LETTERS, MarkedRows, RowFilter, TABLE_ROWS_MAX, TABLES,
+    AnomalyKind, BUFFER, COMPENSATIONS, DEAD_LETTERS, LEASES, MarkedRows, RowFilter, TABLE_ROWS_MAX, TABLES,
     TableRow, WrongRow, order_of_row,
 };
 
@@ -76,7 +76,9 @@ impl Pages<'_> {
     ) -> Result<MarkedRows, SystemError> {
         let Some((key, columns)) = shape(table) else {
             let (name, all) = (validation::echo(table), TABLES.join(", "));
-            return Err(SystemError::NoSuchTable(format!("There is no table {name}; the tables are {all}.")));
+            return Err(SystemError::NoSuchTable(format!(
+                "There is no table {name}; the tables are {all}, {LEASES}."
+            )));
         };
         validation::within("limit", Some(limit), 1..=TABLE_ROWS_MAX)?;
         let before = before.unwrap_or(u64::MAX);
@@ -168,6 +170,7 @@ fn condition(table: &str, selection: &Selection<'_>, values: &mut Vec<Value>) ->
             |id: &u64| list((1..=LAST_VERSION).map(|version| format!("'{}'", event_id(*id, version))));
         conditions.push(match table {
             STOCK => format!("product in (select product from orders where id in ({ids}))"),
+            LEASES => format!("id in (select '{STOCK} ' || product from orders where id in ({ids}))"),
             ORDERS => format!("id in ({ids})"),
             OUTBOX | INBOX => format!("id in ({})", list(orders.iter().map(events))),
             _ => format!("order_id in ({ids})"),
@@ -176,6 +179,7 @@ fn condition(table: &str, selection: &Selection<'_>, values: &mut Vec<Value>) ->
     if let Some(product) = selection.product.map(&mut bind) {
         let of_product = format!("from orders o where o.product = {product}");
         conditions.push(match table {
+            LEASES => format!("id = '{STOCK} ' || {product}"),
             STOCK | ORDERS => format!("product = {product}"),
             // An event's id is its order's name, a dot and one digit.
             OUTBOX | INBOX => {
@@ -207,6 +211,7 @@ fn shape(table: &str) -> Option<(&'static str, &'static [&'static str])> {
         "inbox" => ("place", &["id", "handled_by", "handled_us"]),
         "order_view" => ("order_id", &["order_id", "status", "version"]),
         "shipments" => ("id", &["id", "order_id", "event"]),
+        LEASES => ("place", &["id", "holder", "token", "taken_us", "until_us"]),
         BUFFER => ("id", &["id", "order_id", "event", "version", "status"]),
         COMPENSATIONS => ("id", &["id", "order_id", "product", "event"]),
         DEAD_LETTERS => ("order_id", &["id", "order_id", "status", "partition", "deliveries", "reason"]),

@@ -42,6 +42,10 @@ impl Level {
         }
     }
 
+    pub const fn has_orders(self) -> bool {
+        self.orders > 0
+    }
+
     pub fn lost_updates(self) -> u64 {
         (self.orders + self.amount).saturating_sub(self.supplied + self.returned)
     }

@@ -53,6 +53,11 @@ pub struct Placement<'a> {
 impl<'a> Placement<'a> {
     /// Waits until the first attempt may begin.
     pub async fn start(service: &'a OrderService, request: &'a Request, id: u64) -> Self {
+        Self::start_attempt(service, request, id, 1).await
+    }
+
+    async fn start_attempt(service: &'a OrderService, request: &'a Request, id: u64, attempt: u64) -> Self {
+        service.breakpoints.pass(id, Point::BeforeAttempt(attempt)).await;
         loop {
             let permit = service.locks.permit(&request.product, request.client.unwrap_or(id), Some(id)).await;
             let (pinned, worker) = service.start_operation().await;
@@ -64,7 +69,7 @@ impl<'a> Placement<'a> {
                     pinned: Some(pinned),
                     permit: Some(permit),
                     id,
-                    attempt: 1,
+                    attempt,
                     worker: Some(worker),
                 };
             }
@@ -88,6 +93,11 @@ impl<'a> Placement<'a> {
     /// Waits at this point if a trigger has set a breakpoint there.
     pub async fn pass(&mut self, point: Point) {
         self.service.breakpoints.pass(self.id, point).await;
+    }
+
+    /// Whether a trigger or the user decides when this order goes on.
+    pub fn is_stepped(&self) -> bool {
+        self.service.breakpoints.is_set_for(self.id)
     }
 
     /// Gives the connection back to the pool for the time of a wait.
@@ -148,7 +158,7 @@ impl<'a> Placement<'a> {
         let wait_us = u64::try_from(wait.as_micros()).unwrap_or(u64::MAX);
         self.note(Event::RetryPlanned { next_attempt: self.attempt, wait_us }).await;
         tokio::time::sleep(wait).await;
-        *self = Self { attempt: self.attempt, ..Self::start(self.service, self.request, self.id).await };
+        *self = Self::start_attempt(self.service, self.request, self.id, self.attempt).await;
         true
     }
 

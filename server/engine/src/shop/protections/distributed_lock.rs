@@ -25,7 +25,12 @@ pub async fn buy(order: &mut Placement<'_>, locks: &StockLocks) -> Result<Attemp
 pub async fn acquire(order: &mut Placement<'_>, locks: &StockLocks) -> Result<Result<Lease, Attempt>, Halt> {
     let request = order.request;
     order.pass(Point::BeforeLease).await;
-    match order.bench().await.acquire(&request.product.row).await {
+    let mut acquired = order.bench().await.acquire(&request.product.row).await;
+    // A buyer of a race by hand waits for as long as the race lasts.
+    while matches!(acquired, Ok(None)) && order.is_stepped() {
+        acquired = order.bench().await.acquire(&request.product.row).await;
+    }
+    match acquired {
         Ok(Some(lease)) => {
             locks.health.report(LOCKS, None);
             Ok(Ok(lease))

@@ -4,6 +4,7 @@
 //! which the other side leaves out, and `>` a line that decides. The rest is a comment, or a [pattern] that a statement
 //! of the step must match. So a listing can shorten what ran, but cannot show anything else.
 
+pub mod by_hand;
 mod events;
 mod pattern;
 mod writes;

@@ -52,7 +52,8 @@ impl Holds {
     /// Carries out an action, and returns the number of its result. A delivery returns its hold's number.
     async fn carry_out(&self, action: Action) -> Result<u64, SystemError> {
         match action {
-            Action::Hold {} => self.hold().await,
+            Action::Hold {} => self.hold(TargetedFault::Hold).await,
+            Action::HoldDeclined {} => self.hold(TargetedFault::DeclinePayment).await,
             Action::Deliver { event, keep } => self.deliver(&event, keep).await,
             _ => {
                 let (number, handled) = self.messaging.release_held();
@@ -65,12 +66,15 @@ impl Holds {
         }
     }
 
-    async fn hold(&self) -> Result<u64, SystemError> {
+    async fn hold(&self, fault: TargetedFault) -> Result<u64, SystemError> {
         self.health.check_links()?;
         let number = self.messaging.begin_hold()?;
+        if fault == TargetedFault::DeclinePayment {
+            self.messaging.held().expect_cancellation(number);
+        }
         let (Self { orders, messaging, results, .. }, work) = (self.clone(), self.progress.work());
         let placing = self.tasks.spawn(async move {
-            let placed = orders.aim(number, Some(TargetedFault::Hold)).await;
+            let placed = orders.aim(number, Some(fault)).await;
             if placed.is_err() {
                 messaging.held().cancel(number);
             }

@@ -102,7 +102,9 @@ impl FileConnection {
         loop {
             self.owner.write_lock.wait().await;
             let found = self.try_fetch(sql);
-            if !found.as_ref().is_err_and(is_busy) || begun.elapsed() >= self.busy_timeout {
+            if !found.as_ref().is_err_and(is_busy)
+                || self.owner.write_lock.timed_wait(begun) >= self.busy_timeout
+            {
                 return found;
             }
         }

@@ -27,6 +27,7 @@ struct State {
     holder: Option<usize>,
     /// The start of each waiting actor's wait.
     waiting: BTreeMap<usize, Instant>,
+    timeouts_restarted: Option<Instant>,
 }
 
 impl WriteLock {
@@ -45,6 +46,15 @@ impl WriteLock {
         state.holder = state.holder.filter(|holder| *holder != actor);
         drop(state);
         self.freed.notify_one();
+    }
+
+    pub fn restart_timeouts(&self) {
+        self.lock().timeouts_restarted = Some(Instant::now());
+    }
+
+    /// The part of a wait that counts towards its timeout.
+    pub fn timed_wait(&self, begun: Instant) -> Duration {
+        self.lock().timeouts_restarted.map_or(begun, |restarted| restarted.max(begun)).elapsed()
     }
 
     /// Waits until a retry may succeed.

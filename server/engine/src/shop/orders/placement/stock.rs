@@ -139,6 +139,7 @@ impl Placement<'_> {
 
     /// The simulated wait between the read and the write.
     pub async fn check_payment(&mut self) {
+        self.pass(Point::BeforeWrite(self.attempt)).await;
         let (wait, began_us) = (self.request.payment_check, self.service.journal.now_us());
         if !wait.is_zero() {
             sleep(wait).await;

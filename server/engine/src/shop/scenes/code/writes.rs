@@ -4,8 +4,16 @@ use lab::shop::{ActionResult, StepKind, Stock, Trace, TraceStep};
 
 use super::{Code, first, steps};
 
-const READ: &[&str] = &[" > select amount, … from stock", " >   where product = ?"];
-const WRITE: &[&str] = &[" > update stock set amount = ?, …", " >   where product = ?"];
+pub const READ: &[&str] = &[" > select amount, … from stock", " >   where product = ?"];
+pub const WRITE: &[&str] = &[" > update stock set amount = ?, …", " >   where product = ?"];
+pub const CHECKED_WRITE: &[&str] = &[
+    " > update stock set amount = ?,",
+    "+>   version = version + 1, …",
+    " >   where product = ?",
+    "+>   and version = ?",
+];
+pub const RAISE_FENCE: &[&str] =
+    &["+> update stock set fence = ? where …", "+>   and fence < ? returning amount, …"];
 
 /// The second order to commit, which meets the write of the first.
 pub fn race(stock: Stock, traces: &[Trace]) -> Option<Code> {
@@ -50,17 +58,11 @@ fn write(code: &mut Code, commit: &TraceStep) -> Option<()> {
     Some(())
 }
 
-fn commit_order(code: &mut Code, commit: &TraceStep) -> Option<()> {
+pub fn commit_order(code: &mut Code, commit: &TraceStep) -> Option<()> {
     code.sql(commit, &["   insert into orders …"])?.sql(commit, &["   commit"]).map(drop)
 }
 
 fn check_version(code: &mut Code, trace: &Trace, read: &TraceStep, commit: &TraceStep) -> Option<()> {
-    const CHECKED_WRITE: &[&str] = &[
-        " > update stock set amount = ?,",
-        "+>   version = version + 1, …",
-        " >   where product = ?",
-        "+>   and version = ?",
-    ];
     let (conflict, seen) = (first(trace, StepKind::Conflict)?, read.stock?);
     code.sql(read, &["   select amount, version, … from stock", "     where product = ?"])?;
     code.result(format!("read {}, version {}", seen.amount, seen.version));
@@ -93,8 +95,6 @@ fn lock_row(code: &mut Code, trace: &Trace, read: &TraceStep, commit: &TraceStep
 }
 
 pub fn paused_holder(trace: &Trace, is_fenced: bool) -> Option<Code> {
-    const RAISE_FENCE: &[&str] =
-        &["+> update stock set fence = ? where …", "+>   and fence < ? returning amount, …"];
     let (read, commit) = (first(trace, StepKind::Read)?, first(trace, StepKind::Committed)?);
     let locked = first(trace, StepKind::Locked)?;
     let mut code = Code::new(format!("Order {}, the holder that pauses", trace.order_id), trace, is_fenced);

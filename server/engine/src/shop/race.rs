@@ -1,0 +1,136 @@
+//! Holds a shop's race by hand, and passes the callers' commands to the task that runs it.
+
+mod buyers;
+mod runner;
+mod upkeep;
+
+use std::sync::Mutex;
+use std::time::Duration;
+
+use lab::shop::{BuyerStep, Race, Stock};
+use tokio::sync::{mpsc, oneshot, watch};
+use tokio::time::timeout;
+
+pub(super) use self::runner::Runner;
+use super::{SystemError, locked, validation};
+
+/// The most commands that wait for the runner.
+const COMMANDS_MAX: usize = 16;
+/// How long a caller waits for the runner. The command is carried out even after that.
+const ANSWER_WAIT_MAX: Duration = Duration::from_secs(25);
+
+/// Takes the number of the race's result back to a caller.
+type Reply = oneshot::Sender<Result<u64, SystemError>>;
+
+enum Command {
+    Step { buyer: u64 },
+    Release,
+    Interrupt { reason: &'static str },
+}
+
+/// The latest race of one shop.
+#[derive(Default)]
+pub(super) struct Races {
+    /// The channel to the runner, which closes it when the race has ended.
+    commands: Mutex<Option<mpsc::Sender<(Command, Reply)>>>,
+    report: watch::Sender<Option<Race>>,
+}
+
+impl Races {
+    pub fn report(&self) -> Option<Race> {
+        self.report.borrow().clone()
+    }
+
+    pub fn pauses_traffic(&self) -> bool {
+        self.report.borrow().as_ref().is_some_and(|race| race.is_running() && race.pauses_traffic)
+    }
+
+    pub fn forget_ended(&self) {
+        self.report.send_if_modified(|report| report.take_if(|race| !race.is_running()).is_some());
+    }
+
+    /// Refuses work that would wait for as long as a buyer locks all of SQLite.
+    pub fn check_unlocked(&self) -> Result<(), SystemError> {
+        let report = self.report.borrow();
+        let locking = report.iter().filter(|race| race.pauses_traffic && race.stock == Stock::RowLock);
+        match locking.flat_map(|race| &race.buyers).find(|buyer| buyer.next == Some(BuyerStep::Write)) {
+            Some(holder) => Err(SystemError::NotNow(format!(
+                "Buyer {} holds SQLite's lock on the whole database; step or release it first.",
+                holder.buyer
+            ))),
+            None => Ok(()),
+        }
+    }
+
+    /// Refuses an order that would wait for a buyer, or change the row that the race is about.
+    pub fn check_order(&self, product: Option<&str>) -> Result<(), SystemError> {
+        let is_contested = |race: &Race| race.is_running() && Some(race.product.as_str()) == product;
+        if self.report.borrow().as_ref().is_some_and(is_contested) {
+            return Err(SystemError::NotNow(
+                "Two buyers of this product are held; step or release them first.".into(),
+            ));
+        }
+        self.check_unlocked()
+    }
+
+    /// Waits until the buyers of this trigger have stopped; false if the trigger fails first, or takes too long.
+    pub async fn has_begun(&self, action: u64) -> bool {
+        let Some(commands) = locked(&self.commands).clone() else { return false };
+        let mut reports = self.report.subscribe();
+        let is_own = |report: &Option<Race>| report.as_ref().is_some_and(|race| race.action == action);
+        let begun = async { reports.wait_for(is_own).await.is_ok() };
+        tokio::select! {
+            has_begun = begun => has_begun,
+            _ = timeout(ANSWER_WAIT_MAX, commands.closed()) => false,
+        }
+    }
+
+    pub async fn step(&self, buyer: u64) -> Result<u64, SystemError> {
+        validation::within("buyer", Some(buyer), 1..=2)?;
+        self.ask(Command::Step { buyer }).await.unwrap_or_else(|| {
+            let ending =
+                self.report().map(|race| race.interruption.unwrap_or_else(|| "Both buyers are done.".into()));
+            let reason = ending.unwrap_or_else(|| "No writes are held.".into());
+            Err(SystemError::NotNow(format!("{reason} Start a race with hold-writes.")))
+        })
+    }
+
+    /// Lets both buyers finish, and returns the number of their race if one was running.
+    pub async fn release(&self) -> Option<u64> {
+        self.ask(Command::Release).await?.ok()
+    }
+
+    /// Lets both buyers finish, because the shop is about to change.
+    pub async fn interrupt(&self, reason: &'static str) {
+        self.ask(Command::Interrupt { reason }).await;
+    }
+
+    /// The runner's answer; `None` if no race takes commands.
+    async fn ask(&self, command: Command) -> Option<Result<u64, SystemError>> {
+        let commands = locked(&self.commands).clone()?;
+        let (reply, answer) = oneshot::channel();
+        let asked = async {
+            commands.send((command, reply)).await.ok()?;
+            answer.await.ok()
+        };
+        timeout(ANSWER_WAIT_MAX, asked).await.unwrap_or_else(|_| {
+            let seconds = ANSWER_WAIT_MAX.as_secs();
+            Some(Err(SystemError::Unavailable(format!(
+                "The race did not answer within {seconds} s. An engine may be down."
+            ))))
+        })
+    }
+
+    /// Opens the channel of a new race, unless one is running.
+    fn open(&self) -> Result<mpsc::Receiver<(Command, Reply)>, SystemError> {
+        let mut commands = locked(&self.commands);
+        if commands.as_ref().is_some_and(|commands| !commands.is_closed()) {
+            return Err(SystemError::NotNow(
+                "Writes are held already; step the buyers to their end, or release them.".into(),
+            ));
+        }
+        let (sender, receiver) = mpsc::channel(COMMANDS_MAX);
+        *commands = Some(sender);
+        Ok(receiver)
+    }
+}
