@@ -16,6 +16,7 @@ mod metrics;
 mod notices;
 mod offer;
 mod pair;
+mod race;
 mod recorded;
 mod rows;
 mod sale;

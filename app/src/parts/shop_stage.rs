@@ -22,6 +22,7 @@ mod player;
 
 use std::sync::Arc;
 
+use lab::shop::Race;
 use leptos::prelude::*;
 
 pub use self::backdrop::Surroundings;
@@ -71,10 +72,16 @@ pub fn picture_alone(player: Player) -> AnyView {
     view! { <div class="shop-alone" data-focus="close-up">{sprites(player)}</div> }.into_any()
 }
 
+/// Renders the close-up of a race by hand, which fills its parent like that of a scene.
+pub fn race_picture(race: Memo<Option<Race>>) -> AnyView {
+    let sprites = move || race.with(|race| race.as_ref().map(close_up::buyers::draw).unwrap_or_default());
+    view! { <div class="shop-alone" data-focus="close-up">{layer::layer("race-sprites", Arc::new(sprites))}</div> }.into_any()
+}
+
 fn sprites(player: Player) -> AnyView {
     view! {
         <div style=text(move || format!("--move:{}ms", player.move_ms.get()))>
-            {layer::layer(Arc::new(move || player.sprites.get()))}
+            {layer::layer(LAYER, Arc::new(move || player.sprites.get()))}
         </div>
     }
     .into_any()

@@ -5,6 +5,7 @@ pub(crate) mod costs;
 pub mod flow;
 pub mod integrity;
 pub mod metrics;
+pub(crate) mod race;
 pub(crate) mod result;
 pub mod sale;
 pub(crate) mod scenes;

@@ -4,13 +4,14 @@ use lab::shop::{Anomalies, BUFFER, COMPENSATIONS, DEAD_LETTERS, Link, Process, P
 use leptos::prelude::*;
 
 use super::history::Series;
+use super::race::{self, RaceControl};
 use super::state::Shop;
 use super::{manual, rows, steps, switches, testids, triggers, verdict};
 use crate::parts::shop_stage::{self, Extras, Subject, Surroundings, TOOL, Zone};
 use crate::parts::system_flow::Trouble;
 use crate::parts::widgets::Button;
 use crate::platform::browser;
-use crate::platform::reactive::{Each, effect, flag, text};
+use crate::platform::reactive::{Each, effect, flag, piece_when, text};
 use crate::words::dashboard::{brokers, flow as words, stage};
 
 /// An outbox whose oldest row has waited this long has a backlog.
@@ -57,10 +58,17 @@ pub fn diagram(shop: Shop) -> AnyView {
             .enabled(flag(move || shop.is_running()))
             .on_press(move || rows::open_at_problems(shop, table))
     };
+    let control = RaceControl::new(shop);
+    let stage = view! {
+        {piece_when(move || control.is_shown(), move || race::on_dashboard(control))}
+        <div hidden=flag(move || control.is_shown() && !shop.scenes.has_held.get())>
+            {shop_stage::stage(player, around, Some(extras))}
+        </div>
+    };
     view! {
         <section class="dash-shop panel" aria-label=words::TITLE>
-            {manual::around(shop, shop_stage::stage(player, around, Some(extras)))}
-            {triggers::row(shop)}
+            {manual::around(shop, stage.into_any())}
+            {triggers::row(shop, race::button(control))}
             {switches::row(shop)}
             <p class="dash-note" role="status" data-testid=testids::FLOW_NOTE>{text(move || note.get())}</p>
             <div class="dash-shop-foot">

@@ -63,7 +63,11 @@ impl Pair {
         let has_card = |result: &&ActionResult| {
             !matches!(
                 result.trigger,
-                Action::Restore { .. } | Action::EndSale {} | Action::Reset {} | Action::Release {}
+                Action::Restore { .. }
+                    | Action::EndSale {}
+                    | Action::Reset {}
+                    | Action::Release {}
+                    | Action::HoldWrites {}
             )
         };
         let latest = results.iter().rfind(has_card)?;

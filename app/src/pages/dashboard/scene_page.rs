@@ -1,6 +1,7 @@
 //! Lays out one scene on a live shop: its sentence, close-up, switch and code. The style is `style/pages/scene.css`.
 
-mod code;
+mod by_hand;
+pub(super) mod code;
 mod controls;
 pub(super) mod list;
 mod playback;
@@ -14,6 +15,7 @@ use lab::shop::scenes::SceneSpec;
 use lab::wire::ViewState;
 use leptos::prelude::*;
 
+use self::by_hand::{ByHand, RACE_KEY};
 use self::playback::{Pace, Playback, UNCONFIRMED};
 use self::route::Stop;
 use super::scene_link::{SCENE_KEY, scene_address};
@@ -25,7 +27,7 @@ use crate::pages::frame::set_title;
 use crate::parts::keys;
 use crate::parts::shop_stage::{self, Extras};
 use crate::platform::browser;
-use crate::platform::reactive::{effect, flag, piece, text};
+use crate::platform::reactive::{effect, flag, piece, piece_when, text};
 use crate::state::draft::PRESENT_KEY;
 use crate::state::{address, following};
 use crate::words::dashboard::{self as dashboard, scenes as words};
@@ -51,9 +53,11 @@ pub fn show(name: &str, mut request: Request) -> AnyView {
     let stop = playback.stop;
     set_title(|| titled(scene.title));
     effect(move || document().set_title(&titled(stop.get().scene.title)));
-    keep_address(playback);
+    let by_hand = ByHand::new(playback, first);
+    let is_racing = Memo::new(move |_| by_hand.control.is_shown());
+    keep_address(playback, by_hand);
     sync_followers(playback);
-    controls::listen_to_keys(playback);
+    controls::listen_to_keys(playback, by_hand);
     let position = move || {
         let number = SceneSpec::all().take_while(|scene| scene.name != stop.get().scene.name).count() + 1;
         words::position(number, SceneSpec::all().count())
@@ -72,7 +76,7 @@ pub fn show(name: &str, mut request: Request) -> AnyView {
             <div class="scene-title">
                 <h1>{text(move || stop.get().scene.title)}</h1>
                 <span class="scene-position">{text(position)}</span>
-                <p>{text(move || stop.get().scene.about)}</p>
+                <p>{text(move || if is_racing.get() { dashboard::race::ABOUT } else { stop.get().scene.about })}</p>
                 <div class="scene-tools">
                     {head::status(shop)}
                     <span class="quiet">{text(move || shop.versions.with(dashboard::engines))}</span>
@@ -80,7 +84,8 @@ pub fn show(name: &str, mut request: Request) -> AnyView {
                 </div>
             </div>
             <div class="scene-banners">{head::banners(shop)}{failure(playback)}</div>
-            {stage(playback)}
+            {piece_when(move || is_racing.get(), move || by_hand.stage())}
+            {piece_when(move || !is_racing.get(), move || stage(playback, by_hand))}
             {list::menu(playback)}
             {steps::dialog(shop)}
         </div>
@@ -98,7 +103,7 @@ fn first_stop(scene: &'static SceneSpec, faults: &mut Vec<String>) -> Stop {
     })
 }
 
-fn stage(playback: Playback) -> AnyView {
+fn stage(playback: Playback, by_hand: ByHand) -> AnyView {
     let player = playback.player;
     let extras = Extras {
         verdict: Memo::new(move |_| playback.verdict()),
@@ -110,7 +115,7 @@ fn stage(playback: Playback) -> AnyView {
         <div class="scene-stage panel" data-testid="stage" data-playing=text(move || is_playing().to_string())>
             {shop_stage::head(player, Some(extras))}
             <div class="scene-picture">{shop_stage::picture_alone(player)}</div>
-            {controls::row(playback)}
+            {controls::row(playback, by_hand)}
             {code::panel(playback)}
         </div>
     }
@@ -127,7 +132,7 @@ fn failure(playback: Playback) -> AnyView {
 }
 
 /// Keeps the scene and its side in the address. A follower's address must stay the one that it was sent to.
-fn keep_address(Playback { shop, stop, .. }: Playback) {
+fn keep_address(Playback { shop, stop, .. }: Playback, by_hand: ByHand) {
     if shop.is_follower {
         return;
     }
@@ -136,6 +141,7 @@ fn keep_address(Playback { shop, stop, .. }: Playback) {
         let optional = [
             (SCENE_KEY, Some(scene.name.to_owned())),
             (SIDE_KEY, (index != scene.first_side()).then(|| index.to_string())),
+            (RACE_KEY, by_hand.is_on().then(|| "1".to_owned())),
             (SYSTEM_KEY, shop.named_system.get()),
             (PRESENT_KEY, shop.is_presenting.get().then(|| "1".to_owned())),
         ];
@@ -158,7 +164,8 @@ fn sync_followers(playback: Playback) {
     let Playback { shop, player, .. } = playback;
     following::publish_changes(move || {
         // A tab that is only prepared must not take the followers away from another.
-        let id = shop.id.get().filter(|_| shop.is_owner.get() && playback.state() != PlayState::Ready)?;
+        let has_played = playback.state() != PlayState::Ready || shop.race.with(Option::is_some);
+        let id = shop.id.get().filter(|_| shop.is_owner.get() && has_played)?;
         let sentence = || player.sentence.get() as u64 + u64::from(player.has_ended.get());
         let (shown, picked) = (
             player.is_paused.get().then(sentence),

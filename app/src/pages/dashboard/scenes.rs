@@ -78,9 +78,9 @@ impl Scenes {
         let newest_action = results.last().map_or(0, |result| result.action);
         let mut state = State { newest_action, ..State::default() };
         let mut scene = Scene::idle(status.protections);
-        if let Some(result) =
-            results.iter().rfind(|result| result.ongoing && result.trigger != Action::Hold {})
-        {
+        if let Some(result) = results.iter().rfind(|result| {
+            result.ongoing && !matches!(result.trigger, Action::Hold {} | Action::HoldWrites {})
+        }) {
             scene = Scene::of(result.action, &result.trigger, result.protections);
             scene.take_findings(result);
             state.catches_up_until_ms = status.sample.at_ms + CATCH_UP_MS;
@@ -165,7 +165,7 @@ impl Scenes {
     fn begin(self, shop: Shop, result: &ActionResult) {
         let is_release = result.trigger == (Action::Release {});
         let goes_on = is_release && self.player.with_scene(|scene| scene.subject() == Subject::Manual);
-        if goes_on || result.trigger == (Action::Reset {}) {
+        if goes_on || matches!(result.trigger, Action::Reset {} | Action::HoldWrites {}) {
             return;
         }
         let mut scene = Scene::of(result.action, &result.trigger, result.protections);

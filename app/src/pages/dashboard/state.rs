@@ -4,7 +4,7 @@ use std::collections::VecDeque;
 
 use lab::shop::{
     ActionResult, AuditSummary, BrokerState, Down, EngineNames, Frame, FrameDetails, KAFKA, Link, Metric,
-    Notice, NoticeKind, Protection, Protections, RowFilter, Sale, Sample, ScenePlay, Status, Trigger,
+    Notice, NoticeKind, Protection, Protections, Race, RowFilter, Sale, Sample, ScenePlay, Status, Trigger,
 };
 use leptos::prelude::*;
 
@@ -103,6 +103,7 @@ pub struct Shop {
     pub scenes: Scenes,
     /// Whether the page shows one scene at a time, on a shop that it may reset.
     pub is_for_scenes: bool,
+    pub race: RwSignal<Option<Race>>,
     /// The scene that the shop has open.
     pub play: RwSignal<Option<ScenePlay>>,
     /// The order whose steps were last asked for.
@@ -151,6 +152,7 @@ impl Shop {
             filter: RwSignal::default(),
             scenes: Scenes::new(request.setup.protections),
             is_for_scenes: request.scene.is_some(),
+            race: RwSignal::default(),
             play: RwSignal::default(),
             selected_order: RwSignal::default(),
             tour: StoredValue::default(),
@@ -243,6 +245,7 @@ impl Shop {
         }
         if matches!(frame, Frame::Snapshot { .. } | Frame::Sample(_)) {
             change(self.tickets_left, details.tickets_left);
+            change(self.race, details.race.take());
         }
         let is_sample = matches!(frame, Frame::Sample(_));
         match frame {

@@ -18,7 +18,7 @@ const RATES: [u64; 12] = [0, 1, 2, 5, 10, 20, 50, 100, 200, 500, 1_000, 2_000];
 const MENU: &str = "trigger-menu";
 
 /// Renders the row of triggers. Each group stands below the part of the stage that it strikes.
-pub fn row(shop: Shop) -> AnyView {
+pub fn row(shop: Shop, hold_writes: AnyView) -> AnyView {
     let in_group = |group| all_buttons().filter(move |button| button.group == group);
     let buttons = |group| in_group(group).map(|button| trigger(shop, button)).each();
     let more = in_group(Group::Menu).map(|button| {
@@ -32,6 +32,7 @@ pub fn row(shop: Shop) -> AnyView {
             <div class="dash-group">
                 {buttons(Group::Consumers)}
                 {manual::button(shop)}
+                {hold_writes}
                 <details class="dash-menu" id=MENU>
                     <summary class="button" id=testids::MORE data-testid=testids::MORE>{words::MORE}</summary>
                     <ul>{more.each()}</ul>

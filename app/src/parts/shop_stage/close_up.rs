@@ -6,6 +6,7 @@ mod grid;
 mod order;
 mod shapes;
 
+pub mod buyers;
 pub mod copies;
 pub mod dead_letter;
 pub mod dual_write;

@@ -30,7 +30,7 @@ fn attributes(sprite: &Sprite) -> [(&'static str, Option<String>); 10] {
 }
 
 /// Renders the layer: on the server as a still picture.
-pub fn layer(sprites: Live<Vec<Sprite>>) -> AnyView {
+pub fn layer(id: &'static str, sprites: Live<Vec<Sprite>>) -> AnyView {
     let still = if cfg!(feature = "ssr") { untrack(|| sprites()) } else { Vec::new() };
     let still = still.into_iter().map(|sprite| {
         let [class, style, testid, order, version, place, ..] = attributes(&sprite).map(|(_, value)| value);
@@ -47,7 +47,7 @@ pub fn layer(sprites: Live<Vec<Sprite>>) -> AnyView {
             draw(&layer, &mut drawn, sprites());
         }
     });
-    view! { <div class="shop-sprites" id=LAYER node_ref=layer>{still.each()}</div> }.into_any()
+    view! { <div class="shop-sprites" id=id node_ref=layer>{still.each()}</div> }.into_any()
 }
 
 /// Brings the elements up to date. `drawn` has each with the sprite that it shows.

@@ -48,7 +48,8 @@ fn listing(playback: Playback, Listing { title, lines, .. }: Listing) -> AnyView
     view! { <h2>{title}</h2><ol class="scene-lines">{lines.into_iter().map(|it| line(it, reached)).each()}</ol> }.into_any()
 }
 
-fn line(line: CodeLine, reached: Memo<Option<u64>>) -> AnyView {
+/// Renders one line, as current if the picture has `reached` its step.
+pub fn line(line: CodeLine, reached: Memo<Option<u64>>) -> AnyView {
     let CodeLine { seq, text: short, statement, is_added, decides, result, is_wrong, is_skipped, .. } = line;
     let is_comment = statement.is_none();
     let content = match statement.filter(|_| short.contains('\u{2026}')) {
@@ -97,7 +98,7 @@ fn explanation(playback: Playback) -> Option<AnyView> {
     Some(view! { <p class="scene-reason">{side.reason}</p>{cost} }.into_any())
 }
 
-fn links(playback: Playback) -> AnyView {
+pub fn links(playback: Playback) -> AnyView {
     let scene = move || playback.stop.get().scene;
     let recipe = |name| view! { <a href=format!("{}/{name}", recipes::PAGE) data-testid="scene-recipe">{words::RECIPE}</a> };
     let order = Memo::new(move |_| playback.play.with(|play| Some(play.code.as_ref()?.order_id)));

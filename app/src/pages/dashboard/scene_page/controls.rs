@@ -6,6 +6,7 @@ use std::sync::Arc;
 use lab::shop::PlayState;
 use leptos::prelude::*;
 
+use super::by_hand::ByHand;
 use super::playback::{Pace, Playback};
 use super::route::Stop;
 use crate::pages::dashboard::{testids, verdict};
@@ -90,7 +91,7 @@ pub fn primary_button(playback: Playback) -> AnyView {
 }
 
 /// Renders the row below the picture.
-pub fn row(playback: Playback) -> AnyView {
+pub fn row(playback: Playback, by_hand: ByHand) -> AnyView {
     let (stop, player) = (playback.stop, playback.player);
     let scene = Memo::new(move |_| stop.get().scene);
     let sides = piece(move || {
@@ -109,6 +110,7 @@ pub fn row(playback: Playback) -> AnyView {
                 {Button::changing(testids::SCENE_TRIGGER, text(move || scene.get().button))
                     .on_press(move || playback.start(stop.get_untracked(), Pace::Reading))}
                 {sides}
+                {by_hand.offer()}
             </fieldset>
             <p class="quiet">{words::SIMULATED}</p>
             <div class="scene-clicker">
@@ -121,20 +123,26 @@ pub fn row(playback: Playback) -> AnyView {
     .into_any()
 }
 
-pub fn listen_to_keys(playback: Playback) {
+pub fn listen_to_keys(playback: Playback, by_hand: ByHand) {
     let (is_presenting, player) = (playback.shop.is_presenting, playback.player);
     let is_on_path = links::is_scene_on_path();
     keys::listen(Rc::new(move |event| {
+        let is_racing = untrack(|| by_hand.control.is_shown());
         match event.key().as_str() {
             _ if event.repeat() => return false,
             "p" => is_presenting.update(|is_on| *is_on = !*is_on),
             "Escape" => is_presenting.set(false),
             " " => player.pause(!player.is_paused.get_untracked()),
+            "1" if is_racing => by_hand.control.step(1),
+            "2" if is_racing => by_hand.control.step(2),
+            verdict::KEY if is_racing => by_hand.forward(),
             verdict::KEY => take_step(playback, is_on_path),
             // Outside the projector's view these keys scroll.
             "PageDown" | "PageUp" | "ArrowDown" | "ArrowUp" if !is_presenting.get_untracked() => {
                 return false;
             }
+            "ArrowRight" | "ArrowDown" | "PageDown" if is_racing => by_hand.forward(),
+            "ArrowLeft" | "ArrowUp" | "PageUp" if is_racing => by_hand.control.start(),
             "ArrowRight" | "ArrowDown" | "PageDown" => playback.forward(),
             "ArrowLeft" | "ArrowUp" | "PageUp" => playback.backward(),
             _ => return false,

@@ -34,6 +34,17 @@ pub const FLASH_SALE: TriggerView = TriggerView {
     script: |_| flash_sale(),
 };
 
+pub const HOLD_WRITES: TriggerView = TriggerView {
+    trigger: Trigger::HoldWrites,
+    label: crate::words::dashboard::race::HOLD,
+    button: None,
+    fault: |_| "you order the steps of two buyers".to_owned(),
+    success: none_lost,
+    script: |_| script(2),
+};
+
+pub const STEP: TriggerView = TriggerView { trigger: Trigger::Step, ..HOLD_WRITES };
+
 // The button's help names the number.
 const _: () = assert!(BURST_CLIENTS_DEFAULT == 16);
 

@@ -17,6 +17,8 @@ pub const HOLD: TriggerView = TriggerView {
     script: |_| script(),
 };
 
+pub const HOLD_DECLINED: TriggerView = TriggerView { trigger: Trigger::HoldDeclined, ..HOLD };
+
 pub const DELIVER: TriggerView = TriggerView { trigger: Trigger::Deliver, label: "Deliver", ..HOLD };
 
 pub const RELEASE: TriggerView =
