@@ -2,7 +2,7 @@
 //
 // This file imports only types from Playwright, so that any project's `test` can be extended with it.
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { Fixtures, Page, PlaywrightTestArgs } from '@playwright/test';
+import type { APIResponse, Fixtures, Page, PlaywrightTestArgs } from '@playwright/test';
 import type { components } from './api.js';
 
 type Schemas = components['schemas'];
@@ -13,9 +13,14 @@ export type Trigger = Schemas['SystemAction'];
 export type Result = Schemas['SystemActionResult'];
 export type HeldEvent = Schemas['SystemHeldEvent'];
 export type HeldOrder = Record<'placed' | 'paid' | 'shipped', HeldEvent>;
+export type DeclinedOrder = Record<'placed' | 'cancelled', HeldEvent>;
+export type Buyer = Schemas['SystemBuyer'];
+export type Traffic = NonNullable<Settings['traffic']>;
+export type ScenePlay = Schemas['SystemScenePlay'];
+export type PlacedOrder = Schemas['OrderPlaced'] & { replayed: boolean };
 export type Row = Schemas['SystemMarkedRows']['rows'][number];
 export type RowFilter = { order_id?: number; product?: string };
-export type Table = 'stock' | 'orders' | 'requests' | 'outbox' | 'inbox' | 'buffer' | 'order_view' | 'shipments' | 'compensations' | 'dead_letters';
+export type Table = 'stock' | 'orders' | 'requests' | 'outbox' | 'inbox' | 'buffer' | 'order_view' | 'shipments' | 'compensations' | 'dead_letters' | 'leases';
 
 const SYSTEMS: string = '/api/v1/systems';
 const POLL_MS: number = 50;
@@ -52,6 +57,30 @@ export class Shop {
     await this.page.locator('[data-testid="dashboard"][data-phase="live"]').waitFor();
   }
 
+  /** Resets the shop to one side of a scene, and opens its page. With `play`, it also waits for the scene's verdict. */
+  async openScene(scene: string, options: { side?: number; play?: boolean } = {}): Promise<ScenePlay> {
+    const { side } = await call<ScenePlay>(this.page, 'POST', `${this.path}/scene`, { scene, ...options });
+    await this.page.goto(`/dashboard?scene=${scene}&side=${side}&system=${this.id}`);
+    await this.page.locator('[data-testid="dashboard"][data-phase="live"]').waitFor();
+    return waitFor(`the scene ${scene}`, async () => {
+      const play = await this.get<ScenePlay>('/scene');
+      if (play.error) throw new Error(`The scene ${scene} failed: ${play.error}`);
+      return play.state === 'playing' ? undefined : play;
+    });
+  }
+
+  /** Changes these settings of the traffic, such as `orders_per_s` or `replicas`. */
+  async traffic(traffic: Traffic): Promise<void> {
+    await call(this.page, 'PATCH', this.path, { traffic });
+  }
+
+  /** Orders one unit. `key` is the request's idempotency key, and `replayed` says that the response was a stored one. */
+  async order({ product, key }: { product?: string; key?: string } = {}): Promise<PlacedOrder> {
+    const headers: Record<string, string> = key === undefined ? {} : { 'Idempotency-Key': key };
+    const response = await request(this.page, 'POST', `${this.path}/orders`, { product }, headers);
+    return { ...(await response.json()), replayed: response.headers()['idempotent-replayed'] === 'true' };
+  }
+
   /** Switches these protections, and leaves the others as they are. */
   async protect(protections: Protections): Promise<void> {
     await call(this.page, 'PATCH', this.path, { protections });
@@ -63,13 +92,30 @@ export class Shop {
   }
 
   /** Places an order, and holds its three events in front of the consumers. */
-  async hold(): Promise<HeldOrder> {
-    const { orders } = await this.result(await this.send({ kind: 'hold' }), (result) => result.orders.length > 0);
-    return waitFor(`the events of order ${orders[0]}`, async () => {
+  hold(options?: { declined?: false }): Promise<HeldOrder>;
+  /** Places an order whose payment is declined, and holds its two events. */
+  hold(options: { declined: true }): Promise<DeclinedOrder>;
+  async hold({ declined = false }: { declined?: boolean } = {}): Promise<HeldOrder | DeclinedOrder> {
+    const action = await this.send(declined ? { kind: 'hold-declined' } : { kind: 'hold' });
+    const { orders } = await this.result(action, (result) => result.orders.length > 0);
+    return waitFor<HeldOrder | DeclinedOrder>(`the events of order ${orders[0]}`, async () => {
       const { events } = await this.get<Schemas['SystemHeld']>('/held');
-      const [placed, paid, shipped] = events.filter((event) => event.order_id === orders[0]);
-      return placed && paid && shipped && { placed, paid, shipped };
+      const [placed, second, shipped] = events.filter((event) => event.order_id === orders[0]);
+      if (!placed || !second) return undefined;
+      return declined ? { placed, cancelled: second } : shipped && { placed, paid: second, shipped };
     });
+  }
+
+  /** Has two buyers order one product with ten units, and stops each before its first step. */
+  async holdWrites(): Promise<[Buyer, Buyer]> {
+    await this.send({ kind: 'hold-writes' });
+    return this.buyers();
+  }
+
+  /** Has buyer 1 or 2 read, or write and commit. Returns both buyers once each is ready, waiting or done. */
+  async step(buyer: number | Buyer): Promise<[Buyer, Buyer]> {
+    await this.send({ kind: 'step', buyer: typeof buyer === 'number' ? buyer : buyer.buyer });
+    return this.buyers();
   }
 
   /** Delivers a held event, and waits until a consumer has handled it. With `keep`, it can be delivered again. */
@@ -106,6 +152,12 @@ export class Shop {
     await this.page.request.delete(this.path);
   }
 
+  private async buyers(): Promise<[Buyer, Buyer]> {
+    const [first, second] = (await this.get<Schemas['SystemHeld']>('/held')).buyers ?? [];
+    if (!first || !second) throw new Error('No buyers are held. Is an engine down?');
+    return [first, second];
+  }
+
   private get<T>(path: string): Promise<T> {
     return call(this.page, 'GET', this.path + path);
   }
@@ -125,9 +177,13 @@ export class Shop {
 }
 
 async function call<T>(page: Page, method: string, path: string, data?: object): Promise<T> {
-  const response = await page.request.fetch(path, { method, data });
+  return (await request(page, method, path, data)).json();
+}
+
+async function request(page: Page, method: string, path: string, data?: object, headers?: Record<string, string>): Promise<APIResponse> {
+  const response = await page.request.fetch(path, { method, data, headers });
   if (!response.ok()) throw new Error(`${method} ${path} answered ${response.status()}: ${await response.text()}`);
-  return response.json();
+  return response;
 }
 
 async function waitFor<T>(subject: string, look: () => Promise<T | undefined>): Promise<T> {
@@ -137,7 +193,7 @@ async function waitFor<T>(subject: string, look: () => Promise<T | undefined>): 
     if (found !== undefined) return found;
     await sleep(POLL_MS);
   }
-  throw new Error(`Waited ${WAIT_MS_MAX} ms for ${subject}. Is a link cut, or an event still held?`);
+  throw new Error(`Waited ${WAIT_MS_MAX} ms for ${subject}. Is a link cut, or an event or a buyer still held?`);
 }
 
 export type ShopFixtures = {

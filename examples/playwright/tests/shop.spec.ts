@@ -6,13 +6,17 @@ const test = base.extend<ShopFixtures>(shopFixtures);
 
 test.beforeEach(({ shop }) => shop.open());
 
-test('optimistic locking turns a race into conflicts, and loses no update', async ({ shop, page }) => {
+test('optimistic locking turns a race into a conflict, and loses no update', async ({ shop, page }) => {
   await shop.protect({ stock: 'optimistic' });
-  const { counters, orders } = await shop.trigger({ kind: 'burst', clients: 4 });
+  const [first, second] = await shop.holdWrites();
+  // Both read 10, and the first writes 9.
+  for (const buyer of [first, second, first]) await shop.step(buyer);
+  // The second write changes no row, so that buyer has to read again.
+  expect(await shop.step(second)).toMatchObject([{ state: 'done' }, { state: 'ready', next: 'read' }]);
+  await shop.step(second);
+  await shop.step(second);
 
-  expect(counters.conflicts).toBeGreaterThan(0);
-  const [stock] = await shop.rows('stock', { order_id: orders[0] });
-  expect(stock?.amount).toBe(Number(stock?.supplied) - orders.length);
+  expect(await shop.rows('stock', { order_id: first.order_id })).toMatchObject([{ supplied: 10, amount: 8 }]);
   await expect(page.getByTestId('activity').locator('[data-name="conflicts"]').first()).toBeAttached();
   await expect(page.getByTestId('anomalies-lost_updates')).toHaveAttribute('data-count', '0');
 });
