@@ -1,5 +1,5 @@
 // Measures the dashboard's frame times and memory at 200 orders a second, with a trigger every five seconds, and the
-// time from each press to its first chip. A second test measures the same times for each scene.
+// time from each press to its first chip. Further tests measure each scene, and the steps of a race by hand.
 //
 //   npx playwright test -c dashboard-frames.config.ts
 //
@@ -109,4 +109,25 @@ test('a press moves the picture of a scene', async ({ lab, page }) => {
   }
   const rate = (times.length * 1_000) / times.reduce((all, time) => all + time, 0);
   console.log(`${rate.toFixed(1)} frames a second; first chip of each scene after ${waits.join(', ')} ms`);
+});
+
+test('a step of a race shows', async ({ lab, page }) => {
+  await lab.open('/dashboard?scene=lost-update&race=1');
+  await expect(lab.at('race')).toBeVisible();
+  for (const stock of ['optimistic', 'row-lock', 'distributed-lock', 'none']) {
+    await lab.at('protection-stock').selectOption(stock);
+    const waits: number[] = [];
+    for (const buyer of [1, 2, 1, 2]) {
+      await frames(page, 1_000);
+      const wait = page.evaluate(async (id: string): Promise<number> => {
+        const { dataset } = document.querySelector<HTMLElement>('[data-testid="race"]')!;
+        const [taken, start] = [dataset.steps, performance.now()];
+        document.getElementById(id)!.click();
+        while (dataset.steps === taken) await new Promise(requestAnimationFrame);
+        return Math.round(performance.now() - start);
+      }, `race-step-${buyer}`);
+      waits.push(await wait);
+    }
+    console.log(`${stock}: each step shows after ${waits.join(', ')} ms`);
+  }
 });
