@@ -21,9 +21,10 @@ use self::route::Stop;
 use super::scene_link::{SCENE_KEY, scene_address};
 use super::setup::{Request, SYSTEM_KEY};
 use super::state::Shop;
-use super::{head, session, steps, testids};
+use super::{head, recorded, steps, testids};
 use crate::client::systems::TEACHER;
 use crate::pages::frame::set_title;
+use crate::pages::path::{PATH_KEY, links};
 use crate::parts::keys;
 use crate::parts::shop_stage::{self, Extras};
 use crate::platform::browser;
@@ -49,7 +50,7 @@ pub fn show(name: &str, mut request: Request) -> AnyView {
         Some(TEACHER) => true,
         named => open == Some(first) && (named.is_some() || browser::is_reloaded()),
     });
-    effect(move || untrack(|| session::open(shop, request.clone(), false)));
+    recorded::connect(shop, request);
     let stop = playback.stop;
     set_title(|| titled(scene.title));
     effect(move || document().set_title(&titled(stop.get().scene.title)));
@@ -63,6 +64,7 @@ pub fn show(name: &str, mut request: Request) -> AnyView {
         words::position(number, SceneSpec::all().count())
     };
     view! {
+        {controls::path_guide(playback)}
         <div
             class="scene-page"
             class:presenting=flag(move || shop.is_presenting.get())
@@ -78,7 +80,7 @@ pub fn show(name: &str, mut request: Request) -> AnyView {
                 <span class="scene-position">{text(position)}</span>
                 <p>{text(move || if is_racing.get() { dashboard::race::ABOUT } else { stop.get().scene.about })}</p>
                 <div class="scene-tools">
-                    {head::status(shop)}
+                    {recorded::status(shop)}
                     <span class="quiet">{text(move || shop.versions.with(dashboard::engines))}</span>
                     {head::present_button(shop)}
                 </div>
@@ -136,12 +138,14 @@ fn keep_address(Playback { shop, stop, .. }: Playback, by_hand: ByHand) {
     if shop.is_follower {
         return;
     }
+    let is_on_path = links::is_scene_on_path();
     let pairs = move || {
         let Stop { scene, index } = stop.get();
         let optional = [
             (SCENE_KEY, Some(scene.name.to_owned())),
             (SIDE_KEY, (index != scene.first_side()).then(|| index.to_string())),
             (RACE_KEY, by_hand.is_on().then(|| "1".to_owned())),
+            (PATH_KEY, is_on_path.then(|| "1".to_owned())),
             (SYSTEM_KEY, shop.named_system.get()),
             (PRESENT_KEY, shop.is_presenting.get().then(|| "1".to_owned())),
         ];
@@ -151,9 +155,10 @@ fn keep_address(Playback { shop, stop, .. }: Playback, by_hand: ByHand) {
     address::keep_updated(Arc::new(pairs), Arc::new(Vec::new));
     effect(move || {
         browser::reload_on_history_change(Box::new(move |query| {
-            query
-                .split(['?', '&'])
-                .any(|pair| pair.split_once('=') == Some((SCENE_KEY, stop.get_untracked().scene.name)))
+            let name = stop.get_untracked().scene.name;
+            // A static site has the scene's name in the path.
+            browser::path().ends_with(&format!("/{name}/"))
+                || query.split(['?', '&']).any(|pair| pair.split_once('=') == Some((SCENE_KEY, name)))
         }));
     });
 }

@@ -104,7 +104,7 @@ pub fn links(playback: Playback) -> AnyView {
     let order = Memo::new(move |_| playback.play.with(|play| Some(play.code.as_ref()?.order_id)));
     let all_steps = move |order| {
         Button::changing(testids::STEPS, text(move || words::all_steps(order)))
-            .class("link-button")
+            .class("link-button live-only")
             .on_press(move || steps::open(playback.shop, order))
     };
     view! {
