@@ -18,6 +18,8 @@ export type Buyer = Schemas['SystemBuyer'];
 export type Traffic = NonNullable<Settings['traffic']>;
 export type ScenePlay = Schemas['SystemScenePlay'];
 export type PlacedOrder = Schemas['OrderPlaced'] & { replayed: boolean };
+export type Anomaly = Schemas['SystemAnomalyKind'];
+export type Check = Schemas['SystemCheck'];
 export type Row = Schemas['SystemMarkedRows']['rows'][number];
 export type RowFilter = { order_id?: number; product?: string };
 export type Table = 'stock' | 'orders' | 'requests' | 'outbox' | 'inbox' | 'buffer' | 'order_view' | 'shipments' | 'compensations' | 'dead_letters' | 'leases';
@@ -121,6 +123,21 @@ export class Shop {
   /** Delivers a held event, and waits until a consumer has handled it. With `keep`, it can be delivered again. */
   async deliver({ event }: HeldEvent, { keep = false }: { keep?: boolean } = {}): Promise<void> {
     await this.send({ kind: 'deliver', event, keep });
+  }
+
+  /** Runs the query that finds one kind of damage, and returns its SQL and its rows. */
+  check(anomaly: Anomaly): Promise<Check> {
+    return this.get(`/checks/${anomaly}`);
+  }
+
+  /** Repairs one kind of damage. The result's `repair` has the statements, and the rows before and after. */
+  repair(anomaly: Anomaly): Promise<Result> {
+    return this.trigger({ kind: 'repair', anomaly });
+  }
+
+  /** Delivers the retained events of one order again, or those of the orders with a stale view. */
+  replay(into: Schemas['SystemReplayTarget'], filter: { order_id?: number } = {}): Promise<Result> {
+    return this.trigger({ kind: 'replay', into, ...filter });
   }
 
   /** All rows of a table that match the filter, newest first. */

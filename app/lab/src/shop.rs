@@ -1,6 +1,7 @@
 //! Defines the requests and reports of the dashboard's shop, which the server and the browser share.
 
 mod action;
+mod afterwards;
 mod broker;
 pub mod comparison;
 mod manual;
@@ -18,6 +19,10 @@ pub use action::{
     Action, BURST_CLIENTS, BURST_CLIENTS_DEFAULT, COUNTDOWN_S, CUSTOMER_CHARS_MAX, HOT_KEY_ORDERS,
     IDEMPOTENCY_KEY_BYTES_MAX, Link, OrderPlaced, OrderRequest, PARTITIONS_MAX, Process, RESTOCK_AMOUNT,
     SALE_PAYMENT_CHECK_MS_DEFAULT, TICKETS,
+};
+pub use afterwards::{
+    Check, OrderView, Query, READ_WAIT_MS_MAX, READS_MAX, REPLAY_ORDERS_MAX, ReadOutcome, Remedy, Repair,
+    RepairSql, ReplayTarget,
 };
 pub use broker::{BrokerState, KAFKA, Lane, RABBITMQ, SHOP_BROKER_PORT};
 pub use manual::{HELD_ORDERS_MAX, Held, HeldEvent};

@@ -2,8 +2,8 @@
 
 use lab::shop::comparison::Comparison;
 use lab::shop::{
-    Action, Evidence, MarkedRows, OrderPlaced, OrderRequest, Patch, RowFilter, ScenePlay, SceneRequest,
-    Settings, Status, Trace,
+    Accepted, Action, AnomalyKind, Check, Evidence, MarkedRows, OrderPlaced, OrderRequest, Patch, RowFilter,
+    ScenePlay, SceneRequest, Settings, Status, Trace,
 };
 
 use super::transport::{Failure, Method, call, json};
@@ -36,6 +36,17 @@ pub async fn patch(id: &str, patch: &Patch) -> Result<Status, Failure> {
 /// Sends a trigger.
 pub async fn act(id: &str, action: &Action) -> Result<Status, Failure> {
     call(Method::Post, &path(id, "/actions"), json(action)).await?.parse()
+}
+
+/// Runs the query that finds one kind of anomaly.
+pub(crate) async fn check(id: &str, kind: AnomalyKind) -> Result<Check, Failure> {
+    call(Method::Get, &path(id, &format!("/checks/{}", kind.name())), None).await?.parse()
+}
+
+/// Starts a repair, and returns the number of its result.
+pub(crate) async fn repair(id: &str, anomaly: AnomalyKind) -> Result<u64, Failure> {
+    let response = call(Method::Post, &path(id, "/actions"), json(&Action::Repair { anomaly })).await?;
+    Ok(response.parse::<Accepted>()?.action)
 }
 
 /// Opens or plays one side of a scene.

@@ -1,5 +1,6 @@
 //! Holds the texts of the dashboard's frame, banners and settings.
 
+pub(crate) mod afterwards;
 pub(crate) mod brokers;
 pub(crate) mod costs;
 pub mod flow;

@@ -26,6 +26,7 @@ mod products;
 mod progress;
 mod protections;
 mod race;
+mod reader;
 mod results;
 mod scenes;
 mod schema;

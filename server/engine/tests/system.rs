@@ -17,6 +17,8 @@ mod operation;
 mod race;
 #[path = "system/released.rs"]
 mod released;
+#[path = "system/repairs.rs"]
+mod repairs;
 #[path = "system/results.rs"]
 mod results;
 #[path = "system/scale_out.rs"]

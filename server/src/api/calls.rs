@@ -64,12 +64,14 @@ pub const ALL: [&Call; 47] = [
     &metrics::METRICS,
 ];
 
-const FURTHER: [&Call; 9] = [
+const FURTHER: [&Call; 11] = [
     &systems::TRACE,
     &systems::HELD,
     &systems::BROKER,
     &systems::COMPARE,
     &systems::COMPARISON,
+    &systems::CHECK,
+    &systems::READ_ORDER,
     &systems::OPEN_SCENE,
     &systems::SCENE,
     &exercises::QUEUE,

@@ -180,6 +180,11 @@ fn system_parameters(call: &Call) -> impl Iterator<Item = Value> {
             json!({ "type": "integer", "minimum": 1 }),
         ),
         in_path("comparison", "The id of the comparison.", json!({ "type": "integer", "minimum": 1 })),
+        in_path(
+            "anomaly",
+            "The kind of anomaly.",
+            json!({ "type": "string", "enum": lab::shop::AnomalyKind::ALL }),
+        ),
         in_path("order_id", "The id of the order.", json!({ "type": "integer", "minimum": 1 })),
         call.refusals.contains(&NOT_YOURS).then(|| header(TOKEN_HEADER.as_str(), token)),
         (call.id == systems::ORDER.id)
@@ -303,6 +308,8 @@ fn schemas() -> Map<String, Value> {
     generator.subschema_for::<shop::OrderRequest>();
     generator.subschema_for::<shop::Patch>();
     generator.subschema_for::<shop::Rows>();
+    generator.subschema_for::<shop::Check>();
+    generator.subschema_for::<shop::OrderView>();
     generator.subschema_for::<shop::ScenePlay>();
     generator.subschema_for::<shop::SceneRequest>();
     generator.subschema_for::<shop::Settings>();

@@ -7,6 +7,7 @@ mod comparisons;
 mod examples;
 mod feed;
 pub mod owners;
+mod reads;
 mod scenes;
 
 use axum::Json;
@@ -32,6 +33,7 @@ use crate::state::AppState;
 pub use self::calls::{ACT, CHANGE, CREATE, EVIDENCE, FEED, ORDER, RESULT, SHOW, STOP, TABLE};
 pub(super) use self::calls::{BROKER, HELD, TRACE};
 pub(super) use self::comparisons::{COMPARE, COMPARISON};
+pub(super) use self::reads::{CHECK, READ_ORDER};
 pub(super) use self::scenes::{OPEN_SCENE, SCENE};
 
 /// The path of all calls on systems.

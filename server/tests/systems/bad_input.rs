@@ -31,7 +31,11 @@ const SETTINGS: [Case; 12] = [
     ("{", "", "not JSON"),
 ];
 
-const ACTIONS: [Case; 11] = [
+const ACTIONS: [Case; 15] = [
+    (r#"{"kind":"repair","anomaly":"typos"}"#, "anomaly", "lost_updates, oversold"),
+    (r#"{"kind":"repair","anomaly":"stale_views","sql":"select 1"}"#, "sql", "not a known field"),
+    (r#"{"kind":"replay"}"#, "into", "consumers, view"),
+    (r#"{"kind":"replay","into":"view","order_id":7}"#, "order_id", "no order 7"),
     ("", "kind", "burst, lose-response, crash"),
     (r#"{"kind":"explode"}"#, "kind", "burst, lose-response, crash"),
     (r#"{"kind":"burst","clients":1}"#, "clients", "from 2 to 64"),
@@ -99,7 +103,11 @@ fn the_kinds_cover_every_trigger() {
     for kind in Action::KINDS {
         let bodies = targets.iter().map(|target| json!({ "kind": kind, "target": target }));
         let bodies = bodies.chain([json!({ "kind": kind }), json!({ "kind": kind, "event": "order-1.1" })]);
-        let bodies = bodies.chain([json!({ "kind": kind, "buyer": 1 })]);
+        let bodies = bodies.chain([
+            json!({ "kind": kind, "buyer": 1 }),
+            json!({ "kind": kind, "anomaly": "stale_views" }),
+            json!({ "kind": kind, "into": "view" }),
+        ]);
         for action in bodies.filter_map(|body| serde_json::from_value::<Action>(body).ok()) {
             assert_eq!(action.kind(), *kind);
             triggers.push(action.trigger());
@@ -116,6 +124,8 @@ async fn every_trigger_kind_is_accepted() {
     let id = caller.create(QUIET).await;
     for kind in Action::KINDS {
         let fields = match *kind {
+            "repair" => r#","anomaly":"stale_views""#,
+            "replay" => r#","into":"view""#,
             "step" => r#","buyer":1"#,
             "crash" => r#","target":"consumer""#,
             "cut" | "restore" => r#","target":"broker""#,
@@ -211,4 +221,32 @@ async fn more_orders_than_the_service_can_queue_get_429_with_retry_after() {
     assert_eq!(answer.header("retry-after"), "1");
     drop(orders);
     assert_eq!(caller.status(&id).await.state, State::Running);
+}
+
+#[tokio::test]
+async fn a_guest_checks_and_reads_and_only_the_owner_repairs() {
+    let room = super::class::Room::open().await;
+    let (owner, guest) = (room.teacher(), room.guest());
+    let id = owner.create(QUIET).await;
+    let get = async |path: &str| guest.call("GET", &format!("{id}{path}"), "").await;
+    let (actions, repair) = (format!("{id}/actions"), r#"{"kind":"repair","anomaly":"double_shipments"}"#);
+    refused(403, "not-yours", &guest.call("POST", &actions, repair).await);
+    assert!(refused(409, "not-possible", &owner.call("POST", &actions, repair).await).contains("parcel"));
+    assert!(refused(404, "no-such-path", &get("/checks/typos").await).contains("stale_views"));
+
+    owner.act(&id, r#"{"kind":"hold"}"#).await;
+    assert_eq!(expect(200, get("/checks/stale_views").await).json::<Value>()["rows"][0]["order_id"], 1);
+    for order in ["1", "2?min_version=1", "first", "18446744073709551615"] {
+        refused(404, "no-such-path", &get(&format!("/orders/{order}")).await);
+    }
+    for version in ["", "0", "-1", "1.5", "new"] {
+        refused(400, "bad-query", &get(&format!("/orders/1?min_version={version}")).await);
+    }
+    let late = get("/orders/1?min_version=1").await;
+    refused(503, "system-unavailable", &late);
+    assert_eq!(late.header("retry-after"), "1");
+
+    owner.act(&id, r#"{"kind":"release"}"#).await;
+    let view: Value = expect(200, get("/orders/1?min_version=3").await).json();
+    assert_eq!(view, json!({ "order_id": 1, "status": "shipped", "version": 3 }));
 }

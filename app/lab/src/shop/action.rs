@@ -6,6 +6,7 @@ use serde::{Deserialize, Serialize};
 
 use super::settings::{Engines, Protections, named};
 use super::trigger::{Description, Need, Trigger};
+use super::{AnomalyKind, ReplayTarget};
 
 /// Concurrent orders in a burst.
 pub const BURST_CLIENTS: RangeInclusive<u64> = 2..=64;
@@ -152,6 +153,28 @@ pub enum Action {
     },
     /// A `hold` of an order whose payment is declined, so that its events are "placed" and "cancelled".
     HoldDeclined {},
+    /// Repairs the rows that the check for an anomaly finds. It is safe under traffic, and safe to repeat.
+    Repair {
+        /// `lost_updates`, `stale_views`, `lost_events` or `stranded_units`. SQL cannot repair the others.
+        anomaly: AnomalyKind,
+    },
+    /// Delivers the events that the outbox has retained again, for at most 500 orders.
+    Replay {
+        /// The receiver of the events.
+        into: ReplayTarget,
+        /// Only this order; the orders with a stale view if left out.
+        #[serde(default, skip_serializing_if = "Option::is_none")]
+        order_id: Option<u64>,
+    },
+    /// Places an order, and reads it from the view before a consumer has handled its event.
+    ReadBack {
+        /// Whether the read waits for the order's version.
+        #[serde(default)]
+        wait: bool,
+        /// Whether the link to the broker is cut until the read has ended.
+        #[serde(default)]
+        outage: bool,
+    },
 }
 
 impl Action {
@@ -182,6 +205,9 @@ impl Action {
         "hold-declined",
         "hold-writes",
         "step",
+        "repair",
+        "replay",
+        "read-back",
     ];
 
     /// The action's `kind` in JSON.
@@ -216,6 +242,9 @@ impl Action {
             Self::Restore { target: Link::Database } => Trigger::RestoreDatabase,
             Self::Poison {} => Trigger::Poison,
             Self::Redrive {} => Trigger::Redrive,
+            Self::Repair { .. } => Trigger::Repair,
+            Self::Replay { .. } => Trigger::Replay,
+            Self::ReadBack { .. } => Trigger::ReadBack,
             Self::Restock { .. } => Trigger::Restock,
             Self::FlashSale { .. } => Trigger::FlashSale,
             Self::EndSale {} => Trigger::EndSale,

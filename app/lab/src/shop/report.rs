@@ -334,6 +334,9 @@ pub struct Status {
     pub down: Down,
     /// The flash sale, if one is on.
     pub sale: Option<Sale>,
+    /// The anomalies that repairs and replays have removed since the start or the last reset.
+    #[serde(default)]
+    pub repaired: Anomalies,
     /// The counters, gauges, anomalies and latency.
     #[serde(flatten)]
     pub sample: Sample,
@@ -352,6 +355,7 @@ impl Status {
             versions: EngineNames::default(),
             down: Down::default(),
             sale: None,
+            repaired: Anomalies::default(),
             sample: Sample::default(),
         }
     }

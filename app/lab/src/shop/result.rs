@@ -5,8 +5,8 @@ use std::collections::BTreeMap;
 use serde::{Deserialize, Serialize};
 
 use super::{
-    Action, Anomalies, AnomalyKind, BrokerState, Counters, Protection, Protections, Race, Rows, ScenePlay,
-    Status,
+    Action, Anomalies, AnomalyKind, BrokerState, Counters, Protection, Protections, Race, ReadOutcome,
+    Repair, Rows, ScenePlay, Status,
 };
 use crate::journal::event::Value;
 
@@ -127,7 +127,7 @@ pub struct ActionResult {
     pub switched: Vec<Protection>,
     /// The ids of its orders, oldest first: at most 2,000. Refused orders have no row and are not listed.
     pub orders: Vec<u64>,
-    /// True if it struck more orders than are followed.
+    /// True if it struck more orders than are followed, or if a replay has left orders out.
     pub truncated: bool,
     /// The audit's totals among those orders. Lost updates and oversold units are counted for a burst, a hot key, a
     /// paused holder and a sale: as the rise on their product.
@@ -144,6 +144,12 @@ pub struct ActionResult {
     pub evidence: Vec<u64>,
     /// The reason why it did not strike.
     pub error: Option<String>,
+    /// The statements and rows of a `repair`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub repair: Option<Repair>,
+    /// The answer to the read of a `read-back`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub read: Option<ReadOutcome>,
 }
 
 impl ActionResult {
@@ -167,7 +173,14 @@ impl ActionResult {
             wrong: BTreeMap::new(),
             evidence: Vec::new(),
             error: None,
+            repair: None,
+            read: None,
         }
+    }
+
+    /// Whether the data is damaged, or a buyer has missed their own order, which is no anomaly.
+    pub fn went_wrong(&self) -> bool {
+        self.anomalies.total() > 0 || self.read == Some(ReadOutcome::Missed)
     }
 
     /// Whether it can still change.

@@ -2,6 +2,7 @@
 //!
 //! The dashboard, the tour, the tips, the home page and the lessons all take their scenes from here.
 
+mod afterwards;
 mod duplicates;
 mod in_lessons;
 mod ordering;
@@ -37,6 +38,7 @@ pub static CHAPTERS: &[Chapter] = &[
     },
     Chapter { title: "Duplicates", scenes: &[&duplicates::RETRIED_REQUEST, &duplicates::SECOND_DELIVERY] },
     Chapter { title: "Outbox", scenes: &[&outbox::DUAL_WRITE, &outbox::BROKER_OUTAGE, &outbox::RELAY_CRASH] },
+    Chapter { title: "Afterwards", scenes: &[&afterwards::READ_YOUR_WRITE, &afterwards::REPLAY] },
 ];
 
 /// The tour's scenes, which go through the shop from left to right.
@@ -144,7 +146,7 @@ const fn side(
 }
 
 impl SideSpec {
-    /// Whether this side is meant to damage the data. The verdict itself always comes from the audit.
+    /// Whether this side is meant to damage the data, or to answer wrongly. The verdict itself comes from the tables.
     pub fn breaks(&self) -> bool {
         self.ending == Ending::Broken
     }

@@ -78,6 +78,16 @@ pub enum StepKind {
     PartitionAdded,
     /// The event came before the version `missing`, and waits in the buffer.
     Buffered,
+    /// A replay of the order's events began.
+    ReplayBegan,
+    /// A read found no row in the view, and waits for its version.
+    ViewAwaited,
+    /// A read found no row in the view, and answered so.
+    ViewMissed,
+    /// A read found the order in the view after `wait_ms`.
+    ViewFound,
+    /// A read gave up after `wait_ms`.
+    ViewTimedOut,
 }
 
 /// A stock row as a statement returned it.

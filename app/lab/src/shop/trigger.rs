@@ -49,6 +49,12 @@ named! {
         Poison = "poison",
         /// A second publish of the dead letters.
         Redrive = "redrive",
+        /// A repair of damaged rows.
+        Repair = "repair",
+        /// A second delivery of retained events.
+        Replay = "replay",
+        /// A read of the view right after a write.
+        ReadBack = "read-back",
         /// New units.
         Restock = "restock",
         /// The start of a sale.
@@ -156,6 +162,8 @@ impl Trigger {
             Self::CutDatabase | Self::RestoreDatabase => CUT_DATABASE,
             Self::Poison => POISON,
             Self::Redrive => Description { metric: |_| Some(Metric::Lag), ..POISON },
+            Self::Repair | Self::ReadBack => Description { tables: &[ORDERS, VIEW], ..HARMLESS },
+            Self::Replay => Description { protections: &[], tables: &[VIEW, SHIPMENTS], ..DUPLICATE },
             Self::Restock | Self::EndSale | Self::Reset => HARMLESS,
             Self::HoldDeclined | Self::Hold | Self::Deliver | Self::Release => HOLD,
         }

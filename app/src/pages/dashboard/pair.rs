@@ -66,6 +66,7 @@ impl Pair {
                 Action::Restore { .. }
                     | Action::EndSale {}
                     | Action::Reset {}
+                    | Action::Repair { .. }
                     | Action::Release {}
                     | Action::HoldWrites {}
             )

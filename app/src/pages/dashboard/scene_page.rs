@@ -7,6 +7,7 @@ pub(super) mod list;
 mod playback;
 mod requests;
 mod route;
+mod tabs;
 
 use std::sync::Arc;
 

@@ -1,5 +1,7 @@
 //! Explains one anomaly in a dialog, and offers the fix.
 
+pub(super) mod afterwards;
+
 use lab::names::{ORDERS, SHIPMENTS, STOCK, VIEW};
 use lab::shop::{AnomalyKind, COMPENSATIONS, Evidence, MarkedRows, Protection, RowFilter, WrongRow};
 use leptos::prelude::*;
@@ -12,6 +14,7 @@ use crate::client::transport::Failure;
 use crate::pages::lessons::PAGE as LESSONS;
 use crate::parts::widgets::{self, Button};
 use crate::platform::reactive::{Each, effect, flag, piece, text};
+use crate::words::dashboard::afterwards::FIND_AND_REPAIR;
 use crate::words::dashboard::{LOADING, integrity as words};
 
 /// The most rows of one order in one table.
@@ -105,9 +108,20 @@ fn explanation(
         <div class="dash-why-rows">{tables.each()}</div>
         {fixes.each()}
         {evidence}
+        {find_and_repair(shop, kind)}
         {alternative}
     }
     .into_any()
+}
+
+/// One finding covers a product's lost updates and the oversale that they have caused.
+fn find_and_repair(shop: Shop, kind: AnomalyKind) -> AnyView {
+    let is_oversold =
+        kind == AnomalyKind::LostUpdates && shop.sample.with(|sample| sample.anomalies.oversold > 0);
+    let kinds = std::iter::once(kind).chain(is_oversold.then_some(AnomalyKind::Oversold));
+    let panels: Vec<AnyView> =
+        kinds.flat_map(|kind| [afterwards::find(shop, kind), afterwards::repair(shop, kind, true)]).collect();
+    view! { <section class="after-both" aria-label=FIND_AND_REPAIR>{panels}</section> }.into_any()
 }
 
 fn fix(shop: Shop, protection: Protection) -> AnyView {

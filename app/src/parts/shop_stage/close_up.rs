@@ -15,6 +15,8 @@ pub mod outage;
 pub mod overtaking;
 pub mod payment;
 pub mod race;
+pub mod read_back;
+pub mod replay;
 pub mod retry;
 pub mod writers;
 

@@ -154,6 +154,10 @@ pub struct Picture {
     pub leases: Vec<Lease>,
     pub crashed: Option<Crash>,
     pub new_partition: Option<u8>,
+    /// The journal entry with which a replay began.
+    pub replay_seq: Option<u64>,
+    /// The latest step of a read of the view.
+    pub read: Option<TraceStep>,
     /// Whether all steps so far were played, so that the picture may show what only the result knows.
     pub is_last: bool,
 }
@@ -238,10 +242,17 @@ impl Picture {
 
     /// Applies one step of an order.
     pub fn apply(&mut self, order: u64, step: &TraceStep) {
-        if step.kind == StepKind::PartitionAdded {
-            self.new_partition = step.partition;
-            return;
+        match step.kind {
+            StepKind::PartitionAdded => self.new_partition = step.partition,
+            StepKind::ReplayBegan => self.replay_seq = Some(step.seq),
+            StepKind::ViewAwaited | StepKind::ViewMissed | StepKind::ViewFound | StepKind::ViewTimedOut => {
+                self.read = Some(step.clone())
+            }
+            _ => self.move_chips(order, step),
         }
+    }
+
+    fn move_chips(&mut self, order: u64, step: &TraceStep) {
         let is_placing = step.kind == StepKind::Committed && step.version == Some(1);
         if step.version.is_none() || is_placing || step.kind == StepKind::Declined {
             self.apply_to_request(order, step);

@@ -113,7 +113,7 @@ impl Scene {
         let Some(side) = spec.sides.get(side) else { return Self::idle(Protections::ON) };
         let mut scene = Self {
             action: results.first().map(|result| result.action),
-            script: side.presses.first().map_or_else(triggers::idle, triggers::script),
+            script: triggers::script_of_side(side.presses),
             replicas: side.replicas,
             is_side: true,
             is_fault_over: results.len() > 1,
@@ -123,6 +123,8 @@ impl Scene {
             Some(result) => {
                 scene.traces = traces.to_vec();
                 scene.take_findings(result);
+                // Until the last press, damage is not the side's outcome.
+                scene.findings.damage.take_if(|_| results.len() < side.presses.len() || !result.settled);
             }
             None => scene.script.opening = openings::unplayed(spec.button),
         }

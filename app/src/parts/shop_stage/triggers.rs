@@ -12,8 +12,10 @@ mod hot_key;
 mod lose_response;
 mod pause_holder;
 mod poison;
+mod read_back;
 mod rebalance;
 mod reorder;
+mod replay;
 mod slow_consumer;
 mod upkeep;
 
@@ -44,6 +46,9 @@ pub static ALL: [TriggerView; Trigger::ALL.len()] = [
     cut_database::RESTORE_DATABASE,
     poison::POISON,
     poison::REDRIVE,
+    replay::REPAIR,
+    replay::REPLAY,
+    read_back::READ_BACK,
     upkeep::RESTOCK,
     burst::FLASH_SALE,
     upkeep::END_SALE,
@@ -122,6 +127,14 @@ pub fn verdict(result: &ActionResult) -> (Outcome, String) {
 /// The script of a trigger.
 pub fn script(action: &Action) -> Script {
     (of(action).script)(action)
+}
+
+/// The script of a scene's side: that of its first press, unless that only prepares a replay.
+pub fn script_of_side(presses: &[Action]) -> Script {
+    presses
+        .last()
+        .and_then(replay::after_late_event)
+        .unwrap_or_else(|| presses.first().map_or_else(idle, script))
 }
 
 /// The script of the empty stage.

@@ -80,7 +80,7 @@ pub(crate) fn since_fix(
         });
     }
     let earlier = many(audit.earlier.total(), "earlier problem stays", "earlier problems stay");
-    sentences.push(format!("{earlier} in the tables: a fix does not repair data."));
+    sentences.push(format!("{earlier} in the tables: a fix does not repair data. Why? shows what can."));
     sentences.join(" ")
 }
 

@@ -137,7 +137,8 @@ pub fn headline(result: &ActionResult, success: fn(&ActionResult) -> Option<Stri
     } else if let Some(sentence) = obstacle(result) {
         (Outcome::Waiting, sentence)
     } else {
-        (Outcome::Intact, success(result).unwrap_or_else(|| no_harm(result)))
+        let outcome = if result.went_wrong() { Outcome::Broken } else { Outcome::Intact };
+        (outcome, success(result).unwrap_or_else(|| no_harm(result)))
     }
 }
 

@@ -339,6 +339,12 @@ pub fn step(step: &TraceStep) -> String {
         StepKind::PartitionAdded => {
             format!("Partition {partition} is added, and the order's key moves to it.")
         }
+        StepKind::ReplayBegan => "The order's events are replayed.".to_owned(),
+        StepKind::Applied if step.consumer.is_none() => format!("The replay writes {event} into the view."),
+        StepKind::ViewAwaited => "A read finds no row in the view, and waits.".to_owned(),
+        StepKind::ViewMissed => "A read finds no row in the view.".to_owned(),
+        StepKind::ViewFound => format!("The read finds the order after {} ms.", step.wait_ms.unwrap_or(0)),
+        StepKind::ViewTimedOut => format!("The read gives up after {} ms.", step.wait_ms.unwrap_or(0)),
         StepKind::Buffered => format!("{event} comes early, and goes into the buffer."),
         StepKind::Retry => format!("It retries after {} ms.", step.wait_ms.unwrap_or(0)),
         StepKind::Committed if step.in_outbox => {

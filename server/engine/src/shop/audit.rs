@@ -2,6 +2,8 @@
 
 mod ledger;
 mod pages;
+mod pruning;
+mod reopening;
 mod rounds;
 mod stock;
 
@@ -18,6 +20,7 @@ use super::{
     locked,
 };
 
+pub(super) use reopening::Reopened;
 pub(super) use stock::Level;
 
 /// The result of the latest audit.
@@ -38,6 +41,8 @@ pub(super) struct Audit {
     findings: Mutex<Findings>,
     stock: tokio::sync::Mutex<StockAudit>,
     ledger: Mutex<Ledger>,
+    /// Locked while orders are pruned.
+    pruning: tokio::sync::Mutex<()>,
     limits: Limits,
     inspector: Arc<Inspector>,
     network: Arc<ShopNetwork>,
@@ -58,6 +63,7 @@ impl Audit {
             findings,
             stock,
             ledger,
+            pruning: Default::default(),
             limits,
             inspector,
             network,
@@ -83,6 +89,11 @@ impl Audit {
         locked(&self.ledger).summary()
     }
 
+    /// The damage that repairs and replays have removed.
+    pub fn repaired(&self) -> Anomalies {
+        locked(&self.ledger).repaired
+    }
+
     pub fn pages(&self) -> Pages<'_> {
         let Self { inspector, network, products, progress, stock, .. } = self;
         Pages { inspector, network, products, progress, stock }
@@ -103,6 +114,21 @@ impl Audit {
         let mut stock = self.stock.lock().await;
         let before = stock.level(&self.inspector, product).await?;
         restock.await.map(|()| stock.restocked(product, before, units))
+    }
+
+    /// Runs `repair`, which writes a product's row, between two audits, and counts the lost updates that it removes.
+    pub async fn count_repair<T>(
+        &self,
+        product: &str,
+        repair: impl Future<Output = Result<T, SystemError>>,
+    ) -> Result<T, SystemError> {
+        let mut stock = self.stock.lock().await;
+        let before = stock.level(&self.inspector, product).await?;
+        let outcome = repair.await;
+        // Also after an error, because only the answer to the commit may have been lost.
+        let after = stock.level(&self.inspector, product).await?;
+        stock.recounted(product, before.lost_updates().saturating_sub(after.lost_updates()));
+        outcome
     }
 
     /// Announces an anomaly on the feed, and returns the id of its evidence.

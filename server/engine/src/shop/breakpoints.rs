@@ -20,6 +20,8 @@ pub(super) enum Point {
     AfterLeasedRead,
     /// The service is about to write this version.
     BeforeVersion(u64),
+    /// A consumer has received this version, and is about to handle it.
+    BeforeHandling(u64),
     /// A consumer has acknowledged this version, and is about to take its next message.
     AfterAck(u64),
 }

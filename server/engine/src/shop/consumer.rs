@@ -82,6 +82,7 @@ impl Consumers {
             }
             return;
         }
+        self.breakpoints.pass(order, Point::BeforeHandling(event.version)).await;
         if event.version == LAST_VERSION - 1 && self.progress.take_fault(order, TargetedFault::Stall) {
             slow_consumer::stall(&self.health, bench, consumer, order).await;
         }

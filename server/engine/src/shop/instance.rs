@@ -7,9 +7,9 @@ use std::time::Duration;
 use lab::shop::comparison::Comparison;
 use lab::shop::scenes::SideSpec;
 use lab::shop::{
-    Accepted, Action, ActionResult, AuditSummary, BrokerState, EngineNames, Engines, Evidence, FrameDetails,
-    Held, MarkedRows, OrderPlaced, OrderRequest, Patch, PlayState, Protections, RowFilter, Rows, ScenePlay,
-    SceneRequest, Settings, State, Status, Trace, Traffic,
+    Accepted, Action, ActionResult, AnomalyKind, AuditSummary, BrokerState, Check, EngineNames, Engines,
+    Evidence, FrameDetails, Held, MarkedRows, OrderPlaced, OrderRequest, OrderView, Patch, PlayState,
+    Protections, RowFilter, Rows, ScenePlay, SceneRequest, Settings, State, Status, Trace, Traffic,
 };
 use tokio::time::timeout;
 use tokio_util::sync::CancellationToken;
@@ -224,6 +224,29 @@ impl System {
         limit: u64,
     ) -> Result<MarkedRows, SystemError> {
         self.running_shop().await?.audit().pages().page(name, filter, before, limit).await
+    }
+
+    /// Runs the query that finds one kind of anomaly in the tables.
+    ///
+    /// # Errors
+    /// When too many reads are in progress, or the database is down.
+    pub async fn check(&self, kind: AnomalyKind) -> Result<Check, SystemError> {
+        self.running_shop().await?.read(move |reader| async move { reader.check(kind).await }).await
+    }
+
+    /// An order's row of the view, if it has one. With `min_version`, the read waits for that version.
+    ///
+    /// # Errors
+    /// As [`System::check`], and when the version does not arrive in time.
+    pub async fn read_order(
+        &self,
+        order: u64,
+        min_version: Option<u64>,
+    ) -> Result<Option<OrderView>, SystemError> {
+        self.running_shop()
+            .await?
+            .read(move |reader| async move { reader.read(order, min_version).await })
+            .await
     }
 
     /// The result of a trigger, while it is among the newest since the last reset.

@@ -3,7 +3,7 @@
 use std::sync::{Arc, Mutex, MutexGuard};
 use std::time::Duration;
 
-use lab::event::{Entry, Event, RowRef};
+use lab::event::{Entry, Event, RowRef, Sql};
 use lab::shop::{Action, Counters, Latency, NoticeKind};
 use tokio::sync::{mpsc, watch};
 use tokio::time::sleep;
@@ -56,6 +56,13 @@ impl Journal {
 
     pub async fn mark(&self, order: u64, mark: Mark) {
         self.write(order, mark.draft()).await;
+    }
+
+    /// Records a statement about an order that runs outside the order service and the consumers.
+    pub async fn mark_statement(&self, order: u64, mark: Mark, sql: Sql) {
+        let (actor, operation) = (Some("client".into()), Some(order_name(order)));
+        // The write fails only when the shop stops.
+        let _ = self.recorder.write(Draft { actor, operation, sql: vec![sql], ..mark.draft() }).await;
     }
 
     async fn write(&self, order: u64, draft: Draft) {

@@ -1,6 +1,7 @@
 //! Records what happens only in the shop, and so has no event in the labs' journals, as a note with data.
 
 use lab::event::{Entry, Event};
+use lab::shop::ReadOutcome;
 use serde::{Deserialize, Serialize};
 
 use crate::journal::recorder::Draft;
@@ -8,7 +9,7 @@ use crate::journal::recorder::Draft;
 /// The key of a mark among an entry's `raw` fields.
 const RAW_KEY: &str = "shop";
 
-/// A step of an order's request. Replicas, writers and partitions count from 0.
+/// A step of an order. Replicas, writers and partitions count from 0.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub(super) enum Mark {
@@ -35,6 +36,17 @@ pub(super) enum Mark {
         from: u64,
         to: u64,
         hash: u64,
+    },
+    ReplayBegan,
+    /// A replay has offered a version to the view. `from` is the view's version before, if the view has taken it.
+    Projected {
+        version: u64,
+        from: Option<u64>,
+    },
+    ViewAwaited,
+    ViewRead {
+        outcome: ReadOutcome,
+        wait_ms: u32,
     },
 }
 
@@ -64,6 +76,10 @@ impl Mark {
             }
             Self::FenceSeen { fence } => format!("The row has seen token {fence}."),
             Self::PaymentDeclined => "The payment is declined.".into(),
+            Self::ReplayBegan => "The order's events are replayed.".into(),
+            Self::Projected { version, .. } => format!("Replays version {version} into the view."),
+            Self::ViewAwaited => "Waits for the order to reach the view.".into(),
+            Self::ViewRead { outcome, .. } => format!("Reads the view: {}.", outcome.name()),
             Self::KeyMoved { from, to, .. } => {
                 format!("The order's key moves from partition {from} to the new partition {to}.")
             }

@@ -64,6 +64,11 @@ impl Messaging {
         self.results.add_to_outage(order);
     }
 
+    /// Has the relay look for unsent rows now.
+    pub fn wake_relay(&self) {
+        self.outbox.wake_relay();
+    }
+
     /// Publishes the dead letters again, and adds their orders to the result of the trigger `action`.
     pub async fn redrive(&self, action: u64) -> Result<(), BackendError> {
         for letter in self.network.dead_letters().await? {

@@ -172,7 +172,7 @@ impl Inventory {
         let product = self.products.named(current)?;
         let level = self.audit.stock_level(current).await?;
         let is_protected = self.switches.protections().stock != Stock::None;
-        if level.lost_updates() > 0 && (is_protected || level.amount == 0) {
+        if level.deficit > 0 || level.lost_updates() > 0 && (is_protected || level.amount == 0) {
             return self.replace_scarce(current).await;
         }
         if level.lost_updates() == 0 && level.amount < SCARCE_UNITS / 2 {

@@ -77,6 +77,11 @@ impl Results {
         });
     }
 
+    /// Lets a trigger write what only it knows into its result.
+    pub fn report(&self, action: u64, write: impl FnOnce(&mut ActionResult)) {
+        self.change(action, |record| write(&mut record.result));
+    }
+
     /// Adds orders to a trigger's result.
     pub fn add(&self, action: u64, orders: impl IntoIterator<Item = u64>) {
         self.change(action, |record| orders.into_iter().for_each(|order| record.add(order)));

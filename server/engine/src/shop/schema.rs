@@ -29,8 +29,19 @@ pub(super) fn layout() -> Layout {
 
 /// Drops every table, for a reset.
 pub(super) fn drop_all() -> impl Iterator<Item = String> {
-    let tables =
-        [STOCK, ORDERS, REQUESTS, OUTBOX, INBOX, VIEW, SHIPMENTS, BUFFER, COMPENSATIONS, LEASE_TABLE.name];
+    let tables = [
+        STOCK,
+        ORDERS,
+        REQUESTS,
+        OUTBOX,
+        INBOX,
+        VIEW,
+        SHIPMENTS,
+        BUFFER,
+        COMPENSATIONS,
+        "pruned_orders",
+        LEASE_TABLE.name,
+    ];
     tables.into_iter().map(|table| format!("drop table if exists {table}"))
 }
 
@@ -68,6 +79,7 @@ pub(super) fn create(is_postgres: bool) -> Vec<String> {
             "create table compensations (id {serial}, order_id {number} not null, product text not null, \
              event text not null)"
         ),
+        format!("create table pruned_orders (product text primary key, pruned {number} not null)"),
         "create index buffer_by_order on buffer (order_id)".to_owned(),
         "create index compensations_by_order on compensations (order_id)".to_owned(),
         "create index orders_by_key on orders (request_key)".to_owned(),

@@ -21,6 +21,7 @@ use super::protections::StockLocks;
 use super::protections::outbox::{Outbox, relay_limit};
 use super::protections::saga::Saga;
 use super::race::Races;
+use super::reader::{Reader, interrupted};
 use super::schema::query;
 use super::tables::{INSPECTOR, unavailable};
 use super::triggers::Triggers;
@@ -227,6 +228,17 @@ impl Shop {
         self.wiring.products.tickets_left(sale)
     }
 
+    /// Runs a read that ends with the shop, and that a caller who hangs up does not cut off in mid-statement.
+    pub async fn read<T: Send + 'static, F>(
+        &self,
+        read: impl FnOnce(Arc<Reader>) -> F,
+    ) -> Result<T, SystemError>
+    where
+        F: Future<Output = Result<T, SystemError>> + Send + 'static,
+    {
+        self.wiring.tasks.spawn(read(self.triggers.reader())).await.ok().flatten().ok_or_else(interrupted)?
+    }
+
     pub async fn trigger(&self, action: Action) -> Result<u64, SystemError> {
         self.triggers.start(action).await
     }
@@ -245,6 +257,7 @@ impl Shop {
         status.engine = engines.clone();
         status.down = health.down();
         status.sale = products.sale();
+        status.repaired = self.audit.repaired();
         sample.at_ms = feed.now_ms();
         sample.counters.orders = findings.orders;
         sample.counters.compensations = findings.compensations;

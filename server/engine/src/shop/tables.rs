@@ -8,7 +8,7 @@ use tokio::sync::Mutex;
 use tokio::time::timeout;
 
 use super::SystemError;
-use crate::backends::store::{BackendError, Custom, RunDatabase, Session, Statement};
+use crate::backends::store::{BackendError, Custom, Isolation, RunDatabase, Session, Statement};
 
 /// A database that has not answered for this long counts as down.
 const ANSWER_WAIT_MAX: Duration = Duration::from_secs(8);
@@ -28,24 +28,49 @@ impl Inspector {
 
     /// Runs one statement outside any transaction, and connects first if it has to.
     pub async fn run(&self, statement: Custom) -> Result<Vec<Record>, BackendError> {
-        let statement = Statement::Custom(statement);
+        self.run_all(Statement::Custom(statement), Vec::new()).await
+    }
+
+    /// Runs statements in one transaction, and returns the rows of the last.
+    pub async fn transaction(&self, statements: Vec<Custom>) -> Result<Vec<Record>, BackendError> {
+        let rest = statements.into_iter().map(Statement::Custom).chain([Statement::Commit]).collect();
+        self.run_all(Statement::Begin { isolation: Isolation::ToWrite }, rest).await
+    }
+
+    /// Runs statements on one connection. A failure closes the connection, which rolls back what is open.
+    async fn run_all(&self, first: Statement, rest: Vec<Statement>) -> Result<Vec<Record>, BackendError> {
         let mut kept = self.session.lock().await;
         let asked = async {
-            if let Some(mut session) = kept.take() {
-                match session.run(&statement).await {
-                    // The connection may have died in an outage that is over.
-                    Err(BackendError::Lost(_)) => {}
-                    answer => return Ok((answer?, session)),
+            let (mut records, mut session) = self.run_first(kept.take(), &first).await?;
+            for statement in &rest {
+                let answer = session.run(statement).await?;
+                if !matches!(statement, Statement::Commit) {
+                    records = answer.records;
                 }
             }
-            self.ground.revive().await?;
-            let mut session = self.ground.session(INSPECTOR, "audit").await?;
-            Ok((session.run(&statement).await?, session))
+            Ok((records, session))
         };
         let silent = || Err(BackendError::Lost(format!("no answer within {} s", ANSWER_WAIT_MAX.as_secs())));
-        let (answer, session) = timeout(ANSWER_WAIT_MAX, asked).await.unwrap_or_else(|_| silent())?;
+        let (records, session) = timeout(ANSWER_WAIT_MAX, asked).await.unwrap_or_else(|_| silent())?;
         *kept = Some(session);
-        Ok(answer.records)
+        Ok(records)
+    }
+
+    async fn run_first(
+        &self,
+        kept: Option<Box<dyn Session>>,
+        statement: &Statement,
+    ) -> Result<(Vec<Record>, Box<dyn Session>), BackendError> {
+        if let Some(mut session) = kept {
+            match session.run(statement).await {
+                // The connection may have died in an outage that is over.
+                Err(BackendError::Lost(_)) => {}
+                answer => return Ok((answer?.records, session)),
+            }
+        }
+        self.ground.revive().await?;
+        let mut session = self.ground.session(INSPECTOR, "audit").await?;
+        Ok((session.run(statement).await?.records, session))
     }
 
     /// Cuts the link of all the shop's connections, if the database has one.

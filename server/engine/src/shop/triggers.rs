@@ -3,6 +3,7 @@
 mod add_partition;
 mod burst;
 mod crash;
+mod damage;
 mod decline_payment;
 mod duplicate;
 mod hold;
@@ -13,9 +14,12 @@ mod outage;
 mod pause_holder;
 mod poison;
 mod press;
+mod read_back;
 pub(super) mod rebalance;
 mod redrive;
 mod reorder;
+mod repair;
+mod replay;
 mod restock;
 mod sale;
 pub(super) mod slow_consumer;
@@ -25,14 +29,18 @@ use std::time::Duration;
 
 use futures::future::BoxFuture;
 use lab::shop::{Action, Engines, Link, NoticeKind, Process, Trigger};
-use tokio::sync::{Mutex, Semaphore};
+use tokio::sync::{Mutex, OwnedSemaphorePermit, Semaphore};
 use tokio::time::{Instant, timeout};
 
-use self::Start::{ByHolds, ByRace, BySystem, Checked, Plain};
+use self::Start::{ByHolds, ByRace, BySystem, Checked, Plain, Queried};
 use self::add_partition::KeyMove;
 use self::hold::Holds;
 use self::outage::Links;
 use self::press::Press;
+use self::read_back::Buyer;
+use self::repair::Repairer;
+use self::replay::Replayer;
+use super::reader::{Reader, interrupted};
 use super::{
     Audit, Health, Inventory, Messaging, OrderService, Switches, SystemError, TargetedFault, Wiring,
 };
@@ -69,6 +77,29 @@ const REGISTRY: [(Trigger, Start); Trigger::ALL.len()] = [
     (Trigger::RestoreDatabase, Plain(|it| outage::restore(Link::Database, Links::new(&it.wiring)))),
     (Trigger::Poison, Checked(|it, _| poison::strike(&it.wiring.network))),
     (Trigger::Redrive, Plain(|it| redrive::strike(it.turns.redrive, it.messaging))),
+    (
+        Trigger::Repair,
+        Checked(|it, action| {
+            repair::strike(
+                action,
+                it.turns.repair,
+                Repairer::new(&it.wiring, it.reader, it.audit, it.messaging),
+            )
+        }),
+    ),
+    (
+        Trigger::Replay,
+        Queried(|it, action| {
+            let replayer = Replayer::new(&it.wiring, it.reader, it.audit, it.messaging);
+            Box::pin(replay::strike(action, it.turns.repair, replayer))
+        }),
+    ),
+    (
+        Trigger::ReadBack,
+        Checked(|it, action| {
+            read_back::strike(action, it.turns.read_back, Buyer::new(&it.wiring, it.reader))
+        }),
+    ),
     (Trigger::Restock, Checked(|it, action| restock::strike(action, &it.wiring.products, it.inventory))),
     (Trigger::FlashSale, Checked(|it, action| sale::open(action, it.inventory, it.wiring.results))),
     (Trigger::EndSale, Plain(|it| sale::end(it.wiring.products))),
@@ -95,6 +126,8 @@ enum Start {
     Plain(fn(Triggers) -> Strike),
     /// The trigger first checks the caller's values, or a limit.
     Checked(fn(Triggers, Action) -> Result<Strike, SystemError>),
+    /// The trigger first looks for its orders in the tables.
+    Queried(fn(Triggers, Action) -> BoxFuture<'static, Result<Strike, SystemError>>),
     /// An action on held events answers only when it has ended.
     ByHolds,
     /// A step is a part of the race by hand, and has no result of its own.
@@ -159,6 +192,9 @@ struct Turns {
     rebalance: Turn,
     hot_key: Turn,
     redrive: Turn,
+    /// Locked during a repair or a replay.
+    repair: Turn,
+    read_back: Turn,
 }
 
 /// Starts the triggers of one shop, and gives each the parts that it needs.
@@ -172,6 +208,7 @@ pub(super) struct Triggers {
     inventory: Arc<Inventory>,
     messaging: Arc<Messaging>,
     audit: Arc<Audit>,
+    reader: Arc<Reader>,
 }
 
 impl Triggers {
@@ -183,7 +220,22 @@ impl Triggers {
         audit: Arc<Audit>,
     ) -> Self {
         let places = Arc::new(Semaphore::new(TRIGGERS_MAX));
-        Self { places, turns: Turns::default(), wiring: wiring.clone(), orders, inventory, messaging, audit }
+        let reader = Arc::new(Reader::new(wiring));
+        Self {
+            places,
+            turns: Turns::default(),
+            wiring: wiring.clone(),
+            orders,
+            inventory,
+            messaging,
+            audit,
+            reader,
+        }
+    }
+
+    /// The reader that the triggers share with callers.
+    pub fn reader(&self) -> Arc<Reader> {
+        self.reader.clone()
     }
 
     /// Accepts a trigger, and returns the number of its result. The shop is not idle again before its effects have settled.
@@ -197,6 +249,15 @@ impl Triggers {
         let strike = match REGISTRY[action.trigger() as usize].1 {
             Plain(strike) => strike(self.clone()),
             Checked(strike) => strike(self.clone(), action.clone())?,
+            Queried(strike) => {
+                let _place = self.take_place()?;
+                tasks
+                    .spawn(strike(self.clone(), action.clone()))
+                    .await
+                    .ok()
+                    .flatten()
+                    .ok_or_else(interrupted)??
+            }
             ByHolds => {
                 return Holds::new(&self.wiring, self.orders.clone(), self.messaging.clone())
                     .act(action)
@@ -211,11 +272,7 @@ impl Triggers {
             self.wiring.races.interrupt("Another trigger ended the race.").await;
             self.wiring.races.forget_ended();
         }
-        let place = self.places.clone().try_acquire_owned().map_err(|_| {
-            SystemError::Busy(format!(
-                "{TRIGGERS_MAX} triggers are in progress, the most that may be; try again shortly."
-            ))
-        })?;
+        let place = self.take_place()?;
         let (kind, work) = (action.kind(), progress.work());
         let number = journal.begin_trigger(&action, strike.announcement);
         let press = Press::new(&self.wiring, number, action, self.orders.clone(), self.audit.clone());
@@ -250,6 +307,14 @@ impl Triggers {
             }
             _ => Ok(None),
         }
+    }
+
+    fn take_place(&self) -> Result<OwnedSemaphorePermit, SystemError> {
+        self.places.clone().try_acquire_owned().map_err(|_| {
+            SystemError::Busy(format!(
+                "{TRIGGERS_MAX} triggers are in progress, the most that may be; try again shortly."
+            ))
+        })
     }
 
     /// Ends an outage of the database without a trigger, as a reset does.

@@ -58,6 +58,11 @@ async fn every_trigger_works() {
     rounds
         .push([plain("hold-writes"), vec![json!({ "kind": "step", "buyer": 1 })], plain("release")].concat());
     rounds.push([plain("hold-declined"), plain("release")].concat());
+    rounds.push(vec![
+        json!({ "kind": "repair", "anomaly": "stale_views" }),
+        json!({ "kind": "replay", "into": "view" }),
+        json!({ "kind": "read-back" }),
+    ]);
     let fired: BTreeSet<_> = rounds.iter().flatten().filter_map(|action| action["kind"].as_str()).collect();
     assert_eq!(fired, Action::KINDS.iter().copied().collect());
     for round in rounds {

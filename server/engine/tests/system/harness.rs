@@ -154,7 +154,9 @@ impl Shop {
                 |rows: &[Row]| rows.iter().filter(|row| row["product"] == product["product"]).count() as u64;
             let supplied = number(&product, "supplied") + count(&compensations);
             let sold = count(&orders);
-            lost += sold + number(&product, "amount") - supplied;
+            // The recount of an oversold product leaves a negative amount.
+            let Value::Integer(amount) = product["amount"] else { panic!("{product:?}") };
+            lost += sold.checked_add_signed(amount).expect("no more than was sold") - supplied;
             oversold += sold.saturating_sub(supplied);
         }
         let views = self.rows("order_view").await;

@@ -105,8 +105,13 @@ async fn play(server: &Server, engine: &Json, scenes: &[&SceneSpec]) {
             check_code(code, &shop.steps_of(&play), side.breaks());
             assert!(play.results.iter().map(|result| &result.trigger).eq(side.presses));
             let sample = shop.audited().await.sample;
-            assert_eq!(sample.anomalies.total() > 0, side.breaks(), "{}", scene.name);
-            assert_eq!(sample.anomalies, play.results.last().expect("a verdict").anomalies);
+            let verdict = play.results.last().expect("a verdict");
+            assert_eq!(
+                (verdict.went_wrong(), verdict.anomalies),
+                (side.breaks(), sample.anomalies),
+                "{}",
+                scene.name
+            );
             assert_eq!(play.traces.len() as u64, sample.counters.orders + sample.counters.requests_replayed);
             let requests: Vec<_> = play.traces.iter().map(|trace| &trace.steps[0]).collect();
             assert_eq!(requests.iter().any(|step| step.replica == Some(1)), side.replicas == 2);

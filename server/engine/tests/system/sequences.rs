@@ -21,25 +21,29 @@ pub async fn the_audit_agrees_with_the_tables_after_random_switches(on: &str) {
     }
 }
 
-fn seeds(on: &str) -> std::ops::Range<u64> {
+pub fn seeds(on: &str) -> std::ops::Range<u64> {
     let is_full = test_support::is_full_tier();
     0..if is_full && ["embedded", "servers"].contains(&on) { 8 } else { 1 }
 }
 
 /// Seeded choices, one after another.
-struct Draws {
+pub struct Draws {
     dice: NamedRng,
     count: u64,
 }
 
 impl Draws {
-    fn pick<T: Clone>(&mut self, options: &[T]) -> T {
+    pub fn new(seed: u64) -> Self {
+        Self { dice: NamedRng::new(seed), count: 0 }
+    }
+
+    pub fn pick<T: Clone>(&mut self, options: &[T]) -> T {
         self.count += 1;
         options[self.dice.below(&[&self.count.to_string()], options.len() as u64) as usize].clone()
     }
 
     /// New positions for all switches, and a number of replicas.
-    fn settings(&mut self, stays_safe: bool) -> Patch {
+    pub fn settings(&mut self, stays_safe: bool) -> Patch {
         let (mut protections, replicas) = (Protections::ON, self.pick(&[1, 2]));
         for protection in Protection::ALL {
             protections = self.pick(&[protections, protections, protections.without(*protection)]);
@@ -91,7 +95,7 @@ async fn press(shop: &Shop, action: Action, stays_safe: bool) {
 }
 
 /// Waits until the shop is idle. On a busy machine the backlog is long, so only a lack of progress fails.
-async fn drain(shop: &Shop) {
+pub async fn drain(shop: &Shop) {
     let mut last = shop.report();
     while !last.idle {
         let handled = last.sample.counters.handled;
@@ -105,7 +109,7 @@ async fn drain(shop: &Shop) {
 async fn play(on: &str, seed: u64, stays_safe: bool) -> Status {
     let server = Server::for_engines(on).await;
     let shop = server.shop(json!({ "engine": engines(on), "traffic": { "orders_per_s": 6 } })).await;
-    let mut draws = Draws { dice: NamedRng::new(seed), count: 0 };
+    let mut draws = Draws::new(seed);
     for action in triggers(seed) {
         if draws.pick(&[true, false]) {
             shop.0.change(draws.settings(stays_safe)).await.expect("it is switched");

@@ -5,6 +5,7 @@ use lab::shop::{AnomalyKind, Counters, Protection, Protections, Status};
 use serde_json::{Value as Json, json};
 
 use crate::harness::{Server, Shop};
+use crate::repairs::every_repair_heals_random_damage;
 use crate::scale_out::*;
 use crate::scenes::every_side_plays;
 use crate::sequences::*;
@@ -269,6 +270,7 @@ on_all_engines!(
         an_added_partition_reorders_a_moved_key,
         the_buffer_applies_every_version_or_waits;
     slow_on_servers:
+        every_repair_heals_random_damage,
         a_rebalance_ships_twice_without_the_inbox,
         each_stock_protection_prevents_oversell,
         protections_survive_random_triggers;

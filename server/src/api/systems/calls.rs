@@ -192,6 +192,11 @@ pub const ACT: Call = Call {
             max: HELD_ORDERS_MAX as u64,
             text: "More are refused: not-possible.",
         },
+        Limit {
+            name: "orders in a replay",
+            max: lab::shop::REPLAY_ORDERS_MAX as u64,
+            text: "Beyond that, the result's `truncated` is true.",
+        },
         Limit { name: "partitions", max: lab::shop::PARTITIONS_MAX, text: "More are refused: not-possible." },
     ],
     handler: || post(act),

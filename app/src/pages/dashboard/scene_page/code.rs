@@ -4,6 +4,7 @@ use lab::shop::{CodeLine, Listing, PlayState};
 use leptos::prelude::*;
 
 use super::playback::Playback;
+use super::tabs;
 use crate::pages::dashboard::{steps, testids};
 use crate::pages::{lessons, recipes};
 use crate::parts::widgets::Button;
@@ -12,6 +13,16 @@ use crate::words::dashboard::scenes as words;
 
 /// Renders the panel.
 pub fn panel(playback: Playback) -> AnyView {
+    view! {
+        <section class="scene-code" aria-label=words::CODE data-testid=testids::SCENE_CODE>
+            {tabs::show(playback, statements)}
+            {links(playback)}
+        </section>
+    }
+    .into_any()
+}
+
+fn statements(playback: Playback) -> AnyView {
     let code = Memo::new(move |_| playback.play.with(|play| play.code.clone().ok_or(play.state)));
     let body = piece(move || match code.get() {
         Ok(code) => untrack(|| listing(playback, code)),
@@ -21,17 +32,12 @@ pub fn panel(playback: Playback) -> AnyView {
                 PlayState::Playing => words::CODE_PENDING,
                 _ => words::NO_CODE,
             };
-            view! { <h2>{words::CODE}</h2><p class="scene-waiting">{note}</p> }.into_any()
+            view! { <h2 class="visually-hidden">{words::CODE}</h2><p class="scene-waiting">{note}</p> }
+                .into_any()
         }
     });
-    view! {
-        <section class="scene-code" aria-label=words::CODE data-testid=testids::SCENE_CODE>
-            {body}
-            <div class="scene-lesson" aria-live="polite">{piece(move || explanation(playback))}</div>
-            {links(playback)}
-        </section>
-    }
-    .into_any()
+    view! { {body}<div class="scene-lesson" aria-live="polite">{piece(move || explanation(playback))}</div> }
+        .into_any()
 }
 
 fn listing(playback: Playback, Listing { title, lines, .. }: Listing) -> AnyView {

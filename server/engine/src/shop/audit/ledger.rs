@@ -1,8 +1,10 @@
 //! Lists the audit's findings, and splits its totals at the last time that a protection was switched on.
 
-use std::collections::VecDeque;
+use std::collections::{BTreeSet, VecDeque};
 
 use lab::shop::{Anomalies, AnomalyKind, AuditSummary, Finding, Fix};
+
+use crate::shop::progress::OrderFindings;
 
 /// The most findings that are listed.
 const FINDINGS_MAX: usize = 40;
@@ -14,8 +16,18 @@ pub struct Ledger {
     last_earlier_order: u64,
     pub earlier: Anomalies,
     pub new: Anomalies,
-    /// Newest first, each with its product if it is about the stock.
-    findings: VecDeque<(Finding, Option<String>)>,
+    pub repaired: Anomalies,
+    /// The orders that a repair or a replay has reopened, until they are audited again.
+    in_repair: BTreeSet<u64>,
+    /// Newest first.
+    findings: VecDeque<(Finding, Subject)>,
+}
+
+/// The rows that a finding is about.
+#[derive(PartialEq)]
+enum Subject {
+    Order(u64),
+    Product(String),
 }
 
 impl Ledger {
@@ -28,11 +40,40 @@ impl Ledger {
         if self.is_new(order) { &mut self.new } else { &mut self.earlier }
     }
 
-    /// Lists a finding. One about a product replaces the earlier one about it.
-    pub fn list(&mut self, finding: Finding, product: Option<&str>) {
-        self.findings.retain(|(_, other)| other.is_none() || other.as_deref() != product);
-        self.findings.push_front((finding, product.map(str::to_owned)));
+    pub fn list_for_order(&mut self, finding: Finding, order: u64) {
+        self.list(finding, Subject::Order(order));
+    }
+
+    /// Replaces or removes the finding about a product.
+    pub fn list_for_product(&mut self, finding: Option<Finding>, product: &str) {
+        let subject = Subject::Product(product.to_owned());
+        self.findings.retain(|(_, other)| *other != subject);
+        if let Some(finding) = finding {
+            self.list(finding, subject);
+        }
+    }
+
+    fn list(&mut self, finding: Finding, subject: Subject) {
+        self.findings.push_front((finding, subject));
         self.findings.truncate(FINDINGS_MAX);
+    }
+
+    pub fn expect_repair(&mut self, orders: &BTreeSet<u64>) {
+        self.in_repair.extend(orders);
+    }
+
+    /// Counts the damage that a reopened order no longer has, and takes it off the list.
+    pub fn count_repaired(&mut self, order: u64, before: OrderFindings, now: OrderFindings) {
+        if !self.in_repair.remove(&order) {
+            return;
+        }
+        for ((kind, old), (_, new)) in before.counts().into_iter().zip(now.counts()) {
+            *self.repaired.of_mut(kind) += old.saturating_sub(new);
+            if new == 0 {
+                self.findings
+                    .retain(|(finding, subject)| finding.kind != kind || *subject != Subject::Order(order));
+            }
+        }
     }
 
     pub fn summary(&self) -> AuditSummary {

@@ -25,8 +25,6 @@ const IDLE_AUDIT_EVERY: Duration = Duration::from_secs(1);
 const ORDERS_MAX: usize = 2_000;
 /// The most anomalies of orders that one audit announces; the totals count all of them.
 const ANNOUNCED_MAX: usize = 5;
-/// The most orders that one audit prunes.
-const PRUNED_MAX: usize = 500;
 /// The order rate is measured over this long.
 const RATE_WINDOW: Duration = Duration::from_secs(1);
 
@@ -111,7 +109,7 @@ impl Rounds<'_> {
             .complete(audit, &audit.journal, &audit.feed, counted_up_to)
             .await
             .map_err(|error| BackendError::Lost(error.to_string()))?;
-        self.prune(counted_up_to).await
+        super::pruning::prune(audit, counted_up_to).await
     }
 
     async fn read_outbox(&mut self) -> Result<(), BackendError> {
@@ -218,6 +216,7 @@ impl Rounds<'_> {
                 *totals.of_mut(kind) = totals.of(kind) + new - old;
             }
         }
+        locked(&self.audit.ledger).count_repaired(id, before, found);
         if found.lost_events > before.lost_events {
             let names: Vec<&str> = lost.iter().map(|version| status(*version)).collect();
             let events = if lost.len() == 1 { "Event" } else { "Events" };
@@ -265,34 +264,8 @@ impl Rounds<'_> {
             let id = self.audit.publish_anomaly(evidence);
             let mut ledger = locked(&self.audit.ledger);
             let is_new = ledger.is_new(order.unwrap_or(0));
-            ledger.list(Finding::new(id, kind, text, is_new), None);
+            ledger.list_for_order(Finding::new(id, kind, text, is_new), order.unwrap_or(0));
         }
-    }
-
-    /// Deletes the oldest settled orders with all their rows. The totals keep what was found in them.
-    async fn prune(&self, counted_up_to: u64) -> Result<(), BackendError> {
-        let (progress, kept) = (&self.audit.progress, self.audit.limits.orders_kept);
-        let Some(ids) = progress.surplus(kept, counted_up_to, PRUNED_MAX) else { return Ok(()) };
-        let events = "id in (select 'order-' || o.id || v.suffix from orders o, \
-                      (select '.1' as suffix union all select '.2' union all select '.3') v \
-                      where o.id >= $1 and o.id <= $2)";
-        let (by_order, by_id) = ("order_id >= $1 and order_id <= $2", "id >= $1 and id <= $2");
-        let tables = [
-            ("inbox", events),
-            ("outbox", events),
-            ("shipments", by_order),
-            ("buffer", by_order),
-            ("compensations", by_order),
-            ("order_view", by_order),
-            ("requests", by_order),
-            ("orders", by_id),
-        ];
-        for (table, condition) in tables {
-            let range = [integer(*ids.start()), integer(*ids.end())];
-            self.audit.inspector.run(query(format!("delete from {table} where {condition}"), range)).await?;
-        }
-        progress.forget(ids);
-        Ok(())
     }
 
     fn measure_rate(&mut self) {

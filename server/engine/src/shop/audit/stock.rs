@@ -22,6 +22,8 @@ const HOLDERS_MAX: usize = 200;
 #[derive(Debug, Clone, Copy, Default)]
 pub struct Level {
     pub amount: u64,
+    /// The units by which the row is below zero, after the recount of an oversold product.
+    pub deficit: u64,
     supplied: u64,
     /// The units that compensations have given back.
     returned: u64,
@@ -35,6 +37,7 @@ impl Level {
         let (amount, supplied) = (count(record, "amount"), count(record, "supplied"));
         Self {
             amount,
+            deficit: record.number("amount").min(0).unsigned_abs(),
             supplied,
             returned: count(record, "returned"),
             orders: account.counted_orders + count(record, "recent"),
@@ -47,7 +50,7 @@ impl Level {
     }
 
     pub fn lost_updates(self) -> u64 {
-        (self.orders + self.amount).saturating_sub(self.supplied + self.returned)
+        (self.orders + self.amount).saturating_sub(self.supplied + self.returned + self.deficit)
     }
 
     /// The units that were sold although they did not exist. A restock does not undo that.
@@ -84,6 +87,10 @@ struct Account {
     /// The lost updates and oversold units at the last fix.
     before_fix: (u64, u64),
     postponed: u32,
+    /// The lost updates that a recount has removed since the last audit.
+    recounted: u64,
+    /// The id of the latest evidence for oversold units.
+    oversold_evidence: Option<u64>,
 }
 
 impl StockAudit {
@@ -106,6 +113,16 @@ impl StockAudit {
     /// Whether a finding waits for orders in flight.
     pub fn is_pending(&self) -> bool {
         self.products.values().any(|account| account.postponed > 0)
+    }
+
+    /// Notes that a recount has removed lost updates of a product.
+    pub fn recounted(&mut self, product: &str, lost_updates: u64) {
+        self.products.entry(product.to_owned()).or_default().recounted += lost_updates;
+    }
+
+    /// Whether the totals do not yet show a recount.
+    pub fn has_recount(&self) -> bool {
+        self.products.values().any(|account| account.recounted > 0)
     }
 
     /// The products that have lost updates.
@@ -156,6 +173,9 @@ impl StockAudit {
             let Some(product) = audit.products.get(name) else { continue };
             product.is_low.store(level.amount < LOW_UNITS, Ordering::Relaxed);
             product.amount.store(level.amount, Ordering::Relaxed);
+            if account.recounted > 0 {
+                account.close_recount(audit, name, level.oversold());
+            }
             let has_grown =
                 level.lost_updates() > account.announced.0 || level.oversold() > account.announced.1;
             // One more audit after the last order has ended, so that a burst is announced once, with its final numbers.
@@ -205,6 +225,18 @@ impl StockAudit {
 }
 
 impl Account {
+    /// Moves the lost updates to the repaired ones, so that the next is announced as new. Oversold units stay listed.
+    fn close_recount(&mut self, audit: &Audit, product: &str, oversold: u64) {
+        (self.totals.0, self.announced.0, self.before_fix.0) = (0, 0, 0);
+        let finding = self.oversold_evidence.filter(|_| oversold > 0).map(|id| {
+            let text = format!("{product} is recounted, and oversold by {oversold}.");
+            Finding::new(id, AnomalyKind::Oversold, text, oversold > self.before_fix.1)
+        });
+        let mut ledger = locked(&audit.ledger);
+        ledger.repaired.lost_updates += std::mem::take(&mut self.recounted);
+        ledger.list_for_product(finding, product);
+    }
+
     fn announce(&mut self, audit: &Audit, product: &str) {
         let level @ Level { amount, supplied, orders, returned, .. } = self.level;
         let orders = orders.saturating_sub(returned);
@@ -224,11 +256,12 @@ impl Account {
                 format!("{product} is oversold: {orders} sold, {supplied} supplied."),
             )
         });
+        self.oversold_evidence = of_oversold.or(self.oversold_evidence);
         if let Some(id) = of_lost.or(of_oversold) {
             let text = if oversold > 0 { format!("{lost_text} Oversold: {oversold}.") } else { lost_text };
             let is_new = lost > self.before_fix.0 || oversold > self.before_fix.1;
             locked(&audit.ledger)
-                .list(Finding::new(id, AnomalyKind::LostUpdates, text, is_new), Some(product));
+                .list_for_product(Some(Finding::new(id, AnomalyKind::LostUpdates, text, is_new)), product);
         }
         self.announced = (self.announced.0.max(lost), self.announced.1.max(oversold));
     }

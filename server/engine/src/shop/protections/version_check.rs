@@ -4,17 +4,12 @@ use lab::event::{Effect, Message};
 use lab::names::VIEW;
 use lab::shop::Ordering;
 
-use crate::backends::store::StatementResult;
+use crate::backends::store::{Custom, StatementResult};
 use crate::bench::{Bench, Halt, integer};
 use crate::shop::schema::{locking, row, stored, text};
 
-/// Writes an event into its order's row of `order_view`.
-pub async fn update_view(
-    bench: &mut Bench,
-    order: u64,
-    event: &Message,
-    ordering: Ordering,
-) -> Result<(), Halt> {
+/// The statement that writes an event into its order's row of `order_view`.
+pub fn upsert(order: u64, event: &Message, ordering: Ordering) -> Custom {
     let check =
         if ordering == Ordering::LastWriteWins { "" } else { " where order_view.version < excluded.version" };
     let upsert = format!(
@@ -23,7 +18,17 @@ pub async fn update_view(
          returning *"
     );
     let row = row(VIEW, event.key.clone());
-    let upsert = locking(&row, upsert, [integer(order), text(event.text("status")), integer(event.version)]);
+    locking(&row, upsert, [integer(order), text(event.text("status")), integer(event.version)])
+}
+
+/// Writes an event into the view, in the consumer's open transaction.
+pub async fn update_view(
+    bench: &mut Bench,
+    order: u64,
+    event: &Message,
+    ordering: Ordering,
+) -> Result<(), Halt> {
+    let (row, upsert) = (row(VIEW, event.key.clone()), upsert(order, event, ordering));
     let applied = |answer: &StatementResult| {
         let is_new = answer.records.first().is_some_and(|view| view.number("previous_version") == 0);
         stored(row, if is_new { Effect::Inserted } else { Effect::Updated }, answer)

@@ -4,6 +4,7 @@
 //! which the other side leaves out, and `>` a line that decides. The rest is a comment, or a [pattern] that a statement
 //! of the step must match. So a listing can shorten what ran, but cannot show anything else.
 
+mod afterwards;
 pub mod by_hand;
 mod events;
 mod pattern;
@@ -33,6 +34,8 @@ pub fn listing(scene: &SceneSpec, verdict: &ActionResult, traces: &[Trace]) -> O
         "dual-write" => events::service_crash(first, is_intact),
         "broker-outage" => events::outage(first, is_intact),
         "relay-crash" => events::relay_crash(first, is_intact),
+        "read-your-write" => afterwards::read_back(verdict, first),
+        "replay" => afterwards::replay(verdict, first),
         _ => None,
     };
     Some(code?.listing)

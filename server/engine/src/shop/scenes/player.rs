@@ -84,7 +84,7 @@ impl<Show: FnMut(&[ActionResult], &[Trace])> Player<Show> {
                 "The shop refused an order of the scene. Play it again.".into(),
             ));
         }
-        let (is_as_described, began) = ((verdict.anomalies.total() > 0) == side.breaks(), Instant::now());
+        let (is_as_described, began) = (verdict.went_wrong() == side.breaks(), Instant::now());
         while is_as_described && began.elapsed() < CODE_WAIT_MAX {
             let with_sql = |short: &Trace| self.shop.journal().tracer().trace(short.order_id);
             let traces: Vec<Trace> = self.traces.iter().filter_map(with_sql).collect();
@@ -161,6 +161,8 @@ impl<Show: FnMut(&[ActionResult], &[Trace])> Player<Show> {
         for result in &self.results {
             if let Action::Cut { target } = result.trigger {
                 silent.remove(target.name());
+            } else if matches!(result.trigger, Action::ReadBack { outage: true, .. }) {
+                silent.remove(Link::Broker.name());
             }
         }
         let has_refusal = self.results.iter().any(|result| result.counters.refused > 0);

@@ -7,7 +7,7 @@ use std::collections::BTreeMap;
 use lab::event::{Basis, Counter, Effect, Entry, Event, Fields, Outcome, Reason, Sql, Text, Value};
 use lab::hand::InFlightActionKind;
 use lab::names::{INBOX, ORDERS, OUTBOX, SHIPMENTS, STOCK, VIEW};
-use lab::shop::{BUFFER, Process, StepKind, StockRow, TraceStep, ViewChange};
+use lab::shop::{BUFFER, Process, ReadOutcome, StepKind, StockRow, TraceStep, ViewChange};
 
 use crate::shop::marks::Mark;
 use crate::shop::orders::SERVICE_ACTOR;
@@ -100,6 +100,7 @@ impl Steps {
         let step = match (consumer_of(&actor), actor.starts_with(SERVICE_ACTOR)) {
             (Some(consumer), _) => self.of_consumer(entry, version, consumer, &mut transaction),
             (None, true) => self.of_service(entry, version, &mut transaction),
+            (None, false) if Mark::of(entry).is_some() => self.of_service(entry, version, &mut transaction),
             (None, false) => self.of_transport(entry, version, Process::Relay),
         };
         match step {
@@ -256,6 +257,22 @@ impl Steps {
             Mark::PaymentDeclined => {
                 self.is_cancelled = true;
                 StepKind::Declined
+            }
+            Mark::ReplayBegan => StepKind::ReplayBegan,
+            Mark::Projected { version, from } => {
+                step.version = u8::try_from(version).ok();
+                let versions = from.and_then(|from| u8::try_from(from).ok()).zip(step.version);
+                step.view = versions.map(|(from, to)| ViewChange::new(from, to));
+                if step.view.is_some() { StepKind::Applied } else { StepKind::RepeatIgnored }
+            }
+            Mark::ViewAwaited => StepKind::ViewAwaited,
+            Mark::ViewRead { outcome, wait_ms } => {
+                step.wait_ms = Some(wait_ms);
+                match outcome {
+                    ReadOutcome::Found => StepKind::ViewFound,
+                    ReadOutcome::TimedOut => StepKind::ViewTimedOut,
+                    _ => StepKind::ViewMissed,
+                }
             }
             Mark::KeyMoved { from, to, hash } => {
                 step.key_hash = u8::try_from(hash).ok();

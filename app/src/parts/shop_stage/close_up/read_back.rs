@@ -1,0 +1,103 @@
+//! Draws a buyer who writes to `orders` and reads from `order_view`, and the event that has to get there first.
+
+use lab::names::{ORDERS, VIEW};
+use lab::shop::StepKind;
+
+use super::CloseUp;
+use super::grid::{Cell, Grid, Size};
+use super::order::{self, select_main};
+use super::shapes::Sheet;
+use crate::parts::shop_stage::layout::Zone;
+use crate::parts::shop_stage::picture::{Picture, Place};
+use crate::parts::shop_stage::scene::{OrderStep, Scene};
+use crate::parts::shop_stage::sprite::Sprite;
+use crate::words::dashboard::afterwards::labels;
+use crate::words::dashboard::stage::labels::{CONSUMER, refusal};
+use crate::words::dashboard::stage::{self as words, Tone};
+
+const PLACED: u8 = 1;
+
+pub const WITH_LAG: CloseUp = CloseUp {
+    zones: &[Zone::Service, Zone::Outbox, Zone::Relay, Zone::Broker, Zone::Consumers, Zone::Results],
+    select,
+    draw: |scene, picture| draw(scene, picture, false),
+};
+pub const IN_OUTAGE: CloseUp = CloseUp { draw: |scene, picture| draw(scene, picture, true), ..WITH_LAG };
+
+/// Keeps the request, its first event and the read. A read that gives up ends the story.
+fn select(scene: &Scene, steps: &mut Vec<OrderStep<'_>>) {
+    select_main(scene, steps);
+    let end =
+        scene.all_steps().find(|step| step.kind == StepKind::ViewTimedOut).map_or(u64::MAX, |step| step.seq);
+    steps.retain(|played| played.step.version <= Some(PLACED) && played.step.seq <= end);
+}
+
+fn draw(scene: &Scene, picture: &Picture, is_cut: bool) -> Vec<Sprite> {
+    let mut sheet = Sheet::default();
+    let [buyer, call, tables, _, transport] = Grid::WHOLE.columns([
+        Size::TABLE.titled(),
+        Size::LABEL,
+        Size::TABLE.titled(),
+        Size::ARROW,
+        Size::TABLE.titled(),
+    ]);
+    let [write, between, read] = Grid::WHOLE.rows([Size::TRAIL.titled(), Size::RETURN, Size::TRAIL.titled()]);
+    let (source, view, queue, consumer) =
+        (tables.at(write), tables.at(read), transport.at(write), transport.at(read));
+    sheet.part(buyer.at(write.to(read)), labels::BUYER);
+    sheet.table(source, Tone::Plain, ORDERS);
+    sheet.table(view, Tone::Plain, VIEW);
+    sheet.lane(queue, Tone::Plain, labels::ON_ITS_WAY);
+    sheet.part(consumer, CONSUMER);
+
+    let order = scene.main_order().unwrap_or_default();
+    let Some(request) = picture.request(order) else { return sheet.sprites };
+    sheet.request(buyer.at(write), order, "service", &words::order(order));
+    let Some(chip) = picture.event(order, PLACED) else {
+        if request.has_ended() {
+            sheet.mark(call.at(write), Tone::Plain, refusal(request.last));
+        }
+        return sheet.sprites;
+    };
+    let name = chip.name().chip(true);
+    sheet.trail(Tone::Good, buyer.at(write).exit(), source.entry());
+    sheet.mark(call.at(write), Tone::Good, labels::WRITES);
+    sheet.row(source, format!("order-{order}"), order, &name, false);
+    sheet.dashed_trail(Tone::Plain, source.exit(), queue.entry());
+
+    let is_delivered = chip.has_taken(StepKind::Delivered);
+    if is_delivered {
+        sheet.imprint(queue, order, &name);
+        sheet.dashed_trail(Tone::Plain, queue.bottom(), consumer.top());
+    } else if is_cut && chip.place.is_unpublished() {
+        sheet.mark(transport.at(between), Tone::Bad, labels::BROKER_DOWN);
+    }
+    if chip.place == Place::Applied {
+        sheet.event(view, chip, &name);
+        sheet.dashed_trail(Tone::Plain, consumer.entry(), view.exit());
+        let is_late = picture.read.as_ref().is_some_and(|read| read.kind == StepKind::ViewMissed);
+        sheet.station(consumer, if is_late { labels::APPLIES_LATE } else { labels::APPLIES });
+        order::view_row(&mut sheet, view, picture, order, true);
+    } else {
+        sheet.event(if is_delivered { consumer } else { queue }, chip, &name);
+        sheet.note(view, Tone::Plain, labels::NO_ROW);
+    }
+    draw_read(&mut sheet, picture, buyer.at(read), call.at(read));
+    sheet.sprites
+}
+
+/// Draws the read's trail, and the answer on the buyer's screen.
+fn draw_read(sheet: &mut Sheet, picture: &Picture, screen: Cell, call: Cell) {
+    let Some(read) = &picture.read else { return };
+    let waited = labels::waited(read.wait_ms.unwrap_or(0));
+    let (tone, step, answer) = match read.kind {
+        StepKind::ViewMissed => (Tone::Bad, labels::READS_NOTHING, labels::NO_ORDERS),
+        StepKind::ViewFound => (Tone::Good, waited.as_str(), labels::ONE_ORDER),
+        StepKind::ViewTimedOut => (Tone::Plain, waited.as_str(), labels::TRY_LATER),
+        _ => (Tone::Plain, labels::WAITS, labels::LOADING),
+    };
+    sheet.trail(tone, call.exit(), screen.exit());
+    sheet.mark(call, tone, step);
+    sheet.note(screen.above(), Tone::Plain, labels::MY_ORDERS);
+    sheet.mark(screen, tone, answer);
+}

@@ -1,0 +1,71 @@
+//! Writes the listings of the scenes about a view that is late or wrong.
+
+use lab::shop::{Action, ActionResult, READ_WAIT_MS_MAX, ReplayTarget, StepKind, Trace};
+
+use super::{Code, first, steps};
+
+const SHIPPED: u8 = 3;
+const SHIP: &[&str] = &[" > insert into shipments … values (?, …)"];
+const WRITE_VIEW: &str = " > insert into order_view … (?, ?, ?) …";
+
+pub fn read_back(verdict: &ActionResult, trace: &Trace) -> Option<Code> {
+    const READ: &[&str] =
+        &[" > select status, version from order_view", " >   where order_id = ?", "+>   and version >= ?"];
+    let Action::ReadBack { wait, outage } = verdict.trigger else { return None };
+    let placed = first(trace, StepKind::Committed)?;
+    let mut code = Code::new("The buyer's write, and then the read", trace, wait);
+    code.sql(placed, &["   insert into orders …"])?.sql(placed, &["   insert into outbox …"])?;
+    code.sql(placed, &["   commit"])?.result(format!("order {}, version 1", trace.order_id));
+    if !wait {
+        code.sql(first(trace, StepKind::ViewMissed)?, READ)?.wrong("0 rows: 404 Not Found");
+        let applied = first(trace, StepKind::Applied)?;
+        code.comment(applied, "   -- later, in the consumer:");
+        code.sql(applied, &[WRITE_VIEW])?;
+        return Some(code);
+    }
+    let awaited = first(trace, StepKind::ViewAwaited)?;
+    let answered = first(trace, if outage { StepKind::ViewTimedOut } else { StepKind::ViewFound })?;
+    code.sql(awaited, READ)?.result("0 rows");
+    let give_up = format!("+> -- after {} s: 503, with Retry-After", READ_WAIT_MS_MAX / 1_000);
+    code.comment(if outage { awaited } else { answered }, "+> -- if 0 rows: wait, and read again");
+    if outage {
+        code.comment(answered, &give_up).result(format!("gave up after {} ms", answered.wait_ms?));
+    } else {
+        code.result(format!("1 row after {} ms", answered.wait_ms?));
+        code.comment(answered, &give_up);
+    }
+    Some(code)
+}
+
+pub fn replay(verdict: &ActionResult, trace: &Trace) -> Option<Code> {
+    let began = first(trace, StepKind::ReplayBegan)?;
+    let replayed = |kind| steps(trace, kind, SHIPPED).find(|step| step.seq > began.seq);
+    if matches!(verdict.trigger, Action::Replay { into: ReplayTarget::View, .. }) {
+        let applied = replayed(StepKind::Applied)?;
+        let mut code = Code::new("A handler for the view alone", trace, true);
+        code.sql(began, &["   select revision, status from outbox", "     where … order by revision"])?;
+        code.comment(began, "+> -- for each event, write only the view:");
+        code.sql(applied, &[WRITE_VIEW, "+>   where order_view.version", "+>     < excluded.version"])?;
+        code.result(format!("from version {} to {}", applied.view?.from, applied.view?.to));
+        code.comment(applied, "+> -- no inbox, and no shipment");
+        return Some(code);
+    }
+    let dropped = replayed(StepKind::DuplicateDropped);
+    let handled = dropped.or_else(|| replayed(StepKind::Applied))?;
+    let mut code = Code::new("The replay, and then the consumer", trace, false);
+    code.sql(began, &["   update outbox set state = ? …"])?;
+    code.comment(replayed(StepKind::Delivered)?, " > -- receive “shipped” again");
+    code.sql(handled, &["   begin"])?;
+    if dropped.is_some() {
+        code.sql(handled, &[" > insert into inbox … values (?, …)", " >   on conflict (id) do nothing"])?;
+        code.result("0 rows: handled before");
+        code.comment(handled, " > -- if 0 rows: skip to the commit");
+        code.sql(steps(trace, StepKind::Applied, SHIPPED).next()?, &[WRITE_VIEW])?.skipped_at(handled);
+        code.wrong("never runs: the view stays stale");
+    } else {
+        code.sql(handled, &[WRITE_VIEW])?.result("the view is repaired");
+        code.sql(handled, SHIP)?.wrong(format!("a second parcel for order {}", trace.order_id));
+    }
+    code.sql(handled, &["   commit"])?;
+    Some(code)
+}

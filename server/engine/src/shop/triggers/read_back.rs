@@ -1,0 +1,90 @@
+//! Places an order, and reads it from the view while its first event is still on its way.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use lab::shop::{Action, Link, ReadOutcome};
+use tokio::time::{Instant, sleep, timeout};
+
+use super::press::Press;
+use super::{Strike, Turn, misrouted};
+use crate::shop::reader::{Reader, select_view};
+use crate::shop::{
+    Breakpoints, Health, Journal, Mark, Point, Progress, Request, Results, ShopNetwork, SystemError, Wiring,
+};
+
+const PLACED: u64 = 1;
+/// The simulated lag: the consumer goes on this long after a waiting read has begun.
+const LAG: Duration = Duration::from_millis(300);
+/// The buyer reads after this long, even if the event has not reached its consumer.
+const DELIVERY_WAIT_MAX: Duration = Duration::from_secs(5);
+
+pub fn strike(action: Action, turn: Turn, buyer: Buyer) -> Result<Strike, SystemError> {
+    let Action::ReadBack { wait, outage } = action else { return Err(misrouted(&action)) };
+    let work = move |press: Press| async move {
+        let _alone = turn.lock().await;
+        if outage {
+            buyer.network.set_cut(true);
+        }
+        let outcome = buyer.order_and_read(&press, wait, outage).await;
+        if outage {
+            // A trigger may have cut the link meanwhile.
+            buyer.network.set_cut(buyer.health.is_cut(Link::Broker));
+        }
+        outcome.map(|outcome| buyer.results.report(press.number, |result| result.read = Some(outcome)))
+    };
+    Ok(Strike::new("Read back: a buyer looks for a new order", work).needing_both_links().taking_long())
+}
+
+/// A customer who reads their own write.
+pub struct Buyer {
+    reader: Arc<Reader>,
+    network: Arc<ShopNetwork>,
+    health: Arc<Health>,
+    progress: Arc<Progress>,
+    breakpoints: Arc<Breakpoints>,
+    journal: Arc<Journal>,
+    results: Arc<Results>,
+}
+
+impl Buyer {
+    pub fn new(wiring: &Wiring, reader: Arc<Reader>) -> Self {
+        let Wiring { network, health, progress, breakpoints, journal, results, .. } = wiring.clone();
+        Self { reader, network, health, progress, breakpoints, journal, results }
+    }
+
+    async fn order_and_read(
+        &self,
+        press: &Press,
+        waits: bool,
+        is_cut: bool,
+    ) -> Result<ReadOutcome, SystemError> {
+        let request = press.request(None).await?;
+        let id = self.progress.begin(None);
+        let consumer = self.breakpoints.set(id, Point::BeforeHandling(PLACED));
+        let _payment = self.breakpoints.set(id, Point::BeforeVersion(PLACED + 1));
+        press.orders.order(&Request { id: Some(id), ..request }).await?;
+        if !is_cut {
+            let _ = timeout(DELIVERY_WAIT_MAX, consumer.reached()).await;
+        }
+
+        let (began, min_version) = (Instant::now(), waits.then_some(PLACED));
+        let record = |mark| self.journal.mark_statement(id, mark, select_view(id, min_version).sql);
+        let outcome = match self.reader.look(id, min_version).await? {
+            Some(_) => ReadOutcome::Found,
+            None if waits => {
+                record(Mark::ViewAwaited).await;
+                let lag = async move {
+                    sleep(LAG).await;
+                    drop(consumer);
+                };
+                let (view, ()) = tokio::join!(self.reader.wait_for(id, PLACED), lag);
+                if view?.is_some() { ReadOutcome::Found } else { ReadOutcome::TimedOut }
+            }
+            None => ReadOutcome::Missed,
+        };
+        let wait_ms = u32::try_from(began.elapsed().as_millis()).unwrap_or(u32::MAX);
+        record(Mark::ViewRead { outcome, wait_ms }).await;
+        Ok(outcome)
+    }
+}

@@ -1,0 +1,141 @@
+//! Repairs one kind of damage in short transactions, each of which changes nothing when it runs again.
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+use std::time::Duration;
+
+use lab::event::{Record, Value};
+use lab::shop::{Action, AnomalyKind, Query, Repair, RepairSql, Rows, TableRow};
+use tokio::time::timeout;
+
+use super::damage::{self, Damage, orders_of};
+use super::{Strike, Turn, misrouted};
+use crate::shop::reader::Reader;
+use crate::shop::schema::{count, order_of, query};
+use crate::shop::tables::unavailable;
+use crate::shop::{
+    Audit, Feed, Inspector, Messaging, Products, Progress, Results, Switches, SystemError, Wiring,
+};
+
+/// The most orders in one transaction, so that other writers do not wait long.
+const BATCH_MAX: usize = 100;
+/// A result shows this many rows before and after.
+const SHOWN_MAX: usize = 5;
+/// How long a repair waits for the orders in flight of one product.
+const PRODUCT_WAIT_MAX: Duration = Duration::from_secs(20);
+/// How long a repair waits for its effect before it reads the rows again.
+const EFFECT_WAIT_MAX: Duration = Duration::from_secs(20);
+
+pub fn strike(action: Action, turn: Turn, repairer: Repairer) -> Result<Strike, SystemError> {
+    let Action::Repair { anomaly } = action else { return Err(misrouted(&action)) };
+    let sql = anomaly.remedy().map_err(|reason| SystemError::NotNow(reason.into()))?;
+    let strike =
+        Strike::new(format!("Repair of {}", anomaly.name().replace('_', " ")), move |press| async move {
+            let _alone = turn.lock().await;
+            repairer.run(press.number, anomaly, sql).await
+        });
+    Ok(if anomaly == AnomalyKind::LostEvents { strike.needing_both_links() } else { strike })
+}
+
+/// Runs repairs on one shop.
+pub struct Repairer {
+    reader: Arc<Reader>,
+    audit: Arc<Audit>,
+    messaging: Arc<Messaging>,
+    inspector: Arc<Inspector>,
+    products: Arc<Products>,
+    progress: Arc<Progress>,
+    switches: Arc<Switches>,
+    results: Arc<Results>,
+    feed: Arc<Feed>,
+}
+
+impl Repairer {
+    pub fn new(wiring: &Wiring, reader: Arc<Reader>, audit: Arc<Audit>, messaging: Arc<Messaging>) -> Self {
+        let Wiring { inspector, products, progress, switches, results, feed, .. } = wiring.clone();
+        Self { reader, audit, messaging, inspector, products, progress, switches, results, feed }
+    }
+
+    async fn run(&self, action: u64, kind: AnomalyKind, sql: &RepairSql) -> Result<(), SystemError> {
+        let Damage { rows, reopened, skipped } = damage::find(kind, &self.reader, &self.audit).await?;
+        self.results.add(action, orders_of(&rows));
+        let (columns, shown) = (kind.check().columns, &rows[..rows.len().min(SHOWN_MAX)]);
+        let mut repair = Repair::default();
+        repair.skipped = skipped;
+        repair.before = self.effect(sql.effect, shown).await?;
+
+        let batch_size = if columns.contains(&"product") { 1 } else { BATCH_MAX };
+        for batch in rows.chunks(batch_size) {
+            let statements: Vec<String> =
+                sql.statements.iter().map(|sql| fill(sql, columns[0], batch)).collect();
+            let changed = match batch[0].get("product") {
+                Some(Value::Text(product)) => self.commit_to_stock(product, &statements).await?,
+                _ => self.commit(&statements).await?,
+            };
+            if kind == AnomalyKind::LostEvents {
+                self.follow_events(&changed);
+            }
+            repair.changed += changed.len() as u64;
+            if repair.statements.is_empty() {
+                repair.statements = statements;
+            }
+        }
+        drop(reopened);
+
+        self.audit.until_judged(&orders_of(shown), EFFECT_WAIT_MAX).await;
+        repair.after = self.effect(sql.effect, shown).await?;
+        repair.will_return =
+            !self.switches.protections().is_safe(kind.protection(), self.switches.traffic().replicas);
+        self.results.report(action, |result| result.repair = Some(repair));
+        Ok(())
+    }
+
+    async fn commit(&self, statements: &[String]) -> Result<Vec<Record>, SystemError> {
+        let statements = statements.iter().map(|sql| query(sql.as_str(), [])).collect();
+        self.inspector.transaction(statements).await.map_err(unavailable)
+    }
+
+    /// Commits between two orders of a product. An order that checks no version would write over the repair.
+    async fn commit_to_stock(&self, name: &str, statements: &[String]) -> Result<Vec<Record>, SystemError> {
+        let product = self.products.named(name)?;
+        let _no_orders = timeout(PRODUCT_WAIT_MAX, product.orders.write()).await.map_err(|_| {
+            SystemError::Busy(format!("The orders for {name} have not ended; repair again when they have."))
+        })?;
+        self.audit.count_repair(name, self.commit(statements)).await
+    }
+
+    /// Tells the audit and the relay about new rows of the outbox.
+    fn follow_events(&self, rows: &[Record]) {
+        let mut oldest = BTreeMap::new();
+        for row in rows {
+            let (Some(order), version) = (order_of(row.text("key")), count(row, "revision")) else {
+                continue;
+            };
+            self.progress.queued(order, version, self.feed.now_ms());
+            let first = oldest.entry(order).or_insert(version);
+            *first = version.min(*first);
+        }
+        // The view is past the versions before these, so they no longer count as missing.
+        for (order, first) in oldest {
+            (1..first).for_each(|version| self.progress.reached(order, version));
+        }
+        self.messaging.wake_relay();
+    }
+
+    async fn effect(&self, effect: Query, rows: &[TableRow]) -> Result<Rows, SystemError> {
+        if rows.is_empty() {
+            return Ok(Rows::default());
+        }
+        self.reader.rows(&fill(effect.sql, effect.columns[0], rows), effect.columns, SHOWN_MAX as u64).await
+    }
+}
+
+/// Fills a statement with values from a check's rows. They are ids and product names that the shop itself has made.
+fn fill(template: &str, key: &str, rows: &[TableRow]) -> String {
+    let keys: Vec<String> = rows.iter().filter_map(|row| row.get(key)).map(Value::to_string).collect();
+    let mut sql = template.replace(":keys", &keys.join(", "));
+    for (column, value) in rows.first().into_iter().flatten() {
+        sql = sql.replace(&format!(":{column}"), &value.to_string());
+    }
+    sql
+}

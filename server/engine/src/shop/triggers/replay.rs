@@ -1,0 +1,147 @@
+//! Delivers the events that the outbox has retained again: through the broker to the consumers, or into the view alone.
+
+use std::sync::Arc;
+
+use lab::names::{SENT, WAITS};
+use lab::shop::{Action, AnomalyKind, Ordering, REPLAY_ORDERS_MAX, ReplayTarget};
+
+use super::damage::{self, Damage, SETTLE_WAIT_MAX, orders_of};
+use super::{Strike, Turn, misrouted};
+use crate::backends::store::Custom;
+use crate::shop::audit::Reopened;
+use crate::shop::orders::event;
+use crate::shop::protections::version_check;
+use crate::shop::reader::Reader;
+use crate::shop::schema::{LAST_VERSION, count, event_id, order_of, query, text};
+use crate::shop::tables::unavailable;
+use crate::shop::validation::invalid;
+use crate::shop::{
+    Audit, Feed, Health, Inspector, Journal, Mark, Messaging, Progress, Results, SystemError, Wiring,
+};
+
+pub async fn strike(action: Action, turn: Turn, replayer: Replayer) -> Result<Strike, SystemError> {
+    let Action::Replay { into, order_id } = action else { return Err(misrouted(&action)) };
+    replayer.health.check_database()?;
+    let alone = turn.lock_owned().await;
+    let (wanted, reopened) = replayer.choose(order_id).await?;
+    let mut orders = replayer.with_events(&wanted).await?;
+    if let (Some(order), true) = (wanted.first(), orders.is_empty()) {
+        return Err(SystemError::NotNow(format!(
+            "The events of order {order} were never stored, because the outbox was off. Repair stale_views instead."
+        )));
+    }
+    orders.truncate(REPLAY_ORDERS_MAX);
+    let strike = Strike::new(format!("Replay into the {}", into.name()), move |press| async move {
+        let _held = (reopened, alone);
+        replayer.results.add(press.number, orders.clone());
+        replayer.results.report(press.number, |result| result.truncated = orders.len() < wanted.len());
+        for order in orders {
+            match into {
+                ReplayTarget::View => replayer.project(order).await?,
+                _ => replayer.requeue(order).await?,
+            }
+        }
+        Ok(())
+    });
+    Ok(if into == ReplayTarget::View { strike } else { strike.needing_both_links() })
+}
+
+/// Replays the events of one shop.
+pub struct Replayer {
+    reader: Arc<Reader>,
+    audit: Arc<Audit>,
+    messaging: Arc<Messaging>,
+    inspector: Arc<Inspector>,
+    health: Arc<Health>,
+    progress: Arc<Progress>,
+    journal: Arc<Journal>,
+    results: Arc<Results>,
+    feed: Arc<Feed>,
+}
+
+impl Replayer {
+    pub fn new(wiring: &Wiring, reader: Arc<Reader>, audit: Arc<Audit>, messaging: Arc<Messaging>) -> Self {
+        let Wiring { inspector, health, progress, journal, results, feed, .. } = wiring.clone();
+        Self { reader, audit, messaging, inspector, health, progress, journal, results, feed }
+    }
+
+    /// The order that the caller has named, or else those with a stale view.
+    async fn choose(&self, named: Option<u64>) -> Result<(Vec<u64>, Reopened), SystemError> {
+        let Some(order) = named else {
+            let Damage { rows, reopened, .. } =
+                damage::find(AnomalyKind::StaleViews, &self.reader, &self.audit).await?;
+            return Ok((orders_of(&rows), reopened));
+        };
+        self.audit.until_judged(&[order], SETTLE_WAIT_MAX).await;
+        let reopened = self.audit.reopen(&[order]).await;
+        if !reopened.orders.is_empty() {
+            Ok((vec![order], reopened))
+        } else if self.progress.is_placed(order) {
+            Err(SystemError::NotNow(format!(
+                "An event of order {order} is still on its way, held or a dead letter; deliver it first."
+            )))
+        } else {
+            Err(invalid(
+                "order_id",
+                format!("There is no order {order}: it was never placed, or was pruned with its events."),
+            ))
+        }
+    }
+
+    /// The first of these orders that have rows in the outbox: enough for a whole replay, if there are that many.
+    async fn with_events(&self, orders: &[u64]) -> Result<Vec<u64>, SystemError> {
+        let mut found = Vec::new();
+        for orders in orders.chunks(REPLAY_ORDERS_MAX) {
+            let select = format!("select distinct key from outbox where id in ({})", event_ids(orders));
+            let rows = self.inspector.run(query(select, [])).await.map_err(unavailable)?;
+            found.extend(rows.iter().filter_map(|row| order_of(row.text("key"))));
+            if found.len() >= REPLAY_ORDERS_MAX {
+                break;
+            }
+        }
+        found.sort_unstable();
+        Ok(found)
+    }
+
+    /// Marks an order's rows as unsent, so that the relay publishes them again.
+    async fn requeue(&self, order: u64) -> Result<(), SystemError> {
+        let update =
+            format!("update outbox set state = $1 where id in ({}) returning revision", event_ids(&[order]));
+        for row in self.begin(order, query(update, [text(WAITS)])).await? {
+            self.progress.queued(order, count(&row, "revision"), self.feed.now_ms());
+        }
+        self.messaging.wake_relay();
+        Ok(())
+    }
+
+    /// Writes an order's events into the view. The version check keeps the view from going back meanwhile.
+    async fn project(&self, order: u64) -> Result<(), SystemError> {
+        let select = format!(
+            "select revision, status from outbox where id in ({}) and state = $1 order by revision",
+            event_ids(&[order])
+        );
+        for row in self.begin(order, query(select, [text(SENT)])).await? {
+            let event = event(order, count(&row, "revision"), row.text("status"));
+            let upsert = version_check::upsert(order, &event, Ordering::VersionCheck);
+            let written = self.inspector.run(upsert.clone()).await.map_err(unavailable)?;
+            let from = written.first().map(|view| count(view, "previous_version"));
+            self.journal
+                .mark_statement(order, Mark::Projected { version: event.version, from }, upsert.sql)
+                .await;
+        }
+        Ok(())
+    }
+
+    /// Runs a replay's first statement. The mark comes first, because the relay may publish the rows at once.
+    async fn begin(&self, order: u64, statement: Custom) -> Result<Vec<lab::event::Record>, SystemError> {
+        self.journal.mark_statement(order, Mark::ReplayBegan, statement.sql.clone()).await;
+        self.inspector.run(statement).await.map_err(unavailable)
+    }
+}
+
+/// The ids that the events of these orders can have, as a list in SQL.
+fn event_ids(orders: &[u64]) -> String {
+    let of_order =
+        |&order: &u64| (1..=LAST_VERSION).map(move |version| format!("'{}'", event_id(order, version)));
+    orders.iter().flat_map(of_order).collect::<Vec<_>>().join(", ")
+}
