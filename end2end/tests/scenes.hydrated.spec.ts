@@ -1,5 +1,6 @@
 // The scenes: one idea at a time on a live shop, with its code, on a laptop, a phone and a projector.
 import type { Page, WebSocketRoute } from '@playwright/test';
+import { Shop } from '../../examples/playwright/shop.js';
 import { expect, test } from './lab.js';
 import { Server } from './server.js';
 import { isLive, open, rows, status, stopShop, systemPath, violations } from './shop.js';
@@ -12,6 +13,13 @@ const WITH_ANOMALY = [
   ['retried-request', 'second-delivery', 'dual-write', 'broker-outage', 'relay-crash'],
 ].flat();
 const WITH_COST_ONLY = ['hot-key', 'gap', 'dead-letter'];
+/** For each scene, whether each side on its path damages the data. */
+const DAMAGE: Record<string, boolean[]> = {
+  ...Object.fromEntries(WITH_ANOMALY.map((name) => [name, [true, false]])),
+  ...Object.fromEntries(WITH_COST_ONLY.map((name) => [name, [false, false]])),
+  'read-your-write': [false, false, false],
+  replay: [true, true, false],
+};
 /** No side has more sentences. */
 const CLICKS_MAX = 12;
 
@@ -72,14 +80,14 @@ test('one button leads from the home page through a bug and its fix to the next 
   expect(await systemPath(page)).toBe(shop);
 });
 
-for (const name of [...WITH_ANOMALY, ...WITH_COST_ONLY]) {
-  test(`both sides of ${name} end as the audit says, and fit each screen`, async ({ lab, page }, info) => {
+for (const [name, sides] of Object.entries(DAMAGE)) {
+  test(`all sides of ${name} end as the audit says, and fit each screen`, async ({ lab, page }, info) => {
     await open(lab, `scene=${name}`);
-    for (const side of ['first', 'second']) {
+    for (const [side, isDamaged] of sides.entries()) {
       await page.emulateMedia({ colorScheme: 'light' });
       await page.setViewportSize(LAPTOP);
       await playToEnd(page);
-      expect((await anomalies(page)) > 0).toBe(side === 'first' && WITH_ANOMALY.includes(name));
+      expect((await anomalies(page)) > 0).toBe(isDamaged);
       await expect(lab.at('scene-code').locator('.scene-reason')).toBeVisible();
       await page.screenshot({ path: info.outputPath(`laptop-${name}-${side}.png`) });
       expect.soft(await overflow(page), `laptop, ${side}`).toEqual([0, 0, 0, 0]);
@@ -104,6 +112,42 @@ for (const name of [...WITH_ANOMALY, ...WITH_COST_ONLY]) {
     }
   });
 }
+
+test('a query finds the lost update, and a repair removes it once', async ({ lab, page }) => {
+  await open(lab, 'scene=lost-update&tab=find');
+  await playToEnd(page);
+  await lab.at('check-run').click();
+  await expect(lab.at('check-rows').getByRole('cell')).toHaveText(['console', '9', '8']);
+  await lab.at('scene-tab-2').click();
+  await lab.at('repair-run').click();
+  await expect(lab.at('repair-rows').getByRole('cell')).toHaveText(['console', '9', 'console', '8']);
+  await expect(lab.at('repair-rows')).toContainText('will return');
+  expect(await violations(page)).toEqual([]);
+
+  const shop = await Shop.shownOn(page);
+  expect((await shop.repair('lost_updates')).repair?.changed).toBe(0);
+  expect((await shop.check('lost_updates')).rows).toEqual([]);
+  expect((await shop.status()).repaired?.lost_updates).toBe(1);
+});
+
+test('Why? repairs a stale view, but not the parcel that a replay has sent', async ({ lab, page }) => {
+  await open(lab, 'orders_per_s=0&dedup=none&ordering=last-write-wins');
+  const shop = await Shop.shownOn(page);
+  const { orders } = await shop.trigger({ kind: 'reorder' });
+  await lab.at('why').click();
+  await lab.at('repair-run').click();
+  await expect(lab.at('repair-rows').getByRole('cell')).toHaveText(['1', 'paid', '1', 'shipped']);
+  await page.keyboard.press('Escape');
+  await page.mouse.move(0, 0);
+  await expect(lab.at('why')).toHaveCount(0);
+
+  await shop.replay('consumers', { order_id: orders[0] });
+  await lab.at('why').click();
+  await expect(lab.at('repair')).toContainText('parcel');
+  await expect(lab.at('repair-run')).toHaveCount(0);
+  await lab.at('check-run').click();
+  await expect(lab.at('check-rows').getByRole('cell')).toHaveText(['1', '2']);
+});
 
 test('a clicker leads through steps, sides and scenes, and back', async ({ lab, page }) => {
   await open(lab, 'scene=second-delivery&present=1');
@@ -146,7 +190,7 @@ test('an unknown scene gets the list and the nearest name', async ({ lab }) => {
   await lab.open('/dashboard?scene=<b>fenceing');
   await expect(lab.at('system-problem')).toContainText('<b>fenceing');
   await expect(lab.at('system-problem').getByRole('link')).toHaveAttribute('href', '/dashboard?scene=fencing');
-  await expect(lab.at('scene-list').getByRole('link')).toHaveCount(WITH_ANOMALY.length + WITH_COST_ONLY.length);
+  await expect(lab.at('scene-list').getByRole('link')).toHaveCount(Object.keys(DAMAGE).length);
 });
 
 test('a speaker prepares tabs, and a watcher follows the one that played last', async ({ browser }) => {

@@ -3,13 +3,13 @@
 #
 #   server/benches/all.sh PROGRAM [PART...]
 #
-# The parts are dashboard, brokers, locks, check, dumps, test, live, exercises, lessons, room, pgbench, recipe and idle; by default all. ROUNDS is the
+# The parts are dashboard, brokers, locks, repair, check, dumps, test, live, exercises, lessons, room, pgbench, recipe and idle; by default all. ROUNDS is the
 # number of rounds, by default 3. Run `./dev test` once before, which installs the servers and packages.
 # It goes on after a part that fails or misses a target, names those parts at the end, and then exits with 1.
 set -euo pipefail
 
 readonly ROUNDS=${ROUNDS:-3}
-readonly PARTS=(dashboard brokers locks check dumps test live exercises lessons room pgbench recipe idle)
+readonly PARTS=(dashboard brokers locks repair check dumps test live exercises lessons room pgbench recipe idle)
 readonly START_SECONDS_MAX=60
 readonly IDLE_SECONDS=5
 readonly WITH_POSTGRES=server/engine/throwaway-postgres.sh
@@ -51,6 +51,7 @@ with_server() (
 drive_dashboard() { repeat node server/benches/dashboard.mjs "$1" --rounds 1; }
 drive_broker() { node server/benches/dashboard.mjs "$1" nats --broker "$broker" --rounds "$ROUNDS"; }
 drive_locks() { node server/benches/dashboard.mjs "$1" locks; }
+drive_repair() { node server/benches/dashboard.mjs "$1" repair --rounds "$ROUNDS"; }
 
 with_chromium() {
     INTERLEAVE_CHROMIUM=${INTERLEAVE_CHROMIUM:-$(command -v chromium-headless-shell || command -v chromium)} "$@"
@@ -60,6 +61,7 @@ drive_room() { with_chromium node server/benches/room.mjs "$1" --rounds "$ROUNDS
 
 measure_dashboard() { with_server 'http://[0-9.:]*' drive_dashboard; }
 measure_locks() { with_server 'http://[0-9.:]*' drive_locks; }
+measure_repair() { with_server 'http://[0-9.:]*' drive_repair; }
 measure_check() { repeat "$WITH_POSTGRES" "$WITH_MARIADB" server/engine/benches/scripts.sh; }
 measure_dumps() { RUNS=320 repeat "$WITH_POSTGRES" "$WITH_MARIADB" server/engine/benches/dumped-schema.sh; }
 measure_room() { with_server 'http://[0-9.:]*/teach/[[:alnum:]]*' drive_room --share; }

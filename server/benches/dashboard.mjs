@@ -1,6 +1,6 @@
 // Measures the dashboard's server-side targets against a running server that is not shared.
 //
-//   node server/benches/dashboard.mjs URL [press] [card] [throughput] [overload] [watchers] [feed] [tracing] [soak] [nats] [locks] [options]
+//   node server/benches/dashboard.mjs URL [press] [card] [throughput] [overload] [watchers] [feed] [tracing] [soak] [nats] [locks] [repair] [options]
 //
 //   --store sqlite --broker embedded   the engines of the systems and of the lab run
 //   --seconds 10 --rounds 3            length and number of measurements; the median counts
@@ -10,6 +10,7 @@
 //
 // Without a name it runs all but the soak, `nats`, which compares --broker with NATS, and `locks`, which runs
 // --comparisons 10 comparisons of the stock's protections, and as many beside two busy loops.
+// `repair` also needs its name. It first places --history 50000 orders, and then times the checks and repairs.
 // It prints one line for each target and exits with 1 if one is missed.
 import { execFileSync } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
@@ -19,7 +20,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { parseArgs } from 'node:util';
 import { Worker } from 'node:worker_threads';
 
-const DEFAULTS = { store: 'sqlite', broker: 'embedded', seconds: '10', rounds: '3', presses: '60', clients: '8', minutes: '30', pid: '', comparisons: '10' };
+const DEFAULTS = { store: 'sqlite', broker: 'embedded', seconds: '10', rounds: '3', presses: '60', clients: '8', minutes: '30', pid: '', comparisons: '10', history: '50000' };
 const { values: options, positionals } = parseArgs({
   allowPositionals: true,
   options: Object.fromEntries(Object.entries(DEFAULTS).map(([name, value]) => [name, { type: 'string', default: value }])),
@@ -383,7 +384,59 @@ async function locks() {
   }
 }
 
-const BENCHMARKS = { press, card, throughput, overload, watchers, feed, tracing, soak, nats, locks };
+async function timed(work) {
+  const began = performance.now();
+  const value = await work();
+  return [performance.now() - began, value];
+}
+
+/** Fills a shop's history, and then does each kind of damage that can be repaired. */
+async function fillAndDamage(system) {
+  let left = positive('history');
+  const client = async () => {
+    while (left > 0) if ((await call('POST', `${system}/orders`, {}, { tolerated: [409, 429] })).id) left--;
+  };
+  await Promise.all(Array.from({ length: positive('clients') }, client));
+  while ((await call('GET', system)).gauges.outbox_depth > 0) await sleep(1000);
+  const { protections } = await idle(system);
+  await call('PATCH', system, { protections: { stock: 'none', ordering: 'last-write-wins', publishing: 'after-commit', compensation: 'none' } });
+  for (const action of [{ kind: 'burst' }, { kind: 'reorder' }, { kind: 'crash', target: 'service' }, { kind: 'decline-payment' }]) {
+    await call('POST', `${system}/actions`, action);
+    await idle(system);
+  }
+  return call('PATCH', system, { protections });
+}
+
+/** The time of each check on a full history, and the responses of a client that orders during the repairs. */
+async function repair() {
+  await withSystem(UNLIMITED, async (system) => {
+    const { anomalies, counters } = await fillAndDamage(system);
+    for (const kind of Object.keys(anomalies)) {
+      const times = [];
+      while (times.length < positive('rounds')) times.push((await timed(() => call('GET', `${system}/checks/${kind}`)))[0]);
+      report(median(times) <= 1000, `check of ${kind} after ${counters.orders} orders: ${whole(times)} ms (target: at most 1000)`);
+    }
+    for (const anomaly of ['lost_updates', 'stale_views', 'lost_events', 'stranded_units']) {
+      const [responses, done] = [[], new AbortController()];
+      const ordering = async () => {
+        while (!done.signal.aborted) responses.push((await timed(() => call('POST', `${system}/orders`, {})))[0]);
+      };
+      const repairing = async () => {
+        const { action } = await call('POST', `${system}/actions`, { kind: 'repair', anomaly });
+        for (const deadline = Date.now() + PATIENCE_MS; Date.now() < deadline; await sleep(20)) {
+          const result = await call('GET', `${system}/actions/${action}`);
+          if (result.settled) return result.repair?.changed;
+        }
+        throw new Error(`The repair of ${anomaly} did not end.`);
+      };
+      const [[took, changed]] = await Promise.all([timed(repairing).finally(() => done.abort()), ordering()]);
+      const slowest = Math.max(...responses);
+      report(changed > 0 && slowest <= 1000, `repair of ${anomaly}: ${whole([took])} ms, beside ${responses.length} orders; the slowest took ${whole([slowest])} ms (target: at most 1000)`);
+    }
+  });
+}
+
+const BENCHMARKS = { press, card, throughput, overload, watchers, feed, tracing, soak, nats, locks, repair };
 if (!URL.canParse(url ?? '') || !chosen.every((name) => Object.hasOwn(BENCHMARKS, name))) {
   fail(`Usage: node server/benches/dashboard.mjs URL [${Object.keys(BENCHMARKS).join('] [')}]`);
 }
