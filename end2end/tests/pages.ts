@@ -37,6 +37,7 @@ export const PAGES: Stop[] = [
       await expect(lab.at('scene-2').locator('[data-mark="right"]')).toBeVisible();
     },
   },
+  { name: 'the summary', go: (lab) => lab.open('/summary') },
   { name: 'all challenges', go: (lab) => lab.open('/challenges') },
   {
     name: 'a challenge that is solved',

@@ -1,6 +1,7 @@
 // A lesson's opening scene, and the one path through lessons, challenges and exercises.
 import { AxeBuilder } from '@axe-core/playwright';
 import { expect, test, type Lab } from './lab.js';
+import { Server } from './server.js';
 
 test.use({ contextOptions: { reducedMotion: 'reduce' } });
 
@@ -16,9 +17,13 @@ async function stepToEnd(lab: Lab): Promise<void> {
 test('a mutex fails on two servers and holds on one, without a request', async ({ lab, page }) => {
   await lab.open('/lessons/lost-update');
   const head = lab.at('lesson-scene').locator('.shop-head');
-  await expect(head).toHaveAttribute('data-tone', 'bad', SLOW);
+  await expect(head).toHaveAttribute('data-tone', 'plain', SLOW);
+  await expect(lab.at('stage-verdict')).toBeEmpty();
   const calls: string[] = [];
   page.on('request', (request) => calls.push(request.url()));
+  await lab.at('scene-trigger').click();
+  await stepToEnd(lab);
+  await expect(head).toHaveAttribute('data-tone', 'bad');
   await lab.at('scene-switch-0').press('Enter');
   await stepToEnd(lab);
   await expect(head).toHaveAttribute('data-tone', 'good');
@@ -48,11 +53,105 @@ test('Next leads through lesson, challenge and exercise, and home resumes there'
   await expect(lab.at('path-next')).toHaveAttribute('href', '/lessons/wait-your-turn', SLOW);
 });
 
+/** Goes from Start to the summary by Next, or by Skip where a task is unsolved. Returns the addresses in between. */
+async function walk(lab: Lab, origin: string): Promise<string[]> {
+  await lab.open(`${origin}/lessons`);
+  const count = await lab.at('path-done').innerText();
+  const visited: string[] = [];
+  for (;;) {
+    const link = lab.at((await lab.at('path-next').isVisible()) ? 'path-next' : 'path-skip');
+    const address = (await link.getAttribute('href'))!;
+    expect(visited).not.toContain(address);
+    await link.click();
+    await lab.page.waitForURL((url) => url.pathname + url.search === address);
+    await lab.isAwake();
+    if (address === '/summary') break;
+    visited.push(address);
+  }
+  expect(count).toBe(`0 of ${visited.length} done`);
+  expect(visited.at(-1)).toBe('/challenges/the-whole-way');
+  await expect(lab.at('summary-test')).toHaveAttribute('href', '/services');
+  return visited;
+}
+
+test('Next and Skip walk from Start through the capstone to the summary', async ({ lab }) => {
+  test.setTimeout(600_000);
+  const lessons = (await lab.api.catalog()).lessons.map(({ name }) => `/lessons/${name}`);
+  const scenes = ['read-your-write', 'replay'].map((name) => `/dashboard?scene=${name}&path=1`);
+  expect(await walk(lab, '')).toEqual(expect.arrayContaining([...lessons, ...scenes, '/exercises/inbox', '/exercises/deadlock']));
+});
+
+test('without PostgreSQL the path leaves out its exercises, and reaches the summary', async ({ lab }) => {
+  test.setTimeout(600_000);
+  const own = await Server.start(['--no-temporary-postgres']);
+  lab.watch.allow(new RegExp(`foreign request: \\w+://${own.host}`));
+  try {
+    expect(await walk(lab, own.url)).not.toContain('/exercises/deadlock');
+  } finally {
+    await own.stop();
+  }
+});
+
+test('the primary button leads through both scenes and back to the path, and they count', async ({ lab, page }) => {
+  test.slow();
+  await lab.open('/lessons');
+  await lab.at('scene-read-your-write').click();
+  const scenes = [
+    { idea: 'eventual consistency', onward: /^Next scene/ },
+    { idea: 'replay', onward: /^Next challenge/ },
+  ];
+  for (const { idea, onward } of scenes) {
+    await expect(lab.at('path-guide')).toContainText(idea);
+    // The label is read and pressed in one task, because a verdict can change it at any moment.
+    await page.waitForFunction((label: RegExp) => {
+      const button = document.querySelector<HTMLElement>('[data-testid=result-next]')!;
+      return label.test(button.innerText) || button.click();
+    }, onward, { polling: 200, ...SLOW });
+    await lab.at('result-next').click();
+  }
+  await expect(page).toHaveURL(/challenges\/asked-again/);
+  await lab.open('/lessons');
+  await expect(lab.at('path-done')).toHaveText(/^2 of/);
+});
+
+test('the summary prints on one sheet, has no dead link, and passes axe', async ({ lab, page }) => {
+  test.slow();
+  await lab.open('/summary');
+  for (const format of ['A4', 'Letter']) {
+    const pdf = await page.pdf({ format, margin: { top: '1cm', right: '1cm', bottom: '1cm', left: '1cm' } });
+    expect(pdf.toString('latin1').match(/\/Type \/Page\b/g), format).toHaveLength(1);
+  }
+  const links = await lab.at('path-summary').locator('a').evaluateAll((all: HTMLAnchorElement[]) => all.map((link) => link.href));
+  expect(new Set(links.filter((link) => link.includes('/recipes/'))).size).toBe(8);
+  for (const link of new Set(links)) await expect(await page.request.get(link)).toBeOK();
+  expect((await new AxeBuilder({ page }).analyze()).violations).toEqual([]);
+});
+
+test('an answer survives a reload, beside damaged progress', async ({ lab, page }) => {
+  await lab.open('/summary');
+  await page.evaluate(() => {
+    for (const key of ['lessons', 'solved', 'path-visited']) localStorage.setItem(key, '{"a":[,,lost-update/1=99,lost-update/2=-1,=,gone/7=0');
+  });
+  await lab.open('/lessons/lost-update');
+  const given = page.locator('.answers [aria-pressed=true]');
+  await expect(given).toHaveCount(0);
+  await lab.at('scene-1').getByTestId('answer-1').click();
+  await lab.open('/lessons/lost-update?present=1');
+  await expect(given, 'a room sees open questions').toHaveCount(0);
+  await lab.open('/lessons/lost-update');
+  await expect(given).toHaveAttribute('data-mark', 'wrong');
+  await expect(lab.at('scene-trigger')).toBeInViewport();
+  await page.getByRole('button', { name: 'Answer again' }).click();
+  await lab.at('scene-1').getByTestId('answer-2').click();
+  await page.reload();
+  await expect(given).toHaveAttribute('data-mark', 'right');
+});
+
 test('stored answers keep their questions, and the main ones finish a lesson', async ({ lab, page }) => {
   await lab.open('/lessons');
-  await page.evaluate(() => localStorage.setItem('lessons', 'undo,once-more/1,once-more/3,once-more/5,kafka/1,kafka/4,kafka/5'));
+  await page.evaluate(() => localStorage.setItem('lessons', 'undo,once-more/1,once-more/3,once-more/5,kafka/1,kafka/4,kafka/5,leases/2,leases/3,leases/6'));
   await lab.open('/lessons');
-  await expect(lab.at('lessons-done')).toHaveText(/^2 of/);
+  await expect(lab.at('lessons-done')).toHaveText(/^3 of/);
   await expect(page.locator('article', { has: lab.at('lesson-once-more') }).locator('.challenge-mark')).toBeVisible();
 });
 
@@ -72,7 +171,9 @@ test('a failed recording gives its reason and a retry', async ({ lab, page }) =>
   await lab.open('/lessons/undo');
   await expect(lab.at('lesson-scene').getByRole('alert')).toContainText('The disk is full.');
   await lab.at('scene-retry').click();
-  await expect(lab.at('stage-verdict')).toContainText('unit is back', SLOW);
+  await lab.at('scene-switch-1').click(SLOW);
+  await stepToEnd(lab);
+  await expect(lab.at('stage-verdict')).toContainText('unit is back');
 });
 
 test('the lesson on optimistic locking has a measured comparison', async ({ lab }) => {
@@ -86,7 +187,7 @@ test('the lesson on optimistic locking has a measured comparison', async ({ lab 
   }
 });
 
-test('every scene is on the first screen of a laptop and a phone, and passes axe', async ({ lab, page }) => {
+test('every scene is unplayed on the first screen of a laptop and a phone, and passes axe', async ({ lab, page }) => {
   test.setTimeout(600_000);
   for (const { name } of (await lab.api.catalog()).lessons) {
     await lab.open(`/lessons/${name}`);
@@ -95,6 +196,7 @@ test('every scene is on the first screen of a laptop and a phone, and passes axe
       await expect(lab.at('scene-trigger'), name).toBeInViewport({ ratio: 1, ...SLOW });
       await expect.soft(lab.at('lesson-scene'), name).toBeInViewport({ ratio: 0.75 });
     }
+    await expect(lab.at('lesson-scene'), name).toContainText('Press “');
     expect.soft((await new AxeBuilder({ page }).include('.lesson-start').analyze()).violations, name).toEqual([]);
   }
 });

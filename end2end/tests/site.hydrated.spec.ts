@@ -49,9 +49,7 @@ test('the first screen has the stage and one button, and the doors and a real ra
     await expect(lab.at('lab-concurrency'), `the labs at ${screen.width} px`).not.toBeInViewport({ ratio: 0.5 });
   }
   await expect(page.locator('.home-door h2')).toHaveText(Object.keys(SECTIONS));
-  const race = lab.at('home-race');
-  await expect(race.locator('tbody tr')).toHaveText([/reads 1/, /reads 1/, /writes 0/, /writes 0/]);
-  await expect(race).toContainText('2 sold, but the shop had 1');
+  await expect(lab.at('home-race').getByTestId('run-timeline')).toContainText('oversold');
   await expect(lab.at('open-sql')).toHaveAttribute('href', '/sql');
   await lab.at('play-first').click();
   await expect(page).toHaveURL(/\/labs\/concurrency\?.*run=/);
@@ -72,18 +70,19 @@ test('the path has every lesson and challenge once, and continues at the first o
   await expect(lab.at('path-lists').getByRole('link')).toHaveCount(5);
   for (const { name, title } of challenges) await expect(lab.at(`challenge-${name}`)).toHaveText(title);
   const sagas = page.locator('article', { has: lab.at('lesson-undo') });
-  await expect(sagas.getByRole('listitem').getByRole('link')).toHaveText([/saga half done/, /refund/, /Recover a saga/]);
+  await expect(sagas.getByRole('listitem').getByRole('link')).toHaveText([/saga half done/, /Recover a saga/, /refund/]);
 
   await page.evaluate(() => {
     localStorage.setItem('lessons', 'lost-update');
-    localStorage.setItem('solved', 'half-an-order');
+    localStorage.setItem('solved', 'half-an-order,money-for-nothing');
   });
   await lab.open('/lessons');
   const exercises = await page.locator('[data-testid^="exercise-"]').count();
   expect(exercises).toBeGreaterThan(0);
   await expect(page.locator('#more-exercises'), 'every built-in exercise has a topic').toHaveCount(0);
-  await expect(lab.at('path-done')).toHaveText(`2 of ${lessons.length + challenges.length + exercises} done`);
-  await expect(lab.at('path-next')).toHaveAttribute('href', `/lessons/${lessons[1]?.name}`);
+  const [scenes, extras] = await Promise.all([page.locator('[data-testid^="scene-"]').count(), page.locator('.topic-extra a').count()]);
+  await expect(lab.at('path-done')).toHaveText(`2 of ${lessons.length + challenges.length + exercises + scenes - extras} done`);
+  await expect(lab.at('path-next')).toHaveAttribute('href', '/challenges/two-buyers');
   await expect(sagas).toContainText('Solved');
   await page.getByRole('button', { name: 'Reset my progress' }).click();
   await expect(sagas).not.toContainText('Solved');

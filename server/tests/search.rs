@@ -182,6 +182,9 @@ fn glossary_anchors_and_links_are_valid() {
 fn everyday_reports_find_their_problem_first() {
     for (query, address) in [
         ("duplicate invoice numbers", "/symptoms#duplicate-key"),
+        ("eventual consistency", "/glossary#eventual-consistency"),
+        ("new order is not in the list right after create", "/symptoms#read-your-write"),
+        ("replay sends old emails again", "/symptoms#replay-repeats-effects"),
         ("cron on both pods", "/symptoms#two-lock-holders"),
         ("old value after a refresh", "/sql?example=stale-cache"),
     ] {

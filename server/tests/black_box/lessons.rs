@@ -47,7 +47,7 @@ async fn every_lesson_has_its_picture_in_the_document() {
         let place = |testid: &str| page.find(&format!("data-testid=\"{testid}\"")).expect(testid);
         let main = Plan::of(&lesson.name).unwrap().questions;
         let scene = &page[place("scene-trigger")..place(&format!("scene-{}", main[0]))];
-        assert!(scene.contains("stage-chip") || scene.contains("run-picture"), "{}", lesson.name);
+        assert!(scene.contains("shop-picture") || scene.contains("run-picture"), "{}", lesson.name);
         for number in 1..=lesson.parts.len() {
             assert_eq!(place(&format!("scene-{number}")) < place("path-next"), main.contains(&number));
         }

@@ -80,7 +80,9 @@ pub fn primary_button(playback: Playback) -> AnyView {
             Step::Retry => words::TRY_AGAIN.to_owned(),
             Step::Skip => words::SKIP.to_owned(),
             Step::Proceed(next) if next.scene != stop.scene => words::next(next.scene.title),
-            Step::Proceed(next) if stop.side().breaks() => words::fix_with(next.side().label),
+            Step::Proceed(next) if stop.side().breaks() && !next.side().breaks() => {
+                words::fix_with(next.side().label)
+            }
             Step::Proceed(next) => words::compare_with(next.side().label),
             Step::Leave { label, .. } => label,
             Step::Finish => words::FINISH.to_owned(),
