@@ -14,9 +14,9 @@ test.describe('home', () => {
     await expect(lab.page.getByRole('heading', { level: 1 })).toContainText(WORDING.homeHeading);
     const { labs } = await lab.api.catalog();
     expect(labs.length).toBeGreaterThan(0);
-    for (const { name, title, idea } of labs) {
+    for (const { name, title } of labs) {
       await expect(lab.at(`lab-${name}`)).toContainText(title);
-      await expect(lab.at(`lab-${name}`)).toContainText(idea);
+      await expect(lab.at(`lab-${name}`).locator('.lab-about p')).toHaveText(/^[^.]+\.$/);
     }
   });
 
@@ -78,27 +78,26 @@ test.describe('home', () => {
     await expect(lab.at('choices')).toHaveValue(/buyer-1\/read#1/);
   });
 
-  test('shows a run that this server played by itself before anybody has pressed a button', async ({ lab }) => {
-    const { labs } = await lab.api.catalog();
-    // The server plays them one after the other, right after its start.
-    await expect(async () => {
-      await lab.page.goto('/');
-      for (const { name } of labs) {
-        await expect(lab.at(`lab-${name}`).locator('figcaption')).toContainText(/run.*\. [A-Z](?!very invariant)/, { timeout: 500 });
+  for (const address of ['/', '/labs']) {
+    test(`${address} gives each lab one button and a broken run, before anybody has pressed a button`, async ({ lab }) => {
+      const cards = (await lab.api.catalog()).labs.map(({ name }) => lab.at(`lab-${name}`));
+      // The server plays the runs one after the other, right after its start.
+      await expect(async () => {
+        await lab.page.goto(address);
+        await expect(lab.at('run-timeline')).toHaveCount(cards.length, { timeout: 500 });
+      }).toPass();
+      for (const card of cards) {
+        await expect(card.locator('[data-wrong]').first()).toBeVisible();
+        await expect(card.locator('.button')).toHaveText(['Break it']);
       }
-    }).toPass();
-    const folded = lab.at('lab-outbox').locator('figure');
-    await folded.locator('summary').click();
-    await expect(folded.getByRole('img')).toBeVisible();
-  });
+    });
+  }
 
   test('shows a picture of a real run once there was one', async ({ lab }) => {
     const run = await lab.api.finished(CLASSIC);
     await lab.page.goto('/');
     const card = lab.at('lab-concurrency');
-    await card.locator('summary').click();
-    await expect(card.getByRole('img', { name: /2 actors.*1 row.*2 reads/ })).toBeVisible();
-    await expect(card.locator('figcaption')).toContainText(WORDING.lostUpdate);
+    await expect(card.getByTestId('run-timeline')).toContainText(/reads 1.*reads 1.*writes 0.*writes 0.*lost update/s);
     await card.getByRole('link', { name: WORDING.latestRun }).click();
     await expect(lab.page).toHaveURL(new RegExp(`/runs/${run.id}$`));
   });

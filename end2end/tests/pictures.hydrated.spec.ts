@@ -17,7 +17,7 @@ test('home, light and wide, and dark on a phone', async ({ page }) => {
   const server = await Server.start();
   const watch = new Watch(page, server.host);
   try {
-    const pictures = page.locator('figure .narrow svg');
+    const pictures = page.getByTestId('run-timeline');
     await expect(async () => {
       await page.goto(server.url);
       await expect(pictures).toHaveCount(LABS);

@@ -2,13 +2,15 @@
 import { homedir, tmpdir } from 'node:os';
 import { dirname } from 'node:path';
 import { AxeBuilder } from '@axe-core/playwright';
-import { expect, test, type Page } from '@playwright/test';
+import { expect, test, type Locator, type Page } from '@playwright/test';
 
 import { BASE, StaticSite } from './static-site.js';
 import { Watch } from './watch.js';
 
 const TEST_MS_MAX = 900_000;
 const POSTGRES = process.env.INTERLEAVE_TEST_POSTGRES ?? '';
+/** The origin in the pages' tags. Nothing is requested from it. */
+const PUBLISHED = 'https://lab.example';
 
 // One worker runs these tests, so that they share one export.
 test.describe.configure({ mode: 'default', timeout: TEST_MS_MAX });
@@ -19,7 +21,7 @@ let failed: string[];
 
 test.beforeAll(async () => {
   test.setTimeout(TEST_MS_MAX);
-  site = await StaticSite.export(['--engine', `postgres=${POSTGRES}`]);
+  site = await StaticSite.export(['--engine', `postgres=${POSTGRES}`, '--origin', PUBLISHED]);
 });
 
 test.afterAll(() => site?.stop());
@@ -83,6 +85,93 @@ test('the tour and a lesson play, and progress stays in the browser', async ({ p
   await arrives(page, `${BASE}/lessons/wait-your-turn/`);
   await open(page, `${BASE}/lessons/`);
   await expect(page.getByTestId('path-done')).toHaveText(new RegExp(`^1 of ${site.lessons.length}`));
+});
+
+/** Presses a button that plays a side, and skips the film. */
+async function playToEnd(page: Page, button: Locator): Promise<void> {
+  await button.click();
+  await page.getByRole('button', { name: 'Skip to the result' }).click();
+  await expect(page.getByTestId('stage-verdict')).not.toBeEmpty();
+}
+
+test('the Dashboard tab plays every side of every scene, with its code', async ({ page }) => {
+  await page.emulateMedia({ reducedMotion: 'reduce' });
+  await open(page, `${BASE}/glossary/`);
+  await page.getByTestId('to-dashboard').click();
+  await arrives(page, `${BASE}/dashboard/lost-update/`);
+  await expect(page.locator('.scene-tools')).toContainText(/Recorded.*PostgreSQL/);
+  const links = page.getByTestId('scene-list').getByRole('listitem').getByRole('link');
+  await expect(links).toHaveCount(site.scenes.length);
+  for (const link of await links.all()) {
+    const path = (await link.getAttribute('href'))!;
+    await link.click();
+    await arrives(page, path);
+    await expect(page.getByTestId('stage-verdict')).toBeEmpty();
+    const verdicts = new Set<string>();
+    for (const side of await page.getByTestId('scene-switch').getByRole('button').all()) {
+      await playToEnd(page, side);
+      await expect(page.locator('.scene-lines .decides').first()).toBeVisible();
+      await expect(page.locator('.scene-reason')).toBeVisible();
+      verdicts.add(await page.getByTestId('stage-verdict').innerText());
+    }
+    expect(verdicts.size, `the different verdicts of ${path}`).toBeGreaterThan(1);
+    expect(deadLinks(path, await page.content()), path).toEqual([]);
+  }
+  expect((await new AxeBuilder({ page }).analyze()).violations).toEqual([]);
+  await page.getByTestId('result-next').click();
+  await arrives(page, `${BASE}/install/?/services`);
+});
+
+test("a server's address of a scene keeps its side and the projector's view", async ({ page }) => {
+  await page.goto(`${site.origin}${BASE}/dashboard/?scene=second-delivery&side=1&present=1&system=teacher&race=1`);
+  await arrives(page, `${BASE}/dashboard/second-delivery/?side=1&present=1`);
+  await expect(page.getByTestId('scene-list')).toBeHidden();
+  await expect(async () => {
+    await page.keyboard.press('PageDown');
+    await expect(page.getByTestId('stage-verdict')).toContainText('shipped once', { timeout: 1_000 });
+  }).toPass();
+  await page.keyboard.press('PageDown');
+  await arrives(page, `${BASE}/dashboard/dual-write/?present=1`);
+  await open(page, `${BASE}/dashboard/?scene=fenceing`);
+  await expect(page.getByRole('link', { name: 'fencing' })).toHaveAttribute('href', `${BASE}/dashboard/fencing/`);
+});
+
+test('a symptom leads to its scene, whose damaged recording can be tried again', async ({ page }) => {
+  await open(page, `${BASE}/symptoms/`);
+  await page.locator(`main a[href="${BASE}/dashboard/lost-update/"]`).first().click();
+  await arrives(page, `${BASE}/dashboard/lost-update/`);
+  await page.route('**/side-0.json', (route) => route.fulfill({ body: '{' }), { times: 1 });
+  await page.getByTestId('result-next').click();
+  await expect(page.getByTestId('scene-failure')).toBeVisible();
+  await playToEnd(page, page.getByRole('button', { name: 'Try again' }));
+  await expect(page.getByTestId('stage-verdict')).toContainText('1 lost update');
+});
+
+test('the path leads through its scenes to the summary', async ({ page }) => {
+  await open(page, `${BASE}/lessons/`);
+  const visited: string[] = [];
+  while (!page.url().endsWith('/summary/') && visited.length < site.pages.length) {
+    const next = (await page.getByTestId(/^path-(next|skip)$/).last().getAttribute('href'))!;
+    visited.push(next);
+    await open(page, next);
+  }
+  expect(visited).toContain(`${BASE}/dashboard/replay/?path=1`);
+  expect(visited.at(-1)).toBe(`${BASE}/summary/`);
+});
+
+test('each page has its own description and Open Graph tags', () => {
+  const tag = (path: string, key: string): string | undefined => new RegExp(`="${key}" content="([^"]+)"`).exec(String(site.files.get(path)))?.[1];
+  expect(new Set(site.pages.map((path) => tag(path, 'description'))).size).toBe(site.pages.length);
+  for (const path of site.pages.filter((it) => it.endsWith('/'))) {
+    expect(String(site.files.get(path))).toContain(`<title>${tag(path, 'og:title')}</title>`);
+    expect(tag(path, 'og:description')).toBe(tag(path, 'description'));
+    expect(tag(path, 'og:url')).toBe(PUBLISHED + path);
+    expect(site.files.has(tag(path, 'og:image')!.replace(PUBLISHED, ''))).toBe(true);
+  }
+});
+
+test('an export without a repository warns', () => {
+  expect(site.warnings).toContain('--repository');
 });
 
 test('no link in the files is dead', () => {

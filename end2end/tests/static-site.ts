@@ -27,8 +27,8 @@ export class StaticSite {
     response.writeHead(content ? 200 : 404, { 'content-type': type }).end(content);
   });
 
-  /** `files` has the content at each address. An `index.html` has the address of its folder. */
-  private constructor(readonly files: Map<string, Buffer>) {}
+  /** `files` has the content at each address, and `warnings` what the export wrote to stderr. An `index.html` has the address of its folder. */
+  private constructor(readonly files: Map<string, Buffer>, readonly warnings: string) {}
 
   /** Runs `interleave export` to its end, and then serves what it wrote. */
   static async export(flags: string[]): Promise<StaticSite> {
@@ -36,8 +36,8 @@ export class StaticSite {
     if (!program) throw new Error('INTERLEAVE_BIN is not set: it must name the program');
     const folder = await mkdtemp(join(tmpdir(), 'interleave-static-'));
     try {
-      await promisify(execFile)(program, ['export', folder, '--base-path', BASE, ...flags]);
-      const site = new StaticSite(await filesIn(folder));
+      const { stderr } = await promisify(execFile)(program, ['export', folder, '--base-path', BASE, ...flags]);
+      const site = new StaticSite(await filesIn(folder), stderr);
       await once(site.server.listen(0, '127.0.0.1'), 'listening');
       return site;
     } finally {
@@ -55,6 +55,10 @@ export class StaticSite {
 
   get lessons(): string[] {
     return this.pages.filter((path) => new RegExp(`^${BASE}/lessons/.`).test(path));
+  }
+
+  get scenes(): string[] {
+    return this.pages.filter((path) => new RegExp(`^${BASE}/dashboard/.`).test(path));
   }
 
   stop(): void {
