@@ -18,6 +18,7 @@ use crate::backends::locks::raft::RaftRun;
 use crate::backends::locks::zookeeper::ZooKeeper;
 use crate::backends::provider::Account;
 use crate::backends::store::RunDatabase;
+use crate::backends::store::postgres::socket_folder::remove_abandoned_socket_folders;
 use crate::backends::store::postgres::{self, Database, PostgresRunDatabase};
 use crate::backends::store::sqlite::SqliteRunDatabase;
 use crate::bench::{LEASE_KNOB, kept_us};
@@ -64,6 +65,7 @@ impl Provisioner {
             std::fs::remove_dir_all(&folder).map_err(|error| unusable(&folder, &error))?;
         }
         std::fs::create_dir_all(&folder).map_err(|error| unusable(&folder, &error))?;
+        remove_abandoned_socket_folders();
         let postgres = Arc::new(Postgres::new(starts_postgres));
         if let Some(url) = &config.postgres {
             postgres.connect(url.clone()).await.map_err(|error| OpenError::Engine(error.to_string()))?;

@@ -19,6 +19,7 @@ mod required_lock;
 mod schemas;
 mod session;
 mod slot;
+pub(crate) mod socket_folder;
 mod sql;
 mod watchdog;
 mod xmin;

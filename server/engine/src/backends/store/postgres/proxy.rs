@@ -4,7 +4,6 @@
 //! the driver then still checks the certificate against the server's host name, and other local users cannot connect
 //! under this process's identity.
 
-use std::os::unix::fs::DirBuilderExt;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
@@ -13,10 +12,9 @@ use tokio::io::{AsyncRead, AsyncReadExt, AsyncWrite, AsyncWriteExt};
 use tokio::net::{TcpStream, UnixListener, UnixStream};
 use tokio::sync::watch;
 use tokio::task::{AbortHandle, JoinSet};
-use uuid::Uuid;
 
-/// A socket's path is limited to about 100 bytes. If the temporary folder's path is longer than this, `/tmp` is used.
-const PARENT_BYTES_MAX: usize = 56;
+use super::socket_folder::SocketFolder;
+
 /// The buffer size for each direction of a connection.
 const BUFFER_BYTES: usize = 16 * 1024;
 /// The pause after a failed accept.
@@ -35,7 +33,7 @@ pub(super) enum Mode {
 
 /// One run's proxy. Dropping it closes all its connections.
 pub(super) struct Proxy {
-    folder: Folder,
+    folder: SocketFolder,
     mode: watch::Sender<Mode>,
     task: AbortHandle,
 }
@@ -50,8 +48,8 @@ enum Server {
 impl Proxy {
     /// Starts a proxy for the server of these options.
     pub(super) fn open(options: &PgConnectOptions) -> std::io::Result<Self> {
-        let folder = Folder::create()?;
-        let listener = UnixListener::bind(socket_in(&folder.0, options.get_port()))?;
+        let folder = SocketFolder::create()?;
+        let listener = UnixListener::bind(socket_in(&folder.path, options.get_port()))?;
         let (mode, receiver) = watch::channel(Mode::Open);
         let task = tokio::spawn(serve(listener, server(options), receiver)).abort_handle();
         Ok(Self { folder, mode, task })
@@ -59,7 +57,7 @@ impl Proxy {
 
     /// Returns the options for a connection through the proxy.
     pub(super) fn options(&self, options: &PgConnectOptions) -> PgConnectOptions {
-        options.clone().socket(&self.folder.0)
+        options.clone().socket(&self.folder.path)
     }
 
     /// Switches the mode.
@@ -71,25 +69,6 @@ impl Proxy {
 impl Drop for Proxy {
     fn drop(&mut self) {
         self.task.abort();
-    }
-}
-
-/// A temporary folder that only this user can enter. It is removed when dropped.
-struct Folder(PathBuf);
-
-impl Folder {
-    fn create() -> std::io::Result<Self> {
-        let parent = Some(std::env::temp_dir()).filter(|parent| parent.as_os_str().len() <= PARENT_BYTES_MAX);
-        let (_, random) = Uuid::now_v7().as_u64_pair();
-        let path = parent.unwrap_or_else(|| "/tmp".into()).join(format!("interleave-{random:016x}"));
-        std::fs::DirBuilder::new().mode(0o700).create(&path)?;
-        Ok(Self(path))
-    }
-}
-
-impl Drop for Folder {
-    fn drop(&mut self) {
-        let _ = std::fs::remove_dir_all(&self.0);
     }
 }
 
