@@ -11,6 +11,7 @@ use std::sync::{Arc, Mutex, PoisonError};
 use std::time::{Duration, Instant};
 
 use lab::event::{Event, Lock, Text};
+use tokio::sync::Notify;
 
 use crate::Error;
 use crate::backends::store::{LockWait, LockWatch};
@@ -36,12 +37,17 @@ struct RunningStatement {
 #[derive(Debug, Clone)]
 pub struct LockWaitSampler {
     by_actor: Arc<Mutex<Vec<Option<RunningStatement>>>>,
+    /// Wakes a sampler that has found no running statement.
+    registered: Arc<Notify>,
 }
 
 impl LockWaitSampler {
     /// Creates an empty slot for each actor.
     pub fn new(actors: usize) -> Self {
-        Self { by_actor: Arc::new(Mutex::new((0..actors).map(|_| None).collect())) }
+        Self {
+            by_actor: Arc::new(Mutex::new((0..actors).map(|_| None).collect())),
+            registered: Arc::default(),
+        }
     }
 
     /// Registers a statement that may wait for this lock. The draft names its actor and step.
@@ -49,6 +55,7 @@ impl LockWaitSampler {
         if let Some(slot) = self.lock().get_mut(actor) {
             *slot = Some(RunningStatement { draft, lock, since: Instant::now(), is_recorded: false });
         }
+        self.registered.notify_one();
     }
 
     /// Unregisters the actor's statement, which has returned and so is no longer reported as waiting.
@@ -69,6 +76,9 @@ impl LockWaitSampler {
         recorder: &Recorder,
     ) -> Result<(), Error> {
         loop {
+            if self.lock().iter().all(Option::is_none) {
+                self.registered.notified().await;
+            }
             tokio::time::sleep(SAMPLE_INTERVAL).await;
             if self
                 .lock()

@@ -10,6 +10,7 @@ use std::sync::{Arc, Mutex, PoisonError};
 use std::time::{Duration, Instant};
 
 use lab::event::{Sql, Text, Value};
+use rusqlite::config::DbConfig;
 use rusqlite::types::{ToSqlOutput, ValueRef};
 use rusqlite::{Connection, Error, OpenFlags, Result, ffi};
 use tokio::task::yield_now;
@@ -79,6 +80,8 @@ impl FileConnection {
     fn with(connection: Connection, busy_timeout: Duration, owner: ConnectionOwner) -> Result<Self> {
         connection.busy_timeout(Duration::ZERO)?;
         connection.set_prepared_statement_cache_capacity(PREPARED_MAX);
+        // Otherwise SQLite compiles a statement with `limit $1` again for each call.
+        connection.set_db_config(DbConfig::SQLITE_DBCONFIG_ENABLE_QPSG, true)?;
         // The file is deleted with its run, so nothing in it must survive a power loss, and no actor waits for the
         // disk.
         connection.pragma_update(None, "synchronous", "off")?;
