@@ -91,6 +91,11 @@ pub async fn compare(id: &str) -> Result<Comparison, Failure> {
     call(Method::Post, &path(id, "/comparisons"), None).await?.parse()
 }
 
+/// Starts a comparison on the server's PostgreSQL, whichever database the system has.
+pub(crate) async fn compare_on_postgres(id: &str) -> Result<Comparison, Failure> {
+    call(Method::Post, &path(id, "/comparisons?store=postgres"), None).await?.parse()
+}
+
 /// Fetches a comparison, as far as it has come.
 pub async fn comparison(id: &str, comparison: u64) -> Result<Comparison, Failure> {
     call(Method::Get, &path(id, &format!("/comparisons/{comparison}")), None).await?.parse()

@@ -94,8 +94,8 @@ pub fn json(body: &impl Serialize) -> Option<String> {
 mod in_browser {
     use std::pin::pin;
 
-    use futures::StreamExt;
     use futures::future::{Either, select};
+    use futures::{SinkExt, StreamExt};
     use gloo_net::http::{self, RequestBuilder};
     use gloo_net::websocket::Message;
     use gloo_net::websocket::futures::WebSocket;
@@ -147,6 +147,11 @@ mod in_browser {
             open_websocket(path).map(Self)
         }
 
+        /// Sends a text. A lost connection shows at the next read.
+        pub(crate) async fn send(&mut self, text: &str) {
+            let _ = self.0.send(Message::Text(text.to_owned())).await;
+        }
+
         /// Returns the next text, or nothing once the connection is lost.
         pub async fn next(&mut self) -> Option<String> {
             match select(self.0.next(), pin!(sleep(SILENCE_MS_MAX))).await {
@@ -172,6 +177,8 @@ mod on_server {
         pub fn open(_: &str) -> Option<Self> {
             Some(Self)
         }
+
+        pub(crate) async fn send(&mut self, _: &str) {}
 
         pub async fn next(&mut self) -> Option<String> {
             None

@@ -88,7 +88,7 @@ pub fn show(PageData { catalog, .. }: PageData) -> AnyView {
     interrupted::resume_and_remember(shop);
     tour::prepare(shop, has_settings);
     scene_link::press_named_trigger(shop);
-    let costs = Costs::new(shop);
+    let costs = Costs::new(shop, &catalog.engines);
     let shows_sale = Memo::new(move |_| shop.wants_sale.get() || shop.sale.with(Option::is_some));
     view! {
         <div
@@ -138,7 +138,7 @@ fn keep_address(shop: Shop) {
         let mut setup = shop.setup.get();
         // The tour's switches and traffic are not the user's.
         if let Some(tour) = shop.tour.get_value().filter(|_| shop.is_touring.get()) {
-            (setup.protections, setup.traffic.orders_per_s) = (tour.protections, tour.orders_per_s);
+            (setup.protections, setup.traffic) = (tour.protections, tour.traffic);
         }
         named.into_iter().chain(setup.pairs()).chain(flags).collect()
     };

@@ -18,9 +18,14 @@ const FULL_PER_S: u64 = CLIENTS * 1_000 / CHECK_MS;
 pub fn cost_bars(comparison: Signal<Comparison>) -> AnyView {
     let heading = |products| view! { <th scope="col">{words::workload(products)}</th> };
     let line = |stock| {
+        let is_database_lock = move || comparison.with(|it| words::is_database_lock(it, stock));
+        let name =
+            text(move || if is_database_lock() { words::DATABASE_LOCK } else { flow::stock_name(stock) });
+        let help =
+            text(move || if is_database_lock() { words::NO_ROW_LOCKS } else { flow::stock_help(stock) });
         view! {
             <tr>
-                <th scope="row" title=flow::stock_help(stock)>{flow::stock_name(stock)}</th>
+                <th scope="row" title=help>{name}</th>
                 {WORKLOADS.map(|products| bar(comparison, stock, products)).each()}
             </tr>
         }
@@ -45,8 +50,10 @@ pub fn cost_bars(comparison: Signal<Comparison>) -> AnyView {
 }
 
 fn bar(comparison: Signal<Comparison>, stock: Stock, products: u64) -> AnyView {
-    let rate = move || comparison.with(|it| it.row(stock, products).map(|row| row.orders_per_s));
-    let details = move || comparison.with(|it| it.row(stock, products).map(|row| words::details(it, row)));
+    // The rows of a failed measurement may show the failure, and not the protection.
+    let row = move || comparison.with(|it| it.row(stock, products).copied().filter(|_| it.error.is_none()));
+    let rate = move || row().map(|row| row.orders_per_s);
+    let details = move || row().map(|row| comparison.with(|it| words::details(it, &row)));
     let share = move || format!("--share:{:.3}", rate().unwrap_or(0) as f64 / FULL_PER_S as f64);
     view! {
         <td data-stock=stock.name() data-products=products.to_string()>
@@ -63,6 +70,9 @@ fn bar(comparison: Signal<Comparison>, stock: Stock, products: u64) -> AnyView {
 fn ending(comparison: &Comparison) -> AnyView {
     if let Some(error) = &comparison.error {
         return view! { <p class="fault">{error.clone()}</p> }.into_any();
+    }
+    if comparison.rows.is_empty() {
+        return view! { <p class="quiet">{words::WAITING}</p> }.into_any();
     }
     if !comparison.finished {
         let progress = words::progress(comparison.rows.len(), STOCKS.len() * WORKLOADS.len());

@@ -6,8 +6,10 @@
 //! A shop consists of parts that own their state: `orders` behind its `intake`, `messaging` and `consumer`, `audit`, and
 //! the `journal` that supplies the `feed`. `state` builds them, and `triggers` gives each trigger the parts that it needs.
 
+mod audience;
 mod audit;
 mod breakpoints;
+mod budget;
 mod comparison;
 mod consumer;
 mod evidence;
@@ -33,6 +35,7 @@ mod schema;
 mod state;
 mod switches;
 mod tables;
+mod tempo;
 mod tour;
 mod tracer;
 mod triggers;
@@ -45,8 +48,9 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
 use futures::future::join_all;
-use lab::shop::{ORDERS_PER_S, Settings, Traffic};
+use lab::shop::{Engines, ORDERS_PER_S, Settings, Traffic};
 use lab::spec::FieldError;
+use tokio_util::sync::CancellationToken;
 use uuid::Uuid;
 
 use self::audit::Audit;
@@ -63,10 +67,11 @@ use self::progress::{Progress, TargetedFault};
 use self::results::Results;
 use self::switches::{Pinned, Switches};
 use self::tables::Inspector;
+use self::tempo::Tempo;
 use self::wiring::{Tasks, Wiring};
 use crate::StartError;
 use crate::runs::{Lab, Priority};
-pub use comparison::COMPARISON_ROW_TIME;
+pub use comparison::{COMPARISON_ROW_TIME, RunningComparison};
 pub use feed::Watcher;
 pub use instance::System;
 pub use tour::{record_side, record_tour, record_triggers};
@@ -97,6 +102,18 @@ pub struct Limits {
     pub orders_kept: usize,
     /// See [`UNWATCHED_MAX`].
     pub unwatched: Duration,
+}
+
+impl Limits {
+    /// The traffic of a page's system pauses this long after its last viewer or request: by default 10 seconds.
+    fn pause_after(self) -> Duration {
+        self.unwatched / 60
+    }
+
+    /// A page's system may be replaced this long after its last watcher or request: by default a minute.
+    fn abandoned_after(self) -> Duration {
+        self.unwatched / 10
+    }
 }
 
 impl Default for Limits {
@@ -160,6 +177,7 @@ struct Registry {
     lease_ms: u64,
     places: Mutex<BTreeMap<String, Slot>>,
     comparing: comparison::Admission,
+    budget: Arc<budget::Budget>,
 }
 
 /// One system's share of the server.
@@ -188,20 +206,25 @@ impl Systems {
             lease_ms,
             places: Mutex::default(),
             comparing: comparison::Admission::default(),
+            budget: Arc::default(),
         }))
     }
 
-    /// Starts a system. [`Priority::First`] may take the teacher's place.
+    /// Starts a system. [`Priority::First`] may take the teacher's place. On a full server, the new system replaces
+    /// the one whose page has been closed for the longest.
     ///
     /// # Errors
     /// When a setting is invalid, a limit is reached, or an engine is missing or does not answer.
     pub async fn start(&self, settings: Settings, rank: Priority) -> Result<System, SystemError> {
         validation::settings(&settings)?;
         let (id, registry) = (Uuid::now_v7().to_string(), self.0.clone());
-        registry.reserve(&id, rank, Traffic::DEFAULT.with(settings.traffic).orders_per_s)?;
+        let replaced = registry.reserve(&id, rank, Traffic::DEFAULT.with(settings.traffic).orders_per_s)?;
         // In a task, so that a caller who hangs up leaves no half-started system.
         detached(async move {
-            let started = System::start(id.clone(), settings, &registry).await;
+            if let Some(replaced) = replaced {
+                replaced.stop_because("The system was abandoned, and a new one needed its place.").await;
+            }
+            let started = System::start(id.clone(), settings, rank, &registry).await;
             match (&started, registry.places().entry(id)) {
                 (Ok(system), place) => drop(place.and_modify(|place| place.system = Some(system.clone()))),
                 (Err(_), std::collections::btree_map::Entry::Occupied(place)) => drop(place.remove()),
@@ -210,6 +233,20 @@ impl Systems {
             started
         })
         .await
+    }
+
+    /// Starts a comparison that belongs to no system, and that ends early when `stop` is cancelled.
+    ///
+    /// # Errors
+    /// When another comparison runs on this server.
+    pub fn compare(
+        &self,
+        engines: Engines,
+        stop: CancellationToken,
+    ) -> Result<RunningComparison, SystemError> {
+        let (registry, rank) = (self.0.clone(), Priority::InTurn);
+        comparison::Plan { registry, engines, owner_stopped: stop, rank, row_time: COMPARISON_ROW_TIME }
+            .start(1)
     }
 
     /// The running system with this id. The call counts as a request and keeps it running.
@@ -234,19 +271,31 @@ impl Registry {
         locked(&self.places)
     }
 
-    fn reserve(&self, id: &str, rank: Priority, orders_per_s: u64) -> Result<(), SystemError> {
-        let (mut places, most) = (self.places(), self.limits.systems);
+    /// Reserves a place. Returns the abandoned system that has lost it, which the caller must stop.
+    fn reserve(&self, id: &str, rank: Priority, orders_per_s: u64) -> Result<Option<System>, SystemError> {
+        let mut places = self.places();
         let is_reserved =
             rank != Priority::First && places.values().all(|place| place.rank != Priority::First);
-        if places.len() + usize::from(is_reserved) >= most {
-            return Err(SystemError::Limit(format!(
-                "This server runs at most {most} systems, and one place is reserved for the teacher. \
-                 Delete a system, or wait until one stops."
-            )));
-        }
-        check_traffic(&places, id, orders_per_s)?;
+        let is_full = places.len() + usize::from(is_reserved) >= self.limits.systems;
+        let replaced = is_full.then(|| self.longest_abandoned(&places)).transpose()?;
+        let freed = replaced.as_ref().map_or(id, System::id);
+        check_traffic(&places, freed, orders_per_s)?;
+        places.remove(freed);
         places.insert(id.to_owned(), Slot { rank, orders_per_s, system: None });
-        Ok(())
+        Ok(replaced)
+    }
+
+    /// The system that a full server gives up for a new one. That is never the teacher's.
+    fn longest_abandoned(&self, places: &BTreeMap<String, Slot>) -> Result<System, SystemError> {
+        let others = places.values().filter(|place| place.rank != Priority::First);
+        let abandoned = others.filter_map(|place| place.system.clone()).filter(System::is_abandoned);
+        abandoned.max_by_key(System::unwatched_for).ok_or_else(|| {
+            SystemError::Limit(format!(
+                "This server runs at most {} systems, and one place is reserved for the teacher. All are in use. \
+                 Close another dashboard and try again in a minute, or delete a system.",
+                self.limits.systems
+            ))
+        })
     }
 
     /// Changes a system's share of the background traffic.

@@ -1,21 +1,22 @@
 //! Measures the comparison in the lesson on optimistic locking, once for all learners.
 //!
-//! The measurement has a shop of its own on SQLite, so that opening a lesson puts no load on a user's database server.
+//! The measurement runs on PostgreSQL if the server has one, because SQLite has no row locks.
 
 use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
 use axum::Json;
 use axum::extract::State;
-use engine::Priority;
-use engine::shop::{COMPARISON_ROW_TIME, SystemError, Systems};
-use lab::shop::Settings;
+use engine::shop::{RunningComparison, SystemError};
+use lab::shop::Engines;
 use lab::shop::comparison::Comparison;
 
 use crate::state::AppState;
 
 /// How often the shared copy is brought up to date.
 const COPY_EVERY: Duration = Duration::from_millis(250);
+/// How many times the measurement asks for its turn while another comparison runs: for a minute and a half.
+const TRIES_MAX: usize = 360;
 /// A failed or overloaded measurement is forgotten after this long, so that the next learner starts a new one.
 const SPOILED_KEPT_FOR: Duration = Duration::from_secs(60);
 
@@ -40,11 +41,9 @@ pub(super) async fn repeat(State(state): State<AppState>) -> Json<Comparison> {
 
 fn start(state: AppState) -> Comparison {
     tokio::spawn(async move {
-        let systems = Systems::new(state.lab.clone());
-        if let Some(Err(error)) = state.stop.run_until_cancelled(measure(&state, &systems)).await {
+        if let Some(Err(error)) = state.stop.run_until_cancelled(measure(&state)).await {
             latest(&state).get_or_insert_default().finish(Some(error.to_string()));
         }
-        systems.close().await;
         state.stop.run_until_cancelled(tokio::time::sleep(SPOILED_KEPT_FOR)).await;
         latest(&state).take_if(|comparison| comparison.overloaded || comparison.error.is_some());
     });
@@ -52,15 +51,25 @@ fn start(state: AppState) -> Comparison {
 }
 
 /// Copies the rows until the comparison has finished. The engine limits how long that takes.
-async fn measure(state: &AppState, systems: &Systems) -> Result<(), SystemError> {
-    let mut settings = Settings::default();
-    settings.traffic.orders_per_s = Some(0);
-    let system = systems.start(settings, Priority::InTurn).await?;
-    let mut comparison = system.compare(Priority::InTurn, COMPARISON_ROW_TIME)?;
-    while !comparison.finished {
+async fn measure(state: &AppState) -> Result<(), SystemError> {
+    let running = start_in_turn(state).await?;
+    while !latest(state).insert(running.report()).finished {
         tokio::time::sleep(COPY_EVERY).await;
-        comparison = system.comparison(comparison.id).ok_or(SystemError::Stopped)?;
-        *latest(state) = Some(comparison.clone());
     }
     Ok(())
+}
+
+async fn start_in_turn(state: &AppState) -> Result<RunningComparison, SystemError> {
+    let mut engines = Engines::default();
+    state.lab.start_postgres().await;
+    if state.lab.postgres_url().is_some() {
+        engines.store = "postgres".into();
+    }
+    for _ in 1..TRIES_MAX {
+        match state.systems.compare(engines.clone(), state.stop.clone()) {
+            Err(SystemError::Busy(_)) => tokio::time::sleep(COPY_EVERY).await,
+            started => return started,
+        }
+    }
+    state.systems.compare(engines, state.stop.clone())
 }

@@ -38,7 +38,7 @@ pub struct Comparison {
     pub error: Option<String>,
     /// What the rows show, once all are measured.
     pub conclusion: Option<Conclusion>,
-    /// Whether a busy machine or a slow database limited the rates more than the payment check did.
+    /// Whether a busy machine or a slow database stalled the orders, or limited them more than the payment check did.
     pub overloaded: bool,
     /// `sqlite` or `postgres`.
     pub store: String,

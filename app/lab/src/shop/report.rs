@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
 
+use super::load::Throttle;
 use super::settings::{Engines, Protection, Protections, Traffic, named};
 use super::{DEAD_LETTERS, Link, Process};
 use crate::journal::event::{Entry, Value};
@@ -326,6 +327,12 @@ pub struct Status {
     pub protections: Protections,
     /// The load.
     pub traffic: Traffic,
+    /// Why the background traffic is below `traffic.orders_per_s`, if the server has lowered it.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub throttle: Option<Throttle>,
+    /// Whether the server has almost no processor time left.
+    #[serde(default)]
+    pub overloaded: bool,
     /// The engines that were asked for.
     pub engine: Engines,
     /// The engines' names and versions.
@@ -351,6 +358,8 @@ impl Status {
             idle: true,
             protections: Protections::ON,
             traffic: Traffic::DEFAULT,
+            throttle: None,
+            overloaded: false,
             engine: Engines::default(),
             versions: EngineNames::default(),
             down: Down::default(),

@@ -343,6 +343,9 @@ impl From<Protections> for ProtectionsPatch {
 pub struct Traffic {
     /// Background orders a second. Each order makes three events.
     pub orders_per_s: u64,
+    /// Whether the rate is the default, which a busy server may lower. Setting `orders_per_s` ends that.
+    #[serde(default)]
+    pub automatic: bool,
     /// A simulated wait between reading the stock and writing it, in milliseconds.
     pub payment_check_ms: u64,
     /// The relay's speed limit in events a second: 0 for none, null for three times the event rate.
@@ -354,12 +357,17 @@ pub struct Traffic {
 impl Traffic {
     /// The load of a new system.
     pub const DEFAULT: Self =
-        Self { orders_per_s: 20, payment_check_ms: 5, relay_limit_per_s: None, replicas: 1 };
+        Self { orders_per_s: 20, automatic: true, payment_check_ms: 5, relay_limit_per_s: None, replicas: 1 };
 
     /// This load with a patch applied.
     pub fn with(self, patch: TrafficPatch) -> Self {
+        let automatic = patch.automatic.unwrap_or(self.automatic && patch.orders_per_s.is_none());
+        let default = Self::DEFAULT.orders_per_s;
+        let orders_per_s = patch.orders_per_s.unwrap_or(if automatic { default } else { self.orders_per_s });
         Self {
-            orders_per_s: patch.orders_per_s.unwrap_or(self.orders_per_s),
+            orders_per_s,
+            // A client may send back the traffic that it has read, with another rate.
+            automatic: automatic && orders_per_s == default,
             payment_check_ms: patch.payment_check_ms.unwrap_or(self.payment_check_ms),
             relay_limit_per_s: patch.relay_limit_per_s.unwrap_or(self.relay_limit_per_s),
             replicas: patch.replicas.unwrap_or(self.replicas),
@@ -377,6 +385,9 @@ pub struct TrafficPatch {
     #[serde(skip_serializing_if = "Option::is_none")]
     #[cfg_attr(feature = "schema", schemars(range(max = 2_000)))]
     pub orders_per_s: Option<u64>,
+    /// True returns to the default rate, which a busy server may lower. Another `orders_per_s` overrides it.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub automatic: Option<bool>,
     /// A simulated wait between reading the stock and writing it, in milliseconds.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[cfg_attr(feature = "schema", schemars(range(max = 2_000)))]

@@ -3,6 +3,7 @@
 mod by_hand;
 pub(super) mod code;
 mod controls;
+mod delay;
 pub(super) mod list;
 mod playback;
 mod requests;
@@ -86,7 +87,7 @@ pub fn show(name: &str, mut request: Request) -> AnyView {
                     {head::present_button(shop)}
                 </div>
             </div>
-            <div class="scene-banners">{head::banners(shop)}{failure(playback)}</div>
+            <div class="scene-banners">{head::banners(shop)}{failure(playback)}{delay::banner(playback)}</div>
             {piece_when(move || is_racing.get(), move || by_hand.stage())}
             {piece_when(move || !is_racing.get(), move || stage(playback, by_hand))}
             {list::menu(playback)}

@@ -1,5 +1,6 @@
 //! Finds or starts the page's system, and follows its feed over lost connections.
 
+use lab::shop::load::{PAGE_HIDDEN, PAGE_VISIBLE};
 use lab::shop::{Action, Frame, Status};
 use leptos::prelude::*;
 use leptos::task::spawn_local;
@@ -216,10 +217,17 @@ async fn follow(shop: Shop, status: Status, is_owner: bool) {
     let feed = systems::path(&id, if shop.is_for_scenes { "/feed" } else { "/feed?traces=1" });
     shop.clock_ms.set(0);
     shop.apply_status(&status);
+    // A system that the address names may be a program's, which counts on the rate that it has set.
+    let may_pause_traffic = status.traffic.automatic || shop.named_system.with_untracked(Option::is_none);
     let mut attempts = 0;
     let reason = loop {
         if let Some(mut socket) = Socket::open(&feed) {
+            let mut reported = None;
             while let Some(text) = socket.next().await.filter(|_| is_current()) {
+                let visibility = if document().hidden() { PAGE_HIDDEN } else { PAGE_VISIBLE };
+                if may_pause_traffic && reported.replace(visibility) != Some(visibility) {
+                    socket.send(visibility).await;
+                }
                 if text.starts_with(TRACE_START)
                     && let Ok(frame) = serde_json::from_str(&text)
                 {

@@ -49,6 +49,7 @@ impl Setup {
     pub fn patch(&self) -> Patch {
         let mut patch = Patch::from(self.protections);
         patch.traffic.orders_per_s = Some(self.traffic.orders_per_s);
+        patch.traffic.automatic = Some(self.traffic.automatic);
         patch.traffic.payment_check_ms = Some(self.traffic.payment_check_ms);
         patch.traffic.relay_limit_per_s = Some(self.traffic.relay_limit_per_s);
         patch.traffic.replicas = Some(self.traffic.replicas);
@@ -95,9 +96,10 @@ impl Setup {
     fn all_pairs(&self) -> Pairs {
         let protections =
             Protection::ALL.iter().map(|key| (key.name(), self.protections.value(*key).to_owned()));
-        let Traffic { orders_per_s, payment_check_ms, relay_limit_per_s, replicas, .. } = self.traffic;
+        let Traffic { orders_per_s, automatic, payment_check_ms, relay_limit_per_s, replicas, .. } =
+            self.traffic;
         let numbers = [
-            (ORDERS_KEY, Some(orders_per_s)),
+            (ORDERS_KEY, (!automatic).then_some(orders_per_s)),
             (PAYMENT_KEY, Some(payment_check_ms)),
             (RELAY_KEY, relay_limit_per_s),
             (REPLICAS_KEY, Some(replicas)),
@@ -144,7 +146,7 @@ impl Request {
         };
         let traffic = &mut self.setup.traffic;
         match key {
-            ORDERS_KEY => traffic.orders_per_s = number(ORDERS_PER_S)?,
+            ORDERS_KEY => (traffic.orders_per_s, traffic.automatic) = (number(ORDERS_PER_S)?, false),
             PAYMENT_KEY => traffic.payment_check_ms = number(PAYMENT_CHECK_MS)?,
             RELAY_KEY => traffic.relay_limit_per_s = Some(number(RELAY_LIMIT_PER_S)?),
             REPLICAS_KEY => traffic.replicas = number(REPLICAS)?,
@@ -184,7 +186,7 @@ mod tests {
     fn settings_round_trip_without_defaults() {
         assert_eq!(Setup::default().pairs(), []);
         let mut traffic = Traffic::DEFAULT;
-        (traffic.orders_per_s, traffic.payment_check_ms) = (0, 50);
+        (traffic.orders_per_s, traffic.automatic, traffic.payment_check_ms) = (20, false, 50);
         (traffic.relay_limit_per_s, traffic.replicas) = (Some(0), 2);
         let mut setup = Setup { protections: Protections::OFF, traffic, ..Setup::default() };
         setup.set_engine("store", "postgres".into());

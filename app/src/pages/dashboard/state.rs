@@ -2,6 +2,7 @@
 
 use std::collections::VecDeque;
 
+use lab::shop::load::Throttle;
 use lab::shop::{
     ActionResult, AuditSummary, BrokerState, Down, EngineNames, Frame, FrameDetails, KAFKA, Link, Metric,
     Notice, NoticeKind, Protection, Protections, Race, RowFilter, Sale, Sample, ScenePlay, Status, Trigger,
@@ -65,6 +66,8 @@ pub struct Shop {
     pub has_teacher: RwSignal<bool>,
     /// The current settings; before there is a system, those of the URL.
     pub setup: RwSignal<Setup>,
+    pub throttle: RwSignal<Option<Throttle>>,
+    pub is_overloaded: RwSignal<bool>,
     pub versions: RwSignal<EngineNames>,
     pub down: RwSignal<Down>,
     /// The broker's own numbers, which are frozen during a pause.
@@ -126,6 +129,8 @@ impl Shop {
             has_teacher: RwSignal::default(),
             is_follower: following::is_follower(),
             setup: RwSignal::new(request.setup.clone()),
+            throttle: RwSignal::default(),
+            is_overloaded: RwSignal::default(),
             versions: RwSignal::default(),
             down: RwSignal::default(),
             broker: RwSignal::default(),
@@ -318,6 +323,8 @@ impl Shop {
         }
         self.clock_ms.set(status.sample.at_ms);
         change(self.setup, Setup::of(status));
+        change(self.throttle, status.throttle);
+        change(self.is_overloaded, status.overloaded);
         change(self.versions, status.versions.clone());
         change(self.down, status.down.clone());
         change(self.sale, status.sale.clone());

@@ -1,5 +1,6 @@
 //! Shows the protections, the replicas and the relay's speed limit, each with a line about its effect.
 
+use lab::shop::load::BUFFER_DEPTH_MAX;
 use lab::shop::{Ordering, Protection, Protections, ProtectionsPatch, REPLICAS, Stock};
 use leptos::prelude::*;
 
@@ -148,6 +149,9 @@ fn buffer(shop: Shop) -> AnyView {
         is_on: flag(is_on),
     };
     let caption = text(move || {
+        if shop.sample.with(|sample| sample.gauges.buffer_depth >= BUFFER_DEPTH_MAX) {
+            return words::BUFFER_FULL.to_owned();
+        }
         words::buffer_effect(is_on(), shop.sample.with(|sample| sample.counters.events_buffered))
     });
     captioned(toggle.on_flip(shop, flip), caption, text(move || if is_on() { "on" } else { "optional" }))

@@ -5,7 +5,7 @@
 use std::collections::VecDeque;
 
 use lab::shop::scenes::TOUR;
-use lab::shop::{Action, Link, OrderRequest, Patch, Protections, ProtectionsPatch, TourStop};
+use lab::shop::{Action, Link, OrderRequest, Patch, Protections, ProtectionsPatch, TourStop, Traffic};
 use leptos::ev::{click, keydown};
 use leptos::prelude::*;
 use leptos::task::spawn_local;
@@ -42,37 +42,39 @@ pub struct Tour {
     /// The switches before it.
     pub protections: Protections,
     /// The traffic before it.
-    pub orders_per_s: u64,
+    pub traffic: Traffic,
     /// The last trigger before it.
     last_action: u64,
     has_cut_broker: bool,
+}
+
+/// The rate that the user has set; `None` for automatic traffic.
+fn chosen_rate(traffic: Traffic) -> Option<u64> {
+    (!traffic.automatic).then_some(traffic.orders_per_s)
 }
 
 impl Shop {
     fn start_tour(self) {
         let (last_action, now_ms) = (self.scenes.newest_action(), self.clock_ms.get_untracked());
         let (number, setup) = (last_action + now_ms, self.expected_setup());
-        let (protections, orders_per_s) = (setup.protections, setup.traffic.orders_per_s);
+        let (protections, traffic) = (setup.protections, setup.traffic);
         for target in self.down.with_untracked(|down| down.cut.clone()) {
             self.act(Action::Restore { target });
         }
         self.pause(false);
         change(self.problem, None);
         change(self.offer, None);
-        self.tour.set_value(Some(Tour {
-            number,
-            protections,
-            orders_per_s,
-            last_action,
-            has_cut_broker: false,
-        }));
+        self.tour.set_value(Some(Tour { number, protections, traffic, last_action, has_cut_broker: false }));
         self.toured.set(0);
         self.is_touring.set(true);
         let undo = self.id.get_untracked().map(|id| (id, protections));
         storage::set(storage::TOUR, &serde_json::to_string(&undo).unwrap_or_default());
-        storage::set(storage::TOUR_TRAFFIC, &orders_per_s.to_string());
+        storage::set(
+            storage::TOUR_TRAFFIC,
+            &serde_json::to_string(&chosen_rate(traffic)).unwrap_or_default(),
+        );
         self.notices.update(|notices| notices.mark_tour(now_ms));
-        self.enqueue_traffic(0);
+        self.enqueue_traffic(Some(0));
         spawn_local(async move {
             let is_quiet = || {
                 self.commands.with_value(VecDeque::is_empty)
@@ -104,7 +106,7 @@ impl Shop {
         }
         self.enqueue(Command::Settle { after: tour.last_action });
         self.enqueue_switches(tour.protections);
-        self.enqueue_traffic(tour.orders_per_s);
+        self.enqueue_traffic(chosen_rate(tour.traffic));
         storage::set(storage::TOUR, "");
     }
 
@@ -122,7 +124,8 @@ impl Shop {
         }
         if !keeps_switches {
             self.enqueue(Command::Patch(protections.into()));
-            if let Some(orders_per_s) = storage::get(storage::TOUR_TRAFFIC).and_then(|rate| rate.parse().ok())
+            if let Some(orders_per_s) =
+                storage::get(storage::TOUR_TRAFFIC).and_then(|rate| serde_json::from_str(&rate).ok())
             {
                 self.enqueue_traffic(orders_per_s);
             }
@@ -133,9 +136,11 @@ impl Shop {
         self.enqueue(Command::Patch(protections.into()));
     }
 
-    fn enqueue_traffic(self, orders_per_s: u64) {
+    /// Sets a rate, or with `None` returns to automatic traffic.
+    fn enqueue_traffic(self, orders_per_s: Option<u64>) {
         let mut patch = Patch::default();
-        patch.traffic.orders_per_s = Some(orders_per_s);
+        patch.traffic.orders_per_s = orders_per_s;
+        patch.traffic.automatic = Some(orders_per_s.is_none());
         self.enqueue(Command::Patch(patch));
     }
 

@@ -130,8 +130,11 @@ pub fn traffic(shop: Shop) -> AnyView {
     effect(move || shown.set(shop.setup.with(|setup| setup.traffic.orders_per_s)));
     let position = move || RATES.partition_point(|rate| *rate < shown.get()).to_string();
     let rate = |event: &web_sys::Event| RATES.get(event_target_value(event).parse::<usize>().ok()?).copied();
+    let is_dragged = move || shown.get() != shop.setup.with(|setup| setup.traffic.orders_per_s);
+    let throttle = move || shop.throttle.get().filter(|_| !is_dragged());
+    let label = move || throttle().map_or_else(|| words::rate(shown.get()), words::throttled_rate);
     view! {
-        <div class="dash-traffic">
+        <div class="dash-traffic" title=words::TRAFFIC_HELP>
             <label for=testids::TRAFFIC>{words::TRAFFIC}</label>
             <input
                 type="range"
@@ -141,12 +144,15 @@ pub fn traffic(shop: Shop) -> AnyView {
                 max=(RATES.len() - 1).to_string()
                 value=untrack(position)
                 prop:value=text(position)
-                aria-valuetext=text(move || words::rate(shown.get()))
+                aria-valuetext=text(label)
                 disabled=flag(move || !shop.can_control())
                 on:input=move |event| shown.set(rate(&event).unwrap_or_default())
                 on:change=move |event| shop.set_traffic(|traffic| traffic.orders_per_s = rate(&event))
             />
-            <span aria-hidden="true">{text(move || words::rate(shown.get()))}</span>
+            <span data-testid="traffic-rate">
+                <span aria-hidden="true">{text(label)}</span>
+                <small>{text(move || throttle().map(words::throttle_cause).unwrap_or_default())}</small>
+            </span>
         </div>
     }
     .into_any()

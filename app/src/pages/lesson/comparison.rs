@@ -9,15 +9,14 @@ use crate::client::transport::{Failure, Method, call};
 use crate::parts::cost_bars::cost_bars;
 use crate::parts::widgets::Button;
 use crate::platform::browser::sleep;
-use crate::platform::reactive::{effect, flag};
+use crate::platform::reactive::{effect, flag, text};
 use crate::words::dashboard::costs as words;
-use crate::words::opening::{COMPARED_CAVEAT, COMPARED_LOCKS, COMPARED_STORE};
 
 /// The lesson that has the comparison.
 pub const LESSON: &str = "versions";
 const POLL_EVERY_MS: u32 = 1_000;
 /// The page gives up after this many polls. The server gives up sooner.
-const POLLS_MAX: u32 = 180;
+const POLLS_MAX: u32 = 420;
 
 /// Renders the bars, which grow while the server measures.
 pub fn show() -> AnyView {
@@ -35,12 +34,12 @@ pub fn show() -> AnyView {
         .class("button live-only")
         .enabled(flag(move || comparison.with(|comparison| comparison.finished)))
         .on_press(move || load(Method::Post));
+    let method = text(move || comparison.with(|it| words::method(it, words::LEASE_TABLE)));
     view! {
         <section class="lesson-comparison panel" aria-labelledby="comparison-title">
             <h2 id="comparison-title">{words::QUESTION}</h2>
             {cost_bars(comparison.into())}
-            <p>{COMPARED_CAVEAT}</p>
-            <div class="dash-method"><p class="quiet">{words::method(COMPARED_STORE, COMPARED_LOCKS)}</p>{again}</div>
+            <div class="dash-method"><p class="quiet">{method}</p>{again}</div>
         </section>
     }
     .into_any()

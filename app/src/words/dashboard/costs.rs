@@ -9,6 +9,11 @@ texts! {
     TITLE = "Compare locks";
     QUESTION = "When is optimistic locking faster than a lock?";
     AGAIN = "Measure again";
+    ON_POSTGRES = "Measure on PostgreSQL";
+    WAITING = "Waiting for the database, or for another comparison to end\u{2026}";
+    DATABASE_LOCK = "Whole-database lock";
+    NO_ROW_LOCKS = "SQLite has no row locks, so its lock stops the orders for all products. PostgreSQL locks one row.";
+    LEASE_TABLE = "a lease table";
     UNIT = "Orders a second";
     OVERLOADED = "The machine or the database was too busy for a fair comparison. Measure again when it is idle.";
     TOO_SLOW = "The comparison did not end in time.";
@@ -23,15 +28,25 @@ pub struct Statement {
 }
 
 /// Describes the workload, and the engines that it runs on.
-pub fn method(store: &str, locks: &str) -> String {
+pub fn method(comparison: &Comparison, locks: &str) -> String {
+    let store = match comparison.store.as_str() {
+        "sqlite" => "SQLite",
+        "postgres" => "PostgreSQL",
+        _ => "a database",
+    };
     format!(
         "{CLIENTS} clients order without a break, each with a simulated payment check of {CHECK_MS} ms. Real transactions in separate tables, on {store} and {locks}. Other workloads give other numbers."
     )
 }
 
+/// Whether a protection's bars show SQLite's lock of the whole database, in place of a row lock.
+pub fn is_database_lock(comparison: &Comparison, stock: Stock) -> bool {
+    stock == Stock::RowLock && comparison.store == "sqlite"
+}
+
 /// Says how far the measurement has come.
 pub fn progress(begun: usize, all: usize) -> String {
-    format!("Measuring {} of {all}\u{2026}", begun.max(1))
+    format!("Measuring {begun} of {all}\u{2026}")
 }
 
 /// The heading of a workload's bars.
@@ -53,7 +68,7 @@ pub fn details(comparison: &Comparison, row: &Measurement) -> String {
         Some(Reason::NoConflicts) => Some("no conflicts".to_owned()),
         Some(Reason::CheckOutsideLock) => Some("payment check outside the lock".to_owned()),
         Some(Reason::ConnectionsHeld) => Some(format!("all {} connections held", comparison.connections)),
-        Some(Reason::DatabaseLocked) => Some("locks the whole database".to_owned()),
+        Some(Reason::DatabaseLocked) => Some("SQLite has no row locks".to_owned()),
         Some(Reason::WritersBusy) => Some(format!("all {} writers busy", comparison.writers)),
         Some(Reason::OneAtATime) => Some("one order at a time".to_owned()),
         _ => None,
@@ -81,20 +96,18 @@ fn against_row_lock(comparison: &Comparison, stock: Stock, products: u64, pace: 
         Stock::AtomicUpdate => "the atomic update".to_owned(),
         _ => flow::stock_name(stock).to_lowercase(),
     };
+    let rival = if is_database_lock(comparison, lock.stock) { "a whole-database lock" } else { "a row lock" };
     let relation = match pace {
-        Pace::Faster => "is faster than a row lock",
-        Pace::Slower => "is slower than a row lock",
-        Pace::WithinNoise => "and a row lock are within the noise",
+        Pace::Faster => format!("is faster than {rival}"),
+        Pace::Slower => format!("is slower than {rival}"),
+        Pace::WithinNoise => format!("and {rival} are within the noise"),
     };
     let workload = many(products, "product", "products");
     let claim =
         format!("On {workload}, {name} {relation}: {} against {}.", row.orders_per_s, lock.orders_per_s);
     // A reason is given only for the outcome that it explains.
     let reason = match (pace, comparison.reason(row), comparison.reason(lock)) {
-        (Pace::Faster, Some(Reason::NoConflicts), Some(Reason::DatabaseLocked)) => {
-            "It holds nothing during the payment check. On SQLite, the lock holds the whole database."
-                .to_owned()
-        }
+        (Pace::Faster, Some(Reason::NoConflicts), Some(Reason::DatabaseLocked)) => NO_ROW_LOCKS.to_owned(),
         (Pace::Faster, Some(Reason::NoConflicts), Some(Reason::ConnectionsHeld)) => {
             format!(
                 "It holds nothing during the payment check. The lock holds one of {} connections.",
@@ -125,8 +138,9 @@ mod tests {
     use super::*;
 
     /// The first statement, when optimistic locking has this rate and every other protection has 100.
-    fn first_statement(optimistic_per_s: u64) -> Statement {
+    fn first_statement(store: &str, optimistic_per_s: u64) -> Statement {
         let mut comparison = Comparison::default();
+        comparison.store = store.into();
         for products in WORKLOADS {
             for stock in STOCKS {
                 let mut row = Measurement::new(stock, products);
@@ -141,10 +155,16 @@ mod tests {
     }
 
     #[test]
+    fn only_postgres_is_said_to_have_a_row_lock() {
+        assert!(first_statement("postgres", 300).claim.contains("row lock"));
+        assert!(first_statement("sqlite", 300).claim.contains("whole-database lock"));
+    }
+
+    #[test]
     fn claim_follows_the_rows_and_only_a_win_gets_its_reason() {
         for (rate, word, has_reason) in [(300, "faster", true), (105, "noise", false), (30, "slower", false)]
         {
-            let Statement { claim, reason } = first_statement(rate);
+            let Statement { claim, reason } = first_statement("postgres", rate);
             assert!(claim.contains(word) && claim.contains(&rate.to_string()), "{claim}");
             assert_eq!(!reason.is_empty(), has_reason, "{claim} {reason}");
         }

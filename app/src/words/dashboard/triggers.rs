@@ -1,6 +1,7 @@
 //! Holds the texts of the dashboard's triggers and first-visit suggestions.
 
 use lab::shop::PARTITIONS_MAX;
+use lab::shop::load::Throttle;
 
 use super::{number, texts};
 
@@ -63,3 +64,25 @@ pub fn tip_number(number: usize) -> String {
 pub fn rate(orders_per_s: u64) -> String {
     format!("{} orders/s", number(orders_per_s as f64))
 }
+
+/// Describes the slider.
+pub(crate) const TRAFFIC_HELP: &str = "Background orders. A busy server lowers the default rate, so that presses stay fast. A rate that you set is kept.";
+
+/// The rate in force while the server has lowered it.
+pub(crate) fn throttled_rate(throttle: Throttle) -> String {
+    let tenths = throttle.orders_per_min() / 6;
+    if (1..100).contains(&tenths) {
+        format!("{}.{} orders/s", tenths / 10, tenths % 10)
+    } else {
+        rate(tenths / 10)
+    }
+}
+
+/// The reason for a lowered rate.
+pub(crate) fn throttle_cause(throttle: Throttle) -> &'static str {
+    if throttle == Throttle::Unwatched { "page was hidden" } else { "server is busy" }
+}
+
+/// Explains why a scene stands still.
+pub(crate) const SCENE_DELAYED: &str =
+    "The server or an engine is busy, so this scene is slow. It goes on by itself.";

@@ -2,6 +2,7 @@
 
 use std::sync::Arc;
 
+use futures::stream::{FuturesUnordered, StreamExt};
 use hashbrown::{HashMap, HashSet};
 use lab::event::{
     DeadLettered, Event, FAILED, InFlightAction, Message, Rebalanced, Stuck, Text, UNREADABLE, Value,
@@ -117,6 +118,39 @@ impl Tools {
             sequences.confirmed(&message.id);
         }
         Ok(is_confirmed)
+    }
+
+    /// Publishes messages side by side, and returns those that the broker has confirmed. This step injects no faults
+    /// and has several calls in flight, so only a standing system may take it.
+    pub(crate) async fn publish_together<'a>(
+        &mut self,
+        messages: &[&'a Message],
+    ) -> Result<Vec<&'a Message>, Halt> {
+        let mut in_flight = FuturesUnordered::new();
+        for &message in messages {
+            self.set_operation(&message.id);
+            let draft = self.start_step("publish", None).await?;
+            let (network, now_us) = (self.messages.network.clone(), self.now_us);
+            in_flight.push(async move { (message, draft, network.publish(message, now_us, 0).await) });
+        }
+        let mut confirmed = Vec::new();
+        while let Some((message, mut draft, answer)) = in_flight.next().await {
+            draft.event = match &answer {
+                Ok(place) => Event::Published {
+                    message: message.clone(),
+                    partition: place.partition,
+                    offset: place.offset,
+                },
+                Err(_) => Event::Unreachable { port: "broker".into() },
+            };
+            self.process.life.observe(&draft.event);
+            let seq = self.turn.answered(draft, LockEffect::Same).await?;
+            if let Ok(place) = answer {
+                self.messages.network.broker().published_as(place, seq);
+                confirmed.push(message);
+            }
+        }
+        Ok(confirmed)
     }
 
     async fn send_once(&mut self, message: &Message) -> Result<bool, Halt> {

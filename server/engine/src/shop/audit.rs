@@ -77,8 +77,8 @@ impl Audit {
     }
 
     /// Audits the tables for as long as the shop runs.
-    pub async fn run(self: Arc<Self>) {
-        rounds::run(&self).await;
+    pub async fn run(self: Arc<Self>, tempo: Arc<super::Tempo>) {
+        rounds::run(&self, &tempo).await;
     }
 
     pub fn findings(&self) -> impl Deref<Target = Findings> {

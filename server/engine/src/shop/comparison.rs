@@ -28,44 +28,62 @@ const COMPARISON_MAX: Duration = Duration::from_secs(90);
 
 /// One system's newest comparisons, oldest first.
 #[derive(Default)]
-pub(super) struct Comparisons(Mutex<VecDeque<Arc<Mutex<Comparison>>>>);
+pub(super) struct Comparisons(Mutex<VecDeque<RunningComparison>>);
+
+/// The handle of a comparison that was started.
+#[derive(Clone)]
+pub struct RunningComparison(Arc<Mutex<Comparison>>);
+
+impl RunningComparison {
+    /// The comparison, as far as it has come.
+    pub fn report(&self) -> Comparison {
+        locked(&self.0).clone()
+    }
+}
 
 /// The settings that a comparison takes from its system and its caller.
 pub(super) struct Plan {
     pub registry: Arc<Registry>,
     pub engines: Engines,
-    pub system_stopped: CancellationToken,
+    pub owner_stopped: CancellationToken,
     pub rank: Priority,
     pub row_time: Duration,
 }
 
 impl Comparisons {
     pub fn get(&self, id: u64) -> Option<Comparison> {
-        locked(&self.0).iter().map(|kept| locked(kept)).find(|kept| kept.id == id).map(|kept| kept.clone())
+        locked(&self.0).iter().map(RunningComparison::report).find(|kept| kept.id == id)
     }
 
-    /// Starts a comparison in the background, and returns it without rows.
+    /// Starts a comparison in the background, and keeps it.
     pub fn start(&self, plan: Plan) -> Result<Comparison, SystemError> {
-        let ended = plan.system_stopped.child_token();
-        plan.registry.comparing.admit(plan.rank, ended.clone())?;
-        let (mut kept, mut comparison) = (locked(&self.0), Comparison::default());
-        comparison.id = kept.back().map_or(0, |newest| locked(newest).id) + 1;
-        comparison.store.clone_from(&plan.engines.store);
-        (comparison.connections, comparison.writers) = (SERVICE_CONNECTIONS, WRITERS.into());
+        let mut kept = locked(&self.0);
+        let running = plan.start(kept.back().map_or(0, |newest| newest.report().id) + 1)?;
         if kept.len() >= KEPT {
             kept.pop_front();
         }
-        let shared = Arc::new(Mutex::new(comparison.clone()));
-        kept.push_back(shared.clone());
-        tokio::spawn(async move {
-            let outcome = plan.run(&shared, &ended).await;
-            locked(&shared).finish(outcome.err().map(|error| error.to_string()));
-        });
-        Ok(comparison)
+        kept.push_back(running.clone());
+        Ok(running.report())
     }
 }
 
 impl Plan {
+    /// Starts the comparison in the background, unless another one runs on the server.
+    pub fn start(self, id: u64) -> Result<RunningComparison, SystemError> {
+        let ended = self.owner_stopped.child_token();
+        self.registry.comparing.admit(self.rank, ended.clone())?;
+        let mut comparison = Comparison::default();
+        (comparison.id, comparison.store) = (id, self.engines.store.clone());
+        (comparison.connections, comparison.writers) = (SERVICE_CONNECTIONS, WRITERS.into());
+        let shared = Arc::new(Mutex::new(comparison));
+        let running = RunningComparison(shared.clone());
+        tokio::spawn(async move {
+            let outcome = self.run(&shared, &ended).await;
+            locked(&shared).finish(outcome.err().map(|error| error.to_string()));
+        });
+        Ok(running)
+    }
+
     /// Measures all rows. However that ends, the scratch tables are dropped and the place is free afterwards.
     async fn run(
         &self,
@@ -90,7 +108,7 @@ impl Plan {
     }
 
     fn why_cancelled(&self) -> SystemError {
-        if self.system_stopped.is_cancelled() {
+        if self.owner_stopped.is_cancelled() {
             return SystemError::Stopped;
         }
         SystemError::Busy("The teacher's comparison has ended this one; try again in half a minute.".into())

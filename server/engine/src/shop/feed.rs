@@ -11,6 +11,7 @@ use serde::Serialize;
 use tokio::sync::Notify;
 use tokio::sync::broadcast::{self, error::RecvError};
 
+use super::audience::Viewer;
 use super::{System, locked};
 
 /// How far back samples reach.
@@ -235,6 +236,8 @@ pub struct Watcher {
     frames: Option<broadcast::Receiver<Message>>,
     /// `None` if it does not want traces.
     trace_watcher: Option<Arc<()>>,
+    /// `None` while the client is a hidden page.
+    viewer: Option<Viewer>,
 }
 
 impl Watcher {
@@ -244,7 +247,17 @@ impl Watcher {
         if wants_traces {
             system.resend_ongoing_traces();
         }
-        Self { system, first: Some(first), frames, trace_watcher }
+        let viewer = Some(system.audience().join());
+        Self { system, first: Some(first), frames, trace_watcher, viewer }
+    }
+
+    /// Notes that the client is a page, and whether it is on the screen. From then on, the system's traffic pauses
+    /// while all its pages are hidden or closed, unless it has another watcher or gets requests.
+    pub fn set_page_visible(&mut self, is_visible: bool) {
+        let audience = self.system.audience();
+        audience.note_page();
+        self.viewer = is_visible.then(|| audience.join());
+        self.system.feed().wake();
     }
 
     /// The next [`Frame`] as JSON, a snapshot first; `None` after the system has stopped. It is cancel-safe.
@@ -257,7 +270,10 @@ impl Watcher {
                 Ok(Message { is_trace: true, .. }) if !wants_traces => {}
                 Ok(Message { json, .. }) => return Some(json),
                 Err(RecvError::Closed) => return None,
-                Err(RecvError::Lagged(_)) => *self = Self::new(self.system.clone(), wants_traces),
+                Err(RecvError::Lagged(_)) => {
+                    *self =
+                        Self { viewer: self.viewer.take(), ..Self::new(self.system.clone(), wants_traces) };
+                }
             }
         }
         self.first.take()

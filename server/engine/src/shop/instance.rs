@@ -5,6 +5,7 @@ use std::sync::{Arc, Mutex, Weak};
 use std::time::Duration;
 
 use lab::shop::comparison::Comparison;
+use lab::shop::load::Throttle;
 use lab::shop::scenes::SideSpec;
 use lab::shop::{
     Accepted, Action, ActionResult, AnomalyKind, AuditSummary, BrokerState, Check, EngineNames, Engines,
@@ -14,16 +15,16 @@ use lab::shop::{
 use tokio::time::timeout;
 use tokio_util::sync::CancellationToken;
 
+use super::audience::Audience;
+use super::budget::{Budget, Claim};
 use super::comparison::{Comparisons, Plan};
 use super::feed::Watcher;
 use super::scenes::{Plays, SCENE_LEASE_MS};
 use super::state::{CONNECTIONS, Resources, Shop};
-use super::{Feed, Registry, Switches, SystemError, detached, locked, validation};
+use super::{Feed, Limits, Registry, Switches, SystemError, Tempo, detached, locked, validation};
 use crate::StartError;
 use crate::runs::Priority;
 
-/// The time between two samples.
-const SAMPLE_EVERY: Duration = Duration::from_millis(200);
 /// The time between two samples right after a trigger or a switch, so that its effect shows at once.
 const EAGER_SAMPLE_EVERY: Duration = Duration::from_millis(50);
 /// For how long samples are that frequent, in milliseconds.
@@ -43,6 +44,11 @@ pub struct System(Arc<Inner>);
 struct Inner {
     id: String,
     registry: Weak<Registry>,
+    rank: Priority,
+    limits: Limits,
+    budget: Arc<Budget>,
+    audience: Arc<Audience>,
+    tempo: Arc<Tempo>,
     engine: Engines,
     versions: EngineNames,
     switches: Arc<Switches>,
@@ -61,6 +67,7 @@ impl System {
     pub(super) async fn start(
         id: String,
         settings: Settings,
+        rank: Priority,
         registry: &Arc<Registry>,
     ) -> Result<Self, SystemError> {
         let Engines { store, broker, locks } = settings.engine.clone();
@@ -80,6 +87,7 @@ impl System {
             engines,
             engine_names,
             switches: switches.clone(),
+            tempo: Arc::new(Tempo::new(switches.clone())),
             feed: feed.clone(),
             limits: registry.limits,
             lease_ms: registry.lease_ms,
@@ -100,6 +108,11 @@ impl System {
         let system = Self(Arc::new(Inner {
             id,
             registry: Arc::downgrade(registry),
+            rank,
+            limits: registry.limits,
+            budget: registry.budget.clone(),
+            audience: Arc::new(Audience::new()),
+            tempo: resources.tempo.clone(),
             engine: settings.engine,
             versions: EngineNames { store, broker, locks: locks.to_owned() },
             switches,
@@ -112,7 +125,7 @@ impl System {
             eager_until_ms: AtomicU64::new(0),
             stopped: CancellationToken::new(),
         }));
-        tokio::spawn(system.clone().keep_sampling(registry.limits.unwatched));
+        tokio::spawn(system.clone().keep_sampling());
         Ok(system)
     }
 
@@ -126,6 +139,7 @@ impl System {
         let (inner, shop) = (&self.0, self.shop());
         let mut status = Status::new(inner.id.clone());
         status.versions = inner.versions.clone();
+        status.overloaded = inner.budget.is_overloaded();
         shop.report(&mut status);
         status.state = match () {
             () if inner.stopped.is_cancelled() => State::Stopped,
@@ -188,6 +202,7 @@ impl System {
     ) -> Result<OrderPlaced, SystemError> {
         validation::order(&request, key.as_deref())?;
         self.0.plays.interrupt("an order").await;
+        self.0.tempo.hurry();
         let shop = self.running_shop().await?;
         let placing = shop.intake().submit(request, key);
         if matches!(placing, Err(SystemError::Busy(_))) {
@@ -270,10 +285,27 @@ impl System {
     /// # Errors
     /// When another comparison runs on this server.
     pub fn compare(&self, rank: Priority, row_time: Duration) -> Result<Comparison, SystemError> {
-        let (engines, system_stopped) = (self.0.engine.clone(), self.0.stopped.clone());
-        let registry = self.0.registry.upgrade().filter(|_| !system_stopped.is_cancelled());
+        self.start_comparison(self.0.engine.clone(), rank, row_time)
+    }
+
+    /// Like [`System::compare`], but on the server's PostgreSQL, whichever database the system has.
+    ///
+    /// # Errors
+    /// As [`System::compare`].
+    pub fn compare_on_postgres(&self, rank: Priority, row_time: Duration) -> Result<Comparison, SystemError> {
+        self.start_comparison(Engines { store: "postgres".into(), ..self.0.engine.clone() }, rank, row_time)
+    }
+
+    fn start_comparison(
+        &self,
+        engines: Engines,
+        rank: Priority,
+        row_time: Duration,
+    ) -> Result<Comparison, SystemError> {
+        let owner_stopped = self.0.stopped.clone();
+        let registry = self.0.registry.upgrade().filter(|_| !owner_stopped.is_cancelled());
         let registry = registry.ok_or(SystemError::Stopped)?;
-        self.0.comparisons.start(Plan { registry, engines, system_stopped, rank, row_time })
+        self.0.comparisons.start(Plan { registry, engines, owner_stopped, rank, row_time })
     }
 
     /// A comparison, while it is among this system's newest.
@@ -309,6 +341,12 @@ impl System {
     pub fn unwatched_for(&self) -> Option<Duration> {
         let unused_ms = self.0.feed.now_ms().saturating_sub(self.0.last_used_ms.load(Ordering::Relaxed));
         (!self.0.feed.has_watchers()).then(|| Duration::from_millis(unused_ms))
+    }
+
+    /// Whether all pages of the system have been closed for a while, and no program uses it.
+    pub(super) fn is_abandoned(&self) -> bool {
+        let duration = self.0.limits.abandoned_after();
+        self.0.audience.has_left_for(duration) && self.unwatched_for() >= Some(duration)
     }
 
     /// Joins the feed.
@@ -403,8 +441,17 @@ impl System {
         &self.0.feed
     }
 
-    /// Counts a request, which keeps the system running.
+    pub(super) fn audience(&self) -> &Arc<Audience> {
+        &self.0.audience
+    }
+
+    /// Counts a request, which keeps the system and its traffic running.
     pub(super) fn touch(&self) {
+        self.0.audience.note_request();
+        self.keep_running();
+    }
+
+    fn keep_running(&self) {
         self.0.last_used_ms.store(self.0.feed.now_ms(), Ordering::Relaxed);
     }
 
@@ -481,24 +528,41 @@ impl System {
 
     /// Has the next samples sent sooner, and returns the status.
     fn changed(&self) -> Status {
+        self.0.tempo.hurry();
         self.0.eager_until_ms.store(self.0.feed.now_ms() + EAGER_MS, Ordering::Relaxed);
         self.0.feed.wake();
         self.report()
     }
 
+    /// Pauses the traffic while it has no audience, and keeps automatic traffic within its share of the budget.
+    fn throttle_traffic(&self, claim: &mut Option<Claim>) {
+        let Inner { budget, audience, switches, limits, rank, .. } = &*self.0;
+        budget.update();
+        let is_unwatched = audience.has_left_for(limits.pause_after());
+        let throttle = if switches.traffic().automatic && !is_unwatched {
+            claim.get_or_insert_with(|| budget.claim(*rank)).throttle()
+        } else {
+            *claim = None;
+            is_unwatched.then_some(Throttle::Unwatched)
+        };
+        switches.set_throttle(throttle);
+    }
+
     /// Publishes samples until the system stops, and stops it when it is not used.
-    async fn keep_sampling(self, unwatched_max: Duration) {
-        let inner = &self.0;
+    async fn keep_sampling(self) {
+        let (inner, unwatched_max, mut claim) = (&self.0, self.0.limits.unwatched, None);
         while !inner.stopped.is_cancelled() {
             let began = tokio::time::Instant::now();
+            self.throttle_traffic(&mut claim);
             // Before the sample, so that a result does not overtake its steps.
             let traces = self.shop().journal().tracer().take_unsent();
             inner.feed.send_traces(&traces);
             inner
                 .feed
                 .sample(|| self.with_details(self.shop().results().take_unsent(), inner.plays.take_unsent()));
+            inner.tempo.note_sample();
             if inner.feed.has_watchers() {
-                self.touch();
+                self.keep_running();
             }
             if self.unwatched_for() >= Some(unwatched_max) {
                 let minutes = unwatched_max.as_secs() / 60;
@@ -508,7 +572,8 @@ impl System {
             }
             tokio::time::sleep_until(began + EAGER_SAMPLE_EVERY).await;
             if inner.feed.now_ms() >= inner.eager_until_ms.load(Ordering::Relaxed) {
-                let _ = tokio::time::timeout_at(began + SAMPLE_EVERY, inner.feed.changed.notified()).await;
+                let next = began + inner.tempo.sample_every();
+                let _ = tokio::time::timeout_at(next, inner.feed.changed.notified()).await;
             }
         }
     }

@@ -6,14 +6,14 @@ use std::time::Duration;
 use lab::shop::{OrderPlaced, OrderRequest};
 use tokio::sync::{OwnedSemaphorePermit, Semaphore};
 use tokio::task::JoinHandle;
-use tokio::time::{Instant, sleep};
+use tokio::time::{Instant, timeout};
 
 use super::progress::Work;
 use super::race::Races;
 use super::{Audit, Health, Journal, Limits, OrderService, Progress, Switches, SystemError, Tasks, Wiring};
 
-/// The generator wakes at most this often, and at least that often, to notice a new rate.
-const TICK: (Duration, Duration) = (Duration::from_millis(2), Duration::from_millis(50));
+/// The generator wakes at most this often.
+const TICK_MIN: Duration = Duration::from_millis(2);
 /// After a delay, the orders of at most this much time are made up for.
 const CATCH_UP_MAX: Duration = Duration::from_millis(250);
 /// Background orders are skipped while this many orders wait, which leaves the queue to callers.
@@ -100,16 +100,22 @@ impl Intake {
     }
 
     pub async fn generate_traffic(self: Arc<Self>) {
+        let orders_per_s = || self.switches.orders_per_min() as f64 / 60.0;
         let (mut due, mut last) = (0.0, Instant::now());
         loop {
-            let rate = u32::try_from(self.switches.traffic().orders_per_s).unwrap_or(u32::MAX);
-            sleep(Duration::from_secs(1).checked_div(rate).unwrap_or(TICK.1).clamp(TICK.0, TICK.1)).await;
+            let rate = orders_per_s();
+            if rate == 0.0 {
+                self.switches.until_rate_changes().await;
+                last = Instant::now();
+                continue;
+            }
+            let wait = Duration::from_secs_f64((1.0 - due) / rate).max(TICK_MIN);
+            let _ = timeout(wait, self.switches.until_rate_changes()).await;
             // Held until the orders are queued, so that the system is not idle between a rate of 0 and its last order.
-            let _work = (rate > 0).then(|| self.progress.work());
-            let rate = rate.min(u32::try_from(self.switches.traffic().orders_per_s).unwrap_or(u32::MAX));
+            let _work = self.progress.work();
             let now = Instant::now();
-            due +=
-                f64::from(rate) * (now - std::mem::replace(&mut last, now)).min(CATCH_UP_MAX).as_secs_f64();
+            let elapsed = (now - std::mem::replace(&mut last, now)).min(wait + CATCH_UP_MAX);
+            due += rate.min(orders_per_s()) * elapsed.as_secs_f64();
             while due >= 1.0 {
                 due -= 1.0;
                 self.place_background_order();

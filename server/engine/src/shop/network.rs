@@ -17,7 +17,7 @@ use tokio::time::sleep;
 use super::held::HeldEvents;
 use super::progress::{Progress, TargetedFault};
 use super::schema::{LAST_VERSION, order_of};
-use super::workers::RECONNECT_EVERY;
+use super::workers::{IDLE_POLL_EVERY, RECONNECT_EVERY};
 use super::{PARTITIONS, locked};
 use crate::backends::broker::standing::{Ack, DELIVERIES_MAX, Topic};
 use crate::backends::broker::{
@@ -126,6 +126,11 @@ impl ShopNetwork {
         self.arrivals.notify_waiters();
     }
 
+    /// Whether the link is cut, or the broker is known not to answer.
+    pub fn is_down(&self) -> bool {
+        self.is_cut.load(Ordering::SeqCst) || self.topic.check_connected().is_err()
+    }
+
     /// Tells the publishers how many partitions the topic has.
     pub fn set_partitions(&self, partitions: u64) {
         self.partitions.store(partitions, Ordering::SeqCst);
@@ -167,7 +172,8 @@ impl ShopNetwork {
             if self.prospect(consumer, 0) == Availability::Ready {
                 return;
             }
-            let _ = tokio::time::timeout(POLL_EVERY, arrival).await;
+            let wait = if self.progress.is_settled() { IDLE_POLL_EVERY } else { POLL_EVERY };
+            let _ = tokio::time::timeout(wait, arrival).await;
         }
     }
 

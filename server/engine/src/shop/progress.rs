@@ -377,6 +377,12 @@ impl Progress {
         locked(&self.0).revision
     }
 
+    /// Whether every order has settled, and no other work is in progress.
+    pub fn is_settled(&self) -> bool {
+        let state = locked(&self.0);
+        state.work == 0 && state.unsettled.is_empty()
+    }
+
     /// Every order up to this id is either in the table or refused.
     pub fn placed_up_to(&self) -> u64 {
         let state = locked(&self.0);

@@ -28,7 +28,7 @@ use super::triggers::Triggers;
 use super::workers::{Pool, RECONNECT_EVERY};
 use super::{
     Audit, Feed, Health, Inspector, Inventory, Journal, Limits, Messaging, OrderService, PARTITIONS,
-    Progress, Results, ShopNetwork, Switches, SystemError, Tasks, Wiring, schema, switches,
+    Progress, Results, ShopNetwork, Switches, SystemError, Tasks, Tempo, Wiring, schema, switches,
 };
 use crate::backends::broker::shop_brokers::topic_name;
 use crate::backends::broker::standing::{MemoryTopic, Topic};
@@ -53,6 +53,7 @@ pub(super) struct Resources {
     pub engines: StandingEngines,
     pub engine_names: lab::spec::Engines,
     pub switches: Arc<Switches>,
+    pub tempo: Arc<Tempo>,
     pub feed: Arc<Feed>,
     pub limits: Limits,
     pub lease_ms: u64,
@@ -107,7 +108,7 @@ impl Shop {
         for (number, bench) in actors.consumers {
             tasks.spawn(shop.consumers.clone().consume(bench, number));
         }
-        tasks.spawn(shop.audit.clone().run());
+        tasks.spawn(shop.audit.clone().run(resources.tempo.clone()));
         tasks.spawn(shop.messaging.clone().release_abandoned());
         tasks.spawn(shop.intake.clone().generate_traffic());
         Ok(Arc::new(shop))
@@ -149,6 +150,7 @@ impl Shop {
             limits: resources.limits,
             engines: Engines { store, broker, locks },
             switches: resources.switches.clone(),
+            tempo: resources.tempo.clone(),
             feed: resources.feed.clone(),
             journal: Arc::new(Journal::new(recorder.clone(), results.clone(), resources.feed.clone())),
             results,
@@ -254,6 +256,7 @@ impl Shop {
         status.idle = findings.idle_at == Some(progress.revision());
         status.protections = switches.protections();
         status.traffic = switches.traffic();
+        status.throttle = switches.throttle();
         status.engine = engines.clone();
         status.down = health.down();
         status.sale = products.sale();

@@ -3,8 +3,9 @@
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
+use lab::shop::load::Throttle;
 use lab::shop::{Ordering, Protection, Protections, Routing, Traffic};
-use tokio::sync::{OwnedRwLockReadGuard, RwLock, watch};
+use tokio::sync::{Notify, OwnedRwLockReadGuard, RwLock, watch};
 use tokio::time::timeout;
 
 use super::{SystemError, locked};
@@ -16,6 +17,9 @@ const SWITCH_WAIT_MAX: Duration = Duration::from_secs(20);
 
 pub(super) struct Switches {
     settings: Mutex<(Protections, Traffic)>,
+    throttle: Mutex<Option<Throttle>>,
+    /// Wakes the generator of the background orders.
+    rate_changed: Notify,
     /// Each operation of the order service holds this for reading, and a switch for writing.
     service: Arc<RwLock<()>>,
     /// The consumers' counterpart of `service`.
@@ -35,6 +39,8 @@ impl Switches {
     pub fn new(protections: Protections, traffic: Traffic) -> Self {
         Self {
             settings: Mutex::new((protections, traffic)),
+            throttle: Mutex::default(),
+            rate_changed: Notify::new(),
             service: Arc::default(),
             consumers: Arc::default(),
             is_service_awaited: watch::Sender::new(false),
@@ -47,6 +53,30 @@ impl Switches {
 
     pub fn traffic(&self) -> Traffic {
         locked(&self.settings).1
+    }
+
+    /// The server's limit on the background traffic, if that applies to the current settings.
+    pub fn throttle(&self) -> Option<Throttle> {
+        let traffic = self.traffic();
+        locked(&self.throttle).filter(|throttle| match throttle {
+            Throttle::Unwatched => traffic.orders_per_s > 0,
+            _ => traffic.automatic,
+        })
+    }
+
+    pub fn set_throttle(&self, throttle: Option<Throttle>) {
+        if std::mem::replace(&mut *locked(&self.throttle), throttle) != throttle {
+            self.rate_changed.notify_one();
+        }
+    }
+
+    /// The rate of background orders that is in force.
+    pub fn orders_per_min(&self) -> u64 {
+        self.throttle().map_or(self.traffic().orders_per_s * 60, Throttle::orders_per_min)
+    }
+
+    pub async fn until_rate_changes(&self) {
+        self.rate_changed.notified().await;
     }
 
     /// Replaces the settings between two shops, when no operation is in flight.
@@ -107,6 +137,7 @@ impl Switches {
             shared.map_err(|error| SystemError::Unavailable(error.into_sentence()))?;
         }
         *locked(&self.settings) = (new, traffic);
+        self.rate_changed.notify_one();
         Ok(changed)
     }
 }

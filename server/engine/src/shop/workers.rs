@@ -13,6 +13,9 @@ use crate::bench::{Bench, Halt};
 /// The wait between two tries to reach an engine. An actor tries for as long as its system runs.
 pub(super) const RECONNECT_EVERY: Duration = Duration::from_millis(200);
 
+/// How often the relay and the consumers poll while all orders have settled. A new event wakes them at once.
+pub(super) const IDLE_POLL_EVERY: Duration = Duration::from_secs(1);
+
 /// Benches that requests borrow, first come first served.
 pub(super) struct Pool {
     idle: Arc<Mutex<Vec<Bench>>>,

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use axum::extract::ws::{CloseFrame, Message, WebSocket, close_code};
+use axum::extract::ws::{CloseFrame, Message, Utf8Bytes, WebSocket, close_code};
 use serde::Serialize;
 use tokio::time::{Instant, Interval, MissedTickBehavior, interval_at, timeout};
 
@@ -117,9 +117,14 @@ impl FeedSocket {
 
     /// Handles one incoming message or sends one ping. Cancel safe.
     pub(in crate::api) async fn listen(&mut self) -> Result<(), Disconnect> {
+        self.listen_for_text().await.map(drop)
+    }
+
+    /// Like [`Self::listen`], but returns the incoming message if it is a text.
+    pub(in crate::api) async fn listen_for_text(&mut self) -> Result<Option<Utf8Bytes>, Disconnect> {
         tokio::select! {
             message = self.socket.recv() => match message {
-                // The content is ignored. With flow control, a client that answers pings but requests no entries counts as
+                // With flow control, a client that answers pings but requests no entries counts as
                 // silent; otherwise its feed would never end.
                 Some(Ok(Message::Close(_))) => Err(Disconnect::Closed),
                 Some(Err(error)) => {
@@ -133,14 +138,14 @@ impl FeedSocket {
                     if self.may_send() {
                         self.last_message_at = Instant::now();
                     }
-                    Ok(())
+                    Ok(if let Message::Text(text) = message { Some(text) } else { None })
                 }
             },
             _ = self.pings.tick() => {
                 if self.last_message_at.elapsed() > SILENCE_MAX {
                     return self.send_close(close_code::POLICY, "the client was silent for too long").await.and(Err(Disconnect::Silent));
                 }
-                self.send_message(Message::Ping(Default::default())).await
+                self.send_message(Message::Ping(Default::default())).await.map(|()| None)
             }
         }
     }

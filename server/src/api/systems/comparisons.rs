@@ -11,10 +11,13 @@ use lab::shop::comparison::{Comparison, KEPT};
 
 use super::calls::{json, ok};
 use super::{Found, Owned, SYSTEMS, body};
-use crate::api::calls::{Call, Limit, SuccessResponse};
-use crate::api::query::clip;
+use crate::api::calls::{Call, Limit, Parameter, ParameterType, SuccessResponse};
+use crate::api::query::{Pairs, clip};
 use crate::http::problem::ApiError;
 use crate::state::AppState;
+
+/// The values of `store`; the first is the default.
+const STORES: &[&str] = &["own", "postgres"];
 
 const EXAMPLE: &str = r#"{
   "id": 1, "finished": false, "error": null, "conclusion": null, "overloaded": false,
@@ -31,7 +34,11 @@ pub(in crate::api) const COMPARE: Call = Call {
     summary: "Measure the stock's safe protections, on 16 products and on one",
     text: "The comparison takes about 25 seconds. It places orders in scratch tables on the system's database and lock \
            service, and leaves the system's tables and switches alone.",
-    query: &[],
+    query: &[Parameter {
+        name: "store",
+        text: "With `postgres`, the comparison runs on the server's PostgreSQL instead of the system's own database.",
+        takes: ParameterType::Name(STORES),
+    }],
     body: None,
     answers: &[SuccessResponse {
         status: 202,
@@ -79,11 +86,18 @@ async fn start(
     State(state): State<AppState>,
     Owned(system): Owned,
     headers: HeaderMap,
+    mut query: Pairs,
     request: Request,
 ) -> Result<impl IntoResponse, ApiError> {
+    let wants_postgres = query.name("store", STORES) == "postgres";
+    query.end()?;
     body::read::<serde::de::IgnoredAny>(request, &serde_json::json!({ "type": "object" })).await?;
     let rank = if state.is_teacher(&headers) { Priority::First } else { Priority::InTurn };
-    let comparison = system.compare(rank, COMPARISON_ROW_TIME)?;
+    let comparison = if wants_postgres {
+        system.compare_on_postgres(rank, COMPARISON_ROW_TIME)?
+    } else {
+        system.compare(rank, COMPARISON_ROW_TIME)?
+    };
     let location = format!("{SYSTEMS}/{}/comparisons/{}", system.id(), comparison.id);
     Ok((StatusCode::ACCEPTED, [(header::LOCATION, location)], Json(comparison)))
 }

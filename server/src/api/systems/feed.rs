@@ -9,6 +9,7 @@ use axum::http::HeaderMap;
 use axum::response::Response;
 use engine::shop::Watcher;
 use lab::shop::Frame;
+use lab::shop::load::{PAGE_HIDDEN, PAGE_VISIBLE};
 use tokio_util::sync::CancellationToken;
 
 use super::{FLAG, Found};
@@ -31,7 +32,7 @@ pub(super) async fn open(
     let upgrade = upgrade.map_err(|rejection| ApiError::NotAWebsocket(rejection.body_text()))?;
     let permit = permit(&state, &shown)?;
     let (stop, metrics) = (state.stop.clone(), Arc::clone(&state.metrics));
-    // The default read buffer is 128 KiB for each watcher, who sends nothing but pongs.
+    // The default read buffer is 128 KiB for each watcher, who sends only pongs and single words.
     let upgrade =
         upgrade.max_message_size(CLIENT_MESSAGE_BYTES_MAX).read_buffer_size(CLIENT_MESSAGE_BYTES_MAX);
     Ok(upgrade.on_upgrade(async move |socket| {
@@ -68,7 +69,11 @@ async fn send_frames(
                 socket.send_json(&Frame::Stopped { reason: "The server has stopped.".into() }).await?;
                 break close_code::AWAY;
             }
-            heard = socket.listen() => heard?,
+            heard = socket.listen_for_text() => match heard?.as_deref() {
+                Some(PAGE_VISIBLE) => watcher.set_page_visible(true),
+                Some(PAGE_HIDDEN) => watcher.set_page_visible(false),
+                _ => {}
+            },
         }
     };
     socket.close(code).await

@@ -95,7 +95,7 @@ impl Comparison {
         self.conclusion = self.conclusion();
         let is_slow =
             |row: &Measurement| row.stock == Stock::AtomicUpdate && row.orders_per_s < UNHINDERED_PER_S / 2;
-        self.overloaded = self.error.is_none() && self.rows.iter().any(is_slow);
+        self.overloaded = self.error.is_none() && (self.overloaded || self.rows.iter().any(is_slow));
     }
 
     /// The reason for a row's throughput; `None` unless its retries and overlapping checks bear one out.

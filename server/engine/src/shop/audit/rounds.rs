@@ -5,6 +5,7 @@ use std::time::{Duration, Instant};
 
 use lab::event::Record;
 use lab::names::WAITS;
+use lab::shop::load::BUFFER_DEPTH_MAX;
 use lab::shop::{AnomalyKind, Evidence, Finding, Gauges, Link, NoticeKind, Protection};
 use tokio::time::sleep;
 
@@ -15,7 +16,7 @@ use crate::bench::integer;
 use crate::shop::evidence::EvidenceLog;
 use crate::shop::progress::{Order, OrderFindings};
 use crate::shop::schema::{CANCELLED, LAST_VERSION, count, order_of, query, status};
-use crate::shop::{Audit, PARTITIONS, locked};
+use crate::shop::{Audit, PARTITIONS, Tempo, locked};
 
 /// The wait between two audits.
 const AUDIT_EVERY: Duration = Duration::from_millis(80);
@@ -37,19 +38,24 @@ struct Rounds<'a> {
     window: (Instant, u64),
 }
 
-pub async fn run(audit: &Audit) {
+pub async fn run(audit: &Audit, tempo: &Tempo) {
     let mut findings = Findings::default();
     findings.gauges.partition_lag = (0..PARTITIONS).map(|_| 0).collect();
     let mut rounds = Rounds { audit, findings, announced: 0, window: (Instant::now(), 0) };
     loop {
         rounds.once().await;
         let began = Instant::now();
-        sleep(AUDIT_EVERY).await;
+        rest(tempo).await;
         while rounds.findings.idle_at == Some(audit.progress.revision()) && began.elapsed() < IDLE_AUDIT_EVERY
         {
-            sleep(AUDIT_EVERY).await;
+            rest(tempo).await;
         }
     }
+}
+
+/// Waits between two rounds. Unless a caller waits for a result, only the samples show what a round has found.
+async fn rest(tempo: &Tempo) {
+    if tempo.is_relaxed() { tempo.until_next_sample().await } else { sleep(AUDIT_EVERY).await }
 }
 
 impl Rounds<'_> {
@@ -129,7 +135,14 @@ impl Rounds<'_> {
 
     async fn read_buffer(&mut self) -> Result<(), BackendError> {
         let rows = self.audit.inspector.run(query("select count(*) as depth from buffer", [])).await?;
-        self.findings.gauges.buffer_depth = rows.first().map_or(0, |row| count(row, "depth"));
+        let depth = rows.first().map_or(0, |row| count(row, "depth"));
+        if depth >= BUFFER_DEPTH_MAX && self.findings.gauges.buffer_depth < BUFFER_DEPTH_MAX {
+            let text = format!(
+                "The buffer is full at {BUFFER_DEPTH_MAX} events. Further early events skip their gaps."
+            );
+            self.audit.feed.notice(NoticeKind::Fault, "buffer-full", text);
+        }
+        self.findings.gauges.buffer_depth = depth;
         Ok(())
     }
 

@@ -2,12 +2,29 @@
 
 use std::ops::Range;
 
-use lab::event::{Event, Outcome};
+use lab::event::{Event, Outcome, Refusal};
 use lab::shop::comparison::Measurement;
 
 /// The measured time is cut into this many slices. The spread of their rates gives the standard error.
 const SLICES: u64 = 6;
 const US_PER_S: u64 = 1_000_000;
+/// Under every protection, some order commits within two payment checks. A gap this long means a frozen engine or machine.
+const STALL_US: u64 = 500_000;
+
+/// The failure of an engine that an event shows. Orders retry across it, so it would pass for a slow protection.
+pub(super) fn engine_failure(event: &Event) -> Option<String> {
+    match event {
+        // Contention is what the comparison measures.
+        Event::EngineRefused {
+            refusal: Refusal::Busy | Refusal::StaleSnapshot | Refusal::Serialization,
+            ..
+        } => None,
+        Event::EngineRefused { code, .. } => Some(format!("The database refused a statement with {code}")),
+        Event::CutOff(_) => Some("A connection to the database failed".into()),
+        Event::LeaseRefused { no_majority: Some(_), .. } => Some("The lock service lost its majority".into()),
+        _ => None,
+    }
+}
 
 /// What the orders of one row have done so far. All times are in microseconds, on the journal's clock.
 pub(super) struct Tally {
@@ -59,6 +76,14 @@ impl Tally {
         row
     }
 
+    /// Whether no order was placed for a long part of the measured time. Call it once that time is over.
+    pub fn has_stalled(&self) -> bool {
+        let mut times = vec![self.window.start, self.window.end];
+        times.extend(self.placed_at.iter().filter(|at| self.window.contains(*at)));
+        times.sort_unstable();
+        times.windows(2).any(|pair| pair[1] - pair[0] >= STALL_US)
+    }
+
     fn p95(&self) -> u64 {
         let mut times = self.response_times.clone();
         times.sort_unstable();
@@ -108,6 +133,20 @@ mod tests {
     fn a_stall_shows_as_noise() {
         let row = six_seconds_with_orders_at((0..3_000).step_by(10)).row(6 * US_PER_S);
         assert_eq!([row.orders_per_s, row.noise_per_s], [50, 22]);
+    }
+
+    #[test]
+    fn a_gap_anywhere_in_the_measured_time_is_a_stall() {
+        for (gap, is_stall) in [
+            (0..600, true),
+            (2_000..2_600, true),
+            (5_400..7_000, true),
+            (2_000..2_200, false),
+            (6_000..7_000, false),
+        ] {
+            let times_ms = (0..8_000).step_by(100).filter(|ms| !gap.contains(ms));
+            assert_eq!(six_seconds_with_orders_at(times_ms).has_stalled(), is_stall, "{gap:?}");
+        }
     }
 
     #[test]

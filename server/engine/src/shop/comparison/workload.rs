@@ -15,7 +15,7 @@ use tokio::sync::mpsc;
 use tokio::time::timeout;
 use uuid::Uuid;
 
-use super::tally::Tally;
+use super::tally::{Tally, engine_failure};
 use crate::StartError;
 use crate::shop::instance::TEAR_DOWN_MAX;
 use crate::shop::products::REGULAR;
@@ -24,7 +24,7 @@ use crate::shop::state::{Resources, SERVICE_CONNECTIONS, Shop};
 use crate::shop::tables::unavailable;
 use crate::shop::{
     Feed, Inspector, Inventory, Journal, OrderService, Registry, ShopNetwork, Switches, SystemError, Tasks,
-    Wiring, locked,
+    Tempo, Wiring, locked,
 };
 
 /// The order service's connections, and one that fills and checks the tables.
@@ -48,12 +48,14 @@ impl ScratchShop {
         let engine_names = lab::spec::Engines { store, locks, broker: Engines::default().broker };
         let mut traffic = Traffic::DEFAULT;
         traffic.payment_check_ms = CHECK_MS;
+        let switches = Arc::new(Switches::new(Protections::ON, traffic));
         let resources = Resources {
             engines: registry.lab.scratch_engines(&id, &engine_names, CONNECTIONS, lease).await?,
             system_id: id,
             shops: AtomicU64::new(0),
             engine_names,
-            switches: Arc::new(Switches::new(Protections::ON, traffic)),
+            tempo: Arc::new(Tempo::new(switches.clone())),
+            switches,
             feed: Arc::new(Feed::new()),
             limits: registry.limits,
             lease_ms: registry.lease_ms,
@@ -115,7 +117,8 @@ impl Workload {
                     rows.truncate(index);
                     rows.push(row);
                 };
-                self.measure(Measurement::new(stock, products), row_time, show).await?;
+                let tally = self.measure(Measurement::new(stock, products), row_time, show).await?;
+                locked(comparison).overloaded |= tally.has_stalled();
             }
         }
         let orders = locked(comparison).rows.iter().map(|row| row.orders).sum();
@@ -128,7 +131,7 @@ impl Workload {
         row: Measurement,
         row_time: Duration,
         show: impl Fn(Measurement),
-    ) -> Result<(), SystemError> {
+    ) -> Result<Tally, SystemError> {
         let protections = Protections::ON.with_stock(row.stock);
         self.switches.switch(protections, self.switches.traffic(), &*self.network.topic).await?;
         let start_us = self.journal.now_us();
@@ -142,12 +145,17 @@ impl Workload {
         loop {
             let ended = timeout(COUNT_EVERY, &mut clients).await;
             while let Ok(entry) = self.entries.try_recv() {
+                if let Some(failure) = engine_failure(&entry.event) {
+                    return Err(SystemError::Unavailable(format!(
+                        "{failure}, so this measurement is void. Measure again."
+                    )));
+                }
                 tally.count(&entry.event, entry.began_us.unwrap_or(entry.at_us)..entry.at_us);
             }
             show(tally.row(self.journal.now_us()));
             if let Ok(ended) = ended {
                 let outcomes = ended.map_err(|error| StartError::Broken(error.to_string()))?;
-                return outcomes.into_iter().flatten().collect();
+                return outcomes.into_iter().flatten().collect::<Result<(), _>>().map(|()| tally);
             }
         }
     }

@@ -7,6 +7,7 @@ use std::sync::Mutex;
 
 use lab::event::{Effect, Message, Record};
 use lab::shop::BUFFER;
+use lab::shop::load::BUFFER_DEPTH_MAX;
 use tokio::sync::Notify;
 
 use crate::backends::store::Custom;
@@ -16,8 +17,6 @@ use crate::shop::progress::Work;
 use crate::shop::schema::{locking, looked, order_name, query, row, stored, text};
 use crate::shop::workers::recover;
 
-/// While this many events wait, an early event skips its gap, as with the version check.
-const BUFFER_DEPTH_MAX: u64 = 1_000;
 /// The version that the view of order `$1` needs next. The view may have gone back before the buffer was switched on.
 const NEXT_VERSION: &str = "1 + coalesce((select case when v.version > v.previous_version then v.version \
                             else v.previous_version end from order_view v where v.order_id = $1), 0)";

@@ -1,6 +1,9 @@
-//! The transactional outbox: an event commits with its order, and a relay publishes the rows in order.
+//! The transactional outbox: an event commits with its order, and a relay publishes each key's rows in order.
 //!
-//! The relay has a speed limit, so that a backlog drains visibly.
+//! Different keys go side by side, and a row is marked only once the broker has confirmed it. The relay has a speed
+//! limit, so that a backlog drains visibly.
+
+mod batch;
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -10,10 +13,13 @@ use lab::shop::{Process, Traffic};
 use tokio::sync::Notify;
 use tokio::time::{Instant, sleep, sleep_until, timeout};
 
-use crate::bench::{Bench, Halt, Sent, event_of};
+use self::batch::Batch;
+use crate::bench::{Bench, Halt, event_of};
 use crate::shop::schema::{LAST_VERSION, order_of};
-use crate::shop::workers::recover;
-use crate::shop::{Audit, Feed, Health, Progress, Results, Switches, TargetedFault, Wiring};
+use crate::shop::workers::{IDLE_POLL_EVERY, recover};
+use crate::shop::{
+    Audit, Feed, Health, Progress, Results, ShopNetwork, Switches, TargetedFault, Tempo, Wiring,
+};
 
 /// The automatic limit is this many times the event rate. A backlog of 10 s then drains in 5 s.
 const SPEED_FACTOR: u64 = 3;
@@ -37,6 +43,8 @@ pub struct Outbox {
     /// Wakes the relay.
     written: Notify,
     audit: Arc<Audit>,
+    network: Arc<ShopNetwork>,
+    tempo: Arc<Tempo>,
     switches: Arc<Switches>,
     progress: Arc<Progress>,
     health: Arc<Health>,
@@ -46,8 +54,8 @@ pub struct Outbox {
 
 impl Outbox {
     pub fn new(wiring: &Wiring, audit: Arc<Audit>) -> Self {
-        let Wiring { switches, progress, health, results, feed, .. } = wiring.clone();
-        Self { written: Notify::new(), audit, switches, progress, health, results, feed }
+        let Wiring { network, tempo, switches, progress, health, results, feed, .. } = wiring.clone();
+        Self { written: Notify::new(), audit, network, tempo, switches, progress, health, results, feed }
     }
 
     /// Puts an event into the outbox, inside the order's transaction.
@@ -72,34 +80,60 @@ impl Outbox {
         let (limit, began) =
             (relay_limit(self.switches.traffic(), self.audit.findings().orders_per_s), Instant::now());
         let size = if limit == 0 { BATCH_MAX } else { (limit / BATCHES_PER_S).clamp(1, BATCH_MAX) };
-        let rows = bench.unsent(size).await?;
-        if rows.is_empty() {
-            let _ = timeout(POLL_EVERY, self.written.notified()).await;
-            return Ok(());
+        let events: Vec<Message> = bench.unsent(size).await?.iter().map(event_of).collect();
+        let confirmed = self.publish(bench, &events).await?;
+        let struck = confirmed.iter().find(|event| self.takes_crash(event));
+        if let Some(struck) = struck {
+            return self.crash(bench, struck, &confirmed).await;
         }
-        for (index, event) in rows.iter().map(event_of).enumerate() {
-            if bench.send(&event).await? != Sent::Taken {
-                bench.mark_together().await?;
-                sleep(POLL_EVERY).await;
-                return Ok(());
-            }
-            let order = order_of(&event.key).unwrap_or(0);
-            if event.version == LAST_VERSION && self.progress.take_fault(order, TargetedFault::CrashRelay) {
-                // The events before it in the batch are unmarked too, and will be published again.
-                let unmarked = rows[..index].iter().filter_map(|row| order_of(&event_of(row).key));
-                self.results.add_beside(order, unmarked);
-                bench.crash_before("mark").await?;
-                let text =
-                    format!("The relay crashed after publishing order {order}, before marking it as sent.");
-                self.health.restart(Process::Relay, text).await;
-                return bench.record(Event::Restarted).await;
-            }
-            bench.mark_sent_or_later(&event).await?;
+        for event in &confirmed {
+            bench.mark_sent_or_later(event).await?;
         }
         bench.mark_together().await?;
-        if let Some(lasts_us) = (rows.len() as u64 * 1_000_000).checked_div(limit) {
+        if confirmed.len() < events.len() {
+            sleep(POLL_EVERY).await;
+            return Ok(());
+        }
+        // Background traffic waits as long as for a full batch, so that its events share a read and a mark.
+        let sent = events.len() as u64;
+        let paced = if sent > 0 && self.tempo.is_relaxed() { size } else { sent };
+        if let Some(lasts_us) = (paced * 1_000_000).checked_div(limit).filter(|lasts_us| *lasts_us > 0) {
             sleep_until(began + Duration::from_micros(lasts_us)).await;
         }
+        if sent < size {
+            let wait = if self.progress.is_settled() { IDLE_POLL_EVERY } else { POLL_EVERY };
+            let _ = timeout(wait, self.written.notified()).await;
+        }
         Ok(())
+    }
+
+    /// Publishes a batch, and returns the events that the broker has confirmed.
+    async fn publish<'a>(&self, bench: &mut Bench, events: &'a [Message]) -> Result<Vec<&'a Message>, Halt> {
+        // One event is enough to try a broker that is down.
+        let tried = if self.network.is_down() { events.len().min(1) } else { events.len() };
+        let (mut batch, mut all_confirmed) = (Batch::new(&events[..tried]), Vec::new());
+        while let Some(wave) = batch.next_wave() {
+            let confirmed = bench.publish_together(&wave).await?;
+            batch.stop_failed_keys(&wave, &confirmed);
+            all_confirmed.extend(confirmed);
+        }
+        Ok(all_confirmed)
+    }
+
+    /// Whether a trigger has aimed a crash at this event. Only the first call says so.
+    fn takes_crash(&self, event: &Message) -> bool {
+        let take = |order| self.progress.take_fault(order, TargetedFault::CrashRelay);
+        event.version == LAST_VERSION && order_of(&event.key).is_some_and(take)
+    }
+
+    /// Crashes the relay before it marks a batch. All its events will be published again.
+    async fn crash(&self, bench: &mut Bench, struck: &Message, unmarked: &[&Message]) -> Result<(), Halt> {
+        let order = order_of(&struck.key).unwrap_or(0);
+        self.results.add_beside(order, unmarked.iter().filter_map(|event| order_of(&event.key)));
+        bench.work_on(struck.id.clone());
+        bench.crash_before("mark").await?;
+        let text = format!("The relay crashed after publishing order {order}, before marking it as sent.");
+        self.health.restart(Process::Relay, text).await;
+        bench.record(Event::Restarted).await
     }
 }

@@ -1,0 +1,55 @@
+//! Tracks who uses a system: its visible pages, its other watchers, and the callers of its API.
+
+use std::sync::{Arc, Mutex};
+use std::time::{Duration, Instant};
+
+use super::locked;
+
+/// The users of one system.
+pub(super) struct Audience(Mutex<State>);
+
+struct State {
+    /// The watchers, without the pages that are hidden.
+    viewers: usize,
+    /// Whether a watcher has ever reported that it is a page.
+    has_had_page: bool,
+    /// The time of the last request, or at which the last viewer left.
+    last_seen: Instant,
+}
+
+/// Counts as a viewer until it is dropped.
+pub(super) struct Viewer(Arc<Audience>);
+
+impl Audience {
+    pub fn new() -> Self {
+        Self(Mutex::new(State { viewers: 0, has_had_page: false, last_seen: Instant::now() }))
+    }
+
+    pub fn join(self: &Arc<Self>) -> Viewer {
+        locked(&self.0).viewers += 1;
+        Viewer(self.clone())
+    }
+
+    pub fn note_page(&self) {
+        locked(&self.0).has_had_page = true;
+    }
+
+    pub fn note_request(&self) {
+        locked(&self.0).last_seen = Instant::now();
+    }
+
+    /// Whether the system has had no viewer and no request for this long. A system that never had a page belongs to a
+    /// program, which may be waiting for the traffic's effect.
+    pub fn has_left_for(&self, duration: Duration) -> bool {
+        let state = locked(&self.0);
+        state.has_had_page && state.viewers == 0 && state.last_seen.elapsed() >= duration
+    }
+}
+
+impl Drop for Viewer {
+    fn drop(&mut self) {
+        let mut state = locked(&self.0.0);
+        state.viewers -= 1;
+        state.last_seen = Instant::now();
+    }
+}

@@ -1,0 +1,56 @@
+//! Decides how often a system samples, audits and relays: at once for a press, and in batches for background traffic.
+
+use std::sync::{Arc, Mutex};
+use std::time::{Duration, Instant};
+
+use lab::shop::Traffic;
+use tokio::sync::Notify;
+
+use super::{Switches, locked};
+
+/// The time between two samples.
+const SAMPLE_EVERY: Duration = Duration::from_millis(200);
+/// The time between two samples while the traffic is throttled. With few orders, samples are most of a shop's cost.
+const THROTTLED_SAMPLE_EVERY: Duration = Duration::from_secs(1);
+/// After a request that changes the shop, its caller is taken to wait this long for the effect.
+const AWAITED_FOR: Duration = Duration::from_secs(5);
+
+/// The tempo of one system.
+pub(super) struct Tempo {
+    switches: Arc<Switches>,
+    hurried_until: Mutex<Instant>,
+    sampled: Notify,
+}
+
+impl Tempo {
+    pub fn new(switches: Arc<Switches>) -> Self {
+        Self { switches, hurried_until: Mutex::new(Instant::now()), sampled: Notify::new() }
+    }
+
+    /// Notes a trigger, a switch or a caller's order.
+    pub fn hurry(&self) {
+        *locked(&self.hurried_until) = Instant::now() + AWAITED_FOR;
+    }
+
+    /// Whether the shop only has light background traffic, for which no caller waits.
+    pub fn is_relaxed(&self) -> bool {
+        (1..=Traffic::DEFAULT.orders_per_s).contains(&self.switches.traffic().orders_per_s)
+            && Instant::now() >= *locked(&self.hurried_until)
+    }
+
+    pub fn sample_every(&self) -> Duration {
+        if self.is_relaxed() && self.switches.throttle().is_some() {
+            THROTTLED_SAMPLE_EVERY
+        } else {
+            SAMPLE_EVERY
+        }
+    }
+
+    pub fn note_sample(&self) {
+        self.sampled.notify_waiters();
+    }
+
+    pub async fn until_next_sample(&self) {
+        self.sampled.notified().await;
+    }
+}
