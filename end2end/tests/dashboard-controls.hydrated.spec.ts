@@ -1,9 +1,11 @@
 // The controls around the stage: triggers below their parts, offers, the verdict's button, and Compare locks.
+import type { Route } from '@playwright/test';
 import { expect, test, type Lab } from './lab.js';
 import { open, settled, status, stopShop, systemPath, violations } from './shop.js';
 
 type Measurement = { stock: string; products: number; orders_per_s: number };
 
+const PAUSE_MS_MAX = 40_000;
 const TOUR_MS_MAX = 150_000;
 const COMPARISON_MS_MAX = 120_000;
 
@@ -122,10 +124,14 @@ test('an added partition reorders events, the buffer sorts them, and a seventh n
 });
 
 test('Compare locks draws the rows of the API as they come, and concludes from them', async ({ lab, page }) => {
+  // The page waits for its turn while another test's lesson measures.
+  test.slow();
+  lab.watch.allow(/status of 429/);
   await open(lab, 'orders_per_s=0');
   await lab.at('compare-locks').click();
   const comparison = lab.at('comparison');
-  await expect(comparison.and(page.locator('[data-finished="false"]')).locator('td b').first()).toHaveText(/\d/);
+  await expect(comparison.and(page.locator('[data-finished="false"]')).locator('td b').first()).toHaveText(/\d/, { timeout: COMPARISON_MS_MAX });
+  await expect(comparison.getByRole('rowheader', { name: 'Whole-database lock' })).toBeVisible();
   await expect(comparison).toHaveAttribute('data-finished', 'true', { timeout: COMPARISON_MS_MAX });
   const answer = await page.request.get(`${await systemPath(page)}/comparisons/1`);
   const { rows, overloaded }: { rows: Measurement[]; overloaded: boolean } = await answer.json();
@@ -138,6 +144,36 @@ test('Compare locks draws the rows of the API as they come, and concludes from t
   expect(await violations(page)).toEqual([]);
 });
 
+test('a shop on SQLite can compare real row locks on PostgreSQL', async ({ lab }) => {
+  test.slow();
+  lab.watch.allow(/status of 429/);
+  await open(lab, 'orders_per_s=0');
+  await lab.at('compare-locks').click();
+  await lab.at('compare-on-postgres').click({ timeout: COMPARISON_MS_MAX });
+  await expect(lab.page.getByRole('dialog')).toContainText('on PostgreSQL and', { timeout: COMPARISON_MS_MAX });
+  await expect(lab.at('comparison').getByRole('row', { name: /^Row lock/ })).toContainText('p95');
+});
+
+test('the traffic of a hidden page pauses, and resumes when the page is shown', async ({ lab, page }) => {
+  const setHidden = (value: boolean): Promise<void> =>
+    page.evaluate((hidden) => void Object.defineProperty(document, 'hidden', { value: hidden, configurable: true }), value);
+  await open(lab, 'orders_per_s=5');
+  await setHidden(true);
+  await expect(lab.at('traffic-rate')).toContainText('hidden', { timeout: PAUSE_MS_MAX });
+  await setHidden(false);
+  await expect(lab.at('traffic-rate')).toHaveText('5 orders/s');
+});
+
+test('a scene that cannot begin says that the server is busy', async ({ lab, page }) => {
+  await open(lab, 'scene=lost-update');
+  const request = new Promise<Route>((hold) => void page.route('**/scene', hold, { times: 1 }));
+  await lab.at('scene-trigger').click();
+  await expect(lab.at('scene-delay')).toBeVisible();
+  await (await request).continue();
+  await expect(lab.at('dashboard')).toHaveAttribute('data-play', 'ended');
+  await expect(lab.at('scene-delay')).toBeHidden();
+});
+
 test('the tour harms no background order, mixes no settings, and puts the traffic back', async ({ lab, page }) => {
   await open(lab, 'tour=1');
   await expect(lab.at('tour')).toHaveText('End tour');
@@ -148,7 +184,7 @@ test('the tour harms no background order, mixes no settings, and puts the traffi
   };
   await expect.poll(label, { timeout: TOUR_MS_MAX, intervals: [250] }).toBe('Tour');
   expect(mixed).toEqual([]);
-  await expect.poll(async () => (await status(page)).traffic.orders_per_s).toBe(20);
+  await expect.poll(async () => (await status(page)).traffic).toMatchObject({ orders_per_s: 20, automatic: true });
   expect((await status(page)).anomalies).toMatchObject({ lost_updates: 1, double_shipments: 1, stale_views: 1, lost_events: 3 });
   await expect(lab.at('integrity')).toHaveClass(/is-clean/);
   await expect(lab.at('chart').locator('[data-kind="trigger"]')).toHaveText(['Tour']);

@@ -78,7 +78,7 @@ test('the suggestions move on when the card has fixed its failure', async ({ lab
 });
 
 test('the outbox fills during a broker outage and drains after it', async ({ lab }) => {
-  await open(lab, '');
+  await open(lab, 'orders_per_s=20');
   const depth = (): Promise<number> => numberIn(lab.at('tile-outbox-value'));
   await lab.at('trigger-cut-broker').click();
   await expect(lab.at('node-broker')).toHaveAttribute('data-state', 'down');

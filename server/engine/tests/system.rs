@@ -9,12 +9,16 @@ mod comparison;
 mod database_errors;
 #[path = "system/harness.rs"]
 mod harness;
+#[path = "system/load.rs"]
+mod load;
 #[path = "system/nats_outages.rs"]
 mod nats_outages;
 #[path = "system/operation.rs"]
 mod operation;
 #[path = "system/race.rs"]
 mod race;
+#[path = "system/relay.rs"]
+mod relay;
 #[path = "system/released.rs"]
 mod released;
 #[path = "system/repairs.rs"]

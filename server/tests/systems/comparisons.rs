@@ -7,7 +7,7 @@ use tokio::time::{sleep, timeout};
 
 use super::caller::{Caller, QUIET, expect, refused};
 use super::class::Room;
-use super::client::PATIENCE;
+use super::client::{PATIENCE, Server};
 
 /// Polls a system's first comparison.
 async fn until(caller: &Caller<'_>, system: &str, holds: impl Fn(&Value) -> bool) -> Value {
@@ -50,6 +50,27 @@ async fn one_comparison_runs_at_a_time_and_the_teachers_goes_first() {
 
     expect(204, teacher.call("DELETE", &teachers, "").await);
     assert_eq!(expect(202, guest.call("POST", &of_guest, "").await).json::<Value>()["id"], json!(2));
+}
+
+#[tokio::test]
+async fn the_lessons_comparison_takes_its_turn() {
+    let server = Server::start().await;
+    let caller = Caller::of(&server);
+    let (first, second) = (caller.create(QUIET).await, caller.create(QUIET).await);
+    let has_begun = async || server.get("/lesson-comparison").await.json::<Value>()["rows"] != json!([]);
+    expect(202, caller.call("POST", &format!("{first}/comparisons"), "").await);
+    assert!(!has_begun().await);
+    until(&caller, &first, |it| it["rows"][1].is_object()).await;
+    assert!(!has_begun().await);
+
+    expect(204, caller.call("DELETE", &first, "").await);
+    let begun = async {
+        while !has_begun().await {
+            sleep(Duration::from_millis(50)).await;
+        }
+    };
+    timeout(PATIENCE, begun).await.expect("the lesson's turn");
+    refused(429, "system-busy", &caller.call("POST", &format!("{second}/comparisons"), "").await);
 }
 
 #[tokio::test]

@@ -238,6 +238,14 @@ macro_rules! on_both_brokers {
                 super::added_partitions_exist_in_the_broker_until_the_system_stops($broker).await;
             }
 
+            #[tokio::test(flavor = "multi_thread")]
+            #[ignore = "needs a broker: ./dev test brokers"]
+            async fn a_kill_in_mid_run_keeps_each_keys_order() {
+                let own = OwnBroker::start($broker, false).await;
+                let server = Server::on_broker($broker, &own.url).await.expect("a server");
+                crate::relay::survives_a_kill(&server, $broker, || own.kill(), own.start_again()).await;
+            }
+
             $(#[tokio::test(flavor = "multi_thread")] #[ignore = "needs a broker: ./dev test brokers"] $own)*
         }
     };

@@ -7,6 +7,8 @@ use engine::shop::Limits;
 use lab::shop::Stock;
 use lab::shop::comparison::{CHECK_MS, CLIENTS, CONTENDED, Comparison, Reason, SPREAD, STOCKS, WORKLOADS};
 use serde_json::json;
+use sqlx::Connection;
+use test_support::OwnServer;
 
 use crate::harness::{Server, Shop};
 
@@ -53,5 +55,24 @@ async fn a_comparison_runs_on_postgres_and_zookeeper() {
     let server = Server::start(Limits::default()).await;
     let shop = server.shop(json!({ "engine": { "store": "postgres", "locks": "zookeeper" } })).await;
     assert_eq!(compare(&shop).await.store, "postgres");
+    server.systems.close().await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+#[ignore = "slow: ./dev test full rust"]
+async fn a_lost_connection_voids_a_comparison() {
+    let postgres = tokio::task::block_in_place(|| OwnServer::start("postgres", &[]));
+    let server = Server::on_postgres(Limits::default(), postgres.url.clone()).await;
+    let shop = server.shop(json!({})).await;
+    let id = shop.compare_on_postgres(Priority::InTurn, Duration::from_secs(5)).expect("it starts").id;
+    let comparison = || shop.comparison(id).expect("it is kept");
+    shop.until("an order", |_| comparison().rows.iter().any(|row| row.orders > 0)).await;
+    let mut admin = sqlx::PgConnection::connect(&postgres.url).await.expect("a connection");
+    let end_all = "select pg_terminate_backend(pid) from pg_stat_activity \
+                   where usename = current_user and backend_type = 'client backend' and pid <> pg_backend_pid()";
+    sqlx::raw_sql(end_all).execute(&mut admin).await.expect("the connections end");
+    shop.until("the end", |_| comparison().finished).await;
+    let Comparison { error, conclusion, .. } = comparison();
+    assert!(conclusion.is_none() && error.as_ref().is_some_and(|it| it.contains("void")), "{error:?}");
     server.systems.close().await;
 }

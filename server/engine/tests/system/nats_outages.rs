@@ -1,6 +1,7 @@
-//! Tests a system whose NATS is frozen, or comes back without its store.
+//! Tests a system whose NATS is frozen or killed, or comes back without its store.
 
 use std::process::{Child, Command, Stdio};
+use std::sync::Arc;
 use std::time::Duration;
 
 use engine::shop::SystemError;
@@ -15,22 +16,24 @@ const START_POLL: (Duration, u32) = (Duration::from_millis(20), 3_000);
 /// Lets the server choose a free port.
 const ANY_PORT: &str = "-1";
 
-/// A NATS server for one test, with an empty store. It is killed when dropped.
+/// A NATS server for one test. It is killed when dropped.
 struct NatsServer {
     process: Child,
     url: String,
-    _store: TempDir,
+    store: Arc<TempDir>,
 }
 
 impl NatsServer {
     async fn start(port: &str) -> Self {
-        let store = TempDir::new().expect("a folder");
+        Self::start_on(port, Arc::new(TempDir::new().expect("a folder"))).await
+    }
+
+    async fn start_on(port: &str, store: Arc<TempDir>) -> Self {
         let mut command = Command::new(test_support::NATS.variable("_SERVER"));
         command.args(["-a", "127.0.0.1", "-p", port, "-js", "-sd"]).arg(store.path());
         command.arg("--ports_file_dir").arg(store.path()).stderr(Stdio::null());
         let folder = store.path().to_owned();
-        let mut server =
-            Self { process: command.spawn().expect("NATS starts"), url: String::new(), _store: store };
+        let mut server = Self { process: command.spawn().expect("NATS starts"), url: String::new(), store };
         let read_url = || {
             let mut files = std::fs::read_dir(&folder).ok()?.flatten().map(|entry| entry.path());
             let file = files.find(|path| path.extension().is_some_and(|it| it == "ports"))?;
@@ -102,4 +105,13 @@ async fn a_reset_recovers_from_a_lost_store() {
     let status = shop.audited().await;
     assert_eq!((status.state, status.sample.counters.handled), (State::Running, 3));
     shop.stop().await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+#[ignore = "slow: ./dev test full rust"]
+async fn a_kill_in_mid_run_keeps_each_keys_order() {
+    let nats = NatsServer::start(ANY_PORT).await;
+    let (server, url) = (Server::on_nats(nats.url.clone()).await, nats.url.clone());
+    let start_again = NatsServer::start_on(url.rsplit(':').next().expect("a port"), nats.store.clone());
+    crate::relay::survives_a_kill(&server, "nats", || drop(nats), start_again).await;
 }
