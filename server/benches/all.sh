@@ -3,13 +3,13 @@
 #
 #   server/benches/all.sh PROGRAM [PART...]
 #
-# The parts are dashboard, brokers, locks, repair, check, dumps, test, live, exercises, lessons, room, pgbench, recipe and idle; by default all. ROUNDS is the
+# The parts are dashboard, crowd, cost, brokers, locks, repair, check, dumps, test, live, exercises, lessons, room, pgbench, recipe and idle; by default all. ROUNDS is the
 # number of rounds, by default 3. Run `./dev test` once before, which installs the servers and packages.
 # It goes on after a part that fails or misses a target, names those parts at the end, and then exits with 1.
 set -euo pipefail
 
 readonly ROUNDS=${ROUNDS:-3}
-readonly PARTS=(dashboard brokers locks repair check dumps test live exercises lessons room pgbench recipe idle)
+readonly PARTS=(dashboard crowd cost brokers locks repair check dumps test live exercises lessons room pgbench recipe idle)
 readonly START_SECONDS_MAX=60
 readonly IDLE_SECONDS=5
 readonly WITH_POSTGRES=server/engine/throwaway-postgres.sh
@@ -31,7 +31,7 @@ repeat() {
 }
 
 # with_server PATTERN COMMAND [FLAG...]: starts a server with those flags, and passes the command the first address that it
-# prints and that matches the pattern.
+# prints and that matches the pattern, and its process id.
 with_server() (
     folder=$(mktemp -d)
     "$INTERLEAVE_BIN" serve --listen 127.0.0.1:0 --data "$folder/data" "${@:3}" >"$folder/log" 2>&1 &
@@ -40,7 +40,7 @@ with_server() (
     for _ in $(seq "$START_SECONDS_MAX"); do
         sleep 1
         if address=$(grep -o -m 1 "$1" "$folder/log"); then
-            "$2" "$address"
+            "$2" "$address" "$server"
             exit
         fi
         kill -0 "$server" 2>/dev/null || break
@@ -50,6 +50,8 @@ with_server() (
 
 drive_dashboard() { repeat node server/benches/dashboard.mjs "$1" --rounds 1; }
 drive_broker() { node server/benches/dashboard.mjs "$1" nats --broker "$broker" --rounds "$ROUNDS"; }
+drive_crowd() { repeat node server/benches/dashboard.mjs "$1" crowd; }
+drive_cost() { node server/benches/dashboard.mjs "$1" cost --pid "$2" --rounds "$ROUNDS"; }
 drive_locks() { node server/benches/dashboard.mjs "$1" locks; }
 drive_repair() { node server/benches/dashboard.mjs "$1" repair --rounds "$ROUNDS"; }
 
@@ -60,6 +62,8 @@ with_chromium() {
 drive_room() { with_chromium node server/benches/room.mjs "$1" --rounds "$ROUNDS"; }
 
 measure_dashboard() { with_server 'http://[0-9.:]*' drive_dashboard; }
+measure_crowd() { with_server 'http://[0-9.:]*' drive_crowd; }
+measure_cost() { with_server 'http://[0-9.:]*' drive_cost; }
 measure_locks() { with_server 'http://[0-9.:]*' drive_locks; }
 measure_repair() { with_server 'http://[0-9.:]*' drive_repair; }
 measure_check() { repeat "$WITH_POSTGRES" "$WITH_MARIADB" server/engine/benches/scripts.sh; }

@@ -1,26 +1,29 @@
 // Measures the dashboard's server-side targets against a running server that is not shared.
 //
-//   node server/benches/dashboard.mjs URL [press] [card] [throughput] [overload] [watchers] [feed] [tracing] [soak] [nats] [locks] [repair] [options]
+//   node server/benches/dashboard.mjs URL [press] [card] [throughput] [overload] [watchers] [feed] [tracing] [soak] [nats] [locks] [repair] [crowd] [cost] [options]
 //
 //   --store sqlite --broker embedded   the engines of the systems and of the lab run
 //   --seconds 10 --rounds 3            length and number of measurements; the median counts
 //   --presses 60                       triggers for the latency percentile
 //   --clients 8                        closed-loop order clients; the lab run has at most 8 customers
-//   --minutes 30 --pid PID             length of the soak, and the server process whose memory it reads with `ps`
+//   --shops 60                         open dashboards of `crowd`
+//   --minutes 30 --pid PID             length of the soak, and the server process that it and `cost` measure
 //
 // Without a name it runs all but the soak, `nats`, which compares --broker with NATS, and `locks`, which runs
 // --comparisons 10 comparisons of the stock's protections, and as many beside two busy loops.
 // `repair` also needs its name. It first places --history 50000 orders, and then times the checks and repairs.
+// So do `crowd`, which times a press among many dashboards, and `cost`, which reads the processor time on Linux.
 // It prints one line for each target and exits with 1 if one is missed.
 import { execFileSync } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
 import { once } from 'node:events';
+import { readFileSync } from 'node:fs';
 import { Agent, request } from 'node:http';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { parseArgs } from 'node:util';
 import { Worker } from 'node:worker_threads';
 
-const DEFAULTS = { store: 'sqlite', broker: 'embedded', seconds: '10', rounds: '3', presses: '60', clients: '8', minutes: '30', pid: '', comparisons: '10', history: '50000' };
+const DEFAULTS = { store: 'sqlite', broker: 'embedded', seconds: '10', rounds: '3', presses: '60', clients: '8', minutes: '30', pid: '', comparisons: '10', history: '50000', shops: '60' };
 const { values: options, positionals } = parseArgs({
   allowPositionals: true,
   options: Object.fromEntries(Object.entries(DEFAULTS).map(([name, value]) => [name, { type: 'string', default: value }])),
@@ -35,6 +38,11 @@ const WITH_TRACES = '?traces=1';
 const CROWDS = [8, 64, 300];
 /** The longest wait for a trigger's effect or for an idle system. */
 const PATIENCE_MS = 120_000;
+/** The time in which a server adapts its traffic to a crowd. */
+const SETTLE_MS = 10_000;
+const PAGE_LOADS = 5;
+/** The unit of the times in /proc. */
+const TICK_MS = 10;
 /** No simulated wait and no speed limit. */
 const UNLIMITED = { orders_per_s: 0, payment_check_ms: 0, relay_limit_per_s: 0 };
 /** Triggers, each with the counter that shows its protection at work. */
@@ -125,33 +133,97 @@ async function watch(system, query = '') {
 }
 
 /** From sending a trigger to its marker on the feed, and to the frame that shows the protection's counter rising. */
-async function press() {
-  await withSystem({}, async (system) => {
-    const watcher = await watch(system);
-    const [markers, effects] = [[], []];
-    for (let number = 0; number < positive('presses'); number++) {
-      const [kind, counter] = PRESSES[number % PRESSES.length];
-      // A random wait, so that presses fall anywhere between two samples.
-      await sleep(800 + Math.random() * 200);
-      const before = (await call('GET', system)).counters[counter];
-      const start = performance.now();
-      let [markerMs, effectMs] = [];
-      watcher.onFrame = (frame) => {
-        if (frame.kind === 'trigger' && frame.name === kind) markerMs ??= performance.now() - start;
-        if ((frame.kind === 'prevented' && frame.name === counter) || frame.counters?.[counter] > before) effectMs ??= performance.now() - start;
-      };
-      await call('POST', `${system}/actions`, { kind });
-      while (markerMs === undefined || effectMs === undefined) {
-        if (performance.now() - start > PATIENCE_MS) throw new Error(`${kind} did not raise ${counter}.`);
-        await sleep(5);
-      }
-      markers.push(markerMs);
-      effects.push(effectMs);
-    }
+async function timePress(system, watcher, number) {
+  const [kind, counter] = PRESSES[number % PRESSES.length];
+  // A random wait, so that presses fall anywhere between two samples.
+  await sleep(800 + Math.random() * 200);
+  const before = (await call('GET', system)).counters[counter];
+  const start = performance.now();
+  let [markerMs, effectMs] = [];
+  watcher.onFrame = (frame) => {
+    if (frame.kind === 'trigger' && frame.name === kind) markerMs ??= performance.now() - start;
+    if ((frame.kind === 'prevented' && frame.name === counter) || frame.counters?.[counter] > before) effectMs ??= performance.now() - start;
+  };
+  await call('POST', `${system}/actions`, { kind });
+  while (markerMs === undefined || effectMs === undefined) {
+    if (performance.now() - start > PATIENCE_MS) throw new Error(`${kind} did not raise ${counter}.`);
+    await sleep(5);
+  }
+  return { markerMs, effectMs };
+}
+
+/** Times --presses triggers on a new default system. */
+function timePresses() {
+  return withSystem({}, async (system) => {
+    const [watcher, times] = [await watch(system), []];
+    while (times.length < positive('presses')) times.push(await timePress(system, watcher, times.length));
     watcher.close();
-    report(percentile(markers, 0.95) <= 250, `press to its marker on the feed: ${spread(markers)} (target: p95 at most 250 ms)`);
-    console.log(`       press to the protection's counter or notice: ${spread(effects)}`);
+    return { markers: times.map((time) => time.markerMs), effects: times.map((time) => time.effectMs) };
   });
+}
+
+async function press() {
+  const { markers, effects } = await timePresses();
+  report(percentile(markers, 0.95) <= 250, `press to its marker on the feed: ${spread(markers)} (target: p95 at most 250 ms)`);
+  console.log(`       press to the protection's counter or notice: ${spread(effects)}`);
+}
+
+/** Runs `use` on this many default systems, each with the feed of an open dashboard. */
+function withDashboards(count, use, systems = []) {
+  if (systems.length >= count) return use(systems);
+  return withSystem({}, async (system) => {
+    const watcher = await watch(system, WITH_TRACES);
+    return withDashboards(count, use, [...systems, system]).finally(watcher.close);
+  });
+}
+
+/** The server's part of loading a dashboard: the document, the files that it names, a new system and its feed. */
+async function timePageLoad() {
+  const start = performance.now();
+  const html = await (await fetch(new URL('/dashboard', url))).text();
+  const download = async (path) => {
+    const [response] = await once(request(new URL(path, url), { agent, headers: { 'accept-encoding': 'gzip' } }).end(), 'response');
+    await once(response.resume(), 'end');
+  };
+  await Promise.all([...new Set(html.match(/\/pkg\/[\w.-]+/g))].map(download));
+  return withDashboards(1, async () => performance.now() - start);
+}
+
+/** A press and a page load on the last of --shops open dashboards. */
+async function crowd() {
+  const alone = (await timePresses()).effects;
+  console.log(`       a press alone: ${spread(alone)}`);
+  await withDashboards(positive('shops') - 1, async (systems) => {
+    await sleep(SETTLE_MS);
+    const [{ effects }, loads] = [await timePresses(), []];
+    const ratio = median(effects) / median(alone);
+    report(ratio <= 3, `a press among ${options.shops} dashboards: ${spread(effects)}, ${ratio.toFixed(1)} times as long (target: at most 3)`);
+    const { throttle, traffic } = await call('GET', systems[0]);
+    console.log(`       each shop places ${throttle?.orders_per_min ?? traffic.orders_per_s * 60} background orders a minute`);
+    while (loads.length < PAGE_LOADS) loads.push(await timePageLoad());
+    report(Math.max(...loads) <= 2000, `page loads, without the browser's work: ${whole(loads)} ms (target: at most 2,000)`);
+  });
+}
+
+/** The user and system time of the server's process. */
+function processorMs() {
+  const afterName = readFileSync(`/proc/${positive('pid')}/stat`, 'utf8').split(') ').at(-1);
+  return sum(afterName.split(' ').slice(11, 13).map(Number)) * TICK_MS;
+}
+
+/** The processor time of an order on one default dashboard, and the events a second at full load. Compare two builds by them. */
+async function cost() {
+  const [costs, rates] = [[], []];
+  for (let round = 0; round < positive('rounds'); round++) {
+    rates.push(await eventsPerSecond(0));
+    await withDashboards(1, async ([system]) => {
+      const read = async () => ({ orders: (await call('GET', system)).counters.orders, ms: processorMs() });
+      const first = await sleep(1000).then(read);
+      const last = await sleep(positive('seconds') * 1000).then(read);
+      costs.push((last.ms - first.ms) / (last.orders - first.orders));
+    });
+  }
+  console.log(`       an order at the default rate: ${median(costs).toFixed(2)} ms of processor time; full load: ${median(rates).toFixed(0)} events/s`);
 }
 
 /**
@@ -436,7 +508,7 @@ async function repair() {
   });
 }
 
-const BENCHMARKS = { press, card, throughput, overload, watchers, feed, tracing, soak, nats, locks, repair };
+const BENCHMARKS = { press, card, throughput, overload, watchers, feed, tracing, soak, nats, locks, repair, crowd, cost };
 if (!URL.canParse(url ?? '') || !chosen.every((name) => Object.hasOwn(BENCHMARKS, name))) {
   fail(`Usage: node server/benches/dashboard.mjs URL [${Object.keys(BENCHMARKS).join('] [')}]`);
 }
