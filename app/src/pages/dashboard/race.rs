@@ -86,6 +86,7 @@ pub fn stage(control: RaceControl, Host { fix, leave, links }: Host) -> AnyView 
             <section class="scene-code" aria-label=scenes::CODE data-testid=testids::SCENE_CODE>
                 {piece(move || code(control))}
                 <p class="race-note quiet">{text(move || control.read(words::note))}</p>
+                <p class="race-note quiet">{scenes::SIMULATED}</p>
                 {links}
             </section>
         </div>

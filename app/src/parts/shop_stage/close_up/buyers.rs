@@ -76,7 +76,7 @@ impl Way {
             Size::TABLE,
             Size::GATE.when(is_optimistic),
             Size::ARROW,
-            Size::TABLE.titled(),
+            Size::LABEL.titled(),
         ]);
         Self { protection, button, wait, lock, read, write, check, stock }
     }
