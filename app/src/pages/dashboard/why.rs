@@ -13,12 +13,15 @@ use crate::client::systems;
 use crate::client::transport::Failure;
 use crate::pages::lessons::PAGE as LESSONS;
 use crate::parts::widgets::{self, Button};
+use crate::platform::browser;
 use crate::platform::reactive::{Each, effect, flag, piece, text};
 use crate::words::dashboard::afterwards::FIND_AND_REPAIR;
 use crate::words::dashboard::{LOADING, integrity as words};
 
 /// The most rows of one order in one table.
 const ROWS_MAX: usize = 8;
+/// The id of the section with the check and the repair.
+const REPAIR_ID: &str = "why-repair";
 
 /// Tables by name, with the rows of an anomaly.
 type Tables = Vec<(&'static str, MarkedRows)>;
@@ -95,6 +98,9 @@ fn explanation(
     let tables = tables.iter().map(|(name, found)| {
         view! { <div class="dash-scroll dash-rows" tabindex="0" role="group" aria-label=*name>{rows::table(name, found)}</div> }
     });
+    let shortcut = Button::new("why-to-repair", FIND_AND_REPAIR)
+        .class("link-button")
+        .on_press(|| browser::move_keyboard_focus(REPAIR_ID));
     let fixes = protections.into_iter().map(|protection| fix(shop, protection));
     let alternative = (kind == AnomalyKind::DoubleShipments)
         .then(|| view! { <p class="quiet">{words::INBOX_ALTERNATIVE}</p> });
@@ -104,7 +110,7 @@ fn explanation(
         evidence::show(kind, entries, shop.setup.with(|setup| setup.engine.store.clone()))
     };
     view! {
-        <p>{words::anomaly_cause(kind)}</p>
+        <p>{words::anomaly_cause(kind)}" "{shortcut}</p>
         <div class="dash-why-rows">{tables.each()}</div>
         {fixes.each()}
         {evidence}
@@ -121,7 +127,7 @@ fn find_and_repair(shop: Shop, kind: AnomalyKind) -> AnyView {
     let kinds = std::iter::once(kind).chain(is_oversold.then_some(AnomalyKind::Oversold));
     let panels: Vec<AnyView> =
         kinds.flat_map(|kind| [afterwards::find(shop, kind), afterwards::repair(shop, kind, true)]).collect();
-    view! { <section class="after-both" aria-label=FIND_AND_REPAIR>{panels}</section> }.into_any()
+    view! { <section class="after-both" id=REPAIR_ID tabindex="-1" aria-label=FIND_AND_REPAIR>{panels}</section> }.into_any()
 }
 
 fn fix(shop: Shop, protection: Protection) -> AnyView {

@@ -16,6 +16,7 @@ texts! {
     PLAY_FIRST = "Play the scene first.";
     NO_ROWS = "0 rows: no such damage.";
     BEFORE = "before";
+    AS_PICTURED = "before, as in the picture";
     AFTER = "after";
     WILL_RETURN = "The cause is still switched on, so the damage will return.";
     NO_REPAIR = "No statement repairs this";
@@ -39,7 +40,7 @@ pub const fn question(kind: AnomalyKind) -> &'static str {
 pub const fn caveats(kind: AnomalyKind) -> [&'static str; 2] {
     match kind {
         AnomalyKind::LostUpdates => [
-            "Orders in progress do not match: each commits with its stock.",
+            "Orders in progress do not match: each commits with its stock. pruned_orders counts the old orders that were deleted.",
             "Alert on any row. A lost update raises no error.",
         ],
         AnomalyKind::Oversold => ["A later restock hides an oversale.", "Alert on any row."],
@@ -133,6 +134,7 @@ pub mod labels {
         APPLIES = "3. applies it";
         APPLIES_LATE = "3. too late";
         NO_ROW = "no row";
+        AFTER_THE_READ = "after the read";
         MY_ORDERS = "My orders";
         NO_ORDERS = "No orders yet";
         ONE_ORDER = "1 order";

@@ -95,7 +95,10 @@ pub fn repair(shop: Shop, kind: AnomalyKind, is_due: bool) -> AnyView {
         Call::Unsent if is_due => ().into_any(),
         Call::Unsent => note("quiet", words::PLAY_FIRST),
         Call::Failed(error) => note("fault", &error),
-        _ => result.get().and_then(outcome).unwrap_or_else(|| note("quiet", words::RUNNING)),
+        _ => result
+            .get()
+            .and_then(|result| outcome(shop, result))
+            .unwrap_or_else(|| note("quiet", words::RUNNING)),
     });
     let statements = text(move || {
         let ran =
@@ -116,20 +119,22 @@ pub fn repair(shop: Shop, kind: AnomalyKind, is_due: bool) -> AnyView {
 }
 
 /// The rows before and after a repair; `None` while it runs.
-fn outcome(result: ActionResult) -> Option<AnyView> {
+fn outcome(shop: Shop, result: ActionResult) -> Option<AnyView> {
     if let Some(error) = &result.error {
         return Some(note("fault", error));
     }
     let (changes, repair) = (words::changes(&result)?, result.repair?);
     let (before, after) = (&repair.before, &repair.after);
     let tables = (repair.changed > 0).then(|| {
-        let old = table(words::BEFORE.to_owned(), &before.columns, &before.rows, |_| true);
+        let caption = if shop.is_for_scenes { words::AS_PICTURED } else { words::BEFORE };
+        let old = table(caption.to_owned(), &before.columns, &before.rows, |_| true);
         let new =
             table(words::AFTER.to_owned(), &after.columns, &after.rows, |row| before.rows.contains(row));
         view! { <div class="after-pair">{old}{new}</div> }
     });
     let skipped = (repair.skipped > 0).then(|| note("quiet", &words::skipped(repair.skipped)));
-    let warning = repair.will_return.then(|| note("after-warning", words::WILL_RETURN));
+    let warning =
+        (repair.will_return && repair.changed > 0).then(|| note("after-warning", words::WILL_RETURN));
     Some(view! { {note("after-good", &changes)}{tables}{skipped}{warning} }.into_any())
 }
 

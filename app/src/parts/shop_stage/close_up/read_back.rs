@@ -77,6 +77,9 @@ fn draw(scene: &Scene, picture: &Picture, is_cut: bool) -> Vec<Sprite> {
         sheet.dashed_trail(Tone::Plain, consumer.entry(), view.exit());
         let is_late = picture.read.as_ref().is_some_and(|read| read.kind == StepKind::ViewMissed);
         sheet.station(consumer, if is_late { labels::APPLIES_LATE } else { labels::APPLIES });
+        if is_late {
+            sheet.note(view.below(), Tone::Bad, labels::AFTER_THE_READ);
+        }
         order::view_row(&mut sheet, view, picture, order, true);
     } else {
         sheet.event(if is_delivered { consumer } else { queue }, chip, &name);

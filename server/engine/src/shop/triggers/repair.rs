@@ -5,7 +5,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use lab::event::{Record, Value};
-use lab::shop::{Action, AnomalyKind, Query, Repair, RepairSql, Rows, TableRow};
+use lab::shop::{Action, AnomalyKind, Protection, Query, Repair, RepairSql, Rows, TableRow};
 use tokio::time::timeout;
 
 use super::damage::{self, Damage, orders_of};
@@ -84,10 +84,16 @@ impl Repairer {
 
         self.audit.until_judged(&orders_of(shown), EFFECT_WAIT_MAX).await;
         repair.after = self.effect(sql.effect, shown).await?;
-        repair.will_return =
-            !self.switches.protections().is_safe(kind.protection(), self.switches.traffic().replicas);
+        repair.will_return = self.has_cause(kind);
         self.results.report(action, |result| result.repair = Some(repair));
         Ok(())
+    }
+
+    /// Whether the switches allow this damage. A lost event also leaves a view behind, or strands a unit.
+    fn has_cause(&self, kind: AnomalyKind) -> bool {
+        let (protections, replicas) = (self.switches.protections(), self.switches.traffic().replicas);
+        !protections.is_safe(kind.protection(), replicas)
+            || kind != AnomalyKind::LostUpdates && !protections.is_on(Protection::Publishing)
     }
 
     async fn commit(&self, statements: &[String]) -> Result<Vec<Record>, SystemError> {
