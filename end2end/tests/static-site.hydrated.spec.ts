@@ -8,6 +8,7 @@ import { BASE, StaticSite } from './static-site.js';
 import { Watch } from './watch.js';
 
 const TEST_MS_MAX = 900_000;
+const SCENES_ON_PATH = 2;
 const POSTGRES = process.env.INTERLEAVE_TEST_POSTGRES ?? '';
 /** The origin in the pages' tags. Nothing is requested from it. */
 const PUBLISHED = 'https://lab.example';
@@ -84,7 +85,7 @@ test('the tour and a lesson play, and progress stays in the browser', async ({ p
   await page.getByTestId('path-next').click();
   await arrives(page, `${BASE}/lessons/wait-your-turn/`);
   await open(page, `${BASE}/lessons/`);
-  await expect(page.getByTestId('path-done')).toHaveText(new RegExp(`^1 of ${site.lessons.length}`));
+  await expect(page.getByTestId('path-done')).toHaveText(new RegExp(`^1 of ${site.lessons.length + SCENES_ON_PATH}`));
 });
 
 /** Presses a button that plays a side, and skips the film. */
