@@ -63,13 +63,12 @@ pub async fn build(
         }
     }
     progress.inc_length(site.pages.len() as u64);
-    let (plays, engines) = scenes::record_all(state, progress).await?;
-    files.extend(plays);
+    // A page embeds the recordings that exist, so those come first.
+    let (recordings, engines) = recordings::record_all(state, &pages::router(state), progress).await?;
+    files.extend(recordings);
     let mut recorded = site.clone();
     recorded.scene_engines = engines;
     let router = pages::static_router(state, recorded);
-    // A page embeds the recordings that exist, so those come first.
-    files.extend(recordings::record_all(state, &router, progress).await?);
     progress.set_message("Rendering the pages");
     let root = origin.map(|origin| format!("{origin}{}", site.base));
     for page in contents::pages(&state.lab.catalog()) {

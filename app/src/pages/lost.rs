@@ -3,7 +3,8 @@
 use leptos::prelude::*;
 
 use super::frame::set_title;
-use crate::words::lost as words;
+use crate::platform::static_site::StaticSite;
+use crate::words::{lost as words, static_site};
 
 /// An error page that says what is missing and links to the home page.
 #[component]
@@ -18,6 +19,7 @@ pub fn Lost(
 ) -> impl IntoView {
     set_status(status);
     set_title(|| crate::words::titled(title));
+    let home = StaticSite::current().map_or(words::ALL_LABS, |_| static_site::TO_HOME);
     view! {
         <section class="lost">
             <svg viewBox="0 0 320 90" role="img" aria-label=words::PICTURE>
@@ -27,7 +29,7 @@ pub fn Lost(
             <h1>{title}</h1>
             <p>{sentence}</p>
             <p>
-                <a class="button" href="/">{words::ALL_LABS}</a>
+                <a class="button" href="/">{home}</a>
             </p>
         </section>
     }

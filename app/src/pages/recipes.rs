@@ -4,9 +4,11 @@ mod highlight;
 pub mod links;
 
 use lab::catalog::Catalog;
+use lab::shop::scenes::SceneSpec;
 use leptos::prelude::*;
 
 use self::highlight::{Language, highlighted};
+use super::dashboard::scene_link::scene_address;
 use super::frame::set_title;
 use super::lost::Lost;
 use super::search::whole_catalog;
@@ -139,12 +141,15 @@ pub fn folded(name: &str) -> Option<AnyView> {
     Some(view.into_any())
 }
 
-/// Links to the lab, the playground and the lessons.
+/// Links to the scene, the lab, the playground and the lessons.
 fn ways_to_try(recipe: &Recipe, catalog: &Catalog) -> Vec<AnyView> {
     let link = |testid: &'static str, href: String, text: String| {
         view! { <li><a href=href data-testid=testid>{text}</a></li> }.into_any()
     };
     let mut views = Vec::new();
+    if let Some(scene) = SceneSpec::all().find(|scene| scene.recipe == Some(recipe.name)) {
+        views.push(link("recipe-scene", scene_address(scene, Vec::new()), words::scene(scene.title)));
+    }
     if let Some(symptom) = symptom_words::all().find(|symptom| symptom.name == recipe.symptom) {
         let [failing, fixed] = symptoms::run_addresses(symptom, catalog);
         views.push(link("recipe-bug", failing, words::LAB_BUG.to_owned()));

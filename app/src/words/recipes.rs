@@ -74,6 +74,11 @@ pub fn lesson(title: &str) -> String {
     format!("Lesson: {title}")
 }
 
+/// The link to a scene.
+pub(crate) fn scene(title: &str) -> String {
+    format!("Scene: {title}")
+}
+
 /// The accessible name of a file's button.
 pub fn copy(file: &str) -> String {
     format!("{COPY} {file}")

@@ -19,6 +19,8 @@ pub const RECORDED: &str = "Recorded";
 pub const NOT_LOADED: &str = "The recording could not be loaded. Check your connection, and try again.";
 /// Describes the section Dashboard on the home page.
 pub const DASHBOARD: &str = "Each scene plays one failure and its fix, beside the SQL that ran.";
+/// The button for an unknown address. The home page lists the scenes in place of the labs.
+pub const TO_HOME: &str = "All scenes";
 /// A button of the home page and of this page.
 pub const TO_LESSONS: &str = "Open the lessons";
 /// The introduction of the list of lessons.

@@ -1,4 +1,4 @@
-//! Records what the pages of a static site play: the tour, the lessons' scenes and questions, and the comparison.
+//! Records what the pages of a static site play: the tour, the scenes, the lessons' runs, and the comparison.
 
 use std::time::Duration;
 
@@ -7,9 +7,10 @@ use app::platform::static_site::StaticSite;
 use axum::Router;
 use axum::http::StatusCode;
 use indicatif::ProgressBar;
+use lab::shop::EngineNames;
 use lab::shop::comparison::Comparison;
 
-use super::{Files, get};
+use super::{Files, get, scenes};
 use crate::state::AppState;
 
 /// The attempts at one recording. On a busy machine a fault can miss its moment, and the server then refuses the run.
@@ -18,12 +19,28 @@ const POLL_EVERY: Duration = Duration::from_millis(250);
 /// The engine ends a comparison long before this many polls.
 const POLLS_MAX: usize = 1_200;
 
-/// Makes the recordings one at a time, so that none disturbs the timing of another. Returns the files that pages read.
+/// Returns the files that pages read, and the engines of the scenes.
+///
+/// A scene mostly waits, so the lessons are recorded meanwhile. The comparison measures speed, and runs alone.
 pub(super) async fn record_all(
     state: &AppState,
     router: &Router,
     progress: &ProgressBar,
-) -> Result<Files, String> {
+) -> Result<(Files, EngineNames), String> {
+    progress.set_message("Recording the tour");
+    if state.samples.tour(&state.lab).await.stops.is_empty() {
+        return Err("The tour was not recorded; the machine may be too busy.".to_owned());
+    }
+    progress.set_message("Recording the scenes and lessons");
+    let ((mut files, engines), lessons) =
+        tokio::try_join!(scenes::record_all(state, progress), record_lessons(state, router, progress))?;
+    files.extend(lessons);
+    progress.set_message("Comparing the locks");
+    files.insert(StaticSite::data_file(COMPARISON), compare(router).await?.into_bytes());
+    Ok((files, engines))
+}
+
+async fn record_lessons(state: &AppState, router: &Router, progress: &ProgressBar) -> Result<Files, String> {
     let mut paths = Vec::new();
     for lesson in &state.lab.catalog().lessons {
         paths.push(format!("{RECORDINGS}/{}", lesson.name));
@@ -32,19 +49,12 @@ pub(super) async fn record_all(
         );
     }
     progress.inc_length(paths.len() as u64);
-    progress.set_message("Recording the tour");
-    if state.samples.tour(&state.lab).await.stops.is_empty() {
-        return Err("The tour was not recorded; the machine may be too busy.".to_owned());
-    }
-    progress.set_message("Recording the lessons");
     let mut files = Files::new();
     for path in paths {
         let json = with_attempts(|| get(router, &path, StatusCode::OK)).await?;
         files.insert(StaticSite::data_file(&path), json.into_bytes());
         progress.inc(1);
     }
-    progress.set_message("Comparing the locks");
-    files.insert(StaticSite::data_file(COMPARISON), compare(router).await?.into_bytes());
     Ok(files)
 }
 

@@ -24,7 +24,6 @@ pub(super) async fn record_all(
     state: &AppState,
     progress: &ProgressBar,
 ) -> Result<(Files, EngineNames), String> {
-    progress.set_message("Recording the scenes");
     progress.inc_length(SceneSpec::all().map(|scene| scene.sides.len() as u64).sum());
     let mut settings = SceneSpec::first().sides[0].settings();
     if state.lab.catalog().engines_of("store").any(|store| store.available && store.name == PREFERRED_STORE) {

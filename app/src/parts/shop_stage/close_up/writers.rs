@@ -47,7 +47,7 @@ fn draw(scene: &Scene, picture: &Picture) -> Vec<Sprite> {
         sheet.station(writer.at(row), &labels::writer_done(index, done));
         backlog(&mut sheet, head, row, &hot);
         if !is_burst && !hot.is_empty() {
-            sheet.note(head.at(row).below(), Tone::Bad, &labels::hot_orders(hot.len(), hot_product));
+            sheet.station(head.at(row).above(), &labels::hot_orders(hot.len(), hot_product));
         }
 
         let took_ms = |product: &str| scene.findings.slowest_ms.get(product).copied();

@@ -149,7 +149,7 @@ pub fn queue_for(products: &[&str]) -> String {
 
 /// Names the slim chips in the hot product's queue.
 pub fn hot_orders(count: usize, product: &str) -> String {
-    format!("hot: {count}\u{a0}\u{d7}\u{a0}{product}")
+    format!("hot: {count} \u{d7} {product}")
 }
 
 /// The orders that a request found at its writer.
