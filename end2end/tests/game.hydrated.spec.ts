@@ -74,7 +74,7 @@ test('a lost update is missed, undone and won, and the path counts it', async ({
   await expect(page.locator('main')).not.toContainText(/seed|speed/i);
   await expect(lab.at('game-hint').locator('p')).toBeHidden();
   await expect(lab.at('game-undo')).toBeDisabled();
-  await expect(lab.at('game-program').locator('li', { hasText: 'Read stock' }).locator('b')).toHaveText(['buyer-1', 'buyer-2']);
+  await expect(lab.at('game-program').locator('[aria-current]')).toHaveText([/^Read stock/, /^Read stock/]);
   await expect(lab.at('game-program')).toContainText(/update stock set.*version \+ 1.*insert into sales/);
   await expect(lab.at('step-rows')).toContainText('stock');
   await play(lab, [...steps('buyer-1', 2), 'step-buyer-2']);
@@ -82,6 +82,9 @@ test('a lost update is missed, undone and won, and the path counts it', async ({
 
   await play(lab, ['game-undo', 'game-undo']);
   await expect(moves(lab)).toHaveText([/buyer-1 reads .*select/]);
+  await expect(lab.at('timeline-step')).toHaveText(['reads 1']);
+  await expect(lab.at('game-program').locator('[data-state=done]')).toHaveText([/got 1/]);
+  await expect(lab.at('game-goal')).toContainText('sales = 0');
   await play(lab, ['step-buyer-2', 'step-buyer-1', 'step-buyer-2']);
   await ends(lab, 'solved');
   await expect(lab.at('game-evidence').first()).toBeVisible();
@@ -114,16 +117,20 @@ test('on a phone a crash is undone, survives a reload, and wins', async ({ lab, 
   expect(await page.evaluate(() => document.documentElement.scrollWidth)).toBe(360);
 });
 
-test('each actor heads its lane, and a solved board ends on the broken rows', async ({ lab, page }) => {
+test('each actor heads its lane, which grows at each step, and a solved board ends on the broken rows', async ({ lab, page }) => {
   await page.setViewportSize({ width: 1440, height: 900 });
   await open(lab, 'the-relay-dies');
   await expect(lab.at('game-program')).toContainText('insert into shipments');
   const solution = SOLUTIONS['the-relay-dies']!;
-  await play(lab, solution.slice(0, -1));
-  const [head, chip] = [await page.getByRole('group', { name: 'relay' }).boundingBox(), await lab.at('timeline-step').last().boundingBox()];
-  expect(chip!.y + chip!.height / 2).toBeCloseTo(head!.y + head!.height / 2, -1);
+  await expect(lab.at('run-timeline').locator('.timeline-names > b')).toHaveText(['service-1', 'relay', 'consumer-1']);
+  const chips = (): Promise<string[]> => page.locator('.timeline-chip:not([data-look=asked])').evaluateAll((all) => all.map((chip) => chip.outerHTML));
+  for (const button of solution.slice(0, -1)) {
+    const before = await chips();
+    await play(lab, [button]);
+    await expect.poll(chips, button).not.toEqual(before);
+  }
   await play(lab, [END]);
-  await expect(lab.at('timeline-value')).toHaveText(['0', '1', '2']);
+  await expect(page.getByRole('group', { name: 'shipped' }).getByTestId('timeline-value')).toHaveText(['0', '1', '2']);
   await expect(lab.at('game-steps')).not.toContainText('finds nothing');
   await expect(lab.at('step-rows').locator('[data-wrong]')).toHaveCount(2);
   await expect(lab.at('step-rows').locator('[data-wrong]').last()).toBeInViewport();
@@ -140,6 +147,25 @@ test('a given run is stepped, and only a sound strategy wins it', async ({ lab, 
   await play(lab, choose('inbox'));
   await ends(lab, 'solved');
   expect((await new AxeBuilder({ page }).analyze()).violations).toEqual([]);
+});
+
+test('taught strategies come first, and a flawed winner names its fault', async ({ lab }) => {
+  await open(lab, 'two-buyers-safe');
+  const taught = await lab.at('game-strategy').locator('optgroup:first-of-type option').evaluateAll((all) => all.map((option) => option.getAttribute('value')));
+  expect(taught).toEqual(['unprotected', 'atomic-update', 'transaction-only', 'row-lock', 'optimistic']);
+  await play(lab, choose('distributed-lock-no-owner-check'));
+  await ends(lab, 'solved');
+  await expect(lab.at('challenge-outcome')).toContainText('past its lease');
+  await play(lab, choose('optimistic'));
+  await expect(lab.at('challenge-outcome')).not.toContainText('breaks');
+});
+
+test('of many actors, only those that can move show their code', async ({ lab, page }) => {
+  await open(lab, 'asked-again');
+  await expect(lab.at('game-program').getByRole('heading')).toHaveCount(4);
+  const movable = await page.getByRole('button', { name: 'Step', exact: true, disabled: false }).count();
+  expect(movable).toBeLessThan(4);
+  await expect(lab.at('game-program').getByRole('list')).toHaveCount(movable);
 });
 
 test('a game goes on after the server has ended its run', async ({ lab, request }) => {
@@ -163,6 +189,7 @@ test('the lab keeps its challenge, and an unknown challenge is not found', async
 
 for (const [name, solution] of Object.entries(SOLUTIONS)) {
   test(`${name} is not won by itself, but by its solution`, async ({ lab, page }) => {
+    await page.setViewportSize({ width: 1366, height: 650 });
     await open(lab, name);
     await page.getByRole('button', { name: 'Step', exact: true, disabled: false }).first().click();
     await expect(moves(lab)).not.toHaveCount(0);
@@ -172,6 +199,8 @@ for (const [name, solution] of Object.entries(SOLUTIONS)) {
     await ends(lab, 'not-yet');
     await play(lab, ['game-restart', ...solution]);
     await ends(lab, 'solved');
+    for (const part of ['challenge-outcome', 'path-next', 'run-timeline']) await expect(lab.at(part)).toBeInViewport({ ratio: 0.99 });
+    await expect(lab.at('timeline-step').last()).toBeInViewport();
     await expect(lab.at('game-program').getByRole('listitem')).not.toHaveCount(0);
     // The provider's charges come from calls, not from SQL.
     const tables = (await lab.at('step-rows').locator('caption').allTextContents()).filter((table) => table !== 'charges');

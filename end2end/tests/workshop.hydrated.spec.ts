@@ -14,6 +14,8 @@ const LAPTOP = { width: 1440, height: 900 };
 const GRADED_MS_MAX = 120_000;
 /** The right answers to the workshop's questions, in order. */
 const ANSWERS = ['Two', 'It matches no row', '2000 cents', 'Nothing', 'Nothing', 'Twice'];
+/** The elements that give an answer away. */
+const RESULTS = '.came-out, .has-verdict, .scene-lesson, .timeline-chip[data-cause], [data-testid=timeline-anomaly], [data-testid=challenge-outcome]';
 
 /** A right or wrong fix in an exercise's file. Guests take them in turn. */
 function fix(link: string, kind: 'answer' | 'wrong', guest = 0): string {
@@ -29,6 +31,7 @@ async function expectAccessible(page: Page): Promise<void> {
 /** A shared server, the teacher's two windows, and the guests who have joined. */
 class Room {
   readonly guests: Page[] = [];
+  readonly offline = new Set<Page>();
   errors: string[] = [];
   private readonly contexts: BrowserContext[] = [];
   projector!: Page;
@@ -69,7 +72,22 @@ class Room {
     await loaded;
     const stop = STOPS[number - 1]!;
     await expect(this.desk.getByRole('heading', { name: `${number} of ${STOPS.length}: ${stop.title}` })).toBeVisible();
+    await this.expectNoAnswer(stop);
     return stop;
+  }
+
+  /** A stop opens without a result on any screen: neither its own, nor that of the stop before. */
+  private async expectNoAnswer({ ask, link, title }: Stop): Promise<void> {
+    if (link.includes('scene=')) {
+      await expect(this.projector.getByTestId('dashboard')).toHaveAttribute('data-phase', 'live');
+      await expect(this.projector.locator('.scene-title > p')).toBeHidden();
+      if (!link.includes('race=1')) await expect(this.projector.getByTestId('dashboard')).toHaveAttribute('data-play', 'ready');
+    }
+    for (const screen of [this.projector, ...this.guests]) {
+      if (this.offline.has(screen)) continue;
+      if (ask) await expect(screen.locator('.ballot, .answers')).toBeVisible();
+      await expect(screen.locator(RESULTS).filter({ visible: true }), title).toHaveCount(0);
+    }
   }
 
   /** Waits until the projector has the room's first frame. */
@@ -112,6 +130,7 @@ async function vote(room: Room, right: string): Promise<void> {
     const answers = phone.locator('.ballot').getByRole('button');
     await expect(phone.locator('.question')).toHaveText(await projector.locator('.question').innerText());
     await expect(phone.locator('.asked p').first()).toBeInViewport();
+    for (const screen of [phone, projector]) await expect(screen.locator('[data-look=asked]')).toBeVisible();
     const text = new RegExp(`^${right}$`);
     await answers.filter(index === 0 ? { hasNotText: text } : { hasText: text }).first().click();
   });
@@ -120,7 +139,8 @@ async function vote(room: Room, right: string): Promise<void> {
   await guests[0]!.reload();
   await expect(guests[0]!.locator('[aria-pressed=true]')).toHaveCount(1);
   await projector.keyboard.press('r');
-  await expect(projector.getByTestId('workbench')).toHaveAttribute('data-run-state', 'finished', { timeout: 60_000 });
+  await expect(projector.getByTestId('vote-run').getByTestId('run-timeline').last()).toBeInViewport({ ratio: 0.99, timeout: 60_000 });
+  await projector.waitForLoadState();
   await room.everyone((phone) => expect(phone.getByTestId('vote-closed')).toBeVisible());
   await projector.keyboard.press('n');
   await expect(projector.getByRole('heading')).toHaveText('Who was right?');
@@ -158,6 +178,16 @@ async function loseAnUpdate(phone: Page): Promise<void> {
     await expect(phone.getByTestId('game')).toHaveAttribute('data-phase', 'choose');
     await phone.getByTestId(`step-buyer-${buyer}`).click();
   }
+}
+
+async function stepRace(projector: Page): Promise<void> {
+  for (const buyer of [1, 2, 1, 2]) await projector.getByTestId(`race-step-${buyer}`).click();
+  await expect(projector.getByTestId('stage-verdict')).toContainText(/lost/i);
+}
+
+async function playScene(projector: Page): Promise<void> {
+  await projector.keyboard.press('f');
+  await expect(projector.locator('.has-verdict')).toBeInViewport({ timeout: 60_000 });
 }
 
 async function write(phone: Page, link: string, sql: string): Promise<void> {
@@ -251,7 +281,7 @@ test('the desk opens the projector, runs a vote and shows who was right', async 
     await expect(room.projector.locator('.turnout')).toContainText('1 vote');
     await room.isListening();
     await desk.getByTestId('room-run').click();
-    await expect(room.projector).toHaveURL(/\/runs\//);
+    await expect(room.projector.getByTestId('vote-run').getByTestId('timeline-anomaly').first()).toBeVisible();
     await expect(phone.getByTestId('vote-closed')).toBeVisible();
     await expect(desk.getByTestId('room-run')).toHaveCount(0);
     await room.isListening();
@@ -321,10 +351,12 @@ test('a teacher and five guests go through the whole workshop', async ({ browser
     // One guest is offline while the class moves on, and catches up without a press.
     const sleeper = room.guests[1]!.context();
     await sleeper.setOffline(true);
+    room.offline.add(room.guests[1]!);
     await expect(room.row('two')).toContainText('offline');
     await room.next(7);
     await expect(desk.getByTestId('room-count')).toHaveText('0 of 4 voted');
     await sleeper.setOffline(false);
+    room.offline.clear();
     await vote(room, answers.shift()!);
 
     for (let number = 8; number <= STOPS.length; number++) {
@@ -333,7 +365,8 @@ test('a teacher and five guests go through the whole workshop', async ({ browser
       else if (link.startsWith('/exercises/')) await solve(room, link);
       else if (link.includes('sale=1')) await sell(room, 'Sold out: 2 people hold 2 tickets');
       else await room.everyone((phone) => expect(phone.getByRole('heading', { level: 1 })).toHaveText(title));
-      if (!ask && link.startsWith('/lessons/')) await expect(projector.locator('body[data-hydrated]').getByTestId('scene-trigger')).toBeInViewport();
+      if (link.includes('race=1')) await stepRace(projector);
+      else if (link.includes('scene=')) await playScene(projector);
       if (link.startsWith('/dashboard')) await expect(projector.getByTestId('dashboard')).toHaveAttribute('data-phase', 'live');
     }
 

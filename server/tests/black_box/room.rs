@@ -166,6 +166,43 @@ async fn guests_page_follows_every_stop_of_the_workshop() {
 }
 
 #[tokio::test]
+async fn no_stop_opens_with_an_answer() {
+    const RESULTS: [&str; 3] =
+        ["class=\"came-out\"", "data-testid=\"timeline-anomaly\"", "data-cause=\"true\""];
+    let room = Workshop::open().await;
+    let (guest, mut question) = (room.join("").await, 0);
+    for (stop, number) in Talk::read("workshop".as_ref()).unwrap().stops.iter().zip(1..) {
+        let opened = room.get(&room.teacher, &format!("/talk/{number}")).await;
+        for page in
+            [room.get(&room.teacher, opened.header("location")).await, room.get(&guest, "/class").await]
+        {
+            assert_eq!(RESULTS.iter().find(|result| page.body.contains(**result)), None, "{}", stop.title);
+            assert_eq!(page.body.contains("data-testid=\"run-timeline\""), stop.ask, "{}", stop.title);
+        }
+        if stop.ask {
+            question += 1;
+            room.post(&guest, "/vote", &format!("question={question}&guess=1")).await;
+            assert_eq!(room.post(&guest, "/room/run?from=vote", "").await.status, 403);
+            assert_eq!(room.post(&room.teacher, "/room/run?from=vote", "").await.header("location"), "/vote");
+            assert!(!room.get(&guest, "/class").await.body.contains(RESULTS[0]), "{}", stop.title);
+            room.get(&room.teacher, "/talk/next?desk").await;
+            assert!(room.get(&guest, "/class").await.body.contains(RESULTS[0]), "{}", stop.title);
+        }
+    }
+}
+
+#[tokio::test]
+async fn stop_with_an_unknown_scene_is_reported() {
+    let mut talk = Talk::read("workshop".as_ref()).unwrap();
+    talk.stops[0].link = "/dashboard?scene=mutx".to_owned();
+    let problems = talk.problems(&Workshop::open().await.catalog().await);
+    assert!(
+        matches!(&problems[..], [only] if only.contains("mutx") && only.contains("mutex")),
+        "{problems:?}"
+    );
+}
+
+#[tokio::test]
 async fn workshop_takes_90_minutes_and_half_is_own_work() {
     let talk = Talk::read("workshop".as_ref()).unwrap();
     assert_eq!(talk.problems(&Workshop::open().await.catalog().await), [""; 0]);

@@ -190,7 +190,7 @@ async fn earlier_question_keeps_its_votes() {
     room.run().await;
     room.ask("/labs/outbox").await;
     let response = room.voters_page(&voter).await;
-    assert!(response.contains(BALLOT) && response.contains(OUTCOME), "{response}");
+    assert!(response.contains(BALLOT) && !response.contains(OUTCOME), "{response}");
     insta::assert_snapshot!(main_text(&response));
     // Asking an answered question again starts a new vote.
     room.ask(LINK).await;
