@@ -122,7 +122,7 @@ test('each actor heads its lane, which grows at each step, and a solved board en
   await open(lab, 'the-relay-dies');
   await expect(lab.at('game-program')).toContainText('insert into shipments');
   const solution = SOLUTIONS['the-relay-dies']!;
-  await expect(lab.at('run-timeline').locator('.timeline-names > b')).toHaveText(['service-1', 'relay', 'consumer-1']);
+  await expect(lab.at('run-timeline').locator('.timeline-names > b')).toHaveText(['service-1', 'relay', 'warehouse']);
   const chips = (): Promise<string[]> => page.locator('.timeline-chip:not([data-look=asked])').evaluateAll((all) => all.map((chip) => chip.outerHTML));
   for (const button of solution.slice(0, -1)) {
     const before = await chips();

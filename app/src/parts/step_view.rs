@@ -12,7 +12,6 @@ mod trace;
 use leptos::prelude::*;
 
 pub use self::headline::{Headline, with_code, wrong_value};
-pub(crate) use self::lanes::LATEST;
 pub use self::lanes::{Layout, colour};
 pub use self::program::Program;
 pub use self::rows::{Cell, Grid, Rows};

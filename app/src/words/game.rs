@@ -39,6 +39,7 @@ pub const PLAN: &str = "What each actor does";
 pub const ALL_STEPS: &str = "All steps";
 pub const NO_ROWS: &str = "No row is committed yet.";
 pub const NEXT: &str = "next";
+pub const PAUSED: &str = "is paused";
 pub const GOAL: &str = "Goal: ";
 pub const TAUGHT: &str = "From the lessons so far";
 pub const NOT_TAUGHT: &str = "More strategies";

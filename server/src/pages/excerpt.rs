@@ -52,7 +52,6 @@ pub(super) fn add_challenge_lessons(excerpt: &mut Catalog, all: &Catalog, challe
         lesson.parts.retain(|part| part.spec.scenario == challenge.spec.scenario);
     }
 }
-pub(super) use add_challenge_lessons as add_challenge_source;
 
 /// Returns a replacement for a classic failure whose database is unavailable: a counterexample on an available
 /// database, with the same workload if possible.

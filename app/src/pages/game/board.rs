@@ -42,6 +42,7 @@ pub struct Actor {
     /// Its next step, or why it has none.
     pub next: String,
     pub can_step: bool,
+    pub is_paused: bool,
     /// Its next step, as a choice names it.
     pub step: Option<String>,
     /// Its next step, if it stands directly before one. Only there can a fault be injected.
@@ -152,14 +153,22 @@ impl Board {
     /// `whole` is any finished run of the same strategy.
     pub fn picture(&self, whole: &[Entry], catalog: &Catalog) -> RunPicture {
         if self.ending.is_some() {
-            let is_about_order = self.invariant == "order-kept-per-key";
-            let focus = if is_about_order { Focus::WHOLE.with(&["delivered"]) } else { Focus::WHOLE };
+            let scenario = self.spec.as_ref().map_or("", |spec| &spec.scenario);
+            let focus = match (scenario, self.invariant.as_str()) {
+                // The shop's events overtake each other among the consumers, and the others among the publishers.
+                ("shop", "order-kept-per-key") => Focus::WHOLE.with(&["delivered"]),
+                (_, "order-kept-per-key") => Focus::WHOLE.without(&["delivered", "remember"]),
+                _ => Focus::WHOLE.with(&["recover"]),
+            };
             return RunPicture::of(&self.entries, &focus, Some(catalog));
         }
         let mut picture =
             RunPicture::of_beginning(&self.entries, whole, &Focus::WHOLE.about(Emphasis::EveryStep), None);
         let movable = Vec::from_iter(self.actors.iter().filter(|actor| actor.can_step));
-        if let [only] = movable[..] {
+        // The journal records a pause only when it ends.
+        if let Some(paused) = self.actors.iter().find(|actor| actor.is_paused) {
+            picture.announce(&paused.name, words::PAUSED.to_owned());
+        } else if let [only] = movable[..] {
             picture.announce(&only.name, words::NEXT.to_owned());
         }
         picture
@@ -180,6 +189,7 @@ impl Board {
                 next,
                 step: own.and_then(|made| made.step.clone()),
                 can_step: column == upcoming.column,
+                is_paused: false,
                 point: None,
             }
         };
@@ -222,7 +232,8 @@ impl Actor {
             _ => None,
         };
         let point = step.as_ref().and_then(|step| format!("{actor}/{step}").parse().ok());
-        Self { name: actor.clone(), next, step, can_step: stand.may_be_chosen(), point }
+        let is_paused = matches!(stand, ActorState::Asleep { is_silent: true, .. });
+        Self { name: actor.clone(), next, step, can_step: stand.may_be_chosen(), is_paused, point }
     }
 }
 
@@ -234,7 +245,8 @@ fn moves(replay: Replay, entries: &[Entry], actors: &[String], broken: Option<&J
     let has_ended = replay.verdict.with_untracked(Option::is_some);
     let as_move = |(index, entry): (usize, &Entry)| {
         let kind = match entry.event {
-            Event::OperationBegan { .. } | Event::Thought { .. } | Event::Departed { .. } => return None,
+            Event::OperationBegan { .. } if entry.step.is_none() => return None,
+            Event::Thought { .. } | Event::Departed { .. } => return None,
             Event::NothingThere if has_ended && !cited.contains(&entry.seq) => return None,
             Event::Blocked { .. } | Event::Queued { .. } => MoveKind::Waits,
             Event::LeaseRefused { .. } => MoveKind::LeaseRefused,

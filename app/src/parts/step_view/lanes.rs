@@ -7,7 +7,7 @@ use crate::platform::reactive::Each;
 use crate::words::{playground as playground_words, step_view as words};
 
 /// The id of the last line, if the trace marks its latest step.
-pub(crate) const LATEST: &str = "step-latest";
+const LATEST: &str = "step-latest";
 /// The style sheet has this many colours for sessions.
 const COLOURS: usize = 4;
 

@@ -95,7 +95,10 @@ fn reason(refusal: Refusal) -> &'static str {
 }
 
 fn unchanged(run: &Run<'_>, entry: &Entry, row: &RowRef) -> Label {
+    let has_charged =
+        || run.before(entry).find(|last| last.step.is_some()).is_some_and(|last| step_name(last) == "charge");
     match row.table.as_str() {
+        INBOX if has_charged() => Label::new("finds ID", "too late"),
         INBOX => Label::new("knows ID:", "skips"),
         REQUESTS => Label::new("knows", "the key"),
         VIEW => Label::new("skips", run.message_in_hand(entry)),
