@@ -100,7 +100,7 @@ fn explanation(
     });
     let shortcut = Button::new("why-to-repair", FIND_AND_REPAIR)
         .class("link-button")
-        .on_press(|| browser::move_keyboard_focus(REPAIR_ID));
+        .on_press(|| browser::focus(REPAIR_ID));
     let fixes = protections.into_iter().map(|protection| fix(shop, protection));
     let alternative = (kind == AnomalyKind::DoubleShipments)
         .then(|| view! { <p class="quiet">{words::INBOX_ALTERNATIVE}</p> });

@@ -14,7 +14,8 @@ texts! {
     RUN_REPAIR = "Repair this shop";
     RUNNING = "Running\u{2026}";
     PLAY_FIRST = "Play the scene first.";
-    NO_ROWS = "0 rows: no such damage.";
+    NO_ROWS = "0 rows";
+    REMAINING = "Red rows still lack their effect. For a cancelled order, repair the stranded unit instead.";
     BEFORE = "before";
     AS_PICTURED = "before, as in the picture";
     AFTER = "after";
@@ -108,7 +109,7 @@ pub fn row_count(rows: usize, shown: usize, is_truncated: bool) -> String {
 pub fn changes(result: &ActionResult) -> Option<String> {
     let Action::Repair { anomaly } = result.trigger else { return None };
     Some(match (anomaly, result.repair.as_ref()?.changed) {
-        (_, 0) => "Nothing to repair".to_owned(),
+        (_, 0) => "Nothing changed".to_owned(),
         (AnomalyKind::LostUpdates, count) => many(count, "product recounted", "products recounted"),
         (AnomalyKind::StaleViews, count) => many(count, "view rebuilt", "views rebuilt"),
         (AnomalyKind::LostEvents, count) => many(count, "event sent again", "events sent again"),

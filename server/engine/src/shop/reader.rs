@@ -88,7 +88,7 @@ impl Reader {
         self.wait_for(order, version).await?.map(Some).ok_or_else(|| {
             SystemError::Unavailable(format!(
                 "The view of order {order} did not reach version {version} within {READ_WAIT_MS_MAX} ms. \
-                 Try again, or read the table orders."
+                 Try again if the order has that version, or read the table orders."
             ))
         })
     }

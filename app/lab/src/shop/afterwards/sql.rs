@@ -10,7 +10,8 @@ pub struct Query {
     pub columns: &'static [&'static str],
 }
 
-/// The SQL of a repair. `:keys` stands for a list of keys from the check, and `:COLUMN` for a value of one of its rows.
+/// The SQL of a repair. `:keys` stands for a list of keys from the check, and `:COLUMN` or, as in psql,
+/// `:'COLUMN'` for a value of one of its rows.
 #[derive(Debug)]
 #[non_exhaustive]
 pub struct RepairSql {
@@ -109,7 +110,7 @@ group by order_id having count(*) > 1",
 const LOCK_STOCK: &str = "\
 -- lock first, so that the next read is fresh
 update stock set version = version + 1
-where product = :product";
+where product = :'product'";
 
 pub const RECOUNT: RepairSql = RepairSql {
     statements: &[
@@ -117,10 +118,10 @@ pub const RECOUNT: RepairSql = RepairSql {
         "\
 update stock set amount = supplied + returned
   - (select count(*) from orders
-    where product = :product)
+    where product = :'product')
   - coalesce((select pruned from pruned_orders
-    where product = :product), 0)
-where product = :product returning amount",
+    where product = :'product'), 0)
+where product = :'product' returning amount",
     ],
     effect: Query {
         sql: "select product, amount from stock where product in (:keys)",
@@ -134,6 +135,7 @@ insert into order_view
   (order_id, status, version)
 select id, status, version from orders
 where id in (:keys)
+and id not in (select order_id from buffer)
 on conflict (order_id) do update
 set status = excluded.status,
   version = excluded.version
@@ -181,28 +183,46 @@ returning key, revision"],
     },
 };
 
+/// Selects the order while its unit is stranded. Each write has this guard, so a copy is safe with any id.
+macro_rules! if_stranded {
+    ($before:literal, $after:literal) => {
+        concat!(
+            $before,
+            "
+  from orders o
+  where id = :order_id and status = 'cancelled'
+  and id not in (select order_id from buffer)
+  and not exists (select 1 from compensations
+    where order_id = o.id)",
+            $after
+        )
+    };
+}
+
 pub const RETURN_UNIT: RepairSql = RepairSql {
     statements: &[
-        "\
+        if_stranded!(
+            "\
 -- a later delivery will find this id
 insert into inbox (id, handled_by, handled_us)
-values ('order-' || :order_id || '.2', 'repair', 0)
-on conflict (id) do nothing",
+  select 'order-' || id || '.2', 'repair', 0",
+            "\non conflict (id) do nothing"
+        ),
         LOCK_STOCK,
-        "\
+        if_stranded!(
+            "\
 update stock set amount = amount + 1,
   returned = returned + 1
-where product = :product
-and not exists (select 1 from compensations
-  where order_id = :order_id)",
-        "\
+where product = (select product",
+            ")"
+        ),
+        if_stranded!(
+            "\
 insert into compensations
   (order_id, product, event)
-select id, product, 'order-' || id || '.2'
-from orders where id = :order_id
-and not exists (select 1 from compensations
-  where order_id = :order_id)
-returning order_id",
+  select id, product, 'order-' || id || '.2'",
+            "\nreturning order_id"
+        ),
     ],
     effect: Query {
         sql: "select id as order_id, (select count(*) from compensations where order_id = o.id) as returned \

@@ -125,7 +125,12 @@ fn outcome(shop: Shop, result: ActionResult) -> Option<AnyView> {
     }
     let (changes, repair) = (words::changes(&result)?, result.repair?);
     let (before, after) = (&repair.before, &repair.after);
-    let tables = (repair.changed > 0).then(|| {
+    let remaining = after
+        .rows
+        .iter()
+        .any(|row| before.rows.contains(row))
+        .then(|| note("after-warning", words::REMAINING));
+    let tables = (!before.rows.is_empty()).then(|| {
         let caption = if shop.is_for_scenes { words::AS_PICTURED } else { words::BEFORE };
         let old = table(caption.to_owned(), &before.columns, &before.rows, |_| true);
         let new =
@@ -135,7 +140,7 @@ fn outcome(shop: Shop, result: ActionResult) -> Option<AnyView> {
     let skipped = (repair.skipped > 0).then(|| note("quiet", &words::skipped(repair.skipped)));
     let warning =
         (repair.will_return && repair.changed > 0).then(|| note("after-warning", words::WILL_RETURN));
-    Some(view! { {note("after-good", &changes)}{tables}{skipped}{warning} }.into_any())
+    Some(view! { {note("after-good", &changes)}{tables}{remaining}{skipped}{warning} }.into_any())
 }
 
 fn note(class: &'static str, sentence: &str) -> AnyView {

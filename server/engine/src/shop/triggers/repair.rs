@@ -141,7 +141,9 @@ fn fill(template: &str, key: &str, rows: &[TableRow]) -> String {
     let keys: Vec<String> = rows.iter().filter_map(|row| row.get(key)).map(Value::to_string).collect();
     let mut sql = template.replace(":keys", &keys.join(", "));
     for (column, value) in rows.first().into_iter().flatten() {
-        sql = sql.replace(&format!(":{column}"), &value.to_string());
+        for name in [format!(":{column}"), format!(":'{column}'")] {
+            sql = sql.replace(&name, &value.to_string());
+        }
     }
     sql
 }
