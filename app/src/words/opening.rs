@@ -1,4 +1,4 @@
-//! Holds the texts of the scene with which each lesson opens, and of the lesson's comparison.
+//! Holds the texts of the scene with which each lesson opens.
 
 pub const SCENE: &str = "The lesson's scene";
 pub const SWITCH: &str = "Setting";
@@ -11,10 +11,6 @@ pub const RECORDING: &str = "Recording the scene\u{2026}";
 pub const NOT_RECORDED: &str = "The scene could not be recorded.";
 pub const TRY_AGAIN: &str = "Try again";
 pub const PLAYING: &str = "The run plays, step by step.";
-pub const COMPARED_CAVEAT: &str = "SQLite has no row locks, so its lock stops all products. PostgreSQL locks one row, and the gap is \
-    smaller there. Compare locks in the dashboard measures either database.";
-pub const COMPARED_STORE: &str = "SQLite";
-pub const COMPARED_LOCKS: &str = "a lease table";
 
 /// The sentence above a timeline that has not been played.
 pub fn unplayed(button: &str) -> String {

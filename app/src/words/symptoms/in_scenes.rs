@@ -32,7 +32,9 @@ pub(super) const SYMPTOMS: &[(&str, SqlSymptom)] = &[
             title: "An order that was just placed is not in the list",
             also: &[
                 "read your own writes",
-                "404 not found right after create",
+                "stale read",
+            "user does not see their own change",
+            "404 not found right after create",
                 "GET after POST returns old data",
                 "saved change shows up in the UI only seconds later",
                 "CQRS read model or projection is not updated yet after the command",
