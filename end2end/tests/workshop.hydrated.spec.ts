@@ -13,7 +13,7 @@ const LAPTOP = { width: 1440, height: 900 };
 /** A busy machine slows a grade. */
 const GRADED_MS_MAX = 120_000;
 /** The right answers to the workshop's questions, in order. */
-const ANSWERS = ['Two', 'It matches no row', '2000 cents', 'Nothing', 'Nothing', 'Twice'];
+const ANSWERS = ['Two', 'It matches no row', '2000 cents', 'It is skipped, and never charged', 'Nothing', 'Twice'];
 /** The elements that give an answer away. */
 const RESULTS = '.came-out, .has-verdict, .scene-lesson, .timeline-chip[data-cause], [data-testid=timeline-anomaly], [data-testid=challenge-outcome]';
 
@@ -135,7 +135,7 @@ async function vote(room: Room, right: string): Promise<void> {
     await answers.filter(index === 0 ? { hasNotText: text } : { hasText: text }).first().click();
   });
   await expect(desk.getByTestId('room-count')).toHaveText(`${guests.length} of ${guests.length} voted`);
-  await expect(guests[0]!.locator('[aria-pressed=true]')).toHaveCount(1);
+  await expect(guests[0]!.locator('[aria-pressed=true]')).toBeInViewport();
   await guests[0]!.reload();
   await expect(guests[0]!.locator('[aria-pressed=true]')).toHaveCount(1);
   await projector.keyboard.press('r');
