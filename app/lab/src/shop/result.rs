@@ -127,7 +127,7 @@ pub struct ActionResult {
     pub switched: Vec<Protection>,
     /// The ids of its orders, oldest first: at most 2,000. Refused orders have no row and are not listed.
     pub orders: Vec<u64>,
-    /// True if it struck more orders than are followed, or if a replay has left orders out.
+    /// True if it struck more orders than are followed, or if a replay has reached its limit.
     pub truncated: bool,
     /// The audit's totals among those orders. Lost updates and oversold units are counted for a burst, a hot key, a
     /// paused holder and a sale: as the rise on their product.

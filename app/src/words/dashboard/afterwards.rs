@@ -19,7 +19,7 @@ texts! {
     BEFORE = "before";
     AS_PICTURED = "before, as in the picture";
     AFTER = "after";
-    WILL_RETURN = "The cause is still switched on, so the damage will return.";
+    WILL_RETURN = "The cause is not fixed, so the damage will return.";
     NO_REPAIR = "No statement repairs this";
 }
 
@@ -41,7 +41,7 @@ pub const fn question(kind: AnomalyKind) -> &'static str {
 pub const fn caveats(kind: AnomalyKind) -> [&'static str; 2] {
     match kind {
         AnomalyKind::LostUpdates => [
-            "Orders in progress do not match: each commits with its stock. pruned_orders counts the old orders that were deleted.",
+            "Orders in progress never appear here: each commits with its stock. pruned_orders counts the old orders that were deleted.",
             "Alert on any row. A lost update raises no error.",
         ],
         AnomalyKind::Oversold => ["A later restock hides an oversale.", "Alert on any row."],

@@ -163,7 +163,7 @@ pub(crate) const fn anomaly_cause(kind: AnomalyKind) -> &'static str {
             "The transaction committed, but its event never reached the broker. Nothing recorded that it still had to be sent."
         }
         AnomalyKind::DoubleShipments => {
-            "The same event was delivered more than once, and each delivery created a shipment."
+            "The same event was delivered more than once, and each delivery created a shipment. An inbox knows only the events that were handled while it was on."
         }
         AnomalyKind::StaleViews => {
             "An older event was handled after a newer one, and overwrote it in the view."

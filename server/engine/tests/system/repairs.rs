@@ -215,6 +215,31 @@ async fn an_event_that_comes_after_a_repair_has_no_second_effect() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+async fn the_totals_follow_repairs_in_any_order_and_a_harmful_replay() {
+    let server = Server::start(Limits::default()).await;
+    let shop = server.shop(json!({ "protections": { "dedup": "none" } })).await;
+    let order_id = shop.outcome(Action::Reorder {}).await.orders.first().copied();
+    shop.protect(Protections::OFF).await;
+    for action in [CUT, DECLINE] {
+        shop.outcome(action).await;
+    }
+    shop.idle().await;
+    shop.outcome(RESTORE).await;
+    shop.protect(Protections::ON).await;
+    for kind in [StrandedUnits, StaleViews, LostEvents] {
+        shop.repair(kind).await;
+    }
+    let status = shop.idle().await;
+    assert_eq!((status.sample.anomalies.total(), status.repaired.lost_events), (0, 5));
+
+    // The inbox was off when this order shipped.
+    shop.outcome(Action::Replay { into: ReplayTarget::Consumers, order_id }).await;
+    let audit = shop.audit_summary();
+    assert_eq!((audit.earlier.total(), audit.new.double_shipments, audit.findings[0].is_new), (0, 1, true));
+    shop.stop().await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
 async fn pruned_orders_are_recounted_but_not_replayed() {
     let server = Server::start(Limits { orders_kept: 4, ..Limits::default() }).await;
     let shop = server.shop(json!({ "protections": { "stock": "none", "publishing": "after-commit" } })).await;

@@ -110,9 +110,9 @@ pub fn repair(shop: Shop, kind: AnomalyKind, is_due: bool) -> AnyView {
     view! {
         <div class="after-panel" data-testid="repair" data-kind=kind.name()>
             <p><b>{title}</b></p>
-            <pre tabindex="0" role="group" aria-label=title data-testid="repair-sql">{statements}</pre>
-            <div class="after-run live-only">{run}<div class="after-answer" aria-live="polite" data-testid="repair-rows">{answer}</div></div>
             <p class="quiet">{safety}</p>
+            <div class="after-run live-only">{run}<div class="after-answer" aria-live="polite" data-testid="repair-rows">{answer}</div></div>
+            <pre data-testid="repair-sql">{statements}</pre>
         </div>
     }
     .into_any()

@@ -63,9 +63,8 @@ pub fn after_late_event(action: &Action) -> Option<Script> {
 
 /// One sentence covers all three events. The usual ones would praise the inbox for dropping them.
 fn tell(cue: &Cue<'_>) -> Option<Caption> {
-    cue.after
-        .replay_seq
-        .map(|_| Tone::Plain.says("Replay", "The order's three events are replayed from the outbox."))
+    let caption = Tone::Plain.says("Replay", "The order's three events are replayed from the outbox.");
+    cue.after.replay_seq.map(|_| Caption { is_running: true, ..caption })
 }
 
 fn ending(scene: &Scene, picture: &Picture) -> Option<Caption> {

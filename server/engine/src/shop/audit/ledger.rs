@@ -19,6 +19,8 @@ pub struct Ledger {
     pub repaired: Anomalies,
     /// The orders that a repair or a replay has reopened, until they are audited again.
     in_repair: BTreeSet<u64>,
+    /// The earlier order for which a replay has last repeated an effect. That damage is from after the fix.
+    damaged_anew: Option<u64>,
     /// Newest first.
     findings: VecDeque<(Finding, Subject)>,
 }
@@ -40,7 +42,8 @@ impl Ledger {
         if self.is_new(order) { &mut self.new } else { &mut self.earlier }
     }
 
-    pub fn list_for_order(&mut self, finding: Finding, order: u64) {
+    pub fn list_for_order(&mut self, mut finding: Finding, order: u64) {
+        finding.is_new |= self.damaged_anew == Some(order);
         self.list(finding, Subject::Order(order));
     }
 
@@ -62,13 +65,20 @@ impl Ledger {
         self.in_repair.extend(orders);
     }
 
-    /// Counts the damage that a reopened order no longer has, and takes it off the list.
+    /// Counts the damage that a reopened order no longer has, and takes it off the list. A repeated effect is new.
     pub fn count_repaired(&mut self, order: u64, before: OrderFindings, now: OrderFindings) {
+        self.damaged_anew = None;
         if !self.in_repair.remove(&order) {
             return;
         }
         for ((kind, old), (_, new)) in before.counts().into_iter().zip(now.counts()) {
             *self.repaired.of_mut(kind) += old.saturating_sub(new);
+            let is_effect = matches!(kind, AnomalyKind::DoubleShipments | AnomalyKind::DoubleCompensations);
+            if is_effect && new > old && !self.is_new(order) {
+                *self.earlier.of_mut(kind) = self.earlier.of(kind).saturating_sub(new - old);
+                *self.new.of_mut(kind) += new - old;
+                self.damaged_anew = Some(order);
+            }
             if new == 0 {
                 self.findings
                     .retain(|(finding, subject)| finding.kind != kind || *subject != Subject::Order(order));

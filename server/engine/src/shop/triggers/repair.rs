@@ -75,6 +75,7 @@ impl Repairer {
             if kind == AnomalyKind::LostEvents {
                 self.follow_events(&changed);
             }
+            self.close_lost_events(batch).await?;
             repair.changed += changed.len() as u64;
             if repair.statements.is_empty() {
                 repair.statements = statements;
@@ -108,6 +109,24 @@ impl Repairer {
             SystemError::Busy(format!("The orders for {name} have not ended; repair again when they have."))
         })?;
         self.audit.count_repair(name, self.commit(statements)).await
+    }
+
+    /// Stops counting the lost events of orders whose view and effect are right now, whichever repairs made them so.
+    async fn close_lost_events(&self, batch: &[TableRow]) -> Result<(), SystemError> {
+        const COMPLETE: &str = "select o.id, o.version from orders o \
+            join order_view v on v.order_id = o.id and v.version = o.version where o.id in (:keys) \
+            and (exists (select 1 from shipments where order_id = o.id) \
+            or exists (select 1 from compensations where order_id = o.id))";
+        if orders_of(batch).is_empty() {
+            return Ok(());
+        }
+        for order in
+            self.inspector.run(query(fill(COMPLETE, "order_id", batch), [])).await.map_err(unavailable)?
+        {
+            (1..=count(&order, "version"))
+                .for_each(|version| self.progress.reached(count(&order, "id"), version));
+        }
+        Ok(())
     }
 
     /// Tells the audit and the relay about new rows of the outbox.

@@ -30,11 +30,12 @@ pub async fn strike(action: Action, turn: Turn, replayer: Replayer) -> Result<St
             "The events of order {order} were never stored, because the outbox was off. Repair stale_views instead."
         )));
     }
+    let is_truncated = orders.len() > REPLAY_ORDERS_MAX;
     orders.truncate(REPLAY_ORDERS_MAX);
     let strike = Strike::new(format!("Replay into the {}", into.name()), move |press| async move {
         let _held = (reopened, alone);
         replayer.results.add(press.number, orders.clone());
-        replayer.results.report(press.number, |result| result.truncated = orders.len() < wanted.len());
+        replayer.results.report(press.number, |result| result.truncated = is_truncated);
         for order in orders {
             match into {
                 ReplayTarget::View => replayer.project(order).await?,
@@ -88,14 +89,14 @@ impl Replayer {
         }
     }
 
-    /// The first of these orders that have rows in the outbox: enough for a whole replay, if there are that many.
+    /// The first of these orders that have rows in the outbox: more than one replay takes, if there are that many.
     async fn with_events(&self, orders: &[u64]) -> Result<Vec<u64>, SystemError> {
         let mut found = Vec::new();
         for orders in orders.chunks(REPLAY_ORDERS_MAX) {
             let select = format!("select distinct key from outbox where id in ({})", event_ids(orders));
             let rows = self.inspector.run(query(select, [])).await.map_err(unavailable)?;
             found.extend(rows.iter().filter_map(|row| order_of(row.text("key"))));
-            if found.len() >= REPLAY_ORDERS_MAX {
+            if found.len() > REPLAY_ORDERS_MAX {
                 break;
             }
         }
