@@ -181,8 +181,13 @@ async function loseAnUpdate(phone: Page): Promise<void> {
 }
 
 async function stepRace(projector: Page): Promise<void> {
-  for (const buyer of [1, 2, 1, 2]) await projector.getByTestId(`race-step-${buyer}`).click();
-  await expect(projector.getByTestId('stage-verdict')).toContainText(/lost/i);
+  for (const buyer of [1, 2, 1, 2]) {
+    await expect(projector.getByTestId(`race-buyer-${buyer}`)).toHaveAttribute('data-state', 'ready');
+    const stepped = projector.waitForResponse(/\/actions$/);
+    await projector.getByTestId(`race-step-${buyer}`).click();
+    await stepped;
+  }
+  await expect(projector.getByTestId('race-verdict')).toContainText('An update was lost');
 }
 
 async function playScene(projector: Page): Promise<void> {

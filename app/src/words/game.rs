@@ -136,12 +136,17 @@ pub fn ending(
     let sentence = outcome(challenge, result, found(&challenge.invariant), title);
     match result {
         ChallengeResult::Solved => {
-            let flawed = |premises| {
-                format!(
-                    "Solved: every invariant held here. But this choice breaks in another case: {premises}."
-                )
-            };
-            challenge.caveat(spec, catalog).map_or(sentence, flawed)
+            let is_mistake =
+                catalog.strategy(&spec.scenario, &spec.strategy).is_some_and(|card| card.mistake);
+            match challenge.caveat(spec, catalog) {
+                Some(case) if is_mistake => {
+                    format!("Solved, but this strategy is flawed. It breaks in another case: {case}.")
+                }
+                Some(case) => {
+                    format!("Solved. Every invariant held. A case that this choice does not cover: {case}.")
+                }
+                None => sentence,
+            }
         }
         ChallengeResult::Broke(name) => {
             format!("Not yet. \u{201c}{}\u{201d} is broken: {}.", title(name), found(name))

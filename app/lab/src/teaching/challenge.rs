@@ -191,18 +191,17 @@ impl Challenge {
         )
     }
 
-    /// Another fault by which the solving strategy is known to break. One with these settings comes first.
+    /// Another case in which the solving strategy is known to break. One with these settings comes first.
     pub fn caveat(&self, spec: &Spec, catalog: &Catalog) -> Option<String> {
         let examples = if self.goal == Goal::Keep { Counterexample::all(spec, catalog) } else { Vec::new() };
         let by_choice = |example: &&Counterexample| {
             !example.guarantee.knobs.is_empty() && !example.is_known_here(spec, &examples)
         };
-        let by_fault = |example: &&Counterexample| example.needs_other_faults && !example.needs_outsider;
         let found = examples
             .iter()
             .find(|example| example.has_same_settings)
             .or_else(|| examples.iter().find(by_choice))
-            .or_else(|| examples.iter().find(by_fault));
+            .or_else(|| examples.iter().find(|example| !example.needs_outsider));
         found.map(|example| example.premises(spec, &examples, catalog))
     }
 }
