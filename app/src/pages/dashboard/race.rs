@@ -21,11 +21,16 @@ use crate::words::dashboard::{flow, race as words, scenes};
 
 const FIRST_BUTTON: &str = "race-step-1";
 
+/// A scene's title, and the call that opens it.
+type NextScene = (&'static str, Callback<()>);
+
 /// The page around a race.
 pub struct Host {
     /// The protection with which a broken order is repeated.
     pub fix: Signal<Stock>,
     pub leave: Callback<()>,
+    /// The scene that follows a race with a working protection.
+    pub next: Option<NextScene>,
     /// The links below the code.
     pub links: AnyView,
 }
@@ -49,11 +54,11 @@ pub fn on_dashboard(control: RaceControl) -> AnyView {
         control.hide();
         browser::move_keyboard_focus("hold-writes");
     });
-    stage(control, Host { fix, leave, links: ().into_any() })
+    stage(control, Host { fix, leave, next: None, links: ().into_any() })
 }
 
 /// Renders the race.
-pub fn stage(control: RaceControl, Host { fix, leave, links }: Host) -> AnyView {
+pub fn stage(control: RaceControl, Host { fix, leave, next, links }: Host) -> AnyView {
     let buyer = move |number: u64| {
         let label = text(move || control.read(|race| words::button(race, number)));
         let button = Button::changing(&format!("race-step-{number}"), label).with_id().primary();
@@ -77,7 +82,7 @@ pub fn stage(control: RaceControl, Host { fix, leave, links }: Host) -> AnyView 
             data-testid="race"
             data-steps=text(move || control.read(|race| race.steps.len()).to_string())
         >
-            {head(control, fix)}
+            {head(control, fix, next)}
             <div class="scene-picture">
                 {race_picture(control.race)}
                 <div class="race-buyers">{buyer(1)}{buyer(2)}</div>
@@ -99,7 +104,7 @@ pub fn is_broken(race: &Race) -> bool {
     race.interruption.is_none() && race.lost_updates > Some(0)
 }
 
-fn head(control: RaceControl, fix: Signal<Stock>) -> AnyView {
+fn head(control: RaceControl, fix: Signal<Stock>, next: Option<NextScene>) -> AnyView {
     let tone = |race: &Race| match race.lost_updates {
         _ if is_broken(race) => "bad",
         Some(0) if race.interruption.is_none() && !words::can_break(race) => "good",
@@ -117,7 +122,7 @@ fn head(control: RaceControl, fix: Signal<Stock>) -> AnyView {
                 " "
                 <span class="shop-caption" data-testid="race-caption">{text(move || control.read(words::caption))}</span>
             </p>
-            {piece(move || control.race.get().filter(|race| !race.is_running()).map(|race| next_button(control, &race, fix.get())))}
+            {piece(move || control.race.get().filter(|race| !race.is_running()).map(|race| next_button(control, &race, fix.get(), next)))}
             <ol class="race-steps" aria-label=words::STEPS>{steps}</ol>
         </div>
     }
@@ -125,11 +130,16 @@ fn head(control: RaceControl, fix: Signal<Stock>) -> AnyView {
 }
 
 /// Renders the one button that leads on from a race that has ended.
-fn next_button(control: RaceControl, race: &Race, fix: Stock) -> AnyView {
+fn next_button(control: RaceControl, race: &Race, fix: Stock, next: Option<NextScene>) -> AnyView {
     let has_passed_unfenced = race.stock == Stock::UnfencedLock && race.interruption.is_none();
     if let Some(fencing) = SceneSpec::named("fencing").filter(|_| has_passed_unfenced) {
         let address = scene_address(fencing, control.shop.setup.get_untracked().engine_pairs());
         return view! { <a class="button primary" href=address rel="external" data-testid="race-next">{words::SEE_FENCING}</a> }.into_any();
+    }
+    let has_worked = race.interruption.is_none() && !words::can_break(race) && words::have_met(race);
+    if let Some((title, open)) = next.filter(|_| has_worked) {
+        let button = Button::changing("race-next", text(move || scenes::next(title))).primary();
+        return button.enabled(control.shop.control_flag()).on_press(move || open.run(()));
     }
     let is_broken = is_broken(race);
     let label =

@@ -11,12 +11,12 @@ texts! {
     HOLD_HELP = "Two buyers order one product, and you choose who takes the next step.";
     OFFER = "Race it yourself";
     TITLE = "Race by hand";
-    ABOUT = "Two customers buy the same product. You choose who goes next.";
+    ABOUT = "Two customers buy the same product. You choose who goes next, by button or with the keys 1 and 2.";
     STEPS = "Steps so far";
     AGAIN = "Start again";
     FINISH = "Let both finish";
     CLOSE = "Leave the race";
-    ANOTHER_ORDER = "Try another order";
+    ANOTHER_ORDER = "Race again";
     SEE_FENCING = "See a lock that expires";
     NO_ROW = "conflict: 0\u{a0}rows";
     CODE_BEFORE = "Each step shows its statements here.";
@@ -30,6 +30,11 @@ pub fn commits(race: &Race) -> Vec<StockRow> {
 
 fn has_event(race: &Race, buyer: u64, kind: StepKind) -> bool {
     race.events.iter().any(|event| event.buyer == buyer && event.step.kind == kind)
+}
+
+/// Whether the protection has made a buyer wait or retry.
+pub fn have_met(race: &Race) -> bool {
+    race.events.iter().any(|event| matches!(event.step.kind, StepKind::Waited | StepKind::Conflict))
 }
 
 /// Whether some order of the steps loses an update.
@@ -90,7 +95,7 @@ pub fn step(RaceEvent { buyer, step, .. }: &RaceEvent) -> String {
 
 /// The label of the button that repeats a broken order.
 pub fn repeat_with(stock: Stock) -> String {
-    format!("Same order with the fix: {}", stock_name(stock).to_lowercase())
+    format!("Same steps with the fix: {}", stock_name(stock).to_lowercase())
 }
 
 /// The audit's verdict, or the reason why the race has none.
@@ -109,8 +114,6 @@ pub fn verdict(race: &Race) -> Option<String> {
 
 /// The sentence about the latest step, or under the verdict.
 pub fn caption(race: &Race) -> String {
-    let have_met =
-        race.events.iter().any(|event| matches!(event.step.kind, StepKind::Waited | StepKind::Conflict));
     let sentence = match race.stock {
         _ if race.interruption.is_some() => "Both buyers were left to finish on their own.",
         _ if race.lost_updates != Some(0) => return latest_step(race),
@@ -122,7 +125,7 @@ pub fn caption(race: &Race) -> String {
         }
         Stock::AtomicUpdate => "One statement reads and writes, so no step can come between.",
         Stock::Mutex => "Both buyers share one mutex, but only while there is one server.",
-        _ if !have_met => {
+        _ if !have_met(race) => {
             "The buyers never met. Let both begin before either writes, to see the protection work."
         }
         Stock::Optimistic => {
@@ -174,7 +177,7 @@ pub const fn note(race: &Race) -> &'static str {
         Stock::RowLock if race.pauses_traffic => {
             "SQLite locks the whole database, so background orders pause. PostgreSQL locks only the row."
         }
-        Stock::SingleWriter => "Other products share this writer, so background orders pause.",
+        Stock::SingleWriter => "Other products share this writer, so background orders avoid them.",
         Stock::RowLock | Stock::DistributedLock | Stock::UnfencedLock => {
             "Take your time: no lease or lock wait runs out in this race."
         }

@@ -17,6 +17,7 @@ use uuid::Uuid;
 use self::placement::{Overlap, Placement};
 use super::products::REGULAR;
 use super::protections::{StockLocks, replica_of};
+use super::race::Races;
 use super::schema::{
     CANCELLED, LAST_VERSION, STATUSES, event_id, locking, order_name, row, status, stored, text,
 };
@@ -82,6 +83,7 @@ pub(super) struct OrderService {
     progress: Arc<Progress>,
     health: Arc<Health>,
     breakpoints: Arc<Breakpoints>,
+    races: Arc<Races>,
     journal: Arc<Journal>,
     results: Arc<Results>,
     tasks: Tasks,
@@ -103,6 +105,7 @@ impl OrderService {
             progress,
             health,
             breakpoints,
+            races,
             journal,
             results,
             tasks,
@@ -123,6 +126,7 @@ impl OrderService {
             progress,
             health,
             breakpoints,
+            races,
             journal,
             results,
             tasks,
@@ -144,7 +148,9 @@ impl OrderService {
     /// A regular product for an order that names none.
     async fn pick_product(&self) -> Result<Arc<Product>, SystemError> {
         let draw = self.dice.below(&["product", &self.next_number().to_string()], REGULAR.len() as u64);
-        self.inventory.regular_product(REGULAR[usize::try_from(draw).unwrap_or(0)]).await
+        let (before, from_draw) = REGULAR.split_at(usize::try_from(draw).unwrap_or(0));
+        let free = from_draw.iter().chain(before).find(|name| !self.races.reserves(name));
+        self.inventory.regular_product(free.unwrap_or(&from_draw[0])).await
     }
 
     /// A request with a key of its own, for one product or for any regular one.

@@ -7,7 +7,7 @@ mod upkeep;
 use std::sync::Mutex;
 use std::time::Duration;
 
-use lab::shop::{BuyerStep, Race, Stock};
+use lab::shop::{BuyerStep, Race, Stock, writer_of};
 use tokio::sync::{mpsc, oneshot, watch};
 use tokio::time::timeout;
 
@@ -52,7 +52,7 @@ impl Races {
     /// Refuses work that would wait for as long as a buyer locks all of SQLite.
     pub fn check_unlocked(&self) -> Result<(), SystemError> {
         let report = self.report.borrow();
-        let locking = report.iter().filter(|race| race.pauses_traffic && race.stock == Stock::RowLock);
+        let locking = report.iter().filter(|race| race.pauses_traffic);
         match locking.flat_map(|race| &race.buyers).find(|buyer| buyer.next == Some(BuyerStep::Write)) {
             Some(holder) => Err(SystemError::NotNow(format!(
                 "Buyer {} holds SQLite's lock on the whole database; step or release it first.",
@@ -62,12 +62,20 @@ impl Races {
         }
     }
 
-    /// Refuses an order that would wait for a buyer, or change the row that the race is about.
+    /// Whether an order for this product would change the row of the race, or queue behind its buyers.
+    pub fn reserves(&self, product: &str) -> bool {
+        self.report.borrow().iter().filter(|race| race.is_running()).any(|race| {
+            let shares_writer =
+                race.stock == Stock::SingleWriter && writer_of(product) == writer_of(&race.product);
+            shares_writer || race.product == product
+        })
+    }
+
+    /// Refuses an order that would disturb the race, or wait for it.
     pub fn check_order(&self, product: Option<&str>) -> Result<(), SystemError> {
-        let is_contested = |race: &Race| race.is_running() && Some(race.product.as_str()) == product;
-        if self.report.borrow().as_ref().is_some_and(is_contested) {
+        if product.is_some_and(|product| self.reserves(product)) {
             return Err(SystemError::NotNow(
-                "Two buyers of this product are held; step or release them first.".into(),
+                "Two held buyers use this product or its writer; step or release them first.".into(),
             ));
         }
         self.check_unlocked()

@@ -5,7 +5,9 @@ use std::time::Duration;
 use engine::shop::{Limits, SystemError};
 use futures::future::join_all;
 use lab::event::Value;
-use lab::shop::{Action, BuyerState, FrameDetails, LEASES, Race, RowFilter, StepKind, Stock};
+use lab::shop::{
+    Action, BuyerState, FrameDetails, LEASES, OrderRequest, Race, RowFilter, StepKind, Stock, writer_of,
+};
 use serde_json::{Value as Json, json};
 use tokio::time::sleep;
 
@@ -216,4 +218,17 @@ async fn a_lease_can_be_read_and_events_delivered_during_a_race() {
     assert_eq!(ready(&shop), [1, 2]);
     shop.trigger(json!({ "kind": "release" })).await;
     assert_eq!(shop.audited().await.sample.anomalies.double_compensations, 1);
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn other_orders_avoid_the_writer_of_a_held_buyer() {
+    let server = Server::start(Limits::default()).await;
+    let shop = open(&server, &json!({}), Stock::SingleWriter, 1).await;
+    begin(&shop, &[1]).await;
+    for _ in 0..16 {
+        let placed = shop.order(OrderRequest::default(), None).await.expect("an order");
+        assert_ne!(writer_of(&placed.product), writer_of("console"));
+    }
+    let neighbour = OrderRequest { product: Some("camera".into()), customer: None };
+    assert!(matches!(shop.order(neighbour, None).await, Err(SystemError::NotNow(_))));
 }

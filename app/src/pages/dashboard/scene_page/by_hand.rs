@@ -76,9 +76,12 @@ impl ByHand {
 
     pub fn stage(self) -> AnyView {
         let leave = Callback::new(move |()| self.playback.open(self.playback.stop.get_untracked().scene));
+        let next = untrack(|| self.fixed_side().next());
+        let next =
+            next.map(|Stop { scene, .. }| (scene.title, Callback::new(move |()| self.playback.open(scene))));
         race::stage(
             self.control,
-            Host { fix: Signal::derive(move || self.fix()), leave, links: code::links(self.playback) },
+            Host { fix: Signal::derive(move || self.fix()), leave, next, links: code::links(self.playback) },
         )
     }
 

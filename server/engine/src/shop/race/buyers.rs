@@ -94,7 +94,16 @@ impl<'a> HeldBuyer<'a> {
             let mut shown = step.clone();
             (shown.kind, shown.sql) = (kind, Vec::new());
             race.events.push(RaceEvent::new(self.number, shown));
-            race.code = latest_attempt(race, self.number, &self.trace);
+            if kind != StepKind::Waited {
+                race.code = latest_attempt(race, self.number, &self.trace);
+            } else if let Some(code) = &mut race.code {
+                // A statement that waits is not in the trace yet, so the holder's code stays.
+                code.title = format!(
+                    "Buyer {}'s code; buyer {} waits its turn",
+                    Race::rival(self.number),
+                    self.number
+                );
+            }
         }
         self.reported = self.trace.steps.len();
     }

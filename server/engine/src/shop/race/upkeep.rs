@@ -49,9 +49,9 @@ impl Upkeep {
         }
     }
 
-    /// Whether orders for other products would queue behind a held buyer.
+    /// Whether all other orders would queue behind a held buyer.
     pub fn blocks_other_orders(&self, stock: Stock) -> bool {
-        stock == Stock::SingleWriter || stock == Stock::RowLock && self.engines.store == "sqlite"
+        stock == Stock::RowLock && self.engines.store == "sqlite"
     }
 
     pub fn note_step(&mut self) {

@@ -16,12 +16,6 @@ pub fn latest_attempt(race: &Race, buyer: u64, trace: &Trace) -> Option<Listing>
     for event in attempt {
         let step = trace.steps.iter().find(|step| step.seq == event.seq && step.stock == event.stock)?;
         match event.kind {
-            StepKind::Waited if attempt.len() == 1 => {
-                // A statement that waits is not in the trace yet.
-                let comment =
-                    lock_comment(race.stock, step).unwrap_or_else(|| "+> -- take the database's lock".into());
-                code.comment(step, &comment).result(format!("waits for buyer {rival}"));
-            }
             StepKind::Waited => has_waited = true,
             StepKind::Read => read(&mut code, race.stock, trace, step, has_waited)?,
             _ => write(&mut code, race.stock, step, rival)?,
