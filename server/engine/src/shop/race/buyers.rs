@@ -187,7 +187,7 @@ impl Buyers<'_> {
         }
         let [one, other] = &self.held;
         if one.has_failed(other) || other.has_failed(one) {
-            return Err("The database or the lock service failed during the race.");
+            return Err("The database or the lock service failed, or did not answer in time.");
         }
         Ok(())
     }

@@ -17,7 +17,7 @@ use crate::shop::{Feed, Health, Inspector, Journal, Switches, Wiring};
 
 /// A race that had a page ends when it has had none for this long. A reload takes less.
 const WITHOUT_PAGE_MAX: Duration = Duration::from_secs(10);
-const DATABASE_DOWN: Failure = "The database went down during the race.";
+const DATABASE_DOWN: Failure = "The database restarted, or did not answer in time.";
 
 pub struct Upkeep {
     last_step: Instant,
