@@ -123,6 +123,7 @@ test('the summary prints on one sheet, has no dead link, and passes axe', async 
   }
   const links = await lab.at('path-summary').locator('a').evaluateAll((all: HTMLAnchorElement[]) => all.map((link) => link.href));
   expect(new Set(links.filter((link) => link.includes('/recipes/'))).size).toBe(8);
+  await expect(page.locator('td:last-child:not(:has(a))')).toHaveCount(0);
   for (const link of new Set(links)) await expect(await page.request.get(link)).toBeOK();
   expect((await new AxeBuilder({ page }).analyze()).violations).toEqual([]);
 });

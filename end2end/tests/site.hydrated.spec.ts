@@ -62,7 +62,7 @@ test('two presses of Tab reach the dashboard link from home', async ({ lab, page
   await expect(lab.at('to-dashboard')).toBeFocused();
 });
 
-test('the path has every lesson and challenge once, and continues at the first open lesson', async ({ lab, page }) => {
+test('the path has every lesson and challenge once, and continues at the first open step', async ({ lab, page }) => {
   const { lessons, challenges } = await lab.api.catalog();
   await lab.open('/lessons');
   await expect(page.locator('article')).toHaveCount(lessons.length);

@@ -32,8 +32,8 @@ pub fn ending(lesson: &str, is_broken: bool) -> &'static str {
 
 // The sentences above each lesson's scene, marked up like a lesson's paragraph.
 
-pub const LOST_UPDATE: &str = "A sale reads the stock, subtracts one, and writes it back. A mutex makes orders take turns, but \
-    it lives in the memory of one server. Add a second server, a replica, and there are two mutexes.";
+pub const LOST_UPDATE: &str = "A sale reads the stock, subtracts one, and writes it back. Two sales must not overlap, \
+    so this shop has a mutex: a lock in one server's memory. Then it gets a second server, a replica.";
 
 pub const WAIT_YOUR_TURN: &str = "Take a lock in the database, which all servers share, and hold it until you commit. PostgreSQL \
     locks one row with `select .. for update`; SQLite locks the whole database.";

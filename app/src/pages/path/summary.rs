@@ -1,11 +1,14 @@
 //! Renders the path's last page on the server: each failure with its fix, its cost and its recipe, on one sheet.
 
+use lab::shop::scenes::SceneSpec;
 use leptos::prelude::*;
 
+use crate::pages::dashboard::scene_link::scene_address;
 use crate::pages::frame::set_title;
 use crate::pages::lessons;
 use crate::pages::recipes::{self, with_code};
 use crate::pages::route::SERVICES;
+use crate::pages::symptoms;
 use crate::platform::reactive::Each;
 use crate::words::path::summary::{self as words, Failure};
 
@@ -30,7 +33,7 @@ pub(crate) fn show() -> AnyView {
                 <thead><tr>{columns}</tr></thead>
                 <tbody>{words::FAILURES.iter().map(row).each()}</tbody>
             </table>
-            <p>{with_code(words::ONWARD)}</p>
+            <p>{with_code(words::ONWARD)}<a href=symptoms::anchor("data-still-wrong")>{words::REPAIR}</a></p>
         </div>
     }
     .into_any()
@@ -38,7 +41,9 @@ pub(crate) fn show() -> AnyView {
 
 fn row(&Failure { name, address, cause, fix, cost, recipe }: &Failure) -> AnyView {
     let recipe = crate::words::recipes::find(recipe)
-        .map(|recipe| view! { <a href=recipes::address(recipe.name)>{recipe.title}</a> });
+        .map(|recipe| (recipes::address(recipe.name), recipe.title))
+        .or_else(|| Some((scene_address(SceneSpec::named(recipe)?, Vec::new()), words::IN_SCENE)))
+        .map(|(address, title)| view! { <a href=address>{title}</a> });
     view! {
         <tr>
             <th scope="row"><a href=address>{name}</a><p>{cause}</p></th>

@@ -1,13 +1,16 @@
 //! Holds the texts of the path's last page.
 
 pub const TITLE: &str = "Failures and their fixes";
-pub const ABOUT: &str = "The learning path ends here, on one sheet. Print it for your next code review.";
+pub const ABOUT: &str =
+    "The learning path ends here, on one sheet. Print it (Ctrl+P or \u{2318}P) for your next code review.";
 /// Other names of the page, which search matches.
 pub const ALSO: [&str; 3] = ["summary", "cheat sheet", "checklist"];
 pub const TEST: &str = "Test your own code";
 pub const PROGRESS: &str = "Your progress";
-pub const ONWARD: &str = "A fix stops new damage, and repairs no data. To search your own service for races, lost events and \
-    duplicates, run `interleave test`.";
+pub const ONWARD: &str = "To search your own service for races, lost events and duplicates, run `interleave test`. \
+    A fix stops only new damage: ";
+pub const REPAIR: &str = "find and repair the old.";
+pub const IN_SCENE: &str = "Code in the scene";
 pub const FAILURE: &str = "Failure";
 pub const FIX: &str = "Fix";
 pub const COST: &str = "Cost";
@@ -21,7 +24,7 @@ pub struct Failure {
     pub cause: &'static str,
     pub fix: &'static str,
     pub cost: &'static str,
-    /// The name of the recipe, or empty if none fits.
+    /// The name of the recipe, or else of the scene that shows the fix's code.
     pub recipe: &'static str,
 }
 
@@ -31,7 +34,7 @@ pub const FAILURES: &[Failure] = &[
         address: "/lessons/lost-update",
         cause: "Two writers read the same value.",
         fix: "Use one conditional update, or check a version in the update and retry.",
-        cost: "Many retries on a busy row.",
+        cost: "A version check retries often on a busy row.",
         recipe: "optimistic-locking",
     },
     Failure {
@@ -80,7 +83,7 @@ pub const FAILURES: &[Failure] = &[
         cause: "A version check drops a late change.",
         fix: "Apply only the next version, and buffer early events in a table.",
         cost: "A missing event holds up its key.",
-        recipe: "",
+        recipe: "gap",
     },
     Failure {
         name: "Racing consumers",
@@ -96,7 +99,7 @@ pub const FAILURES: &[Failure] = &[
         cause: "One event always fails.",
         fix: "Limit the deliveries, and move it to a dead-letter queue.",
         cost: "A redrive comes late: check versions, or buffer later deltas.",
-        recipe: "version-check",
+        recipe: "dead-letter",
     },
     Failure {
         name: "Second delivery",
@@ -128,7 +131,7 @@ pub const FAILURES: &[Failure] = &[
         cause: "The view lags behind the write.",
         fix: "Answer from the write, read the source, or wait for the version.",
         cost: "A waiting read times out in an outage.",
-        recipe: "",
+        recipe: "read-your-write",
     },
     Failure {
         name: "Replay repeats effects",
@@ -136,6 +139,6 @@ pub const FAILURES: &[Failure] = &[
         cause: "Old events ship orders again.",
         fix: "Replay into the view alone.",
         cost: "Events must be kept, and the view needs its own handler.",
-        recipe: "",
+        recipe: "replay",
     },
 ];
