@@ -181,11 +181,10 @@ async function loseAnUpdate(phone: Page): Promise<void> {
 }
 
 async function stepRace(projector: Page): Promise<void> {
-  for (const buyer of [1, 2, 1, 2]) {
+  for (const [taken, buyer] of [1, 2, 1, 2].entries()) {
     await expect(projector.getByTestId(`race-buyer-${buyer}`)).toHaveAttribute('data-state', 'ready');
-    const stepped = projector.waitForResponse(/\/actions$/);
     await projector.getByTestId(`race-step-${buyer}`).click();
-    await stepped;
+    await expect(projector.getByTestId('race')).toHaveAttribute('data-steps', String(taken + 1));
   }
   await expect(projector.getByTestId('race-verdict')).toContainText('An update was lost');
 }

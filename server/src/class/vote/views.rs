@@ -143,7 +143,7 @@ pub(super) fn voters_part(
     let buttons = wording::shown_answers(question).into_iter().map(|(choice, (name, text))| {
         let (class, pressed) =
             if own_vote == Some(choice) { ("button primary", "true") } else { ("button", "false") };
-        // A vote loads the page again, and on a phone the answers are below the first screen.
+        // A vote loads the page again, and on a phone the answers may be below the first screen.
         let is_own = own_vote == Some(choice);
         view! { <button name="guess" value=name autofocus=is_own aria-pressed=pressed class=class>{with_code(&text)}</button> }
     });
