@@ -13,10 +13,12 @@ use tokio::runtime::Handle;
 use super::locked;
 use crate::runs::Priority;
 
-/// The default rate. The budget is never lower, so a shop that is alone keeps its rate on any machine.
+/// The default rate.
 const FULL_PER_MIN: u64 = Traffic::DEFAULT.orders_per_s * 60;
 /// Every shop gets at least this rate, so that its dashboard still moves.
 const SHARE_PER_MIN_MIN: u64 = 6;
+/// A teacher's shop gets at least this rate, so that an outage still builds a backlog on the projector.
+const TEACHER_PER_MIN_MIN: u64 = 300;
 /// The budget exceeds the demand by at most this many shops. That absorbs a spike, but not a class that arrives at once.
 const SPARE_SHOPS_MAX: u64 = 3;
 /// With the workers this busy, a press usually finds one of them free.
@@ -119,17 +121,27 @@ impl Shares {
 
     fn adapt(&mut self, busy_percent: u64) {
         let percent = (BUSY_PERCENT_TARGET * 100 / busy_percent.max(1)).min(GROWTH_PERCENT_MAX);
-        let most = (self.teachers + self.others + SPARE_SHOPS_MAX) * FULL_PER_MIN;
-        self.orders_per_min = (self.orders_per_min * percent / 100).clamp(FULL_PER_MIN, most);
+        let most = (self.shops() + SPARE_SHOPS_MAX) * FULL_PER_MIN;
+        self.orders_per_min = (self.orders_per_min * percent / 100).clamp(self.least(), most);
+    }
+
+    fn shops(&self) -> u64 {
+        self.teachers + self.others
+    }
+
+    /// The lowest budget. A shop that is alone keeps its rate on any machine, and a crowd gives up almost all.
+    fn least(&self) -> u64 {
+        (FULL_PER_MIN / self.shops().max(1)).max(SHARE_PER_MIN_MIN)
     }
 
     /// The rate of each shop of this rank, in orders a minute.
     fn share_of(&self, rank: Priority) -> u64 {
-        let (reserved, shops) = match rank {
-            Priority::First => (self.others * SHARE_PER_MIN_MIN, self.teachers),
-            Priority::InTurn => (self.teachers * FULL_PER_MIN, self.others),
+        let (reserved, shops, share_min) = match rank {
+            Priority::First => (self.others * SHARE_PER_MIN_MIN, self.teachers, TEACHER_PER_MIN_MIN),
+            Priority::InTurn => (self.teachers * FULL_PER_MIN, self.others, SHARE_PER_MIN_MIN),
         };
-        (self.orders_per_min.saturating_sub(reserved) / shops.max(1)).clamp(SHARE_PER_MIN_MIN, FULL_PER_MIN)
+        let available = self.orders_per_min.max(self.least()).saturating_sub(reserved);
+        (available / shops.max(1)).clamp(share_min, FULL_PER_MIN)
     }
 }
 
@@ -152,7 +164,7 @@ mod tests {
         let [teacher, guest] = settled(&mut shares, |orders| 10 + 6 * orders / FULL_PER_MIN);
         assert_eq!(teacher, FULL_PER_MIN);
         assert!(guest.abs_diff(4 * FULL_PER_MIN / 59) < 5, "{guest}");
-        assert_eq!(settled(&mut shares, |_| 100), [FULL_PER_MIN - 59 * SHARE_PER_MIN_MIN, SHARE_PER_MIN_MIN]);
+        assert_eq!(settled(&mut shares, |_| 100), [TEACHER_PER_MIN_MIN, SHARE_PER_MIN_MIN]);
         assert_eq!(settled(&mut shares, |_| 0), [FULL_PER_MIN; 2]);
     }
 
@@ -161,7 +173,7 @@ mod tests {
         let budget = Arc::<Budget>::default();
         let [staying, leaving] = [Priority::InTurn; 2].map(|rank| budget.claim(rank));
         settled(&mut locked(&budget.shares), |_| 100);
-        assert_eq!(staying.throttle(), Some(Throttle::Busy { orders_per_min: FULL_PER_MIN / 2 }));
+        assert_eq!(staying.throttle(), Some(Throttle::Busy { orders_per_min: FULL_PER_MIN / 4 }));
         drop(leaving);
         assert_eq!(staying.throttle(), None);
     }

@@ -30,7 +30,7 @@ async fn on_a_busy_server_only_automatic_traffic_yields_and_the_teachers_last() 
             tokio::task::yield_now().await;
         }
     });
-    let is_slow = |throttle: Option<Throttle>| throttle.is_some_and(|it| it.orders_per_min() < 600);
+    let is_slow = |throttle: Option<Throttle>| throttle.is_some_and(|it| it.orders_per_min() < 300);
     guest.until("throttled", |it| it.overloaded && is_slow(it.throttle)).await;
     assert!(!is_slow(teacher.report().throttle));
 
