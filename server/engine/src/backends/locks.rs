@@ -31,6 +31,10 @@ pub trait LockService: Send + Sync {
     fn links(&self) -> Option<&dyn Links> {
         None
     }
+    /// Whether a client has lost its server or its session. Clients hide that, by repeating their requests.
+    fn was_interrupted(&self) -> bool {
+        false
+    }
     /// Removes everything that belongs to the run.
     fn tear_down(&self) -> BoxFuture<'_, Result<(), BackendError>>;
 }

@@ -94,7 +94,7 @@ impl Plan {
         let engines = ended.run_until_cancelled(self.registry.comparing.engines()).await;
         let _engines = engines.ok_or_else(|| self.why_cancelled())?;
         let mut shop = ScratchShop::open(&self.registry, &self.engines).await?;
-        let measuring = timeout(COMPARISON_MAX, shop.workload.measure_all(self.row_time, comparison));
+        let measuring = timeout(COMPARISON_MAX, shop.measure(self.row_time, comparison));
         let outcome = match ended.run_until_cancelled(measuring).await {
             Some(Ok(outcome)) => outcome,
             Some(Err(_)) => Err(SystemError::Unavailable(format!(

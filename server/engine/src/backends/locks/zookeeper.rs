@@ -9,6 +9,7 @@ mod client;
 mod leftovers;
 
 use std::collections::HashMap;
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError, Weak};
 use std::time::Duration;
 
@@ -75,7 +76,14 @@ impl ZooKeeper {
         let folder = format!("{ROOT}/{run}");
         let owner = leftovers::Owner::create(observer, &folder).await.map_err(lost)?;
         self.open_folders().insert(folder.clone(), Arc::downgrade(&owner));
-        Ok(ZooKeeperRun { service: self.clone(), owner, folder, lease, granted })
+        Ok(ZooKeeperRun {
+            service: self.clone(),
+            owner,
+            folder,
+            lease,
+            granted,
+            was_interrupted: Arc::default(),
+        })
     }
 
     fn open_folders(&self) -> MutexGuard<'_, HashMap<String, Weak<leftovers::Owner>>> {
@@ -114,6 +122,7 @@ pub struct ZooKeeperRun {
     lease: Duration,
     /// The session timeout that the servers granted. They have a minimum and a maximum.
     granted: Duration,
+    was_interrupted: Arc<AtomicBool>,
 }
 
 impl Drop for ZooKeeperRun {
@@ -143,10 +152,15 @@ impl LockService for ZooKeeperRun {
                 cluster: self.service.cluster.clone(),
                 folder: self.folder.clone(),
                 lease: self.lease,
+                was_interrupted: self.was_interrupted.clone(),
             };
             let client = client::ZooKeeperClient::start(actor, config, self.owner.session())?;
             Ok(Box::new(client) as Box<dyn LockClient>)
         })
+    }
+
+    fn was_interrupted(&self) -> bool {
+        self.was_interrupted.load(Ordering::Relaxed)
     }
 
     fn tear_down(&self) -> BoxFuture<'_, Result<(), BackendError>> {

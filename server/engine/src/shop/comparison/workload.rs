@@ -38,7 +38,7 @@ const COUNT_EVERY: Duration = Duration::from_millis(50);
 pub(super) struct ScratchShop {
     resources: Resources,
     shop: Shop,
-    pub workload: Workload,
+    workload: Workload,
 }
 
 impl ScratchShop {
@@ -67,6 +67,19 @@ impl ScratchShop {
                 Err(error)
             }
         }
+    }
+
+    /// Adds every row to the comparison, and checks that no engine has failed meanwhile.
+    pub async fn measure(
+        &mut self,
+        row_time: Duration,
+        comparison: &Mutex<Comparison>,
+    ) -> Result<(), SystemError> {
+        self.workload.measure_all(row_time, comparison).await?;
+        if self.resources.engines.locks.as_ref().is_some_and(|locks| locks.was_interrupted()) {
+            return Err(voided_by("A connection to the lock service failed"));
+        }
+        Ok(())
     }
 
     /// Ends the orders in flight, and drops the tables and the locks.
@@ -146,9 +159,7 @@ impl Workload {
             let ended = timeout(COUNT_EVERY, &mut clients).await;
             while let Ok(entry) = self.entries.try_recv() {
                 if let Some(failure) = engine_failure(&entry.event) {
-                    return Err(SystemError::Unavailable(format!(
-                        "{failure}, so this measurement is void. Measure again."
-                    )));
+                    return Err(voided_by(&failure));
                 }
                 tally.count(&entry.event, entry.began_us.unwrap_or(entry.at_us)..entry.at_us);
             }
@@ -170,6 +181,10 @@ impl Workload {
         }
         Err(StartError::Broken(format!("the comparison's {orders} orders took {taken} units")).into())
     }
+}
+
+fn voided_by(failure: &str) -> SystemError {
+    SystemError::Unavailable(format!("{failure}, so this measurement is void. Measure again."))
 }
 
 /// One client, which orders at least once, and then until `end_us`.

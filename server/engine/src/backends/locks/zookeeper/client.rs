@@ -1,6 +1,7 @@
 //! Runs one actor's ZooKeeper session on its own thread, so that a process pause also stops its heartbeats.
 
-use std::sync::mpsc as std_mpsc;
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::{Arc, mpsc as std_mpsc};
 use std::time::Duration;
 
 use futures::future::BoxFuture;
@@ -32,6 +33,8 @@ pub(super) struct SessionConfig {
     pub cluster: String,
     pub folder: String,
     pub lease: Duration,
+    /// Set when any client of the run has to repeat a request.
+    pub was_interrupted: Arc<AtomicBool>,
 }
 
 /// An actor's handle to its session thread.
@@ -180,6 +183,7 @@ impl Session {
                 }
                 answer => return answer.map_err(lost),
             }
+            self.config.was_interrupted.store(true, Ordering::Relaxed);
         }
         Err(BackendError::Lost("ZooKeeper ended every session at once".into()))
     }
@@ -220,6 +224,7 @@ impl Session {
                 Err(ClientError::NoNode) if was_unanswered => return Ok(true),
                 Err(error) if is_unanswered(&error) => {
                     was_unanswered = true;
+                    self.config.was_interrupted.store(true, Ordering::Relaxed);
                     tokio::time::sleep(RETRY_AFTER).await;
                 }
                 Err(ClientError::SessionExpired | ClientError::NoNode) => {

@@ -12,7 +12,8 @@ impl<'a> Batch<'a> {
         Self(events.iter().collect())
     }
 
-    /// Takes the oldest events, up to the first that repeats a key.
+    /// Takes the oldest events, up to the first that repeats a key. Events thus leave in the outbox's order, as the
+    /// stage draws them.
     pub fn next_wave(&mut self) -> Option<Vec<&'a Message>> {
         let mut wave = vec![self.0.pop_front()?];
         while let Some(event) = self.0.pop_front_if(|next| wave.iter().all(|other| other.key != next.key)) {
