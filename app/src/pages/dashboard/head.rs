@@ -1,5 +1,6 @@
 //! Shows the dashboard's title, the system's state and the banners about it.
 
+use lab::shop::load::Throttle;
 use lab::shop::{Action, Engines};
 use leptos::prelude::*;
 
@@ -62,6 +63,9 @@ pub fn status(shop: Shop) -> AnyView {
         Phase::Live if shop.is_paused.get() => ("idle", words::PAUSED),
         Phase::Live if shop.down.with(|down| !down.cut.is_empty() || !down.unreachable.is_empty()) => {
             ("bad", words::DEGRADED)
+        }
+        Phase::Live if matches!(shop.throttle.get(), Some(Throttle::Busy { .. })) => {
+            ("idle", words::triggers::LIVE_BUT_BUSY)
         }
         Phase::Live => ("good", words::LIVE),
     });

@@ -68,6 +68,9 @@ pub fn rate(orders_per_s: u64) -> String {
 /// Describes the slider.
 pub(crate) const TRAFFIC_HELP: &str = "Background orders. A busy server lowers the default rate, so that presses stay fast. A rate that you set is kept.";
 
+/// The page's status while a busy server has lowered the traffic.
+pub(crate) const LIVE_BUT_BUSY: &str = "Live, server busy";
+
 /// The rate in force while the server has lowered it.
 pub(crate) fn throttled_rate(throttle: Throttle) -> String {
     let tenths = throttle.orders_per_min() / 6;
