@@ -401,7 +401,8 @@ pub const FEED: Call = Call {
     text: "The first frame is a snapshot with the last five minutes, so a client that reconnects misses nothing. Samples \
            follow five times a second, and events as they happen. A new snapshot follows a reset, and replaces the frames \
            that a slow client missed. The last frame is `stopped`. An open feed keeps the system running. \
-           Snapshots and samples also have the fields of SystemFrameDetails.",
+           Under a `throttle`, samples may come only once a second. A page sends the text `visible` or `hidden`, which \
+           lets the traffic pause without it. Snapshots and samples also have the fields of SystemFrameDetails.",
     query: &[Parameter {
         name: "traces",
         text: "With 1, the feed also has messages of the type `trace`: SystemTraceFrame.",
