@@ -40,6 +40,7 @@ async fn a_patch_changes_only_the_fields_that_it_names() {
     assert_eq!(status.protections, protections);
     let mut traffic = Traffic::DEFAULT;
     traffic.orders_per_s = 0;
+    traffic.automatic = false;
     traffic.relay_limit_per_s = Some(7);
     assert_eq!(status.traffic, traffic);
     assert_eq!(patch("").await.traffic, status.traffic);

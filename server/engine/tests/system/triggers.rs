@@ -270,12 +270,12 @@ on_all_engines!(
         an_added_partition_reorders_a_moved_key,
         the_buffer_applies_every_version_or_waits;
     slow_on_servers:
-        every_repair_heals_random_damage,
         a_rebalance_ships_twice_without_the_inbox,
         each_stock_protection_prevents_oversell,
         protections_survive_random_triggers;
     slow:
         every_side_plays,
+        every_repair_heals_random_damage,
         held_events_are_delivered_in_any_order,
         a_full_writer_refuses_and_a_switch_loses_none,
         the_audit_agrees_with_the_tables_after_random_switches;
