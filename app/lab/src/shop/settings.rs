@@ -337,7 +337,7 @@ impl From<Protections> for ProtectionsPatch {
 }
 
 /// The load on the shop.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Copy, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema), schemars(rename = "SystemTraffic"))]
 #[non_exhaustive]
 pub struct Traffic {
@@ -352,6 +352,18 @@ pub struct Traffic {
     pub relay_limit_per_s: Option<u64>,
     /// The simulated replicas of the order service. They share everything but their mutexes.
     pub replicas: u64,
+}
+
+/// `automatic` counts only at the default rate, so that a caller may change just the rate of [`Traffic::DEFAULT`].
+impl PartialEq for Traffic {
+    fn eq(&self, other: &Self) -> bool {
+        let Self { orders_per_s, automatic, payment_check_ms, relay_limit_per_s, replicas } = *self;
+        orders_per_s == other.orders_per_s
+            && (automatic == other.automatic || orders_per_s != Self::DEFAULT.orders_per_s)
+            && payment_check_ms == other.payment_check_ms
+            && relay_limit_per_s == other.relay_limit_per_s
+            && replicas == other.replicas
+    }
 }
 
 impl Traffic {

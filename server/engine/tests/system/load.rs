@@ -1,6 +1,6 @@
 //! Tests shops at their limits: a busy server, a page that has gone, a full server and a full buffer.
 
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 use engine::Priority;
 use engine::shop::{Limits, SystemError};
@@ -11,8 +11,8 @@ use serde_json::json;
 use crate::database_errors::execute;
 use crate::harness::{Server, Shop};
 
-/// With this limit, traffic pauses after half a second, and a shop counts as abandoned after three.
-const UNWATCHED: Duration = Duration::from_secs(30);
+/// With this limit, traffic pauses after a second, and a shop counts as abandoned after six.
+const UNWATCHED: Duration = Duration::from_mins(1);
 
 async fn start(server: &Server, rank: Priority) -> Result<Shop, SystemError> {
     server.systems.start(Settings::default(), rank).await.map(Shop)
@@ -79,7 +79,10 @@ async fn a_full_server_replaces_only_a_shop_whose_page_was_closed() {
         page
     });
     drop((teachers_page, closed_page));
-    closed.until("abandoned", |_| closed.unwatched_for() > Some(UNWATCHED / 8)).await;
+    let left = Instant::now();
+    closed
+        .until("abandoned", |_| closed.unwatched_for().min(Some(left.elapsed())) > Some(UNWATCHED / 10))
+        .await;
 
     start(&server, Priority::InTurn).await.expect("the abandoned shop's place");
     assert_eq!(closed.report().state, State::Stopped);

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use lab::event::Value;
 use serde_json::json;
 
-use crate::harness::{Server, number};
+use crate::harness::Server;
 
 /// The events in the outbox when the relay gets its full speed: several batches, with many keys in each.
 const BACKLOG: u64 = 600;
@@ -32,11 +32,10 @@ pub async fn survives_a_kill(server: &Server, broker: &str, kill: impl FnOnce(),
     let end = shop.audited().await.sample;
     assert_eq!((end.anomalies.total(), end.gauges.dead_letters), (0, 0), "{end:#?}");
     assert_eq!(shop.rows("shipments").await.len() as u64, end.counters.orders);
-    // The inbox numbers each event at its first arrival.
-    let mut inbox = shop.rows("inbox").await;
-    inbox.sort_by_key(|row| number(row, "place"));
+    // The inbox numbers each event at its first arrival, and is read newest first.
+    let inbox = shop.rows("inbox").await;
     let mut arrivals = BTreeMap::<&str, Vec<&str>>::new();
-    for row in &inbox {
+    for row in inbox.iter().rev() {
         let Value::Text(event) = &row["id"] else { panic!("{row:?} names no event") };
         let (key, version) = event.split_once('.').expect("a key and a version");
         arrivals.entry(key).or_default().push(version);
