@@ -139,7 +139,8 @@ fn recipe_link(card: &str, recipe: &str) -> Option<AnyView> {
 /// Renders a card's links. `runs` need a server, so a static site leaves them out where it has a scene.
 fn links(card: &str, runs: Vec<AnyView>, recipe: &str) -> AnyView {
     let scene = words::scene_of(card).map(|scene| {
-        link(card, "button primary", "symptom-scene", scene_address(scene, Vec::new()), words::WATCH)
+        let (href, heading) = (scene_address(scene, Vec::new()), format!("{card}-title"));
+        view! { <a class="button primary" href=href aria-describedby=heading data-testid="symptom-scene">{words::WATCH}</a> }
     });
     let runs = (scene.is_none() || StaticSite::current().is_none()).then_some(runs);
     view! { <p class="reference-links">{scene}{runs}{recipe_link(card, recipe)}</p> }.into_any()
