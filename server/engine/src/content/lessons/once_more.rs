@@ -110,11 +110,11 @@ pub(super) const LESSON: LessonDef = LessonDef {
             scenario: "payments",
             strategy: "inbox",
             given: &["publisher/publish#1", "consumer-1/receive#1", "crash consumer-1/ack#1"],
-            question: "The consumer crashes after the commit and before the ack. What does the redelivery find?",
+            question: "The consumer crashes after the commit and before the ack. What does it do with the redelivery?",
             answers: &[
-                ("The ID, but no charge", Breaks("no-missing-charge")),
-                ("The ID and the charge", AllHold),
-                ("The charge, but no ID", Breaks("no-double-charge")),
+                ("It undoes the charge", Breaks("no-missing-charge")),
+                ("It only acknowledges", AllHold),
+                ("It charges again", Breaks("no-double-charge")),
             ],
             right: 1,
             after: &[
