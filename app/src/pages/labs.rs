@@ -89,11 +89,10 @@ fn scenario(card: &ScenarioCard, is_first: bool, catalog: &Catalog) -> AnyView {
         let address = compare_address(&card.classic, &[&card.classic.strategy, &card.cure], catalog);
         view! { <a href=started(address)>{words::COMPARE}</a> }
     });
-    let class = if is_first { "button primary" } else { "" };
     view! {
         <div class="lab-scenario small-links" data-testid="lab-scenario">
             <h3 class:visually-hidden=is_first>{card.title.clone()}</h3>
-            <a class=class href=started(workbench_address(&card.classic, catalog))>{words::BREAK}</a>
+            <a class:button=is_first class:primary=is_first href=started(workbench_address(&card.classic, catalog))>{words::BREAK}</a>
             {compare}
         </div>
     }
