@@ -57,7 +57,7 @@ pub struct Replies {
 
 impl Replies {
     pub fn expect(&mut self, unit: &Unit) {
-        self.missing = unit.frames.len() + usize::from(unit.begins);
+        self.missing = if unit.kind == Kind::Own { 1 } else { unit.frames.len() + usize::from(unit.begins) };
         self.descriptions = 0;
         self.columns =
             unit.prepared.as_ref().map(|prepared| prepared.borrow().columns.clone()).unwrap_or_default();

@@ -154,8 +154,24 @@ impl Unit {
         Self::new(kind, vec![frame])
     }
 
+    /// Statements of ours, under a name of their own. A simple query would destroy the client's unnamed statement and
+    /// portal, which a driver may prepare in one round trip and use in the next.
     pub fn own(queries: &[&str]) -> Self {
-        Self::new(Kind::Own, queries.iter().map(|sql| Frame::query(sql)).collect())
+        const NAME: &str = "interleave_own\0";
+        let frames = |sql: &&str| {
+            [
+                (ClientMessage::Parse, format!("{NAME}{sql}\0\0\0")),
+                (ClientMessage::Bind, format!("{NAME}{NAME}\0\0\0\0\0\0")),
+                (ClientMessage::Execute, format!("{NAME}\0\0\0\0")),
+                (ClientMessage::Close, format!("P{NAME}")),
+                (ClientMessage::Close, format!("S{NAME}")),
+            ]
+            .map(|(message, body)| message.frame(body.as_bytes()))
+        };
+        Self::new(
+            Kind::Own,
+            queries.iter().flat_map(frames).chain([ClientMessage::Sync.frame(&[])]).collect(),
+        )
     }
 
     /// A Query, or another frame that the server answers with ReadyForQuery.

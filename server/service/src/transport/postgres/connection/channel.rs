@@ -9,6 +9,7 @@ use crate::step::{Statement, StepBody, TransactionEnd, hash};
 use crate::transport::postgres::transaction::Transaction;
 use crate::transport::postgres::trial::SqlProbe;
 use crate::transport::postgres::unit::{Kind, Unit};
+use crate::transport::postgres::wire::ClientMessage;
 use crate::transport::{
     Backend, Channel, Effect, Finished, Operation, OperationKind, Probe, Recording, Stage,
 };
@@ -191,8 +192,13 @@ impl Channel for Connection {
         if self.sql_probe().is_some_and(|probe| probe.has_clock()) {
             return false;
         }
+        // A commit would close a portal that was bound in an earlier round trip.
+        let needs_portal = self.unit().is_some_and(|unit| {
+            unit.kind == Kind::Extended
+                && unit.frames.iter().all(|frame| frame.request() != ClientMessage::Bind)
+        });
         !self.transaction.is_in_block
-            || !self.transaction.has_statements && self.interpose(&["commit and chain"])
+            || !self.transaction.has_statements && !needs_portal && self.interpose(&["commit and chain"])
     }
 
     fn backend(&self) -> Option<Backend> {
