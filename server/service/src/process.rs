@@ -39,6 +39,9 @@ exec /bin/sh -c "$0" 3<&-"#;
 const LINES_SHOWN: usize = 30;
 /// Frames of a stack trace that are kept in a row. More would push the error itself out of the message.
 const FRAMES_SHOWN: usize = 3;
+/// The start and the end that are shown of a long line.
+const LINE_CHARACTERS_MAX: usize = 400;
+const LINE_END_BYTES: usize = 300;
 /// How long a process gets to end by itself at the end of a test, and for its last output to arrive.
 const GRACE: Duration = Duration::from_millis(300);
 
@@ -171,10 +174,20 @@ impl Log {
                 let flood =
                     if dropped > 0 { format!(", after more than {dropped} bytes") } else { String::new() };
                 last.fold(format!("Its last output{flood}:"), |all, line| {
-                    format!("{all}\n  {}", script::text::clip_to(line, 400))
+                    format!("{all}\n  {}", without_middle(line))
                 })
             }
         }
+    }
+}
+
+/// Shortens a long line. A tool that quotes a whole statement gives its reason last, so the end stays.
+fn without_middle(line: &str) -> String {
+    // The end begins with a whole word, because a secret that is cut cannot be masked.
+    let mut gaps = line.match_indices(' ').map(|(index, _)| index);
+    match gaps.find(|gap| line.len() - gap <= LINE_END_BYTES).map(|gap| line.split_at(gap)) {
+        Some((start, end)) => script::text::clip_to(start, LINE_CHARACTERS_MAX) + end,
+        None => script::text::clip_to(line, LINE_CHARACTERS_MAX),
     }
 }
 
