@@ -151,6 +151,8 @@ fn template_summary(project: Option<&Project>) -> String {
     let migration = project.and_then(Project::migrate_command).map(|command| {
         format!("\nThe migration `{command}` is commented out: check which database it changes, and then enable it.")
     });
+    let migration =
+        migration.or_else(|| Some("\nNo migrations were found; create your tables in [setup].".into()));
     let worker = project.and_then(|project| Worker::of(&project.folder));
     let worker =
         worker.map(|worker| format!("\nA [[worker]] for {} is prepared, in comments.", worker.evidence));

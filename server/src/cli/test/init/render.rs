@@ -10,6 +10,7 @@ use super::env::{self, NO_SECRET};
 use super::files::{self, pattern, quoted};
 use super::system::{Capture, Process, Store, System};
 use super::tables::Sql;
+use super::telemetry::NO_COLLECTOR;
 use crate::cli::sanitize;
 
 /// A JVM on a busy machine.
@@ -34,6 +35,16 @@ pub(super) fn text(system: &System, name: &str, from: &Path) -> String {
         "# Each fault is tried at every step. Add \"expire\" for leases and rebalances.\nfaults = {:?}",
         system.faults()
     ));
+    if system
+        .processes
+        .iter()
+        .flat_map(|process| process.env.values())
+        .any(|value| value.ends_with(NO_COLLECTOR))
+    {
+        blocks.push(format!(
+            "ignore_connections = [\"{NO_COLLECTOR}\"]  # a closed port, in place of your telemetry's server"
+        ));
+    }
     blocks.push(build(&system.builds));
     blocks.extend(system.databases.iter().map(|store| database(store, from)));
 

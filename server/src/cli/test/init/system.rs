@@ -347,6 +347,7 @@ impl<'a> Planner<'a> {
     }
 
     fn add_tables(&self, system: &mut System) {
+        let is_only_database = system.databases.len() == 1;
         for store in &mut system.databases {
             let server = self.network.postgres_servers().find(|server| server.name == store.origin.server);
             store
@@ -371,12 +372,22 @@ impl<'a> Planner<'a> {
                 .filter(|(_, own)| own.as_ref() == Some(&store.origin));
             let users = Vec::from_iter(users.map(|(program, _)| program));
             // Migrations that a developer applies with a tool.
-            if store.sql.is_empty()
-                && store.migrate.is_none()
-                && !users.iter().any(|program| migrates_itself(program))
-            {
-                let folder = users.iter().find_map(|program| tables::migrations_folder(&program.home));
-                store.sql.extend(folder.iter().flat_map(|folder| tables::migrations(folder)));
+            if !store.sql.is_empty() || store.migrate.is_some() {
+                continue;
+            }
+            let homes = users.iter().map(|program| &*program.home);
+            let folder =
+                homes.chain(is_only_database.then_some(self.root)).find_map(tables::migrations_folder);
+            match folder {
+                Some(folder) if users.iter().any(|program| migrates_itself(program)) => system.notes.push(format!(
+                    "If no program applies {} as it starts, give the [[database]] {} a command that does.",
+                    files::relative(self.from, &folder), store.name
+                )),
+                Some(folder) => store.sql.extend(tables::migrations(&folder)),
+                None => system.notes.push(format!(
+                    "No migrations were found for the [[database]] {}; give it a command or an sql_file, unless its \
+                     programs create their tables.", store.name
+                )),
             }
         }
         let scripts = BTreeSet::from_iter(self.network.postgres_servers().flat_map(tables::init_scripts));

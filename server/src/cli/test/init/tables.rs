@@ -91,7 +91,7 @@ pub(super) fn init_sql(server: &Container, database: &str) -> Vec<Sql> {
 /// The migrations below a folder, by their versions, without the parts that undo them.
 pub(super) fn migrations(folder: &Path) -> Vec<Sql> {
     let is_up = |file: &PathBuf| {
-        files::extension(file) == "sql" && !pattern!(r"[._]down\.sql$|^U\d").is_match(files::name(file))
+        files::extension(file) == "sql" && !pattern!(r"(^|[._])down\.sql$|^U\d").is_match(files::name(file))
     };
     let mut found = Vec::from_iter(files::below(folder, MIGRATIONS_DEPTH_MAX).filter(is_up).take(FILES_MAX));
     found.sort_by_cached_key(|file| {
@@ -141,9 +141,15 @@ pub(super) fn created_in(sql: &str) -> Vec<String> {
 /// The folder of a program's migrations.
 pub(super) fn migrations_folder(home: &Path) -> Option<PathBuf> {
     let scripts = files::below(home, MIGRATIONS_DEPTH_MAX).filter(|file| files::extension(file) == "sql");
-    scripts
-        .map(|file| files::parent(&file).to_owned())
-        .find(|folder| files::name(folder).starts_with("migrat"))
+    let folders = Vec::from_iter(scripts.map(|file| files::parent(&file).to_owned()));
+    // Some tools give each migration a folder of its own.
+    let named = |name: &regex::Regex| {
+        let mut candidates = folders.iter().flat_map(|folder| folder.ancestors().take(2));
+        candidates
+            .find(|folder| folder.starts_with(home) && name.is_match(files::name(folder)))
+            .map(Path::to_owned)
+    };
+    named(pattern!(r"(?i)(^|[-_])migrat")).or_else(|| named(pattern!(r"(?i)^(schemas?|ddl)$")))
 }
 
 /// The table in which a text of SQL keeps an outbox.

@@ -4,6 +4,9 @@ use super::env::Env;
 use super::files::pattern;
 use super::programs::Program;
 
+/// The address that replaces a collector's. A program may insist on one, and nothing listens on the discard port.
+pub(super) const NO_COLLECTOR: &str = "127.0.0.1:9";
+
 struct Library {
     /// A part of its package's name.
     package: &'static str,
@@ -41,7 +44,7 @@ const LIBRARIES: [Library; 7] = [
     Library { package: "jaeger-client", prefix: "JAEGER_", switches: &[("JAEGER_DISABLED", "true")] },
 ];
 
-/// The switches of the libraries that it uses, and its own, such as `TRACING_ENABLED`.
+/// The switches of the libraries that it uses, its own, such as `TRACING_ENABLED`, and its collectors' addresses.
 pub(super) fn switches(program: &Program<'_>) -> Env {
     let settings = program.settings();
     let is_used = |library: &&Library| {
@@ -50,6 +53,19 @@ pub(super) fn switches(program: &Program<'_>) -> Env {
     };
     let of_libraries = LIBRARIES.iter().filter(is_used).flat_map(|library| library.switches);
     let mut env = Env::from_iter(of_libraries.map(|&(name, value)| (name.to_owned(), value.to_owned())));
+    let collector = pattern!(
+        r"(^|_)(OTEL|OTLP|JAEGER|ZIPKIN|TRACING|TELEMETRY)_(\w+_)?(UR[LI]|ENDPOINT|HOST|ADDR|ADDRESS|COLLECTOR)$"
+    );
+    for (name, address) in
+        settings.iter().filter(|(name, value)| collector.is_match(name) && !value.is_empty())
+    {
+        let nowhere = match address.split_once("://") {
+            Some((scheme, _)) => format!("{scheme}://{NO_COLLECTOR}"),
+            None if address.contains(':') => NO_COLLECTOR.to_owned(),
+            None => "127.0.0.1".to_owned(),
+        };
+        env.insert(name.clone(), nowhere);
+    }
     let switch = pattern!(r"(^|_)((OTEL|TRACING|TELEMETRY)_ENABLED?|ENABLE_(OTEL|TRACING|TELEMETRY))$");
     for (name, value) in settings.into_iter().filter(|(name, _)| switch.is_match(name)) {
         env.insert(name, if value.parse::<u8>().is_ok() { "0" } else { "false" }.to_owned());

@@ -394,6 +394,19 @@ fn a_compose_file_that_cannot_be_used_gets_its_line() {
 }
 
 #[test]
+fn a_collector_is_replaced_and_migrations_are_found_or_asked_for() {
+    let compose = "services:
+  db: { image: postgres }
+  api: { build: api, environment: [DATABASE_URL=postgres://db/shop, OTEL_COLLECTOR_URL=collector.invalid:4317] }";
+    let files =
+        [("compose.yml", compose), ("api/package.json", NODE), ("db/migrations/1_shop/up.sql", "select 1")];
+    let system = init(&files[..2]);
+    assert_eq!(system.env("api", "OTEL_COLLECTOR_URL"), "127.0.0.1:9");
+    system.assert_has(&["\nignore_connections = [\"127.0.0.1:9\"]", "No migrations were found"]);
+    init(&files).assert_has(&["sql_file = \"db/migrations/1_shop/up.sql\""]);
+}
+
+#[test]
 fn a_relay_gets_two_copies_with_the_faults_that_apply_and_no_telemetry() {
     let compose = "services:
   db: { image: postgres }
