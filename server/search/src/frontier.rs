@@ -201,8 +201,7 @@ impl Search {
         if self.wrongly_tolerated().is_some() {
             return None;
         }
-        let open =
-            self.queue.values().take(1).chain(self.running.values()).map(|branch| branch.priority.cost);
+        let open = self.queue.values().chain(self.running.values()).map(|branch| branch.priority.cost);
         match open.chain(self.lost.iter().map(|(cost, _)| *cost)).min() {
             Some(cheapest) => cheapest.checked_sub(1),
             None => Some(self.limits.preemptions.max(self.conflicts.has_faults().into())),

@@ -33,12 +33,19 @@ pub struct Limits {
     pub reduce: bool,
     /// The most branches that may be pending.
     pub branches: usize,
+    pub(crate) has_faults_first: bool,
 }
 
 impl Limits {
     /// A bound, with the default limit on branches.
     pub fn new(preemptions: usize, reduce: bool) -> Self {
-        Self { preemptions, reduce, branches: BRANCHES_MAX }
+        Self { preemptions, reduce, branches: BRANCHES_MAX, has_faults_first: false }
+    }
+
+    /// Makes the search try each single fault on its first run before any other order.
+    #[must_use]
+    pub fn with_faults_first(self) -> Self {
+        Self { has_faults_first: true, ..self }
     }
 
     pub(crate) fn allow(&self, cost: Cost) -> bool {

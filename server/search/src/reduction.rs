@@ -24,6 +24,8 @@ use crate::tree::{Fork, Tree};
 /// Branches run in the order of these fields.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Priority {
+    /// False for the first run, and for the faults in it if those go first.
+    is_other_order: bool,
     pub cost: usize,
     has_crash: bool,
     urgency: u8,
@@ -101,6 +103,7 @@ impl<'a> Walk<'a> {
         let point = self.point();
         let preempted = point.current.filter(|_| choice.is_step()).and_then(|actor| point.default_of(actor));
         Priority {
+            is_other_order: self.limits.has_faults_first && (self.run > 0 || choice.is_step()),
             cost: (self.spent + choice.cost).total(),
             has_crash: self.has_crash || choice.is_crash(),
             urgency: preempted.map_or(choice, |index| &point.choices[index]).offered.urgency,

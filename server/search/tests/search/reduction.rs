@@ -44,7 +44,9 @@ fn the_reduced_search_reaches_exactly_the_final_states_within_the_bound() {
             _ => 1,
         };
         let bound = rng.usize(..=5).min(bound_max);
-        let is_wrong = exhaust(&world, Limits::new(bound, true)).0 != world.brute_force(bound);
+        let limits = Limits::new(bound, true);
+        let limits = if rng.bool() { limits.with_faults_first() } else { limits };
+        let is_wrong = exhaust(&world, limits).0 != world.brute_force(bound);
         if is_wrong {
             println!("seed {seed}, bound {bound}: {world:?}");
         }
@@ -108,6 +110,14 @@ fn faults_are_tried_at_a_bound_of_zero() {
     let (finals, costs) = exhaust(&world, Limits::new(0, true));
     assert_eq!(finals.len(), 2);
     assert_eq!(costs, [0, 1]);
+}
+
+#[test]
+fn the_faults_of_the_first_run_can_precede_every_other_order() {
+    let programs = vec![vec![Op::Read(0), Op::Write(0), Op::Local], vec![Op::Write(0), Op::Local]];
+    let (world, limits) = (World { crashes: Crashes::OfActor, ..World::new(programs) }, Limits::new(0, true));
+    assert_eq!(exhaust(&world, limits).1[..2], [0, 0]);
+    assert_eq!(exhaust(&world, limits.with_faults_first()).1[..3], [0, 1, 1]);
 }
 
 #[test]
