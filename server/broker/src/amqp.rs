@@ -119,7 +119,7 @@ fn fail(number: u16, code: u16, text: &str, wire: &mut Wire<'_>) -> Result<(), R
     send(number, AMQPClass::Channel(channel::AMQPMethod::Close(close)), wire.output)
 }
 
-/// The answer to a publish in an outage. Only a channel with confirms has a `tag`.
+/// The answer that fails one publish. Only a channel with confirms has a `tag`.
 fn outage(number: u16, tag: Option<u64>) -> Result<Bytes, Refusal> {
     let mut output = BytesMut::new();
     if let Some(delivery_tag) = tag {

@@ -6,7 +6,7 @@ use bytes::{Bytes, BytesMut};
 
 use crate::limits::BACKLOG_BYTES_MAX;
 use crate::model::{Command, Delivery, Model, Outcome};
-use crate::{ConnectionId, Draft, Process, PublishError, Step};
+use crate::{ConnectionId, Draft, Process, Protocol, PublishError, Step, sqs};
 
 /// The first byte of a TLS handshake.
 const TLS_HELLO: [u8; 1] = [0x16];
@@ -72,6 +72,7 @@ enum State {
 pub struct Connection {
     id: ConnectionId,
     pub process: Process,
+    pub protocol: Protocol,
     codec: Box<dyn Codec>,
     input: BytesMut,
     output: BytesMut,
@@ -81,9 +82,9 @@ pub struct Connection {
 }
 
 impl Connection {
-    pub fn new(id: ConnectionId, process: Process, codec: Box<dyn Codec>) -> Self {
+    pub fn new(id: ConnectionId, process: Process, protocol: Protocol, codec: Box<dyn Codec>) -> Self {
         let (input, output) = (BytesMut::new(), BytesMut::new());
-        Self { id, process, codec, input, output, state: State::Open, has_spoken: false, steps: 0 }
+        Self { id, process, protocol, codec, input, output, state: State::Open, has_spoken: false, steps: 0 }
     }
 
     pub fn receive(&mut self, bytes: &[u8], model: &mut Model) {
@@ -176,6 +177,23 @@ impl Connection {
             }
             other => self.state = other,
         }
+    }
+
+    /// Fails the held publish as a broker that is down does.
+    pub fn go_down(&mut self, model: &mut Model) -> Option<PublishError> {
+        let State::Held(.., Some(error)) = self.state else { return None };
+        if !error.is_reported() {
+            return self.fail_publish(model);
+        } else if self.protocol == Protocol::Sqs {
+            self.output.extend_from_slice(&sqs::unavailable());
+            self.state = State::Open;
+            self.serve(model);
+            return Some(error);
+        }
+        self.state = State::Closed;
+        self.input.clear();
+        model.cut_off(self.process, self.id, None);
+        Some(PublishError::Down(self.protocol))
     }
 
     pub fn fail_publish(&mut self, model: &mut Model) -> Option<PublishError> {

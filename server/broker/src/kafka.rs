@@ -63,7 +63,7 @@ pub struct Kafka {
     patience: Duration,
     /// After version 0 of the handshake of SASL, the login comes as a frame without a header.
     awaits_login: bool,
-    /// The answer to a produce in an outage.
+    /// The answer that fails one produce.
     outage_error: ResponseError,
 }
 

@@ -64,6 +64,8 @@ pub struct Broker {
     connections: BTreeMap<ConnectionId, Connection>,
     opened: ConnectionId,
     served: BTreeSet<Process>,
+    /// The process that cannot reach a broker, during an outage.
+    outage: Option<(Process, Protocol)>,
 }
 
 /// The connections.
@@ -77,8 +79,12 @@ impl Broker {
         };
         self.opened += 1;
         self.served.insert(process);
+        if self.outage == Some((process, protocol)) {
+            // A connection that is not kept counts as closed.
+            return self.opened;
+        }
         if self.connections.len() < limits::CONNECTIONS_MAX {
-            self.connections.insert(self.opened, Connection::new(self.opened, process, codec));
+            self.connections.insert(self.opened, Connection::new(self.opened, process, protocol, codec));
         } else {
             let cause = format!("more than the limit of {} connections are open", limits::CONNECTIONS_MAX);
             self.model.refuse(process, cause);
@@ -149,7 +155,28 @@ impl Broker {
         self.with(id, Connection::answer);
     }
 
-    /// Answers the held publish as in an outage, and lets nothing take effect. None if no publish is held.
+    /// The broker that a connection is to.
+    pub fn protocol_of(&self, id: ConnectionId) -> Option<Protocol> {
+        Some(self.connections.get(&id)?.protocol)
+    }
+
+    /// Fails the held publish as a broker that is down does. If that drops the connection, the process gets no new one
+    /// until [`Self::end_outage`]. None if no publish is held.
+    pub fn begin_outage(&mut self, id: ConnectionId) -> Option<PublishError> {
+        let connection = self.connections.get_mut(&id)?;
+        let error = connection.go_down(&mut self.model)?;
+        if let PublishError::Down(protocol) = error {
+            self.outage = Some((connection.process, protocol));
+        }
+        Some(error)
+    }
+
+    /// Accepts connections again.
+    pub fn end_outage(&mut self) {
+        self.outage = None;
+    }
+
+    /// Answers the held publish with an error that few clients retry, and lets nothing take effect. None if no publish is held.
     pub fn fail_publish(&mut self, id: ConnectionId) -> Option<PublishError> {
         self.with(id, Connection::fail_publish)?
     }
@@ -430,6 +457,7 @@ impl Broker {
 
     /// Drops every message.
     pub fn clear(&mut self) {
+        self.end_outage();
         self.model.clear();
     }
 
@@ -440,6 +468,7 @@ impl Broker {
 
     /// Brings the saved messages back. Declarations and consumers stay.
     pub fn restore(&mut self) {
+        self.end_outage();
         self.model.restore();
     }
 

@@ -1,9 +1,11 @@
 //! How a publish fails in an outage.
 //!
-//! A client library retries a real outage for up to minutes before it tells its caller. So each stand-in answers with an
-//! error that no library retries, and the caller learns of it at once.
+//! A broker that is down drops the publisher's connection and ends each new one, and SQS answers 503. The client library
+//! then retries as it would in production. The other errors fail one publish at once, and serve older saved runs.
 
 use std::fmt;
+
+use crate::Protocol;
 
 /// The failure that a publisher gets in place of its confirmation.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -19,6 +21,8 @@ pub enum PublishError {
     ConnectionClosed,
     /// SQS answers `ServiceUnavailable`.
     SqsUnavailable,
+    /// The connection of a publisher that waits for a confirmation is dropped.
+    Down(Protocol),
 }
 
 impl PublishError {
@@ -35,6 +39,7 @@ impl fmt::Display for PublishError {
             Self::KafkaSilence => "Kafka is down, and acks=0 hides that",
             Self::Nack => "RabbitMQ answers with a nack",
             Self::ConnectionClosed => "the connection to RabbitMQ is lost",
+            Self::Down(protocol) => return write!(out, "{} is down", protocol.name()),
             Self::SqsUnavailable => "SQS is unavailable",
         })
     }

@@ -12,6 +12,7 @@ use checks::Error;
 use serde_json::{Value as Json, json};
 use tracing::debug;
 
+pub use self::http::unavailable;
 use crate::connection::{Codec, Progress, Refusal, Wire};
 use crate::limits::DECLARATIONS_MAX;
 use crate::model::{Command, DeadLetters, Delivery, Fate, Model, Order, Outcome, QueueId, Resource, Source};

@@ -54,10 +54,18 @@ pub fn error(error: &Error) -> Bytes {
     framed("400 Bad Request", &header, &body)
 }
 
-/// The SDKs retry 500 and 502 to 504 by themselves, with random pauses, so the status is another server error.
+pub fn unavailable() -> Bytes {
+    server_error("503 Service Unavailable")
+}
+
+/// Fails one send at once. Most SDKs retry 500 and 502 to 504, so the status is another server error.
 pub fn outage() -> Bytes {
+    server_error("507 Insufficient Storage")
+}
+
+fn server_error(status: &str) -> Bytes {
     let body = json!({ "__type": "com.amazonaws.sqs#ServiceUnavailable", "message": "The test simulates an outage." });
-    framed("507 Insufficient Storage", "x-amzn-query-error: ServiceUnavailable;Receiver\r\n", &body)
+    framed(status, "x-amzn-query-error: ServiceUnavailable;Receiver\r\n", &body)
 }
 
 fn framed(status: &str, headers: &str, body: &Json) -> Bytes {

@@ -1,9 +1,9 @@
 //! AMQP, as a client writes and reads it.
 
 use amq_protocol::frame::{AMQPContentHeader, AMQPFrame, WriteContext, gen_frame, parse_frame};
-use amq_protocol::protocol::{AMQPClass, basic, channel, queue, tx};
+use amq_protocol::protocol::{AMQPClass, basic, channel, confirm, queue, tx};
 use amq_protocol::types::{AMQPValue, FieldTable};
-use broker::Protocol;
+use broker::{Protocol, PublishError};
 use proptest::prelude::*;
 
 use crate::{Client, PROCESS};
@@ -88,6 +88,20 @@ fn content(delivery: &[u8]) -> (basic::AMQPProperties, Vec<u8>) {
 
 proptest! {
     #[test]
+fn a_broker_that_is_down_drops_a_confirmed_publish_and_each_new_connection() {
+    let Client { mut broker, id, .. } = opened();
+    let select = method(AMQPClass::Confirm(confirm::AMQPMethod::Select(confirm::Select { nowait: true })));
+    broker.receive(id, &[select, publish(basic::AMQPProperties::default(), b"paid")].concat());
+    assert_eq!(broker.begin_outage(id), Some(PublishError::Down(Protocol::Amqp)));
+    assert!(broker.is_closed(id) && broker.published().is_empty());
+    for is_down in [true, false] {
+        let again = broker.connect(Protocol::Amqp, PROCESS, ([127, 0, 0, 1], 1).into());
+        assert_eq!(broker.is_closed(again), is_down);
+        broker.end_outage();
+    }
+}
+
+#[test]
     fn a_message_arrives_as_it_was_sent(
         body in prop::collection::vec(any::<u8>(), 0..6_000),
         header in any::<i64>(),
