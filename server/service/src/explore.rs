@@ -6,7 +6,9 @@
 //! - `holds` needs an exhausted search, some bursts, a last serial run like the first, and no doubt.
 
 mod aged_values;
+mod announcer;
 mod blocked;
+mod breakers;
 mod budget;
 mod bursts;
 mod causes;
@@ -33,6 +35,7 @@ pub mod triggers;
 
 use std::sync::Arc;
 
+use announcer::Announcer;
 use broker::Act;
 use budget::Budget;
 use confirmation::Confirmation;
@@ -46,16 +49,15 @@ use saved::SavedRun;
 use script::external::run_on_thread;
 use script::{Failure, Progress};
 use search::{End, Limits, Outcome, Plan, Search};
-use shown::secrets_of;
 use tokio::task::LocalSet;
 use tokio::time::Instant;
 use tracing::{debug, info};
 
 use crate::Options;
-use crate::analysis::explain::summarize;
 use crate::file::TestFile;
 use crate::judge::Judged;
 use crate::judge::activity::Activity;
+use crate::judge::verdict::Violation;
 use crate::limits::waits;
 use crate::report::doubt::{Doubts, Reason};
 use crate::report::{Replayed, Tested};
@@ -74,8 +76,7 @@ pub struct Explorer<'w> {
     budget: Budget,
     has_begun: bool,
     attempt: Attempt,
-    /// The invariants of the last finding that the user was told of before it was confirmed.
-    announced: Option<Vec<String>>,
+    announcer: Announcer,
     /// The user's requests, in a live system.
     desk: Option<Desk>,
     /// The state of sampling, once the search has been given up for sampling.
@@ -123,6 +124,10 @@ impl Attempt {
         matches!(self.end(), Some(End::Stopped(search::Reason::Stalled(_))))
     }
 
+    fn has_late_work(&self) -> bool {
+        self.doubts.iter().any(|doubt| doubt.reason.is_late_work())
+    }
+
     /// Keeps a finding, and its excuses as doubts. A replay and samples have no search that could go on.
     fn keep(&mut self, finding: Finding) {
         self.doubts.extend(finding.violation.doubts().cloned());
@@ -147,7 +152,8 @@ impl Attempt {
             }
             return;
         }
-        if !self.has_stalled() {
+        // Late work is done outside the runs, which then seem to have tested nothing.
+        if !self.has_stalled() && !self.has_late_work() {
             self.doubts.extend(activity.doubts(world));
         }
         self.doubts.extend(evidence::doubts_about_world(player));
@@ -216,11 +222,11 @@ pub async fn explore(
 impl<'w> Explorer<'w> {
     fn new(world: &'w mut World, options: &'w Options, started: Instant) -> Self {
         Self {
+            budget: Budget::new(options, started, world.rig.grace.spent.clone()),
             player: Player::new(world),
             options,
-            budget: Budget::new(options, started),
             has_begun: false,
-            announced: None,
+            announcer: Announcer::new(options),
             attempt: Attempt::default(),
             desk: None,
             sampled: None,
@@ -321,7 +327,8 @@ impl<'w> Explorer<'w> {
         self.serve_requests().await?;
         self.budget.start_clock();
         progress(self.budget.progress(1));
-        self.attempt.search = Some(Search::new(Limits::new(self.preemptions(), self.options.reduce)));
+        self.attempt.search =
+            Some(Search::new(Limits::new(self.preemptions(), self.options.reduce).with_faults_first()));
         while let Some(mut plan) = self.next_plan() {
             let outcome = match self.explore(&mut plan).await {
                 Ok(outcome) => outcome,
@@ -405,7 +412,11 @@ impl<'w> Explorer<'w> {
                 was_unusual: record.was_unusual(),
             },
         };
+        let is_first_stall = self.attempt.observations.most_frequent_stall().is_none();
         self.note(&record).await?;
+        if is_first_stall && breakers::has_spun(&record) {
+            breakers::check(&mut self.player, &record, &[]).await?;
+        }
         let judged = self.player.judge(record).await?;
         self.consider(judged).await?;
         Ok(outcome)
@@ -429,30 +440,37 @@ impl<'w> Explorer<'w> {
         if broken.is_empty() {
             return Ok(());
         }
-        let mut confirmation = Confirmation::new(&self.player, judged, broken.clone(), self.budget.runs());
-        if !self.attempt.findings.has_unconfirmed() || !confirmation.has_excuse() {
-            confirmation.check_aged_values(&mut self.player).await?;
+        self.attempt.findings.pending = Some(Finding::new(judged, Violation::default(), self.budget.runs()));
+        let result = self.confirm(broken).await;
+        if let Some(finding) = self.attempt.findings.pending.take().filter(|_| result.is_ok()) {
+            self.attempt.keep(finding);
         }
-        let finding = if confirmation.may_succeed() {
-            self.announce(confirmation.first_run(), &broken);
-            confirmation.replay(&mut self.player, &mut self.attempt.doubts).await?
-        } else {
-            confirmation.give_up()
-        };
-        self.attempt.keep(finding);
-        Ok(())
+        result
     }
 
-    /// Tells the user what a run has broken, since the wait for a repair takes longer than finding it did.
-    fn announce(&mut self, judged: &Judged, broken: &[String]) {
-        if self.desk.is_some() || self.announced.replace(broken.to_vec()).as_deref() == Some(broken) {
-            return;
+    /// Checks the pending finding, which breaks these invariants.
+    async fn confirm(&mut self, broken: Vec<String>) -> Result<(), Halt> {
+        let Self { player, attempt, announcer, .. } = self;
+        let has_unconfirmed = attempt.findings.has_unconfirmed();
+        let Some(seen) = &mut attempt.findings.pending else { return Ok(()) };
+        let mut confirmation = Confirmation::new(player, seen, broken.clone());
+        if !has_unconfirmed || !confirmation.has_excuse() {
+            confirmation.check_aged_values(player).await?;
         }
-        let serial = self.sampled.as_ref().and_then(Sampled::serial_run).or(self.player.serial_run());
-        let mut secrets = secrets_of(&judged.record);
-        secrets.learn(serial.map_or(&[], Record::steps));
-        let headline = summarize(&judged.evidence(serial), None, &|text| secrets.mask(text)).headline;
-        self.notify(&format!("Unconfirmed: {headline}. The test now checks that this repeats and lasts."));
+        if confirmation.may_succeed() {
+            let first = confirmation.first_run();
+            let waits =
+                confirmation::may_be_late(player, first, &broken) || breakers::keeps_refusing(&first.record);
+            if self.desk.is_none() {
+                announcer.announce(
+                    first,
+                    player.serial_run(),
+                    waits.then_some(player.world().rig.grace.length),
+                );
+            }
+            confirmation.replay(player, &mut attempt.doubts).await?;
+        }
+        Ok(())
     }
 
     /// Shrinks the finding that the report will show, and looks for its cause.

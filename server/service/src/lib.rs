@@ -62,6 +62,8 @@ pub struct Options {
     pub max_runs: u64,
     /// The search makes no new run this long after its first. Half of it later, or 10 s if that is more, it is ended.
     pub max_time: Duration,
+    /// How long work that may only be late gets before it counts as lost, in a file without `settle_ms`.
+    pub grace: Duration,
     /// Skip runs that are equivalent to one that was made.
     pub reduce: bool,
     /// The text of a saved run, which is made again in place of a search.
@@ -100,6 +102,7 @@ impl Options {
             overrides_file: false,
             max_runs,
             max_time,
+            grace: limits::waits::GRACE,
             reduce: true,
             replay: None,
             setups: None,

@@ -43,6 +43,12 @@ pub struct Tested {
     pub total_ms: u64,
     /// False if a violation did not replay, or slow background work may repair it. The verdict is then undecided, with a counterexample.
     pub is_confirmed: bool,
+    /// Milliseconds for which the processes ran free without repairing the violation, if its work might have been late.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub waited_ms: Option<u64>,
+    /// Sentences that limit the verdict `holds`, such as the length of an outage that a client has hidden.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub caveats: Vec<String>,
     /// Sentences on findings that happen in a serial order too.
     pub also_broken: Vec<String>,
     /// Sentences on what went wrong without changing the verdict, such as a failed cleanup.

@@ -6,6 +6,7 @@
 //! Each concern keeps its state in a type of its own, which works on the [`Scene`] and changes no other. A move that
 //! concerns several of them is a method of `Run`, in `steps`, `faults`, `outages` or `deadlocks`.
 
+mod backoff;
 mod burst;
 mod cdc;
 mod choice;
@@ -43,6 +44,7 @@ mod workers;
 use std::collections::BTreeSet;
 use std::time::Duration;
 
+use backoff::Backoff;
 use broker::Broker;
 use cdc::Connector;
 pub use choice::{Action, Choice};
@@ -57,6 +59,7 @@ use keys::KeyLeases;
 pub use leases::Claim;
 use leases::{Aging, Holder, Leases};
 use moves::Moves;
+use outages::Downtime;
 use record::Record;
 use retries::Loops;
 use scene::Scene;
@@ -121,6 +124,8 @@ pub struct Variation {
     pub advances_sequences: bool,
     /// The fault `expire` makes a request's rows older than any lease is long.
     pub expires_beyond_horizon: bool,
+    /// An outage fails only one operation, as in the runs that earlier releases saved.
+    pub has_brief_outage: bool,
 }
 
 pub struct Run<'r> {
@@ -136,6 +141,8 @@ pub struct Run<'r> {
     clock: Clock,
     leases: Leases,
     keys: KeyLeases,
+    downtime: Option<Downtime>,
+    backoff: Backoff,
     /// The actor that moved last, without counting steps that no other can notice.
     last: Option<ActorId>,
     /// The deadline behind the move [`Action::PassTime`] of the latest offer.
@@ -196,6 +203,8 @@ impl<'w> Runner<'w> {
             clock: Clock::new(self.horizon.clone()),
             leases,
             keys: KeyLeases::default(),
+            downtime: None,
+            backoff: Backoff::default(),
             last: None,
             offered_deadline: None,
             time_until_work: None,
@@ -232,8 +241,11 @@ impl<'r> Run<'r> {
         self.scene.rig.restarts.has_had_work = true;
         self.scene.rig.end_closed_backends().await?;
         self.scene.set_place(actor, None);
-        self.act(actor, choice.action).await?;
+        self.backoff.before(&mut self.scene, &choice).await?;
+        let action = self.downtime.as_mut().map_or(choice.action, |down| down.apply_to(&self.scene, &choice));
+        self.act(actor, action).await?;
         self.collect(cause).await?;
+        self.backoff.after(&choice);
         self.restart_crashed().await?;
         if self.scene.record.steps().len() >= STEPS_MAX {
             self.scene.stall(actor, Stall::TooManySteps);
@@ -366,6 +378,11 @@ impl<'r> Run<'r> {
             self.come_to_rest().await?;
             self.scene.rig.fallback.note_run();
         }
+        if self.downtime.as_ref().is_some_and(Downtime::may_be_remembered)
+            && self.scene.rig.file.setup.requests.is_empty()
+        {
+            self.scene.rig.restarts.request();
+        }
         if self.scene.record.has_server_error() {
             // The last lines about the error may still be on their way.
             self.scene.rig.await_all_idle().await?;
@@ -385,6 +402,9 @@ impl<'r> Run<'r> {
             self.scene.doubt_run(Reason::TooManyCalls);
         }
         self.workers.doubt_failing_jobs(&mut self.scene);
+        if self.workers.have_work_in_sight() {
+            self.scene.record.note_work_in_sight();
+        }
         self.add_unscheduled_steps();
         self.scene.notice_exit();
         Ok(())

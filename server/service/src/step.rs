@@ -133,8 +133,8 @@ pub enum Fault {
 /// The operation that an outage has struck, and how it failed.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Outage {
-    /// To `{{outside}}`, or to another service.
-    Call(Http, CallError),
+    /// A call to `{{outside}}` or to another service, and the number of its tries.
+    Call(Http, CallError, u32),
     Publish(broker::Step, broker::PublishError),
 }
 
@@ -208,8 +208,8 @@ impl Outage {
     /// The step that the operation would have been.
     pub fn attempt(&self) -> StepBody {
         match self {
-            Self::Call(call, _) if call.service.is_some() => StepBody::ServiceCall(call.clone()),
-            Self::Call(call, _) => StepBody::Call(call.clone()),
+            Self::Call(call, ..) if call.service.is_some() => StepBody::ServiceCall(call.clone()),
+            Self::Call(call, ..) => StepBody::Call(call.clone()),
             Self::Publish(publish, _) => publish.clone().into(),
         }
     }

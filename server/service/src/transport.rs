@@ -64,6 +64,16 @@ pub trait Channel {
         None
     }
 
+    /// Fails the held call or publish as a server does that stays down.
+    fn go_down(&mut self, error: CallError) -> Option<Outage> {
+        self.fail(error)
+    }
+
+    /// The broker, if this is a connection to one.
+    fn protocol(&self) -> Option<broker::Protocol> {
+        None
+    }
+
     /// The held operation in a form that can be tried out without effect.
     fn probe(&self) -> Option<Probe> {
         None

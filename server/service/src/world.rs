@@ -14,6 +14,7 @@ pub mod fallback;
 #[cfg(test)]
 pub mod fixture;
 mod fleet;
+mod grace;
 mod heartbeats;
 pub mod metrics;
 mod readiness;
@@ -100,7 +101,13 @@ impl World {
         Self {
             server: driver.server.clone(),
             guard: Rc::clone(&driver.guard),
-            rig: Rig::new(Arc::clone(&file), links, driver, Fallback::new(patience)),
+            rig: Rig::new(
+                Arc::clone(&file),
+                links,
+                driver,
+                Fallback::new(patience),
+                file.settle.unwrap_or(options.grace),
+            ),
             remarks: Remarks::default(),
             doubts: Doubts::default(),
             renewal: Renewal::default(),

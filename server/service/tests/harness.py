@@ -32,6 +32,7 @@ PROGRAM = Path(os.environ["INTERLEAVE_BIN"]).absolute()
 POSTGRES = os.environ["INTERLEAVE_TEST_POSTGRES"]
 # For a search of hundreds of runs, which a busy machine must not cut short.
 LONG_SEARCH = ("--max-time", "800")
+SHORT_GRACE = ("--grace", "2.2")
 # Only a test that has failed waits this long.
 PATIENCE_SECONDS = 900
 
@@ -156,7 +157,8 @@ class Case(unittest.TestCase):
         return Ended(program.returncode, stdout, stderr)
 
     def expect(self, code: int, file: Table | str | bytes, *flags: str) -> Ended:
-        ended = self.finish(self.start(file, *flags))
+        # Only a verdict that must not be `broken` needs the whole grace period.
+        ended = self.finish(self.start(file, *flags, *(SHORT_GRACE if code == BROKEN else ())))
         text = self.path.read_text(errors="replace")
         self.assertEqual(ended.code, code, f"\n{text}\n{ended.stdout}\n{ended.stderr}")
         return ended

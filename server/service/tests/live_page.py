@@ -7,7 +7,7 @@ import signal
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager
 
-from harness import PATIENCE_SECONDS, Case, Table
+from harness import PATIENCE_SECONDS, SHORT_GRACE, Case, Table
 from websockets.sync.client import ClientConnection, connect
 
 
@@ -76,7 +76,7 @@ class Page:
 
 @contextmanager
 def page_for(case: Case, file: Table | str, *flags: str) -> Iterator[Page]:
-    program = case.start(file, "--ui", *flags)
+    program = case.start(file, "--ui", *SHORT_GRACE, *flags)
     assert program.stdout
     try:
         address = re.search(r"http://([^/]+)/\w+/", program.stdout.readline())

@@ -178,7 +178,7 @@ def transaction(*steps: Step) -> list[Step]:
 
 
 def request(*steps: Step, **body: object) -> Table:
-    """`body` may have `values`, the statuses `answer` and `on_error`, a `reply`, and `set_cookie`."""
+    """`body` may have `values`, the statuses `answer` and `on_error`, a `reply`, `retry_after` and `set_cookie`."""
     return {"path": "/steps", "json": {"steps": steps, **body}}
 
 

@@ -1,6 +1,8 @@
 """The fault `outage`. Each bug is beside the fix that its report prints."""
 
-from harness import Table, full_tier, python, steps
+import json
+
+from harness import HOLDS, Table, full_tier, python, steps
 from queues import ADD_EVENT, MARK_SENT, NEXT_EVENT, OUTBOX, relayed
 from scripted import (
     ADD,
@@ -19,6 +21,9 @@ from systems import counts, system
 
 ADDRESSES = {"pika": "{{amqp_url}}", "kafka-python": "{{kafka_brokers}}", "boto3": "{{sqs_url}}"}
 CALLED_ONCE = "select count(*) = 1 from interleave.calls"
+FOR_EVER = 10**9
+# Seconds that the test does not take for a time, and so never makes older.
+CLOCK = "(extract(epoch from now()) - 1e9)"
 # No process here retries from its memory.
 OUTAGE: Table = {"faults": ["outage"], "settle_ms": 100}
 
@@ -31,19 +36,38 @@ def relay(client: str, on_failure: str) -> Table:
 
 
 class Publishes(ScriptedCase):
-    def assert_needs_its_result(self, client: str) -> None:
+    def assert_needs_its_result(self, client: str, fixed: str = "retry") -> None:
         report = self.assert_broken(relay(client, "ignore"))
         self.assertEqual(report["summary"]["anomaly"], "failed publish not repeated")
         self.assertIn("check the result of the publish", report["summary"]["fix"])
         self.assertEqual((len(steps(report, "fault")), steps(report, "call")), (1, []))
-        self.assert_holds(relay(client, "retry"))
+        self.assert_holds(relay(client, fixed))
 
     def test_rabbitmq(self) -> None:
-        self.assert_needs_its_result("pika")
+        self.assert_needs_its_result("pika", fixed="reconnect")
 
     @full_tier
     def test_kafka(self) -> None:
-        self.assert_needs_its_result("kafka-python")
+        self.assert_needs_its_result("kafka-python with a short timeout")
+
+    @full_tier
+    def test_client_that_hides_the_outage_is_named(self) -> None:
+        [caveat] = self.assert_holds(relay("kafka-python", "ignore"))["caveats"]
+        self.assertRegex(caveat, r"20 s.*delivery\.timeout\.ms")
+
+    @full_tier
+    def test_relay_that_keeps_its_lost_connection_is_broken(self) -> None:
+        self.assertEqual(self.assert_broken(relay("pika", "retry"))["summary"]["anomaly"], "no reconnect")
+
+    @full_tier
+    def test_saved_run_of_an_earlier_release_fails_one_publish(self) -> None:
+        file, saved = relay("pika", "retry"), self.folder / "outage.run"
+        self.assert_broken(file, "--save", str(saved))
+        self.assert_broken(file, "--replay", str(saved))
+        run = json.loads(saved.read_text())
+        del run["outage_lasts"]
+        saved.write_text(json.dumps(run))
+        self.report(HOLDS, "holds", file, "--replay", str(saved))
 
     @full_tier
     def test_sqs(self) -> None:
@@ -63,10 +87,31 @@ class Publishes(ScriptedCase):
 
 class Calls(ScriptedCase):
     def test_swallowed_failure_is_broken_and_a_retry_holds(self) -> None:
-        swallows = one(ADD, attempt(1, checked_call("/refunds")))
+        swallows = one(ADD, attempt(3, checked_call("/refunds")))
         summary = self.assert_broken(scripted(swallows, invariant=CALLED_ONCE) | OUTAGE)["summary"]
         self.assertIn("repeat the call", summary["fix"])
         self.assert_holds(scripted(one(ADD, checked_call("/refunds", tries=2)), invariant=CALLED_ONCE) | OUTAGE)
+
+    @full_tier
+    def test_stored_failure_and_early_record_get_their_own_fixes(self) -> None:
+        is_new = need("select 1 from counter where n = 0", 200)
+        stores = one(is_new, attempt(1, checked_call(), ADD), ADD, need("select 1 from counter where n = 2", 500))
+        records_early = one(is_new, ADD, checked_call())
+        for anomaly, client in ("failure stored as the result", stores), ("recorded before the work", records_early):
+            report = self.assert_broken(scripted(client, invariant=CALLED_ONCE) | OUTAGE)
+            self.assertEqual(report["summary"]["anomaly"], anomaly)
+        self.assert_holds(scripted(one(is_new, checked_call(), ADD), invariant=CALLED_ONCE) | OUTAGE)
+
+    @full_tier
+    def test_client_waits_for_retry_after_unless_that_is_huge(self) -> None:
+        def file(seconds: str) -> Table:
+            is_rested = need(f"select 1 where not exists (select from try where pause_end > {CLOCK})", 503)
+            note = f"insert into try values ({CLOCK} + 2)"
+            client = one(is_rested, note, checked_call(), retry_after=seconds)
+            return scripted(client, sql="create table try (pause_end numeric)", invariant=CALLED_ONCE) | OUTAGE
+
+        self.assertNotIn("caveats", self.assert_holds(file("2")))
+        self.assert_undecided(file("9" * 30), "Retry-After")
 
     @full_tier
     def test_retry_that_reads_no_status_is_broken(self) -> None:
@@ -90,11 +135,11 @@ class Calls(ScriptedCase):
             return system(one(attempt(tries, ask("BILLING", ADD))), invariant=counts(0, 1), **OUTAGE)
 
         self.assertEqual(self.assert_broken(file(1))["summary"]["anomaly"], "failed call not repeated")
-        self.assert_holds(file(2))
+        self.assert_holds(file(FOR_EVER))
 
     @full_tier
     def test_retry_after_the_response_holds(self) -> None:
-        client = one(ADD, later(0.3, checked_call(tries=2)))
+        client = one(ADD, later(0.3, checked_call(tries=FOR_EVER)))
         self.assert_holds(scripted(client, invariant=CALLED_ONCE, faults=["outage"]))
 
     @full_tier

@@ -84,6 +84,7 @@ impl Target {
         options.on_notice = Some(Arc::new(warn));
         options.max_runs = arguments.max_runs;
         options.max_time = arguments.max_time;
+        options.grace = arguments.grace;
         options.replay = arguments.replay.as_deref().map(outcome::load_saved_run).transpose()?;
         signals::cancel(options.cancel.clone())?;
         Ok(Self { engines, options })

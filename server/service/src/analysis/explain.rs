@@ -12,6 +12,7 @@ mod faults;
 mod fixes;
 mod history;
 mod keys;
+mod lateness;
 mod lines;
 mod locks;
 mod messages;
@@ -33,6 +34,7 @@ use std::cmp::Reverse;
 
 pub use cells::changed_cells;
 use history::History;
+pub use lateness::may_be_late;
 pub use order::has_overlap;
 use patterns::Pattern;
 use script::{Cause, Ending, InvariantValue};
@@ -86,6 +88,18 @@ pub enum CauseTest {
         until: usize,
     },
     WithoutFault,
+    /// The run must end well without its outage. A crash in its place skips the handling of the error and clears the
+    /// process's memory, but keeps what was committed before. `ends_well` is the result that the cause predicts.
+    CrashInstead {
+        ends_well: bool,
+    },
+    /// Like `Delay`. Besides, the run must still break if the work that begins with `older` waits for the step `newer_end`.
+    Reorder {
+        step: usize,
+        until: usize,
+        older: usize,
+        newer_end: usize,
+    },
     /// The steps establish it.
     None,
 }
@@ -115,7 +129,7 @@ fn diagnoses(history: &History) -> Vec<(Option<Pattern>, Candidate)> {
     let mut kept_lock = keys::kept_lock(history).map(named);
     let all = (stuck::blocked_queue(history).map(named).into_iter())
         .chain(stuck::deadlock(history).map(named))
-        .chain(outages::never_repeated(history).map(named))
+        .chain(outages::causes(history).into_iter().map(named))
         .chain(retries::ran_out(history).map(named))
         .chain(locks::aborts(history).into_iter().map(refined))
         .chain(kept_lock.take_if(|(_, found)| found.test == CauseTest::WithoutFault))
@@ -137,6 +151,7 @@ fn diagnoses(history: &History) -> Vec<(Option<Pattern>, Candidate)> {
     // No rerun can refute these, so they come last.
     let last = key
         .or(kept_lock)
+        .or_else(|| patterns::call_before_commit(history).map(named))
         .or_else(|| messages::duplicate(history).map(refined))
         .or_else(|| order::delivered_out_of_order(history).map(reordered));
     let is_fault_explained = found.iter().any(|(_, candidate)| candidate.test == CauseTest::WithoutFault);

@@ -8,10 +8,12 @@ use super::findings::Finding;
 use super::sampling::failure_of;
 use super::{Attempt, Explorer};
 use crate::analysis::explain::causes;
+use crate::judge::Judged;
 use crate::judge::verdict::{Ending, Violation};
 use crate::report::doubt::{Doubt, Reason};
 use crate::run::Halt;
 use crate::run::record::Record;
+use crate::run::sampling::{Suspect, examine_suspects};
 
 impl Explorer<'_> {
     /// Whether a worker may be stuck on a row, in a search that has found no race.
@@ -22,10 +24,13 @@ impl Explorer<'_> {
             || self.attempt.has_ignored_row
             || serial.is_some_and(|finding| finding.judged.record.has_ignored_row())
             || doubts.iter().any(is_sign);
-        has_signs && !self.attempt.findings.has_main() && self.options.may_sample
+        has_signs
+            && !self.attempt.has_late_work()
+            && !self.attempt.findings.has_main()
+            && self.options.may_sample
     }
 
-    /// Makes one sample, and tells whether it has found such a row. If not, the search's results stay as they were.
+    /// Makes one sample, and tells whether it has explained the signs. If not, the search's results stay as they were.
     pub(super) async fn look_for_blocked_queue(&mut self) -> Result<bool, Failure> {
         self.notify("A worker may be stuck on a row, so it now runs free for a while.");
         let world = &mut *self.player.runner.world;
@@ -37,6 +42,7 @@ impl Explorer<'_> {
                 self.keep_blocked_queue(first.record).await.map_err(failure_of)?;
                 return Ok(true);
             }
+            Ok(first) if self.keep_late_row(&first.record) => return Ok(true),
             Ok(_) | Err(Halt::Failed(Failure::Script(_))) => {}
             Err(halt) => return Err(failure_of(halt)),
         }
@@ -49,6 +55,38 @@ impl Explorer<'_> {
         Ok(false)
     }
 
+    /// Makes the experiments on the rows that a sample's worker keeps taking. An interrupted test shows that sample.
+    pub(super) async fn examine_suspects(
+        &mut self,
+        record: Record,
+        suspects: &[Suspect],
+    ) -> Result<Record, Failure> {
+        let ending =
+            script::Ending { invariants: record.invariants().to_vec(), tables: Vec::new(), serial: None };
+        let (rig, mut unshown) = (&mut self.player.runner.world.rig, None);
+        let judged = Judged { record, ending, cells: Vec::new() };
+        let place = if judged.record.breaks_an_invariant() {
+            self.announcer.announce(&judged, None, Some(rig.grace.length));
+            &mut self.attempt.findings.pending
+        } else {
+            &mut unshown
+        };
+        let finding = place.insert(Finding::new(judged, Violation::default(), self.budget.runs()));
+        let result = examine_suspects(rig, &mut finding.judged.record, suspects).await;
+        let record = place.take().map(|finding| finding.judged.record).unwrap_or_default();
+        result.map(|()| record)
+    }
+
+    /// Tells whether a sample's worker gave its row up in the end. That is then the test's only doubt.
+    pub(super) fn keep_late_row(&mut self, record: &Record) -> bool {
+        let Some(doubt) = record.excuses().iter().find(|doubt| doubt.reason.is_late_work()) else {
+            return false;
+        };
+        self.replace_attempt(Attempt { is_over: true, ..Attempt::default() });
+        self.attempt.doubts.add(doubt.clone());
+        true
+    }
+
     /// Makes a sample with a blocker the test's finding. Its experiments have confirmed it, and have named its cause.
     pub(super) async fn keep_blocked_queue(&mut self, mut record: Record) -> Result<(), Halt> {
         self.replace_attempt(Attempt { is_over: true, ..Attempt::default() });
@@ -56,7 +94,9 @@ impl Explorer<'_> {
         self.sampled.get_or_insert_default();
         // Like a burst, it has no choices that could be saved.
         record.note_unscheduled();
-        let violation = Violation { is_repeatable: true, ending: Ending::AtRest, ..Violation::default() };
+        let waited = Some(self.player.world().rig.grace.length);
+        let violation =
+            Violation { is_repeatable: true, waited, ending: Ending::AtRest, ..Violation::default() };
         let mut finding = Finding::new(self.player.judge(record).await?, violation, self.budget.runs());
         finding.cause = causes(&finding.evidence(None)).into_iter().next().map(|found| found.cause);
         self.attempt.keep(finding);

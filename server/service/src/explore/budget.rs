@@ -1,5 +1,7 @@
 //! Counts the runs and the time of a test against the user's limits.
 
+use std::cell::Cell;
+use std::rc::Rc;
 use std::time::Duration;
 
 use script::Progress;
@@ -16,6 +18,8 @@ pub struct Budget {
     started: Instant,
     /// The start of the search's first run. Everything before it counts as setup, and not for the time limit.
     first_run: watch::Sender<Option<Instant>>,
+    /// The time in grace periods, which does not count either.
+    grace: Rc<Cell<Duration>>,
     run_time: Duration,
     runs: u64,
     bursts: u64,
@@ -23,10 +27,10 @@ pub struct Budget {
 
 impl Budget {
     /// `started` is when the setup began.
-    pub fn new(options: &Options, started: Instant) -> Self {
+    pub fn new(options: &Options, started: Instant, grace: Rc<Cell<Duration>>) -> Self {
         let Options { max_runs, max_time, .. } = *options;
         let first_run = watch::Sender::new(None);
-        Self { max_runs, max_time, started, first_run, run_time: Duration::ZERO, runs: 0, bursts: 0 }
+        Self { max_runs, max_time, started, first_run, grace, run_time: Duration::ZERO, runs: 0, bursts: 0 }
     }
 
     /// Starts the clock of the time limit, unless it runs.
@@ -40,15 +44,26 @@ impl Budget {
 
     /// The time that counts for the limit.
     pub fn time_used(&self) -> Duration {
-        self.first_run.borrow().map(|began| began.elapsed()).unwrap_or_default()
+        self.first_run
+            .borrow()
+            .map(|began| began.elapsed())
+            .unwrap_or_default()
+            .saturating_sub(self.grace.get())
     }
 
     /// Completes when the search must end even in the middle of a run.
     pub fn cutoff(&self) -> impl Future<Output = ()> + use<> {
         let (mut first_run, max_time) = (self.first_run.subscribe(), self.max_time);
+        let grace = Rc::clone(&self.grace);
         async move {
             drop(tokio::time::timeout(SETUP_TIMEOUT, first_run.wait_for(Option::is_some)).await);
-            tokio::time::sleep(waits::longest_search(max_time)).await;
+            let began = Instant::now();
+            let left = || {
+                waits::longest_search(max_time).saturating_add(grace.get()).saturating_sub(began.elapsed())
+            };
+            while !left().is_zero() {
+                tokio::time::sleep(left().min(waits::TIMER)).await;
+            }
         }
     }
 

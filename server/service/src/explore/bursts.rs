@@ -50,7 +50,7 @@ impl Explorer<'_> {
             let Some(seen) = self.burst_until_broken(&variation, count).await? else { continue };
             let broken = seen.ending.broken();
             // Another run would take what this one has put off for its own.
-            let mut violation = bring_to_rest(&mut self.player, &seen.record, &broken).await?;
+            let mut violation = bring_to_rest(&mut self.player, &seen, &broken).await?;
             if *shares_one_process && is_due_to_placement(&mut self.player, &variation, &broken).await? {
                 continue;
             }

@@ -4,6 +4,7 @@ use super::findings::Finding;
 use super::player::Player;
 use super::schedule::Schedule;
 use crate::analysis::explain::{CauseTest, causes};
+use crate::file::FaultKind;
 use crate::run::{Halt, Reading};
 
 /// The experiments on one finding. Each result goes into the finding at once, so an interrupted search keeps it.
@@ -78,17 +79,37 @@ impl<'f> CauseSearch<'f> {
         Ok(())
     }
 
-    /// Whether the same run without a cause comes to its end, and breaks none of the invariants.
+    /// Whether the runs that differ from the finding's in one thing end as a cause predicts.
     async fn passes(&self, player: &mut Player<'_>, test: CauseTest) -> Result<bool, Halt> {
         let record = &self.finding.judged.record;
-        let control = match test {
-            CauseTest::Delay { step, until } => {
-                Schedule::of(record).with_delay(record.move_of_step()[step], record.move_of_step()[until])
-            }
-            CauseTest::WithoutFault => Schedule::without_faults(record),
-            CauseTest::None => return Ok(true),
+        let delayed = |step: usize, until: usize| {
+            Schedule::of(record).with_delay(record.move_of_step()[step], record.move_of_step()[until])
         };
-        let judged = player.play(&control).await?;
-        Ok(!judged.record.is_aborted() && !judged.breaks_any(&self.broken))
+        let file = &player.world().file;
+        // A crash that the file does not expect may erase a login.
+        let may_crash = file.setup.requests.is_empty() || file.faults.contains(&FaultKind::Crash);
+        let predictions = match test {
+            CauseTest::Delay { step, until } => vec![(delayed(step, until), true)],
+            CauseTest::Reorder { step, until, older, newer_end } => {
+                vec![(delayed(older, newer_end), false), (delayed(step, until), true)]
+            }
+            CauseTest::CrashInstead { ends_well } if may_crash => {
+                vec![
+                    (Schedule::without_faults(record), true),
+                    (Schedule::with_crash_as_fault(record), ends_well),
+                ]
+            }
+            CauseTest::WithoutFault | CauseTest::CrashInstead { .. } => {
+                vec![(Schedule::without_faults(record), true)]
+            }
+            CauseTest::None => Vec::new(),
+        };
+        for (control, ends_well) in predictions {
+            let judged = player.play(&control).await?;
+            if judged.record.is_aborted() || judged.breaks_any(&self.broken) == ends_well {
+                return Ok(false);
+            }
+        }
+        Ok(true)
     }
 }

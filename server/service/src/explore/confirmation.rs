@@ -1,13 +1,19 @@
 //! Decides whether a violation counts: it must happen again, last while the processes run free, and have no excuse.
+//!
+//! A double effect or a lost update gets a short look for timers. Anything else may only be late, and gets the grace period.
 
 use std::time::Duration;
 
+use script::InvariantResult;
+
 use super::aged_values;
+use super::breakers;
 use super::evidence::excuses;
 use super::findings::Finding;
 use super::listeners::activate_listeners;
 use super::player::Player;
 use super::schedule::Schedule;
+use crate::analysis::explain;
 use crate::file::FaultKind;
 use crate::judge::Judged;
 use crate::judge::verdict::{Ending, Violation};
@@ -20,18 +26,22 @@ use crate::run::{Halt, Reading};
 /// Replays in which a violation must happen again once.
 const REPLAYS_MAX: usize = 4;
 
-/// A violation that has been seen once.
-pub struct Confirmation {
-    seen: Finding,
+/// The checks on a violation that has been seen once.
+pub struct Confirmation<'f> {
+    seen: &'f mut Finding,
     /// The invariants of which a replay must break one.
     broken: Vec<String>,
 }
 
-impl Confirmation {
-    /// `run` is the number of the judged run.
-    pub fn new(player: &Player<'_>, judged: Judged, broken: Vec<String>, run: u64) -> Self {
-        let violation = violation_of(player, &judged.record, &broken);
-        Self { seen: Finding::new(judged, violation, run), broken }
+impl<'f> Confirmation<'f> {
+    pub fn new(player: &Player<'_>, seen: &'f mut Finding, broken: Vec<String>) -> Self {
+        seen.violation = violation_of(player, &seen.judged.record, &broken);
+        // After so much late work the verdict is undecided, and more waiting is unlikely to change that.
+        let late_work = player.runner.timing.rests.late_work_beyond(player.world().rig.grace.length / 3);
+        let would_wait =
+            || may_be_late(player, &seen.judged, &broken) || breakers::keeps_refusing(&seen.judged.record);
+        seen.violation.excuses.extend(late_work.filter(|_| would_wait()));
+        Self { seen, broken }
     }
 
     pub fn first_run(&self) -> &Judged {
@@ -54,15 +64,18 @@ impl Confirmation {
         self.seen.violation.doubts().all(|doubt| doubt.reason == Reason::MadeUpReply)
     }
 
-    /// Returns the first run as an unconfirmed finding.
-    pub fn give_up(self) -> Finding {
-        self.seen
-    }
-
-    /// Returns the first replay that proves the violation, or else an unconfirmed finding. `doubts` gets those of each
-    /// replay at once, so that an interrupted search reports them too.
-    pub async fn replay(self, player: &mut Player<'_>, doubts: &mut Doubts) -> Result<Finding, Halt> {
+    /// Replaces the finding by the first replay that proves the violation, if one does. `doubts` gets those of each replay
+    /// at once, so that an interrupted search reports them too.
+    pub async fn replay(self, player: &mut Player<'_>, doubts: &mut Doubts) -> Result<(), Halt> {
         let Self { seen, broken } = self;
+        if let Some(excuse) = breakers::check(player, &seen.judged.record, &broken).await? {
+            seen.violation.excuses.add(excuse);
+            return Ok(());
+        }
+        // Work that keeps being refused has just had its grace period.
+        let has_waited =
+            breakers::keeps_refusing(&seen.judged.record) && !seen.judged.record.has_work_in_sight();
+        let is_late = !has_waited && may_be_late(player, &seen.judged, &broken);
         // Only new processes get offsets from 0 and the first ids, and a service that only some orders call may remember
         // earlier runs, as a circuit breaker remembers outages. What the setup's requests left in memory would not
         // survive a restart.
@@ -75,11 +88,15 @@ impl Confirmation {
         for _ in 0..REPLAYS_MAX {
             player.warm_up().await?;
             let (record, _) = schedule.play_with_rebalances(&mut player.runner, Reading::Tables).await?;
-            let violation = bring_to_rest(player, &record, &broken).await?;
+            // Without an invariant, only the judge knows what is broken, and it makes runs of its own.
+            let may_be_broken = record.breaks_an_invariant() || player.serial_orders().is_some();
+            let violation = rest(player, &record, &broken, is_late && may_be_broken).await?;
             let again = player.judge(record).await?;
             doubts.extend(again.record.doubts().to_vec());
-            if again.breaks_any(&broken) && violation.is_proven() {
-                return Ok(Finding::new(again, violation, seen.run));
+            if again.breaks_any(&broken) && (violation.is_proven() || violation.waited.is_some()) {
+                let waited = violation.waited.or(has_waited.then_some(player.world().rig.grace.length));
+                *seen = Finding::new(again, Violation { waited, ..violation }, seen.run);
+                return Ok(());
             } else if again.breaks_any(&broken) {
                 excused = Some(Finding::new(again, violation, seen.run));
             } else {
@@ -90,12 +107,14 @@ impl Confirmation {
                 )?;
             }
         }
-        if excused.is_none() {
+        if let Some(excused) = excused {
+            *seen = excused;
+        } else {
             let has_invariants = seen.judged.ending.serial.is_none();
             let reason = Reason::NotReproduced { invariants: broken, has_invariants };
             doubts.add(reason.at(player.world().cast.line_of_system()));
         }
-        Ok(excused.unwrap_or(seen))
+        Ok(())
     }
 }
 
@@ -107,18 +126,39 @@ fn is_final(name: &str) -> bool {
 /// The violation of a run that has only just broken these invariants.
 fn violation_of(player: &Player<'_>, record: &Record, broken: &[String]) -> Violation {
     let ending = if broken.iter().any(|name| is_final(name)) { Ending::Final } else { Ending::InMotion };
-    Violation { is_repeatable: false, ending, excuses: excuses(player, record) }
+    Violation { is_repeatable: false, ending, excuses: excuses(player, record), waited: None }
+}
+
+/// Whether later work could still make these invariants true.
+pub fn may_be_late(player: &Player<'_>, judged: &Judged, broken: &[String]) -> bool {
+    let is_broken = |result: &InvariantResult| !result.holds() && broken.contains(&result.name);
+    let serial = player.serial_run().filter(|serial| !serial.invariants().iter().any(is_broken));
+    !broken.iter().any(|name| is_final(name)) && explain::may_be_late(&judged.evidence(serial))
 }
 
 /// Lets the processes run free after a run that has just ended, and that repeats a violation of these invariants.
 pub async fn bring_to_rest(
     player: &mut Player<'_>,
-    record: &Record,
+    judged: &Judged,
     broken: &[String],
 ) -> Result<Violation, Halt> {
-    let missed_work = player.runner.rest(record, settle_time(player, record, broken)).await?;
+    rest(player, &judged.record, broken, may_be_late(player, judged, broken)).await
+}
+
+async fn rest(
+    player: &mut Player<'_>,
+    record: &Record,
+    broken: &[String],
+    may_be_late: bool,
+) -> Result<Violation, Halt> {
+    let gets_grace = may_be_late && !record.is_aborted() && excuses(player, record).is_empty();
+    let missed_work = match gets_grace {
+        true => player.runner.await_late_work(record, broken).await?,
+        false => player.runner.rest(record, look_for_timers(player, record, broken)).await?,
+    };
     player.runner.world.rig.fleet.check_connections()?;
-    Ok(rested_violation(player, record, broken, missed_work))
+    let waited = gets_grace.then_some(player.world().rig.grace.length);
+    Ok(Violation { waited, ..rested_violation(player, record, broken, missed_work) })
 }
 
 /// The violation of a run that has had its rest, in which a poll may have found `missed_work`.
@@ -136,13 +176,12 @@ pub fn rested_violation(
     violation
 }
 
-fn settle_time(player: &Player<'_>, record: &Record, broken: &[String]) -> Duration {
+fn look_for_timers(player: &Player<'_>, record: &Record, broken: &[String]) -> Duration {
     let world = player.world();
     let is_always_broken = player.baseline().is_some_and(|baseline| baseline.is_broken());
     match world.file.settle {
         _ if broken.iter().all(|name| is_final(name)) => waits::OUTPUT,
         Some(settle) => settle,
-        None if record.has_outage() && !record.has_done_too_much() => waits::SETTLE_AFTER_OUTAGE,
         None if world.rig.background().metrics.has_suspects() && !record.has_done_too_much() => {
             waits::SETTLE_AFTER_STRAY_COUNT
         }

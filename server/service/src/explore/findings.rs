@@ -81,6 +81,8 @@ pub struct Findings {
     serial: Option<Finding>,
     /// The first violation that was seen, and cannot be claimed.
     unconfirmed: Option<Finding>,
+    /// The violation that is being checked, which an interrupted test shows.
+    pub pending: Option<Finding>,
 }
 
 impl Findings {
@@ -121,7 +123,7 @@ impl Findings {
 
     /// The finding of the report, which is an unconfirmed one only if there is no other.
     pub fn shown(&self) -> Option<&Finding> {
-        self.confirmed().or(self.unconfirmed.as_ref())
+        self.confirmed().or(self.pending.as_ref()).or(self.unconfirmed.as_ref())
     }
 
     /// The invariants that a run breaks, and that no serial order is known to break.

@@ -9,7 +9,9 @@ use super::observations::Observations;
 use super::player::Player;
 use crate::analysis::explain::has_overlap;
 use crate::file::FaultKind;
+use crate::limits::waits;
 use crate::report::doubt::span;
+use crate::run::Timing;
 use crate::world::World;
 
 /// The notes of a search, whose secrets are not masked yet.
@@ -64,6 +66,7 @@ pub(super) fn of_search(player: &Player<'_>, attempt: &Attempt, verdict: Verdict
         world.rig.background().rounds.is_empty()
             && !world.has_brokers()
             && world.file.settle.is_none()
+            && attempt.findings.shown().is_none_or(|found| found.violation.waited.is_none())
             && finding.is_none_or(|record| !record.is_concurrent()),
         "No poller was seen. One that takes over two seconds may be missed; shorten its interval, or set settle_ms.",
     );
@@ -96,6 +99,20 @@ pub(super) fn of_search(player: &Player<'_>, attempt: &Attempt, verdict: Verdict
         );
     }
     notes
+}
+
+/// The sentences that follow `holds` in the report's first line.
+pub(super) fn caveats(timing: &Timing) -> Vec<String> {
+    let hidden = timing.outages.hidden_by().map(|setting| {
+        let length = span(waits::OUTAGE);
+        format!(
+            "The longest outage was {length}, and retries outlasted it; to test giving up, lower {setting}."
+        )
+    });
+    let pause = (!timing.pause_after_fault.is_zero()).then(|| {
+        format!("After a fault, new work waited {} for your code to recover.", span(timing.pause_after_fault))
+    });
+    hidden.chain(pause).collect()
 }
 
 fn time_notes(player: &Player<'_>, observations: &Observations) -> Vec<String> {

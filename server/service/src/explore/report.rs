@@ -79,6 +79,15 @@ impl<'a> Report<'a> {
             search_ms,
             total_ms,
             is_confirmed: findings.confirmed().is_some() || finding.is_none(),
+            waited_ms: findings
+                .confirmed()
+                .and_then(|found| found.violation.waited)
+                .map(|time| time.as_millis() as u64),
+            caveats: if self.verdict == Verdict::Holds {
+                notes::caveats(&player.runner.timing)
+            } else {
+                Vec::new()
+            },
             also_broken: other_finding.map(also_broken).unwrap_or_default(),
             warnings: Vec::new(),
             connections_unwatched: world.guard.is_blind(),

@@ -20,7 +20,7 @@ use super::{Attempt, Explorer, evidence};
 use crate::analysis::explain::causes;
 use crate::judge::Judged;
 use crate::judge::verdict::{Ending, Violation};
-use crate::limits::waits::{longest_search, sampling};
+use crate::limits::waits::sampling;
 use crate::report::doubt::{Doubt, Doubts, Reason, span};
 use crate::run::record::{Abort, Record};
 use crate::run::sampling::{Guide, Plan, Sample, find_repair};
@@ -74,7 +74,7 @@ impl Sampled {
             Some(Doubt { line, .. }) if verdict == Verdict::Broken => format!(
                 "Sampling found this, since the search cannot schedule the background work of line {line}. It happened \
                  twice, and was still wrong after {} at rest and a restart. If a slower timer repairs it, set settle_ms.",
-                span(world.file.settle.map_or(sampling::SLOW_TIMER, |settle| settle.max(sampling::REST)))
+                span(world.rig.grace.length.max(sampling::REST))
             ),
             _ => "Each sampled run had new processes in real time, and at most one held step or one fault.".into(),
         });
@@ -106,8 +106,10 @@ impl Explorer<'_> {
         let ((verdict, reasons), world) = (self.decide().into_verdict(), &mut *self.player.runner.world);
         let (was_cut_short, error) = (world.rig.fallback.was_cut_short(), world.rig.fallback.take_error());
         let has_own_error = reasons.iter().any(|doubt| matches!(doubt.reason, Reason::JobAlwaysFails { .. }));
-        let is_wanted =
-            verdict == Verdict::Undecided && reasons.iter().any(calls_for_sampling) && !has_own_error;
+        let is_wanted = verdict == Verdict::Undecided
+            && reasons.iter().any(calls_for_sampling)
+            && !has_own_error
+            && !self.attempt.has_late_work();
         if !is_wanted || !self.options.may_sample || !world.rig.can_be_sampled() || Instant::now() >= end {
             let may_be_stuck = verdict != Verdict::Holds && self.suspects_blocked_queue(&reasons);
             let is_stuck = may_be_stuck && Instant::now() < end && self.look_for_blocked_queue().await?;
@@ -122,7 +124,7 @@ impl Explorer<'_> {
         let until = if was_cut_short { end.min(Instant::now() + sampling::INTERLUDE) } else { end };
         let result = self.sample(until, end, progress).await.map_err(failure_of);
         self.attempt.is_over = true;
-        if self.attempt.findings.has_blocked_queue() {
+        if self.attempt.findings.has_blocked_queue() || self.attempt.has_late_work() {
             return Ok(());
         }
         let has_right_run = self.sampled.as_ref().is_some_and(|sampled| sampled.serial.is_some());
@@ -226,6 +228,9 @@ impl Explorer<'_> {
         if first.record.blocker().is_some() {
             return self.keep_blocked_queue(first.record).await.map(|()| false);
         }
+        if self.keep_late_row(&first.record) {
+            return Ok(false);
+        }
         let (guide, line) = (first.guide, self.player.runner.world.cast.line_of_system());
         if first.record.breaks_an_invariant()
             || !first.record.excuses().is_empty()
@@ -272,9 +277,12 @@ impl Explorer<'_> {
 
     async fn make(&mut self, plan: Plan, guide: &Guide, rests: bool) -> Result<Sample, Halt> {
         let began = Instant::now();
-        let sample = self.player.runner.sample(plan, guide, rests).await?;
+        let mut sample = self.player.runner.sample(plan, guide, rests).await?;
         self.budget.count_run();
         self.budget.add_run_time(began.elapsed());
+        if !sample.suspects.is_empty() {
+            sample.record = self.examine_suspects(sample.record, &sample.suspects).await?;
+        }
         let excuses = Vec::from_iter(sample.record.excuses().iter().map(|doubt| &doubt.reason));
         info!(?plan, is_broken = sample.record.breaks_an_invariant(), ?excuses, took = ?began.elapsed(), "run sampled");
         Ok(sample)
@@ -321,7 +329,7 @@ impl Explorer<'_> {
         let mut is_repeated = excuses.is_empty();
         let seen = self.player.judge(seen).await?;
         if may_repeat {
-            self.announce(&seen, &broken);
+            self.announcer.announce(&seen, self.sampled.as_ref().and_then(Sampled::serial_run), None);
         }
         for repeats_left in (0..REPEATS_MAX).rev().filter(|_| may_repeat) {
             let record = self.make(plan, guide, true).await?.record;
@@ -331,6 +339,7 @@ impl Explorer<'_> {
             let mut violation = Violation {
                 is_repeatable: is_repeated,
                 ending: Ending::AtRest,
+                waited: None,
                 excuses: evidence::excuses(&self.player, &record),
             };
             if !violation.is_proven() && repeats_left > 0 {
@@ -362,16 +371,13 @@ impl Explorer<'_> {
     async fn possible_repair(&mut self, record: &Record) -> Result<Option<Reason>, Failure> {
         if self.player.runner.world.file.settle.is_some() {
             return find_repair(&mut self.player.runner.world.rig, record, Duration::ZERO).await;
-        } else if self.budget.time_used() + sampling::SLOW_TIMER + sampling::PATIENCE
-            > longest_search(self.options.max_time)
-        {
-            return Ok(Some(Reason::NoTimeForRepair));
         }
+        let grace = self.player.world().rig.grace.length;
         self.notify(&format!(
             "A sampled run broke an invariant twice. Your timers now get {} to repair it; settle_ms sets that time.",
-            span(sampling::SLOW_TIMER)
+            span(grace)
         ));
-        find_repair(&mut self.player.runner.world.rig, record, sampling::SLOW_TIMER).await
+        find_repair(&mut self.player.runner.world.rig, record, grace).await
     }
 
     /// The first run, which has no held step and no fault, is the test of the cause.

@@ -7,7 +7,8 @@ use script::text::clip;
 use serde::{Deserialize, Serialize};
 
 use super::Explorer;
-use super::confirmation::rested_violation;
+use super::breakers::keeps_refusing;
+use super::confirmation::{bring_to_rest, may_be_late, rested_violation};
 use super::findings::Finding;
 use super::listeners::{activate_listeners, assigned_consumers};
 use super::schedule::{Entry, Schedule};
@@ -32,6 +33,9 @@ struct File {
     skipped: Vec<(String, usize)>,
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     floods_consumers: bool,
+    /// The run's outage lasts through retries. In the files of earlier releases, it fails one operation.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    outage_lasts: bool,
     /// The consumers of Kafka whose assignments are among the choices.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     assigned: Vec<String>,
@@ -76,6 +80,7 @@ impl SavedRun {
             test_file: file.fingerprint.clone(),
             skipped: skipped.map(|(session, request)| (name(*session), *request)).collect(),
             floods_consumers: record.variation().floods_consumers,
+            outage_lasts: record.has_outage() && !record.variation().has_brief_outage,
             assigned: assigned_consumers(record).into_iter().map(name).collect(),
             choices: Schedule::of(record).entries.iter().enumerate().map(choice).collect(),
         };
@@ -116,6 +121,7 @@ impl SavedRun {
             variation: Variation {
                 skipped: skipped.collect::<Result<_, Failure>>()?,
                 floods_consumers: saved.floods_consumers,
+                has_brief_outage: !saved.outage_lasts,
                 ..Variation::default()
             },
             entries: saved.choices.iter().map(entry).collect::<Result<_, Failure>>()?,
@@ -139,12 +145,18 @@ impl Explorer<'_> {
         self.attempt.doubts.extend(record.doubts().iter().chain(record.stall()).cloned());
         // Without an invariant, only the judge knows what is broken, and it makes runs of its own.
         let settle = self.player.world().file.settle.unwrap_or(waits::SETTLE);
-        let missed_work = self.player.runner.rest(&record, settle).await?;
+        let is_broken = record.breaks_an_invariant() && self.player.serial_orders().is_none();
+        let missed_work = if is_broken { None } else { self.player.runner.rest(&record, settle).await? };
         let judged = self.player.judge(record).await?;
         let broken = judged.ending.broken();
         if broken.is_empty() {
             self.attempt.doubts.extend(self.attempt.activity.turned_away(&self.player.runner.world.file));
             self.attempt.doubts.extend(judged.record.doubts().iter().cloned().chain(missed_work));
+        } else if may_be_late(&self.player, &judged, &broken) || keeps_refusing(&judged.record) {
+            self.consider(judged).await?;
+        } else if is_broken {
+            let violation = bring_to_rest(&mut self.player, &judged, &broken).await?;
+            self.attempt.keep(Finding::new(judged, violation, 1));
         } else if judged.record.stall().is_none() {
             let violation = rested_violation(&self.player, &judged.record, &broken, missed_work);
             self.attempt.keep(Finding::new(judged, violation, 1));

@@ -2,9 +2,10 @@
 
 use std::collections::VecDeque;
 
+use crate::file::FaultKind;
 use crate::run::record::Record;
 use crate::run::{Action, Choice, Halt, Reading, Run, Runner, Variation};
-use crate::step::ActorId;
+use crate::step::{ActorId, hash};
 
 /// Steps that a replay takes although its schedule does not have them.
 const NEW_STEPS_MAX: usize = 10_000;
@@ -41,6 +42,16 @@ impl Schedule {
         let mut schedule = Self::of(record);
         let mut moves = record.moves().iter();
         schedule.entries.retain(|_| moves.next().is_some_and(|choice| !choice.is_fault()));
+        schedule
+    }
+
+    /// The schedule of a run, with a crash in place of its fault.
+    pub fn with_crash_as_fault(record: &Record) -> Self {
+        let mut schedule = Self::of(record);
+        schedule.variation.offers_other_faults = true;
+        if let Some(fault) = record.moves().iter().position(Choice::is_fault) {
+            schedule.entries[fault].shape = hash(FaultKind::Crash.name());
+        }
         schedule
     }
 

@@ -3,6 +3,7 @@
 mod brokers;
 mod load;
 mod locks;
+mod patience;
 mod redis;
 mod rest;
 mod systems;
@@ -44,6 +45,10 @@ struct Outcome {
     reasons: Vec<Reason>,
     notes: String,
     runs: u64,
+    waited_ms: Option<u64>,
+    caveats: Vec<String>,
+    /// The virtual time of the whole test.
+    seconds: u64,
     /// A step of the counterexample waited for a lock.
     has_lock_wait: bool,
     #[expect(dead_code, reason = "a failed assertion prints it")]
@@ -111,8 +116,8 @@ impl Case {
             let mut explorer = Explorer::new(&mut world, &options, started);
             let result = explorer.run(&mut |_| ()).await;
             explorer.excuse_by_obstacle(result).unwrap();
-            let ((verdict, doubts), report) =
-                (explorer.decide().into_verdict(), explorer.report().checked.report);
+            let ((verdict, doubts), tested) = (explorer.decide().into_verdict(), explorer.report());
+            let report = tested.checked.report;
             let reasons = doubts.iter().map(|doubt| doubt.reason.clone()).collect();
             let counterexample =
                 report.counterexample.iter().map(|step| format!("{}: {}", step.session, step.sql)).collect();
@@ -126,6 +131,9 @@ impl Case {
                 reasons,
                 notes: report.notes.join("\n"),
                 runs: report.runs,
+                waited_ms: tested.waited_ms,
+                caveats: tested.caveats,
+                seconds: tested.total_ms / 1_000,
                 counterexample,
             }
         };

@@ -7,6 +7,8 @@
 //!
 //! Anything else is `undecided`. Sampling never has every run, so it never says `holds`.
 
+use std::time::Duration;
+
 use script::Verdict;
 
 use crate::report::doubt::{Doubt, Doubts};
@@ -26,6 +28,8 @@ pub struct Violation {
     pub ending: Ending,
     /// Why it may be our doing, or may yet be repaired.
     pub excuses: Doubts,
+    /// How long the processes have run free, if the missing work might only have been late.
+    pub waited: Option<Duration>,
 }
 
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
@@ -64,7 +68,7 @@ mod tests {
     use crate::report::doubt::Reason;
 
     fn verdict_on(is_repeatable: bool, ending: Ending, excuse: Option<Reason>) -> Verdict {
-        let mut violation = Violation { is_repeatable, ending, excuses: Doubts::default() };
+        let mut violation = Violation { is_repeatable, ending, ..Violation::default() };
         violation.excuses.extend(excuse.map(|reason| reason.at(1)));
         verdict(&Evidence { violation: Some(&violation), is_complete: true, doubts: &[] })
     }

@@ -32,8 +32,17 @@ pub const SETTLE_IF_ALWAYS_BROKEN: Duration = ms(5_500);
 pub const SETTLE_WITH_BACKLOG: Duration = ms(10_500);
 /// The wait before a verdict after an irregular count, since a timer that repairs may have sent it.
 pub const SETTLE_AFTER_STRAY_COUNT: Duration = ms(10_500);
-/// The wait before a verdict after an outage, since a process may retry from its memory after a pause.
-pub const SETTLE_AFTER_OUTAGE: Duration = ms(10_500);
+/// How long the processes run free before work that may only be late counts as lost.
+pub const GRACE: Duration = ms(60_000);
+/// Between two looks at whether that work has been done.
+pub const GRACE_LOOK: Duration = ms(250);
+
+// An outage
+
+/// The longest outage. Most retry loops give up sooner.
+pub const OUTAGE: Duration = ms(20_000);
+/// How long a retry takes to fail, so that a loop without a pause does not use up the ports.
+pub const FAILED_RETRY: Duration = ms(2);
 
 // An actor that was released
 
@@ -220,8 +229,6 @@ pub mod sampling {
     pub const PATIENCE: Duration = ms(12_000);
     /// How long the processes run free before a violation counts.
     pub const REST: Duration = ms(5_500);
-    /// How much longer, in real time, unless the file has `settle_ms`. With that it outlasts a job of every minute.
-    pub const SLOW_TIMER: Duration = ms(60_000);
     /// A claim that is rewritten sooner, in real time, was raced for and has not expired.
     pub const SHORTEST_LEASE: Duration = ms(500);
 }

@@ -171,6 +171,10 @@ pub enum Reason {
     HeldStepTimedOut {
         process: String,
     },
+    ListensLate {
+        process: String,
+        read: String,
+    },
     RecoveryNotInterleaved {
         process: String,
         read: String,
@@ -218,7 +222,25 @@ pub enum Reason {
     GaveUpOnHeldStep,
     RepairedByRestart,
     RepairedByTimer,
-    NoTimeForRepair,
+    RepairedLate {
+        after: Duration,
+    },
+    StillAtWork {
+        step: String,
+    },
+    ExitAtRest {
+        exit: String,
+    },
+    RecoversSlowly {
+        within: Duration,
+    },
+    RetryAfterTooLong {
+        limit: Duration,
+    },
+    RowGivenUpLate {
+        worker: String,
+        row: String,
+    },
 
     // The test's servers differ from the user's
     /// The guard's effect on a connection, with the remedy.
@@ -312,11 +334,18 @@ impl Reason {
         )
     }
 
+    /// Whether the processes were seen to go on with the work of a broken run.
+    pub fn is_late_work(&self) -> bool {
+        matches!(self, Self::RepairedLate { .. } | Self::StillAtWork { .. } | Self::RowGivenUpLate { .. })
+    }
+
     /// Whether it may also be why a request or a process failed, which nothing later can repair.
     pub fn may_cause_failures(&self) -> bool {
         matches!(
             self,
             Self::MadeUpReply
+                | Self::RecoversSlowly { .. }
+                | Self::RetryAfterTooLong { .. }
                 | Self::DisturbedByGuard(_)
                 | Self::CallTimedOut { .. }
                 | Self::HeldStepTimedOut { .. }

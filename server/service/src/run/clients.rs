@@ -7,11 +7,12 @@ use std::time::Duration;
 
 use script::Failure;
 use serde_json::json;
+use tokio::time::Instant;
 
 use super::{Action, Choice, Scene};
 use crate::file::{Service, failure_at};
 use crate::limits::{ATTEMPTS_MAX, BODY_BYTES_MAX, waits};
-use crate::report::doubt::Status;
+use crate::report::doubt::{Reason, Status};
 use crate::step::{ActorId, ActorKind, Fault, Http, Reply, StepBody, hash};
 use crate::transport::http::{Outgoing, Response, SendError, json_of, shown_body};
 use crate::world::{Client, Phase};
@@ -35,6 +36,8 @@ struct Session {
     is_refused: bool,
     /// The time of the run at which a retry was told to come back later.
     waits_since: Option<Duration>,
+    /// The real time before which `Retry-After` forbids the next try.
+    retries_at: Option<Instant>,
     client: Client,
 }
 
@@ -219,6 +222,11 @@ impl Clients {
         let is_expected = request.statuses.contains(&code) || file.allowed_statuses.contains(&code);
         let has_failed = (code == 0 || code >= 500) && !is_expected;
         let is_sent_again = self.sessions[actor].plan_retry(kind, code, has_failed && has_fault, struck_at);
+        if let Some(pause) =
+            response.as_ref().ok().and_then(Response::retry_after).filter(|_| is_sent_again && has_fault)
+        {
+            self.honour_retry_after(scene, actor, pause);
+        }
         let own = &self.sessions[actor];
         if is_sent_again && !own.is_refused {
             scene.record.note_resent((actor, index));
@@ -235,6 +243,20 @@ impl Clients {
         }
         scene.set_request(actor, index, self.sessions[actor].repeats);
         Ok(())
+    }
+
+    /// Puts the client's next try off. A client that waits for its own lease lets the run's time pass instead.
+    fn honour_retry_after(&mut self, scene: &mut Scene, actor: ActorId, pause: Duration) {
+        let (own, limit) = (&mut self.sessions[actor], scene.rig.grace.length.max(waits::GRACE));
+        if own.waits_since.is_none() && pause > limit {
+            scene.record.add_excuses([Reason::RetryAfterTooLong { limit }.at(scene.line_of(actor))]);
+        } else if own.waits_since.is_none() {
+            own.retries_at = Some(Instant::now() + pause);
+        }
+    }
+
+    pub fn time_until_retry(&self, actor: ActorId) -> Duration {
+        self.sessions[actor].retries_at.map_or(Duration::ZERO, |time| time - Instant::now())
     }
 
     /// Injects the fault `lost-response`.

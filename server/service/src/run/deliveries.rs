@@ -112,8 +112,8 @@ impl Deliveries {
             let limit = match scene.rig.brokers.debt(process) {
                 Some(Debt::Commit) if since.elapsed() > AUTO_COMMIT => return learn_timer(scene, process),
                 Some(Debt::Delete) if since.elapsed() > DELETE => return Ok(()),
-                Some(Debt::Ack) => scene.rig.file.timeout,
-                _ => scene.rig.file.timeout + POLL_ALLOWANCE,
+                Some(Debt::Ack) => scene.timeout(),
+                _ => scene.timeout() + POLL_ALLOWANCE,
             };
             if since.elapsed() > limit {
                 let stall = match scene.rig.brokers.debt(process) {
@@ -150,7 +150,7 @@ pub async fn await_receiver(scene: &mut Scene<'_>, actor: ActorId, batch: &[Deli
     let (process, since) = (scene.process_of(actor), Instant::now());
     let is_overlap = scene.is_under_way(actor);
     let can_deliver = |rig: &Rig| rig.brokers.ask(|broker| broker.can_deliver(batch));
-    let limit = scene.rig.file.timeout + POLL_ALLOWANCE;
+    let limit = scene.timeout() + POLL_ALLOWANCE;
     while !can_deliver(scene.rig) && !scene.notice_exit() {
         if since.elapsed() > limit {
             scene.stall(actor, Stall::NoFetch(limit));
@@ -185,7 +185,7 @@ pub fn hand_over(scene: &mut Scene, actor: ActorId, batch: &[Delivery]) -> Vec<S
 
 /// Waits until a consumer of Kafka has joined its group again or sends something. Returns false if it stalls.
 pub async fn await_rejoin(scene: &mut Scene<'_>, watch: &Watch) -> Result<bool, Halt> {
-    let (process, limit) = (scene.process_of(watch.actor()), scene.rig.file.timeout + POLL_ALLOWANCE);
+    let (process, limit) = (scene.process_of(watch.actor()), scene.timeout() + POLL_ALLOWANCE);
     let is_back = |rig: &Rig| rig.brokers.debt(process) != Some(Debt::Rejoin);
     while watch.since().elapsed() <= limit {
         scene.rig.brokers.change(|broker| broker.dismiss_fetches(process));

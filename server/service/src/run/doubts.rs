@@ -2,6 +2,7 @@
 //!
 //! A *doubt* keeps a right run from counting towards `holds`. An *excuse* keeps a wrong one from counting as `broken`.
 
+use std::collections::BTreeSet;
 use std::time::Duration;
 
 use broker::Broker;
@@ -13,8 +14,9 @@ use crate::file::{Assumption, FaultKind};
 use crate::report::doubt::Reason;
 use crate::step::rows::TableInfo;
 use crate::step::times::{self, Found};
-use crate::step::{Fault, Step, StepBody};
+use crate::step::{Fault, Step, StepBody, outline_of};
 use crate::transport::redis::Server;
+use crate::world::router::StartStatement;
 
 /// A crash may leave a row in a state that runs without a fault only pass through. A sweeper that is too slow for us
 /// to have seen may then finish the work, unless too much was done already.
@@ -45,6 +47,31 @@ fn line_of_writer(scene: &Scene, table: &TableInfo) -> usize {
     match scene.record.steps().iter().rfind(writes) {
         Some(step) => scene.rig.cast.line_of(step.process),
         None => scene.rig.cast.line_of_system(),
+    }
+}
+
+/// No actor moves while a process starts. If it looks for work and only then listens, a job could commit in between.
+pub fn check_late_listener(scene: &mut Scene, process: usize, sent: &[StartStatement]) {
+    let rig = &mut *scene.rig;
+    if !rig.router().listens_to_postgres(process) {
+        return;
+    }
+    rig.note_written();
+    let tables = Vec::from_iter(sent.iter().map(|own| rig.analysis.tables_read(own.database, &own.source)));
+    let statements = || sent.iter().zip(tables.iter().map(Option::as_ref));
+    let is_repeated = |early: Option<&BTreeSet<u32>>| {
+        let after_listen = statements().filter(|(own, _)| own.was_listening).map(|(_, tables)| tables);
+        let polls = rig.router().rounds_of_copies(process).map(|(_, round)| round.tables.as_ref());
+        after_listen
+            .chain(polls)
+            .any(|later| early.zip(later).is_none_or(|(early, later)| !early.is_disjoint(later)))
+    };
+    let missed = statements()
+        .find(|(own, tables)| !own.was_listening && rig.may_have_written(*tables) && !is_repeated(*tables));
+    if let Some((statement, _)) = missed {
+        let reason =
+            Reason::ListensLate { process: rig.cast.title(process), read: outline_of(&statement.source) };
+        scene.record.add_doubts([reason.at(rig.cast.line_of(process))]);
     }
 }
 
@@ -103,12 +130,20 @@ pub fn check_brokers(scene: &mut Scene) {
     let ignored = scene.rig.brokers.ask(Broker::has_ignored_a_commit).then(|| Reason::CommitIgnored.at(line));
     scene.record.add_excuses(silent.clone().or(ignored));
     scene.record.add_doubts(silent);
-    let doubts = scene.rig.brokers.doubts();
+    let mut doubts = scene.rig.brokers.doubts();
+    if scene.rig.background().rounds.iter().any(|round| round.is_tick) {
+        doubts.retain(|doubt| doubt.reason != Reason::PublishOnTimer);
+    }
     // Without a race or a fault, a wrong result is likely to come from what the stand-in lacks.
     if scene.record.is_serial() {
         scene.record.add_excuses(doubts.clone());
     }
     scene.record.add_doubts(doubts);
+    let ticks = scene.rig.background().rounds.iter().filter(|round| round.is_tick);
+    let tickers = ticks.filter_map(|round| round.senders.keys().next());
+    scene
+        .record
+        .add_doubts(tickers.map(|process| Reason::PublishOnTimer.at(scene.rig.cast.line_of(*process))));
     let file = &scene.rig.file;
     let may_fail = file.has_faults() && !file.assume.contains(&Assumption::NoFailedEntries);
     if may_fail && scene.rig.brokers.ask(Broker::has_sent_a_batch) {

@@ -3,7 +3,6 @@
 //! Each records its step, and may change any part of the [`Run`], kill processes, or age rows, Redis keys and messages.
 
 use std::collections::BTreeSet;
-use std::rc::Rc;
 use std::time::Duration;
 
 use script::Failure;
@@ -12,13 +11,14 @@ use super::clock::{DeadlineKind, Passage};
 use super::deadlines::ages_up_to;
 use super::leases::{Aging, FAR, Holder, Written};
 use super::reapers::Reaper;
-use super::{Action, Halt, Run, ending};
+use super::{Action, Halt, Run, doubts, ending};
 use crate::file::{Assumption, FaultKind};
 use crate::report::doubt::Reason;
 use crate::step::queues::{has_optional_reaper, is_library_table};
 use crate::step::{ActorId, Fault, StepBody, hash, outline_of};
 use crate::transport::ChannelId;
 use crate::transport::calls::Ends;
+use crate::world::router::StartStatement;
 use crate::world::{Phase, Readiness, Rig};
 
 impl Run<'_> {
@@ -93,7 +93,8 @@ impl Run<'_> {
     /// process could have come in between.
     fn doubt_recovery(&mut self, process: usize) {
         let scene = &mut self.scene;
-        let reads = scene.rig.gate().take_start_reads();
+        let reads = scene.rig.gate().take_start_statements();
+        doubts::check_late_listener(scene, process, &reads);
         let has_acted = scene.router().has_acted_unscheduled(process);
         let is_rival = |actor: ActorId| scene.process_of(actor) != process && scene.is_under_way(actor);
         let is_atomic = scene.rig.file.assume.contains(&Assumption::AtomicRoutines);
@@ -103,13 +104,16 @@ impl Run<'_> {
         let of_user = self.leases.rows().filter(|row| !is_library_table(&row.table));
         let written = BTreeSet::from_iter(of_user.map(|row| row.table.oid));
         let analysis = &mut scene.rig.analysis;
-        let is_racy = |(database, read): &&(usize, Rc<str>)| {
-            analysis.tables_read(*database, read).is_some_and(|tables| !tables.is_disjoint(&written))
+        let is_racy = |read: &&StartStatement| {
+            read.has_read_rows
+                && analysis
+                    .tables_read(read.database, &read.source)
+                    .is_some_and(|tables| !tables.is_disjoint(&written))
         };
-        if let Some((_, read)) = reads.iter().find(is_racy) {
+        if let Some(read) = reads.iter().find(is_racy) {
             let reason = Reason::RecoveryNotInterleaved {
                 process: scene.rig.cast.title(process),
-                read: outline_of(read),
+                read: outline_of(&read.source),
             };
             scene.doubt(scene.rig.cast.worker_in(process), reason);
         }

@@ -112,7 +112,8 @@ impl Moves<'_> {
 
     /// The moves that are left when every actor has ended and nothing waits for time. `[[after]]` comes last.
     pub fn last(&self) -> Vec<Choice> {
-        match deferred_delivery(self.scene).or_else(|| last_commit(self.scene)) {
+        let tick = self.workers.tick_choice(self.scene);
+        match tick.or_else(|| deferred_delivery(self.scene)).or_else(|| last_commit(self.scene)) {
             Some(last) => [vec![last], faults_before(self.scene, &last, &|_| false)].concat(),
             None => Vec::from_iter(self.clients.send_choice(self.scene, self.scene.rig.cast.after())),
         }

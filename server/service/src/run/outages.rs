@@ -1,22 +1,225 @@
-//! The fault `outage`: one call or publish fails without effect, and the next works again.
+//! The fault `outage`: a server is down for one actor, whose calls or publishes to it fail without effect.
+//!
+//! The outage lasts through the actor's own retries, which are all one move. It ends with the actor's next statement,
+//! acknowledgement, response or exit, or after [`OUTAGE`]. Only the first run to reach a place in the code waits that long.
 //!
 //! The process that has met an outage may do what no other run shows. So until the run ends:
 //!
-//! - Its pauses get the file's whole timeout, since it may sleep before a retry.
+//! - Its pauses get the file's timeout and the length of an outage, since it may sleep before a retry.
 //! - Its idle jobs teach nothing about its poll, since it may wait for a new connection.
 //! - A worker that exits is restarted, as a supervisor would do.
 
-use broker::{Act, Debt, PublishError};
-use script::Failure;
+use std::collections::{BTreeSet, HashMap};
+use std::time::Duration;
 
+use broker::{Act, Broker, Debt, Protocol, PublishError};
+use script::Failure;
+use tokio::time::Instant;
+
+use super::retries::HeldWork;
 use super::waiting::Watch;
 use super::{Action, Choice, Halt, Run, Scene};
 use crate::file::FaultKind;
-use crate::limits::waits::POLL_ALLOWANCE;
+use crate::limits::CACHED_MAX;
+use crate::limits::waits::{self, OUTAGE, POLL_ALLOWANCE};
 use crate::report::doubt::{Reason, Stall};
 use crate::step::{ActorId, CallError, Fault, Outage, StepBody, hash};
 use crate::transport::ChannelId;
 use crate::world::Rig;
+use crate::world::background::RoundId;
+use crate::world::router::Owner;
+
+/// How often an outage strikes an actor that turns to other servers between its retries.
+const STRIKES_MAX: u32 = 12;
+
+/// The receiver of a call or a publish.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Server {
+    /// `{{outside}}` stands for any number of servers, so each shape of call has its own.
+    Outside(u64),
+    Service(usize),
+    Broker(Protocol),
+}
+
+impl Server {
+    fn of(scene: &Scene, channel: ChannelId) -> Option<Self> {
+        let (router, line) = (scene.router(), scene.router().line(channel)?);
+        match router.step(channel)? {
+            StepBody::Call(_) => Some(Self::Outside(router.operation(channel)?.shape)),
+            StepBody::ServiceCall(_) => Some(Self::Service(line.call()?.callee)),
+            StepBody::Broker(step) if step.act == Act::Publish => line.protocol().map(Self::Broker),
+            _ => None,
+        }
+    }
+
+    /// The setting that decides how long a client retries.
+    fn setting(self) -> &'static str {
+        match self {
+            Self::Broker(Protocol::Kafka) => {
+                "the producer's delivery.timeout.ms (or its delivery_timeout_ms or retries)"
+            }
+            Self::Broker(Protocol::Sqs) => "the SDK's max_attempts",
+            Self::Broker(_) => "the timeout or the retries of the publish",
+            Self::Outside(_) | Self::Service(_) => "the retries of the call",
+        }
+    }
+}
+
+/// The behaviour of one place in the code while its server is down.
+#[derive(Clone, Copy)]
+enum Reaction {
+    /// The actor goes on with something else.
+    GoesOn,
+    /// The actor tries until the server is back, so a short outage ends like a long one.
+    Outlasts,
+    /// Nothing comes after this time.
+    FallsSilent(Duration),
+}
+
+/// The reactions that all runs so far have shown.
+#[derive(Default)]
+pub struct KnownOutages {
+    by_place: HashMap<u64, Reaction>,
+    hidden_by: BTreeSet<&'static str>,
+}
+
+impl KnownOutages {
+    /// The settings of the clients whose retries have outlasted an outage.
+    pub fn hidden_by(&self) -> impl Iterator<Item = &'static str> {
+        self.hidden_by.iter().copied()
+    }
+}
+
+/// The outage of a run.
+pub struct Downtime {
+    actor: ActorId,
+    process: usize,
+    server: Server,
+    error: CallError,
+    /// How often the outage may still strike. The server is back at 0.
+    strikes_left: u32,
+    /// The process has reached the server again.
+    has_recovered: bool,
+}
+
+impl Downtime {
+    /// Takes in a move, and returns its action, which fails if it goes to the server that is down.
+    pub fn apply_to(&mut self, scene: &Scene, choice: &Choice) -> Action {
+        let channel = if let Action::Release(channel) = choice.action { Some(channel) } else { None };
+        let (server, is_own) = (channel.and_then(|id| Server::of(scene, id)), choice.actor() == self.actor);
+        match channel.filter(|id| self.concerns(scene, *id)) {
+            Some(id) if is_own && self.strikes_left > 0 => return Action::Outage(id, self.error),
+            Some(_) => self.has_recovered = true,
+            None if is_own && server.is_none() => self.strikes_left = 0,
+            None => {}
+        }
+        choice.action
+    }
+
+    /// Whether the process may still take the server for down, as an open circuit breaker does.
+    pub fn may_be_remembered(&self) -> bool {
+        !self.has_recovered
+    }
+
+    fn concerns(&self, scene: &Scene, channel: ChannelId) -> bool {
+        scene.router().line(channel).is_some_and(|line| line.process == self.process)
+            && Server::of(scene, channel) == Some(self.server)
+    }
+
+    /// Keeps the server down for as long as this place in the code needs. Returns the number of failed retries.
+    async fn last(&mut self, scene: &mut Scene<'_>, place: u64, ending: &Ending) -> Result<u32, Failure> {
+        let known = scene.timing.outages.by_place.get(&place).copied();
+        let length = match known {
+            None => OUTAGE,
+            // Neither random pauses nor a busy machine may change the reaction.
+            Some(Reaction::GoesOn) => 2 * OUTAGE,
+            Some(Reaction::Outlasts) => Duration::ZERO,
+            Some(Reaction::FallsSilent(after)) => after,
+        };
+        let (retries, last_retry) = self.fail_retries(scene, length, ending).await?;
+        scene.rig.brokers.change(Broker::end_outage);
+        let reaction = if !length.is_zero() && ending.has_come(scene.rig) {
+            Reaction::GoesOn
+        } else {
+            self.strikes_left = 0;
+            // The tries to connect to a broker are not seen. The pauses of other retries grow with their time.
+            let is_unseen = matches!(self.server, Server::Broker(Protocol::Amqp | Protocol::Kafka));
+            let next_retry = if is_unseen { OUTAGE } else { (waits::TIMER + 3 * last_retry).min(OUTAGE) };
+            let limit = match known {
+                Some(Reaction::FallsSilent(_)) => Duration::ZERO,
+                Some(Reaction::Outlasts) => OUTAGE,
+                _ => next_retry,
+            };
+            let has_lost_queues = !consumes_again(scene.rig, self.process);
+            let is_back =
+                |rig: &Rig| ending.has_come(rig) || has_lost_queues && consumes_again(rig, self.process);
+            match scene.rig.wait_patiently(limit, is_back).await? {
+                true if has_lost_queues || self.next_retry(scene).is_some() => Reaction::Outlasts,
+                true => Reaction::GoesOn,
+                false => Reaction::FallsSilent(next_retry),
+            }
+        };
+        let outages = &mut scene.timing.outages;
+        outages.hidden_by.extend(matches!(reaction, Reaction::Outlasts).then(|| self.server.setting()));
+        if outages.by_place.len() < CACHED_MAX {
+            outages.by_place.entry(place).or_insert(reaction);
+        }
+        Ok(retries)
+    }
+
+    fn next_retry(&self, scene: &Scene) -> Option<ChannelId> {
+        scene.held_work(self.actor).into_iter().map(|(id, _)| id).find(|id| self.concerns(scene, *id))
+    }
+
+    /// Fails each retry until the actor goes on or `length` is over. Returns their number, and the time of the last.
+    async fn fail_retries(
+        &self,
+        scene: &mut Scene<'_>,
+        length: Duration,
+        ending: &Ending,
+    ) -> Result<(u32, Duration), Failure> {
+        let (began, mut retries, mut last_retry) = (Instant::now(), 0, Duration::ZERO);
+        while !length.is_zero() {
+            if let Some(retry) = self.next_retry(scene) {
+                scene.rig.wait_patiently(waits::FAILED_RETRY, |_| false).await?;
+                if scene.rig.gate().fail(retry, self.error, false).is_none() {
+                    break;
+                }
+                (retries, last_retry) = (retries + 1, began.elapsed());
+            } else if ending.has_come(scene.rig) {
+                break;
+            } else if !scene.rig.wait_patiently(waits::GRACE_LOOK, |rig| ending.has_come(rig)).await? {
+                // A parked poll may keep the actor from its connection.
+                scene.rig.gate().dismiss_polls(self.process);
+            } else {
+                continue;
+            }
+            if began.elapsed() >= length {
+                break;
+            }
+        }
+        Ok((retries, last_retry))
+    }
+}
+
+/// Watches for the next operation, response, poll or exit of an actor whose call or publish has failed.
+struct Ending {
+    watch: Watch,
+    process: usize,
+    /// The operations that the actor had sent before the failure.
+    earlier: Vec<ChannelId>,
+    /// The round whose next poll shows that the job is over.
+    round: Option<RoundId>,
+}
+
+impl Ending {
+    fn has_come(&self, rig: &Rig) -> bool {
+        self.watch.has_new_response()
+            || rig.fleet.exit_of(self.process).is_some()
+            || rig.router().held(Owner::Actor(self.watch.actor())).any(|(id, _)| !self.earlier.contains(&id))
+            || self.round.is_some_and(|round| rig.router().parked(self.process, round).is_some())
+    }
+}
 
 /// The outages that can strike a held operation.
 pub fn choices(scene: &Scene, actor: ActorId, channel: ChannelId) -> Vec<Choice> {
@@ -42,14 +245,14 @@ impl Run<'_> {
         let Some((process, turn)) = scene.router().line(id).map(|line| (line.process, line.turn)) else {
             return Ok(());
         };
+        let Some(server) = Server::of(scene, id) else { return Ok(()) };
         let job = self.deliveries.job_of_turn(turn);
         scene.set_place(actor, Some(process));
         self.deliveries.begin_turn(scene, actor, job.unwrap_or(scene.lane(actor).jobs));
-        let Some(outage) = scene.rig.gate().fail(id, error) else { return Ok(()) };
-        if matches!(outage, Outage::Publish(_, PublishError::ConnectionClosed)) {
-            // The process may notice the closed connection only in the next run.
-            scene.rig.restarts.request();
-        }
+        let strikes_left = self.downtime.as_ref().map_or(STRIKES_MAX, |earlier| earlier.strikes_left) - 1;
+        let downtime = Downtime { actor, process, server, error, strikes_left, has_recovered: false };
+        let Some(outage) = self.strike(downtime, id).await? else { return Ok(()) };
+        let scene = &mut self.scene;
         let step = scene.add_step(actor, Fault::Outage(Box::new(outage)));
         if let Some(job) = job {
             scene.record.assign_to_job(step, job);
@@ -68,17 +271,63 @@ impl Run<'_> {
         self.leases.abandon(actor, scene.is_in_flight(actor));
         self.await_actor(actor).await
     }
+
+    /// Fails a held operation and its retries.
+    async fn strike(&mut self, mut downtime: Downtime, id: ChannelId) -> Result<Option<Outage>, Failure> {
+        let (scene, Downtime { actor, process, error, .. }) = (&mut self.scene, &downtime);
+        let (actor, process, began) = (*actor, *process, Instant::now());
+        let place = hash((place_in_code(scene, actor, id), error));
+        let ends_job = |round: &RoundId| {
+            !scene.round(*round).races_with_itself() && scene.router().parked(process, *round).is_none()
+        };
+        let held = scene.held(actor).into_iter().map(|(other, _)| other);
+        let ending = Ending {
+            watch: Watch::of(scene, actor),
+            process,
+            earlier: held.filter(|other| !downtime.concerns(scene, *other)).collect(),
+            round: self.workers.round_of(actor).filter(ends_job),
+        };
+        let paused = HeldWork::of_others(scene, |other| other != actor);
+        let is_brief = scene.record.variation().has_brief_outage;
+        let Some(mut outage) = scene.rig.gate().fail(id, *error, is_brief) else { return Ok(None) };
+        match &mut outage {
+            _ if is_brief => downtime.strikes_left = 0,
+            // A publisher that asks for no result has nothing to retry.
+            Outage::Publish(_, error) if !error.is_reported() => downtime.strikes_left = 0,
+            Outage::Publish(..) => _ = downtime.last(scene, place, &ending).await?,
+            Outage::Call(.., tries) => *tries += downtime.last(scene, place, &ending).await?,
+        }
+        paused.excuse_timeouts(scene);
+        let is_unnoticed = matches!(outage, Outage::Publish(_, PublishError::ConnectionClosed));
+        if is_unnoticed || began.elapsed() > waits::SETTLE && scene.rig.file.setup.requests.is_empty() {
+            // A closed connection, or a client's long backoff, may show only in the next run.
+            scene.rig.restarts.request();
+        }
+        self.downtime = Some(downtime);
+        Ok(Some(outage))
+    }
+}
+
+/// A hash of a held operation and of the one before it, which tells two calls of one shape apart.
+fn place_in_code(scene: &Scene, actor: ActorId, id: ChannelId) -> u64 {
+    let before = scene.record.moves().iter().rfind(|choice| choice.actor() == actor && !choice.is_fault());
+    let before = before.filter(|choice| matches!(choice.action, Action::Release(_) | Action::Poll(_)));
+    let shape = scene.router().operation(id).map(|operation| operation.shape);
+    hash((scene.line_of(actor), before.map(|choice| choice.offered.shape), shape))
+}
+
+fn consumes_again(rig: &Rig, process: usize) -> bool {
+    rig.brokers.debt(process) != Some(Debt::Rejoin) && rig.brokers.is_subscribed(process)
 }
 
 /// Waits until a process whose connection was closed consumes its queues again, once the actor has nothing held.
 pub async fn await_consumers(scene: &mut Scene<'_>, actor: ActorId) -> Result<(), Failure> {
     let process = scene.place_of(actor);
-    let is_back =
-        |rig: &Rig| rig.brokers.debt(process) != Some(Debt::Rejoin) && rig.brokers.is_subscribed(process);
+    let is_back = |rig: &Rig| consumes_again(rig, process);
     if !scene.has_met_outage(actor) || !scene.held_work(actor).is_empty() || scene.record.is_aborted() {
         return Ok(());
     }
-    let limit = scene.rig.file.timeout + POLL_ALLOWANCE;
+    let limit = scene.timeout() + POLL_ALLOWANCE;
     if !Watch::of(scene, actor).wait_or(scene.rig, limit, is_back).await? {
         scene.stall(actor, Stall::NoRejoin(limit));
     }

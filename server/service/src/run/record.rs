@@ -74,6 +74,7 @@ pub struct Record {
     claims: Vec<Claim>,
     blocker: Option<Blocker>,
     has_ignored_row: bool,
+    has_work_in_sight: bool,
     silent_takeovers: BTreeMap<ActorId, usize>,
     has_done_too_much: bool,
     has_fault: bool,
@@ -239,6 +240,10 @@ impl Record {
 
     pub(super) fn note_claim(&mut self) {
         self.has_claim = true;
+    }
+
+    pub(super) fn note_work_in_sight(&mut self) {
+        self.has_work_in_sight = true;
     }
 
     pub(super) fn note_ignored_row(&mut self) {
@@ -444,6 +449,11 @@ impl Record {
         self.has_ignored_row
     }
 
+    /// Whether a worker's poll still finds work that the worker has not done.
+    pub fn has_work_in_sight(&self) -> bool {
+        self.has_work_in_sight || self.has_ignored_row
+    }
+
     /// The consumers of Kafka that took a partition over without a step for the assignment, each with its next step.
     pub fn silent_takeovers(&self) -> &BTreeMap<ActorId, usize> {
         &self.silent_takeovers
@@ -509,7 +519,7 @@ impl Record {
         self.server_error.is_some()
     }
 
-    pub(super) fn count_passages(&self, kind: DeadlineKind) -> usize {
+    pub fn count_passages(&self, kind: DeadlineKind) -> usize {
         self.passages.iter().filter(|passage| passage.deadline.kind == kind).count()
     }
 

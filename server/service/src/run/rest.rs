@@ -1,10 +1,15 @@
 //! Lets every process run free after a run that seems broken, to see whether anything still repairs it.
+//!
+//! Every such run gets a short look for timers. If its work may only be late, it gets the whole grace period, without a
+//! fault and without a restart.
 
-use std::collections::HashSet;
+use std::collections::{BTreeSet, HashSet};
 use std::time::Duration;
 
+use script::Failure;
 use tokio::time::Instant;
 
+use super::ending::invariants;
 use super::record::Record;
 use super::{Halt, Runner};
 use crate::limits::CACHED_MAX;
@@ -12,8 +17,11 @@ use crate::limits::waits::{self, Moment};
 use crate::report::doubt::{Doubt, Reason};
 use crate::step::queues::is_library_table;
 use crate::step::rows::RowChange;
-use crate::step::{StepBody, hash};
+use crate::step::{StepBody, TransactionEnd, hash};
+use crate::transport::brokers::shape_of;
+use crate::world::Rig;
 use crate::world::background::Round;
+use crate::world::router::Mode;
 
 /// The broken runs that have had their rest. The timers of other runs prove nothing, since their work may have been taken
 /// for that of a later request. So the wait is saved only after a run with the same steps.
@@ -21,9 +29,29 @@ use crate::world::background::Round;
 pub struct Rests {
     settled: HashSet<u64>,
     last: Moment,
+    /// The runs that have stayed broken for the whole grace period.
+    outlasted: HashSet<u64>,
+    /// The time that was spent on runs whose work was only late, and the latest of their doubts.
+    late_work: Option<(Duration, Doubt)>,
 }
 
 impl Rests {
+    /// Keeps only what is true whichever timers are known.
+    pub(super) fn without_timers(self) -> Self {
+        Self { settled: HashSet::new(), last: Moment::default(), ..self }
+    }
+
+    /// Notes that the work of a broken run was done after this time.
+    pub fn note_late_work(&mut self, waited: Duration, doubt: Doubt) {
+        let earlier = self.late_work.as_ref().map_or(Duration::ZERO, |(time, _)| *time);
+        self.late_work = Some((earlier + waited, doubt));
+    }
+
+    /// The doubt about late work, once the waits for it add up to `limit`.
+    pub fn late_work_beyond(&self, limit: Duration) -> Option<Doubt> {
+        self.late_work.as_ref().filter(|(time, _)| *time >= limit).map(|(_, doubt)| doubt.clone())
+    }
+
     /// The time since a broken run with new steps last ended.
     pub fn since_last(&self) -> Duration {
         self.last.0.elapsed()
@@ -55,6 +83,124 @@ impl Runner<'_> {
             Reason::PollFoundMore { poll: step.outline() }.at(self.world.line_of(*process))
         });
         Ok(missed.or(unseen_metric))
+    }
+
+    /// Lets the processes run free for the grace period, right after a run that breaks these invariants. A timer that is
+    /// fast enough to be learned halts the search. Returns a doubt if the work was only late.
+    pub async fn await_late_work(
+        &mut self,
+        record: &Record,
+        broken: &[String],
+    ) -> Result<Option<Doubt>, Halt> {
+        let key = hash((Vec::from_iter(record.moves().iter().map(|choice| choice.offered.shape)), broken));
+        if !record.is_burst() && self.timing.rests.outlasted.contains(&key) {
+            return Ok(None);
+        }
+        let (rig, mut began) = (&mut self.world.rig, Instant::now());
+        self.timing.rests.last = Moment::default();
+        rig.note_written();
+        rig.gate().take_unscheduled();
+        if record.has_work_in_sight() || rig.background().rounds.iter().any(|round| round.is_tick) {
+            // The steps of a job that a free poll begins would be taken for a timer's, so the look comes first.
+            let look = waits::SETTLE.min(rig.grace.length);
+            self.await_surprise(began + look).await?;
+            began = Instant::now();
+        } else {
+            let look = waits::longest_timer(rig.file.settle).min(rig.grace.length);
+            rig.gate().free_polls();
+            rig.wait_in_grace(look, |rig| rig.router().surprise.is_some()).await?;
+            self.await_surprise(Instant::now()).await?;
+            if let Some(unseen_metric) = self.await_metrics().await? {
+                return Ok(Some(unseen_metric));
+            }
+        }
+        let reason = run_free(&mut self.world.rig, record, broken, began).await?;
+        let doubt = reason.map(|reason| reason.at(self.world.cast.line_of_system()));
+        self.world.abandon_run().await?;
+        if doubt.is_some() || record.has_work_in_sight() || began.elapsed() > waits::longest_timer(None) {
+            // Jobs and slow timers have run that the next run does not expect.
+            self.world.prefer_restart();
+        }
+        match &doubt {
+            Some(doubt) => self.timing.rests.note_late_work(began.elapsed(), doubt.clone()),
+            None if self.timing.rests.outlasted.len() < CACHED_MAX => {
+                self.timing.rests.outlasted.insert(key);
+                self.world.rig.grace.has_outlasted_row |= record.is_serial() && record.has_ignored_row();
+            }
+            None => {}
+        }
+        Ok(doubt)
+    }
+}
+
+/// Lets everything pass until the invariants hold, or the grace period that `began` is over. Returns why the violation
+/// does not count.
+async fn run_free(
+    rig: &mut Rig,
+    record: &Record,
+    broken: &[String],
+    began: Instant,
+) -> Result<Option<Reason>, Failure> {
+    rig.gate().set_mode(Mode::Free);
+    rig.gate().free_polls();
+    let mut work = LateWork::default();
+    loop {
+        let left = rig.grace.length.saturating_sub(began.elapsed());
+        rig.wait_in_grace(left.min(waits::GRACE_LOOK), |_| false).await?;
+        match left.is_zero() {
+            // On a busy machine, a process may be in the middle of its repair.
+            true => rig.await_all_idle().await?,
+            false => rig.feed_consumers()?,
+        }
+        let passed = rig.gate().take_unscheduled();
+        passed.iter().for_each(|(_, step)| work.add(rig, step));
+        if !passed.is_empty() || left.is_zero() {
+            let (results, _) = invariants(rig, record).await?;
+            if broken.iter().all(|name| results.iter().any(|now| now.name == *name && now.holds())) {
+                return Ok(Some(Reason::RepairedLate { after: began.elapsed() }));
+            }
+        }
+        if let Some((process, status)) = rig.fleet.first_exit() {
+            return Ok(Some(Reason::ExitAtRest {
+                exit: format!("{} ended ({status})", rig.cast.title(process)),
+            }));
+        } else if left.is_zero() {
+            return Ok(work.first.map(|step| Reason::StillAtWork { step }));
+        }
+    }
+}
+
+/// The work that passes in a grace period. Its result may not show, since no `[[after]]` and no serial order follows it.
+#[derive(Default)]
+struct LateWork {
+    /// The outline of the first step that took effect.
+    first: Option<String>,
+    /// The transaction and the outline of the latest write that is not committed.
+    open: Option<(usize, String)>,
+}
+
+impl LateWork {
+    fn add(&mut self, rig: &Rig, step: &StepBody) {
+        let rounds = &rig.background().rounds;
+        let done = match step {
+            StepBody::Statement(statement) => {
+                let tables = BTreeSet::from_iter(statement.changes.iter().map(|change| change.table.oid));
+                let can_judge = !rig.file.invariants.is_empty() && rig.file.after.is_empty();
+                if is_new_work(rounds, step) && (!can_judge || rig.may_have_written(Some(&tables))) {
+                    self.open = Some((statement.transaction, step.outline()));
+                }
+                let is_commit = statement.end == Some(TransactionEnd::Committed);
+                self.open
+                    .take_if(|(open, _)| is_commit && *open == statement.transaction)
+                    .map(|(_, write)| write)
+            }
+            StepBody::Broker(publish) if rounds.iter().any(|round| round.shape == shape_of(publish)) => None,
+            // The invariants see a call, and a key only through `[[after]]`.
+            StepBody::Call(_) => None,
+            StepBody::Command(_) if rig.file.after.is_empty() => None,
+            _ => Some(step.outline()),
+        };
+        self.first = self.first.take().or(done);
     }
 }
 

@@ -17,8 +17,9 @@ mod trail;
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
+use blockers::Finding;
+pub use blockers::Suspect;
 pub(super) use blockers::taken_rows;
-use blockers::{Finding, Suspect};
 use holds::{Hold, Spacing};
 pub use plan::Plan;
 use plan::Seen;
@@ -60,6 +61,8 @@ pub struct Sample {
     pub record: Record,
     /// The guide for later runs, if this is a first run.
     pub guide: Guide,
+    /// The rows that may block a queue. If there are any, the processes live on for [`examine_suspects`].
+    pub suspects: Vec<Suspect>,
 }
 
 #[derive(Default)]
@@ -171,17 +174,22 @@ impl Runner<'_> {
         };
         sampler.start_processes(plan.is_race())?;
         sampler.follow().await?;
-        let (suspects, time) = (sampler.suspects().await?, sampler.clock.now());
+        let suspects = sampler.suspects().await?;
         sampler.rests |= !suspects.is_empty();
-        let mut sample = sampler.finish().await?;
-        if !suspects.is_empty() {
-            let rig = &mut self.world.rig;
-            let finding = blockers::examine(rig, &sample.record, &suspects, time).await?;
-            finding.into_iter().for_each(|finding| note_blocker(rig, &mut sample.record, finding));
-            rig.kill_processes().await?;
-        }
-        Ok(sample)
+        Ok(Sample { suspects, ..sampler.finish().await? })
     }
+}
+
+/// Finds out whether one of a sample's suspects blocks its queue, notes that in the record, and ends the processes.
+pub async fn examine_suspects(
+    rig: &mut Rig,
+    record: &mut Record,
+    suspects: &[Suspect],
+) -> Result<(), Failure> {
+    if let Some(finding) = blockers::examine(rig, record, suspects).await? {
+        note_blocker(rig, record, finding);
+    }
+    rig.kill_processes().await
 }
 
 /// A row that blocks others breaks the test by itself, and one that is only never finished is an excuse.
@@ -193,6 +201,12 @@ fn note_blocker(rig: &Rig, record: &mut Record, finding: Finding) {
                 Reason::RowTakenAgain { worker: record.actors()[actor].name.clone(), row: blocker.row };
             let printed = blocker.error.map(|error| format!(" It printed: {error}")).unwrap_or_default();
             record.add_excuses([reason.at(rig.cast.line_of(process)).with_output(printed)]);
+        }
+        Finding::GivenUp(blocker) => {
+            let Step { actor, process, .. } = record.steps()[blocker.steps[0]];
+            let reason =
+                Reason::RowGivenUpLate { worker: record.actors()[actor].name.clone(), row: blocker.row };
+            record.add_excuses([reason.at(rig.cast.line_of(process))]);
         }
         Finding::Blocks(blocker) => {
             // A sample delivers no messages, so an invariant on a consumer's work would be false in any case.
@@ -232,7 +246,11 @@ impl Sampler<'_, '_> {
         }
         let (results, _) = super::ending::invariants(self.scene.rig, &self.scene.record).await?;
         let is_right = results.iter().all(InvariantResult::holds) && !self.changing_effects.is_empty();
-        Ok(if is_right { Vec::new() } else { blockers::suspects(self.scene.rig, &self.scene.record) })
+        Ok(if is_right {
+            Vec::new()
+        } else {
+            blockers::suspects(self.scene.rig, &self.scene.record, self.clock.now())
+        })
     }
 
     async fn finish(mut self) -> Result<Sample, Halt> {
@@ -264,7 +282,7 @@ impl Sampler<'_, '_> {
         let tables =
             BTreeSet::from_iter(writes.flat_map(|write| &write.changes).map(|change| change.table.oid));
         record.keep_differences(|table| guide.subject.has(table) || tables.contains(&table));
-        Ok(Sample { record, guide })
+        Ok(Sample { record, guide, suspects: Vec::new() })
     }
 
     fn note_news(&mut self) {

@@ -272,9 +272,14 @@ impl<'r> Scene<'r> {
         lane.path.insert(step);
     }
 
+    /// The file's limit on silence. After an outage, a client may also pause for as long as that has lasted.
+    pub fn timeout(&self) -> Duration {
+        self.rig.file.timeout + self.process_in_outage.map_or(Duration::ZERO, |_| waits::OUTAGE)
+    }
+
     /// The longest that an actor may be silent: the file's limit, or a part of it once the service is warm.
     pub fn stall_limit(&self) -> Duration {
-        let limit = self.rig.file.timeout;
+        let limit = self.timeout();
         let is_usual = self.timing.is_warm && self.process_in_outage.is_none();
         if is_usual { waits::for_silence(self.timing.longest_silence, limit) } else { limit }
     }

@@ -24,6 +24,7 @@ use crate::world::background::RoundId;
 
 impl Run<'_> {
     pub(super) async fn send(&mut self, actor: ActorId) -> Result<(), Halt> {
+        self.scene.rig.wait_patiently(self.clients.time_until_retry(actor), |_| false).await?;
         self.leases.begin_request(actor);
         self.loops.reset(actor);
         self.clients.send(&mut self.scene, actor)?;
@@ -220,7 +221,8 @@ impl Run<'_> {
             // The work that is under way is still part of the actor's state.
             let earlier = if is_overlap { self.scene.lane(actor).history } else { 0 };
             let names = Vec::from_iter(batch.iter().map(|message| (shape_of(&message.step), &message.name)));
-            self.begin_job(actor, None, hash((names, earlier)));
+            // A flood adds further messages to the batch, whose handlers must be awaited too.
+            self.begin_job(actor, None, hash((names, steps.len(), earlier)));
             steps.into_iter().for_each(|step| _ = self.scene.add_step(actor, step));
             self.deliveries.open(&mut self.scene, actor);
             if is_learning {

@@ -4,6 +4,7 @@ use std::collections::{HashMap, HashSet};
 use std::time::Duration;
 
 use super::leases::PassingStates;
+use super::outages::KnownOutages;
 use super::rest::Rests;
 use super::retries::KnownLoops;
 use crate::limits::CACHED_MAX;
@@ -29,7 +30,7 @@ pub struct Timing {
     paths: HashSet<u64>,
     /// When `paths` last grew. A timer that the new path set has been running since then.
     pub(super) last_new_path: Moment,
-    pub(super) rests: Rests,
+    pub rests: Rests,
     /// How long to wait for a timer at the end of a new path. It grows when one was missed.
     pub patience: Duration,
     pub(super) longest_silence: Duration,
@@ -42,6 +43,9 @@ pub struct Timing {
     /// The last run has taken a timer's commit for a step, so what it has taught must be forgotten.
     pub(super) is_outdated: bool,
     pub(super) loops: KnownLoops,
+    pub outages: KnownOutages,
+    /// How long new work waits after a fault, so that a circuit breaker can close.
+    pub pause_after_fault: Duration,
     /// By key: how often an operation has come unexpectedly.
     pub(super) surprises: HashMap<u64, u32>,
     pub passing_states: PassingStates,
@@ -112,7 +116,14 @@ impl Timing {
 
     /// Forgets what may have been learned from statements that were a poller's.
     pub fn forget(&mut self) {
-        let Self { surprises, doubts, .. } = std::mem::take(self);
-        *self = Self { surprises, doubts, ..Self::default() };
+        let Self { surprises, doubts, outages, pause_after_fault, rests, .. } = std::mem::take(self);
+        *self = Self {
+            surprises,
+            doubts,
+            outages,
+            pause_after_fault,
+            rests: rests.without_timers(),
+            ..Self::default()
+        };
     }
 }

@@ -26,6 +26,8 @@ use crate::world::{Phase, Rig};
 
 /// The answer of a periodic round whose tables were used since it last ran.
 const DUE: u64 = 0;
+/// Ticks in one run. A task that writes at each tick would never end.
+const TICKS_MAX: u32 = 6;
 
 #[derive(Default)]
 struct Worker {
@@ -52,6 +54,8 @@ pub struct Workers {
     last_change: Moment,
     /// Something has committed since the listeners were last asked.
     may_have_notified: bool,
+    /// The ticks since which nothing has changed.
+    fresh_ticks: BTreeSet<RoundId>,
     /// The earlier failure of a worker, while that worker polls although its trial finds nothing.
     forced_poll: Option<Option<String>>,
 }
@@ -64,6 +68,26 @@ impl Workers {
     /// The result of a trial stays true as long as this number stays the same.
     pub fn changes(&self) -> u64 {
         self.changes
+    }
+
+    /// The round that began a worker's present job.
+    pub fn round_of(&self, actor: ActorId) -> Option<RoundId> {
+        self.all[actor].job.as_ref()?.round()
+    }
+
+    /// Whether a worker's poll finds work, on which that worker has done nothing.
+    pub fn have_work_in_sight(&self) -> bool {
+        // A forced poll has no answer of a trial.
+        self.all.iter().flat_map(|worker| worker.fruitless.keys()).any(|(_, answer)| *answer != DUE)
+    }
+
+    /// The tick of a ticker, when nothing else can move. A run has one at first, and one after each effect or fault.
+    pub fn tick_choice(&self, scene: &Scene) -> Option<Choice> {
+        let mut ticks = scene.rig.background().rounds.iter().enumerate().filter(|(_, round)| round.is_tick);
+        let (id, round) = ticks.find(|(id, _)| !self.fresh_ticks.contains(id))?;
+        let ticker = scene.rig.cast.worker_in(*round.senders.keys().next()?);
+        (scene.lane(ticker).jobs < TICKS_MAX)
+            .then(|| Choice::durable(ticker, Action::Poll(id), hash(("tick", round.shape))))
     }
 
     /// Says that what the polls would find may have changed.
@@ -185,6 +209,7 @@ impl Workers {
             kind = if scene.is_under_way(actor) { hash((shape, scene.lane(actor).history)) } else { shape };
             worker.due.remove(&round);
             worker.has_run.insert(round);
+            self.fresh_ticks.insert(round);
         }
         scene.begin_work(actor, kind);
         if worker.job.is_some() {
@@ -243,7 +268,7 @@ impl Workers {
         let round = self.all[actor].job.as_ref().and_then(|job| job.round());
         let known = round.map(|round| scene.round(round));
         let must_poll = round.filter(|_| is_new || known.is_some_and(|round| round.has_cursor));
-        let limit = known.map_or(Duration::ZERO, |round| 2 * round.interval) + scene.rig.file.timeout;
+        let limit = known.map_or(Duration::ZERO, |round| 2 * round.interval) + scene.timeout();
         let has_ended = |rig: &Rig| {
             let has_polled = must_poll.is_none_or(|round| rig.router().parked(process, round).is_some());
             has_polled && !rig.fleet.owes_a_pop(process) && !rig.router().has_open_transaction(actor)
@@ -289,10 +314,12 @@ impl Workers {
 
     /// Says that another actor has moved, or a fault has struck, during the worker's job.
     pub fn note_interruption(&mut self, actor: ActorId) {
+        self.fresh_ticks.clear();
         self.all[actor].job.iter_mut().for_each(Job::note_interruption);
     }
 
     pub fn note_crash(&mut self, actor: ActorId) {
+        self.fresh_ticks.clear();
         if let Some(worker) = self.all.get_mut(actor) {
             worker.job = None;
             worker.fruitless.clear();
@@ -338,6 +365,9 @@ impl Workers {
 
     /// Lets workers try again what waits for this event, or for a lesser one.
     fn allow_retries(&mut self, least: Retry, except: Option<ActorId>) {
+        if least == Retry::AfterChange {
+            self.fresh_ticks.clear();
+        }
         self.outdate_trials();
         for (_, worker) in self.all.iter_mut().enumerate().filter(|(actor, _)| Some(*actor) != except) {
             worker.fruitless.retain(|_, retry| *retry < least);

@@ -123,6 +123,16 @@ impl Channel for Connection {
         Some(Outage::Publish(publish, error))
     }
 
+    fn go_down(&mut self, _: CallError) -> Option<Outage> {
+        let publish = self.brokers.read().held(self.id)?;
+        let error = self.brokers.change(|broker| broker.begin_outage(self.id))?;
+        Some(Outage::Publish(publish, error))
+    }
+
+    fn protocol(&self) -> Option<Protocol> {
+        self.brokers.read().protocol_of(self.id)
+    }
+
     /// What the client sends next waits behind it, so it cannot be left out.
     fn dismiss(&mut self, _: &Recording) {
         self.brokers.has_unscheduled_step.set(true);

@@ -147,7 +147,7 @@ impl Channel for Call {
             drop(answer.send(Response::unavailable()));
         }
         self.close();
-        Some(Outage::Call(self.shown.clone(), error))
+        Some(Outage::Call(self.shown.clone(), error, 1))
     }
 
     fn is_abandoned(&self) -> bool {

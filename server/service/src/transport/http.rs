@@ -7,6 +7,7 @@ mod signature;
 
 use std::fmt;
 use std::net::SocketAddr;
+use std::time::{Duration, SystemTime};
 
 use bytes::Bytes;
 pub use caller::{Caller, Watch};
@@ -220,6 +221,15 @@ impl Response {
         let address = location.to_str().ok()?.split(['?', '#']).next()?;
         let uri = address.parse::<hyper::Uri>().ok().filter(|uri| uri.scheme().is_some());
         Some(text::clip(uri.as_ref().map_or(address, hyper::Uri::path)))
+    }
+
+    /// The pause that the header `Retry-After` asks for, in seconds or up to a date.
+    pub fn retry_after(&self) -> Option<Duration> {
+        let text = self.headers.get(header::RETRY_AFTER)?.to_str().ok()?.trim();
+        if !text.is_empty() && text.bytes().all(|byte| byte.is_ascii_digit()) {
+            return Some(Duration::from_secs(text.parse().unwrap_or(u64::MAX)));
+        }
+        httpdate::parse_http_date(text).ok()?.duration_since(SystemTime::now()).ok()
     }
 
     /// The names and values of the cookies that it sets.

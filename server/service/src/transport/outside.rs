@@ -106,7 +106,7 @@ impl Channel for Call {
             CallError::Unavailable => self.answer(Some(Response::unavailable())),
             CallError::Disconnected => self.lose_answer(),
         }
-        Some(Outage::Call(self.shown(), error))
+        Some(Outage::Call(self.shown(), error, 1))
     }
 
     fn is_abandoned(&self) -> bool {

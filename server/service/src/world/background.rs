@@ -46,6 +46,8 @@ pub struct Round {
     pub is_periodic: bool,
     /// The round is periodic, and changes nothing but the times in a row.
     pub is_heartbeat: bool,
+    /// The round only publishes, as Celery beat does, and leaves the work to a consumer.
+    pub is_tick: bool,
     /// The tables that the round writes even when it has no work.
     pub idle_writes: BTreeSet<u32>,
     /// The keys of the statements that write a heartbeat beside each poll.

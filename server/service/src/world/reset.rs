@@ -41,7 +41,7 @@ impl World {
         self.renew_tokens().await?;
         self.begin_run();
         self.rig.router.unscheduled.clear();
-        self.rig.gate().take_start_reads();
+        self.rig.gate().take_start_statements();
         self.rig.router.heartbeats.resume_all();
         self.rig.refresh_heartbeats(true).await?;
         self.rig.restarts.note_reset();

@@ -16,6 +16,7 @@ use tracing::{debug, info};
 use super::background::{Background, RoundId};
 use super::driver::{Driver, Links, Store, Waits};
 use super::fallback::Fallback;
+use super::grace::Grace;
 use super::heartbeats::Heartbeats;
 use super::restarts::Restarts;
 use super::router::{Gate, Line, Mode, Owner, Router, Surprise};
@@ -55,6 +56,7 @@ pub struct Rig {
     pub analysis: Analysis,
     pub restarts: Restarts,
     pub fallback: Fallback,
+    pub grace: Grace,
     pub(super) router: Router,
     /// The tables that any run has written.
     pub(super) written: BTreeSet<u32>,
@@ -66,7 +68,13 @@ pub struct Rig {
 
 /// The event loop.
 impl Rig {
-    pub(super) fn new(file: Arc<Parts>, links: Links, driver: Driver, fallback: Fallback) -> Self {
+    pub(super) fn new(
+        file: Arc<Parts>,
+        links: Links,
+        driver: Driver,
+        fallback: Fallback,
+        grace: Duration,
+    ) -> Self {
         Self {
             cast: Cast::of(&file),
             fleet: Fleet::new(Arc::clone(&file), driver.processes, driver.guard, links.ports),
@@ -76,6 +84,7 @@ impl Rig {
             analysis: Analysis::new(Default::default(), &[]),
             restarts: Restarts::default(),
             fallback,
+            grace: Grace::new(grace),
             router: Router::new(Cast::of(&file)),
             written: BTreeSet::new(),
             dead_end: None,

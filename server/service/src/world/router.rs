@@ -79,6 +79,16 @@ pub struct Surprise {
     pub metric: Option<Probe>,
 }
 
+/// A statement that has passed while its process started.
+pub struct StartStatement {
+    pub database: usize,
+    pub source: Rc<str>,
+    /// The statement has returned rows without locking them.
+    pub has_read_rows: bool,
+    /// The process was listening for notifications by then.
+    pub was_listening: bool,
+}
+
 /// A channel, and the owner of its present operation.
 pub struct Line {
     pub process: usize,
@@ -119,6 +129,10 @@ impl Line {
     /// Whether the process has hung up on its call.
     pub fn is_abandoned(&self) -> bool {
         self.channel.borrow().is_abandoned()
+    }
+
+    pub fn protocol(&self) -> Option<broker::Protocol> {
+        self.channel.borrow().protocol()
     }
 
     pub fn call(&self) -> Option<Ends> {
@@ -172,8 +186,7 @@ pub struct Router {
     pub(super) followed: Option<u64>,
     /// The writes and calls that have passed, with their process, since this was last cleared.
     pub(super) unscheduled: Vec<(usize, StepBody)>,
-    /// The statements that have returned rows to a process that starts, with their databases, since this was last cleared.
-    start_reads: Vec<(usize, Rc<str>)>,
+    start_statements: Vec<StartStatement>,
     /// The process of the latest commit that change data capture has not looked at.
     pub(super) last_committer: Option<usize>,
     /// The keys and answers of what passed before the state was saved; none afterwards.
@@ -270,6 +283,11 @@ impl Router {
     /// Whether a process gets work without asking for it.
     pub fn listens(&self, process: usize) -> bool {
         self.lines_in(process).any(|line| line.channel.borrow().listens())
+    }
+
+    /// Whether a process has sent LISTEN.
+    pub fn listens_to_postgres(&self, process: usize) -> bool {
+        self.lines_in(process).any(|line| line.backend().is_some() && line.channel.borrow().listens())
     }
 
     pub(super) fn heartbeat_interval(&self, process: usize) -> Option<Duration> {
@@ -516,11 +534,15 @@ impl Router {
             self.registrations.note_start(process, &finished.step);
             self.heartbeats.note(process, &finished.step);
             if let StepBody::Statement(read) = &finished.step
-                && operation.effect == Effect::Reads
-                && !read.rows.is_empty()
-                && self.start_reads.len() < CALLS_MAX
+                && read.role == Role::Data
+                && self.start_statements.len() < CALLS_MAX
             {
-                self.start_reads.push((read.database, Rc::clone(&read.source)));
+                self.start_statements.push(StartStatement {
+                    database: read.database,
+                    source: Rc::clone(&read.source),
+                    has_read_rows: operation.effect == Effect::Reads && !read.rows.is_empty(),
+                    was_listening: self.listens_to_postgres(process),
+                });
             }
         }
         let has_changes = finished.step.statement().is_some_and(|statement| !statement.changes.is_empty());

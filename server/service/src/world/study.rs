@@ -187,7 +187,11 @@ impl<'r> Study<'r> {
     /// Whether a declared worker has not shown yet how it gets work.
     fn lacks_a_poll(&mut self, began: Instant) -> Result<bool, Failure> {
         for process in self.rig.cast.service_processes..self.rig.cast.setup_process() {
-            let has_poll = self.rig.router.rounds_of_copies(process).any(|(_, round)| !round.is_periodic);
+            let has_poll = self
+                .rig
+                .router
+                .rounds_of_copies(process)
+                .any(|(_, round)| !round.is_periodic || round.is_tick);
             // The libraries that we know all poll, also those that listen.
             let window =
                 if self.rig.has_job_library() { waits::LIBRARY_STUDY } else { waits::LISTENER_STUDY };
@@ -303,6 +307,9 @@ impl<'r> Study<'r> {
             interval,
             is_periodic,
             is_heartbeat,
+            is_tick: is_periodic
+                && entry.kind == OperationKind::Broker
+                && observed.statements().next().is_none(),
             may_read_clock: observed.may_read_clock(),
             idle_writes: observed.changes().map(|change| change.table.oid).collect(),
             heartbeats,

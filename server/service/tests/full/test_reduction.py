@@ -10,7 +10,7 @@ import random
 from collections import Counter
 from collections.abc import Callable
 
-from harness import BROKEN, HOLDS, UNDECIDED, Table
+from harness import BROKEN, HOLDS, SHORT_GRACE, UNDECIDED, Table
 from scripted import ScriptedCase, Step, one, request, scripted, write_down
 
 FIRST_SEED, LAST_SEED = map(int, os.environ.get("INTERLEAVE_TEST_SEEDS", "1-10").split("-"))
@@ -109,7 +109,7 @@ def generate_locking_session(chance: random.Random, client: int) -> Table:
 class Generated(ScriptedCase):
     def is_scheduled(self, file: Table, *flags: str) -> bool:
         """Whether a scheduled run breaks the invariant. Bursts, which could make up for a lost run, come only later."""
-        ended = self.finish(self.start(file, "--json", *flags))
+        ended = self.finish(self.start(file, "--json", *SHORT_GRACE, *flags))
         self.assertIn(ended.code, [HOLDS, BROKEN, UNDECIDED], ended.stderr)
         report = json.loads(ended.stdout)
         return bool(report["verdict"] == "broken" and report["stress_runs"] == 0)

@@ -1,6 +1,6 @@
 """Work that is stuck: a row that blocks an outbox, and locks in Redis that are taken in opposite orders."""
 
-from harness import BAD_FILE, BROKEN, Table
+from harness import BROKEN, Table
 from scripted import (
     ADD,
     ScriptedCase,
@@ -68,7 +68,7 @@ class BlockedOutbox(ScriptedCase):
 
     def test_high_limit_of_attempts_is_not_stuck(self) -> None:
         job = [NEXT, COUNT, branch("select where %(attempts)s >= 9000", [PARK], otherwise=SEND)]
-        self.assertIn("works for ever", self.expect(BAD_FILE, relay(*job)).stderr)
+        self.assert_undecided(relay(*job) | {"settle_ms": 2200}, "lower its limit on attempts")
 
 
 def lockers(first: list[Step], second: list[Step]) -> Table:

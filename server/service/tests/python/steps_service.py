@@ -49,6 +49,8 @@ class Handler(BaseHTTPRequestHandler):
         self.send_response(status_after(work, values))
         if "set_cookie" in work:
             self.send_header("Set-Cookie", work["set_cookie"])
+        if "retry_after" in work:
+            self.send_header("Retry-After", work["retry_after"])
         body = json.dumps(work.get("reply", {})).encode()
         self.send_header("Content-Type", "application/json")
         self.send_header("Content-Length", str(len(body)))

@@ -1,4 +1,4 @@
-"""A relay that publishes its outbox with the client in CLIENT. ON_FAILURE is "ignore", "retry" or "exit"."""
+"""A relay that publishes with the client in CLIENT. ON_FAILURE is "ignore", "retry", "reconnect" or "exit"."""
 
 import importlib
 import os
@@ -18,8 +18,8 @@ def with_pika(confirms: bool = True) -> Publish:
     return lambda body: channel.basic_publish("", "events", body)
 
 
-def with_kafka_python() -> Publish:
-    producer = importlib.import_module("kafka").KafkaProducer(bootstrap_servers=os.environ["BROKER"])
+def with_kafka_python(**settings: int) -> Publish:
+    producer = importlib.import_module("kafka").KafkaProducer(bootstrap_servers=os.environ["BROKER"], **settings)
     return lambda body: producer.send("events", body.encode(), key=b"order").get()
 
 
@@ -32,22 +32,28 @@ CLIENTS = {
     "pika": with_pika,
     "pika without confirms": lambda: with_pika(confirms=False),
     "kafka-python": with_kafka_python,
+    "kafka-python with a short timeout": lambda: with_kafka_python(request_timeout_ms=3000, delivery_timeout_ms=4000),
     "boto3": with_boto3,
 }
 
-publish = CLIENTS[os.environ["CLIENT"]]()
-database = psycopg.connect(autocommit=True)
+connect = CLIENTS[os.environ["CLIENT"]]
+publish: Publish | None = connect()
+database = psycopg.connect(os.environ["DATABASE_URL"], autocommit=True)
 while True:
     time.sleep(0.02)
     row = database.execute("select id from outbox where not is_sent order by id limit 1").fetchone()
     if row is None:
         continue
     try:
+        publish = publish or connect()
         publish(str(row[0]))
+        print("published", row[0], flush=True)
     except Exception as error:
         print("the publish failed:", repr(error), flush=True)
         if os.environ["ON_FAILURE"] == "exit":
             raise
-        if os.environ["ON_FAILURE"] == "retry":
+        if os.environ["ON_FAILURE"] == "reconnect":
+            publish = None
+        if os.environ["ON_FAILURE"] != "ignore":
             continue
     database.execute("update outbox set is_sent = true where id = %s", row)

@@ -33,6 +33,9 @@ pub(crate) struct TestArguments {
     /// Start no new run of a file this long after its first. A run that goes on for much longer is ended.
     #[arg(long, value_name = "SECONDS", default_value = "300", value_parser = seconds)]
     pub max_time: Duration,
+    /// How long work that may only be late gets before it counts as lost, in a file without settle_ms.
+    #[arg(long, value_name = "SECONDS", env = "INTERLEAVE_GRACE", default_value = "60", value_parser = seconds)]
+    pub grace: Duration,
     /// Also make runs that are equivalent to one that was made.
     #[arg(long)]
     pub no_reduce: bool,

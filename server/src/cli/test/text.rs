@@ -60,7 +60,9 @@ pub(super) fn word(verdict: Verdict) -> &'static str {
 
 /// What follows the verdict in the first line.
 pub(super) fn headline(tested: &Tested) -> String {
-    let result = result(tested);
+    let mut result = result(tested);
+    result.extend(tested.waited_ms.map(|waited| format!(", even after {} s", waited as f64 / 1_000.0)));
+    result.extend(tested.caveats.iter().map(|caveat| format!(" {caveat}")));
     match tested.connections_unwatched && tested.report().counterexample.is_empty() {
         true => format!("{result} Connections to other servers were not watched."),
         false => result,

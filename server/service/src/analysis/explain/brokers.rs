@@ -3,12 +3,28 @@
 use broker::Act;
 
 use super::history::History;
+use crate::step::ActorKind;
 
 /// The step that began the job of a step, and the number of its message.
 pub fn delivery_of(history: &History, step: usize) -> Option<(usize, usize)> {
     let first = *history.task(step).first()?;
     let delivery = history.steps[first].broker().filter(|step| step.is_delivery())?;
     Some((first, *delivery.messages.first()?))
+}
+
+/// Whether a step belongs to the job of a poll or of a ticker's message, which finds its work in the tables.
+pub fn is_of_poller(history: &History, step: usize) -> bool {
+    let Some((delivery, _)) = delivery_of(history, step) else {
+        return history.kind(step) == ActorKind::Worker;
+    };
+    let source = history.steps[delivery].broker().map(|own| &own.subject);
+    let alike = history
+        .steps
+        .iter()
+        .filter_map(|step| step.broker())
+        .filter(|other| other.is_delivery() && Some(&other.subject) == source);
+    let mut publishes = alike.filter_map(|other| publish_of(history, *other.messages.first()?));
+    publishes.any(|publish| history.kind(publish) == ActorKind::Worker && history.task(publish).len() == 1)
 }
 
 /// The step that published a message.

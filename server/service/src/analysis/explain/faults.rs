@@ -4,7 +4,7 @@ use std::cmp::Reverse;
 
 use script::{Cause, CauseKind};
 
-use super::brokers::{acknowledgement, delivery_of, is_loss};
+use super::brokers::{acknowledgement, delivery_of, is_loss, is_of_poller};
 use super::effects::{self, Effect, EffectBody};
 use super::history::History;
 use super::relevance::is_same_row;
@@ -222,7 +222,6 @@ fn missing_work(history: &History, crash: usize, was_answered: bool) -> Option<(
         .iter()
         .filter(|effect| effect.commit < crash)
         .max_by_key(|effect| (effect.commit, effect.weight(&history.relevance)));
-    let is_worker = history.kind(crash) == ActorKind::Worker;
     let missing = missing_effect(history, crash)?;
     let (name, lost) = (history.name(crash), missing.noun(&history.relevance));
     let weight = missing.weight(&history.relevance);
@@ -233,7 +232,7 @@ fn missing_work(history: &History, crash: usize, was_answered: bool) -> Option<(
         let cause = Cause::new(sentence, response.into_iter().chain([crash]).collect());
         return Some((weight, cause.with_kind(CauseKind::AcknowledgedBeforeWork)));
     }
-    if let Some((ack, clause)) = acknowledgement(history, crash) {
+    if let Some((ack, clause)) = acknowledgement(history, crash).filter(|_| !is_of_poller(history, crash)) {
         let sentence = format!("{name} {clause} before the {lost}, which the crash then prevented.");
         return Some((
             weight,
@@ -245,7 +244,7 @@ fn missing_work(history: &History, crash: usize, was_answered: bool) -> Option<(
         EffectBody::Write { changes, .. } => changes.iter().any(|change| change.old.is_some()),
         EffectBody::Call(_) | EffectBody::Publish(_) => false,
     };
-    let kind = if is_worker && marks_a_row && delivery_of(history, crash).is_none() {
+    let kind = if marks_a_row && is_of_poller(history, crash) {
         CauseKind::AcknowledgedBeforeWork
     } else if missing.is_call() && !done.is_call() {
         CauseKind::EventLost

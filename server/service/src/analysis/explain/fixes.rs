@@ -81,7 +81,7 @@ const AWAIT_PUBLISH: Fix = fix(
     "outbox",
 );
 const REPEAT_CALL: Fix = fix(
-    "treat an error status and a missing answer as failures, and repeat the call until it succeeds.",
+    "after an error status or no answer, keep the work pending and repeat the call until it succeeds. An outage outlasts a few tries.",
     "saga",
 );
 const REPEAT_PUBLISH: Fix = fix(
@@ -92,6 +92,23 @@ const CONFIRM_PUBLISH: Fix = fix(
     "ask for confirmations (publisher confirms, or acks=all), and keep the event pending until one has come.",
     "outbox",
 );
+const STORE_NO_FAILURE: Fix = fix(
+    "roll back after a failure that may pass, and store only a final result, so that the retry does the work.",
+    "idempotency-keys",
+);
+const RECORD_LAST: Fix = fix(
+    "commit that row only after the work has succeeded, or store the work as pending, for the retry or an outbox relay.",
+    "outbox",
+);
+const RECONNECT: Fix = without_recipe(
+    "after a lost connection, connect again and open a new channel, or exit and be restarted.",
+);
+const EXPIRE_CLAIM: Fix = fix(
+    "make the claim a lease: store its time, and let a worker take over a claim that is too old.",
+    "fenced-lease",
+);
+const COMMIT_FIRST: Fix =
+    fix("commit first and call afterwards, through an outbox if the call must not be lost.", "outbox");
 const SET_ASIDE: Fix =
     without_recipe("count each row's failed attempts, and after a few set it aside as a dead letter.");
 
@@ -145,6 +162,11 @@ impl<'a> Case<'_, 'a> {
             Pattern::FailedCall => Some(REPEAT_CALL),
             Pattern::FailedPublish => Some(REPEAT_PUBLISH),
             Pattern::UnconfirmedPublish => Some(CONFIRM_PUBLISH),
+            Pattern::StoredFailure => Some(STORE_NO_FAILURE),
+            Pattern::RecordedEarly => Some(RECORD_LAST),
+            Pattern::NoReconnect => Some(RECONNECT),
+            Pattern::EndlessClaim => Some(EXPIRE_CLAIM),
+            Pattern::CallBeforeCommit => Some(COMMIT_FIRST),
             Pattern::LockOrder => Some(LOCK_ORDER),
             Pattern::BlockedQueue => Some(SET_ASIDE),
         }

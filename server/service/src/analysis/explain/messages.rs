@@ -6,7 +6,7 @@ use super::brokers::{delivery_of, was_delayed};
 use super::effects::Effect;
 use super::history::History;
 use super::relevance::{changed_columns, is_same_row};
-use super::{Candidate, CauseTest};
+use super::{Candidate, CauseTest, order};
 use crate::step::ActorKind;
 
 /// Effects of deliveries that are compared with each other.
@@ -92,7 +92,7 @@ pub fn stale_overwrite(history: &History) -> Option<(u32, Candidate)> {
         }
         // A worker's jobs cannot be put in another order by holding it back, but the serial run has that order.
         Some(_) if late == early => history.evidence.serial_differences.map(|_| CauseTest::None)?,
-        _ => CauseTest::Delay { step: *history.task(newer.step).first()?, until: older.commit },
+        _ => order::reorder_test(history, newer.step, older)?,
     };
     let cause = Cause::new(sentence, steps);
     Some((

@@ -47,6 +47,21 @@ fn test_of(history: &History, early: usize, late: &Effect) -> Option<CauseTest> 
     }
 }
 
+/// The test of the claim that the message of the step `newer` came before an older one. If their work overlaps, a race
+/// may be the cause instead, so the same order must also break without that overlap.
+pub fn reorder_test(history: &History, newer: usize, late: &Effect) -> Option<CauseTest> {
+    let (step, until) = (*history.task(newer).first()?, late.commit);
+    let is_work =
+        |step: &usize| matches!(history.steps[*step].body, StepBody::Statement(_) | StepBody::Command(_));
+    let older = history.task(late.step).iter().copied().find(is_work)?;
+    let newer_end = history.task(newer).iter().copied().rfind(is_work)?;
+    Some(if older < newer_end {
+        CauseTest::Reorder { step, until, older, newer_end }
+    } else {
+        CauseTest::Delay { step, until }
+    })
+}
+
 fn with_deliveries(history: &History, steps: &[usize]) -> Vec<usize> {
     let deliveries = steps.iter().filter_map(|step| Some(delivery_of(history, *step)?.0));
     deliveries.chain(steps.iter().copied()).collect()
@@ -86,7 +101,11 @@ pub fn came_early(history: &History) -> Option<Candidate> {
             older.noun(&history.relevance)
         );
         let steps = with_deliveries(history, &[step, older.step, older.commit]);
-        Some(Candidate { cause: Cause::new(sentence, steps), test: test_of(history, step, older)? })
+        let test = match test_of(history, step, older)? {
+            CauseTest::Delay { .. } => reorder_test(history, step, older)?,
+            test => test,
+        };
+        Some(Candidate { cause: Cause::new(sentence, steps), test })
     })
 }
 

@@ -1,12 +1,14 @@
 //! Explains a call or a publish that failed in an outage, and was never made up for.
 
+use broker::{Protocol, PublishError};
 use script::{Cause, CauseKind};
 
+use super::brokers::delivery_of;
 use super::effects::{Effect, EffectBody, shape_of_call, shape_of_publish};
 use super::history::History;
 use super::patterns::Pattern;
 use super::{Candidate, CauseTest};
-use crate::step::{Outage, Reply, Step, StepBody};
+use crate::step::{ActorKind, Outage, Reply, Step, StepBody};
 
 /// The shape of a call or a publish, which is the same whether it took effect or failed.
 fn shape_of(body: &StepBody) -> Option<String> {
@@ -26,48 +28,128 @@ fn count(steps: &[Step], shape: &str) -> usize {
 /// The noun for the operation that failed.
 pub fn noun(history: &History, outage: &Outage) -> String {
     match outage {
-        Outage::Call(call, _) => EffectBody::Call(call).noun(&history.relevance),
+        Outage::Call(call, ..) => EffectBody::Call(call).noun(&history.relevance),
         Outage::Publish(publish, _) => EffectBody::Publish(publish).noun(&history.relevance),
     }
 }
 
-/// The run has fewer operations like the failed one than the serial run.
-pub fn never_repeated(history: &History) -> Option<(Pattern, Candidate)> {
-    let (fault, outage) =
-        history.steps.iter().enumerate().find_map(|(index, step)| Some((index, step.outage()?)))?;
-    let shape = shape_of(&outage.attempt())?;
-    if count(history.steps, &shape) >= count(history.evidence.serial_steps, &shape) {
-        return None;
-    }
-    let (name, failed, task) = (history.name(fault), noun(history, outage), history.task(fault));
-    let own = || history.effects.iter().filter(|effect| task.binary_search(&effect.step).is_ok());
-    let is_write = |effect: &&Effect| !effect.is_call();
-    let later = own().filter(is_write).find(|effect| effect.commit > fault);
-    let earlier = own().filter(is_write).rfind(|effect| effect.commit < fault);
-    let end = history.after(fault).iter().copied().find(|step| ends_as_done(&history.steps[*step]));
-    let sentence = match (later, earlier) {
-        (Some(write), _) => format!(
-            "{name}'s {failed} failed and was never repeated, but its {} was committed.",
-            write.noun(&history.relevance)
-        ),
-        (None, Some(write)) => format!(
-            "{name}'s {failed} failed after its {} was committed, and was never repeated.",
-            write.noun(&history.relevance)
-        ),
-        (None, None) if end.is_some() => {
-            format!("{name}'s {failed} failed, and {name} went on without repeating it.")
+/// The possible reasons why the run has fewer operations like the failed one than the serial run.
+pub fn causes(history: &History) -> Vec<(Pattern, Candidate)> {
+    let Some(failure) = Failure::find(history) else { return Vec::new() };
+    match (failure.outage, failure.retry) {
+        (Outage::Publish(_, error), _) if !error.is_reported() => {
+            Vec::from_iter(failure.given_up(Pattern::UnconfirmedPublish))
         }
-        (None, None) => format!("{name}'s {failed} failed, and was never repeated."),
-    };
-    let write = later.or(earlier).into_iter().flat_map(|write| [write.step, write.commit]);
-    let mut cause = Cause::new(sentence, write.chain([fault]).chain(end).collect());
-    let pattern = match outage {
-        Outage::Call(..) => Pattern::FailedCall,
-        Outage::Publish(_, error) if error.is_reported() => Pattern::FailedPublish,
-        Outage::Publish(..) => Pattern::UnconfirmedPublish,
-    };
-    cause.kind = (pattern != Pattern::FailedCall).then_some(CauseKind::EventLost);
-    Some((pattern, Candidate { cause, test: CauseTest::WithoutFault }))
+        (_, Some(retry)) => [failure.stored(retry), failure.not_reconnected(), failure.recorded_early(retry)]
+            .into_iter()
+            .flatten()
+            .collect(),
+        (Outage::Call(..), None) => Vec::from_iter(failure.given_up(Pattern::FailedCall)),
+        (Outage::Publish(..), None) => {
+            Vec::from_iter(failure.given_up(Pattern::FailedPublish).or_else(|| failure.not_reconnected()))
+        }
+    }
+}
+
+/// Whether an outage has struck a call or a publish that never succeeded.
+pub fn has_left_work(history: &History) -> bool {
+    Failure::find(history).is_some()
+}
+
+/// A call or a publish that never succeeded, and the steps of its request or job.
+struct Failure<'h, 'a> {
+    history: &'h History<'a>,
+    fault: usize,
+    outage: &'a Outage,
+    /// The last write that was committed before the failure, and the first one after it.
+    earlier: Option<&'h Effect<'a>>,
+    later: Option<&'h Effect<'a>>,
+    /// The step in which the same request or message came again.
+    retry: Option<usize>,
+}
+
+impl<'h, 'a> Failure<'h, 'a> {
+    fn find(history: &'h History<'a>) -> Option<Self> {
+        let (fault, outage) =
+            history.steps.iter().enumerate().find_map(|(index, step)| Some((index, step.outage()?)))?;
+        let shape = shape_of(&outage.attempt())?;
+        if count(history.steps, &shape) >= count(history.evidence.serial_steps, &shape) {
+            return None;
+        }
+        let (task, struck) = (history.task(fault), &history.steps[fault]);
+        let writes =
+            || history.effects.iter().filter(|own| !own.is_call() && task.binary_search(&own.step).is_ok());
+        let message = |step: usize| delivery_of(history, step).map(|(_, message)| message);
+        let is_same_work = |step: &usize| match history.kind(fault) {
+            _ if history.steps[*step].line != struck.line || task.contains(step) => false,
+            ActorKind::Worker => message(fault).is_some() && message(*step) == message(fault),
+            _ => history.actor(*step) == struck.actor,
+        };
+        Some(Self {
+            history,
+            fault,
+            outage,
+            earlier: writes().rfind(|write| write.commit < fault),
+            later: writes().find(|write| write.commit > fault),
+            retry: (fault..history.steps.len()).find(is_same_work),
+        })
+    }
+
+    /// `sequel` continues a sentence that has named the failure.
+    fn candidate(
+        &self,
+        sequel: &str,
+        write: Option<&Effect>,
+        step: Option<usize>,
+        test: CauseTest,
+    ) -> Candidate {
+        let (name, failed) = (self.history.name(self.fault), noun(self.history, self.outage));
+        let steps =
+            write.into_iter().flat_map(|write| [write.step, write.commit]).chain([self.fault]).chain(step);
+        let mut cause = Cause::new(format!("{name}'s {failed} failed{sequel}."), steps.collect());
+        cause.kind = matches!(self.outage, Outage::Publish(..)).then_some(CauseKind::EventLost);
+        Candidate { cause, test }
+    }
+
+    /// The work ended as if it were done, so nothing asked for it again.
+    fn given_up(&self, pattern: Pattern) -> Option<(Pattern, Candidate)> {
+        let (history, relevance) = (self.history, &self.history.relevance);
+        let end = history.task(self.fault).iter().copied().find(|step| ends_as_done(&history.steps[*step]));
+        let sequel = match (self.later, self.earlier) {
+            (Some(write), _) => format!(" and was given up, but its {} was committed", write.noun(relevance)),
+            (None, Some(write)) => {
+                format!(" after its {} was committed, and was given up", write.noun(relevance))
+            }
+            (None, None) => end.map(|_| format!(", and {} went on without it", history.name(self.fault)))?,
+        };
+        Some((pattern, self.candidate(&sequel, self.later.or(self.earlier), end, CauseTest::WithoutFault)))
+    }
+
+    fn stored(&self, retry: usize) -> Option<(Pattern, Candidate)> {
+        let write = self.later?.noun(&self.history.relevance);
+        let sequel = format!(", but its {write} was committed, and the retry then skipped the work");
+        let test = CauseTest::CrashInstead { ends_well: true };
+        Some((Pattern::StoredFailure, self.candidate(&sequel, self.later, Some(retry), test)))
+    }
+
+    fn recorded_early(&self, retry: usize) -> Option<(Pattern, Candidate)> {
+        let write = self.earlier?.noun(&self.history.relevance);
+        let sequel = format!(" after its {write} was committed, and the retry then skipped the work");
+        let test = CauseTest::CrashInstead { ends_well: false };
+        Some((Pattern::RecordedEarly, self.candidate(&sequel, self.earlier, Some(retry), test)))
+    }
+
+    /// The clients of Kafka and SQS connect again by themselves.
+    fn not_reconnected(&self) -> Option<(Pattern, Candidate)> {
+        let Outage::Publish(_, PublishError::Down(Protocol::Amqp)) = self.outage else { return None };
+        let steps = &self.history.steps[self.fault..];
+        let publishes = |step: &Step| {
+            step.process == steps[0].process && step.broker().is_some() && step.body.is_outgoing()
+        };
+        let sequel = " with its connection, and the process published nothing once RabbitMQ was back";
+        let candidate = self.candidate(sequel, None, None, CauseTest::CrashInstead { ends_well: true });
+        (!steps.iter().any(publishes)).then_some((Pattern::NoReconnect, candidate))
+    }
 }
 
 /// Whether the step tells a client or a broker that it need not try again.

@@ -3,13 +3,14 @@
 
 use script::{Cause, CauseKind};
 
+use super::brokers::is_of_poller;
 use super::effects::{self, Effect, EffectBody};
 use super::history::History;
 use super::races::early_release;
 use super::relevance::{cell, changed_columns, is_same_row, is_time};
 use super::{Candidate, CauseTest, faults};
 use crate::step::rows::RowChange;
-use crate::step::{Fault, Http, Reply, Step, StepBody};
+use crate::step::{Fault, Http, Reply, Statement, Step, StepBody};
 
 /// Calls that are compared with each other.
 const CALLS_MAX: usize = 200;
@@ -32,6 +33,11 @@ pub enum Pattern {
     FailedPublish,
     /// The publisher did not ask for the result of its publish.
     UnconfirmedPublish,
+    StoredFailure,
+    RecordedEarly,
+    NoReconnect,
+    EndlessClaim,
+    CallBeforeCommit,
     LockOrder,
     BlockedQueue,
 }
@@ -50,6 +56,11 @@ impl Pattern {
             Self::FailedCall => "failed call not repeated",
             Self::FailedPublish => "failed publish not repeated",
             Self::UnconfirmedPublish => "publish not confirmed",
+            Self::StoredFailure => "failure stored as the result",
+            Self::RecordedEarly => "recorded before the work",
+            Self::NoReconnect => "no reconnect",
+            Self::EndlessClaim => "claim never released",
+            Self::CallBeforeCommit => "call before the commit",
             Self::LockOrder => CauseKind::Deadlock.name(),
             Self::BlockedQueue => "poison message",
         }
@@ -61,7 +72,10 @@ pub fn refine(history: &History, candidate: &Candidate) -> Option<(Pattern, Caus
     let cause = &candidate.cause;
     let kind = cause.kind?;
     let (pattern, sentence, steps) = match kind {
-        CauseKind::AcknowledgedBeforeWork => lost_publish(history, cause)?,
+        CauseKind::AcknowledgedBeforeWork => {
+            endless_claim(history, cause).or_else(|| lost_publish(history, cause))?
+        }
+        CauseKind::CrashBetweenCommits | CauseKind::EventLost => endless_claim(history, cause)?,
         CauseKind::CheckThenAct
         | CauseKind::HandledTwice
         | CauseKind::RepeatedWork
@@ -81,6 +95,74 @@ pub fn refine(history: &History, candidate: &Candidate) -> Option<(Pattern, Caus
 
 /// A pattern, its sentence and its steps.
 pub type Account = (Pattern, String, Vec<usize>);
+
+/// A poller crashed after a write that its job undoes or overwrites in the serial run, and the row stayed that way.
+fn endless_claim(history: &History, cause: &Cause) -> Option<Account> {
+    let (&claim, &crash) = cause.steps.first().zip(cause.steps.last())?;
+    if !is_of_poller(history, crash) {
+        return None;
+    }
+    let (serial, shape) = (history.evidence.serial_steps, effects::shape_of(history.statement(claim)?));
+    let usual = history.serial_effects.iter().find(|effect| effect.shape == shape)?;
+    let (job, taken) = (&serial[usual.step], serial[usual.step].statement()?.changes.first()?);
+    let releases = |later: &RowChange| {
+        let overwrites = || {
+            changed_columns(later).iter().any(|column| {
+                changed_columns(taken).contains(column)
+                    && !later
+                        .new
+                        .as_ref()
+                        .is_some_and(|row| is_time(&later.table, *column, cell(row, *column)))
+            })
+        };
+        is_same_row(taken, later) && (later.new.is_none() || taken.old.is_some() && overwrites())
+    };
+    let rest = serial[usual.commit + 1..]
+        .iter()
+        .filter(|step| (step.actor, step.attempt) == (job.actor, job.attempt));
+    rest.filter_map(Step::statement).flat_map(|later| &later.changes).find(|later| releases(later))?;
+    let own = history.changes(claim).first()?;
+    let mut later = history
+        .effects
+        .iter()
+        .filter(|effect| effect.step > crash)
+        .flat_map(|effect| history.changes(effect.step));
+    let sentence = format!(
+        "{} crashed after it had claimed a row of `{}`, and nothing took that claim over.",
+        history.name(crash),
+        own.table.name
+    );
+    (!later.any(|later| is_same_row(own, later))).then_some((Pattern::EndlessClaim, sentence, Vec::new()))
+}
+
+/// A called service read the old state of a row that its caller had written, and committed only afterwards.
+pub fn call_before_commit(history: &History) -> Option<(Pattern, Candidate)> {
+    history.effects.iter().take(CALLS_MAX).filter(|_| history.evidence.serial_differences.is_none()).find_map(
+        |write| {
+            let mut open = history.after(write.step).iter().copied().take_while(|step| *step < write.commit);
+            let call = open.find(|step| matches!(history.steps[*step].body, StepBody::ServiceCall(_)))?;
+            let (own, change) = (history.statement(write.step)?, history.changes(write.step).first()?);
+            let is_stale = |read: &Statement| match &change.old {
+                Some(old) => changed_columns(change)
+                    .iter()
+                    .any(|column| read.rows.iter().any(|row| row.contains(&old[*column]))),
+                None => read.row_count == Some(0),
+            };
+            let read = open.find(|step| {
+                let other = history
+                    .statement(*step)
+                    .filter(|read| read.database == own.database && read.transaction != own.transaction);
+                other.is_some_and(is_stale) && history.sql(*step).names(&change.table.name)
+            })?;
+            let (name, work) = (history.name(call), write.noun(&history.relevance));
+            let sentence = format!(
+                "{name} called a service before its {work} was committed, so that service read the old state."
+            );
+            let cause = Cause::new(sentence, vec![write.step, call, read, write.commit]);
+            Some((Pattern::CallBeforeCommit, Candidate { cause, test: CauseTest::None }))
+        },
+    )
+}
 
 /// The crash prevented a publish, after the step that marked its work as done.
 fn lost_publish(history: &History, cause: &Cause) -> Option<Account> {

@@ -14,16 +14,15 @@ pub struct Blocker {
     pub row: String,
     /// The first steps that took the row.
     pub steps: Vec<usize>,
-    pub takes: usize,
     /// The line that the worker printed each time.
     pub error: Option<String>,
 }
 
 pub fn blocked_queue(history: &History) -> Option<(Pattern, Candidate)> {
-    let Blocker { steps, takes, .. } = history.evidence.blocker?;
+    let Blocker { steps, .. } = history.evidence.blocker?;
     let name = history.name(*steps.first()?);
     let sentence = format!(
-        "{name} took that row {takes} times and never finished it. When the test deleted the row, {name} went on."
+        "{name} took that row again and again, and never finished it. When the test deleted the row, {name} went on."
     );
     Some((
         Pattern::BlockedQueue,

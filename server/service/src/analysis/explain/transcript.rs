@@ -129,8 +129,11 @@ fn fault(fault: &Fault) -> String {
             format!("the answer of {} is lost, after it has done its work", callee(call))
         }
         Fault::Outage(outage) => match &**outage {
-            Outage::Call(call, CallError::Unavailable) => format!("outage: 503 for {}", http(call)),
-            Outage::Call(call, CallError::Disconnected) => format!("outage: no answer for {}", http(call)),
+            Outage::Call(call, error, tries) => {
+                let answer = if *error == CallError::Unavailable { "503" } else { "no answer" };
+                let times = if *tries > 1 { format!(", {tries} times,") } else { String::new() };
+                format!("outage: {answer}{times} for {}", http(call))
+            }
             Outage::Publish(publish, error) => {
                 format!("outage: the publish to {} fails; {error}", one_line(&publish.subject))
             }

@@ -186,7 +186,7 @@ impl Desk {
 async fn at_rest(player: &mut Player<'_>, judged: Judged) -> Result<Finding, Halt> {
     let violation = match &judged.ending.broken()[..] {
         [] => Violation::default(),
-        broken => bring_to_rest(player, &judged.record, broken).await?,
+        broken => bring_to_rest(player, &judged, broken).await?,
     };
     Ok(Finding::new(judged, violation, 1))
 }

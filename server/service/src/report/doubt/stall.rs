@@ -79,8 +79,7 @@ impl fmt::Display for Stall {
             Self::SilentAfterOutage(waited) => write!(
                 out,
                 "did not go on within {waited:.1?} after an outage. If it pauses for that long, raise timeout_ms. If it \
-                 has stopped, as a consumer of KafkaJS does after an error that it takes for permanent, let it catch \
-                 the error and retry, or exit"
+                 has stopped, let it catch the error and retry, or exit"
             ),
             Self::NoFetch(waited) => write!(out, "did not ask for its next message within {waited:.1?}"),
             Self::NoAck(waited) => write!(

@@ -33,7 +33,7 @@ impl fmt::Display for Reason {
             Self::RowTakenAgain { worker, row } => write!(
                 out,
                 "{worker} takes {row} again and again, and did not finish it. To see whether that row blocks others for \
-                 ever, queue a healthy one behind it, poll at least once a second, and lower any limit on attempts."
+                 ever, queue a healthy one behind it, and lower any limit on attempts."
             ),
             Self::OutageWithoutInvariant => write!(
                 out,
@@ -291,10 +291,41 @@ impl fmt::Display for Reason {
                 "a sampled run was wrong until a timer repaired it; if the data must be right without that timer, \
                  switch it off for the test"
             ),
-            Self::NoTimeForRepair => write!(
+            Self::RepairedLate { after } => write!(
                 out,
-                "a sampled run was wrong, and no time was left to see whether a timer repairs it; raise --max-time, \
-                 or set settle_ms to the interval of your slowest timer"
+                "the data was right after {} more, so the work was only late. The search cannot wait for that in each \
+                 run; shorten the timer, the pause or the limit on attempts for the test",
+                span((*after).max(Duration::from_secs(1)))
+            ),
+            Self::StillAtWork { step } => write!(
+                out,
+                "`{step}` came after the run had ended, so its work may only be late; shorten that timer for the test, \
+                 or raise settle_ms"
+            ),
+            Self::ExitAtRest { exit } => write!(
+                out,
+                "{exit} after the run, and a restart may finish its work; let it exit at its first failure for the test"
+            ),
+            Self::RecoversSlowly { within } => write!(
+                out,
+                "after a fault, your code refused work at first, and took it again within {}. The search cannot wait \
+                 for that in each run; shorten that pause for the test",
+                span(*within)
+            ),
+            Self::RetryAfterTooLong { limit } => write!(
+                out,
+                "Retry-After asks for more than {}, so the test's client tried again too early; lower it for the test",
+                span(*limit)
+            ),
+            Self::RowGivenUpLate { worker, row } => write!(
+                out,
+                "{worker} took {row} again and again, and went on only after more attempts than a run can make; lower \
+                 its limit on attempts to about 3 for the test"
+            ),
+            Self::ListensLate { process, read } => write!(
+                out,
+                "{process} sends `{read}` as it starts, and only then LISTEN. A job that commits in between would be \
+                 missed, which no run tries. Send LISTEN first, and then catch up"
             ),
             Self::RepairedByRestart => write!(
                 out,
@@ -313,7 +344,8 @@ impl fmt::Display for Reason {
             Self::PublishOnTimer => {
                 write!(
                     out,
-                    "a process publishes on a timer, which is not scheduled; switch that off for the test"
+                    "a process publishes on a timer, and its ticks raced with nothing. Switch that off for the test; if it \
+                     drives a task, as Celery beat does, call that task in a loop in a [[worker]] instead"
                 )
             }
             Self::IdleGroupMember { process, remedy } => write!(

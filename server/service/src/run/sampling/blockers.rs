@@ -1,10 +1,11 @@
 //! Finds a row that blocks a worker's queue for ever, such as an event that is too large for its broker.
 //!
 //! A *suspect* is a row that one statement of a worker has returned again and again, until the end of a first sample. That
-//! alone proves nothing: the row may be a setting, or may not be due. So two experiments follow, on the running processes:
+//! alone proves nothing: the row may be a setting, or may not be due. So three experiments follow, on the running processes:
 //!
-//! 1. The row gets older, and its counters of attempts jump ahead. If the worker then does something new, it was not stuck.
-//! 2. The row is deleted. If the worker then does something new, the row was blocking the others.
+//! 1. The worker gets the grace period. If it does something new, it was not stuck.
+//! 2. The same holds if it does so once the row is older, and its counters of attempts have jumped ahead.
+//! 3. The row is deleted. If the worker then does something new, the row was blocking the others.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::rc::Rc;
@@ -12,11 +13,12 @@ use std::time::Duration;
 
 use script::Failure;
 use script::text::clip;
+use tokio::time::Instant;
 
 use super::repair::pass_on;
 use super::trail::is_renewal;
 use crate::analysis::explain::Blocker;
-use crate::limits::waits::for_next_round;
+use crate::limits::waits::{for_next_round, sampling};
 use crate::run::record::Record;
 use crate::step::edits::{Cells, Edit, condition};
 use crate::step::queues::is_library_table;
@@ -29,8 +31,6 @@ use crate::world::router::Mode;
 
 /// How often a row must be taken in a row.
 const TAKES_MIN: usize = 3;
-/// How often a row must be taken to count as stuck. A worker may count a few attempts in its memory.
-pub const TAKES_OF_A_BLOCKER: usize = 25;
 const SUSPECTS_MAX: usize = 3;
 /// The first rows of a batch, of which one may be the blocker.
 const ROWS_MAX: usize = 5;
@@ -46,12 +46,16 @@ pub struct Suspect {
     /// The rows of the latest result. Only the cells of their keys are filled.
     rows: Vec<Row>,
     /// The steps that have returned the first of those rows.
-    pub steps: Vec<usize>,
+    steps: Vec<usize>,
+    /// The idle time between two of those steps.
+    pub interval: Duration,
 }
 
 /// The results of the experiments on a row that may block its queue.
 pub enum Finding {
     Blocks(Blocker),
+    /// The worker went on in the end.
+    GivenUp(Blocker),
     /// The worker never finishes this row, but no other row was seen to wait for it.
     NeverFinished(Blocker),
 }
@@ -86,7 +90,8 @@ pub fn taken_rows(rig: &mut Rig, statement: &Statement) -> Option<(Rc<TableInfo>
     })
 }
 
-pub fn suspects(rig: &mut Rig, record: &Record) -> Vec<Suspect> {
+/// The suspects of a sample that has had this much idle time.
+pub fn suspects(rig: &mut Rig, record: &Record, time: Duration) -> Vec<Suspect> {
     let mut by_statement: BTreeMap<u64, Suspect> = BTreeMap::new();
     for (index, step) in record.steps().iter().enumerate() {
         let Some(statement) =
@@ -99,7 +104,8 @@ pub fn suspects(rig: &mut Rig, record: &Record) -> Vec<Suspect> {
         let earlier = by_statement.remove(&name).filter(|earlier| earlier.rows.first() == rows.first());
         let mut steps = earlier.map(|earlier| earlier.steps).unwrap_or_default();
         steps.push(index);
-        by_statement.insert(name, Suspect { table, rows, steps });
+        let interval = time / u32::try_from(steps.len()).unwrap_or(u32::MAX);
+        by_statement.insert(name, Suspect { table, rows, steps, interval });
     }
     let mut suspects =
         Vec::from_iter(by_statement.into_values().filter(|suspect| suspect.steps.len() >= TAKES_MIN));
@@ -153,22 +159,21 @@ struct Experiment<'a> {
     window: Duration,
 }
 
-/// Makes the experiments on the processes of a sample that has ended after this much idle time.
+/// Makes the experiments on the processes of a sample that has ended.
 pub async fn examine(
     rig: &mut Rig,
     record: &Record,
     suspects: &[Suspect],
-    time: Duration,
 ) -> Result<Option<Finding>, Failure> {
     rig.gate().set_mode(Mode::Free);
     let mut unfinished = None;
     for suspect in suspects {
         let mut effects = Effects::default();
         record.steps()[suspect.steps[1]..].iter().for_each(|step| effects.add(&step.body, &suspect.table));
-        let window = for_next_round(time / u32::try_from(suspect.steps.len()).unwrap_or(u32::MAX));
+        let window = for_next_round(suspect.interval);
         let mut experiment = Experiment { rig, record, suspect, effects, window };
         match experiment.run().await? {
-            Some(Finding::Blocks(blocker)) => return Ok(Some(Finding::Blocks(blocker))),
+            Some(finding @ (Finding::Blocks(_) | Finding::GivenUp(_))) => return Ok(Some(finding)),
             finding => unfinished = unfinished.or(finding),
         }
     }
@@ -178,6 +183,9 @@ pub async fn examine(
 impl Experiment<'_> {
     async fn run(&mut self) -> Result<Option<Finding>, Failure> {
         let Suspect { table, rows, .. } = self.suspect;
+        if self.goes_on_in_time().await? {
+            return Ok(Some(Finding::GivenUp(self.blocker(&rows[0]))));
+        }
         for key in rows {
             let Some(row) = self.read(&condition(table, key)).await? else { return Ok(None) };
             let values = self.worn_out(&row);
@@ -187,9 +195,9 @@ impl Experiment<'_> {
             }
         }
         if self.does_something_new().await? {
-            return Ok(None);
+            return Ok(Some(Finding::GivenUp(self.blocker(&rows[0]))));
         }
-        let may_give_up = self.suspect.steps.len() < TAKES_OF_A_BLOCKER || self.records_attempts_elsewhere();
+        let may_give_up = self.records_attempts_elsewhere();
         for key in rows.iter().filter(|_| !may_give_up) {
             let has_others = self.read(&format!("not ({})", condition(table, key))).await?.is_some();
             if !has_others || !self.edit(Edit::Delete(Rc::clone(table), key.clone())).await? {
@@ -260,19 +268,40 @@ impl Experiment<'_> {
         Ok(false)
     }
 
-    async fn does_something_new(&mut self) -> Result<bool, Failure> {
-        let (known, mut clock) = (self.effects.committed.len(), IdleClock::default());
-        let process = self.record.steps()[self.suspect.steps[0]].process;
-        while clock.now() < self.window && self.effects.committed.len() == known {
-            pass_on(self.rig).await?;
-            clock.advance(self.rig);
-            for (_, body) in
-                self.rig.gate().take_unscheduled().iter().filter(|(sender, _)| *sender == process)
-            {
-                self.effects.add(body, &self.suspect.table);
+    /// Whether the worker does something new within the grace period, unless it has had that already.
+    async fn goes_on_in_time(&mut self) -> Result<bool, Failure> {
+        let deadline = Instant::now() + self.rig.grace.length;
+        while !self.rig.grace.has_outlasted_row && Instant::now() < deadline {
+            self.rig.wait_in_grace(sampling::LOOK, |_| false).await?;
+            self.rig.offer_pops()?;
+            if self.has_new_effect() {
+                return Ok(true);
             }
         }
-        Ok(self.effects.committed.len() > known)
+        self.rig.grace.has_outlasted_row = true;
+        Ok(false)
+    }
+
+    async fn does_something_new(&mut self) -> Result<bool, Failure> {
+        let mut clock = IdleClock::default();
+        while clock.now() < self.window {
+            pass_on(self.rig).await?;
+            clock.advance(self.rig);
+            if self.has_new_effect() {
+                return Ok(true);
+            }
+        }
+        Ok(false)
+    }
+
+    /// Takes in the worker's steps since the last call, and tells whether one had a new kind of effect.
+    fn has_new_effect(&mut self) -> bool {
+        let (known, process) =
+            (self.effects.committed.len(), self.record.steps()[self.suspect.steps[0]].process);
+        for (_, body) in self.rig.gate().take_unscheduled().iter().filter(|(sender, _)| *sender == process) {
+            self.effects.add(body, &self.suspect.table);
+        }
+        self.effects.committed.len() > known
     }
 
     fn blocker(&self, key: &Row) -> Blocker {
@@ -287,7 +316,6 @@ impl Experiment<'_> {
         Blocker {
             row: format!("the row of `{}` with {cells}", table.name),
             steps: steps[..2].to_vec(),
-            takes: steps.len(),
             error: output.and_then(|output| repeated_line(&output.text)),
         }
     }

@@ -2,7 +2,7 @@
 
 use script::Failure;
 
-use super::blockers::{TAKES_OF_A_BLOCKER, suspects};
+use super::blockers::suspects;
 use super::trail::Counts;
 use super::{Plan, Sampler};
 use crate::limits::waits::sampling::{GAP, LONG_QUIET, QUIET, REST};
@@ -68,15 +68,7 @@ impl Sampler<'_, '_> {
             return false;
         }
         self.last_reading = now;
-        let suspects = suspects(self.scene.rig, &self.scene.record);
-        suspects.iter().any(|suspect| suspect.steps.len() >= TAKES_OF_A_BLOCKER)
-    }
-
-    /// Whether a slow worker keeps taking one row, but has not yet taken it often enough to count as stuck.
-    fn needs_more_takes(&mut self) -> bool {
-        let suspects = suspects(self.scene.rig, &self.scene.record);
-        let most = suspects.iter().map(|suspect| suspect.steps.len()).max();
-        most.is_some_and(|takes| takes < TAKES_OF_A_BLOCKER)
+        suspects(self.scene.rig, &self.scene.record, now).iter().any(|suspect| suspect.interval < QUIET)
     }
 
     pub(super) async fn has_ended(&mut self) -> Result<bool, Failure> {
@@ -119,7 +111,6 @@ impl Sampler<'_, '_> {
         let (results, _) = invariants(self.scene.rig, &self.scene.record).await?;
         let is_right = results.iter().all(|result| result.holds());
         let has_ended = match self.plan {
-            Plan::Serial if !is_patient && !is_right => !self.needs_more_takes(),
             _ if !is_patient => true,
             Plan::Serial => is_done && is_right,
             _ if is_right => is_done || quiet > LONG_QUIET,

@@ -8,7 +8,7 @@ use std::time::Duration;
 use script::Failure;
 use tokio::time::Instant;
 
-use crate::limits::waits::{SETTLE, sampling};
+use crate::limits::waits::{GRACE_LOOK, SETTLE, sampling};
 use crate::report::doubt::Reason;
 use crate::run::ending::invariants;
 use crate::run::record::Record;
@@ -23,7 +23,8 @@ pub async fn find_repair(rig: &mut Rig, record: &Record, wait: Duration) -> Resu
     let mut is_last_look = wait.is_zero();
     while !is_last_look {
         is_last_look = since.elapsed() >= wait;
-        run_free(rig, sampling::QUIET).await?;
+        rig.wait_in_grace(GRACE_LOOK, |_| false).await?;
+        rig.offer_pops()?;
         if is_repaired(rig, record).await? {
             return Ok(Some(Reason::RepairedByTimer));
         }

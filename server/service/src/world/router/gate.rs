@@ -3,9 +3,8 @@
 //! Channels, phases and the rules of ownership cannot be changed from here.
 
 use std::collections::BTreeSet;
-use std::rc::Rc;
 
-use super::{Line, Mode, Owner, Router, Surprise};
+use super::{Line, Mode, Owner, Router, StartStatement, Surprise};
 use crate::step::{ActorId, CallError, Outage, StepBody};
 use crate::transport::{ChannelId, Finished, Stage};
 
@@ -69,9 +68,11 @@ impl Gate<'_> {
         self.0.route(id);
     }
 
-    /// Fails a held call or publish without effect.
-    pub fn fail(self, id: ChannelId, error: CallError) -> Option<Outage> {
-        let outage = self.0.channel(id)?.borrow_mut().fail(error);
+    /// Fails a held call or publish without effect. Unless the outage `is_brief`, a broker also drops the connection.
+    pub fn fail(self, id: ChannelId, error: CallError, is_brief: bool) -> Option<Outage> {
+        let channel = self.0.channel(id)?;
+        let outage =
+            if is_brief { channel.borrow_mut().fail(error) } else { channel.borrow_mut().go_down(error) };
         self.0.route(id);
         outage
     }
@@ -105,8 +106,8 @@ impl Gate<'_> {
         std::mem::take(&mut self.0.unscheduled)
     }
 
-    /// The statements that have returned rows to a starting process since the last call, each with its database.
-    pub fn take_start_reads(self) -> Vec<(usize, Rc<str>)> {
-        std::mem::take(&mut self.0.start_reads)
+    /// The statements that a process has sent as it started, since the last call.
+    pub fn take_start_statements(self) -> Vec<StartStatement> {
+        std::mem::take(&mut self.0.start_statements)
     }
 }

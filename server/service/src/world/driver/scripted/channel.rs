@@ -133,7 +133,7 @@ impl Channel for Exchange {
     fn fail(&mut self, error: CallError) -> Option<Outage> {
         let StepBody::Call(call) = self.step()? else { return None };
         self.close(None);
-        Some(Outage::Call(call, error))
+        Some(Outage::Call(call, error, 1))
     }
 
     fn probe(&self) -> Option<Probe> {

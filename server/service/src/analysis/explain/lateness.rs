@@ -1,0 +1,22 @@
+//! Tells work that may only be late from a double effect or a lost update, which no waiting undoes.
+
+use super::history::History;
+use super::{Evidence, effects, messages, outages};
+use crate::step::{Fault, Step, StepBody};
+
+/// Whether the run may only lack work. The evidence has serial steps only if those do not break the same invariant.
+pub fn may_be_late(evidence: &Evidence) -> bool {
+    let history = History::new(evidence);
+    if evidence.serial_steps.is_empty() {
+        return messages::duplicate(&history).is_none();
+    }
+    let (counts, serial) = (effects::counts(&history.effects), effects::counts(&history.serial_effects));
+    let lacks_effect = serial.iter().any(|(shape, usual)| counts.get(shape) < Some(usual));
+    let repeats_effect = serial.iter().any(|(shape, usual)| counts.get(shape) > Some(usual));
+    let cuts_work_short = |step: &Step| matches!(&step.body, StepBody::Fault(fault) if fault.is_injected() && !matches!(fault, Fault::Expire(_)));
+    match history.steps.iter().any(cuts_work_short) {
+        true => lacks_effect || !repeats_effect || outages::has_left_work(&history),
+        // The loser of a race may do the winner's work in place of its own.
+        false => lacks_effect && !repeats_effect,
+    }
+}

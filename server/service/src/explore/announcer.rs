@@ -1,0 +1,40 @@
+//! Tells the user of a finding at once, since confirming it takes longer than finding it did.
+
+use std::time::Duration;
+
+use super::shown::secrets_of;
+use crate::analysis::explain::summarize;
+use crate::judge::Judged;
+use crate::run::record::Record;
+use crate::{Notify, Options};
+
+pub struct Announcer {
+    notify: Option<Notify>,
+    /// The broken invariants of the last announcement.
+    last: Vec<String>,
+}
+
+impl Announcer {
+    pub fn new(options: &Options) -> Self {
+        Self { notify: options.on_notice.clone(), last: Vec::new() }
+    }
+
+    /// `grace` is the time that the finding's work gets, if that may only be late.
+    pub fn announce(&mut self, judged: &Judged, serial: Option<&Record>, grace: Option<Duration>) {
+        let is_new = std::mem::replace(&mut self.last, judged.ending.broken()) != self.last;
+        let Some(notify) = self.notify.as_ref().filter(|_| is_new) else { return };
+        let mut secrets = secrets_of(&judged.record);
+        secrets.learn(serial.map_or(&[], Record::steps));
+        let headline = summarize(&judged.evidence(serial), None, &|text| secrets.mask(text)).headline;
+        let wait = grace.map(|time| {
+            format!(
+                " The work may only be late, so it gets {} s; settle_ms sets that time.",
+                time.as_secs_f32()
+            )
+        });
+        notify(&format!(
+            "Unconfirmed: {headline}. The test now checks that this repeats and lasts.{}",
+            wait.unwrap_or_default()
+        ));
+    }
+}

@@ -1,0 +1,95 @@
+//! Finds out whether a process only refuses work for a while after a fault, as a circuit breaker does.
+//!
+//! Our clients and brokers try again at once, and a process keeps such a pause in its memory, where no time can be made to
+//! pass. So the run is repeated with a real pause after its fault. A short pause that helps is made in all later runs.
+
+use std::collections::BTreeMap;
+
+use broker::Act;
+
+use super::player::Player;
+use super::schedule::Schedule;
+use crate::file::FaultKind;
+use crate::limits::waits;
+use crate::report::doubt::{Doubt, Reason, Stall};
+use crate::run::Halt;
+use crate::run::clock::DeadlineKind;
+use crate::run::record::Record;
+use crate::step::{Fault, Reply, Step, StepBody};
+
+/// A request or a message that comes this often after a fault has been refused in between.
+const TRIES_MIN: usize = 2;
+
+fn has_failed_call(record: &Record) -> bool {
+    let mut faults = record.moves().iter().filter_map(|choice| choice.action.fault_kind());
+    faults.any(|fault| matches!(fault, FaultKind::Outage | FaultKind::LostCall))
+}
+
+/// Whether work was refused again and again after the run's fault, in less real time than its retries would have taken.
+pub fn keeps_refusing(record: &Record) -> bool {
+    let is_fault = |step: &&Step| matches!(&step.body, StepBody::Fault(fault) if fault.is_injected());
+    let (mut by_client, mut by_message, mut delays) = (BTreeMap::new(), BTreeMap::new(), 0);
+    let has_failed_call = has_failed_call(record);
+    for step in record.steps().iter().skip_while(|step| !is_fault(step)) {
+        match &step.body {
+            StepBody::Response(Reply::Answered { status: status @ (429 | 500..), .. })
+                if has_failed_call || matches!(status, 429 | 503) =>
+            {
+                *by_client.entry(step.actor).or_insert(0) += 1;
+            }
+            _ if !has_failed_call || record.has_done_too_much() => {}
+            StepBody::Fault(Fault::TimePasses(..)) => delays += 1,
+            StepBody::Broker(sent) if sent.is_delivery() => {
+                *by_message.entry((step.line, sent.messages.first())).or_insert(0) += 1;
+            }
+            // A real broker also redelivers at once, so a consumer that then gives up would do so in production.
+            StepBody::Broker(sent) if matches!(sent.act, Act::Ack | Act::Reject | Act::Commit) => {
+                by_message.remove(&(step.line, sent.messages.first()));
+            }
+            _ => {}
+        }
+    }
+    delays >= TRIES_MIN + record.count_passages(DeadlineKind::Guess)
+        || by_client.values().chain(by_message.values()).any(|tries| *tries >= TRIES_MIN)
+}
+
+/// Whether a worker took jobs without end after a failed call, which an open breaker would explain.
+pub fn has_spun(record: &Record) -> bool {
+    let is_endless = |doubt: &Doubt| matches!(doubt.reason, Reason::Stall { stall: Stall::TooManyJobs, .. });
+    has_failed_call(record) && record.stall().is_some_and(is_endless)
+}
+
+/// Halts the search if a short pause repairs the run. Returns a doubt if only a long one does.
+pub async fn check(
+    player: &mut Player<'_>,
+    record: &Record,
+    broken: &[String],
+) -> Result<Option<Doubt>, Halt> {
+    let (grace, longest) = (player.world().rig.grace.length, waits::longest_timer(None));
+    let is_refused = keeps_refusing(record);
+    let has_signs = is_refused || has_spun(record) || has_failed_call(record) && record.has_work_in_sight();
+    if !has_signs {
+        return Ok(None);
+    }
+    let mut pauses = vec![waits::TIMER.min(grace), longest.min(grace)];
+    pauses.extend((is_refused && !record.is_aborted()).then_some(grace));
+    pauses.dedup();
+    let known = player.runner.timing.pause_after_fault;
+    for pause in pauses.into_iter().filter(|pause| *pause > known) {
+        player.runner.world.prefer_restart();
+        player.runner.timing.pause_after_fault = pause;
+        let control = player.play(&Schedule::of(record)).await;
+        player.runner.timing.pause_after_fault = known;
+        let control = control?;
+        if control.record.is_aborted() || control.breaks_any(broken) {
+            continue;
+        } else if pause <= longest {
+            player.runner.timing.pause_after_fault = pause;
+            return Err(Halt::Learned);
+        }
+        let doubt = Reason::RecoversSlowly { within: pause }.at(player.world().cast.line_of_system());
+        player.runner.timing.rests.note_late_work(pause, doubt.clone());
+        return Ok(Some(doubt));
+    }
+    Ok(None)
+}

@@ -1,0 +1,66 @@
+//! The grace period: the time that work gets before it counts as lost. That time is no part of the test's time limit.
+
+use std::cell::Cell;
+use std::rc::Rc;
+use std::time::Duration;
+
+use script::Failure;
+use tokio::time::Instant;
+
+use super::Rig;
+use crate::limits::waits;
+
+pub struct Grace {
+    pub length: Duration,
+    /// The time that has been spent in such waits, which the budget reads too.
+    pub spent: Rc<Cell<Duration>>,
+    /// In a serial run, a worker has left a row undone for the whole period.
+    pub has_outlasted_row: bool,
+}
+
+impl Grace {
+    pub fn new(length: Duration) -> Self {
+        Self { length, spent: Rc::default(), has_outlasted_row: false }
+    }
+}
+
+impl Rig {
+    /// Waits like [`Self::wait_until`], but the search is not given up for sampling meanwhile.
+    pub async fn wait_patiently(
+        &mut self,
+        limit: Duration,
+        is_met: impl Fn(&Self) -> bool,
+    ) -> Result<bool, Failure> {
+        let deadline = Instant::now() + limit;
+        while Instant::now() < deadline && !is_met(self) {
+            self.fallback.note_progress();
+            self.wait_until(waits::GRACE_LOOK.min(deadline - Instant::now()), &is_met).await?;
+        }
+        Ok(is_met(self))
+    }
+
+    /// Waits patiently, and outside the time limit.
+    pub async fn wait_in_grace(
+        &mut self,
+        limit: Duration,
+        is_met: impl Fn(&Self) -> bool,
+    ) -> Result<bool, Failure> {
+        let (began, spent) = (Instant::now(), self.grace.spent.get());
+        self.grace.spent.set(spent + limit);
+        let result = self.wait_patiently(limit, is_met).await;
+        self.grace.spent.set(spent + began.elapsed());
+        result
+    }
+
+    /// Gives each idle consumer its next message or pop, while nothing is scheduled.
+    pub fn feed_consumers(&mut self) -> Result<(), Failure> {
+        for process in self.cast.processes().filter(|process| self.brokers.debt(*process).is_none()) {
+            self.brokers.change(|broker| {
+                broker.end_job(process);
+                let next = broker.deliveries(process).into_iter().find(|next| next.step.is_delivery());
+                broker.deliver(next.as_slice());
+            });
+        }
+        self.offer_pops()
+    }
+}
