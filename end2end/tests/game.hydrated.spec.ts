@@ -152,7 +152,7 @@ test('a given run is stepped, and only a sound strategy wins it', async ({ lab, 
 test('taught strategies come first, and a flawed winner names its fault', async ({ lab }) => {
   await open(lab, 'two-buyers-safe');
   const taught = await lab.at('game-strategy').locator('optgroup:first-of-type option').evaluateAll((all) => all.map((option) => option.getAttribute('value')));
-  expect(taught).toEqual(['unprotected', 'atomic-update', 'transaction-only', 'row-lock', 'optimistic']);
+  expect(taught).toEqual(['unprotected', 'atomic-update', 'transaction-only', 'row-lock']);
   await play(lab, choose('distributed-lock-no-owner-check'));
   await ends(lab, 'solved');
   await expect(lab.at('challenge-outcome')).toContainText('past its lease');

@@ -2,9 +2,6 @@
 
 use lab::catalog::{Catalog, Setting, StrategyCard};
 use lab::challenge::{Challenge, Means};
-use lab::names::STOCK;
-use lab::shop::Protection;
-use lab::shop::scenes::SceneSpec;
 use lab::spec::Spec;
 use leptos::prelude::*;
 
@@ -94,19 +91,13 @@ fn StageField(stage: Setting, chosen: RwSignal<Spec>) -> impl IntoView {
     }
 }
 
-/// The names of the strategies that a learner has met before a challenge, in the lessons' questions and scenes.
+/// The names of the strategies that a learner has met before a challenge, in the lessons' questions.
 fn taught(challenge: &Challenge, catalog: &Catalog) -> Vec<String> {
     let path: LearningPath = embedded::read().unwrap_or_default();
     let step = path.steps.iter().find(|step| step.kind == Kind::Challenge && step.name == challenge.name);
     let lessons = step.map_or(0, |step| step.topic + 1);
-    let mut names = vec![challenge.spec.strategy.clone()];
-    for lesson in catalog.lessons.iter().take(lessons) {
-        names.extend(lesson.parts.iter().map(|part| part.spec.strategy.clone()));
-        if let Some(scene) = SceneSpec::of_lesson(&lesson.name).filter(|_| challenge.spec.scenario == STOCK) {
-            names.extend(scene.sides.iter().map(|side| side.protections.value(Protection::Stock).to_owned()));
-        }
-    }
-    names
+    let parts = catalog.lessons.iter().take(lessons).flat_map(|lesson| &lesson.parts);
+    parts.map(|part| &part.spec).chain([&challenge.spec]).map(|spec| spec.strategy.clone()).collect()
 }
 
 /// Returns the spec with another strategy, on another database if it needs one; `None` if this server cannot run it.
