@@ -3,6 +3,23 @@ export type paths = Record<string, never>;
 export type webhooks = Record<string, never>;
 export interface components {
     schemas: {
+        /** @description The response to an order that was placed. */
+        OrderPlaced: {
+            /**
+             * Format: uint64
+             * @description The row's `id` in `orders`.
+             */
+            id: number;
+            /** @description The product. */
+            product: string;
+        };
+        /** @description One statement as it was sent: the template and its bound values. */
+        Sql: {
+            /** @description The text, with placeholders. */
+            text: string;
+            /** @description The values, in order. */
+            values?: components["schemas"]["Value"][];
+        };
         /** @description The response to a trigger. */
         SystemAccepted: {
             /**
@@ -31,12 +48,33 @@ export interface components {
             idle: boolean;
             /** @description Order latency over the last five seconds. */
             latency: components["schemas"]["SystemLatency"];
+            /**
+             * @description Whether the server has almost no processor time left.
+             * @default false
+             */
+            overloaded?: boolean;
             /** @description The switches. */
             protections: components["schemas"]["SystemProtections"];
+            /**
+             * @description The anomalies that repairs and replays have removed since the start or the last reset.
+             * @default {
+             *       "double_compensations": 0,
+             *       "double_shipments": 0,
+             *       "duplicate_orders": 0,
+             *       "lost_events": 0,
+             *       "lost_updates": 0,
+             *       "oversold": 0,
+             *       "stale_views": 0,
+             *       "stranded_units": 0
+             *     }
+             */
+            repaired?: components["schemas"]["SystemAnomalies"];
             /** @description The flash sale, if one is on. */
             sale?: components["schemas"]["SystemSale"] | null;
             /** @description Whether it is running, degraded or stopped. */
             state: components["schemas"]["SystemState"];
+            /** @description Why the background traffic is below `traffic.orders_per_s`, if the server has lowered it. */
+            throttle?: components["schemas"]["SystemThrottle"] | null;
             /** @description The load. */
             traffic: components["schemas"]["SystemTraffic"];
             /** @description The engines' names and versions. */
@@ -149,6 +187,48 @@ export interface components {
         } | {
             /** @constant */
             kind: "add-partition";
+        } | {
+            /** @constant */
+            kind: "hold-writes";
+        } | {
+            /**
+             * Format: uint64
+             * @description The buyer's number.
+             */
+            buyer: number;
+            /** @constant */
+            kind: "step";
+        } | {
+            /** @constant */
+            kind: "hold-declined";
+        } | {
+            /** @description `lost_updates`, `stale_views`, `lost_events` or `stranded_units`. SQL cannot repair the others. */
+            anomaly: components["schemas"]["SystemAnomalyKind"];
+            /** @constant */
+            kind: "repair";
+        } | {
+            /** @description The receiver of the events. */
+            into: components["schemas"]["SystemReplayTarget"];
+            /** @constant */
+            kind: "replay";
+            /**
+             * Format: uint64
+             * @description Only this order; the orders with a stale view if left out.
+             */
+            order_id?: number | null;
+        } | {
+            /** @constant */
+            kind: "read-back";
+            /**
+             * @description Whether the link to the broker is cut until the read has ended.
+             * @default false
+             */
+            outage?: boolean;
+            /**
+             * @description Whether the read waits for the order's version.
+             * @default false
+             */
+            wait?: boolean;
         };
         /** @description The effect of one trigger on the orders that it placed or struck. */
         SystemActionResult: {
@@ -170,12 +250,16 @@ export interface components {
             evidence: number[];
             /** @description The trigger's kind. */
             kind: string;
-            /** @description True while its outage or its sale lasts, or its events are held. More orders can then join, and `settled` can turn false again. */
+            /** @description True while its outage or its sale lasts, or its events or writes are held. More orders can then join, and `settled` can turn false again. */
             ongoing: boolean;
             /** @description The ids of its orders, oldest first: at most 2,000. Refused orders have no row and are not listed. */
             orders: number[];
             /** @description The switches when it struck. */
             protections: components["schemas"]["SystemProtections"];
+            /** @description The answer to the read of a `read-back`. */
+            read?: components["schemas"]["SystemReadOutcome"] | null;
+            /** @description The statements and rows of a `repair`. */
+            repair?: components["schemas"]["SystemRepair"] | null;
             /**
              * Format: uint64
              * @description The replicas of the order service when it struck.
@@ -197,7 +281,7 @@ export interface components {
             switched: components["schemas"]["SystemProtection"][];
             /** @description The trigger as it was sent. */
             trigger: components["schemas"]["SystemAction"];
-            /** @description True if it struck more orders than are followed. */
+            /** @description True if it struck more orders than are followed, or if a replay has reached its limit. */
             truncated: boolean;
             /** @description By table, the wrong ones among `rows`. */
             wrong: {
@@ -249,6 +333,62 @@ export interface components {
         };
         /** @description A kind of anomaly that the audit of the tables can find. */
         SystemAnomalyKind: "lost_updates" | "oversold" | "duplicate_orders" | "lost_events" | "double_shipments" | "stale_views" | "stranded_units" | "double_compensations";
+        /** @description One of the two buyers. */
+        SystemBuyer: {
+            /**
+             * Format: uint64
+             * @description The buyer's number: 1 or 2.
+             */
+            buyer: number;
+            /** @description The step before which the buyer has stopped, or in which it waits; null once it is done. */
+            next?: components["schemas"]["SystemBuyerStep"] | null;
+            /**
+             * Format: uint64
+             * @description The buyer's order.
+             */
+            order_id: number;
+            /** @description Whether the buyer can take that step. */
+            state: components["schemas"]["SystemBuyerState"];
+        };
+        /** @description Whether a buyer can take a step. */
+        SystemBuyerState: "ready" | "waiting" | "done";
+        /** @description A step that a buyer takes. */
+        SystemBuyerStep: "read" | "write";
+        /** @description A query for one kind of anomaly, and the rows that it returns. */
+        SystemCheck: {
+            /** @description The columns in the query's order. */
+            columns: string[];
+            /** @description The first 1,000 rows. */
+            rows: {
+                [key: string]: components["schemas"]["Value"];
+            }[];
+            /** @description The query, which reads only the shop's tables. */
+            sql: string;
+            /** @description Whether more rows match. */
+            truncated: boolean;
+        };
+        /** @description A statement, a part of one, or a comment for a step that is not SQL. */
+        SystemCodeLine: {
+            /** @description Whether the outcome depends on this line. The projector's view shows only those. */
+            decides: boolean;
+            /** @description Whether the protection adds this line. */
+            is_added: boolean;
+            /** @description Whether the line was not reached. A statement is then shown as it ran for the first delivery. */
+            is_skipped: boolean;
+            /** @description Whether that outcome damages the data. */
+            is_wrong: boolean;
+            /** @description The outcome of the statement that ends on this line, in a few words. */
+            result?: string | null;
+            /**
+             * Format: uint64
+             * @description The `seq` of the trace's step to which the line belongs.
+             */
+            seq: number;
+            /** @description The whole statement with its values; null for a comment. */
+            statement?: string | null;
+            /** @description The line, in which "…" stands for bookkeeping columns. A comment begins with `--`. */
+            text: string;
+        };
         /** @description The handling of a cancelled order's unit. */
         SystemCompensation: "none" | "saga";
         /** @description Totals since the start or the last reset. `orders` is counted in the table, the others in the journal. */
@@ -398,8 +538,13 @@ export interface components {
             /** @description The orders at each writer, including the one that it works on. */
             writer_backlog: number[];
         };
-        /** @description All held events of a shop. */
+        /** @description All held events and buyers of a shop. */
         SystemHeld: {
+            /**
+             * @description The two buyers of the latest `hold-writes`, until another trigger follows it.
+             * @default []
+             */
+            buyers?: components["schemas"]["SystemBuyer"][];
             /** @description The events, by order and version. */
             events: components["schemas"]["SystemHeldEvent"][];
         };
@@ -414,7 +559,7 @@ export interface components {
             order_id: number;
             /**
              * Format: uint64
-             * @description 1 for placed, 2 for paid, and 3 for shipped.
+             * @description 1 for placed, 2 for paid or cancelled, and 3 for shipped.
              */
             version: number;
         };
@@ -433,6 +578,18 @@ export interface components {
         };
         /** @description A connection that can be cut. */
         SystemLink: "broker" | "database";
+        /** @description The few statements of a trace that decide how a scene ends. */
+        SystemListing: {
+            /** @description The lines. */
+            lines: components["schemas"]["SystemCodeLine"][];
+            /**
+             * Format: uint64
+             * @description The order whose trace has the statements.
+             */
+            order_id: number;
+            /** @description The actor and the moment, such as "The consumer, on the second delivery". */
+            title: string;
+        };
         /** @description One page of a table, newest first, with its wrong rows marked. */
         SystemMarkedRows: {
             /** @description The columns in the table's order. */
@@ -451,6 +608,8 @@ export interface components {
         };
         /** @description The handling of a late event in the view. */
         SystemOrdering: "last-write-wins" | "version-check" | "buffer";
+        /** @description The progress of a play. */
+        SystemPlayState: "ready" | "playing" | "ended" | "failed";
         /** @description A process of the shop that can crash. */
         SystemProcess: "service" | "relay" | "consumer";
         /** @description One of the switches. */
@@ -491,10 +650,49 @@ export interface components {
         };
         /** @description The way in which events reach the broker. */
         SystemPublishing: "after-commit" | "outbox";
+        /** @description The answer that a buyer gets who reads the view right after ordering. */
+        SystemReadOutcome: "missed" | "found" | "timed-out";
+        /** @description The work of one repair. */
+        SystemRepair: {
+            /** @description The same products or orders afterwards. */
+            after: components["schemas"]["SystemRows"];
+            /** @description The first few products or orders, before the repair. */
+            before: components["schemas"]["SystemRows"];
+            /**
+             * Format: uint64
+             * @description The stock rows recounted, views rebuilt, events queued or units returned.
+             */
+            changed: number;
+            /**
+             * Format: uint64
+             * @description The orders that were left alone, because their events are on their way, held, buffered or dead letters.
+             */
+            skipped: number;
+            /** @description The statements of the first transaction, with their values. */
+            statements: string[];
+            /** @description Whether the cause is still switched on, so that the damage will return. */
+            will_return: boolean;
+        };
+        /** @description The receiver of replayed events. */
+        SystemReplayTarget: "consumers" | "view";
         /** @description Deduplication of requests. */
         SystemRequests: "none" | "idempotency-key";
         /** @description The assignment of events to consumers. */
         SystemRouting: "shared-queue" | "partition-by-key";
+        /** @description One page of a table, newest first. */
+        SystemRows: {
+            /** @description The columns in the table's order. */
+            columns: string[];
+            /**
+             * Format: uint64
+             * @description The value of `before` for the next page; null on the last one.
+             */
+            next?: number | null;
+            /** @description The rows. */
+            rows: {
+                [key: string]: components["schemas"]["Value"];
+            }[];
+        };
         /** @description A flash sale. */
         SystemSale: {
             /** @description The nicknames on the first 200 of those orders, oldest first; empty where none was given. */
@@ -521,6 +719,31 @@ export interface components {
              * @description Tickets on sale.
              */
             tickets: number;
+        };
+        /** @description One side of a scene, as far as a shop has played it. */
+        SystemScenePlay: {
+            /** @description The transaction that decides, once the play has ended. */
+            code?: components["schemas"]["SystemListing"] | null;
+            /** @description The reason why the play failed. */
+            error?: string | null;
+            /**
+             * Format: uint64
+             * @description The play's number. Each request to a shop gets a higher one.
+             */
+            number: number;
+            /** @description The result of each trigger that has been pressed. */
+            results: components["schemas"]["SystemActionResult"][];
+            /** @description The scene's name. */
+            scene: string;
+            /**
+             * Format: uint
+             * @description The side's index.
+             */
+            side: number;
+            /** @description The progress. */
+            state: components["schemas"]["SystemPlayState"];
+            /** @description The steps of all the play's orders so far, without their SQL, by order. */
+            traces: components["schemas"]["SystemTrace"][];
         };
         /** @description The body that creates a system. Everything is optional. */
         SystemSettings: {
@@ -569,21 +792,188 @@ export interface components {
             idle: boolean;
             /** @description Order latency over the last five seconds. */
             latency: components["schemas"]["SystemLatency"];
+            /**
+             * @description Whether the server has almost no processor time left.
+             * @default false
+             */
+            overloaded?: boolean;
             /** @description The switches. */
             protections: components["schemas"]["SystemProtections"];
+            /**
+             * @description The anomalies that repairs and replays have removed since the start or the last reset.
+             * @default {
+             *       "double_compensations": 0,
+             *       "double_shipments": 0,
+             *       "duplicate_orders": 0,
+             *       "lost_events": 0,
+             *       "lost_updates": 0,
+             *       "oversold": 0,
+             *       "stale_views": 0,
+             *       "stranded_units": 0
+             *     }
+             */
+            repaired?: components["schemas"]["SystemAnomalies"];
             /** @description The flash sale, if one is on. */
             sale?: components["schemas"]["SystemSale"] | null;
             /** @description Whether it is running, degraded or stopped. */
             state: components["schemas"]["SystemState"];
+            /** @description Why the background traffic is below `traffic.orders_per_s`, if the server has lowered it. */
+            throttle?: components["schemas"]["SystemThrottle"] | null;
             /** @description The load. */
             traffic: components["schemas"]["SystemTraffic"];
             /** @description The engines' names and versions. */
             versions: components["schemas"]["SystemEngineNames"];
         };
+        /** @description One step of an order. Fields that do not apply to its kind are left out. */
+        SystemStep: {
+            /**
+             * Format: uint32
+             * @description The orders that were at the writer before this one.
+             */
+            ahead?: number | null;
+            /** @description Whether the event is "cancelled", which takes the place of "paid" as version 2. */
+            cancelled?: boolean;
+            /**
+             * Format: uint8
+             * @description The consumer, from 0.
+             */
+            consumer?: number | null;
+            /**
+             * Format: int64
+             * @description The higher token that the stock row has seen.
+             */
+            fence?: number | null;
+            /** @description Whether the event came out of the buffer. */
+            from_buffer?: boolean;
+            /**
+             * Format: uint8
+             * @description The partition that the order's key had before.
+             */
+            from_partition?: number | null;
+            /** @description Whether the commit put the event into the outbox. */
+            in_outbox?: boolean;
+            /**
+             * Format: uint8
+             * @description The hash of the order's key, scaled to 0 to 99. The partitions divide that range evenly.
+             */
+            key_hash?: number | null;
+            /** @description The step's event. */
+            kind: components["schemas"]["SystemStepKind"];
+            /**
+             * Format: uint8
+             * @description The version that the view needs next.
+             */
+            missing?: number | null;
+            /**
+             * Format: uint64
+             * @description An earlier order with the same request key.
+             */
+            other_order?: number | null;
+            /**
+             * Format: uint64
+             * @description The order whose stock write this commit replaced without having read it.
+             */
+            overwrote?: number | null;
+            /**
+             * Format: uint8
+             * @description The partition, from 0.
+             */
+            partition?: number | null;
+            /** @description The process that crashed. */
+            process?: components["schemas"]["SystemProcess"] | null;
+            /** @description The product that was ordered. */
+            product?: string | null;
+            /**
+             * Format: uint8
+             * @description The replica that serves the request, from 0, if there are two or if it has a mutex.
+             */
+            replica?: number | null;
+            /**
+             * Format: uint64
+             * @description The number of its journal entry, which orders the steps of all orders.
+             */
+            seq: number;
+            /**
+             * Format: uint64
+             * @description The id of the new row in `shipments`.
+             */
+            shipment?: number | null;
+            /** @description The statements that led to the step. The feed leaves them out. */
+            sql?: components["schemas"]["Sql"][];
+            /** @description The stock row that was read or committed. */
+            stock?: components["schemas"]["SystemStockRow"] | null;
+            /**
+             * Format: int64
+             * @description The fencing token of the request's lease.
+             */
+            token?: number | null;
+            /**
+             * Format: uint8
+             * @description The event's version: 1 for placed, 2 for paid, and 3 for shipped.
+             */
+            version?: number | null;
+            /** @description The write to `order_view`. */
+            view?: components["schemas"]["SystemViewChange"] | null;
+            /**
+             * Format: uint32
+             * @description The wait before a retry, or the length of a pause, in milliseconds.
+             */
+            wait_ms?: number | null;
+            /** @description Whether the delivered event had been held. */
+            was_held?: boolean;
+            /**
+             * Format: uint8
+             * @description The writer, from 0.
+             */
+            writer?: number | null;
+        };
+        /** @description The event of one step. */
+        SystemStepKind: "requested" | "waited" | "read" | "conflict" | "retry" | "committed" | "sold-out" | "failed" | "response-lost" | "replayed" | "published" | "publish-failed" | "crashed" | "delayed" | "duplicated" | "held" | "delivered" | "stalled" | "applied" | "duplicate-dropped" | "late-ignored" | "repeat-ignored" | "rejected" | "dead-lettered" | "locked" | "paused" | "resumed" | "queued" | "declined" | "compensated" | "partition-added" | "buffered" | "replay-began" | "view-awaited" | "view-missed" | "view-found" | "view-timed-out";
         /** @description Concurrency control on the stock row. */
         SystemStock: "none" | "optimistic" | "row-lock" | "atomic-update" | "distributed-lock" | "mutex" | "unfenced-lock" | "single-writer";
+        /** @description A stock row as a statement returned it. */
+        SystemStockRow: {
+            /**
+             * Format: int64
+             * @description The units left.
+             */
+            amount: number;
+            /**
+             * Format: int64
+             * @description The row's version.
+             */
+            version: number;
+        };
+        /** @description The reason why a shop places fewer background orders than its traffic asks for. */
+        SystemThrottle: {
+            /** @constant */
+            cause: "busy";
+            /**
+             * Format: uint64
+             * @description The shop's share of the background orders, in orders a minute.
+             */
+            orders_per_min: number;
+        } | {
+            /** @constant */
+            cause: "unwatched";
+        };
+        /** @description The steps of one order so far. */
+        SystemTrace: {
+            /**
+             * Format: uint64
+             * @description The order.
+             */
+            order_id: number;
+            /** @description The order's steps, oldest first. */
+            steps: components["schemas"]["SystemStep"][];
+        };
         /** @description The load on the shop. */
         SystemTraffic: {
+            /**
+             * @description Whether the rate is the default, which a busy server may lower. Setting `orders_per_s` ends that.
+             * @default false
+             */
+            automatic?: boolean;
             /**
              * Format: uint64
              * @description Background orders a second. Each order makes three events.
@@ -607,6 +997,8 @@ export interface components {
         };
         /** @description New values for some of the load's settings. */
         SystemTrafficPatch: {
+            /** @description True returns to the default rate, which a busy server may lower. Another `orders_per_s` overrides it. */
+            automatic?: boolean | null;
             /**
              * Format: uint64
              * @description Background orders a second.
@@ -627,6 +1019,19 @@ export interface components {
              * @description The simulated replicas of the order service.
              */
             replicas?: number | null;
+        };
+        /** @description A write to an order's row in `order_view`. */
+        SystemViewChange: {
+            /**
+             * Format: uint8
+             * @description The row's version before; 0 if there was no row.
+             */
+            from: number;
+            /**
+             * Format: uint8
+             * @description The view's version after.
+             */
+            to: number;
         };
         /** @description Marks a row that is part of an anomaly. */
         SystemWrongRow: {

@@ -4,7 +4,7 @@ import openapiTS, { astToString, type SchemaObject } from 'openapi-typescript';
 
 type Schemas = Record<string, SchemaObject>;
 
-const ROOTS: string[] = ['OrderPlaced', 'SystemScenePlay', 'SystemSettings', 'SystemStatus', 'SystemAccepted', 'SystemActionResult', 'SystemHeld', 'SystemMarkedRows'];
+const ROOTS: string[] = ['OrderPlaced', 'SystemCheck', 'SystemScenePlay', 'SystemSettings', 'SystemStatus', 'SystemAccepted', 'SystemActionResult', 'SystemHeld', 'SystemMarkedRows'];
 const HEADER: string = "// Generated from Interleave's OpenAPI document by `npm run types`. Do not edit.\n";
 
 function reachable(all: Schemas): Schemas {
