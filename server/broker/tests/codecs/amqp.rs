@@ -86,8 +86,7 @@ fn content(delivery: &[u8]) -> (basic::AMQPProperties, Vec<u8>) {
     (properties, body)
 }
 
-proptest! {
-    #[test]
+#[test]
 fn a_broker_that_is_down_drops_a_confirmed_publish_and_each_new_connection() {
     let Client { mut broker, id, .. } = opened();
     let select = method(AMQPClass::Confirm(confirm::AMQPMethod::Select(confirm::Select { nowait: true })));
@@ -101,7 +100,8 @@ fn a_broker_that_is_down_drops_a_confirmed_publish_and_each_new_connection() {
     }
 }
 
-#[test]
+proptest! {
+    #[test]
     fn a_message_arrives_as_it_was_sent(
         body in prop::collection::vec(any::<u8>(), 0..6_000),
         header in any::<i64>(),
