@@ -99,7 +99,8 @@ test('the class pages have the frame, the chosen theme and no axe findings', asy
     const teachersLink = /\/teach\/\S+/.exec(server.printed)?.[0] ?? '';
     for (const path of ['/join', teachersLink, '/room/ask', '/room/buy', '/follow', '/talk/1', '/talk']) {
       await page.goto(path);
-      expect(await titleSize(page), path).toBe('24px');
+      // A projected vote grows with the screen.
+      expect(await titleSize(page), path).toBe(path === '/talk/1' ? '27px' : '24px');
       await expect(page.locator('html'), path).toHaveCSS('color-scheme', 'dark');
       await expect(page.locator('header [aria-current]'), path).toHaveText(path === '/join' ? [] : ['Class']);
       expect.soft((await new AxeBuilder({ page }).analyze()).violations, path).toEqual([]);
