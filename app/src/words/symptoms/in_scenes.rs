@@ -33,8 +33,8 @@ pub(super) const SYMPTOMS: &[(&str, SqlSymptom)] = &[
             also: &[
                 "read your own writes",
                 "stale read",
-            "user does not see their own change",
-            "404 not found right after create",
+                "user does not see their own change",
+                "404 not found right after create",
                 "GET after POST returns old data",
                 "saved change shows up in the UI only seconds later",
                 "CQRS read model or projection is not updated yet after the command",
