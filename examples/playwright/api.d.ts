@@ -654,7 +654,7 @@ export interface components {
         SystemReadOutcome: "missed" | "found" | "timed-out";
         /** @description The work of one repair. */
         SystemRepair: {
-            /** @description The same products or orders afterwards. */
+            /** @description The repaired rows, as they are after the repair. */
             after: components["schemas"]["SystemRows"];
             /** @description The first few products or orders, before the repair. */
             before: components["schemas"]["SystemRows"];

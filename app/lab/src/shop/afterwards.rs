@@ -51,7 +51,7 @@ pub struct Repair {
     pub statements: Vec<String>,
     /// The first few products or orders, before the repair.
     pub before: Rows,
-    /// The same products or orders afterwards.
+    /// The repaired rows, as they are after the repair.
     pub after: Rows,
     /// The stock rows recounted, views rebuilt, events queued or units returned.
     pub changed: u64,

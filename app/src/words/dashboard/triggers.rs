@@ -86,6 +86,6 @@ pub(crate) fn throttle_cause(throttle: Throttle) -> &'static str {
     if throttle == Throttle::Unwatched { "page was hidden" } else { "server is busy" }
 }
 
-/// Explains why a scene stands still.
+/// Explains why a scene is delayed.
 pub(crate) const SCENE_DELAYED: &str =
     "The server or an engine is busy, so this scene is slow. It goes on by itself.";
