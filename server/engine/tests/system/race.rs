@@ -173,11 +173,14 @@ async fn end_early(store: &str) {
         assert_eq!(shop.held().buyers, []);
         begin(&shop, &[2, 1]).await;
         shop.trigger(json!({ "kind": "burst", "clients": 2 })).await;
+        assert_eq!(shop.held().buyers, []);
+        // A burst runs in the background. If it began after the switch below, it would lose an update.
+        shop.idle().await;
         begin(&shop, &[1, 2]).await;
         shop.change(json!({ "protections": { "stock": "none" } })).await;
         assert!(race_of(&shop).await.interruption.is_some());
         let end = shop.audited().await.sample;
-        assert_eq!((end.counters.orders, end.anomalies.total()), (6, 0), "{stock:?}");
+        assert_eq!((end.counters.orders, end.anomalies.total()), (6, 0), "{stock:?}: {end:#?}");
         shop.stop().await;
     }
 }
