@@ -3,19 +3,23 @@
 import json
 
 from harness import HOLDS, Table, full_tier, python, steps
-from queues import ADD_EVENT, MARK_SENT, NEXT_EVENT, OUTBOX, relayed
+from queues import ADD_EVENT, ALL_PUBLISHED, MARK_SENT, NEXT_EVENT, OUTBOX, relayed
 from scripted import (
     ADD,
     COUNTER,
     ScriptedCase,
     ask,
     attempt,
+    branch,
     call,
     checked_call,
+    in_redis,
     later,
     need,
     one,
     scripted,
+    service,
+    worker,
 )
 from systems import counts, system
 
@@ -146,3 +150,19 @@ class Calls(ScriptedCase):
     def test_file_without_an_invariant_is_undecided(self) -> None:
         file = scripted(one(attempt(1, checked_call(), ADD)), sql=COUNTER, invariant=None) | OUTAGE
         self.assert_undecided(file, r"add an \[\[invariant\]\]")
+
+    @full_tier
+    def test_outage_lasts_through_tries_that_redis_counts(self) -> None:
+        def file(tries: int) -> Table:
+            client = one(ADD, attempt(tries, in_redis("incr tries"), checked_call()))
+            return scripted(client, invariant=CALLED_ONCE, service=service(REDIS_URL="{{redis_url}}")) | OUTAGE
+
+        self.assert_broken(file(3))
+        self.assertIn("12 failed tries", self.assert_holds(file(FOR_EVER))["caveats"][0])
+
+    @full_tier
+    def test_each_job_gets_a_whole_outage(self) -> None:
+        deliver = branch("select 1 where %(id)s = 1", [checked_call(tries=FOR_EVER)], [attempt(3, checked_call())])
+        sender = worker([need(NEXT_EVENT), deliver, MARK_SENT])
+        sql = f"{OUTBOX} {ADD_EVENT}; {ADD_EVENT}"
+        self.assert_broken(scripted(sql=sql, invariant=ALL_PUBLISHED, worker=[sender]) | OUTAGE)

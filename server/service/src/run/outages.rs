@@ -81,6 +81,7 @@ enum Reaction {
 pub struct KnownOutages {
     by_place: HashMap<u64, Reaction>,
     hidden_by: BTreeSet<&'static str>,
+    has_run_out_of_strikes: bool,
 }
 
 impl KnownOutages {
@@ -88,11 +89,18 @@ impl KnownOutages {
     pub fn hidden_by(&self) -> impl Iterator<Item = &'static str> {
         self.hidden_by.iter().copied()
     }
+
+    /// The number of failed tries that has ended an outage, if one has ended that way.
+    pub fn outlasted_tries(&self) -> Option<u32> {
+        self.has_run_out_of_strikes.then_some(STRIKES_MAX)
+    }
 }
 
 /// The outage of a run.
 pub struct Downtime {
     actor: ActorId,
+    /// The request or job that was struck.
+    work: usize,
     process: usize,
     server: Server,
     error: CallError,
@@ -107,10 +115,15 @@ impl Downtime {
     pub fn apply_to(&mut self, scene: &Scene, choice: &Choice) -> Action {
         let channel = if let Action::Release(channel) = choice.action { Some(channel) } else { None };
         let (server, is_own) = (channel.and_then(|id| Server::of(scene, id)), choice.actor() == self.actor);
+        // A retry may count its tries in Redis. An acknowledgement there is followed by another job.
+        let is_command = matches!(channel.and_then(|id| scene.router().step(id)), Some(StepBody::Command(_)));
+        if scene.lane(self.actor).work() != self.work {
+            self.strikes_left = 0;
+        }
         match channel.filter(|id| self.concerns(scene, *id)) {
             Some(id) if is_own && self.strikes_left > 0 => return Action::Outage(id, self.error),
             Some(_) => self.has_recovered = true,
-            None if is_own && server.is_none() => self.strikes_left = 0,
+            None if is_own && server.is_none() && !is_command => self.strikes_left = 0,
             None => {}
         }
         choice.action
@@ -250,7 +263,9 @@ impl Run<'_> {
         scene.set_place(actor, Some(process));
         self.deliveries.begin_turn(scene, actor, job.unwrap_or(scene.lane(actor).jobs));
         let strikes_left = self.downtime.as_ref().map_or(STRIKES_MAX, |earlier| earlier.strikes_left) - 1;
-        let downtime = Downtime { actor, process, server, error, strikes_left, has_recovered: false };
+        scene.timing.outages.has_run_out_of_strikes |= strikes_left == 0;
+        let work = scene.lane(actor).work();
+        let downtime = Downtime { actor, work, process, server, error, strikes_left, has_recovered: false };
         let Some(outage) = self.strike(downtime, id).await? else { return Ok(()) };
         let scene = &mut self.scene;
         let step = scene.add_step(actor, Fault::Outage(Box::new(outage)));
@@ -276,7 +291,9 @@ impl Run<'_> {
     async fn strike(&mut self, mut downtime: Downtime, id: ChannelId) -> Result<Option<Outage>, Failure> {
         let (scene, Downtime { actor, process, error, .. }) = (&mut self.scene, &downtime);
         let (actor, process, began) = (*actor, *process, Instant::now());
-        let place = hash((place_in_code(scene, actor, id), error));
+        // Each job may have its own limit on tries, while Kafka's client has one for all.
+        let work = (downtime.server != Server::Broker(Protocol::Kafka)).then_some(downtime.work);
+        let place = hash((place_in_code(scene, actor, id), work, error));
         let ends_job = |round: &RoundId| {
             !scene.round(*round).races_with_itself() && scene.router().parked(process, *round).is_none()
         };

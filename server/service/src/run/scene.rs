@@ -44,6 +44,13 @@ pub struct Lane {
     repeats: u32,
 }
 
+impl Lane {
+    /// The number of the present request or job, which a client's retry keeps.
+    pub fn work(&self) -> usize {
+        self.request + self.jobs as usize
+    }
+}
+
 pub struct Scene<'r> {
     pub rig: &'r mut Rig,
     pub timing: &'r mut Timing,
