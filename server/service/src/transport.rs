@@ -104,6 +104,11 @@ pub trait Channel {
         false
     }
 
+    /// Whether the channel gets notifications, which are lost while nobody listens.
+    fn gets_notifications(&self) -> bool {
+        self.listens()
+    }
+
     /// Makes the server send the notifications that are due.
     fn fetch_notifications(&mut self) {}
 

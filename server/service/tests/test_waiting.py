@@ -48,7 +48,7 @@ class Workers(ScriptedCase):
 
         catch_up = "with done as (update job set state = 'done' where state = 'new' returning id)"
         catch_up += " update counter set n = n + 1 from done"
-        self.assert_undecided(file(START=[catch_up]), "Send LISTEN first")
+        self.assert_undecided(file(START=[catch_up], AFTER_LISTEN=["delete from job where id < 0"]), "Send LISTEN")
         self.assert_holds(file(CATCHES_UP=True))
 
     def test_ticker_drives_its_task(self) -> None:

@@ -52,22 +52,32 @@ fn line_of_writer(scene: &Scene, table: &TableInfo) -> usize {
 
 /// No actor moves while a process starts. If it looks for work and only then listens, a job could commit in between.
 pub fn check_late_listener(scene: &mut Scene, process: usize, sent: &[StartStatement]) {
-    let rig = &mut *scene.rig;
-    if !rig.router().listens_to_postgres(process) {
+    let (rig, job_shapes) = (&mut *scene.rig, &scene.timing.job_shapes);
+    let has_poll = rig.router().rounds_of_copies(process).any(|(_, round)| !round.is_periodic);
+    // The poll of a queue library finds each job, whichever tables its start reads.
+    if !rig.router().gets_notifications(process) || has_poll && rig.has_job_library() {
         return;
     }
     rig.note_written();
-    let tables = Vec::from_iter(sent.iter().map(|own| rig.analysis.tables_read(own.database, &own.source)));
+    let tables = Vec::from_iter(sent.iter().map(|own| rig.analysis.tables_read(own.database?, &own.source)));
     let statements = || sent.iter().zip(tables.iter().map(Option::as_ref));
-    let is_repeated = |early: Option<&BTreeSet<u32>>| {
-        let after_listen = statements().filter(|(own, _)| own.was_listening).map(|(_, tables)| tables);
+    let may_find_work = |early: &StartStatement, tables| match early.database {
+        Some(_) => rig.may_have_written(tables),
+        None => job_shapes.contains(&early.shape),
+    };
+    let is_repeated = |early: &StartStatement, tables: Option<&BTreeSet<u32>>| {
+        let catches_up = |later: &StartStatement| {
+            let is_alike = later.database == early.database && job_shapes.contains(&later.shape);
+            later.was_listening && (later.shape == early.shape || is_alike)
+        };
+        let after_listen = statements().filter(|(later, _)| catches_up(later)).map(|(_, tables)| tables);
         let polls = rig.router().rounds_of_copies(process).map(|(_, round)| round.tables.as_ref());
         after_listen
             .chain(polls)
-            .any(|later| early.zip(later).is_none_or(|(early, later)| !early.is_disjoint(later)))
+            .any(|later| tables.zip(later).is_none_or(|(early, later)| !early.is_disjoint(later)))
     };
     let missed = statements()
-        .find(|(own, tables)| !own.was_listening && rig.may_have_written(*tables) && !is_repeated(*tables));
+        .find(|(own, tables)| !own.was_listening && may_find_work(own, *tables) && !is_repeated(own, *tables));
     if let Some((statement, _)) = missed {
         let reason =
             Reason::ListensLate { process: rig.cast.title(process), read: outline_of(&statement.source) };

@@ -42,6 +42,8 @@ pub struct Timing {
     pub is_warm: bool,
     /// The last run has taken a timer's commit for a step, so what it has taught must be forgotten.
     pub(super) is_outdated: bool,
+    /// The shapes of the operations in jobs, by which a worker's catching up is recognised.
+    pub(super) job_shapes: HashSet<u64>,
     pub(super) loops: KnownLoops,
     pub outages: KnownOutages,
     /// How long new work waits after a fault, so that a circuit breaker can close.

@@ -14,7 +14,7 @@ use super::job::{Job, Retry};
 use super::statements::Completed;
 use super::waiting::Watch;
 use super::{Action, Choice, Halt, Scene};
-use crate::limits::JOBS_MAX;
+use crate::limits::{CACHED_MAX, JOBS_MAX};
 use crate::limits::waits::{self, DISMISS_PAUSE, DISMISS_PAUSE_MAX, Moment};
 use crate::report::doubt::{Doubt, Reason, Stall};
 use crate::step::{ActorId, TransactionEnd, hash};
@@ -332,6 +332,9 @@ impl Workers {
         let mut is_periodic = false;
         self.all[actor].sql_error.take_if(|_| has_effect);
         if let Some(job) = &mut self.all[actor].job {
+            if scene.timing.job_shapes.len() < CACHED_MAX {
+                scene.timing.job_shapes.insert(operation.shape);
+            }
             let (round, had_commit) = (job.round().map(|round| scene.round(round)), job.has_commit());
             is_periodic = round.is_some_and(|round| round.is_periodic);
             has_effect = job.note_step(round, operation, scene.record.steps()[step].statement(), has_effect);

@@ -514,7 +514,7 @@ impl Rig {
     }
 
     /// Whether the database has the job table of a queue library that we know.
-    pub(super) fn has_job_library(&self) -> bool {
+    pub fn has_job_library(&self) -> bool {
         self.database.tables().all().iter().any(|table| reaper_of(table).is_some())
     }
 

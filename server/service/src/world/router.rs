@@ -79,9 +79,11 @@ pub struct Surprise {
     pub metric: Option<Probe>,
 }
 
-/// A statement that has passed while its process started.
+/// A statement or a command that has passed while its process started.
 pub struct StartStatement {
-    pub database: usize,
+    /// None for a command to Redis.
+    pub database: Option<usize>,
+    pub shape: u64,
     pub source: Rc<str>,
     /// The statement has returned rows without locking them.
     pub has_read_rows: bool,
@@ -285,9 +287,9 @@ impl Router {
         self.lines_in(process).any(|line| line.channel.borrow().listens())
     }
 
-    /// Whether a process has sent LISTEN.
-    pub fn listens_to_postgres(&self, process: usize) -> bool {
-        self.lines_in(process).any(|line| line.backend().is_some() && line.channel.borrow().listens())
+    /// Whether a process has sent LISTEN or SUBSCRIBE.
+    pub fn gets_notifications(&self, process: usize) -> bool {
+        self.lines_in(process).any(|line| line.channel.borrow().gets_notifications())
     }
 
     pub(super) fn heartbeat_interval(&self, process: usize) -> Option<Duration> {
@@ -524,6 +526,24 @@ impl Router {
         }
     }
 
+    fn note_start_step(&mut self, process: usize, operation: Operation, step: &StepBody) {
+        let (database, source, has_rows) = match step {
+            _ if self.start_statements.len() >= CALLS_MAX => return,
+            StepBody::Statement(statement) if statement.role == Role::Data => {
+                (Some(statement.database), Rc::clone(&statement.source), !statement.rows.is_empty())
+            }
+            StepBody::Command(_) => (None, step.outline().into(), false),
+            _ => return,
+        };
+        self.start_statements.push(StartStatement {
+            database,
+            shape: operation.shape,
+            source,
+            has_read_rows: operation.effect == Effect::Reads && has_rows,
+            was_listening: self.gets_notifications(process),
+        });
+    }
+
     fn note_passed(&mut self, process: usize, operation: Operation, finished: Finished) {
         self.note_election(process, operation, &finished.step);
         self.note_commit(process, &finished.step);
@@ -533,17 +553,7 @@ impl Router {
         if self.phases[process] == Phase::Starting {
             self.registrations.note_start(process, &finished.step);
             self.heartbeats.note(process, &finished.step);
-            if let StepBody::Statement(read) = &finished.step
-                && read.role == Role::Data
-                && self.start_statements.len() < CALLS_MAX
-            {
-                self.start_statements.push(StartStatement {
-                    database: read.database,
-                    source: Rc::clone(&read.source),
-                    has_read_rows: operation.effect == Effect::Reads && !read.rows.is_empty(),
-                    was_listening: self.listens_to_postgres(process),
-                });
-            }
+            self.note_start_step(process, operation, &finished.step);
         }
         let has_changes = finished.step.statement().is_some_and(|statement| !statement.changes.is_empty());
         if (finished.has_effect || has_changes) && self.unscheduled.len() < CALLS_MAX {

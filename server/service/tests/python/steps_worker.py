@@ -13,6 +13,7 @@ def drain() -> None:
 def listen(channel: str) -> None:
     with steps.connect() as listener:
         listener.execute(f"listen {channel}")
+        steps.run(steps.steps_in("AFTER_LISTEN"), {})
         if os.environ.get("CATCHES_UP") == "true":
             drain()
         for _ in listener.notifies():

@@ -324,8 +324,8 @@ impl fmt::Display for Reason {
             ),
             Self::ListensLate { process, read } => write!(
                 out,
-                "{process} sends `{read}` as it starts, and only then LISTEN. A job that commits in between would be \
-                 missed, which no run tries. Send LISTEN first, and then catch up"
+                "{process} sends `{read}` as it starts, and only then listens. A job that commits in between would be \
+                 missed, which no run tries. Send LISTEN or SUBSCRIBE first, and then catch up"
             ),
             Self::RepairedByRestart => write!(
                 out,

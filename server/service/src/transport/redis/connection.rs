@@ -534,6 +534,10 @@ impl Channel for Connection {
         self.is_popping() || self.awaits_messages
     }
 
+    fn gets_notifications(&self) -> bool {
+        self.awaits_messages
+    }
+
     fn end_run(&mut self) {
         self.attempt(Self::fetch_messages);
         self.messages.clear();
