@@ -2,7 +2,7 @@
 
 import json
 
-from harness import HOLDS, Table, full_tier, python, steps
+from harness import BROKEN, HOLDS, Table, full_tier, python, steps
 from queues import ADD_EVENT, ALL_PUBLISHED, MARK_SENT, NEXT_EVENT, OUTBOX, relayed
 from scripted import (
     ADD,
@@ -19,6 +19,7 @@ from scripted import (
     one,
     scripted,
     service,
+    two,
     worker,
 )
 from systems import counts, system
@@ -61,7 +62,7 @@ class Publishes(ScriptedCase):
 
     @full_tier
     def test_relay_that_keeps_its_lost_connection_is_broken(self) -> None:
-        self.assertEqual(self.assert_broken(relay("pika", "retry"))["summary"]["anomaly"], "no reconnect")
+        self.assertEqual(self.assert_broken(relay("pika", "retry"))["summary"]["anomaly"], "stuck until a restart")
 
     @full_tier
     def test_saved_run_of_an_earlier_release_fails_one_publish(self) -> None:
@@ -166,3 +167,15 @@ class Calls(ScriptedCase):
         sender = worker([need(NEXT_EVENT), deliver, MARK_SENT])
         sql = f"{OUTBOX} {ADD_EVENT}; {ADD_EVENT}"
         self.assert_broken(scripted(sql=sql, invariant=ALL_PUBLISHED, worker=[sender]) | OUTAGE)
+
+    @full_tier
+    def test_cause_names_the_row_that_the_retry_reads(self) -> None:
+        client = one(need("select 1 from counter where n = 0", 200), ADD, "insert into log values (1)", checked_call())
+        file = scripted(client, sql=f"{COUNTER} create table log (id int)", invariant=CALLED_ONCE)
+        self.assertIn("`counter` was committed", self.expect(BROKEN, file | OUTAGE).stdout)
+
+    @full_tier
+    def test_cause_is_found_after_a_session_was_left_out(self) -> None:
+        sender = worker([need(NEXT_EVENT), attempt(1, checked_call()), MARK_SENT])
+        file = scripted(two(ADD_EVENT), sql=OUTBOX, invariant=ALL_PUBLISHED, worker=[sender])
+        self.assertIn("repeat the call", self.assert_broken(file | OUTAGE)["summary"]["fix"])

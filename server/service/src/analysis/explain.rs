@@ -36,6 +36,7 @@ pub use cells::changed_cells;
 use history::History;
 pub use lateness::may_be_late;
 pub use order::has_overlap;
+pub use outages::has_no_success_after_outage;
 use patterns::Pattern;
 use script::{Cause, Ending, InvariantValue};
 pub use stuck::Blocker;

@@ -101,7 +101,7 @@ const RECORD_LAST: Fix = fix(
     "outbox",
 );
 const RECONNECT: Fix = without_recipe(
-    "after a lost connection, connect again and open a new channel, or exit and be restarted.",
+    "after a lost connection, exit and be restarted; or connect again, open a new channel and retry the failed work.",
 );
 const EXPIRE_CLAIM: Fix = fix(
     "make the claim a lease: store its time, and let a worker take over a claim that is too old.",

@@ -1,5 +1,7 @@
 //! Explains a call or a publish that failed in an outage, and was never made up for.
 
+use std::ops::Range;
+
 use broker::{Protocol, PublishError};
 use script::{Cause, CauseKind};
 
@@ -8,6 +10,7 @@ use super::effects::{Effect, EffectBody, shape_of_call, shape_of_publish};
 use super::history::History;
 use super::patterns::Pattern;
 use super::{Candidate, CauseTest};
+use crate::step::rows::RowChange;
 use crate::step::{ActorKind, Outage, Reply, Step, StepBody};
 
 /// The shape of a call or a publish, which is the same whether it took effect or failed.
@@ -56,6 +59,12 @@ pub fn has_left_work(history: &History) -> bool {
     Failure::find(history).is_some()
 }
 
+/// Whether the run has an outage, after which no operation like the failed one took effect.
+pub fn has_no_success_after_outage(steps: &[Step]) -> bool {
+    let failed = |(index, step): (usize, &Step)| Some((index, shape_of(&step.outage()?.attempt())?));
+    steps.iter().enumerate().find_map(failed).is_some_and(|(fault, shape)| count(&steps[fault..], &shape) == 0)
+}
+
 /// A call or a publish that never succeeded, and the steps of its request or job.
 struct Failure<'h, 'a> {
     history: &'h History<'a>,
@@ -73,7 +82,11 @@ impl<'h, 'a> Failure<'h, 'a> {
         let (fault, outage) =
             history.steps.iter().enumerate().find_map(|(index, step)| Some((index, step.outage()?)))?;
         let shape = shape_of(&outage.attempt())?;
-        if count(history.steps, &shape) >= count(history.evidence.serial_steps, &shape) {
+        let is_missing = match history.evidence.serial_steps {
+            [] => has_no_success_after_outage(history.steps),
+            serial => count(history.steps, &shape) < count(serial, &shape),
+        };
+        if !is_missing {
             return None;
         }
         let (task, struck) = (history.task(fault), &history.steps[fault]);
@@ -125,18 +138,32 @@ impl<'h, 'a> Failure<'h, 'a> {
         Some((pattern, self.candidate(&sequel, self.later.or(self.earlier), end, CauseTest::WithoutFault)))
     }
 
+    /// The write that the retry last looked at, among those of the failed work that were committed in these steps.
+    fn seen_by(&self, retry: usize, commits: Range<usize>) -> Option<&'h Effect<'a>> {
+        let history = self.history;
+        let is_own = |write: &&Effect| commits.contains(&write.commit) && history.task(self.fault).contains(&write.step);
+        let inserts = |step: usize| history.changes(step).iter().any(|change| change.old.is_none());
+        let looks = history.task(retry).iter().filter(|step| history.statement(**step).is_some() && !inserts(**step));
+        looks.rev().find_map(|look| {
+            let is_named = |change: &RowChange| change.table.name.rsplit('.').take(1).any(|name| history.sql(*look).names(name));
+            history.effects.iter().filter(is_own).rfind(|write| history.changes(write.step).iter().any(is_named))
+        })
+    }
+
     fn stored(&self, retry: usize) -> Option<(Pattern, Candidate)> {
-        let write = self.later?.noun(&self.history.relevance);
+        let seen = self.seen_by(retry, self.fault..retry);
+        let write = seen?.noun(&self.history.relevance);
         let sequel = format!(", but its {write} was committed, and the retry then skipped the work");
         let test = CauseTest::CrashInstead { ends_well: true };
-        Some((Pattern::StoredFailure, self.candidate(&sequel, self.later, Some(retry), test)))
+        Some((Pattern::StoredFailure, self.candidate(&sequel, seen, Some(retry), test)))
     }
 
     fn recorded_early(&self, retry: usize) -> Option<(Pattern, Candidate)> {
-        let write = self.earlier?.noun(&self.history.relevance);
+        let seen = self.seen_by(retry, 0..self.fault);
+        let write = seen?.noun(&self.history.relevance);
         let sequel = format!(" after its {write} was committed, and the retry then skipped the work");
         let test = CauseTest::CrashInstead { ends_well: false };
-        Some((Pattern::RecordedEarly, self.candidate(&sequel, self.earlier, Some(retry), test)))
+        Some((Pattern::RecordedEarly, self.candidate(&sequel, seen, Some(retry), test)))
     }
 
     /// The clients of Kafka and SQS connect again by themselves.

@@ -58,7 +58,7 @@ impl Pattern {
             Self::UnconfirmedPublish => "publish not confirmed",
             Self::StoredFailure => "failure stored as the result",
             Self::RecordedEarly => "recorded before the work",
-            Self::NoReconnect => "no reconnect",
+            Self::NoReconnect => "stuck until a restart",
             Self::EndlessClaim => "claim never released",
             Self::CallBeforeCommit => "call before the commit",
             Self::LockOrder => CauseKind::Deadlock.name(),
