@@ -345,6 +345,14 @@ pub struct Invariant {
     pub database: usize,
 }
 
+impl Invariant {
+    /// Whether the query has the name of this table, with or without its schema.
+    pub fn mentions(&self, table: &str) -> bool {
+        let name = table.rsplit('.').next().unwrap_or(table).trim_matches('"');
+        self.sql.text.to_lowercase().contains(&name.to_lowercase())
+    }
+}
+
 /// A fault of the file or of the service, at a line of the file.
 pub fn error_at(line: usize, message: impl Into<String>) -> ScriptError {
     ScriptError { line: line.max(1), column: 1, message: message.into() }

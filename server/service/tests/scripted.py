@@ -19,6 +19,8 @@ WORKER = python("python/steps_worker.py")
 MIGRATE = """echo migrated >>migrations.log; sleep 0.4
 python3 -c 'import psycopg; psycopg.connect(autocommit=True).execute(open("schema.sql").read())'"""
 
+# Seconds that the test does not take for a time, and so never makes older.
+CLOCK = "(extract(epoch from now()) - 1e9)"
 COUNTER = "create table counter (id int primary key, n int not null); insert into counter values (1, 0);"
 READ = "select n from counter where id = 1"
 WRITE = "update counter set n = %(n)s + 1 where id = 1"

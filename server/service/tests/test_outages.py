@@ -6,6 +6,7 @@ from harness import BROKEN, HOLDS, Table, full_tier, python, steps
 from queues import ADD_EVENT, ALL_PUBLISHED, MARK_SENT, NEXT_EVENT, OUTBOX, relayed
 from scripted import (
     ADD,
+    CLOCK,
     COUNTER,
     ScriptedCase,
     ask,
@@ -27,8 +28,6 @@ from systems import counts, system
 ADDRESSES = {"pika": "{{amqp_url}}", "kafka-python": "{{kafka_brokers}}", "boto3": "{{sqs_url}}"}
 CALLED_ONCE = "select count(*) = 1 from interleave.calls"
 FOR_EVER = 10**9
-# Seconds that the test does not take for a time, and so never makes older.
-CLOCK = "(extract(epoch from now()) - 1e9)"
 # No process here retries from its memory.
 OUTAGE: Table = {"faults": ["outage"], "settle_ms": 100}
 

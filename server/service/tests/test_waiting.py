@@ -6,9 +6,15 @@ from harness import BROKEN, UNDECIDED, Table, full_tier, python
 from queues import ADD_JOB, EACH_JOB_COUNTED, FINISH, JOBS, MARKS_FIRST, queued, relayed
 from scripted import (
     ADD,
+    CLOCK,
     COUNTER,
     ScriptedCase,
+    Steps,
     ask,
+    attempt,
+    checked_call,
+    every,
+    later,
     need,
     one,
     request,
@@ -26,6 +32,28 @@ class Grace(ScriptedCase):
     def test_wait_is_in_the_headline_and_outside_the_time_limit(self) -> None:
         file = relayed(MARKS_FIRST, faults=["crash"], settle_ms=50_000)
         self.assertRegex(self.expect(BROKEN, file, "--max-time", "30").stdout, r"\Abroken: .*even after 50 s\n")
+
+    def test_sweeper_may_remove_the_row_of_a_crashed_try(self) -> None:
+        client = one("insert into job default values returning id", "update job set state = 'done' where id = %(id)s")
+        sweeps = service(START=[later(15, every(15, "delete from job where state = 'new'"))])
+        invariant = "select count(*) = 0 from job where state = 'new'"
+        file = scripted(client, sql=JOBS, invariant=invariant, service=sweeps, faults=["crash"])
+        self.assertNotEqual(self.finish(self.start(file)).code, BROKEN)
+
+    def test_breaker_gets_its_pause_before_the_only_retry(self) -> None:
+        sql = f"{JOBS} {ADD_JOB} create table breaker (open_until numeric)"
+        is_closed = need(f"select 1 where not exists (select from breaker where open_until > {CLOCK})")
+        give_up = "update job set state = case state when 'new' then 'failed' else 'dead' end,"
+        give_up += " leased_until = now() + interval '1 minute' where state <> 'done'"
+        job: Steps = [
+            need("select id from job where state = 'new' or state = 'failed' and leased_until < now()"),
+            attempt(1, is_closed, checked_call(), "update job set state = 'done'"),
+            f"insert into breaker values ({CLOCK} + 4)",
+            give_up,
+        ]
+        invariant = "select state = 'done' from job"
+        report = self.assert_holds(scripted(sql=sql, invariant=invariant, worker=[worker(job)], faults=["outage"]))
+        self.assertIn("new work waited", report["caveats"][0])
 
     def test_control_c_prints_the_unconfirmed_finding(self) -> None:
         program = self.start(relayed(MARKS_FIRST, faults=["crash"]))

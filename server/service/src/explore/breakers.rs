@@ -9,6 +9,7 @@ use broker::Act;
 
 use super::player::Player;
 use super::schedule::Schedule;
+use crate::analysis::explain::has_no_success_after_outage;
 use crate::file::FaultKind;
 use crate::limits::waits;
 use crate::report::doubt::{Doubt, Reason, Stall};
@@ -30,6 +31,7 @@ pub fn keeps_refusing(record: &Record) -> bool {
     let is_fault = |step: &&Step| matches!(&step.body, StepBody::Fault(fault) if fault.is_injected());
     let (mut by_client, mut by_message, mut delays) = (BTreeMap::new(), BTreeMap::new(), 0);
     let has_failed_call = has_failed_call(record);
+    let is_still_failing = has_no_success_after_outage(record.steps());
     for step in record.steps().iter().skip_while(|step| !is_fault(step)) {
         match &step.body {
             StepBody::Response(Reply::Answered { status: status @ (429 | 500..), .. })
@@ -37,7 +39,7 @@ pub fn keeps_refusing(record: &Record) -> bool {
             {
                 *by_client.entry(step.actor).or_insert(0) += 1;
             }
-            _ if !has_failed_call || record.has_done_too_much() => {}
+            _ if !has_failed_call || record.has_done_too_much() && !is_still_failing => {}
             StepBody::Fault(Fault::TimePasses(..)) => delays += 1,
             StepBody::Broker(sent) if sent.is_delivery() => {
                 *by_message.entry((step.line, sent.messages.first())).or_insert(0) += 1;
@@ -49,7 +51,8 @@ pub fn keeps_refusing(record: &Record) -> bool {
             _ => {}
         }
     }
-    delays >= TRIES_MIN + record.count_passages(DeadlineKind::Guess)
+    let delays_min = if is_still_failing { 1 } else { TRIES_MIN };
+    delays >= delays_min + record.count_passages(DeadlineKind::Guess)
         || by_client.values().chain(by_message.values()).any(|tries| *tries >= TRIES_MIN)
 }
 

@@ -81,6 +81,7 @@ impl<'a> Report<'a> {
             is_confirmed: findings.confirmed().is_some() || finding.is_none(),
             waited_ms: findings
                 .confirmed()
+                .filter(|found| !is_judged_by_after(world, found))
                 .and_then(|found| found.violation.waited)
                 .map(|time| time.as_millis() as u64),
             caveats: if self.verdict == Verdict::Holds {
@@ -102,6 +103,7 @@ impl<'a> Report<'a> {
         let mut secrets = world.secrets.clone();
         player.serial_run().into_iter().for_each(|serial| secrets.learn_names(serial.steps()));
         let mut doubts: Vec<ScriptError> = self.doubts.iter().map(Doubt::to_error).collect();
+        doubts.dedup();
         doubts.iter_mut().for_each(|doubt| secrets.mask(&mut doubt.message));
         let notes = if let Some(sampled) = sampled {
             sampled.notes(world, &attempt.findings, verdict)
@@ -182,6 +184,12 @@ impl Stop {
             _ => Self::Limit("it was interrupted".into()),
         })
     }
+}
+
+/// Whether a finding rests on a response to `[[after]]`, which is not asked for again after the grace period.
+fn is_judged_by_after(world: &World, finding: &Finding) -> bool {
+    let mut broken = finding.judged.record.broken_of(&world.file);
+    !world.file.after.is_empty() && broken.all(|invariant| invariant.mentions("interleave.responses"))
 }
 
 fn bound(world: &World, preemptions: usize) -> Bound {

@@ -8,9 +8,9 @@ use std::time::Duration;
 use broker::Broker;
 
 use super::clock::DeadlineKind;
-use super::leases::{Holder, Leases};
+use super::leases::{Holder, Leases, Written};
 use super::{Action, Scene};
-use crate::file::{Assumption, FaultKind};
+use crate::file::{Assumption, FaultKind, Invariant};
 use crate::report::doubt::Reason;
 use crate::step::rows::TableInfo;
 use crate::step::times::{self, Found};
@@ -21,16 +21,21 @@ use crate::world::router::StartStatement;
 /// A crash may leave a row in a state that runs without a fault only pass through. A sweeper that is too slow for us
 /// to have seen may then finish the work, unless too much was done already.
 pub fn check_unfinished_work(scene: &mut Scene, leases: &Leases) {
+    let is_unfinished = |row: &&Written| scene.timing.passing_states.contains(row.table.oid, row.shape);
+    let unfinished = Vec::from_iter(leases.of(Holder::AnyStruck).filter(is_unfinished));
+    let reads_one = |invariant: &Invariant| unfinished.iter().any(|row| invariant.mentions(&row.table.name));
+    if !unfinished.is_empty() && scene.record.broken_of(&scene.rig.file).all(reads_one) {
+        scene.record.note_unfinished_row();
+    }
     if scene.record.calls() > scene.timing.usual_calls {
         scene.record.note_extra_calls();
         return;
     } else if scene.rig.file.assume.contains(&Assumption::NoRedelivery) {
         return;
     }
-    let left = leases.of(Holder::AnyStruck).find(|row| {
+    let left = unfinished.iter().find(|row| {
         let is_polled = scene.rig.background().is_polled(row.table.oid);
-        scene.timing.passing_states.contains(row.table.oid, row.shape)
-            && (row.has_times() || !row.was_retried && !is_polled)
+        row.has_times() || !row.was_retried && !is_polled
     });
     if let Some(row) = left {
         let doubt = Reason::WorkLeftUnfinished { table: row.table.name.clone() }

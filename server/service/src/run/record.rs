@@ -12,6 +12,7 @@ use super::leases::Claim;
 use super::{Action, Choice, RequestId, Variation};
 use crate::analysis::compare::Ended;
 use crate::analysis::explain::Blocker;
+use crate::file::{Invariant, Parts};
 use crate::report::doubt::{Doubt, Doubts, Status};
 use crate::report::secrets::Secrets;
 use crate::report::{Output, STUCK_INVARIANT};
@@ -77,6 +78,7 @@ pub struct Record {
     has_work_in_sight: bool,
     silent_takeovers: BTreeMap<ActorId, usize>,
     has_done_too_much: bool,
+    has_unfinished_row: bool,
     has_fault: bool,
     has_effect: bool,
     has_claim: bool,
@@ -293,6 +295,21 @@ impl Record {
 
     pub(super) fn note_calls(&mut self, calls: usize) {
         self.calls = calls;
+    }
+
+    pub(super) fn note_unfinished_row(&mut self) {
+        self.has_unfinished_row = true;
+    }
+
+    /// Whether each broken invariant reads a table in which a fault has left a row half done.
+    pub fn has_unfinished_row(&self) -> bool {
+        self.has_unfinished_row
+    }
+
+    /// The file's invariants that the run breaks.
+    pub fn broken_of<'f>(&self, file: &'f Parts) -> impl Iterator<Item = &'f Invariant> {
+        let is_broken = |name: &str| self.invariants().iter().any(|result| result.name == name && !result.holds());
+        file.invariants.iter().filter(move |invariant| is_broken(&invariant.name))
     }
 
     pub(super) fn note_extra_calls(&mut self) {
