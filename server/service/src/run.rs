@@ -31,6 +31,7 @@ mod probes;
 mod reapers;
 pub mod record;
 mod recovery;
+mod repeated_calls;
 mod rest;
 mod retries;
 pub mod sampling;
@@ -45,6 +46,7 @@ use std::collections::BTreeSet;
 use std::time::Duration;
 
 use backoff::Backoff;
+use repeated_calls::RepeatedCalls;
 use broker::Broker;
 use cdc::Connector;
 pub use choice::{Action, Choice};
@@ -143,6 +145,7 @@ pub struct Run<'r> {
     keys: KeyLeases,
     downtime: Option<Downtime>,
     backoff: Backoff,
+    repeated_calls: RepeatedCalls,
     /// The actor that moved last, without counting steps that no other can notice.
     last: Option<ActorId>,
     /// The deadline behind the move [`Action::PassTime`] of the latest offer.
@@ -204,7 +207,7 @@ impl<'w> Runner<'w> {
             leases,
             keys: KeyLeases::default(),
             downtime: None,
-            backoff: Backoff::default(),
+            backoff: Backoff::default(), repeated_calls: RepeatedCalls::default(),
             last: None,
             offered_deadline: None,
             time_until_work: None,
@@ -243,11 +246,14 @@ impl<'r> Run<'r> {
         self.scene.set_place(actor, None);
         self.backoff.before(&mut self.scene, &choice).await?;
         let action = self.downtime.as_mut().map_or(choice.action, |down| down.apply_to(&self.scene, &choice));
+        let endless_call = self.repeated_calls.check(&self.scene, actor, action);
         self.act(actor, action).await?;
         self.collect(cause).await?;
         self.backoff.after(&choice);
         self.restart_crashed().await?;
-        if self.scene.record.steps().len() >= STEPS_MAX {
+        if let Some(stall) = endless_call {
+ self.scene.stall(actor, stall);
+} else if self.scene.record.steps().len() >= STEPS_MAX {
             self.scene.stall(actor, Stall::TooManySteps);
         }
         Ok(())

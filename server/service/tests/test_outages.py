@@ -20,6 +20,7 @@ from scripted import (
     one,
     scripted,
     service,
+    sleep,
     two,
     worker,
 )
@@ -178,3 +179,9 @@ class Calls(ScriptedCase):
         sender = worker([need(NEXT_EVENT), attempt(1, checked_call()), MARK_SENT])
         file = scripted(two(ADD_EVENT), sql=OUTBOX, invariant=ALL_PUBLISHED, worker=[sender])
         self.assertIn("repeat the call", self.assert_broken(file | OUTAGE)["summary"]["fix"])
+
+    @full_tier
+    def test_call_that_is_retried_for_ever_is_named(self) -> None:
+        client = one(attempt(FOR_EVER, sleep(0.2), checked_call()))
+        file = scripted(client, invariant=CALLED_ONCE, stub=[{"path": "/events", "status": 503}])
+        self.assert_undecided(file, "still repeated the call `POST /events`", flags=("--max-time", "20"))

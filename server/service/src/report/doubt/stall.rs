@@ -19,6 +19,7 @@ pub enum Stall {
     NoWorkerLeft,
     EndlessLoop,
     EndlessCommand(String),
+    EndlessCall(String),
     EndlessBurst,
     NoFetch(Duration),
     NoAck(Duration),
@@ -74,6 +75,12 @@ impl fmt::Display for Stall {
                 "still repeated `{command}` after {:.0?}. It may wait for a lock that has no time to live, or that was \
                  never released",
                 waits::KEY_LOOP
+            ),
+            Self::EndlessCall(call) => write!(
+                out,
+                "still repeated the call `{call}` after {:.0?}. Limit its retries, or give it a [[stub]] whose answer it \
+                 accepts",
+                waits::OUTAGE
             ),
             Self::EndlessBurst => write!(out, "did not end"),
             Self::SilentAfterOutage(waited) => write!(

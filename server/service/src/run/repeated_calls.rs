@@ -1,0 +1,30 @@
+//! Ends a run in which one request or job repeats a call for ever, as it may when a stub always fails.
+
+use std::collections::HashMap;
+
+use tokio::time::Instant;
+
+use super::{Action, Scene};
+use crate::limits::waits;
+use crate::report::doubt::Stall;
+use crate::step::{ActorId, StepBody, hash};
+
+/// How often the same call may be made once it has been tried for as long as an outage lasts.
+const REPEATS_MAX: u32 = 20;
+
+/// The time of each call's first try, and the number of tries. The limit on steps bounds the entries.
+#[derive(Default)]
+pub struct RepeatedCalls(HashMap<u64, (Instant, u32)>);
+
+impl RepeatedCalls {
+    /// Takes in an action before it is taken. Returns a stall if the action repeats a call too often.
+    pub fn check(&mut self, scene: &Scene, actor: ActorId, action: Action) -> Option<Stall> {
+        let Action::Release(channel) = action else { return None };
+        let step = scene.router().step(channel)?;
+        let (StepBody::Call(call) | StepBody::ServiceCall(call)) = &step else { return None };
+        let key = hash((actor, scene.lane(actor).work(), &call.target, &call.body));
+        let (first, tries) = self.0.entry(key).or_insert((Instant::now(), 0));
+        *tries += 1;
+        (*tries > REPEATS_MAX && first.elapsed() > waits::OUTAGE).then(|| Stall::EndlessCall(step.outline()))
+    }
+}
