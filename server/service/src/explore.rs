@@ -60,7 +60,7 @@ use crate::judge::activity::Activity;
 use crate::judge::verdict::Violation;
 use crate::limits::waits;
 use crate::report::doubt::{Doubts, Reason};
-use crate::report::{Replayed, Tested};
+use crate::report::{Replayed, STATUS_INVARIANT, Tested};
 use crate::run::record::Record;
 use crate::run::{Halt, Variation};
 use crate::step::Step;
@@ -142,7 +142,14 @@ impl Attempt {
             || !activity.idle_workers(world).is_empty() && !activity.has_changed
         {
             let dropped = self.findings.take_serial();
-            self.has_ignored_row = dropped.is_some_and(|finding| finding.judged.record.has_ignored_row());
+            self.has_ignored_row = dropped.as_ref().is_some_and(|finding| finding.judged.record.has_ignored_row());
+            // A request that fails is probably why the workers are idle, so the report shows its error.
+            if let Some(mut failed) = dropped.filter(|finding| finding.judged.breaks_any(&[STATUS_INVARIANT.into()])) {
+                failed.violation.excuses.extend(activity.idle_workers(world));
+                if !failed.violation.is_proven() {
+                    self.findings.add(failed, false);
+                }
+            }
         }
         if self.findings.confirmed().is_some() {
             self.doubts.extend(player.baseline().and_then(|baseline| baseline.doubt.clone()));

@@ -106,6 +106,10 @@ class Causes(ScriptedCase):
         file = scripted(one(*transaction(ADD, copy)), sql=sql, invariant=invariant, service=services)
         self.assertEqual(self.assert_broken(file)["summary"]["anomaly"], "call before the commit")
 
+    def test_request_that_always_fails_is_shown_beside_the_idle_worker(self) -> None:
+        file = scripted(one("select 1 / 0"), sql=JOBS, invariant=EACH_JOB_COUNTED, worker=[worker([NEXT_JOB, *FINISH])])
+        self.assertRegex(self.expect(UNDECIDED, file).stdout, r"(?s)\Aundecided: unconfirmed: .*500.*never got work")
+
     def test_error_of_the_setup_keeps_its_end(self) -> None:
         setup = {"command": "echo cannot run $(seq 500): the reason; exit 1"}
         self.assert_refused(scripted(one(ADD), setup=setup), "500: the reason")

@@ -60,7 +60,10 @@ pub async fn read(
     if is_usual && timing.passing_states.learn(&leases) {
         timing.usual_calls = timing.usual_calls.max(record.calls());
     }
-    rig.brokers.note_unread_messages();
+    if is_usual {
+        // A fault may have taken the consumers away.
+ rig.brokers.note_unread_messages();
+}
     doubts::check_unfinished_work(&mut scene, &leases);
     doubts::check_long_lease(&mut scene, &leases);
     doubts::check_redis(&mut scene);
