@@ -40,7 +40,12 @@ class Released(Case):
     def assert_report_is_kept(self, test: Table, *flags: str) -> Table:
         file = self.path.with_name(f"{test['name']}.toml").read_bytes()
         report = self.report(test["test"], test["report"]["verdict"], file, *flags)
-        self.assertEqual(missing(test["name"], test["report"], report), [])
+        kept = dict(test["report"])
+        if "--replay" not in flags and kept.get("broken_invariants"):
+            # A search may first find another bug of the file, which breaks only some of those invariants.
+            self.assertLessEqual(set(report["broken_invariants"]), set(kept.pop("broken_invariants")))
+            self.assertTrue(report["broken_invariants"])
+        self.assertEqual(missing(test["name"], kept, report), [])
         return report
 
     def assert_replays(self, test: Table) -> None:
