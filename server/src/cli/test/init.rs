@@ -34,6 +34,7 @@ use serde_json::Value;
 
 use self::compose::{Compose, Problem};
 use self::system::System;
+use self::telemetry::NO_COLLECTOR;
 use self::worker::Worker;
 use super::arguments::TestArguments;
 use super::outcome::folder_of;
@@ -44,6 +45,7 @@ use crate::cli::{is_stdin, sanitize, say, shown, warn};
 const TEMPLATE: &str = include_str!("init/template.toml");
 const COPIES: &str = "\n# copies = 2";
 const EXAMPLE_ENV: &str = "# env.DB_URL = \"{{database_url}}\"";
+const EXAMPLE_COLLECTOR: &str = "# ignore_connections = [\"localhost:4318\"]";
 const MIGRATION_WARNING: &str = "\
 # This migration is a guess, so it is commented out. If the test says that connections are only watched, check it
 # first: one that has the address in a file of its own would then change the database that you develop with.";
@@ -74,7 +76,7 @@ pub(super) fn init(path: &Path, arguments: &TestArguments) -> Result<Exit, Failu
     })?;
     let (text, summary, notes) = match system.flatten() {
         Some(system) => (render::text(&system, &name, &folder), system_summary(&system), system.notes),
-        None => (text(&name, project.as_ref()), template_summary(project.as_ref()), unsupported(path)),
+        None => (text(&name, &folder, project.as_ref()), template_summary(project.as_ref()), unsupported(path)),
     };
     if is_stdin(path) {
         say(&text);
@@ -151,28 +153,48 @@ fn template_summary(project: Option<&Project>) -> String {
     let migration = project.and_then(Project::migrate_command).map(|command| {
         format!("\nThe migration `{command}` is commented out: check which database it changes, and then enable it.")
     });
-    let migration =
-        migration.or_else(|| Some("\nNo migrations were found; create your tables in [setup].".into()));
+    let migration = migration.or_else(|| {
+        sql_migrations(project).is_empty().then(|| "\nNo migrations were found; create your tables in [setup].".into())
+    });
     let worker = project.and_then(|project| Worker::of(&project.folder));
     let worker =
         worker.map(|worker| format!("\nA [[worker]] for {} is prepared, in comments.", worker.evidence));
     format!(". {guess}{}", String::from_iter(migration.into_iter().chain(worker)))
 }
 
-fn text(name: &str, project: Option<&Project>) -> String {
+fn text(name: &str, folder: &Path, project: Option<&Project>) -> String {
     let start =
         project.map_or_else(|| "./start-my-service --port {{port}}".to_owned(), Project::start_command);
     let migrate = match project.and_then(Project::migrate_command) {
         Some(command) => format!("{MIGRATION_WARNING}\n# command = \"{command}\""),
-        None => "# command = \"./create-my-tables\"".to_owned(),
+        None => match &sql_migrations(project)[..] {
+            [] => "# command = \"./create-my-tables\"".to_owned(),
+            files => format!("command = {}", render::string(&render::psql(files, folder))),
+        },
     };
-    let text = TEMPLATE.replace("START_COMMAND", &start).replace("MIGRATE_LINE", &migrate);
+    let mut text = TEMPLATE.replace("START_COMMAND", &start).replace("MIGRATE_LINE", &migrate);
     let variables = project.map(|project| variables::of(&project.folder)).unwrap_or_default();
-    let lines = Vec::from_iter(variables.iter().map(|(name, value)| format!("env.{name} = \"{value}\"")));
+    let mut lines = Vec::from_iter(variables.iter().map(|(name, value)| format!("env.{name} = \"{value}\"")));
+    let switches = project.map(telemetry_switches).unwrap_or_default();
+    lines.extend(switches.iter().map(|(name, value)| format!("env.{name} = {}", render::string(value))));
+    if switches.values().any(|value| value.ends_with(NO_COLLECTOR)) {
+        text = text.replace(EXAMPLE_COLLECTOR, &format!("ignore_connections = [\"{NO_COLLECTOR}\"]"));
+    }
     let text =
         text.replace("ENV_LINES", &if lines.is_empty() { EXAMPLE_ENV.into() } else { lines.join("\n") });
     text.replace("FILE_NAME", &sanitize(&one_line(name)))
         .replace("WORKER_LINES", &worker_lines(project, &variables))
+}
+
+fn sql_migrations(project: Option<&Project>) -> Vec<tables::Sql> {
+    let folder = project.and_then(|project| tables::migrations_folder(&project.folder));
+    folder.map(|folder| tables::migrations(&folder)).unwrap_or_default()
+}
+
+/// The variables that switch off the telemetry of the project's `.env`.
+fn telemetry_switches(project: &Project) -> env::Env {
+    let file = env::file_or_example(&project.folder.join(".env"));
+    file.map(|file| telemetry::switches("", env::read(&file, &env::Env::new()))).unwrap_or_default()
 }
 
 /// `variables` are those that the project is known to read.
@@ -231,10 +253,24 @@ mod tests {
 
     #[test]
     fn template_parses_with_and_without_its_comments() {
-        let whole = parsed_with_its_comments(&text("a.toml", None));
+        let whole = parsed_with_its_comments(&text("a.toml", Path::new("."), None));
         for start in ["[[message]]", "[[worker]]", "faults = ", "extends = "] {
             assert!(whole.lines().any(|line| line.starts_with(start)), "{start}");
         }
+    }
+
+    #[test]
+    fn the_template_runs_sql_migrations_and_leaves_no_collector() {
+        let temporary = tempfile::tempdir().unwrap();
+        let folder = temporary.path().canonicalize().unwrap();
+        fs::create_dir(folder.join("migrations")).unwrap();
+        let files = [("go.mod", ""), ("migrations/1.sql", ""), (".env", "OTLP_ENDPOINT=http://collector:4318")];
+        files.iter().for_each(|(name, text)| fs::write(folder.join(name), text).unwrap());
+        let plain = text("a.toml", &folder, Project::of(&folder.join("a.toml")).as_ref());
+        for part in ["in migrations/*.sql;", "OTLP_ENDPOINT = \"http://127.0.0.1:9\"", "\nignore_connections = "] {
+            assert!(plain.contains(part), "{part}: {plain}");
+        }
+        parsed_with_its_comments(&plain);
     }
 
     #[test]
@@ -250,7 +286,7 @@ mod tests {
             let folder = tempfile::tempdir().unwrap();
             fs::write(folder.path().join(name), manifest).unwrap();
             let whole = parsed_with_its_comments(&text(
-                "a.toml",
+                "a.toml", folder.path(),
                 Project::of(&folder.path().join("a.toml")).as_ref(),
             ));
             assert!(whole.contains(placeholder) && whole.contains(&format!("\n{destination} = ")), "{whole}");
@@ -292,7 +328,7 @@ mod tests {
             let folder = tempfile::tempdir().unwrap();
             fs::create_dir(folder.path().join("node_modules")).unwrap();
             files.iter().for_each(|(name, text)| fs::write(folder.path().join(name), text).unwrap());
-            let plain = text("a.toml", Project::of(&folder.path().join("a.toml")).as_ref());
+            let plain = text("a.toml", folder.path(), Project::of(&folder.path().join("a.toml")).as_ref());
             let names = plain.lines().filter_map(|line| line.strip_prefix("env.")?.split(' ').next());
             assert_eq!(Vec::from_iter(names), expected);
             assert!(!parsed_with_its_comments(&plain).contains("AMQP_URL"), "{plain}");
@@ -335,7 +371,7 @@ mod tests {
             let folder = tempfile::tempdir().unwrap();
             fs::create_dir(folder.path().join("shop")).unwrap();
             files.iter().for_each(|(name, text)| fs::write(folder.path().join(name), text).unwrap());
-            let plain = text("a.toml", Project::of(&folder.path().join("a.toml")).as_ref());
+            let plain = text("a.toml", folder.path(), Project::of(&folder.path().join("a.toml")).as_ref());
             assert!(plain.contains(&format!("\n# [[worker]]\n# command = \"{command}\"\n")), "{plain}");
             assert_eq!(plain.contains("= \"{{redis_url}}\""), has_redis, "{command}");
             parsed_with_its_comments(&plain);

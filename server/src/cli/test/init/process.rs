@@ -80,7 +80,7 @@ pub(super) fn plan(
     }
     let gets_free_port = !ports.is_empty();
     env.extend(ports);
-    env.extend(telemetry::switches(program));
+    env.extend(telemetry::switches(&program.manifests, program.settings()));
     env.extend(addresses);
     if program.is_spring() {
         let switches = spring::SWITCHES.iter().filter(|(library, _)| program.manifests.contains(library));

@@ -209,7 +209,7 @@ pub(super) fn key(name: &str) -> String {
 }
 
 /// The command that runs SQL in its order.
-fn psql(all: &[Sql], from: &Path) -> String {
+pub(super) fn psql(all: &[Sql], from: &Path) -> String {
     let end_of = |sql: &Sql| if let Sql::Until(_, line) = sql { Some(line.clone()) } else { None };
     let is_file = |sql: &Sql| !matches!(sql, Sql::Part(..));
     let groups = all.chunk_by(|one, next| is_file(one) && is_file(next) && end_of(one) == end_of(next));

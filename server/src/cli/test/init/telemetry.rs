@@ -2,7 +2,6 @@
 
 use super::env::Env;
 use super::files::pattern;
-use super::programs::Program;
 
 /// The address that replaces a collector's. A program may insist on one, and nothing listens on the discard port.
 pub(super) const NO_COLLECTOR: &str = "127.0.0.1:9";
@@ -44,11 +43,10 @@ const LIBRARIES: [Library; 7] = [
     Library { package: "jaeger-client", prefix: "JAEGER_", switches: &[("JAEGER_DISABLED", "true")] },
 ];
 
-/// The switches of the libraries that it uses, its own, such as `TRACING_ENABLED`, and its collectors' addresses.
-pub(super) fn switches(program: &Program<'_>) -> Env {
-    let settings = program.settings();
+/// The switches of the libraries that a program uses, its own, such as `TRACING_ENABLED`, and its collectors' addresses.
+pub(super) fn switches(manifests: &str, settings: Env) -> Env {
     let is_used = |library: &&Library| {
-        program.manifests.contains(library.package)
+        manifests.contains(library.package)
             || settings.keys().any(|name| name.starts_with(library.prefix))
     };
     let of_libraries = LIBRARIES.iter().filter(is_used).flat_map(|library| library.switches);
