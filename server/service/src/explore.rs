@@ -142,9 +142,12 @@ impl Attempt {
             || !activity.idle_workers(world).is_empty() && !activity.has_changed
         {
             let dropped = self.findings.take_serial();
-            self.has_ignored_row = dropped.as_ref().is_some_and(|finding| finding.judged.record.has_ignored_row());
+            self.has_ignored_row =
+                dropped.as_ref().is_some_and(|finding| finding.judged.record.has_ignored_row());
             // A request that fails is probably why the workers are idle, so the report shows its error.
-            if let Some(mut failed) = dropped.filter(|finding| finding.judged.breaks_any(&[STATUS_INVARIANT.into()])) {
+            if let Some(mut failed) =
+                dropped.filter(|finding| finding.judged.breaks_any(&[STATUS_INVARIANT.into()]))
+            {
                 failed.violation.excuses.extend(activity.idle_workers(world));
                 if !failed.violation.is_proven() {
                     self.findings.add(failed, false);

@@ -46,7 +46,6 @@ use std::collections::BTreeSet;
 use std::time::Duration;
 
 use backoff::Backoff;
-use repeated_calls::RepeatedCalls;
 use broker::Broker;
 use cdc::Connector;
 pub use choice::{Action, Choice};
@@ -63,6 +62,7 @@ use leases::{Aging, Holder, Leases};
 use moves::Moves;
 use outages::Downtime;
 use record::Record;
+use repeated_calls::RepeatedCalls;
 use retries::Loops;
 use scene::Scene;
 use script::Failure;
@@ -207,7 +207,8 @@ impl<'w> Runner<'w> {
             leases,
             keys: KeyLeases::default(),
             downtime: None,
-            backoff: Backoff::default(), repeated_calls: RepeatedCalls::default(),
+            backoff: Backoff::default(),
+            repeated_calls: RepeatedCalls::default(),
             last: None,
             offered_deadline: None,
             time_until_work: None,
@@ -252,8 +253,8 @@ impl<'r> Run<'r> {
         self.backoff.after(&choice);
         self.restart_crashed().await?;
         if let Some(stall) = endless_call {
- self.scene.stall(actor, stall);
-} else if self.scene.record.steps().len() >= STEPS_MAX {
+            self.scene.stall(actor, stall);
+        } else if self.scene.record.steps().len() >= STEPS_MAX {
             self.scene.stall(actor, Stall::TooManySteps);
         }
         Ok(())

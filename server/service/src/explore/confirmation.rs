@@ -133,7 +133,8 @@ fn violation_of(player: &Player<'_>, record: &Record, broken: &[String]) -> Viol
 pub fn may_be_late(player: &Player<'_>, judged: &Judged, broken: &[String]) -> bool {
     let is_broken = |result: &InvariantResult| !result.holds() && broken.contains(&result.name);
     let serial = player.serial_run().filter(|serial| !serial.invariants().iter().any(is_broken));
-    !broken.iter().any(|name| is_final(name)) && (judged.record.has_unfinished_row() || explain::may_be_late(&judged.evidence(serial)))
+    !broken.iter().any(|name| is_final(name))
+        && (judged.record.has_unfinished_row() || explain::may_be_late(&judged.evidence(serial)))
 }
 
 /// Lets the processes run free after a run that has just ended, and that repeats a violation of these invariants.

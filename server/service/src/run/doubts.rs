@@ -81,8 +81,9 @@ pub fn check_late_listener(scene: &mut Scene, process: usize, sent: &[StartState
             .chain(polls)
             .any(|later| tables.zip(later).is_none_or(|(early, later)| !early.is_disjoint(later)))
     };
-    let missed = statements()
-        .find(|(own, tables)| !own.was_listening && may_find_work(own, *tables) && !is_repeated(own, *tables));
+    let missed = statements().find(|(own, tables)| {
+        !own.was_listening && may_find_work(own, *tables) && !is_repeated(own, *tables)
+    });
     if let Some((statement, _)) = missed {
         let reason =
             Reason::ListensLate { process: rig.cast.title(process), read: outline_of(&statement.source) };

@@ -62,8 +62,8 @@ pub async fn read(
     }
     if is_usual {
         // A fault may have taken the consumers away.
- rig.brokers.note_unread_messages();
-}
+        rig.brokers.note_unread_messages();
+    }
     doubts::check_unfinished_work(&mut scene, &leases);
     doubts::check_long_lease(&mut scene, &leases);
     doubts::check_redis(&mut scene);

@@ -106,7 +106,9 @@ impl Run<'_> {
         let analysis = &mut scene.rig.analysis;
         let is_racy = |read: &&StartStatement| {
             read.has_read_rows
-                && read.database.and_then(|database| analysis.tables_read(database, &read.source))
+                && read
+                    .database
+                    .and_then(|database| analysis.tables_read(database, &read.source))
                     .is_some_and(|tables| !tables.is_disjoint(&written))
         };
         if let Some(read) = reads.iter().find(is_racy) {

@@ -308,7 +308,8 @@ impl Record {
 
     /// The file's invariants that the run breaks.
     pub fn broken_of<'f>(&self, file: &'f Parts) -> impl Iterator<Item = &'f Invariant> {
-        let is_broken = |name: &str| self.invariants().iter().any(|result| result.name == name && !result.holds());
+        let is_broken =
+            |name: &str| self.invariants().iter().any(|result| result.name == name && !result.holds());
         file.invariants.iter().filter(move |invariant| is_broken(&invariant.name))
     }
 

@@ -76,7 +76,9 @@ pub(super) fn init(path: &Path, arguments: &TestArguments) -> Result<Exit, Failu
     })?;
     let (text, summary, notes) = match system.flatten() {
         Some(system) => (render::text(&system, &name, &folder), system_summary(&system), system.notes),
-        None => (text(&name, &folder, project.as_ref()), template_summary(project.as_ref()), unsupported(path)),
+        None => {
+            (text(&name, &folder, project.as_ref()), template_summary(project.as_ref()), unsupported(path))
+        }
     };
     if is_stdin(path) {
         say(&text);
@@ -154,7 +156,9 @@ fn template_summary(project: Option<&Project>) -> String {
         format!("\nThe migration `{command}` is commented out: check which database it changes, and then enable it.")
     });
     let migration = migration.or_else(|| {
-        sql_migrations(project).is_empty().then(|| "\nNo migrations were found; create your tables in [setup].".into())
+        sql_migrations(project)
+            .is_empty()
+            .then(|| "\nNo migrations were found; create your tables in [setup].".into())
     });
     let worker = project.and_then(|project| Worker::of(&project.folder));
     let worker =
@@ -264,10 +268,13 @@ mod tests {
         let temporary = tempfile::tempdir().unwrap();
         let folder = temporary.path().canonicalize().unwrap();
         fs::create_dir(folder.join("migrations")).unwrap();
-        let files = [("go.mod", ""), ("migrations/1.sql", ""), (".env", "OTLP_ENDPOINT=http://collector:4318")];
+        let files =
+            [("go.mod", ""), ("migrations/1.sql", ""), (".env", "OTLP_ENDPOINT=http://collector:4318")];
         files.iter().for_each(|(name, text)| fs::write(folder.join(name), text).unwrap());
         let plain = text("a.toml", &folder, Project::of(&folder.join("a.toml")).as_ref());
-        for part in ["in migrations/*.sql;", "OTLP_ENDPOINT = \"http://127.0.0.1:9\"", "\nignore_connections = "] {
+        for part in
+            ["in migrations/*.sql;", "OTLP_ENDPOINT = \"http://127.0.0.1:9\"", "\nignore_connections = "]
+        {
             assert!(plain.contains(part), "{part}: {plain}");
         }
         parsed_with_its_comments(&plain);
@@ -286,7 +293,8 @@ mod tests {
             let folder = tempfile::tempdir().unwrap();
             fs::write(folder.path().join(name), manifest).unwrap();
             let whole = parsed_with_its_comments(&text(
-                "a.toml", folder.path(),
+                "a.toml",
+                folder.path(),
                 Project::of(&folder.path().join("a.toml")).as_ref(),
             ));
             assert!(whole.contains(placeholder) && whole.contains(&format!("\n{destination} = ")), "{whole}");

@@ -62,7 +62,11 @@ pub fn has_left_work(history: &History) -> bool {
 /// Whether the run has an outage, after which no operation like the failed one took effect.
 pub fn has_no_success_after_outage(steps: &[Step]) -> bool {
     let failed = |(index, step): (usize, &Step)| Some((index, shape_of(&step.outage()?.attempt())?));
-    steps.iter().enumerate().find_map(failed).is_some_and(|(fault, shape)| count(&steps[fault..], &shape) == 0)
+    steps
+        .iter()
+        .enumerate()
+        .find_map(failed)
+        .is_some_and(|(fault, shape)| count(&steps[fault..], &shape) == 0)
 }
 
 /// A call or a publish that never succeeded, and the steps of its request or job.
@@ -141,12 +145,21 @@ impl<'h, 'a> Failure<'h, 'a> {
     /// The write that the retry last looked at, among those of the failed work that were committed in these steps.
     fn seen_by(&self, retry: usize, commits: Range<usize>) -> Option<&'h Effect<'a>> {
         let history = self.history;
-        let is_own = |write: &&Effect| commits.contains(&write.commit) && history.task(self.fault).contains(&write.step);
+        let is_own = |write: &&Effect| {
+            commits.contains(&write.commit) && history.task(self.fault).contains(&write.step)
+        };
         let inserts = |step: usize| history.changes(step).iter().any(|change| change.old.is_none());
-        let looks = history.task(retry).iter().filter(|step| history.statement(**step).is_some() && !inserts(**step));
+        let looks =
+            history.task(retry).iter().filter(|step| history.statement(**step).is_some() && !inserts(**step));
         looks.rev().find_map(|look| {
-            let is_named = |change: &RowChange| change.table.name.rsplit('.').take(1).any(|name| history.sql(*look).names(name));
-            history.effects.iter().filter(is_own).rfind(|write| history.changes(write.step).iter().any(is_named))
+            let is_named = |change: &RowChange| {
+                change.table.name.rsplit('.').take(1).any(|name| history.sql(*look).names(name))
+            };
+            history
+                .effects
+                .iter()
+                .filter(is_own)
+                .rfind(|write| history.changes(write.step).iter().any(is_named))
         })
     }
 

@@ -46,8 +46,7 @@ const LIBRARIES: [Library; 7] = [
 /// The switches of the libraries that a program uses, its own, such as `TRACING_ENABLED`, and its collectors' addresses.
 pub(super) fn switches(manifests: &str, settings: Env) -> Env {
     let is_used = |library: &&Library| {
-        manifests.contains(library.package)
-            || settings.keys().any(|name| name.starts_with(library.prefix))
+        manifests.contains(library.package) || settings.keys().any(|name| name.starts_with(library.prefix))
     };
     let of_libraries = LIBRARIES.iter().filter(is_used).flat_map(|library| library.switches);
     let mut env = Env::from_iter(of_libraries.map(|&(name, value)| (name.to_owned(), value.to_owned())));
