@@ -153,7 +153,7 @@ impl<'h, 'a> Failure<'h, 'a> {
             history.task(retry).iter().filter(|step| history.statement(**step).is_some() && !inserts(**step));
         looks.rev().find_map(|look| {
             let is_named = |change: &RowChange| {
-                change.table.name.rsplit('.').take(1).any(|name| history.sql(*look).names(name))
+                history.sql(*look).names(&change.table.name)
             };
             history
                 .effects
