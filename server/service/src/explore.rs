@@ -93,6 +93,8 @@ struct Attempt {
     doubts: Doubts,
     /// A finding in a serial order was dropped, whose worker did nothing with a row that its poll returned.
     has_ignored_row: bool,
+    /// A request fails even in a serial order, and leaves the workers without work.
+    has_failing_request: bool,
     lease_trials: long_leases::Trials,
     listener_trials: listeners::Trials,
     metric_trials: metrics::Trials,
@@ -150,6 +152,7 @@ impl Attempt {
             {
                 failed.violation.excuses.extend(activity.idle_workers(world));
                 if !failed.violation.is_proven() {
+                    self.has_failing_request = true;
                     self.findings.add(failed, false);
                 }
             }

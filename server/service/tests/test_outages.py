@@ -184,4 +184,4 @@ class Calls(ScriptedCase):
     def test_call_that_is_retried_for_ever_is_named(self) -> None:
         client = one(attempt(FOR_EVER, sleep(0.2), checked_call()))
         file = scripted(client, invariant=CALLED_ONCE, stub=[{"path": "/events", "status": 503}])
-        self.assert_undecided(file, "still repeated the call `POST /events`", flags=("--max-time", "20"))
+        self.assert_refused(file, "still repeated the call `POST /events`")

@@ -105,7 +105,8 @@ impl Explorer<'_> {
         let end = Instant::now() + self.options.max_time.saturating_sub(self.budget.time_used());
         let ((verdict, reasons), world) = (self.decide().into_verdict(), &mut *self.player.runner.world);
         let (was_cut_short, error) = (world.rig.fallback.was_cut_short(), world.rig.fallback.take_error());
-        let has_own_error = reasons.iter().any(|doubt| matches!(doubt.reason, Reason::JobAlwaysFails { .. }));
+        let has_own_error = self.attempt.has_failing_request
+            || reasons.iter().any(|doubt| matches!(doubt.reason, Reason::JobAlwaysFails { .. }));
         let is_wanted = verdict == Verdict::Undecided
             && reasons.iter().any(calls_for_sampling)
             && !has_own_error

@@ -152,9 +152,7 @@ impl<'h, 'a> Failure<'h, 'a> {
         let looks =
             history.task(retry).iter().filter(|step| history.statement(**step).is_some() && !inserts(**step));
         looks.rev().find_map(|look| {
-            let is_named = |change: &RowChange| {
-                history.sql(*look).names(&change.table.name)
-            };
+            let is_named = |change: &RowChange| history.sql(*look).names(&change.table.name);
             history
                 .effects
                 .iter()
