@@ -185,7 +185,8 @@ test('the tour harms no background order, mixes no settings, and puts the traffi
   await expect.poll(label, { timeout: TOUR_MS_MAX, intervals: [250] }).toBe('Tour');
   expect(mixed).toEqual([]);
   await expect.poll(async () => (await status(page)).traffic).toMatchObject({ orders_per_s: 20, automatic: true });
-  expect((await status(page)).anomalies).toMatchObject({ lost_updates: 1, double_shipments: 1, stale_views: 1, lost_events: 3 });
+  // The outage loses the three events of each of its two orders.
+  expect((await status(page)).anomalies).toMatchObject({ lost_updates: 1, double_shipments: 1, stale_views: 1, lost_events: 6 });
   await expect(lab.at('integrity')).toHaveClass(/is-clean/);
   await expect(lab.at('chart').locator('[data-kind="trigger"]')).toHaveText(['Tour']);
 });
