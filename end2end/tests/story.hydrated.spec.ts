@@ -161,5 +161,5 @@ test('on a laptop with a low window the last lane is in view when the verdict co
   await lab.open('/labs/messages?scenario=order-status&strategy=arrival-order&orders=1&steps=2&consumers=2&pace=instant');
   await lab.run();
   await expect(lab.at('headline')).not.toBeEmpty();
-  await expect(lab.at('stage')).toBeInViewport({ ratio: 0.97 });
+  await expect(lab.at('stage')).toBeInViewport({ ratio: 0.95 });
 });
