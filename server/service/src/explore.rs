@@ -147,14 +147,11 @@ impl Attempt {
             self.has_ignored_row =
                 dropped.as_ref().is_some_and(|finding| finding.judged.record.has_ignored_row());
             // A request that fails is probably why the workers are idle, so the report shows its error.
-            if let Some(mut failed) =
-                dropped.filter(|finding| finding.judged.breaks_any(&[STATUS_INVARIANT.into()]))
-            {
-                failed.violation.excuses.extend(activity.idle_workers(world));
-                if !failed.violation.is_proven() {
-                    self.has_failing_request = true;
-                    self.findings.add(failed, false);
-                }
+            let failed = dropped.filter(|finding| finding.judged.breaks_any(&[STATUS_INVARIANT.into()]));
+            if let Some(mut failed) = failed.filter(|_| !activity.idle_workers(world).is_empty()) {
+                failed.violation = Violation::default();
+                self.has_failing_request = true;
+                self.findings.add(failed, false);
             }
         }
         if self.findings.confirmed().is_some() {
