@@ -3,6 +3,8 @@
 //! A service is ready when it listens and answers its `ready` path, and a worker when it asks for work. Waiting lets the
 //! process's operations pass, and changes no other process.
 
+use std::time::Duration;
+
 use script::Failure;
 use tokio::time::Instant;
 
@@ -14,6 +16,8 @@ use crate::transport::http::Outgoing;
 #[derive(Default)]
 pub struct Readiness {
     process: usize,
+    /// The part of the uptime in which the process was a standby, and could not go on with its start.
+    time_as_standby: Duration,
     listening_since: Option<Instant>,
     request: Option<Pending>,
     last_answer: Option<Result<u16, String>>,
@@ -22,6 +26,11 @@ pub struct Readiness {
 impl Readiness {
     pub fn of(process: usize) -> Self {
         Self { process, ..Self::default() }
+    }
+
+    /// The rest of the start of a standby whose leader has just ended.
+    pub fn of_standby(rig: &Rig, process: usize) -> Self {
+        Self { time_as_standby: rig.fleet.uptime(process), ..Self::of(process) }
     }
 
     /// Waits until the process is ready, and returns true. Returns false if its start waits for a lock.
@@ -155,14 +164,18 @@ impl Readiness {
         is_unknown && self.listening_since.is_some_and(|since| since.elapsed() > waits::NOT_FOUND)
     }
 
+    fn time_spent(&self, rig: &Rig) -> Duration {
+        rig.fleet.uptime(self.process).saturating_sub(self.time_as_standby)
+    }
+
     fn is_late(&self, rig: &Rig) -> bool {
-        rig.fleet.uptime(self.process) > rig.cast.launch(&rig.file, self.process).start_timeout
+        self.time_spent(rig) > rig.cast.launch(&rig.file, self.process).start_timeout
     }
 
     /// Whether the process should have more time to show which heartbeat row is its own. Row changes are reported only
     /// once the state is saved.
     fn owes_first_heartbeat(&self, rig: &Rig) -> bool {
-        let has_time = |interval| rig.fleet.uptime(self.process) < waits::for_next_round(interval);
+        let has_time = |interval| self.time_spent(rig) < waits::for_next_round(interval);
         rig.router.setup_answers.is_none()
             && !rig.router.heartbeats.stands_in_for(self.process)
             && rig.router.heartbeat_interval(self.process).is_some_and(has_time)

@@ -405,7 +405,7 @@ impl Rig {
             for id in self.router.ids_where(is_election) {
                 self.router.assign(id, Owner::Unscheduled);
             }
-            Readiness::of(standby).wait(self).await?;
+            Readiness::of_standby(self, standby).wait(self).await?;
             // The next run must have the first leader again.
             self.restarts.request();
         }
