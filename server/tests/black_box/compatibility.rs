@@ -25,11 +25,12 @@ const SECOND: Release = Release("43903271");
 const THIRD: Release = Release("7b2d08df");
 const FOURTH: Release = Release("b706aa87");
 const FIFTH: Release = Release("b9bbb5d8");
-const RELEASES: [Release; 5] = [FIRST, SECOND, THIRD, FOURTH, FIFTH];
+const SIXTH: Release = Release("ca81a025");
+const RELEASES: [Release; 6] = [FIRST, SECOND, THIRD, FOURTH, FIFTH, SIXTH];
 /// The releases that have SQL scripts and the dashboard.
-const SINCE_SECOND: [Release; 4] = [SECOND, THIRD, FOURTH, FIFTH];
+const SINCE_SECOND: [Release; 5] = [SECOND, THIRD, FOURTH, FIFTH, SIXTH];
 /// The releases that have exercise files.
-const SINCE_THIRD: [Release; 3] = [THIRD, FOURTH, FIFTH];
+const SINCE_THIRD: [Release; 4] = [THIRD, FOURTH, FIFTH, SIXTH];
 
 impl Release {
     fn path(self, file: &str) -> PathBuf {

@@ -67,9 +67,11 @@ async fn class_of_the_first_format_is_read() {
 
 #[tokio::test]
 async fn class_of_each_release_keeps_its_code() {
-    for text in
-        [include_str!("../released/b706aa87/class.json"), include_str!("../released/b9bbb5d8/class.json")]
-    {
+    for text in [
+        include_str!("../released/b706aa87/class.json"),
+        include_str!("../released/b9bbb5d8/class.json"),
+        include_str!("../released/ca81a025/class.json"),
+    ] {
         let data = Folder::new();
         data.file(FILE, text);
         let stored: Value = serde_json::from_str(text).unwrap();
