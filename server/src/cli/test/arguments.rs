@@ -35,6 +35,7 @@ pub(crate) struct TestArguments {
     pub max_time: Duration,
     /// How long work that may only be late gets before it counts as lost, in a file without settle_ms.
     #[arg(long, value_name = "SECONDS", env = "INTERLEAVE_GRACE", default_value = "60", value_parser = seconds)]
+    #[arg(allow_negative_numbers = true)]
     pub grace: Duration,
     /// Also make runs that are equivalent to one that was made.
     #[arg(long)]

@@ -193,6 +193,9 @@ pub(super) fn coverage(tested: &Tested) -> Vec<String> {
             });
             unfinished.coverage().into_iter().chain(advice).collect()
         }
+        (Verdict::Undecided, Some(unfinished)) => {
+            vec![format!("The test is incomplete, because {}.", unfinished.reason.trim_end_matches('.'))]
+        }
         _ => Vec::new(),
     }
 }
