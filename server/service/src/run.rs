@@ -6,6 +6,7 @@
 //! Each concern keeps its state in a type of its own, which works on the [`Scene`] and changes no other. A move that
 //! concerns several of them is a method of `Run`, in `steps`, `faults`, `outages` or `deadlocks`.
 
+mod after;
 mod backoff;
 mod burst;
 mod cdc;

@@ -158,8 +158,8 @@ class Calls(ScriptedCase):
             client = one(ADD, attempt(tries, in_redis("incr tries"), checked_call()))
             return scripted(client, invariant=CALLED_ONCE, service=service(REDIS_URL="{{redis_url}}")) | OUTAGE
 
-        self.assert_broken(file(3))
-        self.assertIn("12 failed tries", self.assert_holds(file(FOR_EVER))["caveats"][0])
+        self.assert_undecided(file(20), "fewer than 12 tries")
+        self.assert_broken(file(11))
 
     @full_tier
     def test_each_job_gets_a_whole_outage(self) -> None:

@@ -55,12 +55,23 @@ class Grace(ScriptedCase):
         report = self.assert_holds(scripted(sql=sql, invariant=invariant, worker=[worker(job)], faults=["outage"]))
         self.assertIn("new work waited", report["caveats"][0])
 
+    def test_after_is_sent_again_unless_it_has_written(self) -> None:
+        def file(*first: str) -> Table:
+            after = request(*first, need(f"select 1 from cache where ends < {CLOCK}"))
+            fill = one(f"insert into cache values ({CLOCK} + 5)")
+            sql = f"{COUNTER} create table cache (ends numeric)"
+            invariant = "select status < 300 from interleave.responses where session = 'after'"
+            return scripted(fill, sql=sql, invariant=invariant, after=[after], settle_ms=6000)
+
+        self.assert_undecided(file(), "as when a cache expires")
+        self.assert_broken(file(ADD))
+
     def test_control_c_prints_the_unconfirmed_finding(self) -> None:
         program = self.start(relayed(MARKS_FIRST, faults=["crash"]))
         assert program.stderr
         next(line for line in program.stderr if "Unconfirmed" in line)
         program.send_signal(signal.SIGINT)
-        self.assertRegex(self.finish(program).stdout, r"\Aundecided: unconfirmed: ")
+        self.assertRegex(self.finish(program).stdout, r"(?s)\Aundecided: unconfirmed: .*was interrupted")
 
 
 @full_tier

@@ -112,11 +112,7 @@ pub(super) fn caveats(timing: &Timing) -> Vec<String> {
     let pause = (!timing.pause_after_fault.is_zero()).then(|| {
         format!("After a fault, new work waited {} for your code to recover.", span(timing.pause_after_fault))
     });
-    let tries = timing
-        .outages
-        .outlasted_tries()
-        .map(|tries| format!("An outage ended after {tries} failed tries; to test giving up, allow fewer."));
-    hidden.chain(tries).chain(pause).collect()
+    hidden.chain(pause).collect()
 }
 
 fn time_notes(player: &Player<'_>, observations: &Observations) -> Vec<String> {

@@ -81,7 +81,6 @@ impl<'a> Report<'a> {
             is_confirmed: findings.confirmed().is_some() || finding.is_none(),
             waited_ms: findings
                 .confirmed()
-                .filter(|found| !is_judged_by_after(world, found))
                 .and_then(|found| found.violation.waited)
                 .map(|time| time.as_millis() as u64),
             caveats: if self.verdict == Verdict::Holds {
@@ -184,12 +183,6 @@ impl Stop {
             _ => Self::Limit("it was interrupted".into()),
         })
     }
-}
-
-/// Whether a finding rests on a response to `[[after]]`, which is not asked for again after the grace period.
-fn is_judged_by_after(world: &World, finding: &Finding) -> bool {
-    let mut broken = finding.judged.record.broken_of(&world.file);
-    !world.file.after.is_empty() && broken.all(|invariant| invariant.mentions("interleave.responses"))
 }
 
 fn bound(world: &World, preemptions: usize) -> Bound {

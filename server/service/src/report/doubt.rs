@@ -109,6 +109,9 @@ pub enum Reason {
     },
     BatchEntriesNeverFail,
     OutageWithoutInvariant,
+    OutageCutShort {
+        tries: u32,
+    },
     TooManyBatches,
 
     // Time
@@ -225,6 +228,12 @@ pub enum Reason {
     RepairedLate {
         after: Duration,
     },
+    AnsweredRightLater {
+        after: Duration,
+    },
+    RepeatUnanswered {
+        request: String,
+    },
     StillAtWork {
         step: String,
     },
@@ -336,7 +345,13 @@ impl Reason {
 
     /// Whether the processes were seen to go on with the work of a broken run.
     pub fn is_late_work(&self) -> bool {
-        matches!(self, Self::RepairedLate { .. } | Self::StillAtWork { .. } | Self::RowGivenUpLate { .. })
+        matches!(
+            self,
+            Self::RepairedLate { .. }
+                | Self::AnsweredRightLater { .. }
+                | Self::StillAtWork { .. }
+                | Self::RowGivenUpLate { .. }
+        )
     }
 
     /// Whether it may also be why a request or a process failed, which nothing later can repair.

@@ -9,6 +9,7 @@ use script::Failure;
 use serde_json::json;
 use tokio::time::Instant;
 
+use super::after::AfterRequest;
 use super::{Action, Choice, Scene};
 use crate::file::{Service, failure_at};
 use crate::limits::{ATTEMPTS_MAX, BODY_BYTES_MAX, waits};
@@ -26,8 +27,8 @@ const TRY_LATER: [u16; 4] = [409, 423, 429, 503];
 struct Session {
     /// The index of the request that is running, or that comes next.
     request: usize,
-    /// The address of the request that was sent last.
-    sent: Option<hyper::Uri>,
+    /// The request that was sent last.
+    sent: Option<Outgoing>,
     /// How often the request has been sent before.
     repeats: u32,
     /// The value of [`Clients::accepted`] when the request was sent.
@@ -155,7 +156,7 @@ impl Clients {
         let (outgoing, step) = self.next_request(scene, actor)?;
         scene.record.move_actor(actor, self.next_process(scene, actor));
         let own = &mut self.sessions[actor];
-        own.sent = Some(outgoing.uri().clone());
+        own.sent = Some(outgoing.clone());
         own.accepted_before = self.accepted;
         own.is_refused = false;
         scene.set_place(actor, None);
@@ -192,7 +193,16 @@ impl Clients {
                 let cause = format!("the response to {title} is larger than the limit of {limit} MiB");
                 return Err(failure_at(request.line, cause));
             }
-            (Ok(response), Session { sent: Some(uri), client, .. }) => {
+            (Ok(response), Session { sent: Some(sent), client, .. }) => {
+                if actor == scene.rig.cast.after() {
+                    scene.record.note_after_request(AfterRequest {
+                        id: (actor, index),
+                        outgoing: sent.clone(),
+                        process: scene.process_of(actor),
+                        row: scene.record.responses().len(),
+                    });
+                }
+                let uri = sent.uri();
                 status = Status { code: response.status, has_errors: response.is_refusal_in_body() };
                 scene.record.add_response(json!({
                     "session": name, "method": request.method.as_str(), "path": uri.path(), "query": uri.query(),

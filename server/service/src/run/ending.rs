@@ -95,9 +95,18 @@ async fn judge(scene: &mut Scene<'_>, leases: &Leases, clock: &Clock) -> Result<
 
 /// Reads the invariants, with the responses, calls and publishes so far.
 pub async fn invariants(rig: &mut Rig, record: &Record) -> Result<Judgement, Failure> {
+    invariants_with(rig, record, record.responses()).await
+}
+
+/// Reads the invariants, with these rows as `interleave.responses`.
+pub async fn invariants_with(
+    rig: &mut Rig,
+    record: &Record,
+    responses: &[Json],
+) -> Result<Judgement, Failure> {
     if !rig.file.invariants.is_empty() {
         let (calls, published) = (rig.calls.borrow().clone(), published(rig, record));
-        rig.database.set_lists(record.responses(), &calls, &published).await?;
+        rig.database.set_lists(responses, &calls, &published).await?;
     }
     rig.invariants().await
 }

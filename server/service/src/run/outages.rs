@@ -81,18 +81,12 @@ enum Reaction {
 pub struct KnownOutages {
     by_place: HashMap<u64, Reaction>,
     hidden_by: BTreeSet<&'static str>,
-    has_run_out_of_strikes: bool,
 }
 
 impl KnownOutages {
     /// The settings of the clients whose retries have outlasted an outage.
     pub fn hidden_by(&self) -> impl Iterator<Item = &'static str> {
         self.hidden_by.iter().copied()
-    }
-
-    /// The number of failed tries that has ended an outage, if one has ended that way.
-    pub fn outlasted_tries(&self) -> Option<u32> {
-        self.has_run_out_of_strikes.then_some(STRIKES_MAX)
     }
 }
 
@@ -263,7 +257,10 @@ impl Run<'_> {
         scene.set_place(actor, Some(process));
         self.deliveries.begin_turn(scene, actor, job.unwrap_or(scene.lane(actor).jobs));
         let strikes_left = self.downtime.as_ref().map_or(STRIKES_MAX, |earlier| earlier.strikes_left) - 1;
-        scene.timing.outages.has_run_out_of_strikes |= strikes_left == 0;
+        if strikes_left == 0 {
+            let reason = Reason::OutageCutShort { tries: STRIKES_MAX };
+            scene.record.add_doubts([reason.at(scene.line_of(actor))]);
+        }
         let work = scene.lane(actor).work();
         let downtime = Downtime { actor, work, process, server, error, strikes_left, has_recovered: false };
         let Some(outage) = self.strike(downtime, id).await? else { return Ok(()) };

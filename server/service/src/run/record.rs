@@ -7,6 +7,7 @@ use std::time::SystemTime;
 use script::{Failure, InvariantResult, InvariantValue, Table};
 use serde_json::Value as Json;
 
+use super::after::AfterRequest;
 use super::clock::{DeadlineKind, Passage, Postponed};
 use super::leases::Claim;
 use super::{Action, Choice, RequestId, Variation};
@@ -90,6 +91,7 @@ pub struct Record {
     /// The doubt about an invariant that was false at the horizon's checkpoint.
     wrong_before_deadline: Option<Doubt>,
     responses: Vec<Json>,
+    after_requests: Vec<AfterRequest>,
     /// The first 5xx that is not allowed, or request without a response.
     server_error: Option<String>,
 }
@@ -183,6 +185,12 @@ impl Record {
 
     pub(super) fn add_response(&mut self, row: Json) {
         self.responses.push(row);
+    }
+
+    /// Notes a request of `[[after]]`, in place of its earlier tries.
+    pub(super) fn note_after_request(&mut self, request: AfterRequest) {
+        self.after_requests.retain(|earlier| earlier.id != request.id);
+        self.after_requests.push(request);
     }
 
     /// Notes a commit of changed rows, or a call. A worker has no request.
@@ -519,6 +527,10 @@ impl Record {
     /// The rows of `interleave.responses`.
     pub fn responses(&self) -> &[Json] {
         &self.responses
+    }
+
+    pub(super) fn after_requests(&self) -> &[AfterRequest] {
+        &self.after_requests
     }
 
     pub fn into_ended(self) -> Option<Ended> {

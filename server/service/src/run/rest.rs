@@ -11,7 +11,7 @@ use tokio::time::Instant;
 
 use super::ending::invariants;
 use super::record::Record;
-use super::{Halt, Runner};
+use super::{Halt, Runner, after};
 use crate::limits::CACHED_MAX;
 use crate::limits::waits::{self, Moment};
 use crate::report::doubt::{Doubt, Reason};
@@ -165,12 +165,16 @@ async fn run_free(
                 exit: format!("{} ended ({status})", rig.cast.title(process)),
             }));
         } else if left.is_zero() {
-            return Ok(work.first.map(|step| Reason::StillAtWork { step }));
+            return match work.first {
+                Some(step) => Ok(Some(Reason::StillAtWork { step })),
+                None => after::repeat(rig, record, broken).await,
+            };
         }
     }
 }
 
-/// The work that passes in a grace period. Its result may not show, since no `[[after]]` and no serial order follows it.
+/// The work that passes in a grace period. Its result may not show, since no serial order and not every `[[after]]`
+/// follows it.
 #[derive(Default)]
 struct LateWork {
     /// The outline of the first step that took effect.

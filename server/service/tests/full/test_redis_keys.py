@@ -19,6 +19,15 @@ class Keys(Case):
     def test_cache_that_is_filled_after_its_invalidation_is_broken(self) -> None:
         self.assertEqual(self.assert_broken(self.cache("delete"))["summary"]["anomaly"], "stale cache")
 
+    def test_cache_that_expires_during_the_wait_is_only_late(self) -> None:
+        def never_invalidated(seconds: int) -> Table:
+            fill = call("/commands", commands=[["SET", "amount", 1, "EX", seconds]])
+            after = call("/commands", commands=[["EXISTS", "amount"]])
+            return with_redis(session(fill, copies=1), invariant=last_answer_is("0"), after=[after], settle_ms=4000)
+
+        self.assert_undecided(never_invalidated(3), "as when a cache expires")
+        self.assertEqual(self.assert_broken(never_invalidated(4))["waited_ms"], 4000)
+
     def test_cache_that_is_written_through_holds(self) -> None:
         self.assert_holds(self.cache("write through"))
 

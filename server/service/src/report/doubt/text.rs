@@ -40,6 +40,11 @@ impl fmt::Display for Reason {
                 "a run with an outage cannot be compared with a serial order; add an [[invariant]], for example on \
                  interleave.calls or interleave.published"
             ),
+            Self::OutageCutShort { tries } => write!(
+                out,
+                "an outage had to end after {tries} failed tries with other steps between them, so giving up may be \
+                 untested; allow fewer than {tries} tries for the test"
+            ),
             Self::TransactionLeftOpen => {
                 write!(out, "a transaction was left open after it had written; commit it or roll it back")
             }
@@ -296,6 +301,17 @@ impl fmt::Display for Reason {
                 "the data was right after {} more, so the work was only late. The search cannot wait for that in each \
                  run; shorten the timer, the pause or the limit on attempts for the test",
                 span((*after).max(Duration::from_secs(1)))
+            ),
+            Self::AnsweredRightLater { after } => write!(
+                out,
+                "[[after]] got another result {} later, as when a cache expires. If the first result is a bug, set \
+                 settle_ms below the cache's lifetime; otherwise switch the cache off for the test",
+                span(*after)
+            ),
+            Self::RepeatUnanswered { request } => write!(
+                out,
+                "{request} of [[after]] got no response when it was sent again, so the work may only be late. If it is \
+                 that slow, raise timeout_ms"
             ),
             Self::StillAtWork { step } => write!(
                 out,

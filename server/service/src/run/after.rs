@@ -1,0 +1,77 @@
+//! Sends the requests of `[[after]]` again at the end of a grace period, since a cache may have answered them before.
+//!
+//! A request that has changed something is not sent again, unless its method says that it only reads.
+
+use std::collections::BTreeSet;
+use std::time::Duration;
+
+use script::Failure;
+use tokio::time::Instant;
+
+use super::RequestId;
+use super::ending::invariants_with;
+use super::record::Record;
+use crate::limits::waits;
+use crate::report::doubt::Reason;
+use crate::step::commands::commands;
+use crate::transport::http::{Outgoing, Response, json_of};
+use crate::world::Rig;
+
+/// A request of `[[after]]` that has had its last response in a run.
+pub struct AfterRequest {
+    pub id: RequestId,
+    pub outgoing: Outgoing,
+    pub process: usize,
+    /// The index of its row in `interleave.responses`.
+    pub row: usize,
+}
+
+/// Repeats the requests while the processes run free. Returns why the violation of these invariants does not count.
+pub async fn repeat(rig: &mut Rig, record: &Record, broken: &[String]) -> Result<Option<Reason>, Failure> {
+    let file = rig.file.clone();
+    let only_reads = |request: &&AfterRequest| {
+        file.after[request.id.1].method.is_safe()
+            || record.answers().get(&request.id).is_none_or(|answer| answer.effects == 0)
+    };
+    let requests = Vec::from_iter(record.after_requests().iter().filter(only_reads));
+    if requests.is_empty() {
+        return Ok(None);
+    }
+    expire_keys(rig, record);
+    let (mut responses, mut has_new_status) = (record.responses().to_vec(), false);
+    for request in requests {
+        let Some(response) = send(rig, request).await? else {
+            return Ok(Some(Reason::RepeatUnanswered { request: file.after[request.id.1].title() }));
+        };
+        let row = &mut responses[request.row];
+        has_new_status |= row["status"] != response.status;
+        row["status"] = response.status.into();
+        row["body"] = json_of(&response.body);
+    }
+    let (results, _) = invariants_with(rig, record, &responses).await?;
+    let may_be_right = match file.invariants.is_empty() {
+        true => has_new_status,
+        false => broken.iter().all(|name| results.iter().any(|now| now.name == *name && now.holds())),
+    };
+    Ok(may_be_right.then_some(Reason::AnsweredRightLater { after: rig.grace.length }))
+}
+
+/// Deletes the run's keys that a Redis with a real clock would have dropped within the grace period.
+fn expire_keys(rig: &Rig, record: &Record) {
+    let Some(server) = rig.fleet.redis() else { return };
+    let used = BTreeSet::from_iter(commands(record.steps()).flat_map(|(_, command)| command.keys.clone()));
+    // A time to live is read just after it was set, so 60 s may show as 59.99 s.
+    let is_over = |left: Duration| left.as_secs_f64().ceil() < rig.grace.length.as_secs_f64();
+    let due = used.into_iter().filter(|key| server.time_to_live(key).is_some_and(is_over));
+    server.expire(&Vec::from_iter(due));
+}
+
+async fn send(rig: &mut Rig, request: &AfterRequest) -> Result<Option<Response>, Failure> {
+    let pending = rig.fleet.send(request.process, request.outgoing.clone());
+    let deadline = Instant::now() + rig.file.timeout;
+    while !rig.wait_in_grace(waits::GRACE_LOOK, |_| pending.has_come()).await? && Instant::now() < deadline {
+        rig.feed_consumers()?;
+    }
+    rig.await_all_idle().await?;
+    Ok(pending.get().and_then(Result::ok))
+}
