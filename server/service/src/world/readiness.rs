@@ -185,6 +185,7 @@ impl Readiness {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::world::driver::scripted::{Process, System};
     use crate::world::fixture::*;
 
     #[test]
@@ -196,6 +197,23 @@ mod tests {
             assert!(Readiness::of(WORKER_PROCESS).wait(rig).await.unwrap());
             assert!(rig.router.parked(WORKER_PROCESS, 0).is_some());
             assert_eq!(rig.router.phase(WORKER_PROCESS), Phase::Ready);
+        });
+    }
+
+    #[test]
+    fn time_as_a_standby_does_not_count_as_a_slow_start() {
+        let system = System::default().route("/", async |_: Process| 200);
+        let system = system.command("worker", async |process: Process| {
+            while !process.try_advisory_lock().await {
+                process.sleep(100).await;
+            }
+            process.every(50, async |process: Process| _ = process.sql("select id from job").await).await;
+        });
+        with_world(&format!("{WITH_WORKER}copies = 2"), system, async |world| {
+            let (rig, standby) = (&mut world.rig, WORKER_PROCESS + 1);
+            rig.wait_patiently(Duration::from_secs(100), |_| false).await.unwrap();
+            assert_eq!(rig.replace(WORKER_PROCESS).await.unwrap(), Some(standby));
+            assert!(rig.router.parked(standby, 0).is_some());
         });
     }
 }

@@ -79,13 +79,6 @@ fn a_standby_takes_over_from_its_leader() {
 }
 
 #[test]
-fn time_as_a_standby_does_not_count_as_a_slow_start() {
-    let mut case = leader(false);
-    case.tables += "start_seconds = 1\n";
-    case.assert(Broken);
-}
-
-#[test]
 fn more_copies_find_what_one_copy_does() {
     // The threads of one process share a variable.
     let threaded = |copies| {
