@@ -27,7 +27,8 @@ class Runs(ScriptedCase):
 
     @full_tier
     def test_run_that_outlasts_the_time_limit_is_ended(self) -> None:
-        file = scripted(two(pause_at([1], 3_000), ADD), timeout_ms=600_000)
+        # The first four requests belong to two serial runs, which count as setup.
+        file = scripted(two(pause_at([5], 3_000), ADD), timeout_ms=600_000)
         report = self.report(UNDECIDED, "undecided", file, "--max-time", "1")
         self.assertIn("raise --max-time", report["incomplete_reason"])
 
