@@ -55,7 +55,7 @@ class Grace(ScriptedCase):
         report = self.assert_holds(scripted(sql=sql, invariant=invariant, worker=[worker(job)], faults=["outage"]))
         self.assertIn("new work waited", report["caveats"][0])
 
-    def test_after_is_sent_again_unless_it_has_written(self) -> None:
+    def test_after_is_sent_again_when_the_wait_ends(self) -> None:
         def file(*first: str) -> Table:
             after = request(*first, need(f"select 1 from cache where ends < {CLOCK}"))
             fill = one(f"insert into cache values ({CLOCK} + 5)")
@@ -64,7 +64,8 @@ class Grace(ScriptedCase):
             return scripted(fill, sql=sql, invariant=invariant, after=[after], settle_ms=6000)
 
         self.assert_undecided(file(), "as when a cache expires")
-        self.assert_broken(file(ADD))
+        self.assert_undecided(file(ADD), "let it only read")
+        self.assert_broken(file(ADD, "delete from cache"))
 
     def test_control_c_prints_the_unconfirmed_finding(self) -> None:
         program = self.start(relayed(MARKS_FIRST, faults=["crash"]))

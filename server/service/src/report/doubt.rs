@@ -231,6 +231,7 @@ pub enum Reason {
     AnsweredRightLater {
         after: Duration,
     },
+    RepairedByRepeat,
     RepeatUnanswered {
         request: String,
     },
@@ -349,6 +350,7 @@ impl Reason {
             self,
             Self::RepairedLate { .. }
                 | Self::AnsweredRightLater { .. }
+                | Self::RepairedByRepeat
                 | Self::StillAtWork { .. }
                 | Self::RowGivenUpLate { .. }
         )

@@ -1,6 +1,6 @@
 //! Sends the requests of `[[after]]` again at the end of a grace period, since a cache may have answered them before.
 //!
-//! A request that has changed something is not sent again, unless its method says that it only reads.
+//! Those that only read go first and alone, because a second write could hide that their answers have become right.
 
 use std::collections::BTreeSet;
 use std::time::Duration;
@@ -33,11 +33,30 @@ pub async fn repeat(rig: &mut Rig, record: &Record, broken: &[String]) -> Result
         file.after[request.id.1].method.is_safe()
             || record.answers().get(&request.id).is_none_or(|answer| answer.effects == 0)
     };
-    let requests = Vec::from_iter(record.after_requests().iter().filter(only_reads));
+    let all = Vec::from_iter(record.after_requests());
+    let reads = Vec::from_iter(all.iter().copied().filter(only_reads));
+    let if_right = Reason::AnsweredRightLater { after: rig.grace.length };
+    match send_and_judge(rig, record, broken, &reads, if_right).await? {
+        None if reads.len() < all.len() => {
+            send_and_judge(rig, record, broken, &all, Reason::RepairedByRepeat).await
+        }
+        reason => Ok(reason),
+    }
+}
+
+/// Sends these requests, and returns `if_right` if the broken invariants may hold afterwards.
+async fn send_and_judge(
+    rig: &mut Rig,
+    record: &Record,
+    broken: &[String],
+    requests: &[&AfterRequest],
+    if_right: Reason,
+) -> Result<Option<Reason>, Failure> {
     if requests.is_empty() {
         return Ok(None);
     }
     expire_keys(rig, record);
+    let file = rig.file.clone();
     let (mut responses, mut has_new_status) = (record.responses().to_vec(), false);
     for request in requests {
         let Some(response) = send(rig, request).await? else {
@@ -53,7 +72,7 @@ pub async fn repeat(rig: &mut Rig, record: &Record, broken: &[String]) -> Result
         true => has_new_status,
         false => broken.iter().all(|name| results.iter().any(|now| now.name == *name && now.holds())),
     };
-    Ok(may_be_right.then_some(Reason::AnsweredRightLater { after: rig.grace.length }))
+    Ok(may_be_right.then_some(if_right))
 }
 
 /// Deletes the run's keys that a Redis with a real clock would have dropped within the grace period.

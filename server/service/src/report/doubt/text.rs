@@ -308,6 +308,11 @@ impl fmt::Display for Reason {
                  settle_ms below the cache's lifetime; otherwise switch the cache off for the test",
                 span(*after)
             ),
+            Self::RepairedByRepeat => write!(
+                out,
+                "the result changed when [[after]] was sent again, so the work may only be late. Since [[after]] writes, \
+                 it may also have changed the result itself; let it only read, or check the rows in an invariant"
+            ),
             Self::RepeatUnanswered { request } => write!(
                 out,
                 "{request} of [[after]] got no response when it was sent again, so the work may only be late. If it is \
