@@ -26,11 +26,12 @@ const THIRD: Release = Release("7b2d08df");
 const FOURTH: Release = Release("b706aa87");
 const FIFTH: Release = Release("b9bbb5d8");
 const SIXTH: Release = Release("ca81a025");
-const RELEASES: [Release; 6] = [FIRST, SECOND, THIRD, FOURTH, FIFTH, SIXTH];
+const SEVENTH: Release = Release("bfc03a96");
+const RELEASES: [Release; 7] = [FIRST, SECOND, THIRD, FOURTH, FIFTH, SIXTH, SEVENTH];
 /// The releases that have SQL scripts and the dashboard.
-const SINCE_SECOND: [Release; 5] = [SECOND, THIRD, FOURTH, FIFTH, SIXTH];
+const SINCE_SECOND: [Release; 6] = [SECOND, THIRD, FOURTH, FIFTH, SIXTH, SEVENTH];
 /// The releases that have exercise files.
-const SINCE_THIRD: [Release; 4] = [THIRD, FOURTH, FIFTH, SIXTH];
+const SINCE_THIRD: [Release; 5] = [THIRD, FOURTH, FIFTH, SIXTH, SEVENTH];
 
 impl Release {
     fn path(self, file: &str) -> PathBuf {

@@ -71,6 +71,7 @@ async fn class_of_each_release_keeps_its_code() {
         include_str!("../released/b706aa87/class.json"),
         include_str!("../released/b9bbb5d8/class.json"),
         include_str!("../released/ca81a025/class.json"),
+        include_str!("../released/bfc03a96/class.json"),
     ] {
         let data = Folder::new();
         data.file(FILE, text);
