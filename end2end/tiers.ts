@@ -49,6 +49,7 @@ const FAST: Record<string, string[]> = {
   'feed.hydrated': ['a dropped websocket'],
   'filter.hydrated': ['the list narrowed'],
   'first-use.hydrated': ['the dashboard waits'],
+  'fixture.hydrated': ['a refused call'],
   'flow.hydrated': ['sent twice is a fork'],
   'game.hydrated': ['missed, undone and won', 'heads its lane'],
   'impatient.hydrated': ['Break it, pressed before'],

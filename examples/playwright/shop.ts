@@ -1,8 +1,9 @@
 // The `shop` fixture: a running shop for one test, driven through Interleave's HTTP API.
 //
 // This file imports only types from Playwright, so that any project's `test` can be extended with it.
+import { writeFile } from 'node:fs/promises';
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { APIResponse, Fixtures, Page, PlaywrightTestArgs } from '@playwright/test';
+import type { APIResponse, Fixtures, Page, PlaywrightTestArgs, TestInfo } from '@playwright/test';
 import type { components } from './api.js';
 
 type Schemas = components['schemas'];
@@ -22,12 +23,18 @@ export type Anomaly = Schemas['SystemAnomalyKind'];
 export type Check = Schemas['SystemCheck'];
 export type Row = Schemas['SystemMarkedRows']['rows'][number];
 export type RowFilter = { order_id?: number; product?: string };
-export type Table = 'stock' | 'orders' | 'requests' | 'outbox' | 'inbox' | 'buffer' | 'order_view' | 'shipments' | 'compensations' | 'dead_letters' | 'leases';
+export type Table = (typeof TABLES)[number];
+type WrongRow = { table: Table; anomaly: Anomaly; row: Row };
 
+const TABLES = ['stock', 'orders', 'requests', 'outbox', 'inbox', 'buffer', 'order_view', 'shipments', 'compensations', 'dead_letters', 'leases'] as const;
 const SYSTEMS: string = '/api/v1/systems';
 const POLL_MS: number = 50;
 /** Shorter than Playwright's limit for a test, so that the error says what the test waited for. */
 const WAIT_MS_MAX: number = 25_000;
+/** A failed test waits this long for the audit. A shop with a cut link or with traffic never becomes idle. */
+const AUDIT_MS_MAX: number = 3_000;
+/** A failed test gets this many wrong rows of each table, and the steps of this many orders. */
+const ATTACHED_MAX: number = 20;
 
 export class Shop {
   private constructor(
@@ -44,7 +51,7 @@ export class Shop {
   /** The shop of a dashboard that is already open. */
   static async shownOn(page: Page): Promise<Shop> {
     const id = await page.getByTestId('dashboard').getAttribute('data-system');
-    if (!id) throw new Error(`${page.url()} shows no shop yet`);
+    if (!id) throw callersError(`${page.url()} shows no shop yet`);
     return new Shop(page, id);
   }
 
@@ -66,7 +73,7 @@ export class Shop {
     await this.page.locator('[data-testid="dashboard"][data-phase="live"]').waitFor();
     return waitFor(`the scene ${scene}`, async () => {
       const play = await this.get<ScenePlay>('/scene');
-      if (play.error) throw new Error(`The scene ${scene} failed: ${play.error}`);
+      if (play.error) throw callersError(`The scene ${scene} failed: ${play.error}`);
       return play.state === 'playing' ? undefined : play;
     });
   }
@@ -164,14 +171,44 @@ export class Shop {
     });
   }
 
+  /** Attaches the status, the wrong rows and their orders' steps to a test. Without a wrong order, it takes the newest ones. */
+  async attachEvidence(test: TestInfo): Promise<void> {
+    await waitFor('the audit', async () => (await this.status()).idle || undefined, AUDIT_MS_MAX).catch(() => {});
+    const status = await this.status();
+    const anomalies = Object.entries(status.anomalies).filter(([, count]) => count > 0);
+    await test.attach('shop-anomalies', { body: anomalies.map(([kind, count]) => `${kind}: ${count}`).join(', ') || 'none found' });
+    await attachJson(test, 'shop-status', status);
+    const wrong = await this.wrongRows();
+    await attachJson(test, 'shop-wrong-rows', wrong);
+    // The server keeps the steps of only some orders.
+    const stepsOf = (order_id: number): Promise<unknown> => this.get(`/traces/${order_id}`).catch((error: Error) => ({ order_id, error: error.message }));
+    await attachJson(test, 'shop-steps', await Promise.all((await this.ordersBehind(wrong)).map(stepsOf)));
+  }
+
   /** Stops the shop and drops its tables, unless that has happened already. */
   async stop(): Promise<void> {
     await this.page.request.delete(this.path);
   }
 
+  private async wrongRows(): Promise<WrongRow[]> {
+    const found: WrongRow[] = [];
+    for (const table of TABLES) {
+      const { rows, wrong } = await this.get<Schemas['SystemMarkedRows']>(`/tables/${table}?wrong=true&limit=${ATTACHED_MAX}`);
+      found.push(...wrong.map(({ index, kind }) => ({ table, anomaly: kind, row: rows[index]! })));
+    }
+    return found;
+  }
+
+  private async ordersBehind(wrong: WrongRow[]): Promise<number[]> {
+    const ids = wrong.map(({ table, row }) => (table === 'orders' ? row.id : row.order_id)).filter((id) => id !== undefined);
+    if (ids.length > 0) return [...new Set(ids.map(Number))].slice(0, ATTACHED_MAX);
+    const newest = await this.get<Schemas['SystemMarkedRows']>(`/tables/orders?limit=${ATTACHED_MAX}`);
+    return newest.rows.map((row) => Number(row.id));
+  }
+
   private async buyers(): Promise<[Buyer, Buyer]> {
     const [first, second] = (await this.get<Schemas['SystemHeld']>('/held')).buyers ?? [];
-    if (!first || !second) throw new Error('No buyers are held. Is an engine down?');
+    if (!first || !second) throw callersError('No buyers are held. Is an engine down?');
     return [first, second];
   }
 
@@ -187,7 +224,7 @@ export class Shop {
   private result(action: number, isReady: (result: Result) => boolean): Promise<Result> {
     return waitFor(`the result of trigger ${action}`, async () => {
       const result = await this.get<Result>(`/actions/${action}`);
-      if (result.error) throw new Error(`The trigger ${result.kind} failed: ${result.error}`);
+      if (result.error) throw callersError(`The trigger ${result.kind} failed: ${result.error}`);
       return isReady(result) ? result : undefined;
     });
   }
@@ -199,18 +236,36 @@ async function call<T>(page: Page, method: string, path: string, data?: object):
 
 async function request(page: Page, method: string, path: string, data?: object, headers?: Record<string, string>): Promise<APIResponse> {
   const response = await page.request.fetch(path, { method, data, headers });
-  if (!response.ok()) throw new Error(`${method} ${path} answered ${response.status()}: ${await response.text()}`);
-  return response;
+  if (response.ok()) return response;
+  const isProblem = response.headers()['content-type']?.startsWith('application/problem+json');
+  const sentence: string = isProblem ? (await response.json()).detail : await response.text();
+  throw callersError(`${sentence}\n${method} ${path} answered ${response.status()}`);
 }
 
-async function waitFor<T>(subject: string, look: () => Promise<T | undefined>): Promise<T> {
-  const deadline = Date.now() + WAIT_MS_MAX;
+/** An error whose stack has no line of this file, so that Playwright shows the line of the test. */
+function callersError(message: string): Error {
+  const error = new Error(message);
+  const lines = error.stack?.split('\n') ?? [];
+  const thisFile = /at callersError \((.+:)\d+:\d+\)/.exec(error.stack ?? '')?.[1];
+  if (thisFile) error.stack = lines.filter((line) => !line.includes(thisFile)).join('\n');
+  return error;
+}
+
+/** Writes a file, because the terminal's report shows an attachment's path, but no JSON. */
+async function attachJson(test: TestInfo, name: string, value: unknown): Promise<void> {
+  const path = test.outputPath(`${name}.json`);
+  await writeFile(path, JSON.stringify(value, null, 2));
+  test.attachments.push({ name, path, contentType: 'application/json' });
+}
+
+async function waitFor<T>(subject: string, look: () => Promise<T | undefined>, msMax: number = WAIT_MS_MAX): Promise<T> {
+  const deadline = Date.now() + msMax;
   while (Date.now() < deadline) {
     const found = await look();
     if (found !== undefined) return found;
     await sleep(POLL_MS);
   }
-  throw new Error(`Waited ${WAIT_MS_MAX} ms for ${subject}. Is a link cut, or an event or a buyer still held?`);
+  throw callersError(`Waited ${msMax} ms for ${subject}. Is a link cut, or an event or a buyer still held?`);
 }
 
 export type ShopFixtures = {
@@ -221,9 +276,13 @@ export type ShopFixtures = {
 
 export const shopFixtures: Fixtures<ShopFixtures, object, PlaywrightTestArgs> = {
   shopSettings: [{}, { option: true }],
-  shop: async ({ page, shopSettings }, use) => {
+  shop: async ({ page, shopSettings }, use, test) => {
     const shop = await Shop.start(page, shopSettings);
     await use(shop);
+    if (test.status === 'failed' || test.status === 'timedOut') {
+      // A shop that cannot be read must not add a second error to the test's own.
+      await shop.attachEvidence(test).catch((error: Error) => test.attach('shop-unreadable', { body: error.message }));
+    }
     await shop.stop();
   },
 };
