@@ -189,3 +189,19 @@ fn run_containers_use_no_has_selector() {
     }
     assert_none(violations);
 }
+
+/// The rule is for the sources, because the plain pages and the reports embed their style sheets without the builder.
+#[test]
+fn styles_have_the_forms_that_safari_needs() {
+    let mut violations = Vec::new();
+    for (path, text) in ["style", "server/src"].into_iter().flat_map(|folder| files(folder, ".css")) {
+        if text.matches(" user-select:").count() > text.matches("-webkit-user-select:").count() {
+            violations.push(format!("{path}: put -webkit-user-select before each user-select"));
+        }
+        let mut decorations = text.split("text-decoration: ").skip(1).filter_map(|rest| rest.split_once(';'));
+        if decorations.any(|(value, _)| value.contains(' ')) {
+            violations.push(format!("{path}: write text-decoration-line, -style and -color separately"));
+        }
+    }
+    assert_none(violations);
+}

@@ -6,6 +6,11 @@
     const isOurs = (error) => error instanceof WebAssembly.RuntimeError;
     addEventListener("error", (event) => isOurs(event.error) && fallen());
     addEventListener("unhandledrejection", (event) => isOurs(event.reason) && fallen());
+    // WebKit aborts the downloads of a page that is left, and Back returns that page from its cache.
+    addEventListener("pageshow", (event) => {
+        const isWorking = document.body.dataset.hydrated === "true" && !document.querySelector("#fallen:not([hidden])");
+        if (event.persisted && !isWorking) location.reload();
+    });
     // The program begins with what the server wrote into the fields: what was chosen before it came is chosen once more.
     const early = new Map();
     const note = ({ target }) => {
