@@ -5,11 +5,12 @@
 # Runs a copy outside the checkout, as a user would, and checks that its types match the OpenAPI document.
 run_playwright_example() (
     need_node_modules examples/playwright
+    use_chromium
     scratch=$(mktemp -d)
     trap 'rm -rf "$scratch"' EXIT
     cp -R examples/playwright "$scratch"
     cd "$scratch/playwright" || exit
-    export INTERLEAVE_BIN=$program INTERLEAVE_CHROMIUM=${INTERLEAVE_CHROMIUM:-/usr/bin/chromium}
+    export INTERLEAVE_BIN=$program
     recording_failures npx playwright test --workers 2 --timeout 180000 &&
         recording_failures npx playwright test --config types.config.ts
 )

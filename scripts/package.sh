@@ -99,6 +99,7 @@ test_install() {
     need_cargo
     step "packages" need_for_browser_tests
     step "node modules" need_node_modules end2end
+    step "chromium" need_chromium
     attempt "archive" package_and_test
     attempt "cargo install" test_cargo_install
 }
@@ -134,12 +135,16 @@ test_cargo_install() (
     test_installed_program "$scratch/bin/interleave"
 )
 
-# test_installed_program PROGRAM: runs the browser tests while the target folder is moved out of reach.
+# test_installed_program PROGRAM: runs the browser tests. In CI, the target folder is out of reach meanwhile.
 test_installed_program() (
     program=$1
-    hidden=$(mktemp -d "$target.hidden.XXXXXX")
-    mv "$target" "$hidden/target"
-    trap 'rm -rf "$target"; mv "$hidden/target" "$target" && rmdir "$hidden"' EXIT
+    if [ "${CI:-}" = true ]; then
+        hidden=$(mktemp -d "$target.hidden.XXXXXX")
+        mv "$target" "$hidden/target"
+        trap 'rm -rf "$target"; mv "$hidden/target" "$target" && rmdir "$hidden"' EXIT
+    else
+        note "$target stays in place for your launcher and your server; with CI=true, this test hides it"
+    fi
     unset INTERLEAVE_SITE
     (cd "$(dirname "$program")" && "$program" doctor --listen 127.0.0.1:0 --data data --playlist sample)
     run_browser_tests "${INSTALL_TESTS[@]}"

@@ -43,7 +43,10 @@ install_packages() {
     say "installing ${missing[*]} for $why"
     update_package_lists
     as_root env DEBIAN_FRONTEND=noninteractive \
-        apt-get "${wait_for_others[@]}" install -y -qq --no-install-recommends "${missing[@]}" >/dev/null
+        apt-get "${wait_for_others[@]}" install -y -qq --no-remove --no-install-recommends "${missing[@]}" >/dev/null && return
+    note "apt did not install ${missing[*]}. ./dev never lets it remove a package; to decide yourself, run:"
+    note "sudo apt-get install --no-install-recommends ${missing[*]}"
+    return 1
 }
 
 # The lists of a fresh machine are empty, or name versions that the mirror has dropped since.

@@ -1,6 +1,7 @@
 """Tests how ./dev selects tests and servers, and reports its steps. `./dev test lint` runs these tests."""
 
 import subprocess
+import tempfile
 import unittest
 from pathlib import Path
 
@@ -68,6 +69,50 @@ class Steps(unittest.TestCase):
                 "[ssr] › tests/home.ssr.spec.ts:9:1 › has links (all of them)",
             ],
         )
+
+
+class Isolation(unittest.TestCase):
+    def test_ci_fails_if_a_test_uses_the_default_data_folder(self) -> None:
+        for name, code in {"interleave": 1, "another-program": 0}.items():
+            ran = dev(f'CI=true; unset XDG_DATA_HOME; test_all() {{ mkdir "$XDG_DATA_HOME/{name}"; }}; run_tests')
+            self.assertEqual(ran.returncode, code, ran.stderr)
+            self.assertRegex(ran.stdout, f"default data folder .* {'FAILED' if code else 'ok'}")
+
+    def test_the_settings_of_the_users_server_reach_no_test(self) -> None:
+        ran = dev('export INTERLEAVE_DATA=mine; test_all() { echo "data: ${INTERLEAVE_DATA:-none}"; }; run_tests')
+        self.assertIn("data: none", ran.stdout)
+
+
+class WithoutBrowserPackage(unittest.TestCase):
+    def run_tests(self, download: str) -> subprocess.CompletedProcess[str]:
+        """Runs the steps of `./dev test` where apt has no Chromium. `download` stands in for Playwright's installer."""
+        script = """
+            browser=$1/downloaded download=$2 INTERLEAVE_TEST_TIER=fast
+            for name in need_{cargo,openssl,postgres,node_modules} check_lock_file build_for_tests compile_tests run_rust_tests; do
+                eval "$name() { :; }"
+            done
+            have() { [ "$1" = "$browser" ] && [ -x "$1" ]; }
+            can_install() { true; }
+            install_packages() { false; }
+            node() { echo "$browser"; }
+            npx() { eval "$download"; }
+            run_browser_tests() { use_chromium; echo "tested in ${INTERLEAVE_CHROMIUM##*/}"; }
+            run_tests
+        """
+        with tempfile.TemporaryDirectory() as folder:
+            return dev(script, folder, download)
+
+    def test_playwrights_download_is_used(self) -> None:
+        ran = self.run_tests('echo "exit 0" >"$browser"; chmod +x "$browser"')
+        self.assertEqual(ran.returncode, 0, ran.stderr)
+        self.assertIn("tested in downloaded", ran.stdout)
+
+    def test_the_remedy_is_named_and_the_rust_tests_run(self) -> None:
+        for download in ("false", 'echo "exit 127" >"$browser"; chmod +x "$browser"'):
+            ran = self.run_tests(download)
+            self.assertEqual(ran.returncode, 1)
+            self.assertIn("INTERLEAVE_CHROMIUM", ran.stderr)
+            self.assertRegex(ran.stdout, "rust tests .* ok\nbrowser journeys .* NOT RUN")
 
 
 class IgnoredTests(unittest.TestCase):

@@ -48,6 +48,11 @@ class WasmTarget(unittest.TestCase):
         self.assertIn("rustc-web rust-web-src", ran.stderr)
         self.assertRegex(calls, "sudo .*apt-get .*install .*rustc-web")
 
+    def test_apt_may_not_remove_the_systems_rust(self) -> None:
+        ran, _ = get_wasm_target({"id": "echo 0", "apt-get": 'case "$*" in *--no-remove*) exit 100 ;; esac'})
+        self.assertEqual((ran.returncode, ran.stdout), (1, ""))
+        self.assertIn(ADD_TARGET, ran.stderr)
+
     def test_installed_packages_need_no_sudo(self) -> None:
         ran, calls = get_wasm_target({"dpkg-query": "echo installed"})
         self.assertEqual(ran.stdout, "debian\n")
