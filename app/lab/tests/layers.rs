@@ -33,6 +33,10 @@ const SERVER: [&str; 12] = [
 const APP: [&str; 11] =
     ["compat", "export", "pages", "parts", "state", "client", "stage", "sql", "words", "testids", "platform"];
 
+/// The layers of the dashboard's pages, top first.
+const DASHBOARD: [&str; 10] =
+    ["console", "scene", "sale", "dialogs", "banners", "session", "state", "scene_link", "setup", "testids"];
+
 /// The layers of `service`, top first.
 const SERVICE: [&str; 12] = [
     "explore",
@@ -81,6 +85,20 @@ fn service_imports_only_lower_layers() {
 #[test]
 fn lab_imports_only_lower_layers() {
     check_crate("app/lab/src", &LAB);
+}
+
+#[test]
+fn dashboard_imports_only_lower_layers() {
+    let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("../src/pages/dashboard");
+    let mut errors = Vec::new();
+    for file in rust_files(&folder) {
+        let source = fs::read_to_string(&file).expect("the source is readable");
+        // The folder is checked as if it were a crate.
+        let source = source.replace("crate::", "app::").replace("app::pages::dashboard::", "crate::");
+        let path = file.strip_prefix(&folder).expect("the file is below the folder");
+        errors.extend(violations(path, &source, &DASHBOARD, &["PAGE"]));
+    }
+    assert!(errors.is_empty(), "{}", errors.join("\n"));
 }
 
 fn check_crate(folder: &str, layers: &[&str]) {

@@ -1,10 +1,12 @@
 //! Runs a flash sale and shows who holds its tickets.
 
+pub(super) mod buy;
+
 use lab::shop::{Action, Protection, Protections, SALE_PAYMENT_CHECK_MS_DEFAULT, Sale, TICKETS};
 use leptos::prelude::*;
 
-use super::state::Shop;
-use super::{buy, session, testids};
+use super::state::{Layout, LiveStatus, Measurements, Shop, ShopConnection};
+use super::{banners, session, testids};
 use crate::parts::widgets::Button;
 use crate::platform::browser;
 use crate::platform::reactive::{Each, effect, flag, piece, piece_when, text};
@@ -16,13 +18,13 @@ const TICKETS_DEFAULT: u64 = 5;
 const COUNTDOWN_S: u64 = 5;
 
 /// Whole seconds until the sale opens; 0 once it is open, or without a sale.
-pub fn countdown(shop: Shop) -> u64 {
-    let opens_at_ms = shop.sale.with(|sale| sale.as_ref().map(|sale| sale.opens_at_ms));
-    opens_at_ms.map_or(0, |at_ms| at_ms.saturating_sub(shop.clock_ms.get()).div_ceil(1_000))
+pub fn countdown(status: LiveStatus) -> u64 {
+    let opens_at_ms = status.sale.with(|sale| sale.as_ref().map(|sale| sale.opens_at_ms));
+    opens_at_ms.map_or(0, |at_ms| at_ms.saturating_sub(status.clock_ms.get()).div_ceil(1_000))
 }
 
-fn is_oversold(shop: Shop) -> bool {
-    shop.sale.with(|sale| sale.as_ref().is_some_and(|sale| sale.sold > sale.tickets))
+fn is_oversold(status: LiveStatus) -> bool {
+    status.sale.with(|sale| sale.as_ref().is_some_and(|sale| sale.sold > sale.tickets))
 }
 
 /// Proposes fewer tickets than there are guests, since a sale cannot oversell otherwise.
@@ -42,21 +44,21 @@ const fn sale_of(tickets: u64) -> Action {
 }
 
 /// Reads what the classroom's script tells the page, anew with each sample (tracked).
-pub fn class_fact(shop: Shop, attribute: &'static str) -> Memo<Option<String>> {
+pub fn class_fact(status: LiveStatus, attribute: &'static str) -> Memo<Option<String>> {
     Memo::new(move |_| {
-        shop.clock_ms.track();
+        status.clock_ms.track();
         session::page_attribute(attribute)
     })
 }
 
 /// The QR code with which a phone joins and opens Buy, on the teacher's screen and on those that follow it.
-fn invitation(shop: Shop) -> AnyView {
-    let (address, code) = (class_fact(shop, "data-join-address"), class_fact(shop, "data-join-code"));
+fn invitation(connection: ShopConnection, status: LiveStatus) -> AnyView {
+    let (address, code) = (class_fact(status, "data-join-address"), class_fact(status, "data-join-code"));
     let caption = move || match address.get().zip(code.get()) {
         Some((address, code)) => words::scan_or_open(&address, &code),
         None => words::SCAN.to_owned(),
     };
-    let is_shown = move || code.with(Option::is_some) || shop.is_follower && session::is_shared();
+    let is_shown = move || code.with(Option::is_some) || connection.is_follower && session::is_shared();
     let figure = move || {
         view! {
             <figure class="dash-qr" data-testid="sale-qr">
@@ -69,32 +71,33 @@ fn invitation(shop: Shop) -> AnyView {
 }
 
 /// Opens the panel, and scrolls it into view.
-pub fn open(shop: Shop) {
-    shop.wants_sale.set(true);
+pub fn open(layout: Layout) {
+    layout.wants_sale.set(true);
     browser::scroll_soon(testids::SALE, false);
 }
 
 /// Renders the flash sale, with controls for its owner and a Buy button for guests.
 pub fn panel(shop: Shop) -> AnyView {
     let payment_check_ms = move || {
-        shop.sale
+        shop.status
+            .sale
             .with(|sale| sale.as_ref().map_or(SALE_PAYMENT_CHECK_MS_DEFAULT, |sale| sale.payment_check_ms))
     };
     let close = move || {
-        shop.wants_sale.set(false);
-        if shop.sale.with_untracked(Option::is_some) {
-            shop.act(Action::EndSale {});
+        shop.layout.wants_sale.set(false);
+        if shop.status.sale.with_untracked(Option::is_some) {
+            shop.commands.act(Action::EndSale {});
         }
     };
-    let can_close = flag(move || shop.can_control() || shop.sale.with(Option::is_none));
+    let can_close = flag(move || shop.connection.can_control() || shop.status.sale.with(Option::is_none));
     // On the projector, the teacher decides when the room learns why.
     let is_revealed = RwSignal::new(false);
-    let is_explained = Signal::derive(move || is_revealed.get() || !shop.is_presenting.get());
+    let is_explained = Signal::derive(move || is_revealed.get() || !shop.layout.is_presenting.get());
     let conditions = move || {
         if !is_explained.get() {
             return String::new();
         }
-        words::settings(shop.protections().stock, payment_check_ms())
+        words::settings(shop.status.protections().stock, payment_check_ms())
     };
     let explain = move || {
         Button::new("sale-explain", words::EXPLAIN)
@@ -109,34 +112,34 @@ pub fn panel(shop: Shop) -> AnyView {
                 {piece_when(move || !is_explained.get(), explain)}
                 {Button::new(testids::SALE_CLOSE, CLOSE).class("button quiet-button").enabled(can_close).on_press(close)}
             </div>
-            <div class="dash-sale-stage">{board(shop, is_explained)}{invitation(shop)}</div>
-            {piece_when(move || shop.can_control(), move || controls(shop, is_explained))}
-            {piece_when(move || shop.is_running() && !shop.can_control(), move || buy::form(shop))}
+            <div class="dash-sale-stage">{board(shop.status, shop.measurements, is_explained)}{invitation(shop.connection, shop.status)}</div>
+            {piece_when(move || shop.connection.can_control(), move || controls(shop, is_explained))}
+            {piece_when(move || shop.connection.is_running() && !shop.connection.can_control(), move || buy::form(shop.connection, shop.status))}
         </section>
     }
     .into_any()
 }
 
 /// The countdown or the result, and the holders. `is_explained` adds the cause of an oversell.
-pub fn board(shop: Shop, is_explained: Signal<bool>) -> AnyView {
-    let seconds = Memo::new(move |_| countdown(shop));
-    let headline = move || match (seconds.get(), shop.sale.get()) {
+pub fn board(status: LiveStatus, measurements: Measurements, is_explained: Signal<bool>) -> AnyView {
+    let seconds = Memo::new(move |_| countdown(status));
+    let headline = move || match (seconds.get(), status.sale.get()) {
         (_, None) => words::NO_SALE.to_owned(),
-        (0, Some(sale)) => words::headline(sale.sold, sale.tickets, shop.tickets_left.get()),
+        (0, Some(sale)) => words::headline(sale.sold, sale.tickets, status.tickets_left.get()),
         (seconds, Some(sale)) => words::opens_in(sale.tickets, seconds),
     };
     let stock = move || {
-        let (sale, left) = shop.sale.get().zip(shop.tickets_left.get())?;
+        let (sale, left) = status.sale.get().zip(status.tickets_left.get())?;
         // A restock also leaves more than expected, so the audit must agree.
-        let has_lost = shop.sample.with(|sample| sample.anomalies.lost_updates > 0);
+        let has_lost = measurements.sample.with(|sample| sample.anomalies.lost_updates > 0);
         (is_explained.get() && has_lost && sale.sold + left > sale.tickets).then(|| words::wrong_stock(left))
     };
     view! {
-        <div class="dash-board" class:is-oversold=flag(move || is_oversold(shop))>
+        <div class="dash-board" class:is-oversold=flag(move || is_oversold(status))>
             <p class="dash-headline" role="status" data-testid=testids::SALE_HEADLINE>{text(headline)}</p>
             <p class="dash-stock" data-testid="sale-stock">{text(move || stock().unwrap_or_default())}</p>
             <ol class="dash-holders" tabindex="0" aria-label=words::HOLDERS data-testid=testids::SALE_HOLDERS>
-                {piece(move || shop.sale.get().map(seats).unwrap_or_default())}
+                {piece(move || status.sale.get().map(seats).unwrap_or_default())}
             </ol>
         </div>
     }
@@ -160,7 +163,7 @@ fn seats(Sale { tickets, holders, .. }: Sale) -> Vec<AnyView> {
 
 fn controls(shop: Shop, is_explained: Signal<bool>) -> AnyView {
     let tickets = RwSignal::new(TICKETS_DEFAULT.to_string());
-    let (guests, is_edited) = (class_fact(shop, "data-guests"), StoredValue::new(false));
+    let (guests, is_edited) = (class_fact(shop.status, "data-guests"), StoredValue::new(false));
     effect(move || {
         let proposed = tickets_for(guests.get().and_then(|guests| guests.parse().ok()));
         if !is_edited.get_value() {
@@ -174,20 +177,21 @@ fn controls(shop: Shop, is_explained: Signal<bool>) -> AnyView {
     let start = move || {
         let Some(tickets) = tickets.get_untracked().parse().ok().filter(|count| TICKETS.contains(count))
         else {
-            return shop.problem.set(Some(words::bad_tickets(&TICKETS)));
+            return shop.connection.problem.set(Some(words::bad_tickets(&TICKETS)));
         };
-        shop.wants_sale.set(true);
-        shop.act(sale_of(tickets));
+        shop.layout.wants_sale.set(true);
+        shop.commands.act(sale_of(tickets));
     };
-    let label = text(move || if shop.sale.with(Option::is_some) { words::AGAIN } else { words::START });
-    let is_protected = move || shop.is_safe(Protection::Stock);
+    let label =
+        text(move || if shop.status.sale.with(Option::is_some) { words::AGAIN } else { words::START });
+    let is_protected = move || shop.status.is_safe(Protection::Stock);
     let other_label = text(move || match (is_protected(), is_explained.get()) {
         (true, _) => words::START_UNPROTECTED,
         (false, true) => words::START_PROTECTED,
         (false, false) => words::START_FIXED,
     });
     let switch_and_start = move || {
-        shop.switch(
+        shop.commands.switch(
             Protection::Stock,
             if untrack(is_protected) { Protections::OFF } else { Protections::ON },
         );
@@ -208,7 +212,7 @@ fn controls(shop: Shop, is_explained: Signal<bool>) -> AnyView {
             />
             {Button::changing(testids::SALE_START, label).primary().on_press(start)}
             {Button::changing(testids::SALE_PROTECT, other_label).on_press(switch_and_start)}
-            <a href=text(move || buy::address(shop)) target="_blank">{words::OPEN_BUY_PAGE}</a>
+            <a href=text(move || banners::buy_address(shop.connection)) target="_blank">{words::OPEN_BUY_PAGE}</a>
         </div>
     }
     .into_any()

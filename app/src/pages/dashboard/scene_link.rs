@@ -4,21 +4,12 @@ use lab::shop::scenes::{SceneSpec, SideSpec};
 use lab::shop::{ActionResult, Traffic};
 use leptos::prelude::*;
 
-use super::offer::send_or_offer;
-use super::setup::Setup;
-use super::state::{Phase, Shop};
-use super::{PAGE, triggers};
+use super::PAGE;
+use super::setup::{SCENE_KEY, Setup, TRIGGER_KEY};
 use crate::pages::lessons;
-use crate::platform::reactive::effect;
-use crate::state::address::{self, Pairs};
+use crate::state::address::Pairs;
 use crate::state::draft::encode;
 use crate::words::dashboard::integrity;
-
-/// Names a trigger that is pressed once, when the page opens.
-pub(super) const TRIGGER_KEY: &str = "trigger";
-
-/// Names the scene to show in place of the full dashboard.
-pub(super) const SCENE_KEY: &str = "scene";
 
 /// The address of a scene, with further keys.
 pub fn scene_address(scene: &SceneSpec, mut pairs: Pairs) -> String {
@@ -32,19 +23,6 @@ pub fn address(side: &SideSpec) -> Option<String> {
     let mut pairs = Setup { protections: side.protections, traffic, ..Setup::default() }.pairs();
     pairs.push((TRIGGER_KEY.to_owned(), side.presses.first()?.trigger().name().to_owned()));
     Some([PAGE, &encode(&pairs)].concat())
-}
-
-/// Presses the trigger that the address names, once this browser's shop runs.
-pub(super) fn press_named_trigger(shop: Shop) {
-    let mut due = address::initial_value(TRIGGER_KEY).and_then(|name| triggers::named(&name));
-    effect(move || {
-        if shop.phase.get() == Phase::Live
-            && shop.can_control()
-            && let Some(trigger) = due.take()
-        {
-            untrack(|| send_or_offer(shop, trigger));
-        }
-    });
 }
 
 /// Renders the link to a lesson.

@@ -1,13 +1,14 @@
 //! Finds or starts the page's system, and follows its feed over lost connections.
 
+mod watching;
+
 use lab::shop::load::{PAGE_HIDDEN, PAGE_VISIBLE};
 use lab::shop::{Action, Frame, Status};
 use leptos::prelude::*;
 use leptos::task::spawn_local;
 
-use super::setup::{Request, Setup};
-use super::state::{Phase, Shop, change};
-use super::{storage, watching};
+use super::setup::{PageRequest, Setup};
+use super::state::{Phase, Shop, change, storage};
 use crate::client::systems::{self, TEACHER};
 use crate::client::transport::{Failure, Socket};
 use crate::platform::browser::sleep;
@@ -37,15 +38,15 @@ pub fn page_attribute(name: &str) -> Option<String> {
 }
 
 /// Connects the page to the system that its address and this browser call for.
-pub fn open(shop: Shop, request: Request, is_customer: bool) {
+pub fn open(shop: Shop, request: PageRequest, is_customer: bool) {
     let borrow = |key, is_used: bool| {
-        storage::borrow_from_tab(key, move || shop.started.get_value().filter(|_| is_used))
+        storage::borrow_from_tab(key, move || shop.connection.started.get_value().filter(|_| is_used))
     };
-    let of_scenes = borrow(storage::TAB_SCENE_SYSTEM, shop.is_for_scenes);
-    let of_dashboard = borrow(storage::TAB_SYSTEM, !shop.is_for_scenes);
-    shop.started.set_value(if shop.is_for_scenes { of_scenes } else { of_dashboard });
+    let of_scenes = borrow(storage::TAB_SCENE_SYSTEM, shop.connection.is_for_scenes);
+    let of_dashboard = borrow(storage::TAB_SYSTEM, !shop.connection.is_for_scenes);
+    shop.connection.started.set_value(if shop.connection.is_for_scenes { of_scenes } else { of_dashboard });
     if !is_customer {
-        watching::keep_matching_view(shop);
+        watching::keep_matching_view(shop.connection, shop.results, shop.layout);
     }
     spawn_local(async move {
         let outcome = match request.system.as_deref() {
@@ -55,31 +56,33 @@ pub fn open(shop: Shop, request: Request, is_customer: bool) {
             None => reuse_or_start(shop, &request).await,
         };
         if let Err(failure) = outcome {
-            shop.phase.set(Phase::Gone(failure.detail));
+            shop.connection.phase.set(Phase::Gone(failure.detail));
         }
     });
 }
 
 /// Starts a system that this browser owns. A running system that it replaces is stopped once the new one exists.
 pub fn start(shop: Shop, setup: Setup) {
-    if shop.phase.get_untracked() == Phase::Starting {
+    if shop.connection.phase.get_untracked() == Phase::Starting {
         return;
     }
-    let replaced = shop.id.get_untracked().filter(|_| untrack(|| shop.can_control()));
-    let before = shop.phase.get_untracked();
-    shop.phase.set(Phase::Starting);
-    shop.problem.set(None);
+    let replaced = shop.connection.id.get_untracked().filter(|_| untrack(|| shop.connection.can_control()));
+    let before = shop.connection.phase.get_untracked();
+    shop.connection.phase.set(Phase::Starting);
+    shop.connection.problem.set(None);
     spawn_local(async move {
         match create(shop, &setup, replaced).await {
             Ok(status) => {
-                shop.named_system.set(None);
+                shop.connection.named_system.set(None);
                 follow(shop, status, true).await;
             }
-            Err(failure) if matches!(before, Phase::Gone(_)) => shop.phase.set(Phase::Gone(failure.detail)),
+            Err(failure) if matches!(before, Phase::Gone(_)) => {
+                shop.connection.phase.set(Phase::Gone(failure.detail))
+            }
             Err(failure) => {
-                shop.phase.set(before);
-                shop.problem.set(Some(failure.detail));
-                shop.setup.notify();
+                shop.connection.phase.set(before);
+                shop.connection.problem.set(Some(failure.detail));
+                shop.status.setup.notify();
             }
         }
     });
@@ -87,8 +90,8 @@ pub fn start(shop: Shop, setup: Setup) {
 
 async fn create(shop: Shop, setup: &Setup, replaced: Option<String>) -> Result<Status, Failure> {
     let status = systems::create(&setup.settings()).await?;
-    shop.started.set_value(Some(status.id.clone()));
-    if !shop.is_for_scenes {
+    shop.connection.started.set_value(Some(status.id.clone()));
+    if !shop.connection.is_for_scenes {
         storage::set(storage::SYSTEM, &status.id);
     }
     if let Some(id) = replaced {
@@ -111,41 +114,42 @@ async fn find(id: &str) -> Result<Option<(Status, bool)>, Failure> {
 async fn watch(shop: Shop, id: &str) -> Result<(), Failure> {
     match find(id).await? {
         Some((status, is_owner)) => follow(shop, status, is_owner).await,
-        None => shop.phase.set(Phase::Gone(words::GONE.to_owned())),
+        None => shop.connection.phase.set(Phase::Gone(words::GONE.to_owned())),
     }
     Ok(())
 }
 
 /// Watches whichever system the teacher has used last, until the guest starts their own.
 async fn watch_teacher(shop: Shop) -> Result<(), Failure> {
-    let mut generation = shop.generation.get_value();
+    let mut generation = shop.connection.generation.get_value();
     for _ in 0..POLLS_MAX {
         let is_followed = |id: &str| {
-            shop.id.get_untracked().as_deref() == Some(id) && shop.phase.get_untracked() != Phase::Waiting
+            shop.connection.id.get_untracked().as_deref() == Some(id)
+                && shop.connection.phase.get_untracked() != Phase::Waiting
         };
         let other = match systems::find(TEACHER).await {
             Ok((status, _)) if !is_followed(&status.id) => find(&status.id).await.unwrap_or_default(),
             Err(failure) if !failure.is_missing() && !failure.is_temporary() => return Err(failure),
             _ => None,
         };
-        if shop.generation.get_value() != generation {
+        if shop.connection.generation.get_value() != generation {
             return Ok(());
         }
         if let Some((status, is_owner)) = other {
             generation += 1;
-            shop.has_teacher.set(!is_owner);
+            shop.connection.has_teacher.set(!is_owner);
             spawn_local(async move {
                 follow(shop, status, is_owner).await;
-                if shop.generation.get_value() == generation {
-                    shop.phase.set(Phase::Waiting);
+                if shop.connection.generation.get_value() == generation {
+                    shop.connection.phase.set(Phase::Waiting);
                 }
             });
-        } else if shop.id.with_untracked(Option::is_none) {
-            change(shop.phase, Phase::Waiting);
+        } else if shop.connection.id.with_untracked(Option::is_none) {
+            change(shop.connection.phase, Phase::Waiting);
         }
         sleep(POLL_INTERVAL_MS).await;
     }
-    shop.phase.set(Phase::Gone(words::NO_TEACHER.to_owned()));
+    shop.connection.phase.set(Phase::Gone(words::NO_TEACHER.to_owned()));
     Ok(())
 }
 
@@ -155,17 +159,17 @@ async fn find_own(id: Option<String>) -> Result<Option<Status>, Failure> {
 }
 
 /// Uses this tab's system. Another tab's is shared only if the address asks for nothing else, and never for scenes.
-async fn reuse_or_start(shop: Shop, request: &Request) -> Result<(), Failure> {
-    let own = find_own(shop.started.get_value()).await?;
+async fn reuse_or_start(shop: Shop, request: &PageRequest) -> Result<(), Failure> {
+    let own = find_own(shop.connection.started.get_value()).await?;
     let mut shared = None;
-    if !shop.is_for_scenes {
+    if !shop.connection.is_for_scenes {
         if own.is_none() {
             shared = find_own(storage::get(storage::SYSTEM)).await?;
         }
         if page_attribute("data-teachers-system").is_some()
             && let Some((teachers, is_owner)) = find(TEACHER).await?
         {
-            shop.has_teacher.set(!is_owner);
+            shop.connection.has_teacher.set(!is_owner);
             match is_owner {
                 _ if own.is_some() || shared.is_some() => {}
                 true => shared = (!systems::has_scene(&teachers.id).await).then_some(teachers),
@@ -174,16 +178,17 @@ async fn reuse_or_start(shop: Shop, request: &Request) -> Result<(), Failure> {
         }
     }
     let wanted = &request.setup;
-    let has_other_engine =
-        |status: &Status| (request.has_engine || shop.is_for_scenes) && status.engine != wanted.engine;
+    let has_other_engine = |status: &Status| {
+        (request.has_engine || shop.connection.is_for_scenes) && status.engine != wanted.engine
+    };
     let has_other_settings = |status: &Status| {
         request.has_settings && (status.protections, status.traffic) != (wanted.protections, wanted.traffic)
     };
     let status = match (own, shared) {
         (Some(status), _) if has_other_engine(&status) => create(shop, wanted, Some(status.id)).await?,
-        (Some(status), _) if has_other_settings(&status) && !shop.is_for_scenes => {
+        (Some(status), _) if has_other_settings(&status) && !shop.connection.is_for_scenes => {
             apply_settings(&status, request).await.unwrap_or_else(|failure| {
-                shop.problem.set(Some(failure.detail));
+                shop.connection.problem.set(Some(failure.detail));
                 status
             })
         }
@@ -196,7 +201,7 @@ async fn reuse_or_start(shop: Shop, request: &Request) -> Result<(), Failure> {
 }
 
 /// Ends a sale that ran under another stock protection, since its result would be shown under the new one's name.
-async fn apply_settings(before: &Status, request: &Request) -> Result<Status, Failure> {
+async fn apply_settings(before: &Status, request: &PageRequest) -> Result<Status, Failure> {
     let status = systems::patch(&before.id, &request.setup.patch()).await?;
     if status.sale.is_some() && status.protections.stock != before.protections.stock {
         return systems::act(&status.id, &Action::EndSale {}).await;
@@ -207,18 +212,19 @@ async fn apply_settings(before: &Status, request: &Request) -> Result<Status, Fa
 /// Applies a system's feed until the system is gone or the page switches to another. Each connection begins with a
 /// snapshot, so a lost connection leaves no gap in the charts.
 async fn follow(shop: Shop, status: Status, is_owner: bool) {
-    shop.generation.update_value(|generation| *generation += 1);
-    let (generation, id) = (shop.generation.get_value(), status.id.clone());
-    let is_current = || shop.generation.get_value() == generation;
-    shop.id.set(Some(id.clone()));
-    shop.is_owner.set(is_owner);
-    change(shop.phase, Phase::Starting);
-    shop.play.set(None);
-    let feed = systems::path(&id, if shop.is_for_scenes { "/feed" } else { "/feed?traces=1" });
-    shop.clock_ms.set(0);
-    shop.apply_status(&status);
+    shop.connection.generation.update_value(|generation| *generation += 1);
+    let (generation, id) = (shop.connection.generation.get_value(), status.id.clone());
+    let is_current = || shop.connection.generation.get_value() == generation;
+    shop.connection.id.set(Some(id.clone()));
+    shop.connection.is_owner.set(is_owner);
+    change(shop.connection.phase, Phase::Starting);
+    shop.results.play.set(None);
+    let feed = systems::path(&id, if shop.connection.is_for_scenes { "/feed" } else { "/feed?traces=1" });
+    shop.status.clock_ms.set(0);
+    shop.status.apply(&status);
     // A system that the address names may be a program's, which counts on the rate that it has set.
-    let may_pause_traffic = status.traffic.automatic || shop.named_system.with_untracked(Option::is_none);
+    let may_pause_traffic =
+        status.traffic.automatic || shop.connection.named_system.with_untracked(Option::is_none);
     let mut attempts = 0;
     let reason = loop {
         if let Some(mut socket) = Socket::open(&feed) {
@@ -231,7 +237,7 @@ async fn follow(shop: Shop, status: Status, is_owner: bool) {
                 if text.starts_with(TRACE_START)
                     && let Ok(frame) = serde_json::from_str(&text)
                 {
-                    shop.scenes.receive(frame);
+                    shop.playlist.receive(frame);
                     continue;
                 }
                 let frame = serde_json::from_str(&text)
@@ -247,7 +253,7 @@ async fn follow(shop: Shop, status: Status, is_owner: bool) {
         if !is_current() {
             return;
         }
-        change(shop.phase, Phase::Reconnecting);
+        change(shop.connection.phase, Phase::Reconnecting);
         sleep((BACKOFF_MS << attempts.min(8)).min(BACKOFF_MS_MAX)).await;
         attempts += 1;
         match systems::find(&id).await {
@@ -258,5 +264,5 @@ async fn follow(shop: Shop, status: Status, is_owner: bool) {
             _ => {}
         }
     };
-    shop.phase.set(Phase::Gone(reason));
+    shop.connection.phase.set(Phase::Gone(reason));
 }

@@ -7,12 +7,15 @@ use lab::shop::{
     RELAY_LIMIT_PER_S, REPLICAS, Settings, Status, Traffic,
 };
 
-use super::scene_link::{SCENE_KEY, TRIGGER_KEY};
-use super::triggers;
+use crate::parts::shop_stage::triggers;
 use crate::state::address::Pairs;
 use crate::state::draft::PRESENT_KEY;
 use crate::words::dashboard as words;
 
+/// Names a trigger that is pressed once, when the page opens.
+pub const TRIGGER_KEY: &str = "trigger";
+/// Names the scene to show in place of the full dashboard.
+pub const SCENE_KEY: &str = "scene";
 /// Names the system to watch.
 pub const SYSTEM_KEY: &str = "system";
 /// Opens the flash sale's panel.
@@ -112,7 +115,7 @@ impl Setup {
 
 /// The settings and options that a URL asks for.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
-pub struct Request {
+pub struct PageRequest {
     /// The settings that the URL names, with defaults for the others.
     pub setup: Setup,
     /// Whether it names a protection or a traffic setting. If not, a system that is reused keeps its own.
@@ -127,7 +130,7 @@ pub struct Request {
     pub faults: Vec<String>,
 }
 
-impl Request {
+impl PageRequest {
     /// Parses a URL's query. Invalid values are ignored and reported.
     pub fn read(pairs: &[(String, String)]) -> Self {
         let mut request = Self::default();
@@ -190,18 +193,18 @@ mod tests {
         (traffic.relay_limit_per_s, traffic.replicas) = (Some(0), 2);
         let mut setup = Setup { protections: Protections::OFF, traffic, ..Setup::default() };
         setup.set_engine("store", "postgres".into());
-        let request = Request::read(&setup.pairs());
+        let request = PageRequest::read(&setup.pairs());
         assert_eq!((request.setup, request.has_settings, request.has_engine), (setup, true, true));
     }
 
     #[test]
     fn invalid_value_is_reported_and_ignored() {
         let pairs = [("stock", "hope"), ("orders_per_s", "2001"), ("replicas", "3"), ("system", "../runs")];
-        let request = Request::read(&pairs.map(|(key, value)| (key.to_owned(), value.to_owned())));
+        let request = PageRequest::read(&pairs.map(|(key, value)| (key.to_owned(), value.to_owned())));
         assert_eq!(request.faults.len(), pairs.len());
         for ((key, value), fault) in pairs.iter().zip(&request.faults) {
             assert!(fault.contains(key) && fault.contains(value), "{fault}");
         }
-        assert_eq!(Request { faults: Vec::new(), ..request }, Request::default());
+        assert_eq!(PageRequest { faults: Vec::new(), ..request }, PageRequest::default());
     }
 }

@@ -106,6 +106,15 @@ pub fn of(action: &Action) -> &'static TriggerView {
     &ALL[action.trigger() as usize]
 }
 
+pub fn all_buttons() -> impl Iterator<Item = &'static TriggerButton> {
+    ALL.iter().filter_map(|view| view.button.as_ref())
+}
+
+/// The action of the button whose trigger has this name.
+pub fn named(wanted: &str) -> Option<Action> {
+    all_buttons().map(|button| button.action).find(|action| action.trigger().name() == wanted).cloned()
+}
+
 /// The title of a result: its trigger, and the fault that was injected.
 pub fn title(result: &ActionResult) -> String {
     let view = of(&result.trigger);

@@ -1,0 +1,158 @@
+//! Lays out the console: a running shop with triggers, protections, results, charts and an audit.
+
+mod chart;
+mod flow;
+mod head;
+mod integrity;
+mod interrupted;
+mod manual;
+mod metrics;
+mod offer;
+mod race;
+mod result;
+mod switches;
+mod tips;
+mod tour;
+mod triggers;
+mod verdict;
+
+use std::rc::Rc;
+use std::sync::Arc;
+
+use lab::catalog::EngineCard;
+use lab::shop::Metric;
+use lab::wire::ViewState;
+use leptos::prelude::*;
+
+use self::result::ResultCard;
+use super::dialogs::costs::Costs;
+use super::dialogs::{rows, settings, steps, why};
+use super::setup::{SALE_KEY, SYSTEM_KEY};
+use super::state::Shop;
+use super::{PAGE, banners, sale, scene, testids};
+use crate::parts::keys;
+use crate::platform::reactive::{flag, piece, text};
+use crate::state::draft::{PRESENT_KEY, encode};
+use crate::state::{address, following};
+
+/// Renders the console. `has_settings` says whether the address names protections or traffic.
+pub fn page(shop: Shop, engines: Vec<EngineCard>, has_settings: bool) -> AnyView {
+    keep_address(shop);
+    sync_followers(shop);
+    listen_to_keys(shop);
+    interrupted::resume_and_remember(shop.connection, shop.results, shop.playlist);
+    tour::prepare(shop, has_settings);
+    triggers::press_named_trigger(shop.connection, shop.measurements, shop.commands);
+    let costs = Costs::new(shop.connection, shop.status, &engines);
+    let shows_sale =
+        Memo::new(move |_| shop.layout.wants_sale.get() || shop.status.sale.with(Option::is_some));
+    view! {
+        <div
+            class="dashboard"
+            class:presenting=flag(move || shop.layout.is_presenting.get())
+            class:shows-sale=flag(move || shop.layout.wants_sale.get())
+            data-testid=testids::DASHBOARD
+            data-phase=text(move || shop.connection.phase.with(|phase| phase.name()))
+            data-system=text(move || shop.connection.id.get().unwrap_or_default())
+            on:click=keys::blur_clicked_button
+        >
+            {head::head(shop, costs)}
+            {banners::all(shop)}
+            {tour::ending(shop.status, shop.tour)}
+            {scene::list::invitation(shop.status)}
+            {flow::diagram(shop)}
+            {tips::tips(shop)}
+            <div class="dash-bottom" class:has-sale=flag(move || shows_sale.get())>
+                <ResultCard shop />
+                {piece(move || {
+                    let shows_sale = shows_sale.get();
+                    untrack(|| if shows_sale { sale::panel(shop) } else { chart::panel(shop.measurements) })
+                })}
+                {metrics::tiles(shop.measurements)}
+                {integrity::panel(shop)}
+            </div>
+            {settings::footer(shop.connection)}
+            {settings::dialog(shop, engines)}
+            {why::dialog(shop)}
+            {rows::dialog(shop)}
+            {steps::dialog(shop.connection, shop.dialogs)}
+            {costs.dialog()}
+        </div>
+    }
+    .into_any()
+}
+
+/// Keeps the settings in the address. A follower's address must stay the one that it was sent to.
+fn keep_address(shop: Shop) {
+    if following::is_follower() {
+        return;
+    }
+    let pairs = move || {
+        let named = shop.connection.named_system.get().map(|id| (SYSTEM_KEY.to_owned(), id));
+        let flags =
+            [(SALE_KEY, shop.layout.wants_sale.get()), (PRESENT_KEY, shop.layout.is_presenting.get())];
+        let flags = flags.into_iter().filter(|(_, is_on)| *is_on).map(|(key, _)| (key.into(), "1".into()));
+        let mut setup = shop.status.setup.get();
+        // The tour's switches and traffic are not the user's.
+        if let Some(tour) = shop.tour.current.get_value().filter(|_| shop.tour.is_running.get()) {
+            (setup.protections, setup.traffic) = (tour.protections, tour.traffic);
+        }
+        named.into_iter().chain(setup.pairs()).chain(flags).collect()
+    };
+    address::keep_updated(Arc::new(pairs), Arc::new(Vec::new));
+}
+
+/// Followers get the system, the selected tile (as `picked`) and `shown`: 0 while the page is frozen, or else the
+/// sentence at which the scene is paused, from 1.
+fn sync_followers(shop: Shop) {
+    let player = shop.playlist.player;
+    following::publish_changes(move || {
+        let mut pairs = vec![(
+            SYSTEM_KEY.to_owned(),
+            shop.connection.id.get().filter(|_| shop.connection.is_owner.get())?,
+        )];
+        if shop.layout.wants_sale.get() {
+            pairs.push((SALE_KEY.to_owned(), "1".to_owned()));
+        }
+        let picked = Some(shop.measurements.metric.get() as u64 + 1);
+        // The end of a scene comes after its last sentence.
+        let sentence = || player.sentence.get() as u64 + 1 + u64::from(player.has_ended.get());
+        let shown =
+            if shop.measurements.is_frozen.get() { Some(0) } else { player.is_paused.get().then(sentence) };
+        Some(([PAGE, &encode(&pairs)].concat(), ViewState { picked, shown, ..ViewState::default() }))
+    });
+    following::follow_presenter(move |look| {
+        if let Some(metric) =
+            Metric::ALL.iter().copied().find(|metric| Some(*metric as u64 + 1) == look.picked)
+        {
+            shop.measurements.metric.set(metric);
+        }
+        shop.measurements.freeze(look.shown == Some(0));
+        match look.shown {
+            None => player.pause(false),
+            Some(0) => {}
+            Some(sentence) => player.go_to(usize::try_from(sentence - 1).unwrap_or(usize::MAX)),
+        }
+    });
+}
+
+fn listen_to_keys(shop: Shop) {
+    keys::listen(Rc::new(move |event| {
+        match event.key().as_str() {
+            "p" => shop.layout.is_presenting.update(|is_on| *is_on = !*is_on),
+            " " => shop.measurements.freeze(!shop.measurements.is_frozen.get_untracked()),
+            "Escape" if triggers::close_menu() || offer::close(shop.commands).is_some() => {}
+            "Escape" => shop.layout.is_presenting.set(false),
+            // A held key would fill the queue of commands.
+            _ if event.repeat() => return false,
+            scene::NEXT_STEP_KEY => verdict::take_step(shop.measurements, shop.results, shop.commands),
+            "ArrowLeft" => shop.playlist.player.back(),
+            "ArrowRight" => shop.playlist.player.next(),
+            key => {
+                return triggers::press_key(shop.status, shop.commands, key)
+                    || switches::press_key(shop.status, shop.commands, key);
+            }
+        }
+        true
+    }));
+}

@@ -1,0 +1,140 @@
+//! Lists the anomalies that the audit found, split at the last fix, and below them the other activity.
+
+use std::sync::Arc;
+
+use lab::shop::{AnomalyKind, Finding, Notice, NoticeKind};
+use leptos::prelude::*;
+
+use crate::pages::dashboard::dialogs::why;
+use crate::pages::dashboard::state::{Dialogs, Shop};
+use crate::pages::dashboard::testids;
+use crate::parts::icon::{Icon, Sign};
+use crate::platform::reactive::{Each, Piece, Row, flag, piece_when, press, rows, text};
+use crate::words::dashboard::integrity as words;
+
+/// Renders the audit's verdict, the anomalies, the other activity and the totals.
+pub fn panel(shop: Shop) -> AnyView {
+    let anomalies = Memo::new(move |_| shop.measurements.sample.with(|sample| sample.anomalies));
+    let total = |kind: &AnomalyKind| {
+        let kind = *kind;
+        let count = move || anomalies.get().of(kind);
+        view! {
+            <li data-testid=format!("anomalies-{}", kind.name()) data-count=text(move || count().to_string())>
+                {text(move || words::anomaly_count(kind, count()))}
+            </li>
+        }
+    };
+    let is_clean = move || shop.measurements.audit.with(|audit| audit.new.total() == 0);
+    let summary = move || {
+        let orders = shop.measurements.sample.with(|sample| sample.counters.orders);
+        shop.measurements
+            .audit
+            .with(|audit| words::since_fix(audit, orders, shop.status.protections(), shop.status.replicas()))
+    };
+    let is_pointed_at = RwSignal::new(false);
+    let findings = held(is_pointed_at, move || shop.measurements.audit.with(|audit| audit.findings.clone()));
+    let activity = held(is_pointed_at, move || {
+        shop.measurements.notices.with(|all| all.activity.iter().cloned().collect())
+    });
+    let key = move |seq, is_lit| Row {
+        generation: shop.connection.generation.get_value(),
+        seq,
+        is_lit,
+        is_picked: false,
+    };
+    view! {
+        <section
+            class="dash-integrity panel"
+            class:is-clean=flag(is_clean)
+            aria-labelledby="integrity-title"
+            data-testid=testids::INTEGRITY
+        >
+            <div class="dash-panel-head">
+                <h2 id="integrity-title">{words::TITLE}</h2>
+                <span class="dash-status" data-tone=text(move || if is_clean() { "good" } else { "bad" })>
+                    {text(move || shop.measurements.audit.with(words::status))}
+                </span>
+            </div>
+            <p class="dash-audit quiet" data-testid=testids::AUDIT>{text(summary)}</p>
+            <ul class="dash-totals">{AnomalyKind::ALL.iter().map(total).each()}</ul>
+            <div
+                class="dash-lists"
+                on:pointerenter=move |_| is_pointed_at.set(true)
+                on:pointerleave=move |_| is_pointed_at.set(false)
+            >
+                <ul class="dash-notices dash-problems" aria-label=words::PROBLEMS data-testid=testids::PROBLEMS>
+                    {list(findings, move |it: &Finding| key(it.id, it.is_new), move |it| problem(shop.dialogs, it))}
+                </ul>
+                {piece_when(move || activity.with(Vec::is_empty), || view! { <p class="quiet">{words::NO_ACTIVITY}</p> })}
+                <ul class="dash-notices dash-activity" tabindex="0" aria-label=words::ACTIVITY data-testid=testids::ACTIVITY>
+                    {list(activity, move |it: &Notice| key(it.id, false), notice)}
+                </ul>
+            </div>
+            <p class="visually-hidden" aria-live="polite">{text(move || shop.measurements.announcement.get())}</p>
+        </section>
+    }
+    .into_any()
+}
+
+/// A list that keeps its rows while the pointer is over it.
+fn held<T: Clone + PartialEq + Send + Sync + 'static>(
+    is_held: RwSignal<bool>,
+    read: impl Fn() -> Vec<T> + Send + Sync + 'static,
+) -> Memo<Vec<T>> {
+    Memo::new(move |shown: Option<&Vec<T>>| {
+        let is_held = is_held.get();
+        shown.filter(|_| is_held).cloned().unwrap_or_else(&read)
+    })
+}
+
+/// Rows are keyed, so that a "Why?" keeps the focus while newer ones arrive.
+fn list<T: Clone + Send + Sync + 'static>(
+    items: Memo<Vec<T>>,
+    key: impl Fn(&T) -> Row + Copy + Send + Sync + 'static,
+    line: impl Fn(T) -> AnyView + Send + Sync + 'static,
+) -> Piece {
+    let keys = move || items.with(|items| items.iter().map(key).collect());
+    let build = move |row: Row| {
+        let item = items.with_untracked(|items| items.iter().find(|item| key(item) == row).cloned());
+        item.map_or_else(|| ().into_any(), &line)
+    };
+    rows(Arc::new(keys), Arc::new(build))
+}
+
+fn problem(dialogs: Dialogs, Finding { id, kind, text, is_new, .. }: Finding) -> AnyView {
+    let sentence_id = format!("notice-{id}");
+    view! {
+        <li data-kind=NoticeKind::Anomaly.name() data-name=kind.name() class:is-earlier=!is_new>
+            <Sign icon=Icon::Cross />
+            <span id=sentence_id.clone()>{(!is_new).then_some(words::EARLIER)}{text}</span>
+            <button
+                type="button"
+                class="button"
+                data-testid=testids::WHY
+                aria-describedby=sentence_id.clone()
+                on:click=press(move || why::open(dialogs, id))
+            >
+                {words::WHY}
+            </button>
+        </li>
+    }
+    .into_any()
+}
+
+fn notice(Notice { at_ms, kind, name, text, .. }: Notice) -> AnyView {
+    let icon = match kind {
+        NoticeKind::Anomaly => Icon::Cross,
+        NoticeKind::Prevented => Icon::Tick,
+        NoticeKind::Trigger => Icon::Play,
+        NoticeKind::Switch => Icon::Again,
+        NoticeKind::Fault => Icon::Dash,
+    };
+    view! {
+        <li data-kind=kind.name() data-name=name>
+            <Sign icon />
+            <span>{text}</span>
+            <span class="dash-time">{words::clock(at_ms)}</span>
+        </li>
+    }
+    .into_any()
+}

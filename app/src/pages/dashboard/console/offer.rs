@@ -1,0 +1,94 @@
+//! Sends a trigger, or offers to make the setting that it needs.
+
+use lab::shop::{Action, PARTITIONS_MAX, Patch};
+use leptos::prelude::*;
+
+use super::triggers;
+use crate::pages::dashboard::dialogs::settings;
+use crate::pages::dashboard::state::offer::{Offer, Remedy};
+use crate::pages::dashboard::state::{Commands, Measurements};
+use crate::pages::dashboard::testids;
+use crate::parts::shop_stage;
+use crate::parts::widgets::{self, Button};
+use crate::platform::browser;
+use crate::platform::reactive::piece;
+use crate::words::dashboard::{DISMISS, triggers as words};
+
+fn remedy(
+    measurements: Measurements,
+    commands: Commands,
+    patches: &[Patch],
+    trigger: &Action,
+) -> Option<Remedy> {
+    let setup = commands.expected_setup();
+    let protections = patches.iter().fold(setup.protections, |all, patch| all.with(patch.protections));
+    if let Some(need) = trigger.needs(protections, &setup.engine) {
+        return Some(need.patch().map_or(Remedy::ChooseEngine, Remedy::Switch));
+    }
+    let partitions = measurements.sample.with_untracked(|sample| sample.gauges.partition_lag.len() as u64);
+    (*trigger == Action::AddPartition {} && partitions >= PARTITIONS_MAX).then_some(Remedy::Reset)
+}
+
+/// Queues a trigger if the settings allow it, and otherwise shows the offer.
+pub fn send_or_offer(measurements: Measurements, commands: Commands, trigger: Action) {
+    switch_and_send(measurements, commands, Vec::new(), trigger);
+}
+
+/// Queues settings and a trigger, or neither: if the trigger cannot run, the offer is shown first.
+pub fn switch_and_send(measurements: Measurements, commands: Commands, patches: Vec<Patch>, trigger: Action) {
+    if !untrack(|| commands.are_allowed()) {
+        return;
+    }
+    // The user's own switches count, and not the tour's.
+    commands.end_tour();
+    let Some(remedy) = remedy(measurements, commands, &patches, &trigger) else {
+        patches.into_iter().for_each(|patch| commands.change(patch));
+        return commands.act(trigger);
+    };
+    commands.offer.set(Some(Offer { patches, trigger, remedy }));
+    request_animation_frame(|| browser::move_keyboard_focus(testids::OFFER_ACCEPT));
+}
+
+/// Takes the offer off the stage, and returns it.
+pub fn close(commands: Commands) -> Option<Offer> {
+    let offer = commands.offer.get_untracked()?;
+    triggers::focus(&offer.trigger);
+    commands.offer.set(None);
+    Some(offer)
+}
+
+fn accept(measurements: Measurements, commands: Commands) {
+    let Some(Offer { mut patches, trigger, remedy }) = close(commands) else { return };
+    match remedy {
+        Remedy::Switch(patch) => {
+            patches.push(patch.into());
+            switch_and_send(measurements, commands, patches, trigger);
+        }
+        Remedy::ChooseEngine => widgets::open(settings::DIALOG),
+        Remedy::Reset => {
+            commands.act(Action::Reset {});
+            patches.into_iter().for_each(|patch| commands.change(patch));
+            commands.act(trigger);
+        }
+    }
+}
+
+/// Renders the offer, while there is one.
+pub fn banner(measurements: Measurements, commands: Commands) -> AnyView {
+    let banner = move |Offer { trigger, remedy, .. }| {
+        let (sentence, label) = match trigger.description().requirement.filter(|_| remedy != Remedy::Reset) {
+            Some(required) => {
+                (words::need(shop_stage::triggers::of(&trigger).label, required.summary), required.offer)
+            }
+            None => (words::no_more_partitions(), words::RESET_AND_ADD),
+        };
+        view! {
+            <div class="dash-banner dash-offer" role="alert" data-testid=testids::OFFER>
+                <p>{sentence}</p>
+                {Button::new(testids::OFFER_ACCEPT, label).with_id().primary().on_press(move || accept(measurements, commands))}
+                {Button::new(testids::OFFER_DISMISS, DISMISS).class("button quiet-button").on_press(move || drop(close(commands)))}
+            </div>
+        }
+    };
+    piece(move || commands.offer.get().map(banner)).into_any()
+}

@@ -1,0 +1,33 @@
+//! Starts a race by hand on the console, and shows it in place of the stage.
+
+use lab::shop::Stock;
+use leptos::prelude::*;
+
+use super::flow::reveal_stage;
+use crate::pages::dashboard::scene::race::{Host, RaceControl, stage};
+use crate::parts::widgets::Button;
+use crate::platform::browser;
+use crate::words::dashboard::race as words;
+
+/// Renders the dashboard's button that starts a race.
+pub fn button(control: RaceControl) -> AnyView {
+    let button =
+        Button::new("hold-writes", words::HOLD).with_id().enabled(control.shop.connection.control_flag());
+    let start = move || {
+        control.start();
+        reveal_stage();
+    };
+    view! { <span class="dash-action" title=words::HOLD_HELP>{button.on_press(start)}</span> }.into_any()
+}
+
+/// Renders the race on the full dashboard.
+pub fn on_dashboard(control: RaceControl) -> AnyView {
+    let has_mutex = move || control.read(|race| race.stock == Stock::Mutex);
+    let fix = Signal::derive(move || if has_mutex() { Stock::RowLock } else { Stock::Optimistic });
+    let leave = Callback::new(move |()| {
+        control.finish();
+        control.hide();
+        browser::move_keyboard_focus("hold-writes");
+    });
+    stage(control, Host { fix, leave, next: None, links: ().into_any() })
+}

@@ -1,0 +1,177 @@
+//! Shows the traffic slider and the buttons that inject faults.
+
+use lab::shop::Action;
+use leptos::prelude::*;
+use wasm_bindgen::JsCast;
+
+use super::offer::send_or_offer;
+use super::{flow, manual};
+use crate::pages::dashboard::setup::TRIGGER_KEY;
+use crate::pages::dashboard::state::{Commands, LiveStatus, Measurements, Phase, ShopConnection};
+use crate::pages::dashboard::testids;
+use crate::parts::shop_stage::triggers::{self, Group, TriggerButton, all_buttons};
+use crate::parts::widgets::Button;
+use crate::platform::browser;
+use crate::platform::reactive::{Each, effect, flag, text};
+use crate::state::address;
+use crate::words::dashboard::{triggers as words, with_key};
+
+/// The slider's positions, in orders a second.
+const RATES: [u64; 12] = [0, 1, 2, 5, 10, 20, 50, 100, 200, 500, 1_000, 2_000];
+const MENU: &str = "trigger-menu";
+
+/// Renders the row of triggers. Each group stands below the part of the stage that it strikes.
+pub fn row(
+    status: LiveStatus,
+    measurements: Measurements,
+    commands: Commands,
+    hold_writes: AnyView,
+) -> AnyView {
+    let in_group = |group| all_buttons().filter(move |button| button.group == group);
+    let buttons =
+        |group| in_group(group).map(|button| trigger(status, measurements, commands, button)).each();
+    let more = in_group(Group::Menu).map(|button| {
+        view! { <li>{trigger(status, measurements, commands, button)}<p>{text(move || (button.help)(&status.broker_name()))}</p></li> }
+    });
+    close_menu_on_outside_press();
+    view! {
+        <div class="dash-row dash-triggers" role="group" aria-label=words::BREAK>
+            <div class="dash-row-name"><b>{words::BREAK}</b></div>
+            {[Group::Service, Group::Outbox, Group::Broker].map(|group| view! { <div class="dash-group">{buttons(group)}</div> }).each()}
+            <div class="dash-group">
+                {buttons(Group::Consumers)}
+                {manual::button(commands)}
+                {hold_writes}
+                <details class="dash-menu" id=MENU>
+                    <summary class="button" id=testids::MORE data-testid=testids::MORE>{words::MORE}</summary>
+                    <ul>{more.each()}</ul>
+                </details>
+            </div>
+        </div>
+    }
+    .into_any()
+}
+
+/// Presses the trigger that has this key; false if none has.
+pub fn press_key(status: LiveStatus, commands: Commands, key: &str) -> bool {
+    let button = all_buttons().find(|button| button.key == Some(key));
+    button.map(|button| commands.act(untrack(|| in_force(status, button.action)))).is_some()
+}
+
+/// The action that a trigger's button sends now: while a link is cut, it restores it.
+fn in_force(status: LiveStatus, action: &Action) -> Action {
+    match *action {
+        Action::Cut { target } if status.down.with(|down| down.cut.contains(&target)) => {
+            Action::Restore { target }
+        }
+        _ => action.clone(),
+    }
+}
+
+fn testid(action: &Action) -> String {
+    format!("trigger-{}", action.trigger().name())
+}
+
+/// Moves the keyboard's focus to a trigger's button, or to the menu that has it.
+pub fn focus(action: &Action) {
+    let is_in_menu = triggers::of(action).button.as_ref().is_some_and(|button| button.group == Group::Menu);
+    let id = if is_in_menu { testids::MORE.to_owned() } else { testid(action) };
+    browser::move_keyboard_focus(&id);
+}
+
+/// Renders a trigger's button.
+fn trigger(
+    status: LiveStatus,
+    measurements: Measurements,
+    commands: Commands,
+    TriggerButton { action, key, help, .. }: &'static TriggerButton,
+) -> AnyView {
+    let title = text(move || {
+        let help = help(&status.broker_name());
+        key.map_or_else(|| help.to_owned(), |key| with_key(help, key))
+    });
+    let current = Memo::new(move |_| in_force(status, action));
+    let button =
+        Button::changing(&testid(action), text(move || current.with(|action| triggers::of(action).label)))
+            .with_id()
+            .enabled(commands.allowed_flag())
+            .on_press(move || {
+                send_or_offer(measurements, commands, current.get_untracked());
+                flow::reveal_stage();
+                close_menu();
+            });
+    let is_restore = flag(move || current.with(|action| matches!(action, Action::Restore { .. })));
+    view! { <span class="dash-action" class:is-restore=is_restore title=title>{button}</span> }.into_any()
+}
+
+/// Closes the menu, and says whether it was open.
+pub fn close_menu() -> bool {
+    let Some(menu) = browser::element::<web_sys::Element>(MENU).filter(|menu| menu.has_attribute("open"))
+    else {
+        return false;
+    };
+    if menu.matches(":focus-within").unwrap_or(false) {
+        browser::focus(testids::MORE);
+    }
+    menu.remove_attribute("open").is_ok()
+}
+
+fn close_menu_on_outside_press() {
+    effect(|| {
+        let handle = window_event_listener(leptos::ev::click, |event| {
+            let target = event.target().and_then(|target| target.dyn_into::<web_sys::Element>().ok());
+            if target.and_then(|target| target.closest(".dash-menu").ok()?).is_none() {
+                close_menu();
+            }
+        });
+        on_cleanup(move || handle.remove());
+    });
+}
+
+/// Renders the slider of the background orders.
+pub fn traffic(status: LiveStatus, commands: Commands) -> AnyView {
+    // While the slider is dragged it shows its own value; the server gets the one at which it is released.
+    let shown = RwSignal::new(status.setup.with_untracked(|setup| setup.traffic.orders_per_s));
+    effect(move || shown.set(status.setup.with(|setup| setup.traffic.orders_per_s)));
+    let position = move || RATES.partition_point(|rate| *rate < shown.get()).to_string();
+    let rate = |event: &web_sys::Event| RATES.get(event_target_value(event).parse::<usize>().ok()?).copied();
+    let is_dragged = move || shown.get() != status.setup.with(|setup| setup.traffic.orders_per_s);
+    let throttle = move || status.throttle.get().filter(|_| !is_dragged());
+    let label = move || throttle().map_or_else(|| words::rate(shown.get()), words::throttled_rate);
+    view! {
+        <div class="dash-traffic" title=words::TRAFFIC_HELP>
+            <label for=testids::TRAFFIC>{words::TRAFFIC}</label>
+            <input
+                type="range"
+                id=testids::TRAFFIC
+                data-testid=testids::TRAFFIC
+                min="0"
+                max=(RATES.len() - 1).to_string()
+                value=untrack(position)
+                prop:value=text(position)
+                aria-valuetext=text(label)
+                disabled=flag(move || !commands.are_allowed())
+                on:input=move |event| shown.set(rate(&event).unwrap_or_default())
+                on:change=move |event| commands.set_traffic(|traffic| traffic.orders_per_s = rate(&event))
+            />
+            <span data-testid="traffic-rate">
+                <span aria-hidden="true">{text(label)}</span>
+                <small>{text(move || throttle().map(words::throttle_cause).unwrap_or_default())}</small>
+            </span>
+        </div>
+    }
+    .into_any()
+}
+
+/// Presses the trigger that the address names, once this browser's shop runs.
+pub fn press_named_trigger(connection: ShopConnection, measurements: Measurements, commands: Commands) {
+    let mut due = address::initial_value(TRIGGER_KEY).and_then(|name| triggers::named(&name));
+    effect(move || {
+        if connection.phase.get() == Phase::Live
+            && connection.can_control()
+            && let Some(trigger) = due.take()
+        {
+            untrack(|| send_or_offer(measurements, commands, trigger));
+        }
+    });
+}

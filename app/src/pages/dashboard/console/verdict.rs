@@ -1,0 +1,90 @@
+//! Puts a trigger's verdict on the stage, with the one button that leads on from it.
+
+use lab::shop::{Action, Patch, Protections, ProtectionsPatch, Stock};
+use leptos::prelude::*;
+
+use super::offer::{send_or_offer, switch_and_send};
+use crate::pages::dashboard::state::pair::{FollowUp, Pair};
+use crate::pages::dashboard::state::{Commands, LiveStatus, Measurements, Playlist, Results, Shop};
+use crate::pages::dashboard::testids;
+use crate::parts::shop_stage::{Subject, Verdict, triggers};
+use crate::parts::widgets::Button;
+use crate::platform::reactive::{piece_when, text};
+use crate::words::dashboard::result::{self as words, Outcome};
+
+/// The verdict on the scene that the stage shows, once that has been played and judged (tracked).
+pub fn of_scene(results: Results, playlist: Playlist) -> Option<Verdict> {
+    let player = playlist.player;
+    let (action, subject) = player.shown.with(|shown| (shown.action, shown.subject));
+    if !player.has_ended.get() || subject == Subject::Manual && playlist.has_held.get() {
+        return None;
+    }
+    results.recent.with(|results| {
+        let result = results.iter().rfind(|result| match subject {
+            // Held events can return to the stage after another trigger.
+            Subject::Manual => result.trigger == Action::Hold {},
+            _ => Some(result.action) == action,
+        })?;
+        let (outcome, headline) = triggers::headline(result);
+        let is_judged =
+            outcome != Outcome::Waiting && (!result.orders.is_empty() || result.counters.refused > 0);
+        let sentence = format!("{}.", headline.trim_end_matches('.'));
+        (is_judged || result.error.is_some())
+            .then_some(Verdict { sentence, is_broken: outcome == Outcome::Broken })
+    })
+}
+
+/// Renders the button, once a trigger has a result.
+pub fn button(shop: Shop) -> AnyView {
+    let pair = Memo::new(move |_| shop.results.recent.with(|results| Pair::of(results)));
+    let button = move || {
+        let label = text(move || {
+            pair.with(|pair| pair.as_ref().map(|pair| label(shop.status, pair)).unwrap_or_default())
+        });
+        Button::changing(testids::RESULT_NEXT, label)
+            .primary()
+            .enabled(shop.connection.control_flag())
+            .on_press(move || take_step(shop.measurements, shop.results, shop.commands))
+    };
+    piece_when(move || pair.with(Option::is_some), button).into_any()
+}
+
+fn label(status: LiveStatus, pair: &Pair) -> String {
+    match pair.next_step() {
+        FollowUp::Send(trigger) => words::send(&trigger).to_owned(),
+        FollowUp::ShowCost(trigger) => words::show_cost(triggers::of(&trigger).label),
+        FollowUp::Choose(stock) => words::choose_and_repeat(stock),
+        FollowUp::AddReplica => words::SECOND_REPLICA.to_owned(),
+        FollowUp::Switch(protections, is_on) => {
+            let is_switched = protections.iter().all(|it| status.is_on(*it) == is_on);
+            words::switch_and_repeat(&protections, is_on, is_switched)
+        }
+    }
+}
+
+/// Takes the step that the button offers.
+pub fn take_step(measurements: Measurements, results: Results, commands: Commands) {
+    let Some(pair) = results.recent.with_untracked(|results| Pair::of(results)) else { return };
+    commands.end_tour();
+    let mut all = commands.expected_setup().protections;
+    let mut patch = Patch::default();
+    match pair.next_step() {
+        FollowUp::Send(trigger) | FollowUp::ShowCost(trigger) => {
+            return send_or_offer(measurements, commands, trigger);
+        }
+        FollowUp::Choose(stock) => all.stock = stock,
+        FollowUp::AddReplica => (all.stock, patch.traffic.replicas) = (Stock::Mutex, Some(2)),
+        FollowUp::Switch(protections, is_on) => {
+            let wanted = if is_on { Protections::ON } else { Protections::OFF };
+            for protection in protections {
+                // A switch that is on stays as it is: the stock has several protections.
+                if all.is_on(protection) != is_on {
+                    all = all
+                        .with(ProtectionsPatch::of(protection, wanted.value(protection)).unwrap_or_default());
+                }
+            }
+        }
+    }
+    patch.protections = all.into();
+    switch_and_send(measurements, commands, vec![patch], pair.latest.trigger);
+}

@@ -1,0 +1,144 @@
+//! Runs Compare locks on the page's system, and shows it in a dialog while it grows.
+
+use lab::catalog::EngineCard;
+use lab::shop::comparison::Comparison;
+use leptos::prelude::*;
+use leptos::task::spawn_local;
+
+use crate::client::systems;
+use crate::client::transport::Failure;
+use crate::pages::dashboard::state::{LiveStatus, ShopConnection, change};
+use crate::pages::dashboard::testids;
+use crate::parts::cost_bars::cost_bars;
+use crate::parts::widgets::{self, Button};
+use crate::platform::browser::sleep;
+use crate::platform::reactive::{flag, piece_when, text};
+use crate::words::dashboard::costs as words;
+
+const POLL_EVERY_MS: u32 = 250;
+/// The page gives up after this many polls: about five minutes.
+const POLLS_MAX: u32 = 1_200;
+/// While another comparison runs, the page asks for its turn this often, and this many times.
+const TRY_EVERY_MS: u32 = 2_000;
+const TRIES_MAX: u32 = 30;
+/// The status with which the server refuses a second comparison.
+const TOO_MANY_REQUESTS: u16 = 429;
+
+/// The page's latest comparison. Copies share it.
+#[derive(Clone, Copy)]
+pub struct Costs {
+    connection: ShopConnection,
+    status: LiveStatus,
+    comparison: RwSignal<Comparison>,
+    /// The system that the comparison was started on.
+    system: StoredValue<Option<String>>,
+    has_postgres: bool,
+    /// Whether the user has chosen PostgreSQL over the system's SQLite.
+    wants_postgres: RwSignal<bool>,
+}
+
+impl Costs {
+    pub fn new(connection: ShopConnection, status: LiveStatus, engines: &[EngineCard]) -> Self {
+        Self {
+            connection,
+            status,
+            comparison: RwSignal::default(),
+            system: StoredValue::default(),
+            has_postgres: engines.iter().any(|card| card.name == "postgres" && card.available),
+            wants_postgres: RwSignal::default(),
+        }
+    }
+
+    /// Renders the button that opens the dialog. It also measures, unless this system has a comparison to show.
+    pub fn button(self) -> AnyView {
+        Button::new(testids::COMPARE, words::TITLE).enabled(self.connection.control_flag()).on_press(
+            move || {
+                let has_failed = self.comparison.with_untracked(|it| it.error.is_some());
+                if has_failed || self.system.get_value() != self.connection.id.get_untracked() {
+                    self.wants_postgres.set(false);
+                    self.measure();
+                }
+                widgets::open(testids::COMPARE_DIALOG);
+            },
+        )
+    }
+
+    pub fn dialog(self) -> AnyView {
+        let Self { connection, status, comparison, .. } = self;
+        let can_repeat = move || flag(move || connection.can_control() && comparison.with(|it| it.finished));
+        let method =
+            move || status.versions.with(|names| comparison.with(|it| words::method(it, &names.locks)));
+        let offers_postgres =
+            move || self.has_postgres && status.is_on_sqlite() && !self.wants_postgres.get();
+        let on_postgres = move || {
+            Button::new("compare-on-postgres", words::ON_POSTGRES).primary().enabled(can_repeat()).on_press(
+                move || {
+                    self.wants_postgres.set(true);
+                    self.measure();
+                },
+            )
+        };
+        let body = view! {
+            {cost_bars(comparison.into())}
+            <div class="dash-method">
+                <p class="quiet">{text(method)}</p>
+                {piece_when(offers_postgres, on_postgres)}
+                {Button::new(testids::COMPARE_AGAIN, words::AGAIN).enabled(can_repeat()).on_press(move || self.measure())}
+            </div>
+        };
+        widgets::dialog(testids::COMPARE_DIALOG, text(|| words::QUESTION), body.into_any())
+    }
+
+    fn measure(self) {
+        let Some(id) = self.connection.id.get_untracked() else { return };
+        self.system.set_value(Some(id.clone()));
+        self.comparison.set(Comparison::default());
+        spawn_local(async move {
+            if let Err(failure) = self.follow(&id).await
+                && self.is_about(&id)
+            {
+                self.comparison.update(|it| (it.finished, it.error) = (true, Some(failure.detail)));
+            }
+        });
+    }
+
+    fn is_about(self, id: &str) -> bool {
+        self.system.with_value(|system| system.as_deref() == Some(id))
+    }
+
+    async fn start(self, id: &str) -> Result<Comparison, Failure> {
+        if self.wants_postgres.get_untracked() {
+            systems::compare_on_postgres(id).await
+        } else {
+            systems::compare(id).await
+        }
+    }
+
+    /// Starts a comparison once the server has no other.
+    async fn start_in_turn(self, id: &str) -> Result<Comparison, Failure> {
+        for _ in 1..TRIES_MAX {
+            match self.start(id).await {
+                Err(failure) if failure.status == TOO_MANY_REQUESTS => sleep(TRY_EVERY_MS).await,
+                started => return started,
+            }
+        }
+        self.start(id).await
+    }
+
+    /// Starts a comparison, and shows its rows until it ends or one of another system replaces it.
+    async fn follow(self, id: &str) -> Result<(), Failure> {
+        let number = self.start_in_turn(id).await?.id;
+        for _ in 0..POLLS_MAX {
+            sleep(POLL_EVERY_MS).await;
+            match systems::comparison(id, number).await {
+                _ if !self.is_about(id) => return Ok(()),
+                Err(failure) if failure.is_temporary() => {}
+                latest => change(self.comparison, latest?),
+            }
+            if self.comparison.with_untracked(|it| it.finished) {
+                return Ok(());
+            }
+        }
+        Err(Failure::new(words::TOO_SLOW.to_owned()))
+    }
+}

@@ -1,0 +1,182 @@
+//! Explains one anomaly in a dialog, and offers the fix.
+
+pub mod afterwards;
+mod evidence;
+
+use lab::names::{ORDERS, SHIPMENTS, STOCK, VIEW};
+use lab::shop::{AnomalyKind, COMPENSATIONS, Evidence, MarkedRows, Protection, RowFilter, WrongRow};
+use leptos::prelude::*;
+use leptos::task::spawn_local;
+
+use super::rows;
+use crate::client::systems;
+use crate::client::transport::Failure;
+use crate::pages::dashboard::state::{
+    Commands, Dialogs, LiveStatus, Measurements, Results, Shop, ShopConnection,
+};
+use crate::pages::dashboard::testids;
+use crate::pages::lessons::PAGE as LESSONS;
+use crate::parts::widgets::{self, Button};
+use crate::platform::browser;
+use crate::platform::reactive::{Each, effect, flag, piece, text};
+use crate::words::dashboard::afterwards::FIND_AND_REPAIR;
+use crate::words::dashboard::{LOADING, integrity as words};
+
+/// The most rows of one order in one table.
+const ROWS_MAX: usize = 8;
+/// The id of the section with the check and the repair.
+const REPAIR_ID: &str = "why-repair";
+
+/// Tables by name, with the rows of an anomaly.
+type Tables = Vec<(&'static str, MarkedRows)>;
+
+/// Opens the dialog for an anomaly.
+pub fn open(dialogs: Dialogs, anomaly: u64) {
+    dialogs.why.set(Some(anomaly));
+    widgets::open(testids::WHY_DIALOG);
+}
+
+/// Renders the dialog, which loads the evidence of the chosen anomaly.
+pub fn dialog(shop: Shop) -> AnyView {
+    let loaded = RwSignal::new(None::<Result<(Evidence, Tables), Failure>>);
+    effect(move || {
+        let (Some(anomaly), Some(id)) = (shop.dialogs.why.get(), shop.connection.id.get_untracked()) else {
+            return;
+        };
+        loaded.set(None);
+        spawn_local(async move {
+            let evidence = load(&id, anomaly).await;
+            if shop.dialogs.why.get_untracked() == Some(anomaly) {
+                loaded.set(Some(evidence));
+            }
+        });
+    });
+    let title = text(move || {
+        loaded.with(|loaded| match loaded {
+            Some(Ok((evidence, _))) => evidence.text.clone(),
+            _ => words::WHY.to_owned(),
+        })
+    });
+    let body = piece(move || match loaded.get() {
+        None => view! { <p class="quiet">{LOADING}</p> }.into_any(),
+        Some(Err(failure)) => view! { <p class="fault" role="alert">{failure.detail}</p> }.into_any(),
+        Some(Ok((evidence, tables))) => untrack(|| explanation(shop, evidence, &tables)),
+    });
+    widgets::dialog(testids::WHY_DIALOG, title, body.into_any())
+}
+
+/// Fetches the evidence and its rows. Rows that were pruned, or that cannot be read in an outage, are left out.
+async fn load(id: &str, anomaly: u64) -> Result<(Evidence, Tables), Failure> {
+    let evidence = systems::evidence(id, anomaly).await?;
+    let names: &[&'static str] = match evidence.kind {
+        AnomalyKind::LostUpdates | AnomalyKind::Oversold => &[STOCK],
+        AnomalyKind::DuplicateOrders => &[ORDERS],
+        AnomalyKind::LostEvents | AnomalyKind::StaleViews => &[ORDERS, VIEW],
+        AnomalyKind::DoubleShipments => &[SHIPMENTS],
+        AnomalyKind::StrandedUnits | AnomalyKind::DoubleCompensations => &[ORDERS, STOCK, COMPENSATIONS],
+        _ => &[],
+    };
+    let mut tables = Tables::new();
+    for name in names {
+        let mut all = MarkedRows::default();
+        // Both orders of a lost update have the same row of stock.
+        for order in evidence.orders.iter().take(if *name == STOCK { 1 } else { evidence.orders.len() }) {
+            let Ok(found) = systems::rows(id, name, &RowFilter::of_order(*order), ROWS_MAX).await else {
+                break;
+            };
+            let offset = all.page.rows.len();
+            all.wrong.extend(found.wrong.iter().map(|mark| WrongRow::new(offset + mark.index, mark.kind)));
+            all.page.rows.extend(found.page.rows);
+            all.page.columns = found.page.columns;
+        }
+        if !all.page.rows.is_empty() {
+            tables.push((*name, all));
+        }
+    }
+    Ok((evidence, tables))
+}
+
+fn explanation(
+    shop: Shop,
+    Evidence { kind, protections, entries, .. }: Evidence,
+    tables: &Tables,
+) -> AnyView {
+    let tables = tables.iter().map(|(name, found)| {
+        view! { <div class="dash-scroll dash-rows" tabindex="0" role="group" aria-label=*name>{rows::table(name, found)}</div> }
+    });
+    let shortcut = Button::new("why-to-repair", FIND_AND_REPAIR)
+        .class("link-button")
+        .on_press(|| browser::focus(REPAIR_ID));
+    let fixes = protections.into_iter().map(|protection| fix(shop.status, shop.commands, protection));
+    let alternative = (kind == AnomalyKind::DoubleShipments)
+        .then(|| view! { <p class="quiet">{words::INBOX_ALTERNATIVE}</p> });
+    let evidence = if entries.is_empty() {
+        view! { <p class="quiet">{words::NO_ENTRIES}</p> }.into_any()
+    } else {
+        evidence::show(kind, entries, shop.status.setup.with(|setup| setup.engine.store.clone()))
+    };
+    view! {
+        <p>{words::anomaly_cause(kind)}" "{shortcut}</p>
+        <div class="dash-why-rows">{tables.each()}</div>
+        {fixes.each()}
+        {evidence}
+        {find_and_repair(shop.connection, shop.measurements, shop.results, kind)}
+        {alternative}
+    }
+    .into_any()
+}
+
+/// One finding covers a product's lost updates and the oversale that they have caused.
+fn find_and_repair(
+    connection: ShopConnection,
+    measurements: Measurements,
+    results: Results,
+    kind: AnomalyKind,
+) -> AnyView {
+    let is_oversold =
+        kind == AnomalyKind::LostUpdates && measurements.sample.with(|sample| sample.anomalies.oversold > 0);
+    let kinds = std::iter::once(kind).chain(is_oversold.then_some(AnomalyKind::Oversold));
+    let panels: Vec<AnyView> = kinds
+        .flat_map(|kind| {
+            [afterwards::find(connection, kind), afterwards::repair(connection, results, kind, true)]
+        })
+        .collect();
+    view! { <section class="after-both" id=REPAIR_ID tabindex="-1" aria-label=FIND_AND_REPAIR>{panels}</section> }.into_any()
+}
+
+fn fix(status: LiveStatus, commands: Commands, protection: Protection) -> AnyView {
+    let fixed = status.protections().all_on(status.replicas());
+    let lessons: &[&str] = match protection {
+        Protection::Stock if fixed.stock.takes_lease() => &["leases"],
+        Protection::Stock => &["lost-update", "versions"],
+        Protection::Requests => &["whole-way"],
+        Protection::Publishing => &["two-systems"],
+        Protection::Routing => &["in-line"],
+        Protection::Dedup => &["once-more"],
+        Protection::Ordering => &["out-of-order"],
+        Protection::Compensation => &["undo"],
+        _ => &[],
+    };
+    let link = |name: &&str| view! { <a href=format!("{LESSONS}/{name}")>{words::lesson(name)}</a> };
+    let label = text(move || {
+        if status.is_safe(protection) {
+            words::ALREADY_ON.to_owned()
+        } else {
+            words::fix_label(protection, fixed.stock)
+        }
+    });
+    let button = Button::changing(&format!("{}-{}", testids::FIX, protection.name()), label)
+        .primary()
+        .enabled(flag(move || commands.are_allowed() && !status.is_safe(protection)))
+        .on_press(move || {
+            commands.switch(protection, fixed);
+            widgets::close(testids::WHY_DIALOG);
+        });
+    view! {
+        <div class="dash-fix">
+            <p><b>{words::missing(protection)}</b>" "{words::prevention(protection, fixed.stock)}" "{lessons.iter().map(link).each()}</p>
+            {button}
+        </div>
+    }
+    .into_any()
+}

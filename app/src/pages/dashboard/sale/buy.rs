@@ -1,0 +1,101 @@
+//! Shows the customer's view: a nickname and a button that places a real order.
+
+use lab::shop::{CUSTOMER_CHARS_MAX, OrderRequest};
+use leptos::prelude::*;
+use leptos::task::spawn_local;
+
+use crate::client::systems;
+use crate::pages::dashboard::setup::SYSTEM_KEY;
+use crate::pages::dashboard::state::{LiveStatus, Phase, Shop, ShopConnection, storage};
+use crate::pages::dashboard::{PAGE, banners, sale, session, testids};
+use crate::parts::widgets::Button;
+use crate::platform::reactive::{flag, piece_when, text};
+use crate::words::dashboard::{NO_SCRIPT, NO_TEACHER, sale as words};
+
+/// Renders the customer's view.
+pub fn page(shop: Shop) -> AnyView {
+    let dashboard = move || match shop.connection.named_system.get() {
+        Some(id) => format!("{PAGE}?{SYSTEM_KEY}={id}"),
+        None if session::is_shared() => banners::teacher_address(),
+        None => PAGE.to_owned(),
+    };
+    let intro = move || if shop.connection.phase.get() == Phase::Waiting { NO_TEACHER } else { words::INTRO };
+    view! {
+        <div class="dash-customer" data-testid=testids::DASHBOARD data-phase=text(move || shop.connection.phase.with(Phase::name))>
+            <div class="dash-head"><h1>{words::SHOP}</h1>{banners::badge(shop.connection, shop.status, shop.measurements)}</div>
+            <p class="dash-banner dash-no-script">{NO_SCRIPT}</p>
+            {banners::gone(shop, false)}
+            <p class="quiet">{text(intro)}</p>
+            {form(shop.connection, shop.status)}
+            {piece_when(move || shop.status.sale.with(Option::is_some), move || sale::board(shop.status, shop.measurements, false.into()))}
+            <a href=text(dashboard)>{words::WATCH}</a>
+        </div>
+    }
+    .into_any()
+}
+
+/// The result of the last order.
+#[derive(Debug, Clone, PartialEq)]
+struct Receipt {
+    /// The flash sale's product, if the order was for one.
+    ticket: Option<String>,
+    is_placed: bool,
+    sentence: String,
+}
+
+/// Renders the nickname field, the Buy button and the receipt.
+pub fn form(connection: ShopConnection, status: LiveStatus) -> AnyView {
+    let nickname = RwSignal::new(storage::get(storage::NICKNAME).unwrap_or_default());
+    let (is_busy, last) = (RwSignal::new(false), RwSignal::new(None::<Receipt>));
+    let ticket = move || status.sale.with(|sale| sale.as_ref().map(|sale| sale.product.clone()));
+    let receipt = move || last.get().filter(|receipt| receipt.ticket == ticket());
+    // One ticket each, so that the number of orders is the number of people.
+    let has_ticket = move || receipt().is_some_and(|receipt| receipt.is_placed && receipt.ticket.is_some());
+    let buy = move || {
+        let (Some(id), ticket) = (connection.id.get_untracked(), untrack(ticket)) else { return };
+        let name = nickname.get_untracked().trim().to_owned();
+        storage::set(storage::NICKNAME, &name);
+        let order = OrderRequest { product: ticket.clone(), customer: (!name.is_empty()).then_some(name) };
+        is_busy.set(true);
+        spawn_local(async move {
+            let (is_placed, sentence) = match systems::order(&id, &order).await {
+                Ok(placed) => (true, words::placed(&placed, ticket.is_some())),
+                Err(failure) => (false, failure.detail),
+            };
+            last.try_set(Some(Receipt { ticket, is_placed, sentence }));
+            is_busy.try_set(false);
+        });
+    };
+    let announced = sale::class_fact(status, "data-awaits-sale");
+    let awaits_sale = move || announced.with(Option::is_some) && status.sale.with(Option::is_none);
+    let label = text(move || match sale::countdown(status) {
+        _ if is_busy.get() => words::BUYING.to_owned(),
+        _ if has_ticket() => words::BOUGHT.to_owned(),
+        _ if awaits_sale() => words::NOT_YET.to_owned(),
+        0 => words::BUY.to_owned(),
+        seconds => seconds.to_string(),
+    });
+    let is_open = move || connection.is_running() && !awaits_sale() && sale::countdown(status) == 0;
+    let can_buy = flag(move || is_open() && !is_busy.get() && !has_ticket());
+    let tone = move || if receipt().is_some_and(|receipt| receipt.is_placed) { "good" } else { "bad" };
+    view! {
+        <div class="dash-buy">
+            <label for=testids::NICKNAME>{words::NICKNAME}</label>
+            <input
+                type="text"
+                id=testids::NICKNAME
+                data-testid=testids::NICKNAME
+                autocomplete="nickname"
+                maxlength=CUSTOMER_CHARS_MAX.to_string()
+                value=nickname.get_untracked()
+                disabled=cfg!(feature = "ssr")
+                on:input=move |event| nickname.set(event_target_value(&event))
+            />
+            {Button::changing(testids::BUY, label).primary().enabled(can_buy).on_press(buy)}
+            <p role="status" data-testid=testids::RECEIPT data-tone=text(tone)>
+                {text(move || receipt().map(|receipt| receipt.sentence).unwrap_or_default())}
+            </p>
+        </div>
+    }
+    .into_any()
+}

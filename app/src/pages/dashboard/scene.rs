@@ -1,0 +1,195 @@
+//! Lays out one scene on a live shop: its sentence, close-up, switch and code. The style is `style/pages/scene.css`.
+
+mod by_hand;
+mod code;
+mod controls;
+mod delay;
+pub(super) mod list;
+mod playback;
+pub(super) mod race;
+mod recorded;
+mod requests;
+mod route;
+mod tabs;
+
+use std::sync::Arc;
+
+use lab::shop::PlayState;
+use lab::shop::scenes::SceneSpec;
+use lab::wire::ViewState;
+use leptos::prelude::*;
+
+use self::by_hand::{ByHand, RACE_KEY};
+use self::playback::{Pace, Playback, UNCONFIRMED};
+use self::route::Stop;
+use super::dialogs::steps;
+use super::scene_link::scene_address;
+use super::setup::{PageRequest, SCENE_KEY, SYSTEM_KEY};
+use super::state::Shop;
+use super::{banners, testids};
+use crate::client::systems::TEACHER;
+use crate::pages::frame::set_title;
+use crate::pages::path::{PATH_KEY, links};
+use crate::parts::keys;
+use crate::parts::shop_stage::{self, Extras};
+use crate::platform::browser;
+use crate::platform::reactive::{effect, flag, piece, piece_when, text};
+use crate::state::draft::PRESENT_KEY;
+use crate::state::{address, following};
+use crate::words::dashboard::{self as dashboard, scenes as words};
+use crate::words::titled;
+
+/// The key that presses the primary button, here and on the console.
+pub const NEXT_STEP_KEY: &str = "f";
+/// Names the side's index, if that is not the side on which the scene opens.
+const SIDE_KEY: &str = "side";
+
+/// Renders the scene with this name.
+pub fn show(name: &str, mut request: PageRequest) -> AnyView {
+    let Some(scene) = SceneSpec::named(name).or_else(|| name.is_empty().then(SceneSpec::first)) else {
+        set_title(|| titled(words::UNKNOWN));
+        return list::unknown(name);
+    };
+    let first = first_stop(scene, &mut request.faults);
+    request.setup.traffic.orders_per_s = 0;
+    let shop = Shop::new(&request);
+    let playback =
+        Playback::new(shop, first, move |open| match shop.connection.named_system.get().as_deref() {
+            Some(TEACHER) => true,
+            named => open == Some(first) && (named.is_some() || browser::is_reloaded()),
+        });
+    recorded::connect(shop, request);
+    let stop = playback.stop;
+    set_title(|| titled(scene.title));
+    effect(move || document().set_title(&titled(stop.get().scene.title)));
+    let by_hand = ByHand::new(playback, first);
+    let is_racing = Memo::new(move |_| by_hand.control.is_shown());
+    keep_address(playback, by_hand);
+    sync_followers(playback);
+    controls::listen_to_keys(playback, by_hand);
+    let position = move || {
+        let number = SceneSpec::all().take_while(|scene| scene.name != stop.get().scene.name).count() + 1;
+        words::position(number, SceneSpec::all().count())
+    };
+    view! {
+        {controls::path_guide(playback)}
+        <div
+            class="scene-page"
+            class:presenting=flag(move || shop.layout.is_presenting.get())
+            data-testid=testids::DASHBOARD
+            data-phase=text(move || shop.connection.phase.with(|phase| phase.name()))
+            data-system=text(move || shop.connection.id.get().unwrap_or_default())
+            data-scene=text(move || stop.get().scene.name)
+            data-play=text(move || playback.state().name())
+            on:click=keys::blur_clicked_button
+        >
+            <div class="scene-title">
+                <h1>{text(move || stop.get().scene.title)}</h1>
+                <span class="scene-position">{text(position)}</span>
+                <p>{text(move || if is_racing.get() { dashboard::race::ABOUT } else { stop.get().scene.about })}</p>
+                <div class="scene-tools">
+                    {recorded::badge(shop.connection, shop.status, shop.measurements)}
+                    <span class="quiet">{text(move || shop.status.versions.with(dashboard::engines))}</span>
+                    {banners::present_button(shop.layout)}
+                </div>
+            </div>
+            <div class="scene-banners">{banners::all(shop)}{failure(playback)}{delay::banner(playback)}</div>
+            {piece_when(move || is_racing.get(), move || by_hand.stage())}
+            {piece_when(move || !is_racing.get(), move || stage(playback, by_hand))}
+            {list::menu(playback)}
+            {steps::dialog(shop.connection, shop.dialogs)}
+        </div>
+    }
+    .into_any()
+}
+
+/// The side that the address names, or else the scene's opening.
+fn first_stop(scene: &'static SceneSpec, faults: &mut Vec<String>) -> Stop {
+    let Some(side) = address::initial_value(SIDE_KEY) else { return Stop::opening(scene) };
+    side.parse().ok().and_then(|index| Stop::new(scene, index)).unwrap_or_else(|| {
+        let valid = dashboard::number_in(&(0..=scene.sides.len() as u64 - 1));
+        faults.push(dashboard::ignored(SIDE_KEY, &side, &valid));
+        Stop::opening(scene)
+    })
+}
+
+fn stage(playback: Playback, by_hand: ByHand) -> AnyView {
+    let player = playback.player;
+    let extras = Extras {
+        verdict: Memo::new(move |_| playback.verdict()),
+        button: controls::primary_button(playback),
+        tools: ().into_any(),
+    };
+    let is_playing = move || playback.state() == PlayState::Playing || !player.has_ended.get();
+    view! {
+        <div class="scene-stage panel" data-testid="stage" data-playing=text(move || is_playing().to_string())>
+            {shop_stage::head(player, Some(extras))}
+            <div class="scene-picture">{shop_stage::picture_alone(player)}</div>
+            {controls::row(playback, by_hand)}
+            {code::panel(playback)}
+        </div>
+    }
+    .into_any()
+}
+
+/// Says why a play has no verdict.
+fn failure(playback: Playback) -> AnyView {
+    let error = Memo::new(move |_| playback.play.with(|play| play.error.clone()));
+    let banner = |error: String| {
+        view! { <div class="dash-banner" data-tone="bad" role="alert" data-testid="scene-failure"><p>{words::no_verdict(&error)}</p></div> }
+    };
+    piece(move || error.get().map(banner)).into_any()
+}
+
+/// Keeps the scene and its side in the address. A follower's address must stay the one that it was sent to.
+fn keep_address(Playback { shop, stop, .. }: Playback, by_hand: ByHand) {
+    if shop.connection.is_follower {
+        return;
+    }
+    let is_on_path = links::is_scene_on_path();
+    let pairs = move || {
+        let Stop { scene, index } = stop.get();
+        let optional = [
+            (SCENE_KEY, Some(scene.name.to_owned())),
+            (SIDE_KEY, (index != scene.first_side()).then(|| index.to_string())),
+            (RACE_KEY, by_hand.is_on().then(|| "1".to_owned())),
+            (PATH_KEY, is_on_path.then(|| "1".to_owned())),
+            (SYSTEM_KEY, shop.connection.named_system.get()),
+            (PRESENT_KEY, shop.layout.is_presenting.get().then(|| "1".to_owned())),
+        ];
+        let own = optional.into_iter().filter_map(|(key, value)| Some((key.to_owned(), value?)));
+        own.chain(shop.status.setup.get().engine_pairs()).collect()
+    };
+    address::keep_updated(Arc::new(pairs), Arc::new(Vec::new));
+    effect(move || {
+        browser::reload_on_history_change(Box::new(move |query| {
+            let name = stop.get_untracked().scene.name;
+            // A static site has the scene's name in the path.
+            browser::path().ends_with(&format!("/{name}/"))
+                || query.split(['?', '&']).any(|pair| pair.split_once('=') == Some((SCENE_KEY, name)))
+        }));
+    });
+}
+
+/// Followers get the shop, whose feed names the scene, and as `shown` the sentence at which the film waits. Their
+/// address stays the same for all scenes, so that they load the page once.
+fn sync_followers(playback: Playback) {
+    let Playback { shop, player, .. } = playback;
+    following::publish_changes(move || {
+        // A tab that is only prepared must not take the followers away from another.
+        let has_played = playback.state() != PlayState::Ready || shop.results.race.with(Option::is_some);
+        let id = shop.connection.id.get().filter(|_| shop.connection.is_owner.get() && has_played)?;
+        let sentence = || player.sentence.get() as u64 + u64::from(player.has_ended.get());
+        let (shown, picked) = (
+            player.is_paused.get().then(sentence),
+            playback.play.with(|play| Some(play.number).filter(|number| *number != UNCONFIRMED)),
+        );
+        let address = scene_address(SceneSpec::first(), vec![(SYSTEM_KEY.to_owned(), id)]);
+        Some((address, ViewState { shown, picked, ..ViewState::default() }))
+    });
+    following::follow_presenter(move |look| {
+        playback.set_pace(
+            look.shown.map_or(Pace::Reading, |sentence| Pace::At(sentence.try_into().unwrap_or(usize::MAX))),
+        );
+    });
+}

@@ -1,0 +1,107 @@
+//! Lets the scenes about one stock row be raced by hand, in place of their film.
+
+use lab::shop::scenes::SceneSpec;
+use lab::shop::{Action, Race, Stock};
+use leptos::prelude::*;
+
+use super::code;
+use super::playback::{Playback, UNCONFIRMED};
+use super::race::{self, Host, RaceControl};
+use super::route::Stop;
+use crate::parts::widgets::Button;
+use crate::platform::browser;
+use crate::platform::reactive::{effect, piece_when};
+use crate::state::address;
+use crate::words::dashboard::race as words;
+
+/// Opens a scene as a race by hand.
+pub const RACE_KEY: &str = "race";
+
+/// A scene's race. Copies share it.
+#[derive(Clone, Copy)]
+pub struct ByHand {
+    playback: Playback,
+    pub control: RaceControl,
+    /// The side whose race starts once the shop has opened its scene.
+    wanted: RwSignal<Option<Stop>>,
+}
+
+fn can_be_raced(scene: &SceneSpec) -> bool {
+    scene.sides.iter().all(|side| matches!(side.presses, [Action::Burst { .. }]))
+}
+
+impl ByHand {
+    pub fn new(playback: Playback, first: Stop) -> Self {
+        let shop = playback.shop;
+        let is_asked = address::initial_value(RACE_KEY).is_some_and(|value| value != "0");
+        let control = RaceControl::new(shop);
+        let wanted = RwSignal::new(Some(first).filter(|_| is_asked && can_be_raced(first.scene)));
+        effect(move || {
+            if playback.play.with(|play| play.number == UNCONFIRMED) {
+                // The request that is on its way resets the shop.
+                return control.hide();
+            }
+            let Some(stop) = wanted.get().filter(|_| shop.connection.can_control()) else { return };
+            wanted.set(None);
+            untrack(|| {
+                let is_resumed = browser::is_reloaded() && control.is_shown();
+                if stop.scene == playback.stop.get().scene && !is_resumed {
+                    control.start_after(|shop| {
+                        shop.commands.set_protections(stop.side().protections.into());
+                        shop.commands.set_traffic(|traffic| traffic.replicas = Some(stop.side().replicas));
+                    });
+                }
+            });
+        });
+        Self { playback, control, wanted }
+    }
+
+    /// Whether a race is shown, or about to be (tracked).
+    pub fn is_on(self) -> bool {
+        self.control.is_shown() || self.wanted.with(Option::is_some)
+    }
+
+    /// Renders the button that starts the race, in the scenes that have one.
+    pub fn offer(self) -> AnyView {
+        let playback = self.playback;
+        let start = move || {
+            let stop = playback.stop.get_untracked();
+            playback.open(stop.scene);
+            self.wanted.set(Some(stop));
+        };
+        let button =
+            move || Button::new("hold-writes", words::OFFER).class("button live-only").on_press(start);
+        piece_when(move || can_be_raced(playback.stop.get().scene), button).into_any()
+    }
+
+    pub fn stage(self) -> AnyView {
+        let leave = Callback::new(move |()| self.playback.open(self.playback.stop.get_untracked().scene));
+        let next = untrack(|| self.fixed_side().next());
+        let next =
+            next.map(|Stop { scene, .. }| (scene.title, Callback::new(move |()| self.playback.open(scene))));
+        race::stage(
+            self.control,
+            Host { fix: Signal::derive(move || self.fix()), leave, next, links: code::links(self.playback) },
+        )
+    }
+
+    /// The scene's last side, which has its fix.
+    fn fixed_side(self) -> Stop {
+        let scene = self.playback.stop.get().scene;
+        Stop { scene, index: scene.sides.len() - 1 }
+    }
+
+    fn fix(self) -> Stock {
+        self.fixed_side().side().protections.stock
+    }
+
+    /// Takes a clicker's step: through the order that breaks, the same with the fix, and on to the next scene.
+    pub fn forward(self) {
+        untrack(|| match self.fixed_side().next() {
+            _ if self.control.read(Race::is_running) => self.control.step_in_turn(),
+            _ if self.control.read(race::is_broken) => self.control.start_with(self.fix()),
+            Some(next) if !self.control.read(words::can_break) => self.playback.open(next.scene),
+            _ => self.control.start(),
+        });
+    }
+}

@@ -1,0 +1,125 @@
+//! Shows the statements that decide a scene, in step with its picture, and says why they work and what they cost.
+
+use lab::shop::{CodeLine, Listing, PlayState};
+use leptos::prelude::*;
+
+use super::playback::Playback;
+use super::tabs;
+use crate::pages::dashboard::dialogs::steps;
+use crate::pages::dashboard::testids;
+use crate::pages::{lessons, recipes};
+use crate::parts::widgets::Button;
+use crate::platform::reactive::{Each, attribute, flag, piece, press, text};
+use crate::words::dashboard::scenes as words;
+
+/// Renders the panel.
+pub fn panel(playback: Playback) -> AnyView {
+    view! {
+        <section class="scene-code" aria-label=words::CODE data-testid=testids::SCENE_CODE>
+            {tabs::show(playback, statements)}
+            {links(playback)}
+        </section>
+    }
+    .into_any()
+}
+
+fn statements(playback: Playback) -> AnyView {
+    let code = Memo::new(move |_| playback.play.with(|play| play.code.clone().ok_or(play.state)));
+    let body = piece(move || match code.get() {
+        Ok(code) => untrack(|| listing(playback, code)),
+        Err(state) => {
+            let note = match state {
+                PlayState::Ready => words::CODE_BEFORE,
+                PlayState::Playing => words::CODE_PENDING,
+                _ => words::NO_CODE,
+            };
+            view! { <h2 class="visually-hidden">{words::CODE}</h2><p class="scene-waiting">{note}</p> }
+                .into_any()
+        }
+    });
+    view! { {body}<div class="scene-lesson" aria-live="polite">{piece(move || explanation(playback))}</div> }
+        .into_any()
+}
+
+fn listing(playback: Playback, Listing { title, lines, .. }: Listing) -> AnyView {
+    let (player, steps) = (playback.player, lines.iter().map(|line| line.seq).collect::<Vec<_>>());
+    // The step of the last line that the picture has reached. At the end all lines have run, and none is current.
+    let reached = Memo::new(move |_| {
+        let shown = player.shown.with(|shown| shown.seq);
+        if player.has_ended.get() {
+            Some(u64::MAX)
+        } else {
+            steps.iter().copied().filter(|seq| *seq <= shown).max()
+        }
+    });
+    view! { <h2>{title}</h2><ol class="scene-lines">{lines.into_iter().map(|it| line(it, reached)).each()}</ol> }.into_any()
+}
+
+/// Renders one line, as current if the picture has `reached` its step.
+pub fn line(line: CodeLine, reached: Memo<Option<u64>>) -> AnyView {
+    let CodeLine { seq, text: short, statement, is_added, decides, result, is_wrong, is_skipped, .. } = line;
+    let is_comment = statement.is_none();
+    let content = match statement.filter(|_| short.contains('\u{2026}')) {
+        Some(whole) => {
+            let is_whole = RwSignal::new(false);
+            view! {
+                <button
+                    type="button"
+                    title=words::WHOLE_STATEMENT
+                    aria-expanded=text(move || is_whole.get().to_string())
+                    on:click=press(move || is_whole.update(|is_whole| *is_whole = !*is_whole))
+                >
+                    <code>{short}</code>
+                </button>
+                <code class="scene-whole" hidden=flag(move || !is_whole.get())>{whole}</code>
+            }
+            .into_any()
+        }
+        None => view! { <code>{short}</code> }.into_any(),
+    };
+    view! {
+        <li
+            class:is-added=is_added
+            class:is-comment=is_comment
+            class:is-skipped=is_skipped
+            class:decides=decides
+            class:is-ahead=flag(move || reached.get() < Some(seq))
+            aria-current=attribute(move || (reached.get() == Some(seq)).then_some("step"))
+        >
+            {is_added.then(|| view! { <span class="visually-hidden">{words::ADDED}</span> })}
+            {is_skipped.then(|| view! { <span class="visually-hidden">{words::SKIPPED}</span> })}
+            {content}
+            {result.map(|result| view! { <samp class:is-wrong=is_wrong>{result}</samp> })}
+        </li>
+    }
+    .into_any()
+}
+
+/// Explains the ending, but only if the audit found the ending that the side's sentences describe.
+fn explanation(playback: Playback) -> Option<AnyView> {
+    let (verdict, side) = (playback.verdict()?, playback.stop.get().side());
+    if verdict.is_broken != side.breaks() {
+        return Some(view! { <p class="fault">{words::MISSED}</p> }.into_any());
+    }
+    let cost = side.cost.map(|cost| view! { <p class="scene-cost">{words::cost(cost)}</p> });
+    Some(view! { <p class="scene-reason">{side.reason}</p>{cost} }.into_any())
+}
+
+pub fn links(playback: Playback) -> AnyView {
+    let scene = move || playback.stop.get().scene;
+    let recipe = |name| view! { <a href=format!("{}/{name}", recipes::PAGE) data-testid="scene-recipe">{words::RECIPE}</a> };
+    let order = Memo::new(move |_| playback.play.with(|play| Some(play.code.as_ref()?.order_id)));
+    let all_steps = move |order| {
+        Button::changing(testids::STEPS, text(move || words::all_steps(order)))
+            .class("link-button live-only")
+            .on_press(move || steps::open(playback.shop.dialogs, order))
+    };
+    view! {
+        <p class="scene-further">
+            <a href=text(move || format!("{}/{}", lessons::PAGE, scene().lesson)) data-testid="result-lesson">{words::LESSON}</a>
+            {piece(move || scene().recipe.map(recipe))}
+            {piece(move || order.get().map(all_steps))}
+        </p>
+    }
+    .into_any()
+}

@@ -1,0 +1,157 @@
+//! Shows a scene's primary button, its trigger and its switch, and handles the keys of a clicker.
+
+use std::rc::Rc;
+use std::sync::Arc;
+
+use lab::shop::PlayState;
+use leptos::prelude::*;
+
+use super::NEXT_STEP_KEY;
+use super::by_hand::ByHand;
+use super::playback::{Pace, Playback};
+use super::route::Stop;
+use crate::pages::dashboard::testids;
+use crate::pages::path::links;
+use crate::pages::route::SERVICES;
+use crate::parts::shop_stage::TOOL;
+use crate::parts::widgets::Button;
+use crate::parts::{keys, switch};
+use crate::platform::browser;
+use crate::platform::reactive::{flag, piece, text};
+use crate::words::dashboard::{scenes as words, stepping};
+use crate::words::opening::SWITCH;
+
+/// The step that the primary button takes.
+enum PrimaryStep {
+    Play,
+    Retry,
+    Skip,
+    Proceed(Stop),
+    /// Leads to the next step of the learning path.
+    Leave {
+        address: String,
+        label: String,
+    },
+    Finish,
+}
+
+fn next_step(playback: Playback, is_on_path: bool) -> PrimaryStep {
+    let stop = playback.stop.get();
+    match (playback.state(), playback.verdict()) {
+        (PlayState::Ready, _) => PrimaryStep::Play,
+        (PlayState::Failed, _) => PrimaryStep::Retry,
+        (_, None) => PrimaryStep::Skip,
+        (_, Some(verdict)) if verdict.is_broken != stop.side().breaks() => PrimaryStep::Retry,
+        _ => match (is_on_path && is_finished(playback)).then(|| links::after_scene(stop.scene.name)) {
+            Some(Some((address, label))) => PrimaryStep::Leave { address, label },
+            _ => stop.next().map_or(PrimaryStep::Finish, PrimaryStep::Proceed),
+        },
+    }
+}
+
+/// Whether the scene's last side has its verdict.
+fn is_finished(playback: Playback) -> bool {
+    let Stop { scene, index } = playback.stop.get();
+    scene.path.last() == Some(&index) && playback.verdict().is_some()
+}
+
+/// Renders the learning path's trail and introduction, if the learner came along the path.
+pub fn path_guide(playback: Playback) -> Option<AnyView> {
+    let name = Memo::new(move |_| playback.stop.get().scene.name);
+    links::is_scene_on_path().then(|| links::scene_guide(name, move || is_finished(playback)))
+}
+
+fn take_step(playback: Playback, is_on_path: bool) {
+    match untrack(|| next_step(playback, is_on_path)) {
+        PrimaryStep::Play | PrimaryStep::Retry => {
+            playback.start(playback.stop.get_untracked(), Pace::Reading)
+        }
+        PrimaryStep::Skip => playback.set_pace(Pace::END),
+        PrimaryStep::Proceed(next) => playback.proceed(next, Pace::Reading),
+        PrimaryStep::Leave { address, .. } => browser::navigate(&address),
+        PrimaryStep::Finish => browser::navigate(SERVICES),
+    }
+}
+
+/// Renders the one button that leads on: play, fix and repeat, next scene.
+pub fn primary_button(playback: Playback) -> AnyView {
+    let is_on_path = links::is_scene_on_path();
+    let label = text(move || {
+        let stop = playback.stop.get();
+        match next_step(playback, is_on_path) {
+            PrimaryStep::Play => stop.scene.button.to_owned(),
+            PrimaryStep::Retry => words::TRY_AGAIN.to_owned(),
+            PrimaryStep::Skip => words::SKIP.to_owned(),
+            PrimaryStep::Proceed(next) if next.scene != stop.scene => words::next(next.scene.title),
+            PrimaryStep::Proceed(next) if stop.side().breaks() && !next.side().breaks() => {
+                words::fix_with(next.side().label)
+            }
+            PrimaryStep::Proceed(next) => words::compare_with(next.side().label),
+            PrimaryStep::Leave { label, .. } => label,
+            PrimaryStep::Finish => words::FINISH.to_owned(),
+        }
+    });
+    let button = Button::changing(testids::RESULT_NEXT, label).with_id().primary();
+    button.enabled(playback.shop.connection.control_flag()).on_press(move || take_step(playback, is_on_path))
+}
+
+/// Renders the row below the picture.
+pub fn row(playback: Playback, by_hand: ByHand) -> AnyView {
+    let (stop, player) = (playback.stop, playback.player);
+    let scene = Memo::new(move |_| stop.get().scene);
+    let sides = piece(move || {
+        let scene = scene.get();
+        let labels: Vec<&str> = scene.sides.iter().map(|side| side.label).collect();
+        let turn = Callback::new(move |index| playback.start(Stop { scene, index }, Pace::Reading));
+        switch::of_labels(testids::SCENE_SWITCH, SWITCH, &labels, Arc::new(move || stop.get().index), turn)
+    });
+    let position = text(move || match playback.state() {
+        PlayState::Ended => words::position(player.sentence.get() + 1, player.sentence_count()),
+        _ => String::new(),
+    });
+    view! {
+        <div class="scene-controls">
+            <fieldset disabled=flag(move || !playback.shop.connection.can_control())>
+                {Button::changing(testids::SCENE_TRIGGER, text(move || scene.get().button))
+                    .on_press(move || playback.start(stop.get_untracked(), Pace::Reading))}
+                {sides}
+                {by_hand.offer()}
+            </fieldset>
+            <p class="quiet">{words::SIMULATED}</p>
+            <div class="scene-clicker">
+                {Button::new("scene-back", stepping::BACK).class(TOOL).on_press(move || playback.backward())}
+                <span>{position}</span>
+                {Button::new("scene-forward", stepping::NEXT).class(TOOL).on_press(move || playback.forward())}
+            </div>
+        </div>
+    }
+    .into_any()
+}
+
+pub fn listen_to_keys(playback: Playback, by_hand: ByHand) {
+    let (is_presenting, player) = (playback.shop.layout.is_presenting, playback.player);
+    let is_on_path = links::is_scene_on_path();
+    keys::listen(Rc::new(move |event| {
+        let is_racing = untrack(|| by_hand.control.is_shown());
+        match event.key().as_str() {
+            _ if event.repeat() => return false,
+            "p" => is_presenting.update(|is_on| *is_on = !*is_on),
+            "Escape" => is_presenting.set(false),
+            " " => player.pause(!player.is_paused.get_untracked()),
+            "1" if is_racing => by_hand.control.step(1),
+            "2" if is_racing => by_hand.control.step(2),
+            NEXT_STEP_KEY if is_racing => by_hand.forward(),
+            NEXT_STEP_KEY => take_step(playback, is_on_path),
+            // Outside the projector's view these keys scroll.
+            "PageDown" | "PageUp" | "ArrowDown" | "ArrowUp" if !is_presenting.get_untracked() => {
+                return false;
+            }
+            "ArrowRight" | "ArrowDown" | "PageDown" if is_racing => by_hand.forward(),
+            "ArrowLeft" | "ArrowUp" | "PageUp" if is_racing => by_hand.control.start(),
+            "ArrowRight" | "ArrowDown" | "PageDown" => playback.forward(),
+            "ArrowLeft" | "ArrowUp" | "PageUp" => playback.backward(),
+            _ => return false,
+        }
+        true
+    }));
+}

@@ -1,0 +1,173 @@
+//! Holds the play that the page shows, and moves through its steps, the sides and the scenes.
+//!
+//! The picture, the verdict and the code all come from one [`ScenePlay`], so none can outlast its scene.
+
+use lab::shop::scenes::SceneSpec;
+use lab::shop::{PlayState, ScenePlay, SceneRequest};
+use leptos::prelude::*;
+
+use super::requests::Requests;
+use super::route::Stop;
+use crate::pages::dashboard::state::{Phase, Shop};
+use crate::parts::shop_stage::{Player, Scene, Verdict, triggers};
+use crate::platform::reactive::effect;
+use crate::words::dashboard::result::Outcome;
+
+/// The number of a play that the shop has not confirmed yet.
+pub const UNCONFIRMED: u64 = 0;
+
+/// The way in which a play's film is shown.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Pace {
+    Reading,
+    /// The film waits at a sentence, or beyond the last one at its end.
+    At(usize),
+}
+
+impl Pace {
+    pub const END: Self = Self::At(usize::MAX);
+}
+
+/// The page's play and its player. Copies share them.
+#[derive(Clone, Copy)]
+pub struct Playback {
+    pub shop: Shop,
+    pub player: Player,
+    pub play: RwSignal<ScenePlay>,
+    pub stop: Memo<Stop>,
+    pace: StoredValue<Pace>,
+    requests: Requests,
+}
+
+impl Playback {
+    /// Shows a side unplayed. If `resumes` accepts what the shop has open, the shop is left as it is.
+    pub fn new(shop: Shop, first: Stop, resumes: impl Fn(Option<Stop>) -> bool + 'static) -> Self {
+        let play =
+            RwSignal::new(ScenePlay::new(UNCONFIRMED, first.scene.name, first.index, PlayState::Ready));
+        let playback = Self {
+            shop,
+            player: Player::new(Scene::of_side(first.scene, first.index, &[], &[])),
+            play,
+            stop: Memo::new(move |_| play.with(Stop::of).unwrap_or(first)),
+            pace: StoredValue::new(Pace::Reading),
+            requests: Requests::new(shop.connection, shop.results),
+        };
+        effect(move || {
+            // Once the film runs again, a later pause must not return to the sentence at which it waited.
+            if !playback.player.is_paused.get() {
+                playback.pace.set_value(Pace::Reading);
+            }
+        });
+        let mut joined = None;
+        effect(move || {
+            let (report, generation) = (playback.requests.report(), shop.connection.generation.get_value());
+            let is_new_shop =
+                shop.connection.phase.get() == Phase::Live && joined.replace(generation) != Some(generation);
+            untrack(|| {
+                if is_new_shop
+                    && shop.connection.can_control()
+                    && !resumes(report.as_ref().and_then(Stop::of))
+                {
+                    playback.request(playback.stop.get(), PlayState::Ready, Pace::Reading);
+                } else if let Some(report) = report {
+                    playback.show(report);
+                }
+            });
+        });
+        playback
+    }
+
+    pub fn state(self) -> PlayState {
+        self.play.with(|play| play.state)
+    }
+
+    /// The audit's verdict, once the play and its film have ended (tracked).
+    pub fn verdict(self) -> Option<Verdict> {
+        if !self.player.has_ended.get() || self.state() != PlayState::Ended {
+            return None;
+        }
+        let (outcome, headline) = self.play.with(|play| play.results.last().map(triggers::headline))?;
+        Some(Verdict { sentence: format!("{headline}."), is_broken: outcome == Outcome::Broken })
+    }
+
+    /// Shows a scene unplayed.
+    pub fn open(self, scene: &'static SceneSpec) {
+        self.request(Stop::opening(scene), PlayState::Ready, Pace::Reading);
+    }
+
+    pub fn start(self, stop: Stop, pace: Pace) {
+        self.request(stop, PlayState::Playing, pace);
+    }
+
+    /// Goes on to a stop: another side plays at once, and another scene opens unplayed.
+    pub fn proceed(self, next: Stop, pace: Pace) {
+        if next.scene == self.stop.get_untracked().scene {
+            self.start(next, pace)
+        } else {
+            self.open(next.scene)
+        }
+    }
+
+    /// Sets the pace, which also holds for the steps that are still to arrive.
+    pub fn set_pace(self, pace: Pace) {
+        self.pace.set_value(pace);
+        match pace {
+            Pace::Reading => self.player.pause(false),
+            Pace::At(sentence) => self.player.go_to(sentence),
+        }
+    }
+
+    /// Takes a clicker's step: to the next sentence, side or scene.
+    pub fn forward(self) {
+        untrack(|| {
+            let (stop, next) = (self.stop.get(), self.player.sentence.get() + 1);
+            match self.state() {
+                PlayState::Ready | PlayState::Failed => self.start(stop, Pace::At(0)),
+                _ if self.verdict().is_some() => {
+                    stop.next().into_iter().for_each(|next| self.proceed(next, Pace::At(0)))
+                }
+                PlayState::Ended if next + 1 >= self.player.sentence_count() => self.set_pace(Pace::END),
+                _ => self.set_pace(Pace::At(next)),
+            }
+        });
+    }
+
+    /// Takes a clicker's step back: to the sentence before, or to the end of the side before.
+    pub fn backward(self) {
+        let stop = self.stop.get_untracked();
+        match (self.player.sentence.get_untracked().checked_sub(1), stop.previous()) {
+            (Some(sentence), _) => self.set_pace(Pace::At(sentence)),
+            (None, Some(previous)) => self.start(previous, Pace::END),
+            (None, None) => self.open(stop.scene),
+        }
+    }
+
+    fn request(self, Stop { scene, index }: Stop, state: PlayState, pace: Pace) {
+        if !untrack(|| self.shop.connection.can_control()) {
+            return;
+        }
+        self.requests.submit(SceneRequest::new(scene.name, index, state == PlayState::Playing));
+        self.play.set(ScenePlay::new(UNCONFIRMED, scene.name, index, state));
+        self.player.play(Scene::of_side(scene, index, &[], &[]));
+        self.set_pace(pace);
+    }
+
+    /// Shows a report: a later one of the same play lengthens the film, and any other replaces it.
+    fn show(self, report: ScenePlay) {
+        let Some(stop) = Stop::of(&report).filter(|_| self.play.with(|play| *play != report)) else { return };
+        let mut scene = Scene::of_side(stop.scene, stop.index, &report.results, &report.traces);
+        scene.is_always_partitioned = self.shop.status.is_on_kafka();
+        let is_same = stop == self.stop.get()
+            && self.play.with(|play| [UNCONFIRMED, report.number].contains(&play.number));
+        self.play.set(report);
+        if is_same {
+            self.player.update(|shown| *shown = scene);
+        } else {
+            self.pace.set_value(Pace::Reading);
+            self.player.play(scene);
+        }
+        if let (Pace::At(sentence), true) = (self.pace.get_value(), self.player.is_paused.get()) {
+            self.player.go_to(sentence);
+        }
+    }
+}

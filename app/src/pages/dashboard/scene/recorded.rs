@@ -1,0 +1,46 @@
+//! Chooses the source of a scene's plays: a live shop, or in a static site the files that the export has recorded.
+
+use lab::shop::{PlayState, ScenePlay, SceneRequest};
+use leptos::prelude::*;
+
+use crate::client::systems;
+use crate::client::transport::{self, Failure, Method};
+use crate::pages::dashboard::setup::PageRequest;
+use crate::pages::dashboard::state::{LiveStatus, Measurements, Phase, Shop, ShopConnection};
+use crate::pages::dashboard::{banners, session, testids};
+use crate::platform::reactive::effect;
+use crate::platform::static_site::StaticSite;
+use crate::words::static_site as words;
+
+/// Connects the page to its source once it runs in a browser, which enables its buttons.
+pub fn connect(shop: Shop, request: PageRequest) {
+    match StaticSite::current() {
+        Some(site) => {
+            shop.status.versions.set(site.scene_engines);
+            effect(move || shop.connection.phase.set(Phase::Live));
+        }
+        None => effect(move || untrack(|| session::open(shop, request.clone(), false))),
+    }
+}
+
+/// Says that the plays are recordings, or else shows the state of the connection.
+pub fn badge(connection: ShopConnection, status: LiveStatus, measurements: Measurements) -> AnyView {
+    if StaticSite::current().is_none() {
+        return banners::badge(connection, status, measurements);
+    }
+    view! { <span class="dash-status" data-testid=testids::STATUS data-tone="idle">{words::RECORDED}</span> }
+        .into_any()
+}
+
+/// Opens or plays a side. A recorded play arrives whole.
+pub async fn play(system: &str, request: &SceneRequest) -> Result<ScenePlay, Failure> {
+    if StaticSite::current().is_none() {
+        return systems::scene(system, request).await;
+    }
+    let side = request.side.unwrap_or(0);
+    if !request.play {
+        return Ok(ScenePlay::new(1, &request.scene, side, PlayState::Ready));
+    }
+    let file = transport::call(Method::Get, &StaticSite::play_path(&request.scene, side), None).await;
+    file.map_err(|_| Failure::new(words::NOT_LOADED.to_owned()))?.parse()
+}

@@ -1,0 +1,202 @@
+//! Sends triggers and switches to the server one at a time, in the order in which they were pressed.
+
+use std::collections::VecDeque;
+
+use lab::shop::{Action, Link, Patch, Protection, Protections, ProtectionsPatch, TrafficPatch};
+use leptos::prelude::*;
+use leptos::task::spawn_local;
+
+use super::offer::Offer;
+use super::tour::chosen_rate;
+use super::{LiveStatus, Measurements, Results, ShopConnection, TourProgress, change, storage};
+use crate::client::systems;
+use crate::pages::dashboard::setup::Setup;
+use crate::platform::browser::sleep;
+use crate::platform::reactive::Live;
+use crate::words::dashboard as words;
+
+/// The most commands that wait for their turn.
+const QUEUED_MAX: usize = 32;
+const SETTLE_LOOK_EVERY_MS: u32 = 100;
+/// The queue goes on after this many looks, even if a trigger has not settled.
+const SETTLE_LOOKS_MAX: u32 = 30;
+pub const RESTORE: Action = Action::Restore { target: Link::Broker };
+
+/// A request that changes the system, or a wait between two.
+#[derive(Debug, Clone)]
+pub enum Command {
+    Patch(Patch),
+    Act(Action),
+    /// Waits until the triggers after this one have settled, so that the next switch does not cut into them.
+    Settle {
+        after: u64,
+    },
+}
+
+/// The queue of commands. A user's command also ends the tour and unfreezes the numbers. Copies share the queue.
+#[derive(Clone, Copy)]
+pub struct Commands {
+    queue: StoredValue<VecDeque<Command>>,
+    /// The trigger that waits for the user to accept a setting.
+    pub offer: RwSignal<Option<Offer>>,
+    connection: ShopConnection,
+    status: LiveStatus,
+    measurements: Measurements,
+    results: Results,
+    tour: TourProgress,
+}
+
+impl Commands {
+    pub(super) fn new(
+        connection: ShopConnection,
+        status: LiveStatus,
+        measurements: Measurements,
+        results: Results,
+        tour: TourProgress,
+    ) -> Self {
+        Self {
+            queue: StoredValue::default(),
+            offer: RwSignal::default(),
+            connection,
+            status,
+            measurements,
+            results,
+            tour,
+        }
+    }
+
+    /// Whether this browser may send commands (tracked).
+    pub fn are_allowed(self) -> bool {
+        self.connection.can_control()
+    }
+
+    /// Returns a flag that enables a widget only while commands are allowed.
+    pub fn allowed_flag(self) -> Live<bool> {
+        self.connection.control_flag()
+    }
+
+    pub fn are_all_sent(self) -> bool {
+        self.queue.with_value(VecDeque::is_empty)
+    }
+
+    /// Queues a trigger.
+    pub fn act(self, action: Action) {
+        self.submit(Command::Act(action));
+    }
+
+    /// Queues a change of protections.
+    pub fn set_protections(self, protections: ProtectionsPatch) {
+        self.submit(Command::Patch(protections.into()));
+    }
+
+    /// Moves one switch to its position in `all`.
+    pub fn switch(self, protection: Protection, all: Protections) {
+        self.set_protections(ProtectionsPatch::of(protection, all.value(protection)).unwrap_or_default());
+    }
+
+    /// Queues a change of any settings.
+    pub fn change(self, patch: Patch) {
+        self.submit(Command::Patch(patch));
+    }
+
+    /// Queues a change of traffic.
+    pub fn set_traffic(self, edit: impl FnOnce(&mut TrafficPatch)) {
+        let mut traffic = TrafficPatch::default();
+        edit(&mut traffic);
+        self.submit(Command::Patch(traffic.into()));
+    }
+
+    /// The settings that will be in force once the queued commands have been sent.
+    pub fn expected_setup(self) -> Setup {
+        let mut setup = self.status.setup.get_untracked();
+        for command in self.queue.get_value() {
+            if let Command::Patch(patch) = command {
+                setup.protections = setup.protections.with(patch.protections);
+                setup.traffic = setup.traffic.with(patch.traffic);
+            }
+        }
+        setup
+    }
+
+    /// A switch is in force only when its call returns, so a trigger that is pressed right after it has to wait.
+    fn submit(self, command: Command) {
+        if !untrack(|| self.connection.can_control()) {
+            return;
+        }
+        self.end_tour();
+        self.measurements.freeze(false);
+        change(self.connection.problem, None);
+        change(self.offer, None);
+        // Do not queue this: a queued switch may be waiting for the very outage that it ends.
+        let is_cut = |link| self.status.down.with_untracked(|down| down.cut.contains(link));
+        if matches!(&command, Command::Act(Action::Restore { target }) if is_cut(target)) {
+            return spawn_local(self.send(command));
+        }
+        self.enqueue(command);
+    }
+
+    /// Sends a command after those that are queued.
+    pub fn enqueue(self, command: Command) {
+        let queued = self.queue.with_value(|queue| queue.len());
+        if queued >= QUEUED_MAX {
+            return self.connection.problem.set(Some(words::TOO_MANY_COMMANDS.to_owned()));
+        }
+        self.queue.update_value(|queue| queue.push_back(command));
+        if queued == 0 {
+            spawn_local(async move {
+                while let Some(command) = self.queue.with_value(|queue| queue.front().cloned()) {
+                    self.send(command).await;
+                    self.queue.update_value(|queue| drop(queue.pop_front()));
+                }
+            });
+        }
+    }
+
+    /// Ends the tour, if there is one, and undoes its switches and its outage.
+    pub fn end_tour(self) {
+        let Some(tour) = self.tour.current.try_update_value(Option::take).flatten() else { return };
+        change(self.tour.is_running, false);
+        if tour.has_cut_broker {
+            self.enqueue(Command::Act(RESTORE));
+        }
+        self.enqueue(Command::Settle { after: tour.last_action });
+        self.enqueue(Command::Patch(tour.protections.into()));
+        self.enqueue_traffic(chosen_rate(tour.traffic));
+        storage::set(storage::TOUR, "");
+    }
+
+    /// Sets a rate, or with `None` returns to automatic traffic.
+    pub fn enqueue_traffic(self, orders_per_s: Option<u64>) {
+        let mut patch = Patch::default();
+        patch.traffic.orders_per_s = orders_per_s;
+        patch.traffic.automatic = Some(orders_per_s.is_none());
+        self.enqueue(Command::Patch(patch));
+    }
+
+    async fn settle(self, after: u64) {
+        for _ in 0..SETTLE_LOOKS_MAX {
+            sleep(SETTLE_LOOK_EVERY_MS).await;
+            if self.results.has_settled_after(after) {
+                return;
+            }
+        }
+    }
+
+    async fn send(self, command: Command) {
+        let Some(id) = self.connection.id.get_untracked() else { return };
+        let outcome = match &command {
+            Command::Patch(patch) => systems::patch(&id, patch).await,
+            Command::Act(action) => systems::act(&id, action).await,
+            Command::Settle { after } => return self.settle(*after).await,
+        };
+        match outcome {
+            _ if self.connection.id.get_untracked() != Some(id) => {}
+            Ok(status) => self.status.apply(&status),
+            Err(failure) => {
+                self.connection.problem.set(Some(failure.detail));
+                // Reset the fields to the current settings.
+                self.status.setup.notify();
+            }
+        }
+    }
+}

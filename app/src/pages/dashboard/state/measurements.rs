@@ -1,0 +1,133 @@
+//! Holds the shop's numbers, their history, its notices and the audit's findings, and can freeze them.
+
+use lab::shop::{AuditSummary, BrokerState, Metric, Notice, NoticeKind, Sample};
+use leptos::prelude::*;
+
+use super::change;
+use super::history::{History, Series};
+use super::notices::Notices;
+use crate::state::following;
+
+/// Screen readers hear of the audit's findings at most this often.
+const ANNOUNCE_MS: u64 = 10_000;
+
+/// The data behind the tiles, the curves and the audit. Copies share it.
+#[derive(Clone, Copy)]
+pub struct Measurements {
+    /// The numbers on the screen.
+    pub sample: RwSignal<Sample>,
+    /// The broker's own numbers.
+    pub broker: RwSignal<BrokerState>,
+    history: StoredValue<History>,
+    pub notices: RwSignal<Notices>,
+    pub audit: RwSignal<AuditSummary>,
+    /// The next announcement for screen readers.
+    pub announcement: RwSignal<String>,
+    announce_from_ms: StoredValue<u64>,
+    /// The metric in the large chart. It follows the triggers until the user picks a tile.
+    pub metric: RwSignal<Metric>,
+    has_picked_metric: StoredValue<bool>,
+    pub is_frozen: RwSignal<bool>,
+}
+
+impl Measurements {
+    pub(super) fn new() -> Self {
+        Self {
+            sample: RwSignal::default(),
+            broker: RwSignal::default(),
+            history: StoredValue::default(),
+            notices: RwSignal::default(),
+            audit: RwSignal::default(),
+            announcement: RwSignal::default(),
+            announce_from_ms: StoredValue::default(),
+            metric: RwSignal::new(Metric::Orders),
+            has_picked_metric: StoredValue::new(following::is_follower()),
+            is_frozen: RwSignal::default(),
+        }
+    }
+
+    /// Reads the history as of the moment on the screen.
+    pub fn with_history<T>(self, read: impl FnOnce(&History, u64) -> T) -> T {
+        let now_ms = self.sample.with(|sample| sample.at_ms);
+        self.history.with_value(|history| read(history, now_ms))
+    }
+
+    /// A series' value at the moment on the screen.
+    pub fn value(self, series: Series) -> f64 {
+        self.with_history(|history, now_ms| history.value(series, now_ms))
+    }
+
+    /// Freezes the numbers on the screen, or lets them catch up.
+    pub fn freeze(self, is_frozen: bool) {
+        if self.is_frozen.get_untracked() != is_frozen {
+            self.is_frozen.set(is_frozen);
+            self.notices.notify();
+            self.audit.notify();
+        }
+    }
+
+    /// Shows a metric in the large chart, which then no longer follows the triggers.
+    pub fn pick(self, metric: Metric) {
+        self.has_picked_metric.set_value(true);
+        self.metric.set(metric);
+    }
+
+    /// Shows a metric in the large chart, unless the user or the presenter has picked one.
+    pub(super) fn suggest(self, metric: Metric) {
+        if !self.has_picked_metric.get_value() {
+            change(self.metric, metric);
+        }
+    }
+
+    /// Replaces the history and the notices with those of a snapshot.
+    pub(super) fn restart(self, samples: Vec<Sample>, events: Vec<Notice>) {
+        let (mut history, mut notices) = (History::default(), Notices::default());
+        samples.into_iter().for_each(|sample| history.push(sample));
+        events.into_iter().for_each(|notice| notices.push(notice));
+        self.history.set_value(history);
+        self.notices.set(notices);
+        self.freeze(false);
+    }
+
+    pub(super) fn add_sample(self, sample: Sample) {
+        self.history.update_value(|history| history.push(sample.clone()));
+        if !self.is_frozen.get_untracked() {
+            self.sample.set(sample);
+        }
+    }
+
+    pub(super) fn add_details(self, audit: Option<AuditSummary>, broker: Option<BrokerState>) {
+        if let Some(broker) = broker.filter(|_| !self.is_frozen.get_untracked()) {
+            change(self.broker, broker);
+        }
+        match audit {
+            Some(audit) if self.is_frozen.get_untracked() => self.audit.update_untracked(|it| *it = audit),
+            Some(audit) => change(self.audit, audit),
+            None => {}
+        }
+    }
+
+    pub(super) fn add_notice(self, notice: Notice, is_touring: bool) {
+        if self.is_frozen.get_untracked() {
+            return self.notices.update_untracked(|notices| notices.push(notice));
+        }
+        self.announce(&notice);
+        // The tour has one marker for all its triggers and switches.
+        let is_of_tour = is_touring && notice.kind != NoticeKind::Anomaly;
+        self.notices.update(|notices| if is_of_tour { notices.list(notice) } else { notices.push(notice) });
+    }
+
+    /// Announces every trigger and its first outcome, and otherwise an anomaly now and then.
+    fn announce(self, notice: &Notice) {
+        let from_ms = self.announce_from_ms.get_value();
+        let next_ms = match notice.kind {
+            NoticeKind::Trigger => 0,
+            NoticeKind::Fault => from_ms,
+            NoticeKind::Prevented if from_ms == 0 => notice.at_ms,
+            NoticeKind::Anomaly if notice.at_ms >= from_ms => notice.at_ms + ANNOUNCE_MS,
+            _ => return,
+        };
+        self.announce_from_ms.set_value(next_ms);
+        self.announcement.set(notice.text.clone());
+    }
+}

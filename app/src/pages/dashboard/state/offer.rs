@@ -1,0 +1,21 @@
+//! Defines the offer to make a setting that a trigger needs.
+
+use lab::shop::{Action, Patch, ProtectionsPatch};
+
+/// A trigger that cannot run yet, and what would let it.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct Offer {
+    /// The settings that go with the trigger. They are made only if it runs.
+    pub patches: Vec<Patch>,
+    pub trigger: Action,
+    pub remedy: Remedy,
+}
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Remedy {
+    Switch(ProtectionsPatch),
+    /// Another engine means a new shop, so the user chooses it.
+    ChooseEngine,
+    /// Only a reset removes partitions.
+    Reset,
+}

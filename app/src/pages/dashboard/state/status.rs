@@ -1,0 +1,88 @@
+//! Holds the shop's settings, outages and sale, which stay current while the numbers are frozen.
+
+use lab::shop::load::Throttle;
+use lab::shop::{Down, EngineNames, KAFKA, Link, Protection, Protections, Sale, Status};
+use leptos::prelude::*;
+
+use super::change;
+use crate::pages::dashboard::setup::{PageRequest, Setup};
+
+/// The shop's latest status, without its numbers. Copies share it.
+#[derive(Clone, Copy)]
+pub struct LiveStatus {
+    /// The current settings; before there is a system, those of the URL.
+    pub setup: RwSignal<Setup>,
+    pub throttle: RwSignal<Option<Throttle>>,
+    pub is_overloaded: RwSignal<bool>,
+    pub versions: RwSignal<EngineNames>,
+    pub down: RwSignal<Down>,
+    pub sale: RwSignal<Option<Sale>>,
+    /// The tickets that the sale's stock row shows.
+    pub tickets_left: RwSignal<Option<u64>>,
+    /// The system's clock.
+    pub clock_ms: RwSignal<u64>,
+}
+
+impl LiveStatus {
+    pub(super) fn new(request: &PageRequest) -> Self {
+        Self {
+            setup: RwSignal::new(request.setup.clone()),
+            throttle: RwSignal::default(),
+            is_overloaded: RwSignal::default(),
+            versions: RwSignal::default(),
+            down: RwSignal::default(),
+            sale: RwSignal::default(),
+            tickets_left: RwSignal::default(),
+            clock_ms: RwSignal::default(),
+        }
+    }
+
+    pub fn protections(self) -> Protections {
+        self.setup.with(|setup| setup.protections)
+    }
+
+    pub fn is_on(self, protection: Protection) -> bool {
+        self.protections().is_on(protection)
+    }
+
+    pub fn replicas(self) -> u64 {
+        self.setup.with(|setup| setup.traffic.replicas)
+    }
+
+    /// Whether a switch is on, and in a position that no trigger defeats.
+    pub fn is_safe(self, protection: Protection) -> bool {
+        self.protections().is_safe(protection, self.replicas())
+    }
+
+    pub fn is_on_sqlite(self) -> bool {
+        self.setup.with(|setup| setup.engine.store == "sqlite")
+    }
+
+    /// The broker's name in `engine.broker`.
+    pub fn broker_name(self) -> String {
+        self.setup.with(|setup| setup.engine.broker.clone())
+    }
+
+    pub fn is_on_kafka(self) -> bool {
+        self.setup.with(|setup| setup.engine.broker == KAFKA)
+    }
+
+    /// Whether a trigger has cut a link, or its engine does not answer.
+    pub fn is_down(self, link: Link) -> bool {
+        self.down.with(|down| down.cut.contains(&link) || down.unreachable.contains_key(link.name()))
+    }
+
+    /// Applies everything but the numbers from a status, unless a newer one has already arrived.
+    pub fn apply(self, status: &Status) {
+        if status.sample.at_ms < self.clock_ms.get_untracked() {
+            return;
+        }
+        self.clock_ms.set(status.sample.at_ms);
+        change(self.setup, Setup::of(status));
+        change(self.throttle, status.throttle);
+        change(self.is_overloaded, status.overloaded);
+        change(self.versions, status.versions.clone());
+        change(self.down, status.down.clone());
+        change(self.sale, status.sale.clone());
+    }
+}
