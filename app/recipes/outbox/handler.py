@@ -4,7 +4,8 @@ from psycopg import Connection
 from psycopg.types.json import Jsonb
 
 # Takes an event's ID, key and payload. Returns once the broker has confirmed
-# the event, and raises otherwise.
+# the event, and raises otherwise. With RabbitMQ, set `mandatory`, and raise if
+# the message is returned: one that reaches no queue is confirmed too.
 Publish = Callable[[str, str, object], None]
 
 # Every `conn` is opened with autocommit=True.

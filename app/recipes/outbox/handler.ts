@@ -1,7 +1,11 @@
 import type { Pool, PoolClient } from 'pg';
 import { transaction } from '../transaction.js';
 
-/** Returns once the broker has confirmed the event, and throws otherwise. */
+/**
+ * Returns once the broker has confirmed the event, and throws otherwise.
+ * With RabbitMQ, set `mandatory`, and throw if the message is returned:
+ * one that reaches no queue is confirmed too.
+ */
 type Publish = (eventId: string, key: string, payload: unknown) => Promise<void>;
 
 export function placeOrder(pool: Pool, id: string): Promise<void> {

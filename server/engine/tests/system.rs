@@ -5,6 +5,8 @@
 mod brokers;
 #[path = "system/comparison.rs"]
 mod comparison;
+#[path = "system/copied_advice.rs"]
+mod copied_advice;
 #[path = "system/database_errors.rs"]
 mod database_errors;
 #[path = "system/harness.rs"]

@@ -72,24 +72,24 @@ pub const fn caveats(kind: AnomalyKind) -> [&'static str; 2] {
     }
 }
 
-/// The title of a repair, and the conditions under which a copy of it is safe.
+/// The title of a repair, and how the shop meets the conditions that its SQL names.
 pub const fn method(kind: AnomalyKind) -> [&'static str; 2] {
     match kind {
         AnomalyKind::LostUpdates => [
             "Recount the stock from its orders",
-            "Safe to run twice. A writer that checks no version could overwrite it, so the shop holds back this product's orders meanwhile. A negative amount means oversold.",
+            "Safe to run twice. The shop holds back this product's orders meanwhile. A negative amount means oversold.",
         ],
         AnomalyKind::StaleViews => [
             "Rebuild the view from the orders",
-            "Safe under traffic and safe to run twice: the view takes only a higher version.",
+            "Safe to run twice: the view takes only a higher version. The shop skips orders whose events can still arrive.",
         ],
         AnomalyKind::LostEvents => [
             "Publish again, under the same ids",
-            "Safe to run twice: the outbox takes each id once. Take only orders that stay in the check, and switch the inbox on first, in case an event is only late.",
+            "Safe to run twice: it queues each event once, even one that is marked as sent. The shop skips orders whose events can still arrive.",
         ],
         _ => [
             "Return each unit once",
-            "Safe to run twice: it looks for the compensation under the lock. The inbox must be on to stop a late \u{201c}cancelled\u{201d}, and writers that check no version must wait.",
+            "Safe to run twice: it looks for the compensation under the lock. The shop holds back this product's orders meanwhile.",
         ],
     }
 }

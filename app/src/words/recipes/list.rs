@@ -69,7 +69,9 @@ pub const RECIPES: &[Recipe] = &[
                 not, and is enough unless you delete the row or change its key.",
             "A known ID is a retry only if the accounts and the amount are the same. Otherwise the caller \
                 would be told that money moved when none did.",
-            "A row that does not exist cannot be locked. Use a unique constraint, or lock a parent row.",
+            "A row that does not exist cannot be locked. Use a unique constraint, or update a parent row before \
+                you read. Only at READ COMMITTED is a lock on the parent enough: at REPEATABLE READ, the waiter \
+                keeps its old snapshot and misses the new rows. The update makes it fail with 40001; retry it.",
             "Do not call other services while you hold the locks, and set `lock_timeout` so that waiting \
                 requests cannot use up the pool.",
         ],
@@ -216,6 +218,8 @@ pub const RECIPES: &[Recipe] = &[
                 only each key's `min(id)` prevents that, so a batch has one event for each key.",
             "The relay looks only at the oldest 10,000 rows, so that a backlog does not slow it. A key with more \
                 unsent events than that delays the keys behind it. Alert on the age of the oldest row.",
+            "RabbitMQ also confirms a message that matches no binding. Publish with `mandatory`, and treat a \
+                returned message as a failure.",
             "With Kafka, set `enable.idempotence=true`, or the producer's own retries can repeat and reorder \
                 events. It is off by default in librdkafka, and in the Java client up to 3.0.0 and in 3.1.0.",
             "Here the ID is the whole request. If yours has more fields, compare them with the stored order \

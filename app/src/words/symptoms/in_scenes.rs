@@ -56,9 +56,11 @@ pub(super) const SYMPTOMS: &[(&str, SqlSymptom)] = &[
                 "marked as delivered or published while RabbitMQ or Kafka was down",
                 "no publisher confirms",
             ],
-            cause: "The relay marked the row when its client had only buffered the message, or it ignored an error.",
-            fix: "Mark a row only after the broker confirms it: await a publisher confirm in RabbitMQ, or the \
-                result of a send with `acks=all` in Kafka.",
+            cause: "The relay marked the row when its client had only buffered the message, or it ignored an error. \
+                Or no binding matched: RabbitMQ then drops the message, and still confirms it.",
+            fix: "Mark a row only after the broker confirms it. In RabbitMQ, publish with `mandatory`, await the \
+                confirm, and treat a returned message as a failure. In Kafka, await a send with `acks=all`. \
+                Then mark the lost rows as unsent, once the consumers have an inbox.",
             recipe: "outbox",
             ..BLANK
         },

@@ -87,6 +87,14 @@ impl Results {
         self.change(action, |record| orders.into_iter().for_each(|order| record.add(order)));
     }
 
+    /// Adds old orders to the result of a replay or a repair. Results that have settled keep what they found in them.
+    pub fn hand_over(&self, action: u64, orders: &[u64]) {
+        for record in locked(&self.records).iter_mut().filter(|record| !record.result.is_open()) {
+            record.handed_over.extend(orders.iter().filter(|order| record.orders.contains_key(order)));
+        }
+        self.add(action, orders.iter().copied());
+    }
+
     /// Adds an order that a trigger places itself.
     pub fn add_own(&self, action: u64, order: u64) {
         self.change(action, |record| {

@@ -240,6 +240,18 @@ async fn the_totals_follow_repairs_in_any_order_and_a_harmful_replay() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+async fn the_damage_of_a_replay_stays_out_of_earlier_results() {
+    let server = Server::start(Limits::default()).await;
+    let shop =
+        server.shop(json!({ "protections": { "dedup": "none", "ordering": "last-write-wins" } })).await;
+    let reorder = shop.outcome(Action::Reorder {}).await;
+    let replay = shop.outcome(Action::Replay { into: ReplayTarget::Consumers, order_id: None }).await;
+    assert_eq!((reorder.anomalies.stale_views, replay.anomalies.double_shipments), (1, 1));
+    assert_eq!(shop.action_result(reorder.action), Some(reorder));
+    shop.stop().await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
 async fn pruned_orders_are_recounted_but_not_replayed() {
     let server = Server::start(Limits { orders_kept: 4, ..Limits::default() }).await;
     let shop = server.shop(json!({ "protections": { "stock": "none", "publishing": "after-commit" } })).await;

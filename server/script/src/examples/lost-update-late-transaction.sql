@@ -1,5 +1,5 @@
 -- A transaction around the writes
--- The read is still outside the transaction, so it can be stale.
+-- The read locks nothing. Even inside the transaction, it can be stale at PostgreSQL's READ COMMITTED.
 -- @database sqlite
 
 -- @setup

@@ -1,4 +1,6 @@
 //! Holds the SQL that finds and repairs damage. Both databases run the text that the page shows, so its lines are short.
+//!
+//! A repair begins with the conditions under which it is safe, as comments, so that every copy has them.
 
 /// A query with the order of its columns.
 #[derive(Debug, Clone, Copy)]
@@ -107,14 +109,14 @@ group by order_id having count(*) > 1",
 };
 
 /// The lock needs its own statement. On PostgreSQL, an update that waits for a row keeps its old snapshot of other tables.
-const LOCK_STOCK: &str = "\
--- lock first, so that the next read is fresh
-update stock set version = version + 1
-where product = :'product'";
-
 pub const RECOUNT: RepairSql = RepairSql {
     statements: &[
-        LOCK_STOCK,
+        "\
+-- Stop writers that neither lock the row nor
+-- check its version, or they overwrite this.
+-- Lock first, so that the next read is fresh.
+update stock set version = version + 1
+where product = :'product'",
         "\
 update stock set amount = supplied + returned
   - (select count(*) from orders
@@ -131,6 +133,9 @@ where product = :'product' returning amount",
 
 pub const REBUILD: RepairSql = RepairSql {
     statements: &["\
+-- Stop the consumers, or take only orders with
+-- no event on its way. An event that enters
+-- the buffer meanwhile would stay there.
 insert into order_view
   (order_id, status, version)
 select id, status, version from orders
@@ -148,8 +153,12 @@ returning order_id"],
     },
 };
 
+/// `claimed_by` marks the rows that a repair has queued, so that a second run does not queue them again.
 pub const PUBLISH_AGAIN: RepairSql = RepairSql {
     statements: &["\
+-- Fix the publisher first. Consumers need an
+-- inbox and a version check, because an event
+-- that seems lost may only be late.
 with versions (n) as (values (1), (2), (3))
 insert into outbox (id, key, revision,
   status, state, claimed_by, until_us)
@@ -157,7 +166,7 @@ select 'order-' || o.id || '.' || n,
   'order-' || o.id, n,
   case n when o.version then o.status
     when 1 then 'placed' else 'paid' end,
-  'waits', '', 0
+  'waits', 'repair', 0
 from orders o join versions on n <= o.version
 left join order_view v on v.order_id = o.id
 where o.id in (:keys)
@@ -172,7 +181,13 @@ and not exists (select 1 from compensations
 and not exists (select 1 from buffer
   where order_id = o.id and version = n)
 order by o.id, n
-on conflict (id) do nothing
+-- a row that wrongly says sent goes once more
+on conflict (id) do update
+set state = 'waits', claimed_by = 'repair'
+where outbox.state = 'sent'
+and outbox.claimed_by <> 'repair'
+and not exists (select 1 from inbox
+  where inbox.id = outbox.id)
 returning key, revision"],
     effect: Query {
         sql: "select id as order_id, case \
@@ -203,12 +218,18 @@ pub const RETURN_UNIT: RepairSql = RepairSql {
     statements: &[
         if_stranded!(
             "\
--- a later delivery will find this id
+-- Stop writers that neither lock the row nor
+-- check its version. The consumer must use
+-- the inbox, where a late event finds this id.
 insert into inbox (id, handled_by, handled_us)
   select 'order-' || id || '.2', 'repair', 0",
             "\non conflict (id) do nothing"
         ),
-        LOCK_STOCK,
+        "\
+-- lock first, so that the next read is fresh
+update stock set version = version + 1
+where product = (select product from orders
+  where id = :order_id)",
         if_stranded!(
             "\
 update stock set amount = amount + 1,

@@ -152,7 +152,7 @@ pub(super) const LESSON: LessonDef = LessonDef {
                 "A predecessor may never arrive, so the lab has settings for the buffer's size and timeout. \
                  If the timeout is too short, the view is wrong again.",
                 "Returning the early event to the broker also works. The broker's delivery limit then \
-                 decides how long it can wait.",
+                 decides how long it can wait. From RabbitMQ 4.3, a reject counts, but a nack does not.",
             ],
             shows: &[
                 AllHold,

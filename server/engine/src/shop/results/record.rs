@@ -1,6 +1,6 @@
 //! Follows the orders of one trigger until the audit has judged them.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::time::Instant;
 
 use lab::event::{Entry, Event, Text};
@@ -17,6 +17,8 @@ use crate::shop::progress::{OrderState, Progress};
 pub(super) struct Record {
     pub result: ActionResult,
     pub orders: BTreeMap<u64, OrderState>,
+    /// The orders that a later replay or repair has taken up. Its effects belong to its own result.
+    pub handed_over: BTreeSet<u64>,
     /// The first order that the trigger placed itself. The stage draws no order from before it.
     pub first_own: Option<u64>,
     /// The orders that the tracer does not know of yet.
@@ -43,6 +45,7 @@ impl Record {
         Self {
             result,
             orders: BTreeMap::new(),
+            handed_over: BTreeSet::new(),
             first_own: None,
             joined: Vec::new(),
             resumptions: 0,
@@ -146,7 +149,9 @@ impl Record {
             }
             (self.result.settled, self.meter.counters) = (false, self.result.counters);
         }
+        let kept = Vec::from_iter(self.handed_over.iter().filter_map(|id| self.orders.remove_entry(id)));
         progress.update_states(&mut self.orders);
+        self.orders.extend(kept);
         let mut anomalies = Anomalies::default();
         anomalies.lost_updates = self.result.anomalies.lost_updates;
         anomalies.oversold = self.result.anomalies.oversold;
@@ -171,7 +176,9 @@ impl Record {
     /// A real broker can lose an acknowledgement, and deliver an event again after the result has settled.
     fn has_shipped_again(&self, progress: &Progress) -> bool {
         let is_outdated = |(id, state): (&u64, &OrderState)| match state {
-            OrderState::Settled(order) => progress.has_more_shipments(*id, order),
+            OrderState::Settled(order) if !self.handed_over.contains(id) => {
+                progress.has_more_shipments(*id, order)
+            }
             _ => false,
         };
         !self.result.protections.is_on(Protection::Dedup) && self.orders.iter().any(is_outdated)

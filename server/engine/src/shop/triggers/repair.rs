@@ -58,7 +58,10 @@ impl Repairer {
 
     async fn run(&self, action: u64, kind: AnomalyKind, sql: &RepairSql) -> Result<(), SystemError> {
         let Damage { rows, reopened, skipped } = damage::find(kind, &self.reader, &self.audit).await?;
-        self.results.add(action, orders_of(&rows));
+        self.results.hand_over(action, &orders_of(&rows));
+        if let Some(Value::Text(product)) = rows.first().and_then(|row| row.get("product")) {
+            self.results.show_stock(action, product);
+        }
         let (columns, shown) = (kind.check().columns, &rows[..rows.len().min(SHOWN_MAX)]);
         let mut repair = Repair::default();
         repair.skipped = skipped;
@@ -129,7 +132,7 @@ impl Repairer {
         Ok(())
     }
 
-    /// Tells the audit and the relay about new rows of the outbox.
+    /// Tells the audit and the relay about the rows of the outbox that a repair has queued.
     fn follow_events(&self, rows: &[Record]) {
         let mut oldest = BTreeMap::new();
         for row in rows {

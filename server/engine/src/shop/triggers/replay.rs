@@ -34,7 +34,7 @@ pub async fn strike(action: Action, turn: Turn, replayer: Replayer) -> Result<St
     orders.truncate(REPLAY_ORDERS_MAX);
     let strike = Strike::new(format!("Replay into the {}", into.name()), move |press| async move {
         let _held = (reopened, alone);
-        replayer.results.add(press.number, orders.clone());
+        replayer.results.hand_over(press.number, &orders);
         replayer.results.report(press.number, |result| result.truncated = is_truncated);
         for order in orders {
             match into {
