@@ -2,6 +2,7 @@
 import { AxeBuilder } from '@axe-core/playwright';
 import type { Locator } from '@playwright/test';
 import { expect, test, type Lab } from './lab.js';
+import { Server } from './server.js';
 
 const steps = (actor: string, times = 1): string[] => Array<string>(times).fill(`step-${actor}`);
 const choose = (strategy: string): string[] => [`game-strategy=${strategy}`, 'game-try'];
@@ -158,6 +159,31 @@ test('taught strategies come first, and a flawed winner names its fault', async 
   await expect(lab.at('challenge-outcome')).toContainText('past its lease');
   await play(lab, choose('optimistic'));
   await expect(lab.at('challenge-outcome')).not.toContainText('breaks');
+});
+
+test('a transaction alone is rejected with its counterexample on PostgreSQL', async ({ lab }) => {
+  await open(lab, 'two-buyers-safe');
+  await play(lab, choose('transaction-only'));
+  await ends(lab, 'not-yet');
+  await expect(lab.at('challenge-outcome')).toContainText(/held on SQLite.*PostgreSQL: READ COMMITTED/);
+  await expect(lab.at('timeline-anomaly')).toContainText(/lost update/i);
+  await play(lab, choose('row-lock'));
+  await ends(lab, 'solved');
+  await expect(lab.at('timeline-anomaly')).toHaveCount(0);
+});
+
+test('without PostgreSQL the counterexample to a transaction alone is described', async ({ lab, page }) => {
+  const server = await Server.start(['--no-temporary-postgres']);
+  try {
+    await lab.open(`${server.url}/challenges/two-buyers-safe`);
+    await isReady(lab);
+    await play(lab, choose('transaction-only'));
+    await ends(lab, 'not-yet');
+    await expect(lab.at('challenge-outcome')).toContainText(/holds on SQLite.*breaks on PostgreSQL.*READ COMMITTED/);
+  } finally {
+    await page.goto('about:blank');
+    await server.stop();
+  }
 });
 
 test('of many actors, only those that can move show their code', async ({ lab, page }) => {

@@ -1,6 +1,7 @@
 //! Renders a challenge's own page: the task, each actor's code, the rows, the timeline and the goal.
 
 mod board;
+mod counterexample;
 mod goal;
 mod options;
 mod panes;

@@ -161,6 +161,21 @@ pub fn ending(
     }
 }
 
+/// The result beside a counterexample. `lucky_store` is the database of the run that held, if that was another one.
+pub(crate) fn refuted(lucky_store: Option<&str>, premises: &str) -> String {
+    let held = lucky_store.map_or_else(|| "in the given run".to_owned(), |store| format!("on {store}"));
+    format!(
+        "Not yet. It held {held}, but it breaks in the counterexample shown here ({premises}). Find a safer one."
+    )
+}
+
+/// The result of a lucky run whose counterexample needs a database that the server lacks.
+pub(crate) fn refuted_elsewhere(store: &str, needed: &str, flaw: &str) -> String {
+    format!(
+        "Not yet. It holds on {store}, as shown here, but breaks on {needed}. {flaw} To see that counterexample, install {needed} and restart the server."
+    )
+}
+
 /// A step of an actor's plan. `label` is its name in a choice.
 pub fn planned(label: &str, table: Option<&str>) -> String {
     let text = match label {

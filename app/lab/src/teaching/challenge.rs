@@ -107,7 +107,14 @@ impl Challenge {
         if !verdict.holds() {
             return ChallengeResult::Undecided;
         }
-        self.known_failure(spec, catalog).map_or(ChallengeResult::Solved, ChallengeResult::Lucky)
+        self.known_failure(spec, catalog)
+            .map_or(ChallengeResult::Solved, |(premises, _)| ChallengeResult::Lucky(premises))
+    }
+
+    /// Returns the run that breaks a spec's strategy, and because of which a run that held is only lucky.
+    pub fn counterexample(&self, spec: &Spec, catalog: &Catalog) -> Option<Spec> {
+        let (_, guarantee) = self.known_failure(spec, catalog)?;
+        Some(Spec { pace: spec.pace, ..guarantee.witness.clone()? })
     }
 
     /// Returns the address fields in which a run differs from the challenge's fixed settings.
@@ -159,8 +166,8 @@ impl Challenge {
 
     /// The conditions under which the run's strategy breaks something in this situation, on any database. A common
     /// mistake also counts in other situations, but without faults not in those that need them. So does a weak choice
-    /// for a stage, unless it needs an unprotected writer.
-    fn known_failure(&self, spec: &Spec, catalog: &Catalog) -> Option<String> {
+    /// for a stage, unless it needs an unprotected writer. The guarantee has the counterexample.
+    fn known_failure<'a>(&self, spec: &Spec, catalog: &'a Catalog) -> Option<(String, &'a Guarantee)> {
         let is_mistake = catalog.strategy(&spec.scenario, &spec.strategy)?.mistake;
         let examples = Counterexample::all(spec, catalog);
         let applies_here =
@@ -183,12 +190,8 @@ impl Challenge {
         let premises = found.premises(spec, &examples, catalog);
         // With five stages, the assumptions alone do not identify the guarantee.
         let named = catalog.invariant(&found.guarantee.invariant).filter(|_| self.means == Means::Stages);
-        Some(
-            named.map_or_else(
-                || premises.clone(),
-                |card| format!("\u{201c}{}\u{201d}; {premises}", card.title),
-            ),
-        )
+        let title = named.map(|card| format!("\u{201c}{}\u{201d}; ", card.title)).unwrap_or_default();
+        Some((title + &premises, found.guarantee))
     }
 
     /// Another case in which the solving strategy is known to break. One with these settings comes first.

@@ -9,6 +9,7 @@ use lab::spec::Spec;
 use lab::verdict::{Judgement, Ruling};
 use leptos::prelude::*;
 
+use super::counterexample::Counterexample;
 use crate::parts::run_timeline::{Emphasis, Focus, RunPicture};
 use crate::sql::{Weight, explaining_rows};
 use crate::state::replay::Replay;
@@ -83,6 +84,8 @@ pub struct Ending {
     pub rows: String,
     /// The name of the violation, if an invariant broke.
     pub anomaly: Option<String>,
+    /// The run to show instead, if this one held only by luck.
+    pub counterexample: Option<Counterexample>,
 }
 
 impl Board {
@@ -114,9 +117,14 @@ impl Board {
             let result = challenge.outcome(&run.spec, verdict, challenge::struck(&entries), catalog);
             let rows = sentence_of(|event| matches!(event, Event::ServiceRead { .. }))
                 .or_else(|| sentence_of(|event| matches!(event, Event::FinalRead { .. })));
+            let counterexample = Counterexample::to(&run.spec, &result, challenge, catalog).transpose();
             Ending {
                 is_solved: result == ChallengeResult::Solved,
-                sentence: words::ending(challenge, &result, &run.spec, verdict, catalog),
+                sentence: match &counterexample {
+                    Ok(_) => words::ending(challenge, &result, &run.spec, verdict, catalog),
+                    Err(description) => description.clone(),
+                },
+                counterexample: counterexample.unwrap_or_default(),
                 rows: rows.unwrap_or_default(),
                 anomaly: broken.and_then(|broken| Some(catalog.invariant(&broken.invariant)?.breach.clone())),
             }

@@ -56,6 +56,8 @@ pub struct Game {
     offer: StoredValue<u64>,
     /// How often the latest press may still ask for a lease again.
     repeats_left: StoredValue<u32>,
+    /// The result to show with the counterexample that was started for the latest try, if one was.
+    refutation: StoredValue<Option<String>>,
 }
 
 impl Game {
@@ -90,6 +92,7 @@ impl Game {
             is_starting: RwSignal::new(false),
             offer: StoredValue::new(0),
             repeats_left: StoredValue::new(0),
+            refutation: StoredValue::new(None),
         }
     }
 
@@ -150,10 +153,21 @@ impl Game {
         let read = |challenge: &Challenge| {
             self.shelf.with_value(|catalog| Board::of(self.replay, standing, challenge, catalog))
         };
-        let Some(board) = self.challenge.with_value(read) else { return };
+        let Some(mut board) = self.challenge.with_value(read) else { return };
         if let Some((waiter, left)) = board.lone_waiter().zip(self.repeats_left.get_value().checked_sub(1)) {
             self.repeats_left.set_value(left);
             return self.send(MoveAction::Choose { actor: waiter.name.clone() });
+        }
+        if let Some(ending) = &mut board.ending {
+            match (self.refutation.get_value(), ending.counterexample.take()) {
+                (None, Some(counterexample)) => {
+                    self.refutation.set_value(Some(counterexample.sentence));
+                    return self.play(counterexample.spec);
+                }
+                // If the counterexample could not start, this is still the run that held.
+                (Some(sentence), _) if ending.anomaly.is_some() => ending.sentence = sentence,
+                _ => {}
+            }
         }
         let mut unfinished = Vec::new();
         match &board.ending {
@@ -273,6 +287,7 @@ impl Game {
     /// Plays the given interleaving with the player's choice of protection, and shows all of it.
     pub fn try_spec(self, spec: Spec) {
         self.revealed.set(None);
+        self.refutation.set_value(None);
         self.play(spec);
     }
 
