@@ -2,7 +2,7 @@
 import type { Page } from '@playwright/test';
 
 /** One drawn element. `lane` is the title of the lane in which it lies. */
-type Sprite = { classes: string[]; text: string; order?: string; place?: string; lane?: string; y: number };
+type Sprite = { classes: string[]; text: string; order?: string; place?: string; lane?: string; x: number; y: number };
 
 /** The stage at one moment, as it is drawn. */
 export class Picture {
@@ -12,8 +12,8 @@ export class Picture {
     readonly isCut: boolean,
   ) {}
 
-  static async of(page: Page): Promise<Picture> {
-    const { sentence, sprites, isCut } = await page.getByTestId('stage').evaluate((stage: Element) => {
+  static async of(page: Page, testid: string = 'stage'): Promise<Picture> {
+    const { sentence, sprites, isCut } = await page.getByTestId(testid).evaluate((stage: Element) => {
       const lanes = [...stage.querySelectorAll('.is-lane')];
       return {
         sentence: stage.querySelector('[data-testid=stage-caption]')?.textContent ?? '',
@@ -25,7 +25,7 @@ export class Picture {
             const { left, right, top, bottom } = it.getBoundingClientRect();
             return left < x && x < right && top < y && y < bottom;
           })?.textContent ?? undefined;
-          return { ...sprite.dataset, classes: [...sprite.classList], text: sprite.textContent ?? '', lane, y };
+          return { ...sprite.dataset, classes: [...sprite.classList], text: sprite.textContent ?? '', lane, x, y };
         }),
       };
     });
@@ -39,6 +39,13 @@ export class Picture {
 
   shows(...texts: string[]): boolean {
     return texts.every((text) => this.count(text) > 0);
+  }
+
+  /** The texts of this form, from left to right or from top to bottom. */
+  along(axis: 'x' | 'y', form: RegExp): string[] {
+    const found = this.sprites.filter(({ text }) => form.test(text));
+    found.sort((one, other) => one[axis] - other[axis]);
+    return found.map(({ text }) => text);
   }
 
   chipsIn(place: string): Sprite[] {

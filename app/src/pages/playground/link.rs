@@ -5,12 +5,13 @@
 use leptos::ev;
 use leptos::prelude::*;
 use leptos::task::spawn_local;
-use wasm_bindgen::{JsCast, JsValue};
+use wasm_bindgen::JsValue;
 
 use super::state::Playground;
 use super::{PAGE, commands, editor};
 use crate::client::scripts::{self, Example};
 use crate::platform::browser;
+use crate::platform::clipboard;
 use crate::words::playground as words;
 
 const EXAMPLE_KEY: &str = "example";
@@ -71,25 +72,10 @@ pub fn save(page: Playground) {
 /// Copies the address, and tells `done` whether the browser allowed it. Pages without HTTPS have no clipboard.
 pub fn copy(page: Playground, done: impl Fn(bool) + Copy + 'static) {
     save(page);
-    let member = |of: &JsValue, name: &str| js_sys::Reflect::get(of, &JsValue::from(name)).ok();
-    let write = || {
-        let clipboard = member(&JsValue::from(window().navigator()), "clipboard")?;
-        let write: js_sys::Function = member(&clipboard, "writeText")?.dyn_into().ok()?;
-        let link = window().location().href().ok()?;
-        write.call1(&clipboard, &JsValue::from(link)).ok()?.dyn_into::<js_sys::Promise>().ok()
-    };
-    let Some(writing) = write() else { return done(false) };
-    spawn_local(async move { done(is_fulfilled(writing).await) });
-}
-
-#[cfg(feature = "hydrate")]
-async fn is_fulfilled(promise: js_sys::Promise) -> bool {
-    wasm_bindgen_futures::JsFuture::from(promise).await.is_ok()
-}
-
-#[cfg(not(feature = "hydrate"))]
-async fn is_fulfilled(_: js_sys::Promise) -> bool {
-    false
+    match window().location().href() {
+        Ok(link) => clipboard::copy(&link, done),
+        Err(_) => done(false),
+    }
 }
 
 fn address(page: Playground) -> String {

@@ -20,6 +20,8 @@ pub mod replay;
 pub mod retry;
 pub mod writers;
 
+use lab::shop::StepKind;
+
 use self::grid::Cell;
 use self::shapes::Sheet;
 use super::layout::Zone;
@@ -45,10 +47,16 @@ fn select_requests(_: &Scene, steps: &mut Vec<OrderStep<'_>>) {
 
 /// Draws the stock row with what the orders have sold, so that a lost update can be counted.
 fn sales(sheet: &mut Sheet, cell: Cell, scene: &Scene, picture: &Picture) {
+    if scene.is_unplayed(picture) {
+        return sheet.starting_stock(cell);
+    }
     let Some(stock) = picture.stock() else { return sheet.stock(cell, None, "", None) };
     let total = scene.sales(picture);
     let are_all_drawn = picture.requests.len() as u64 >= scene.order_count();
     let sold = total.map(|total| total.sold).or(are_all_drawn.then(|| picture.sold()));
+    if let Some(amount) = picture.repaired.stock {
+        return sheet.repaired_stock(cell, &stock.product, amount, &labels::sold(stock.first_amount, sold));
+    }
     let damage = stock.has_lost_update.then_some(words::LOST_UPDATE);
     sheet.stock(cell, Some(stock), &labels::sold(stock.first_amount, sold), damage);
     if let Some(total) = total.filter(|total| total.refused > 0 && damage.is_none()) {
@@ -56,6 +64,16 @@ fn sales(sheet: &mut Sheet, cell: Cell, scene: &Scene, picture: &Picture) {
     }
 }
 
-const fn tone_of_write(request: &Request) -> Tone {
-    if request.has_overwritten { Tone::Bad } else { Tone::Good }
+/// The updates that a request's write has cost the stock, counted as the audit counts them: in units.
+///
+/// A write can replace a row that it never read, and still lower the amount by one. It then loses nothing more.
+fn updates_lost_by(scene: &Scene, request: &Request) -> i64 {
+    let Some(written) = request.wrote.filter(|_| request.has_overwritten) else { return 0 };
+    let commits = scene.all_steps().filter(|step| step.kind == StepKind::Committed);
+    let replaced = commits.filter_map(|step| step.stock).find(|row| row.version + 1 == written.version);
+    replaced.map_or(1, |replaced| (written.amount + 1 - replaced.amount).max(0))
+}
+
+const fn tone_of_write(loses_update: bool) -> Tone {
+    if loses_update { Tone::Bad } else { Tone::Good }
 }

@@ -93,6 +93,7 @@ impl Film {
             builder.play(*step);
         }
         builder.conclude();
+        builder.show_repairs();
         builder.film.set_durations(scene);
         builder.film
     }
@@ -263,6 +264,15 @@ impl Builder<'_> {
         self.scene.subject() == Subject::Manual
             || takes_back_loss
             || !is_told && !is_detail && caption.tone >= self.tone()
+    }
+
+    /// Adds a last picture, if repairs have changed a row that is drawn.
+    fn show_repairs(&mut self) {
+        let damaged = self.picture.clone();
+        self.picture.repair(&self.scene.findings.repaired);
+        if self.picture != damaged && self.scene.sprites(&self.picture) != self.scene.sprites(&damaged) {
+            self.say(events::repaired());
+        }
     }
 
     /// Sums the scene up. Orders that are not drawn may have changed the stock row, and done damage.

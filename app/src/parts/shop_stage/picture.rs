@@ -1,10 +1,12 @@
 //! Holds what is on the stage at one moment, and changes it by one step of a trace.
 
+mod repaired;
 mod request;
 mod tables;
 
 use lab::shop::{Process, StepKind, TraceStep, ViewChange};
 
+pub use self::repaired::Repaired;
 pub use self::request::{Lease, Request};
 use self::tables::{Shipment, ViewRow};
 pub use self::tables::{StockLine, Tables};
@@ -160,6 +162,7 @@ pub struct Picture {
     pub read: Option<TraceStep>,
     /// Whether all steps so far were played, so that the picture may show what only the result knows.
     pub is_last: bool,
+    pub repaired: Repaired,
 }
 
 impl Picture {
@@ -178,6 +181,20 @@ impl Picture {
         let kept: Vec<u64> = orders.filter(|order| is_settled(*order)).take(EARLIER_ROWS_MAX).collect();
         tables.shipments.retain(|shipment| kept.contains(&shipment.order));
         tables
+    }
+
+    /// Shows the rows as repairs have left them.
+    pub fn repair(&mut self, repaired: &Repaired) {
+        self.repaired.clone_from(repaired);
+        for &order in &repaired.views {
+            self.tables.views.retain(|view| view.order != order);
+            self.tables.views.push(ViewRow {
+                order,
+                version: LAST_VERSION,
+                is_cancelled: false,
+                expected: LAST_VERSION,
+            });
+        }
     }
 
     pub fn request(&self, order: u64) -> Option<&Request> {

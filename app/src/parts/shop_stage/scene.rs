@@ -11,7 +11,7 @@ use lab::shop::{
 
 use super::layout::{CONSUMERS, Focus, Plan};
 use super::overview;
-use super::picture::{LAST_VERSION, Picture, Request, StockLine, Tables};
+use super::picture::{LAST_VERSION, Picture, Repaired, Request, StockLine, Tables};
 use super::script::{Script, Shot, Subject};
 use super::sprite::Sprite;
 use super::triggers;
@@ -31,6 +31,7 @@ pub struct Findings {
     pub damage: Option<String>,
     /// The protections that were switched while the orders were on their way.
     pub switched: Vec<Protection>,
+    pub repaired: Repaired,
 }
 
 /// The outcome of all orders for one stock row.
@@ -144,6 +145,16 @@ impl Scene {
         self.findings.slowest_ms.clone_from(&result.slowest_ms);
         self.findings.stock = stock_of(result);
         self.findings.damage = (result.anomalies.total() > 0).then(|| triggers::verdict(result).1);
+    }
+
+    /// Ends the scene with the rows that these repairs have left.
+    pub fn take_repairs(&mut self, results: &[ActionResult]) {
+        self.findings.repaired = Repaired::by(results);
+    }
+
+    /// Whether a side's first order has yet to arrive. Its close-up then shows the premise and the starting rows.
+    pub const fn is_unplayed(&self, picture: &Picture) -> bool {
+        self.is_side && picture.requests.is_empty() && picture.events.is_empty()
     }
 
     pub const fn subject(&self) -> Subject {

@@ -3,6 +3,7 @@
 pub mod events;
 pub mod labels;
 pub mod openings;
+pub mod premises;
 pub mod requests;
 
 use std::fmt;

@@ -11,7 +11,7 @@ use crate::parts::shop_stage::layout::Zone;
 use crate::parts::shop_stage::picture::{EventChip, LAST_VERSION, Picture, Place};
 use crate::parts::shop_stage::scene::Scene;
 use crate::parts::shop_stage::sprite::Sprite;
-use crate::words::dashboard::stage::{self as words, Tone, labels};
+use crate::words::dashboard::stage::{self as words, Tone, labels, premises};
 
 pub const FROM_BROKER: CloseUp = CloseUp {
     zones: &[Zone::Broker, Zone::Consumers, Zone::Results],
@@ -62,7 +62,7 @@ fn draw(scene: &Scene, picture: &Picture, shows_relay: bool) -> Vec<Sprite> {
     let copies: Vec<_> = picture.copies(order, LAST_VERSION).collect();
     let rows = trails.split(copies.len().clamp(TRAILS_MIN, TRAILS_MAX));
 
-    order::commits(&mut sheet, picture, order);
+    order::commits(&mut sheet, scene, picture, order);
     sheet.lane(broker.at(trails), Tone::Plain, labels::BROKER);
     sheet.part(consumer.to(gate).at(trails), labels::CONSUMER);
     sheet.table(shipments.at(trails), Tone::Plain, SHIPMENTS);
@@ -75,6 +75,19 @@ fn draw(scene: &Scene, picture: &Picture, shows_relay: bool) -> Vec<Sprite> {
     if shows_relay {
         sheet.table(outbox.at(trails), Tone::Plain, OUTBOX);
         sheet.station(relay.at(rows[0]), words::RELAY);
+    }
+    if scene.is_unplayed(picture) {
+        let source = if shows_relay { outbox } else { broker };
+        sheet.plan(&[(source.at(rows[0]), &premises::event(LAST_VERSION))], gate.at(rows[0]).centre());
+        if shows_relay {
+            sheet.mark(relay.at(rows[0]).below(), Tone::Plain, premises::WILL_CRASH);
+        } else {
+            sheet.plan(&[(broker.at(rows[1]), premises::COPY)], gate.at(rows[1]).centre());
+        }
+        sheet.no_rows(shipments.at(trails));
+        if has_inbox {
+            sheet.no_rows(consumer.to(gate).at(foot));
+        }
     }
     for (chip, row) in copies.iter().zip(rows) {
         if shows_relay {

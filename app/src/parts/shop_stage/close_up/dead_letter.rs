@@ -11,7 +11,7 @@ use crate::parts::shop_stage::layout::Zone;
 use crate::parts::shop_stage::picture::{EventChip, LAST_VERSION, Picture, Place};
 use crate::parts::shop_stage::scene::Scene;
 use crate::parts::shop_stage::sprite::Sprite;
-use crate::words::dashboard::stage::{Tone, labels};
+use crate::words::dashboard::stage::{Tone, labels, premises};
 
 pub const DEAD_LETTER: CloseUp = CloseUp {
     zones: &[Zone::Broker, Zone::Consumers, Zone::Results],
@@ -39,7 +39,7 @@ fn draw(scene: &Scene, picture: &Picture) -> Vec<Sprite> {
     let order = scene.main_order().unwrap_or_default();
     let is_dead = picture.has(order, LAST_VERSION, |place| place == Place::DeadLetter);
 
-    order::commits(&mut sheet, picture, order);
+    order::commits(&mut sheet, scene, picture, order);
     sheet.lane(broker.at(failing.to(passing)), Tone::Plain, labels::BROKER);
     sheet.lane(
         tables.at(failing.to(back)),
@@ -49,6 +49,13 @@ fn draw(scene: &Scene, picture: &Picture) -> Vec<Sprite> {
     sheet.table(tables.at(redriven.to(passing)), Tone::Plain, VIEW);
     sheet.station(consumer.at(failing), labels::CONSUMER);
     order::view_row(&mut sheet, tables.at(redriven), picture, order, false);
+    if scene.is_unplayed(picture) {
+        sheet.plan(&[(broker.at(failing), &premises::event(LAST_VERSION))], outcome.at(failing).centre());
+        sheet.mark(outcome.at(failing), Tone::Plain, premises::WILL_FAIL);
+        sheet.plan(&[(broker.at(passing), premises::NEXT_ORDER)], consumer.at(passing).exit());
+        sheet.note(tables.at(failing.to(back)), Tone::Plain, premises::EMPTY);
+        sheet.no_rows(tables.at(redriven.to(passing)));
+    }
 
     let pass = |sheet: &mut Sheet, row, chip: &EventChip, text| {
         let route = route(row);

@@ -1,17 +1,19 @@
 //! Draws a service that commits "shipped" and crashes, with the event in its memory or in the outbox.
+//!
+//! The rows follow the time: the commit with its event, then the crash, and then the publish.
 
 use lab::names::{ORDERS, OUTBOX, SHIPMENTS};
 use lab::shop::{Process, Protection};
 
 use super::CloseUp;
-use super::grid::{Grid, Size};
+use super::grid::{Column, Grid, Row, Size};
 use super::order::{self, select_main};
 use super::shapes::Sheet;
 use crate::parts::shop_stage::layout::Zone;
-use crate::parts::shop_stage::picture::{LAST_VERSION, Picture, Place};
+use crate::parts::shop_stage::picture::{EventChip, LAST_VERSION, Picture, Place};
 use crate::parts::shop_stage::scene::Scene;
 use crate::parts::shop_stage::sprite::Sprite;
-use crate::words::dashboard::stage::{self as words, Tone, labels};
+use crate::words::dashboard::stage::{self as words, Tone, labels, premises};
 
 pub const DUAL_WRITE: CloseUp = CloseUp {
     zones: &[Zone::Service, Zone::Outbox, Zone::Relay, Zone::Broker, Zone::Results],
@@ -19,27 +21,60 @@ pub const DUAL_WRITE: CloseUp = CloseUp {
     draw,
 };
 
+/// The stations and rows of the event.
+struct Way {
+    has_outbox: bool,
+    service: Column,
+    write: Column,
+    database: Column,
+    broker: Column,
+    shipments: Column,
+    created: Row,
+    published: Row,
+}
+
 fn draw(scene: &Scene, picture: &Picture) -> Vec<Sprite> {
     let (mut sheet, has_outbox) = (Sheet::default(), scene.protections.is_on(Protection::Publishing));
-    let [service, write, database, relay, end] = Grid::WHOLE.columns([
+    let [service, write, database, _, broker, _, shipments] = Grid::WHOLE.columns([
         Size::TABLE.titled(),
-        Size::LABEL,
+        Size::ROW,
         Size::TABLE.titled(),
-        Size::CHIP,
-        Size::TABLE.titled(),
+        Size::GAP,
+        Size::ROW.titled(),
+        Size::ARROW,
+        Size::ROW.titled(),
     ]);
-    let [state, between, event] =
-        Grid::WHOLE.rows([Size::TRAIL.titled(), Size::RETURN, Size::TRAIL.titled()]);
-    let (outbox, broker, shipments) = (database.at(event), end.at(event), end.at(state));
-    let order = scene.main_order().unwrap_or_default();
-    let is_lost = picture.has(order, LAST_VERSION, |place| place == Place::Lost);
-    sheet.part(service.at(state.to(event)), labels::SERVICE);
+    let [state, _, created, crash, published] =
+        Grid::WHOLE.rows([Size::LINE.titled(), Size::GAP, Size::TRAIL.titled(), Size::RETURN, Size::LINE]);
+    let way = Way { has_outbox, service, write, database, broker, shipments, created, published };
+    let (order, all) = (scene.main_order().unwrap_or_default(), state.to(published));
+    let is_repaired = picture.repaired.parcels.contains(&order);
+    let lacks_parcel = !is_repaired && picture.has(order, LAST_VERSION, |place| place == Place::Lost);
+    sheet.part(service.at(all), labels::SERVICE);
     sheet.table(database.at(state), Tone::Plain, ORDERS);
-    sheet.lane(broker, Tone::Plain, labels::BROKER);
-    sheet.table(shipments, if is_lost { Tone::Bad } else { Tone::Plain }, SHIPMENTS);
+    sheet.lane(broker.at(created.to(published)), Tone::Plain, labels::BROKER);
+    sheet.table(
+        shipments.at(created.to(published)),
+        if lacks_parcel { Tone::Bad } else { Tone::Plain },
+        SHIPMENTS,
+    );
     if has_outbox {
-        sheet.table(outbox, Tone::Good, OUTBOX);
-        sheet.station(relay.at(event), words::RELAY);
+        sheet.table(database.at(created), Tone::Good, OUTBOX);
+        sheet.station(database.at(published), words::RELAY);
+    }
+    if scene.is_unplayed(picture) {
+        sheet.plan(
+            &[(service.at(state), labels::ORDER), (write.at(state), labels::COMMIT)],
+            database.at(state).entry(),
+        );
+        sheet.planned(service.at(created), premises::EVENT);
+        sheet.mark(service.at(crash), Tone::Plain, premises::WILL_CRASH);
+        sheet.no_rows(database.at(state));
+        sheet.note(broker.at(published), Tone::Plain, premises::EMPTY);
+        sheet.no_rows(shipments.at(published));
+        if has_outbox {
+            sheet.no_rows(database.at(created));
+        }
     }
 
     let Some(request) = picture.request(order) else { return sheet.sprites };
@@ -52,40 +87,62 @@ fn draw(scene: &Scene, picture: &Picture) -> Vec<Sprite> {
         sheet.mark(write.at(state), Tone::Plain, labels::refusal(request.last));
     }
     if picture.crashed.is_some_and(|crash| crash.process == Process::Service) {
-        sheet.mark(service.at(between), Tone::Bad, labels::THEN_CRASH);
+        sheet.mark(service.at(crash), Tone::Bad, labels::THEN_CRASH);
+    }
+    if let Some(chip) = picture.event(order, LAST_VERSION) {
+        way.event(&mut sheet, chip);
     }
 
-    let Some(chip) = picture.event(order, LAST_VERSION) else { return sheet.sprites };
-    let (name, memory) = (chip.name().chip(false), service.at(event));
-    let cell = match chip.place {
-        Place::Sending | Place::Lost => memory,
-        Place::Outbox => outbox,
-        Place::Applied => shipments,
-        _ => broker,
-    };
-    sheet.event(cell, chip, &name);
-    sheet.imprint(memory, order, &name);
-    if has_outbox {
-        sheet.trail(Tone::Good, memory.centre(), outbox.entry());
-        sheet.mark(write.at(event), Tone::Good, labels::SAME_COMMIT);
-        sheet.imprint(outbox, order, &name);
-        sheet.note(outbox.below(), Tone::Good, labels::STORED);
-    } else {
-        sheet.note(memory.below(), Tone::Plain, labels::IN_MEMORY);
-    }
-    if is_lost {
-        let missed = write.to(relay).at(event);
-        sheet.dashed_trail(Tone::Bad, memory.centre(), missed.centre());
-        sheet.mark(missed, Tone::Bad, labels::NEVER_PUBLISHED);
-        sheet.note(broker, Tone::Bad, labels::NO_EVENT);
-        sheet.note(shipments, Tone::Bad, labels::NO_PARCEL);
-    } else if !chip.place.is_unpublished() {
-        sheet.trail(Tone::Good, if has_outbox { outbox } else { memory }.exit(), broker.entry());
-        sheet.imprint(broker, order, &name);
-    }
-    if let Some(shipped) = picture.copies(order, LAST_VERSION).filter(|copy| copy.shipment.is_some()).last() {
-        sheet.trail(Tone::Good, broker.top(), shipments.bottom());
-        order::shipment_row(&mut sheet, shipments, picture, shipped);
+    let (sent, parcel) = (broker.at(published), shipments.at(published));
+    if is_repaired {
+        sheet.station(sent, labels::SENT_AGAIN);
+        sheet.trail(Tone::Good, sent.exit(), parcel.entry());
+        sheet.row(parcel, format!("parcel-{order}"), order, &words::shipment(order, 1, 1), false);
+        sheet.repaired(shipments.at(created.to(crash)));
+    } else if lacks_parcel {
+        sheet.note(sent, Tone::Bad, labels::NO_EVENT);
+        sheet.note(parcel, Tone::Bad, labels::NO_PARCEL);
+    } else if let Some(shipped) =
+        picture.copies(order, LAST_VERSION).filter(|copy| copy.shipment.is_some()).last()
+    {
+        sheet.trail(Tone::Good, sent.exit(), parcel.entry());
+        order::shipment_row(&mut sheet, parcel, picture, shipped);
     }
     sheet.sprites
+}
+
+impl Way {
+    /// Draws the event's way from the service to the broker.
+    fn event(&self, sheet: &mut Sheet, chip: &EventChip) {
+        let (memory, outbox) = (self.service.at(self.created), self.database.at(self.created));
+        let (name, broker) = (chip.name().chip(false), self.broker.at(self.published));
+        let cell = match chip.place {
+            Place::Sending | Place::Lost => memory,
+            Place::Outbox => outbox,
+            Place::Applied => self.shipments.at(self.published),
+            _ => broker,
+        };
+        sheet.event(cell, chip, &name);
+        sheet.imprint(memory, chip.order, &name);
+        if self.has_outbox {
+            sheet.trail(Tone::Good, memory.centre(), outbox.entry());
+            sheet.mark(self.write.at(self.created), Tone::Good, labels::SAME_COMMIT);
+            sheet.imprint(outbox, chip.order, &name);
+            sheet.note(outbox.below(), Tone::Good, labels::STORED);
+        } else {
+            sheet.note(memory.below(), Tone::Plain, labels::IN_MEMORY);
+        }
+        let publisher = if self.has_outbox { self.database } else { self.service }.at(self.published);
+        if chip.place == Place::Lost {
+            let missed = self.write.to(self.database).at(self.published);
+            sheet.dashed_trail(Tone::Bad, publisher.centre(), missed.centre());
+            sheet.mark(missed, Tone::Bad, labels::NEVER_PUBLISHED);
+        } else if !chip.place.is_unpublished() {
+            if self.has_outbox {
+                sheet.trail(Tone::Good, outbox.bottom(), publisher.centre());
+            }
+            sheet.trail(Tone::Good, publisher.centre(), broker.entry());
+            sheet.imprint(broker, chip.order, &name);
+        }
+    }
 }

@@ -9,6 +9,8 @@ use crate::parts::shop_stage::layout::{Area, Both, Point, at};
 const SIZE: Both<Point> = at((680, 350), (360, 410));
 /// The height of a box's title.
 const TITLE: Both<i32> = Both { wide: 32, narrow: 20 };
+/// The height of a footnote: two lines, and three on a phone.
+const FOOTNOTE: Both<i32> = Both { wide: 38, narrow: 42 };
 
 /// The share of the room that a column or a row gets in each layout.
 #[derive(Clone, Copy)]
@@ -30,6 +32,8 @@ impl Size {
     pub const NOTES: Self = Self::new(130, 90);
     /// A column for a table with one row on each trail.
     pub const ROW: Self = Self::new(156, 40);
+    /// A column for the steps of a whole race, one after the other.
+    pub const TIMELINE: Self = Self::new(500, 244);
     pub const GATE: Self = Self::new(44, 30);
     /// A column or a row for a short arrow between two boxes.
     pub const ARROW: Self = Self::new(28, 18);
@@ -116,12 +120,26 @@ impl Both<Span> {
 #[derive(Clone, Copy)]
 pub struct Grid {
     top: Both<i32>,
+    bottom: Both<i32>,
 }
 
 impl Grid {
-    pub const WHOLE: Self = Self { top: Both { wide: 0, narrow: 0 } };
+    pub const WHOLE: Self =
+        Self { top: Both { wide: 0, narrow: 0 }, bottom: Both { wide: SIZE.wide.y, narrow: SIZE.narrow.y } };
     /// The room below the [`Self::strip`].
-    pub const BELOW_STRIP: Self = Self { top: Both { wide: 42, narrow: 30 } };
+    pub const BELOW_STRIP: Self = Self { top: Both { wide: 42, narrow: 30 }, ..Self::WHOLE };
+
+    /// Takes a footnote from the bottom, and returns the rest with it. It runs from left to right on a phone too.
+    pub const fn with_footnote(self) -> (Self, Cell) {
+        let bottom =
+            Both { wide: self.bottom.wide - FOOTNOTE.wide, narrow: self.bottom.narrow - FOOTNOTE.narrow };
+        let x = Both { wide: Span::new(0, SIZE.wide.x), narrow: Span::new(0, SIZE.narrow.x) };
+        let y = Both {
+            wide: Span::new(bottom.wide, self.bottom.wide),
+            narrow: Span::new(bottom.narrow, self.bottom.narrow),
+        };
+        (Self { bottom, ..self }, Cell { x, y, line: 0 })
+    }
 
     /// Divides a line at the top into equal cells. The line runs from left to right on a phone too.
     pub fn strip<const COUNT: usize>() -> [Cell; COUNT] {
@@ -137,13 +155,14 @@ impl Grid {
 
     pub fn columns<const COUNT: usize>(self, sizes: [Size; COUNT]) -> [Column; COUNT] {
         let room =
-            Both { wide: Span::new(0, SIZE.wide.x), narrow: Span::new(self.top.narrow, SIZE.narrow.y) };
+            Both { wide: Span::new(0, SIZE.wide.x), narrow: Span::new(self.top.narrow, self.bottom.narrow) };
         let spans: Vec<_> = room.divide(&sizes, Both { wide: 0, ..TITLE }).collect();
         std::array::from_fn(|index| Column(spans[index]))
     }
 
     pub fn rows<const COUNT: usize>(self, sizes: [Size; COUNT]) -> [Row; COUNT] {
-        let room = Both { wide: Span::new(self.top.wide, SIZE.wide.y), narrow: Span::new(0, SIZE.narrow.x) };
+        let room =
+            Both { wide: Span::new(self.top.wide, self.bottom.wide), narrow: Span::new(0, SIZE.narrow.x) };
         let spans: Vec<_> = room.divide(&sizes, Both { narrow: 0, ..TITLE }).collect();
         std::array::from_fn(|index| Row(spans[index]))
     }

@@ -9,7 +9,7 @@ use crate::parts::shop_stage::layout::Zone;
 use crate::parts::shop_stage::picture::{Lease, Picture};
 use crate::parts::shop_stage::scene::Scene;
 use crate::parts::shop_stage::sprite::Sprite;
-use crate::words::dashboard::stage::{self as words, Tone, labels};
+use crate::words::dashboard::stage::{self as words, Tone, labels, premises};
 
 pub const LOCK_SERVICE: CloseUp = CloseUp { zones: &[Zone::Service], select: select_requests, draw };
 
@@ -48,6 +48,14 @@ fn draw(scene: &Scene, picture: &Picture) -> Vec<Sprite> {
     let raised = picture.leases.iter().rfind(|lease| lease.holder.read.is_some()).map(|lease| lease.token);
     sheet.gate(fence.at(all), rows[0], is_fenced, &labels::fence(is_fenced, raised));
     sales(&mut sheet, stock.at(all), scene, picture);
+    if scene.is_unplayed(picture) {
+        for (row, name) in rows.iter().zip([labels::ORDER, premises::NEXT_ORDER]) {
+            let steps =
+                [(service, premises::LEASE), (holder, name), (read, labels::READ), (write, labels::WRITE)];
+            sheet.plan(&steps.map(|(column, text)| (column.at(*row), text)), fence.at(*row).centre());
+        }
+        sheet.mark(holder.at(rows[0]).above(), Tone::Plain, premises::WILL_PAUSE);
+    }
 
     let leases = &picture.leases[picture.leases.len().saturating_sub(rows.len())..];
     for (index, lease) in leases.iter().enumerate() {
@@ -94,8 +102,9 @@ impl Way {
         let Some(read) = holder.read else { return };
         sheet.station(self.read.at(row), &labels::read(read.amount, None));
         if let Some(written) = holder.wrote {
-            sheet.trail(tone_of_write(holder), start.centre(), self.stock.at(row).entry());
-            sheet.mark(write, tone_of_write(holder), &labels::wrote(written.amount, None));
+            let tone = tone_of_write(holder.has_overwritten);
+            sheet.trail(tone, start.centre(), self.stock.at(row).entry());
+            sheet.mark(write, tone, &labels::wrote(written.amount, None));
             if holder.has_overwritten {
                 sheet.note(write.above(), Tone::Bad, labels::WRITES_LAST);
             }

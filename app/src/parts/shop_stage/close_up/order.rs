@@ -6,7 +6,7 @@ use super::grid::{Cell, Grid};
 use super::shapes::Sheet;
 use crate::parts::shop_stage::picture::{EventChip, LAST_VERSION, Picture, Place};
 use crate::parts::shop_stage::scene::{OrderStep, Scene};
-use crate::words::dashboard::stage::{self as words, EventName, Tone, labels};
+use crate::words::dashboard::stage::{self as words, EventName, Tone, labels, premises};
 
 /// Keeps the steps of the scene's main order.
 pub fn select_main(scene: &Scene, steps: &mut Vec<OrderStep<'_>>) {
@@ -20,7 +20,11 @@ pub fn origin(version: u8) -> Cell {
 }
 
 /// Draws the strip at the top: an order, and the versions that it has committed so far.
-pub fn commits(sheet: &mut Sheet, picture: &Picture, order: u64) {
+pub fn commits(sheet: &mut Sheet, scene: &Scene, picture: &Picture, order: u64) {
+    if scene.is_unplayed(picture) {
+        sheet.plan(&[(origin(0), labels::ORDER)], origin(LAST_VERSION).centre());
+        (1..=LAST_VERSION).for_each(|version| sheet.planned(origin(version), &premises::event(version)));
+    }
     let Some(request) = picture.request(order) else { return };
     sheet.request(origin(0), order, "service", &words::order(order));
     if request.has_ended() && request.wrote.is_none() {

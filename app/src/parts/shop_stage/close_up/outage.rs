@@ -10,7 +10,7 @@ use crate::parts::shop_stage::layout::Zone;
 use crate::parts::shop_stage::picture::{EventChip, LAST_VERSION, Picture, Place};
 use crate::parts::shop_stage::scene::Scene;
 use crate::parts::shop_stage::sprite::Sprite;
-use crate::words::dashboard::stage::{self as words, Tone, labels};
+use crate::words::dashboard::stage::{self as words, Tone, labels, premises};
 
 pub const OUTAGE: CloseUp = CloseUp {
     zones: &[Zone::Service, Zone::Outbox, Zone::Relay, Zone::Broker, Zone::Results],
@@ -60,6 +60,15 @@ fn draw(scene: &Scene, picture: &Picture) -> Vec<Sprite> {
         Some(_) => sheet.lane(broker.at(all), Tone::Bad, labels::BROKER_CUT),
     }
     sheet.table(view.at(all), Tone::Plain, VIEW);
+    if scene.is_unplayed(picture) {
+        for (row, name) in all.split(ORDERS_MAX).into_iter().zip([labels::ORDER, premises::NEXT_ORDER]) {
+            sheet.plan(&[(service.at(row), name), (store.at(row), premises::EVENTS)], broker.at(row).entry());
+        }
+        if scene.action.is_none() {
+            sheet.mark(broker.at(all), Tone::Plain, premises::WILL_BE_CUT);
+        }
+        sheet.no_rows(view.at(all));
+    }
 
     for (trace, row) in scene.traces.iter().zip(all.split(scene.traces.len().min(ORDERS_MAX))) {
         let (order, cell) = (trace.order_id, service.at(row));
@@ -101,7 +110,12 @@ impl Way {
             }
         }
         self.link(sheet, row, &chips);
-        if picture.tables.view_of(order).is_some() {
+        if picture.repaired.views.contains(&order) {
+            // The table has room for only one line on a phone.
+            let halves = row.split(2);
+            order::view_row(sheet, self.view.at(halves[0]), picture, order, false);
+            sheet.repaired(self.view.at(halves[1]));
+        } else if picture.tables.view_of(order).is_some() {
             sheet.trail(Tone::Good, broker.exit(), view.entry());
             order::view_row(sheet, view, picture, order, false);
         } else if chips.iter().any(|chip| chip.place == Place::Lost) {

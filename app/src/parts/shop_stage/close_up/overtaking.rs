@@ -1,4 +1,6 @@
 //! Draws "paid" and "shipped" side by side, from their partitions through their consumers to the view.
+//!
+//! The event that reaches the view first has the first row.
 
 use lab::names::VIEW;
 use lab::shop::{BUFFER, Ordering, StepKind, TraceStep};
@@ -12,7 +14,7 @@ use crate::parts::shop_stage::picture::{EventChip, LAST_VERSION, Picture, Place}
 use crate::parts::shop_stage::scene::Scene;
 use crate::parts::shop_stage::sprite::Sprite;
 use crate::words::dashboard::brokers;
-use crate::words::dashboard::stage::{self as words, Tone, labels};
+use crate::words::dashboard::stage::{self as words, Tone, labels, premises};
 
 pub const DELAY: CloseUp = CloseUp {
     zones: &[Zone::Broker, Zone::Consumers, Zone::Results],
@@ -46,12 +48,21 @@ struct Way<'a> {
     table: Column,
     view: Cell,
     buffer: Cell,
+    /// The rows of the [`VERSIONS`].
     rows: [Row; 2],
+    both: Row,
 }
 
 fn draw(scene: &Scene, picture: &Picture, cause: Cause) -> Vec<Sprite> {
-    let (mut sheet, grid, ordering) = (Sheet::default(), Grid::BELOW_STRIP, scene.protections.ordering);
+    let (mut sheet, mut grid, ordering) = (Sheet::default(), Grid::BELOW_STRIP, scene.protections.ordering);
     let has_buffer = ordering == Ordering::Buffer;
+    let is_partitioned = cause == Cause::Stall && scene.has_keys();
+    let shows_others = is_partitioned && !has_buffer;
+    if cause == Cause::NewPartition {
+        let (rest, footnote) = grid.with_footnote();
+        sheet.note(footnote, Tone::Plain, labels::KAFKA_REMAINDER);
+        grid = rest;
+    }
     let [key, broker, _, consumer, gate, _, table] = grid.columns([
         Size::NOTES.when(cause == Cause::NewPartition),
         Size::TABLE.titled(),
@@ -64,15 +75,18 @@ fn draw(scene: &Scene, picture: &Picture, cause: Cause) -> Vec<Sprite> {
     let [first, _, second, _, foot] = grid.rows([
         Size::TRAIL.titled(),
         Size::GAP,
-        if cause == Cause::Delay { Size::TRAIL } else { Size::TRAIL.titled() },
-        Size::GAP.when(has_buffer),
-        Size::LINE.titled().when(has_buffer),
+        if cause == Cause::Delay || is_partitioned { Size::TRAIL } else { Size::TRAIL.titled() },
+        Size::GAP.when(has_buffer || shows_others),
+        Size::LINE.titled().when(has_buffer || shows_others),
     ]);
     let (order, both) = (scene.main_order().unwrap_or_default(), first.to(second));
-    let (view, buffer, rows) = (table.at(both), consumer.at(foot), [first, second]);
-    let way = Way { scene, picture, cause, order, broker, consumer, gate, table, view, buffer, rows };
+    let (view, buffer) = (table.at(both), consumer.at(foot));
+    // Until the trace shows the order, the protections predict it.
+    let is_overtaken = is_overtaken(scene, order).unwrap_or(!has_buffer && !is_partitioned);
+    let rows = if is_overtaken { [second, first] } else { [first, second] };
+    let way = Way { scene, picture, cause, order, broker, consumer, gate, table, view, buffer, rows, both };
 
-    order::commits(&mut sheet, picture, order);
+    order::commits(&mut sheet, scene, picture, order);
     if cause == Cause::NewPartition {
         way.partitions(&mut sheet, key);
     } else {
@@ -88,6 +102,12 @@ fn draw(scene: &Scene, picture: &Picture, cause: Cause) -> Vec<Sprite> {
     if has_buffer {
         sheet.table(buffer, Tone::Good, BUFFER);
     }
+    if shows_others {
+        way.other_partitions(&mut sheet, foot);
+    }
+    if scene.is_unplayed(picture) {
+        way.premise(&mut sheet, key);
+    }
     way.view(&mut sheet);
     for (version, row) in VERSIONS.into_iter().zip(rows) {
         if let Some(chip) = picture.event(order, version) {
@@ -98,9 +118,35 @@ fn draw(scene: &Scene, picture: &Picture, cause: Cause) -> Vec<Sprite> {
     sheet.sprites
 }
 
+/// Whether "shipped" was written to the view before "paid"; `None` until one of them is.
+fn is_overtaken(scene: &Scene, order: u64) -> Option<bool> {
+    let trace = scene.traces.iter().find(|trace| trace.order_id == order)?;
+    let first =
+        trace.steps.iter().filter_map(|step| step.view).find(|change| VERSIONS.contains(&change.to))?;
+    Some(first.to == LAST_VERSION)
+}
+
 impl Way<'_> {
-    const fn both(&self) -> Row {
-        self.rows[0].to(self.rows[1])
+    fn premise(&self, sheet: &mut Sheet, key: Column) {
+        for (version, row) in VERSIONS.into_iter().zip(self.rows) {
+            sheet.plan(&[(self.broker.at(row), &premises::event(version))], self.gate.at(row).centre());
+        }
+        let [paid, shipped] = self.rows;
+        let fault = if self.cause == Cause::Stall { premises::WILL_STALL } else { premises::WILL_BE_LATE };
+        sheet.mark(self.consumer.at(paid), Tone::Plain, fault);
+        if self.cause == Cause::NewPartition {
+            sheet.plan(&[(key.at(paid), premises::KEY_BEFORE)], self.broker.at(paid).entry());
+            sheet.plan(&[(key.at(shipped), premises::KEY_AFTER)], self.broker.at(shipped).entry());
+        }
+        sheet.no_rows(self.view);
+    }
+
+    /// Draws the rest of the topic, whose consumers do not wait for the one that stalls.
+    fn other_partitions(&self, sheet: &mut Sheet, row: Row) {
+        let (lane, consumer) = (self.broker.at(row), self.consumer.at(row));
+        sheet.lane(lane, Tone::Plain, &labels::other_partitions(self.scene.partitions.saturating_sub(1)));
+        sheet.part(self.consumer.to(self.gate).at(row), labels::OTHER_CONSUMERS);
+        sheet.plan(&[(lane, labels::OTHER_KEYS), (consumer, labels::NOT_HELD_UP)], self.gate.at(row).exit());
     }
 
     /// The order's first step of a kind, even if it is not played yet, so that a box keeps its name.
@@ -120,7 +166,7 @@ impl Way<'_> {
             Cause::Stall => words::SHARED_QUEUE,
             Cause::Delay | Cause::NewPartition => labels::BROKER,
         };
-        sheet.lane(self.broker.at(self.both()), Tone::Plain, title);
+        sheet.lane(self.broker.at(self.both), Tone::Plain, title);
     }
 
     /// Draws the partition of each event, and the range of hashes that led the key there.
@@ -136,7 +182,7 @@ impl Way<'_> {
                 && let Some((hash, count_before)) = added.key_hash.zip(added.partition)
             {
                 let count = count_before + u8::from(is_after);
-                sheet.note(key.at(row).above(), Tone::Plain, &labels::partitions(count));
+                sheet.note(key.at(row).above(), Tone::Plain, &labels::partitions(count, is_after));
                 sheet.station(key.at(row), &labels::key_hash(hash));
                 sheet.note(key.at(row).below(), Tone::Plain, &labels::hash_range(partition, count));
             }
@@ -149,9 +195,9 @@ impl Way<'_> {
         let are_two = match (self.cause, numbers) {
             (Cause::Stall, [Some(one), Some(other)]) => one != other,
             (Cause::Stall, _) => !self.scene.has_keys(),
-            _ => return sheet.part(self.consumer.to(self.gate).at(self.both()), labels::CONSUMERS),
+            _ => return sheet.part(self.consumer.to(self.gate).at(self.both), labels::CONSUMERS),
         };
-        let rows = if are_two { self.rows.to_vec() } else { vec![self.both()] };
+        let rows = if are_two { self.rows.to_vec() } else { vec![self.both] };
         for (row, number) in rows.into_iter().zip(numbers) {
             sheet.part(
                 self.consumer.to(self.gate).at(row),
@@ -170,7 +216,9 @@ impl Way<'_> {
             self.picture.events.iter().filter(|chip| chip.order == self.order && chip.view.is_some());
         let mut written: Vec<_> = written.collect();
         written.sort_by_key(|chip| chip.since_seq);
-        if written.len() > 1 {
+        if self.picture.repaired.views.contains(&self.order) {
+            sheet.repaired(self.view.below());
+        } else if written.len() > 1 {
             let versions = written.iter().map(|chip| labels::version(chip.version));
             sheet.note(self.view.below(), tone, &labels::history(versions));
         }

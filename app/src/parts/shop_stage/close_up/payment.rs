@@ -9,7 +9,7 @@ use crate::parts::shop_stage::layout::Zone;
 use crate::parts::shop_stage::picture::{Picture, Place};
 use crate::parts::shop_stage::scene::Scene;
 use crate::parts::shop_stage::sprite::Sprite;
-use crate::words::dashboard::stage::{self as words, EventName, Tone, labels};
+use crate::words::dashboard::stage::{self as words, EventName, Tone, labels, premises};
 
 pub const PAYMENT: CloseUp = CloseUp {
     zones: &[Zone::Service, Zone::Broker, Zone::Consumers],
@@ -22,7 +22,7 @@ pub fn returns(picture: &Picture) -> usize {
     picture.events.iter().filter(|chip| chip.last == StepKind::Compensated).count()
 }
 
-fn draw(_: &Scene, picture: &Picture) -> Vec<Sprite> {
+fn draw(scene: &Scene, picture: &Picture) -> Vec<Sprite> {
     let (mut sheet, part) = (Sheet::default(), Size::TRAIL.titled());
     let [source, _, consumer, write, table] = Grid::WHOLE.columns([
         Size::LABEL.titled(),
@@ -37,6 +37,16 @@ fn draw(_: &Scene, picture: &Picture) -> Vec<Sprite> {
     sheet.part(payment, labels::PAYMENT);
     sheet.lane(broker, Tone::Plain, labels::BROKER);
     sheet.part(consumer.at(undoing), labels::CONSUMER);
+    if scene.is_unplayed(picture) {
+        sheet.starting_stock(table.at(taking.to(undoing)));
+        sheet.plan(
+            &[(service, labels::ORDER), (consumer.to(write).at(taking), labels::TAKES_UNIT)],
+            table.at(taking).entry(),
+        );
+        sheet.mark(payment, Tone::Plain, premises::WILL_DECLINE);
+        sheet.plan(&[(broker, premises::CANCELLED)], consumer.at(undoing).centre());
+        return sheet.sprites;
+    }
     let cancelled =
         picture.events.iter().find(|chip| chip.is_cancelled && picture.request(chip.order).is_some());
     let is_stranded = returns(picture) == 0
@@ -93,7 +103,11 @@ fn stock(sheet: &mut Sheet, cell: Cell, picture: &Picture, is_stranded: bool) {
         amounts.extend([stock.first_amount, taken.amount]);
         amounts.extend((returns(picture) > 0).then_some(stock.row.amount));
     }
+    let history = labels::history(amounts.iter().chain(&picture.repaired.stock).map(i64::to_string));
+    if let Some((stock, amount)) = picture.stock().zip(picture.repaired.stock) {
+        return sheet.repaired_stock(cell, &stock.product, amount, &history);
+    }
     let damage =
         is_stranded.then_some(labels::STRANDED).or((returns(picture) > 1).then_some(labels::RETURNED_TWICE));
-    sheet.stock(cell, picture.stock(), &labels::history(amounts.iter().map(i64::to_string)), damage);
+    sheet.stock(cell, picture.stock(), &history, damage);
 }

@@ -4,7 +4,7 @@ use lab::shop::{StepKind, Stock, StockRow, Trace};
 
 use super::grid::{Column, Grid, Row, Size};
 use super::shapes::Sheet;
-use super::{CloseUp, sales, tone_of_write};
+use super::{CloseUp, sales, tone_of_write, updates_lost_by};
 use crate::parts::shop_stage::layout::Zone;
 use crate::parts::shop_stage::picture::{Picture, Request};
 use crate::parts::shop_stage::scene::Scene;
@@ -92,19 +92,20 @@ fn draw(scene: &Scene, picture: &Picture) -> Vec<Sprite> {
         if way.protection == Stock::Mutex {
             sheet.gate(way.lock.at(room), rows[0], true, labels::MUTEX);
         }
-        if scene.action.is_none() {
+        if scene.is_unplayed(picture) {
             rows[..orders_per_replica(scene)].iter().for_each(|row| way.outline(&mut sheet, *row));
         }
         for (index, order) in orders_of(scene, replica).into_iter().enumerate() {
             let Some(request) = picture.request(order) else { continue };
             let has_retried = is_optimistic && index > 0 && request.has_conflicted && request.retries > 0;
-            if request.has_overwritten && undrawn == 0 {
-                sheet.note(way.write.at(rows[index]).above(), Tone::Bad, words::OVERWRITES);
+            let lost = updates_lost_by(scene, request);
+            if lost > 0 && undrawn == 0 {
+                sheet.note(way.write.at(rows[index]).above(), Tone::Bad, &labels::overwrites(lost));
             }
             if has_retried {
                 way.first_attempt(&mut sheet, request, rows[index], rows[index + 1]);
             }
-            way.attempt(&mut sheet, request, rows[index + usize::from(has_retried)]);
+            way.attempt(&mut sheet, request, rows[index + usize::from(has_retried)], tone_of_write(lost > 0));
         }
     }
     sheet.sprites
@@ -150,14 +151,12 @@ impl Way {
 
     /// Draws the steps that an order will take, before the scene is played.
     fn outline(&self, sheet: &mut Sheet, row: Row) {
-        sheet.dashed_trail(Tone::Plain, self.order.at(row).centre(), self.stock.at(row).entry());
-        sheet.station(self.order.at(row), labels::ORDER);
-        sheet.station(self.read.at(row), labels::READ);
-        sheet.station(self.write.at(row), labels::WRITE);
+        let steps = [(self.order, labels::ORDER), (self.read, labels::READ), (self.write, labels::WRITE)];
+        sheet.plan(&steps.map(|(column, text)| (column.at(row), text)), self.stock.at(row).entry());
     }
 
     /// Draws a request's latest attempt.
-    fn attempt(&self, sheet: &mut Sheet, request: &Request, row: Row) {
+    fn attempt(&self, sheet: &mut Sheet, request: &Request, row: Row, write_tone: Tone) {
         let place = match request.last {
             StepKind::Waited => "queue",
             StepKind::Locked | StepKind::Read if self.protection == Stock::Mutex => "mutex",
@@ -173,8 +172,8 @@ impl Way {
         self.show_read(sheet, request.read, row);
         let (tone, head) = match (request.wrote, request.last) {
             (Some(written), _) => {
-                sheet.mark(write, tone_of_write(request), &self.write_label(written));
-                (tone_of_write(request), self.stock.at(row).entry())
+                sheet.mark(write, write_tone, &self.write_label(written));
+                (write_tone, self.stock.at(row).entry())
             }
             (_, StepKind::Conflict) => return self.conflict(sheet, request.read, row),
             (_, StepKind::SoldOut | StepKind::Failed) => {

@@ -12,8 +12,8 @@ use crate::parts::shop_stage::picture::{Picture, Place};
 use crate::parts::shop_stage::scene::{OrderStep, Scene};
 use crate::parts::shop_stage::sprite::Sprite;
 use crate::words::dashboard::afterwards::labels;
-use crate::words::dashboard::stage::labels::{CONSUMER, refusal};
-use crate::words::dashboard::stage::{self as words, Tone};
+use crate::words::dashboard::stage::labels::{CONSUMER, ORDER, READ, WRITE, refusal};
+use crate::words::dashboard::stage::{self as words, Tone, premises};
 
 const PLACED: u8 = 1;
 
@@ -49,6 +49,13 @@ fn draw(scene: &Scene, picture: &Picture, is_cut: bool) -> Vec<Sprite> {
     sheet.table(view, Tone::Plain, VIEW);
     sheet.lane(queue, Tone::Plain, labels::ON_ITS_WAY);
     sheet.part(consumer, CONSUMER);
+    if scene.is_unplayed(picture) {
+        sheet.plan(&[(buyer.at(write), ORDER), (call.at(write), WRITE)], source.entry());
+        sheet.plan(&[(buyer.at(read), labels::MY_ORDERS), (call.at(read), READ)], view.entry());
+        sheet.plan(&[(queue, premises::EVENT)], consumer.top());
+        sheet.no_rows(source);
+        sheet.no_rows(view);
+    }
 
     let order = scene.main_order().unwrap_or_default();
     let Some(request) = picture.request(order) else { return sheet.sprites };

@@ -13,7 +13,7 @@ use crate::parts::shop_stage::scene::Scene;
 use crate::parts::shop_stage::sprite::Sprite;
 use crate::words::dashboard::afterwards::labels;
 use crate::words::dashboard::stage::labels::{APPLIED, CONSUMER, SHIPS_AGAIN};
-use crate::words::dashboard::stage::{self as words, Tone};
+use crate::words::dashboard::stage::{self as words, Tone, premises};
 
 pub const INTO_CONSUMERS: CloseUp = CloseUp {
     zones: &[Zone::Outbox, Zone::Consumers, Zone::Results],
@@ -52,6 +52,17 @@ fn draw(scene: &Scene, picture: &Picture, is_view_only: bool) -> Vec<Sprite> {
     sheet.table(outbox.at(events), Tone::Plain, OUTBOX);
     sheet.part(handler.to(gate).at(reach), title);
     sheet.gate(gate.at(reach), rows[0], has_gate, gate_name);
+    if scene.is_unplayed(picture) {
+        for (version, &row) in (1..=LAST_VERSION).zip(&rows) {
+            sheet.plan(
+                &[(outbox.at(row), &premises::event(version)), (handler.at(row), premises::REPLAY)],
+                gate.at(row).centre(),
+            );
+        }
+        sheet.no_rows(view);
+        sheet.mark(view.below(), Tone::Plain, premises::WILL_BE_STALE);
+        sheet.no_rows(shipments);
+    }
 
     let order = scene.main_order().unwrap_or_default();
     draw_tables(&mut sheet, picture, order, view, shipments);

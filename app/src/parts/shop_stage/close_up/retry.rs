@@ -10,7 +10,7 @@ use crate::parts::shop_stage::layout::Zone;
 use crate::parts::shop_stage::picture::Picture;
 use crate::parts::shop_stage::scene::Scene;
 use crate::parts::shop_stage::sprite::Sprite;
-use crate::words::dashboard::stage::{self as words, Tone, labels};
+use crate::words::dashboard::stage::{self as words, Tone, labels, premises};
 
 pub const RETRY: CloseUp =
     CloseUp { zones: &[Zone::Customers, Zone::Service], select: select_requests, draw };
@@ -47,6 +47,16 @@ fn draw(scene: &Scene, picture: &Picture) -> Vec<Sprite> {
             );
         }
     }
+    if scene.is_unplayed(picture) {
+        sheet.plan(&[(customer.at(first), labels::REQUEST)], service.at(first).centre());
+        sheet.plan(&[(service.at(lost), premises::RESPONSE)], network.at(lost).centre());
+        sheet.mark(network.at(lost), Tone::Plain, premises::WILL_BE_LOST);
+        sheet.plan(&[(customer.at(second), words::RETRY)], service.at(second).centre());
+        sheet.no_rows(tables.at(first));
+        if shows_keys {
+            sheet.no_rows(tables.at(second));
+        }
+    }
     for (request, (row, back)) in picture.requests.iter().zip(attempts) {
         let (start, inside, stored) = (customer.at(row), service.at(row), tables.at(row));
         // A repeated request has no number of its own, unless it becomes an order.
@@ -55,7 +65,7 @@ fn draw(scene: &Scene, picture: &Picture) -> Vec<Sprite> {
         let chip = Sprite::request(order, "service", start.centre()).with_class("is-copy", is_retry);
         let text = if is_retry { words::RETRY } else { labels::REQUEST }.to_owned();
         sheet.put(start, Sprite { key: format!("request-{}", request.order), text, ..chip });
-        sheet.station(network.at(row), &labels::purchase(&request.product, has_keys, is_retry));
+        sheet.station(network.at(row), &labels::purchase(&request.product, is_retry));
 
         let (tone, outcome) = match request.last {
             StepKind::Replayed => (Tone::Good, labels::KNOWN_KEY),
@@ -73,6 +83,9 @@ fn draw(scene: &Scene, picture: &Picture) -> Vec<Sprite> {
         };
         sheet.trail(tone, start.centre(), stored.entry());
         sheet.mark(inside, tone, outcome);
+        if request.is_second_order {
+            sheet.note(inside.above(), Tone::Bad, labels::IGNORES_KEY);
+        }
         if request.wrote.is_some() {
             let text = labels::order_for(order, &request.product);
             sheet.row(stored, format!("order-{order}"), order, &text, request.is_second_order);

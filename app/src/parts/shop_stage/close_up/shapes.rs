@@ -4,7 +4,12 @@ use super::grid::{Cell, Row};
 use crate::parts::shop_stage::layout::{Both, Point};
 use crate::parts::shop_stage::picture::{EventChip, StockLine};
 use crate::parts::shop_stage::sprite::Sprite;
-use crate::words::dashboard::stage::{self as words, Tone};
+use crate::words::dashboard::afterwards::labels::REPAIRED;
+use crate::words::dashboard::stage::{self as words, Tone, premises};
+
+/// The stock row with which the shop begins a scene. A browser test compares it with a played one.
+const STARTING_PRODUCT: &str = "console";
+const STARTING_AMOUNT: i64 = 10;
 
 /// A close-up that is being drawn.
 #[derive(Default)]
@@ -56,6 +61,46 @@ impl Sheet {
         }
         if let Some(damage) = damage {
             self.mark(cell.below(), tone, damage);
+        }
+    }
+
+    /// The table `stock` of an unplayed scene.
+    pub fn starting_stock(&mut self, cell: Cell) {
+        self.table(cell, Tone::Plain, &words::stock(STARTING_PRODUCT));
+        self.text(cell.above(), "shop-amount", Tone::Plain, &words::left(STARTING_AMOUNT));
+        self.note(cell, Tone::Plain, premises::AT_START);
+    }
+
+    /// The table `stock` with the amount that a repair has written.
+    pub fn repaired_stock(&mut self, cell: Cell, product: &str, amount: i64, detail: &str) {
+        self.table(cell, Tone::Good, &words::stock(product));
+        self.text(cell.above(), "shop-amount", Tone::Good, &words::left(amount));
+        self.note(cell, Tone::Plain, detail);
+        self.repaired(cell.below());
+    }
+
+    /// The mark beside a row that a repair has written.
+    pub fn repaired(&mut self, cell: Cell) {
+        self.mark(cell, Tone::Good, REPAIRED);
+    }
+
+    /// The note in a table with which a scene begins empty.
+    pub fn no_rows(&mut self, cell: Cell) {
+        self.note(cell, Tone::Plain, premises::NO_ROWS);
+    }
+
+    /// A step of an unplayed scene.
+    pub fn planned(&mut self, cell: Cell, text: &str) {
+        self.text(cell, "shop-station is-planned", Tone::Plain, text);
+    }
+
+    /// The steps of an unplayed scene, on a dashed trail from the first of them to `head`.
+    pub fn plan(&mut self, steps: &[(Cell, &str)], head: Both<Point>) {
+        if let Some((first, _)) = steps.first() {
+            self.dashed_trail(Tone::Plain, first.centre(), head);
+        }
+        for (cell, text) in steps {
+            self.planned(*cell, text);
         }
     }
 

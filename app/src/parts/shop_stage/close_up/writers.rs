@@ -10,7 +10,7 @@ use crate::parts::shop_stage::picture::{Picture, Request};
 use crate::parts::shop_stage::scene::Scene;
 use crate::parts::shop_stage::script::Subject;
 use crate::parts::shop_stage::sprite::Sprite;
-use crate::words::dashboard::stage::{self as words, Tone, labels};
+use crate::words::dashboard::stage::{self as words, Tone, labels, premises};
 
 pub const QUEUES: CloseUp = CloseUp { zones: &[Zone::Service], select: select_requests, draw };
 
@@ -45,6 +45,9 @@ fn draw(scene: &Scene, picture: &Picture) -> Vec<Sprite> {
         let tone = if has_backlog { Tone::Bad } else { Tone::Plain };
         sheet.lane(tail.to(head).at(row), tone, &labels::queue_for(&products));
         sheet.station(writer.at(row), &labels::writer_done(index, done));
+        if scene.is_unplayed(picture) {
+            sheet.plan(&[(head.at(row), premises::ORDERS), (outcome, premises::IN_TURN)], outcome.exit());
+        }
         backlog(&mut sheet, head, row, &hot);
         if !is_burst && !hot.is_empty() {
             sheet.station(head.at(row).above(), &labels::hot_orders(hot.len(), hot_product));

@@ -207,3 +207,7 @@ pub fn applied(event: EventName) -> Caption {
 pub fn audited(damage: &str) -> Caption {
     Bad.says("The audit", format!("{damage}."))
 }
+
+pub fn repaired() -> Caption {
+    Good.says("After the repair", "The table is shown after the repair. The arrows show how it went wrong.")
+}

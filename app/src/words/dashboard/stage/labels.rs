@@ -2,7 +2,7 @@
 
 use lab::shop::{HeldEvent, StepKind, ViewChange};
 
-use super::{EventName, FAILED, RETRY, SOLD_OUT, retries, writer};
+use super::{EventName, FAILED, OVERWRITES, RETRY, SOLD_OUT, retries, writer};
 use crate::words::dashboard::{many, number, texts};
 
 texts! {
@@ -18,6 +18,7 @@ texts! {
     DATABASE = "database";
     LOCK = "lock";
     WAITED = "waited";
+    TIME = "time";
     NO_BACKLOG = "no backlog";
 
     LOCK_SERVICE = "lock service";
@@ -39,6 +40,10 @@ texts! {
 
     OWN_PARTITION = "the order's partition";
     ANY_PARTITION = "any partition";
+    OTHER_KEYS = "other keys";
+    OTHER_CONSUMERS = "other consumers";
+    NOT_HELD_UP = "not held up";
+    KAFKA_REMAINDER = "This shop divides the hashes into ranges. Kafka by default takes the remainder, hash\u{a0}%\u{a0}partitions, so a new partition moves most keys.";
     STALLED = "stalled";
     TOO_OLD = "2nd: older, ignored";
 
@@ -52,6 +57,7 @@ texts! {
     CUSTOMER = "customer";
     REQUEST = "request";
     COMMITS_KEY = "commits with its key";
+    IGNORES_KEY = "ignores the key";
     KNOWN_KEY = "key is known";
 
     FIRST_DELIVERY = "first delivery";
@@ -72,6 +78,7 @@ texts! {
     IN_MEMORY = "only in memory";
     NEVER_PUBLISHED = "3. publish: never happens";
     NO_EVENT = "no event";
+    SENT_AGAIN = "sent by repair";
     NO_PARCEL = "no parcel";
     BROKER_CUT = "broker: cut off";
     BROKER_BACK = "broker: back";
@@ -115,6 +122,21 @@ pub fn read(amount: i64, version: Option<i64>) -> String {
 /// The stock row that a request has committed.
 pub fn wrote(amount: i64, version: Option<i64>) -> String {
     format!("wrote {}", stock_row(amount, version))
+}
+
+/// A read or a write with the row's version, where there is little room.
+pub fn at_version(step: &str, version: i64) -> String {
+    format!("{step}, v{version}")
+}
+
+/// The lock, the mutex or the queue that protects a read.
+pub fn passed(gate: &str) -> String {
+    format!("with {gate}")
+}
+
+/// A write that has cost the stock this many updates.
+pub fn overwrites(lost: i64) -> String {
+    if lost == 1 { OVERWRITES.to_owned() } else { format!("{OVERWRITES} {lost} sales") }
 }
 
 /// An atomic update, and the amount that it left.
@@ -234,9 +256,14 @@ pub fn partition(number: Option<u8>, is_new: bool) -> String {
     if is_new { format!("new {name}") } else { name }
 }
 
-/// The size of the topic.
-pub fn partitions(count: u8) -> String {
-    format!("{count} partitions:")
+/// The size of the topic, before or after it has grown.
+pub fn partitions(count: u8, is_after: bool) -> String {
+    format!("{}: {count} ranges", if is_after { "now" } else { "before" })
+}
+
+/// The partitions in which the drawn order has no event.
+pub fn other_partitions(count: u8) -> String {
+    many(count.into(), "other partition", "other partitions")
 }
 
 /// The hash of an order's key, from 0 to 99.
@@ -260,13 +287,9 @@ pub fn not_shipped(order: u64) -> String {
     format!("no parcel for #{order}")
 }
 
-/// A request on its way to the service.
-pub fn purchase(product: &str, has_key: bool, is_retry: bool) -> String {
-    match (has_key, is_retry) {
-        (false, _) => format!("buy 1 {product}"),
-        (true, false) => format!("1 {product}, new key"),
-        (true, true) => format!("1 {product}, same key"),
-    }
+/// A request on its way to the service. It has a key whether or not the service checks keys.
+pub fn purchase(product: &str, is_retry: bool) -> String {
+    format!("1 {product}, {} key", if is_retry { "same" } else { "new" })
 }
 
 /// The response that reaches a customer.

@@ -29,11 +29,12 @@ fn all_sides() -> impl Iterator<Item = (&'static SceneSpec, usize)> {
 }
 
 #[test]
-fn an_unplayed_side_has_its_parts_but_no_chip_and_no_damage() {
+fn an_unplayed_side_has_its_premise_but_no_chip_and_no_damage() {
     for (spec, index) in all_sides() {
         let scene = Scene::of_side(spec, index, &[], &[]);
         let sprites = scene.sprites(&end(&Film::of(&scene)).picture);
-        assert!(scene.is_close_up() && !sprites.is_empty(), "{}", spec.name);
+        assert!(scene.is_close_up(), "{}", spec.name);
+        assert!(sprites.iter().any(|it| it.class.contains("is-planned")), "{}", spec.name);
         assert!(sprites.iter().all(|it| it.order.is_none() && !it.class.contains("is-bad")), "{}", spec.name);
     }
 }
@@ -108,6 +109,33 @@ fn a_large_burst_draws_its_first_writes_and_takes_its_sum_from_the_result() {
         has_lost_update: true,
     });
     assert_eq!(shown(&scene, &labels::sold(10, Some(16))), 1);
+}
+
+#[test]
+fn the_marked_overwrites_add_up_to_the_lost_updates_in_every_interleaving_of_two_servers() {
+    // Each server reads and writes twice. A bit of `turns` names the server that takes a step.
+    // The scene lets both read before either writes.
+    for turns in (0..=u8::MAX).filter(|turns| turns.count_ones() == 4 && (turns & 0b11).count_ones() == 1) {
+        let request = |order: u64| json!({ "order": order, "kind": "requested", "replica": (order - 1) % 2 });
+        let mut steps = Vec::from_iter((1..=4).map(request));
+        let (mut row, mut writer, mut orders, mut reads) =
+            (StockRow::new(10, 0), 0, [1, 2], [None::<StockRow>; 2]);
+        for server in (0..8).map(|bit| usize::from((turns >> bit) & 1)) {
+            let order = orders[server];
+            let Some(read) = reads[server].take() else {
+                reads[server] = Some(row);
+                steps.push(json!({ "order": order, "kind": "read", "stock": row }));
+                continue;
+            };
+            let overwrote = (read != row).then_some(writer);
+            (row, writer, orders[server]) =
+                (StockRow::new(read.amount - 1, row.version + 1), order, order + 2);
+            steps.push(json!({ "order": order, "kind": "committed", "version": 1, "stock": row, "overwrote": overwrote }));
+        }
+        let scene = side("mutex", 1, &traces(steps));
+        let marked: i64 = (1..=3).map(|lost| lost * shown(&scene, &labels::overwrites(lost)) as i64).sum();
+        assert_eq!(marked, row.amount - 6, "{turns:08b}");
+    }
 }
 
 #[test]
