@@ -6,8 +6,10 @@ mod controls;
 mod delay;
 pub(super) mod list;
 mod playback;
+mod premise;
 pub(super) mod race;
 mod recorded;
+mod repairs;
 mod requests;
 mod route;
 mod tabs;
@@ -116,7 +118,7 @@ fn first_stop(scene: &'static SceneSpec, faults: &mut Vec<String>) -> Stop {
 fn stage(playback: Playback, by_hand: ByHand) -> AnyView {
     let player = playback.player;
     let extras = Extras {
-        verdict: Memo::new(move |_| playback.verdict()),
+        verdict: repairs::follow(playback),
         button: controls::primary_button(playback),
         tools: ().into_any(),
     };
@@ -125,6 +127,7 @@ fn stage(playback: Playback, by_hand: ByHand) -> AnyView {
         <div class="scene-stage panel" data-testid="stage" data-playing=text(move || is_playing().to_string())>
             {shop_stage::head(player, Some(extras))}
             <div class="scene-picture">{shop_stage::picture_alone(player)}</div>
+            {premise::show(playback)}
             {controls::row(playback, by_hand)}
             {code::panel(playback)}
         </div>

@@ -17,7 +17,6 @@ texts! {
     NO_ROWS = "0 rows";
     REMAINING = "Red rows still lack their effect. For a cancelled order, repair the stranded unit instead.";
     BEFORE = "before";
-    AS_PICTURED = "before, as in the picture";
     AFTER = "after";
     WILL_RETURN = "The cause is not fixed, so the damage will return.";
     NO_REPAIR = "No statement repairs this";

@@ -17,8 +17,8 @@ pub static RETRIED_REQUEST: SceneSpec = SceneSpec {
     path: &[0, 1],
     sides: &[
         SideSpec {
-            reason: "The service cannot tell a retry from a new order.",
-            ..side("No key", NO_KEY, &[Action::LoseResponse {}], Broken)
+            reason: "The retry has the same key, but the service does not check it.",
+            ..side("Key ignored", NO_KEY, &[Action::LoseResponse {}], Broken)
         },
         SideSpec {
             reason: "The key commits with the order, so a retry finds it and gets the stored response.",

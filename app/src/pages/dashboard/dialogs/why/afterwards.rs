@@ -11,8 +11,9 @@ use crate::client::transport::Failure;
 use crate::pages::dashboard::dialogs::rows;
 use crate::pages::dashboard::state::{Results, ShopConnection};
 use crate::parts::widgets::Button;
-use crate::platform::reactive::{Each, flag, piece, text};
-use crate::words::dashboard::afterwards as words;
+use crate::platform::clipboard;
+use crate::platform::reactive::{Each, effect, flag, piece, text};
+use crate::words::dashboard::{COPIED, COPY, COPY_BY_HAND, afterwards as words};
 
 /// The most rows of a check that are shown.
 const ROWS_SHOWN: usize = 5;
@@ -96,12 +97,9 @@ pub fn repair(connection: ShopConnection, results: Results, kind: AnomalyKind, i
         Call::Unsent if is_due => ().into_any(),
         Call::Unsent => note("quiet", words::PLAY_FIRST),
         Call::Failed(error) => note("fault", &error),
-        _ => result
-            .get()
-            .and_then(|result| outcome(connection, result))
-            .unwrap_or_else(|| note("quiet", words::RUNNING)),
+        _ => result.get().and_then(outcome).unwrap_or_else(|| note("quiet", words::RUNNING)),
     });
-    let statements = text(move || {
+    let statements = Memo::new(move |_| {
         let ran =
             result.get().and_then(|result| result.repair).filter(|repair| !repair.statements.is_empty());
         let body = ran.map_or_else(|| templates.join(";\n"), |repair| repair.statements.join(";\n"));
@@ -112,15 +110,28 @@ pub fn repair(connection: ShopConnection, results: Results, kind: AnomalyKind, i
         <div class="after-panel" data-testid="repair" data-kind=kind.name()>
             <p><b>{title}</b></p>
             <p class="quiet">{safety}</p>
-            <div class="after-run live-only">{run}<div class="after-answer" aria-live="polite" data-testid="repair-rows">{answer}</div></div>
-            <pre data-testid="repair-sql">{statements}</pre>
+            <div class="after-run live-only">{run}{copy_button(statements)}<div class="after-answer" aria-live="polite" data-testid="repair-rows">{answer}</div></div>
+            <pre data-testid="repair-sql">{text(move || statements.get())}</pre>
         </div>
     }
     .into_any()
 }
 
+fn copy_button(sql: Memo<String>) -> AnyView {
+    let label = RwSignal::new(COPY);
+    effect(move || {
+        sql.track();
+        label.set(COPY);
+    });
+    Button::changing("repair-copy", text(move || label.get())).on_press(move || {
+        clipboard::copy(&sql.get_untracked(), move |is_copied| {
+            label.try_set(if is_copied { COPIED } else { COPY_BY_HAND });
+        });
+    })
+}
+
 /// The rows before and after a repair; `None` while it runs.
-fn outcome(connection: ShopConnection, result: ActionResult) -> Option<AnyView> {
+fn outcome(result: ActionResult) -> Option<AnyView> {
     if let Some(error) = &result.error {
         return Some(note("fault", error));
     }
@@ -132,8 +143,7 @@ fn outcome(connection: ShopConnection, result: ActionResult) -> Option<AnyView> 
         .any(|row| before.rows.contains(row))
         .then(|| note("after-warning", words::REMAINING));
     let tables = (!before.rows.is_empty()).then(|| {
-        let caption = if connection.is_for_scenes { words::AS_PICTURED } else { words::BEFORE };
-        let old = table(caption.to_owned(), &before.columns, &before.rows, |_| true);
+        let old = table(words::BEFORE.to_owned(), &before.columns, &before.rows, |_| true);
         let new =
             table(words::AFTER.to_owned(), &after.columns, &after.rows, |row| before.rows.contains(row));
         view! { <div class="after-pair">{old}{new}</div> }

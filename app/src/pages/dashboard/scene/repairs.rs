@@ -1,0 +1,45 @@
+//! Shows the repairs that follow a play in its picture and in its verdict.
+
+use lab::shop::{ActionResult, PlayState};
+use leptos::prelude::*;
+
+use super::playback::{Pace, Playback};
+use crate::parts::shop_stage::{Verdict, triggers};
+use crate::platform::reactive::effect;
+use crate::words::dashboard::result::Outcome;
+
+/// Adds each repair to the film, and returns the verdict on the last picture: that of the play, or of its latest repair.
+pub fn follow(playback: Playback) -> Memo<Option<Verdict>> {
+    let repairs = Memo::new(move |_| since_play(playback).unwrap_or_default());
+    effect(move || {
+        let repairs = repairs.get();
+        if !repairs.is_empty() {
+            untrack(|| {
+                playback.player.update(|scene| scene.take_repairs(&repairs));
+                playback.set_pace(Pace::END);
+            });
+        }
+    });
+    Memo::new(move |_| {
+        let of_play = playback.verdict()?;
+        Some(match repairs.with(|repairs| repairs.last().map(triggers::headline)) {
+            Some((outcome, headline)) => {
+                Verdict { sentence: format!("{headline}."), is_broken: outcome == Outcome::Broken }
+            }
+            None => of_play,
+        })
+    })
+}
+
+/// The repairs that have changed a row since the play ended, oldest first (tracked).
+fn since_play(playback: Playback) -> Option<Vec<ActionResult>> {
+    let last_press = playback.play.with(|play| {
+        play.results.last().filter(|_| play.state == PlayState::Ended).map(|result| result.action)
+    })?;
+    let has_repaired = |result: &&ActionResult| {
+        result.action > last_press
+            && result.settled
+            && result.repair.as_ref().is_some_and(|repair| repair.changed > 0)
+    };
+    Some(playback.shop.results.recent.with(|results| results.iter().filter(has_repaired).cloned().collect()))
+}
