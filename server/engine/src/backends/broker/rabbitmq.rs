@@ -7,6 +7,7 @@
 mod consumers;
 mod dead_letters;
 mod link;
+mod returns;
 mod socket;
 mod topic;
 mod topology;

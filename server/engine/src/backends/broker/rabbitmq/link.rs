@@ -3,7 +3,7 @@
 use std::io;
 use std::net::{Shutdown, TcpStream};
 use std::sync::{Arc, Mutex};
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 use lapin::options::ConfirmSelectOptions;
 use lapin::uri::{AMQPUri, AMQPUserInfo};
@@ -140,19 +140,29 @@ pub(super) struct LazyLink {
     server: Server,
     name: String,
     link: tokio::sync::Mutex<Option<Arc<Link>>>,
+    /// The end and the error of the last attempt to connect that failed.
+    failure: Mutex<Option<(Instant, BackendError)>>,
 }
 
 impl LazyLink {
     pub fn new(server: Server, name: String) -> Self {
-        Self { server, name, link: None.into() }
+        Self { server, name, link: None.into(), failure: Mutex::default() }
     }
 
+    /// Returns the open connection, or a new one. Callers who wait during an attempt to connect share its outcome.
     pub async fn get(&self) -> Result<Arc<Link>, BackendError> {
+        let asked = Instant::now();
         let mut slot = self.link.lock().await;
-        match slot.take().filter(|link| link.is_open()) {
-            Some(link) => Ok(slot.insert(link).clone()),
-            None => Ok(slot.insert(Arc::new(self.server.connect(&self.name).await?)).clone()),
+        if let Some(link) = slot.take().filter(|link| link.is_open()) {
+            return Ok(slot.insert(link).clone());
         }
+        if let Some((_, error)) = locked(&self.failure).clone().filter(|(ended, _)| *ended > asked) {
+            return Err(error);
+        }
+        let connected = self.server.connect(&self.name).await;
+        let link =
+            connected.inspect_err(|error| *locked(&self.failure) = Some((Instant::now(), error.clone())))?;
+        Ok(slot.insert(Arc::new(link)).clone())
     }
 
     /// Closes the connection. Requests in flight end first, and the last of them drops it.
@@ -160,6 +170,36 @@ impl LazyLink {
         let link = self.link.lock().await.take();
         if let Some(link) = link.and_then(Arc::into_inner) {
             link.close().await;
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::sync::atomic::{AtomicU64, Ordering};
+
+    use futures::future::join_all;
+    use tokio::net::TcpListener;
+
+    use super::*;
+    use crate::backends::broker::rabbitmq::SCHEMES;
+
+    #[tokio::test]
+    async fn a_wave_of_callers_makes_one_attempt_to_connect() {
+        let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
+        let address =
+            Address::parse(&format!("amqp://{}", listener.local_addr().unwrap()), &SCHEMES).unwrap();
+        let link = LazyLink::new(Server::new(address).unwrap(), "publisher".into());
+        let attempts = Arc::new(AtomicU64::new(0));
+        let counted = attempts.clone();
+        tokio::spawn(async move {
+            while let Ok(_closed_at_once) = listener.accept().await {
+                counted.fetch_add(1, Ordering::SeqCst);
+            }
+        });
+        for wave in 1..=2 {
+            assert!(join_all((0..5).map(|_| link.get())).await.iter().all(Result::is_err));
+            assert_eq!(attempts.load(Ordering::SeqCst), wave);
         }
     }
 }

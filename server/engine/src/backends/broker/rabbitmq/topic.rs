@@ -8,7 +8,6 @@ use std::time::{Duration, Instant};
 use futures::future::{BoxFuture, join, ready};
 use lab::event::Message;
 use lab::shop::{BrokerState, Lane};
-use lapin::Confirmation;
 use lapin::options::{BasicAckOptions, BasicNackOptions, BasicPublishOptions, BasicRejectOptions};
 use tokio::sync::{Notify, OwnedSemaphorePermit};
 use tokio::time::{sleep, timeout};
@@ -16,7 +15,8 @@ use tokio::time::{sleep, timeout};
 use super::consumers::Consumers;
 use super::dead_letters::DeadLetters;
 use super::link::{LazyLink, Server};
-use super::topology::{Queue, Topology, properties};
+use super::returns::{Confirm, Fate, Returns};
+use super::topology::{Queue, Topology, decode, properties};
 use crate::backends::broker::standing::{Abilities, Ack, Topic, locked, one_more};
 use crate::backends::broker::{DeadLetter, Delivery, MessagePosition};
 use crate::backends::store::BackendError;
@@ -37,6 +37,7 @@ pub(super) struct RabbitTopic {
     server: Server,
     topology: Topology,
     publisher: LazyLink,
+    returns: Returns,
     /// Declares and measures the queues. It stays open in a cut.
     monitor: LazyLink,
     consumers: Consumers,
@@ -75,6 +76,7 @@ impl RabbitTopic {
             server,
             topology,
             publisher,
+            returns: Returns::default(),
             monitor,
             dead_letters: DeadLetters::default(),
             is_shared: AtomicBool::new(false),
@@ -106,18 +108,25 @@ impl RabbitTopic {
         let (link, exchange) = (self.publisher.get().await?, self.topology.exchange.as_str().into());
         // Without `mandatory`, RabbitMQ confirms a message that no queue has taken.
         let options = BasicPublishOptions { mandatory: true, immediate: false };
-        let sent =
-            link.channel.basic_publish(exchange, key.into(), options, &payload, properties(message, place));
-        match self.server.call(async { sent.await?.await }).await {
-            Ok(Confirmation::Ack(None)) => Ok(()),
-            Ok(Confirmation::Ack(Some(_))) => {
-                Err(self.server.error("has no queue for a message; reset the system"))
-            }
-            Ok(_) => Err(self.server.error("has refused a message: its queue is full or down")),
-            Err(error) => {
-                link.break_off();
-                Err(error)
-            }
+        let publish = async {
+            let sent = link.channel.basic_publish(
+                exchange,
+                key.into(),
+                options,
+                &payload,
+                properties(message, place),
+            );
+            let confirmation =
+                self.server.call(async { sent.await?.await }).await.inspect_err(|_| link.break_off())?;
+            let is_ack = confirmation.is_ack();
+            let returned = confirmation.take_message().and_then(|returned| decode(&returned.delivery));
+            Ok(Confirm { is_ack, returned: returned.map(|(_, place)| place.offset) })
+        };
+        match self.returns.fate_of(place.offset, publish).await? {
+            Fate::Stored => Ok(()),
+            Fate::Unroutable => Err(self.server.error("has no queue for a message; reset the system")),
+            Fate::Refused => Err(self.server.error("has refused a message: its queue is full or down")),
+            Fate::Unknown => Err(self.server.error("has not confirmed all messages in flight")),
         }
     }
 
