@@ -37,7 +37,9 @@ impl Sweeper {
             }
         };
         closing
-            .run_until_cancelled(async { tokio::join!(sweeping, self.keep_locks(), self.keep_nodes()) })
+            .run_until_cancelled(async {
+                tokio::join!(sweeping, self.keep_locks(), self.drop_ended_systems(), self.keep_nodes())
+            })
             .await;
     }
 
@@ -46,6 +48,16 @@ impl Sweeper {
         loop {
             tokio::time::sleep(RESTORE_EVERY).await;
             database.restore_system_locks().await;
+        }
+    }
+
+    async fn drop_ended_systems(&self) {
+        let Some(database) = &self.postgres else { return };
+        loop {
+            tokio::time::sleep(RESTORE_EVERY).await;
+            if let Err(error) = database.drop_ended_systems().await {
+                tracing::debug!(%error, "the schemas of ended systems were not dropped yet");
+            }
         }
     }
 

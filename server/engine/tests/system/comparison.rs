@@ -1,16 +1,18 @@
 //! Tests a comparison of the stock's protections by the facts that hold on a machine of any speed.
 
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 use engine::Priority;
 use engine::shop::Limits;
-use lab::shop::Stock;
 use lab::shop::comparison::{CHECK_MS, CLIENTS, CONTENDED, Comparison, Reason, SPREAD, STOCKS, WORKLOADS};
+use lab::shop::{Engines, Stock};
 use serde_json::json;
 use sqlx::Connection;
+use sqlx::postgres::PgConnectOptions;
 use test_support::OwnServer;
+use tokio_util::sync::CancellationToken;
 
-use crate::harness::{Server, Shop};
+use crate::harness::{Server, Shop, WAIT_MAX};
 
 /// Compares with one order of each client for each row, and checks what holds on every engine.
 async fn compare(shop: &Shop) -> Comparison {
@@ -74,5 +76,43 @@ async fn a_lost_connection_voids_a_comparison() {
     shop.until("the end", |_| comparison().finished).await;
     let Comparison { error, conclusion, .. } = comparison();
     assert!(conclusion.is_none() && error.as_ref().is_some_and(|it| it.contains("void")), "{error:?}");
+    server.systems.close().await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+#[ignore = "slow: ./dev test full rust"]
+async fn a_comparison_that_ends_in_an_outage_drops_its_schema_afterwards() {
+    let postgres = tokio::task::block_in_place(|| OwnServer::start("postgres", &[]));
+    let server = Server::on_postgres(Limits::default(), postgres.url.clone()).await;
+    let stop = CancellationToken::new();
+    let engines = Engines { store: "postgres".into(), ..Engines::default() };
+    let (shop, running) =
+        (server.shop(json!({})).await, server.systems.compare(engines, stop.clone()).expect("it starts"));
+    shop.until("an order", |_| running.report().rows.iter().any(|row| row.orders > 0)).await;
+
+    // Unlike a restart, this outage lasts for as long as the test needs it.
+    let options: PgConnectOptions = postgres.url.parse().expect("an address");
+    let name = options.get_database().expect("a database").to_owned();
+    let mut admin =
+        sqlx::PgConnection::connect_with(&options.database("template1")).await.expect("a connection");
+    let mut execute = async |sql: String| {
+        sqlx::raw_sql(sqlx::AssertSqlSafe(sql)).execute(&mut admin).await.expect("it runs")
+    };
+    execute(format!("alter database {name} allow_connections false")).await;
+    execute(format!(
+        "select pg_terminate_backend(pid, 10000) from pg_stat_activity where datname = '{name}'"
+    ))
+    .await;
+    stop.cancel();
+    shop.until("the end", |_| running.report().finished).await;
+    execute(format!("alter database {name} allow_connections true")).await;
+
+    let mut inside = sqlx::PgConnection::connect(&postgres.url).await.expect("a connection");
+    let (schemas, began) =
+        ("select 1 from pg_namespace where starts_with(nspname, 'interleave_run_')", Instant::now());
+    while sqlx::query(schemas).fetch_optional(&mut inside).await.expect("an answer").is_some() {
+        assert!(began.elapsed() < WAIT_MAX, "the schema stays");
+        tokio::time::sleep(Duration::from_millis(100)).await;
+    }
     server.systems.close().await;
 }

@@ -360,11 +360,16 @@ impl RunDatabase for PostgresRunDatabase {
 
     fn tear_down(&self) -> BoxFuture<'_, Result<(), BackendError>> {
         Box::pin(async move {
+            if self.owner.is_system() {
+                // First, because the caller may stop waiting for a server that is down.
+                self.database.undropped().insert(self.schema.clone());
+            }
             let mut owner = self.owner.connection().await?;
             if self.has_own_database {
                 return logical::drop_database(&mut owner, &self.schema).await;
             }
             schemas::remove(&mut owner, &self.schema).await.map_err(errors::lost)?;
+            self.database.undropped().remove(&self.schema);
             // Its advisory lock is released when the connection is reused.
             owner.mark_idle();
             self.database.take_back(&self.finished_actors);

@@ -1,5 +1,6 @@
 //! Opens the database for runs, which must be empty or marked for this program.
 
+use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use sqlx::postgres::PgConnectOptions;
@@ -63,6 +64,9 @@ pub struct Database {
     /// The connections that dashboard systems may use.
     systems: Arc<Semaphore>,
     owners: Arc<Owners>,
+    /// The schemas that this process's systems have tried to drop. No sweep takes them while the process lives. The set
+    /// stays small, because no system starts while the server is down.
+    undropped: Arc<std::sync::Mutex<BTreeSet<String>>>,
     /// The findings of the last sweep. It is locked during a sweep.
     unlocked: Arc<Mutex<Unlocked>>,
     /// The replication slots for runs, or the reason why there are none.
@@ -105,6 +109,7 @@ impl Database {
             version: format!("PostgreSQL {}", version.1),
             idle: Arc::new(Pool::new(connections.clone())),
             health_check: Arc::default(),
+            undropped: Arc::default(),
             connections,
             connections_max,
             manual: Arc::new(Semaphore::new(manual_max as usize)),
@@ -140,6 +145,31 @@ impl Database {
     /// Takes the advisory lock of each dashboard system again if it was lost.
     pub(crate) async fn restore_system_locks(&self) {
         self.owners.restore_system_locks().await;
+    }
+
+    /// Drops the schemas of this process's systems that ended while the server was down.
+    pub(crate) async fn drop_ended_systems(&self) -> Result<(), DatabaseError> {
+        let mut ended = self.undropped().clone();
+        ended.retain(|schema| !self.owners.contains(schema));
+        if ended.is_empty() {
+            return Ok(());
+        }
+        // The connection is the one that is reserved for the sweep.
+        let _no_sweep = self.unlocked.lock().await;
+        let mut connection = in_time(&self.options, PgConnection::connect_with(&self.options)).await?;
+        for schema in ended {
+            if let Err(error) = schemas::remove(&mut connection, &schema).await {
+                // A server that still answers has refused, for instance for a user's view, and would refuse again.
+                in_time(&self.options, connection.ping()).await?;
+                tracing::warn!(schema, %error, "a leftover schema was not dropped");
+            }
+            self.undropped().remove(&schema);
+        }
+        in_time(&self.options, connection.close()).await
+    }
+
+    pub(super) fn undropped(&self) -> std::sync::MutexGuard<'_, BTreeSet<String>> {
+        self.undropped.lock().unwrap_or_else(std::sync::PoisonError::into_inner)
     }
 
     pub(super) fn owners(&self) -> &Owners {

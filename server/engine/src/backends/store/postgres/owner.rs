@@ -50,7 +50,7 @@ impl Owners {
     /// Takes the lock of each dashboard system again if it was lost. A run's watchdog does that for the run.
     pub async fn restore_system_locks(&self) {
         let owners = self.all();
-        let systems = owners.iter().filter(|owner| owner.tenant != Tenant::Run);
+        let systems = owners.iter().filter(|owner| owner.is_system());
         futures::future::join_all(systems.map(|owner| owner.restore_lock())).await;
     }
 
@@ -88,6 +88,10 @@ impl Owner {
         let owner = Arc::new(Self { database: database.clone(), schema: schema.to_owned(), tenant, session });
         database.owners().by_schema().insert(schema.to_owned(), Arc::downgrade(&owner));
         Ok(owner)
+    }
+
+    pub fn is_system(&self) -> bool {
+        self.tenant != Tenant::Run
     }
 
     /// Returns the connection, after replacing it and taking the lock again if it was lost.
