@@ -44,8 +44,9 @@ export class Shop {
 
   /** Starts a shop. Unless the settings differ, all protections are on, and only triggers place orders. */
   static async start(page: Page, settings: Settings = {}): Promise<Shop> {
-    const { id } = await call<Status>(page, 'POST', SYSTEMS, { ...settings, traffic: { orders_per_s: 0, ...settings.traffic } });
-    return new Shop(page, id);
+    const status = await call<Status>(page, 'POST', SYSTEMS, { ...settings, traffic: { orders_per_s: 0, ...settings.traffic } });
+    warnOfRestingFaults(status);
+    return new Shop(page, status.id);
   }
 
   /** The shop of a dashboard that is already open. */
@@ -78,9 +79,10 @@ export class Shop {
     });
   }
 
-  /** Changes these settings of the traffic, such as `orders_per_s` or `replicas`. */
+  /** Changes these settings of the traffic, such as `orders_per_s`, `replicas` or `random_faults`. */
   async traffic(traffic: Traffic): Promise<void> {
-    await call(this.page, 'PATCH', this.path, { traffic });
+    const status = await call<Status>(this.page, 'PATCH', this.path, { traffic });
+    if (traffic.random_faults) warnOfRestingFaults(status);
   }
 
   /** Orders one unit. `key` is the request's idempotency key, and `replayed` says that the response was a stored one. */
@@ -228,6 +230,11 @@ export class Shop {
       return isReady(result) ? result : undefined;
     });
   }
+}
+
+/** A test's shop has no traffic by default, and random faults would then do nothing in silence. */
+function warnOfRestingFaults({ random_faults_note }: Status): void {
+  if (random_faults_note) console.warn(random_faults_note);
 }
 
 async function call<T>(page: Page, method: string, path: string, data?: object): Promise<T> {

@@ -3,13 +3,13 @@
 #
 #   server/benches/all.sh PROGRAM [PART...]
 #
-# The parts are dashboard, crowd, cost, brokers, locks, repair, check, dumps, test, live, exercises, lessons, room, pgbench, recipe and idle; by default all. ROUNDS is the
+# The parts are dashboard, crowd, cost, faults, brokers, locks, repair, check, dumps, test, live, exercises, lessons, room, pgbench, recipe and idle; by default all. ROUNDS is the
 # number of rounds, by default 3. Run `./dev test` once before, which installs the servers and packages.
 # It goes on after a part that fails or misses a target, names those parts at the end, and then exits with 1.
 set -euo pipefail
 
 readonly ROUNDS=${ROUNDS:-3}
-readonly PARTS=(dashboard crowd cost brokers locks repair check dumps test live exercises lessons room pgbench recipe idle)
+readonly PARTS=(dashboard crowd cost faults brokers locks repair check dumps test live exercises lessons room pgbench recipe idle)
 readonly START_SECONDS_MAX=60
 readonly IDLE_SECONDS=5
 readonly WITH_POSTGRES=server/engine/throwaway-postgres.sh
@@ -52,6 +52,7 @@ drive_dashboard() { repeat node server/benches/dashboard.mjs "$1" --rounds 1; }
 drive_broker() { node server/benches/dashboard.mjs "$1" nats --broker "$broker" --rounds "$ROUNDS"; }
 drive_crowd() { repeat node server/benches/dashboard.mjs "$1" crowd; }
 drive_cost() { node server/benches/dashboard.mjs "$1" cost --pid "$2" --rounds "$ROUNDS"; }
+drive_faults() { node server/benches/dashboard.mjs "$1" faults crowd --faults on --pid "$2" --rounds "$ROUNDS"; }
 drive_locks() { node server/benches/dashboard.mjs "$1" locks; }
 drive_repair() { node server/benches/dashboard.mjs "$1" repair --rounds "$ROUNDS"; }
 
@@ -64,6 +65,7 @@ drive_room() { with_chromium node server/benches/room.mjs "$1" --rounds "$ROUNDS
 measure_dashboard() { with_server 'http://[0-9.:]*' drive_dashboard; }
 measure_crowd() { with_server 'http://[0-9.:]*' drive_crowd; }
 measure_cost() { with_server 'http://[0-9.:]*' drive_cost; }
+measure_faults() { with_server 'http://[0-9.:]*' drive_faults; }
 measure_locks() { with_server 'http://[0-9.:]*' drive_locks; }
 measure_repair() { with_server 'http://[0-9.:]*' drive_repair; }
 measure_check() { repeat "$WITH_POSTGRES" "$WITH_MARIADB" server/engine/benches/scripts.sh; }

@@ -1,18 +1,20 @@
 // Measures the dashboard's server-side targets against a running server that is not shared.
 //
-//   node server/benches/dashboard.mjs URL [press] [card] [throughput] [overload] [watchers] [feed] [tracing] [soak] [nats] [locks] [repair] [crowd] [cost] [options]
+//   node server/benches/dashboard.mjs URL [press] [card] [throughput] [overload] [watchers] [feed] [tracing] [soak] [nats] [locks] [repair] [crowd] [cost] [faults] [options]
 //
 //   --store sqlite --broker embedded   the engines of the systems and of the lab run
 //   --seconds 10 --rounds 3            length and number of measurements; the median counts
 //   --presses 60                       triggers for the latency percentile
 //   --clients 8                        closed-loop order clients; the lab run has at most 8 customers
 //   --shops 60                         open dashboards of `crowd`
-//   --minutes 30 --pid PID             length of the soak, and the server process that it and `cost` measure
+//   --faults on                        random faults in the shops of `crowd`
+//   --minutes 30 --pid PID             length of the soak, and the server process that it, `cost` and `faults` measure
 //
 // Without a name it runs all but the soak, `nats`, which compares --broker with NATS, and `locks`, which runs
 // --comparisons 10 comparisons of the stock's protections, and as many beside two busy loops.
 // `repair` also needs its name. It first places --history 50000 orders, and then times the checks and repairs.
 // So do `crowd`, which times a press among many dashboards, and `cost`, which reads the processor time on Linux.
+// `faults` needs its name too, and compares the processor time of a dashboard with and without random faults.
 // It prints one line for each target and exits with 1 if one is missed.
 import { execFileSync } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
@@ -23,13 +25,14 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { parseArgs } from 'node:util';
 import { Worker } from 'node:worker_threads';
 
-const DEFAULTS = { store: 'sqlite', broker: 'embedded', seconds: '10', rounds: '3', presses: '60', clients: '8', minutes: '30', pid: '', comparisons: '10', history: '50000', shops: '60' };
+const DEFAULTS = { store: 'sqlite', broker: 'embedded', seconds: '10', rounds: '3', presses: '60', clients: '8', minutes: '30', pid: '', comparisons: '10', history: '50000', shops: '60', faults: 'off' };
 const { values: options, positionals } = parseArgs({
   allowPositionals: true,
   options: Object.fromEntries(Object.entries(DEFAULTS).map(([name, value]) => [name, { type: 'string', default: value }])),
 });
 const [url, ...chosen] = positionals;
 const engine = { store: options.store, broker: options.broker };
+const dashboardTraffic = options.faults === 'on' ? { random_faults: true } : {};
 const agent = new Agent({ keepAlive: true });
 
 const WATCHERS = 200;
@@ -139,10 +142,15 @@ async function timePress(system, watcher, number) {
   await sleep(800 + Math.random() * 200);
   const before = (await call('GET', system)).counters[counter];
   const start = performance.now();
-  let [markerMs, effectMs] = [];
+  let [markerMs, effectMs, action] = [];
   watcher.onFrame = (frame) => {
     if (frame.kind === 'trigger' && frame.name === kind) markerMs ??= performance.now() - start;
-    if ((frame.kind === 'prevented' && frame.name === counter) || frame.counters?.[counter] > before) effectMs ??= performance.now() - start;
+    if (frame.kind === 'trigger' && frame.name === kind) action = frame.id;
+    // Random faults raise the shop's counters too, so then only the press's own result counts.
+    const hasRisen = dashboardTraffic.random_faults
+      ? frame.results?.some((result) => result.action === action && result.counters[counter] > 0)
+      : (frame.kind === 'prevented' && frame.name === counter) || frame.counters?.[counter] > before;
+    if (hasRisen) effectMs ??= performance.now() - start;
   };
   await call('POST', `${system}/actions`, { kind });
   while (markerMs === undefined || effectMs === undefined) {
@@ -154,7 +162,7 @@ async function timePress(system, watcher, number) {
 
 /** Times --presses triggers on a new default system. */
 function timePresses() {
-  return withSystem({}, async (system) => {
+  return withSystem(dashboardTraffic, async (system) => {
     const [watcher, times] = [await watch(system), []];
     while (times.length < positive('presses')) times.push(await timePress(system, watcher, times.length));
     watcher.close();
@@ -171,7 +179,7 @@ async function press() {
 /** Runs `use` on this many default systems, each with the feed of an open dashboard. */
 function withDashboards(count, use, systems = []) {
   if (systems.length >= count) return use(systems);
-  return withSystem({}, async (system) => {
+  return withSystem(dashboardTraffic, async (system) => {
     const watcher = await watch(system, WITH_TRACES);
     return withDashboards(count, use, [...systems, system]).finally(watcher.close);
   });
@@ -224,6 +232,23 @@ async function cost() {
     });
   }
   console.log(`       an order at the default rate: ${median(costs).toFixed(2)} ms of processor time; full load: ${median(rates).toFixed(0)} events/s`);
+}
+
+/** The processor time that random faults add to one default dashboard. Half a minute has one cut of the broker. */
+async function faults() {
+  const measure = (random_faults) => withSystem({ random_faults }, async (system) => {
+    const [watcher, before] = [await watch(system, WITH_TRACES), processorMs()];
+    await sleep(30_000);
+    watcher.close();
+    return processorMs() - before;
+  });
+  const [quiet, faulty] = [[], []];
+  for (let round = 0; round < positive('rounds'); round++) {
+    quiet.push(await measure(false));
+    faulty.push(await measure(true));
+  }
+  const ratio = median(faulty) / median(quiet);
+  report(ratio <= 4 / 3, `processor time in 30 s: ${whole(faulty)} ms with random faults, ${whole(quiet)} ms without; ${ratio.toFixed(2)} times as much (target: at most 1.33)`);
 }
 
 /**
@@ -508,10 +533,11 @@ async function repair() {
   });
 }
 
-const BENCHMARKS = { press, card, throughput, overload, watchers, feed, tracing, soak, nats, locks, repair, crowd, cost };
+const BENCHMARKS = { press, card, throughput, overload, watchers, feed, tracing, soak, nats, locks, repair, crowd, cost, faults };
 if (!URL.canParse(url ?? '') || !chosen.every((name) => Object.hasOwn(BENCHMARKS, name))) {
   fail(`Usage: node server/benches/dashboard.mjs URL [${Object.keys(BENCHMARKS).join('] [')}]`);
 }
+if (!['on', 'off'].includes(options.faults)) fail(`--faults is "${options.faults}"; it must be on or off.`);
 console.log(`${url}: ${engine.store}, ${engine.broker} broker`);
 try {
   for (const name of chosen.length ? chosen : ['press', 'card', 'throughput', 'overload', 'watchers', 'feed', 'tracing']) await BENCHMARKS[name]();

@@ -28,6 +28,7 @@ mod products;
 mod progress;
 mod protections;
 mod race;
+mod random_faults;
 mod reader;
 mod results;
 mod scenes;

@@ -19,6 +19,8 @@ mod nats_outages;
 mod operation;
 #[path = "system/race.rs"]
 mod race;
+#[path = "system/random_faults.rs"]
+mod random_faults;
 #[path = "system/relay.rs"]
 mod relay;
 #[path = "system/released.rs"]

@@ -12,7 +12,7 @@ use super::client::{Server, TestResponse};
 type Case = (&'static str, &'static str, &'static str);
 
 /// Wrong both for creating and for patching.
-const SETTINGS: [Case; 12] = [
+const SETTINGS: [Case; 13] = [
     (
         r#"{"protections":{"stock":"magic"}}"#,
         "protections.stock",
@@ -26,6 +26,7 @@ const SETTINGS: [Case; 12] = [
     (r#"{"traffic":{"orders_per_s":1e999}}"#, "traffic.orders_per_s", "from 0 to 2000"),
     (r#"{"traffic":{"payment_check_ms":"5"}}"#, "traffic.payment_check_ms", "from 0 to 2000"),
     (r#"{"traffic":{"relay_limit_per_s":100001}}"#, "traffic.relay_limit_per_s", "from 0 to 100000"),
+    (r#"{"traffic":{"random_faults":1}}"#, "traffic.random_faults", "true or false"),
     (r#"{"traffic":{},"traffic":{}}"#, "traffic", "given twice"),
     ("[]", "", "a JSON object"),
     ("{", "", "not JSON"),

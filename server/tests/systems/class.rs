@@ -49,6 +49,7 @@ async fn a_guest_cannot_change_the_teachers_system() {
         ("POST", "/actions", r#"{"kind":"hold"}"#),
         ("POST", "/actions", r#"{"kind":"deliver","event":"order-1.1"}"#),
         ("PATCH", "", r#"{"protections":{"stock":"none"}}"#),
+        ("PATCH", "", r#"{"traffic":{"random_faults":true}}"#),
         ("DELETE", "", ""),
     ] {
         for name in [id.as_str(), "teacher"] {

@@ -263,6 +263,15 @@ impl Action {
         self.trigger().description()
     }
 
+    /// The link that this action cuts, if any.
+    pub const fn cut_link(&self) -> Option<Link> {
+        match self {
+            Self::Cut { target } => Some(*target),
+            Self::ReadBack { outage: true, .. } => Some(Link::Broker),
+            _ => None,
+        }
+    }
+
     /// The setting that this trigger lacks, if any.
     pub fn needs(&self, protections: Protections, engines: &Engines) -> Option<Need> {
         let requirement = self.description().requirement?;

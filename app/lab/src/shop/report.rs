@@ -30,6 +30,12 @@ pub const BUFFER: &str = "buffer";
 pub const COMPENSATIONS: &str = "compensations";
 /// The most rows in one page of a table.
 pub const TABLE_ROWS_MAX: u64 = 1_000;
+/// The name of the notice that random faults were switched.
+pub const RANDOM_FAULTS: &str = "random_faults";
+/// The name of the notice that a random fault has cut the link to the broker.
+pub const RANDOM_CUT: &str = "random-cut";
+/// The name of the notice that a random cut has ended.
+pub const RANDOM_RESTORE: &str = "random-restore";
 
 named! {
     /// The state of a system.
@@ -272,7 +278,7 @@ pub struct Sample {
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema), schemars(rename = "SystemDown"))]
 pub struct Down {
-    /// Links that a trigger has cut.
+    /// Links that a trigger or a random fault has cut.
     pub cut: Vec<Link>,
     /// Engines that do not answer although no trigger cut them: `database`, `broker` or `locks`, with the error.
     pub unreachable: BTreeMap<String, String>,
@@ -339,11 +345,24 @@ pub struct Status {
     pub versions: EngineNames,
     /// The parts that are down at the moment.
     pub down: Down,
+    /// Whether the broker's link in `down.cut` was cut by a random fault.
+    #[serde(default)]
+    pub random_cut: bool,
+    /// Why no random fault strikes although they are switched on, as a sentence.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub random_faults_note: Option<String>,
     /// The flash sale, if one is on.
     pub sale: Option<Sale>,
     /// The anomalies that repairs and replays have removed since the start or the last reset.
     #[serde(default)]
     pub repaired: Anomalies,
+    /// The part of `anomalies` that has no wrong row now: lost events that a later event made up for, oversold units
+    /// that a restock covered, and the anomalies of pruned orders.
+    #[serde(default)]
+    pub harmless: Anomalies,
+    /// The orders that lack their shipment, their compensation or their latest view because events were lost.
+    #[serde(default)]
+    pub orders_missing_events: u64,
     /// The counters, gauges, anomalies and latency.
     #[serde(flatten)]
     pub sample: Sample,
@@ -363,10 +382,23 @@ impl Status {
             engine: Engines::default(),
             versions: EngineNames::default(),
             down: Down::default(),
+            random_cut: false,
+            random_faults_note: None,
             sale: None,
             repaired: Anomalies::default(),
+            harmless: Anomalies::default(),
+            orders_missing_events: 0,
             sample: Sample::default(),
         }
+    }
+
+    /// The anomalies that still have wrong rows. Repaired ones have already left the totals.
+    pub fn open_damage(&self) -> Anomalies {
+        let mut open = self.sample.anomalies;
+        for &kind in AnomalyKind::ALL {
+            *open.of_mut(kind) = open.of(kind).saturating_sub(self.harmless.of(kind));
+        }
+        open
     }
 }
 

@@ -352,24 +352,36 @@ pub struct Traffic {
     pub relay_limit_per_s: Option<u64>,
     /// The simulated replicas of the order service. They share everything but their mutexes.
     pub replicas: u64,
+    /// Whether random faults strike the background orders: contention, duplicates, reorderings, lost responses, and
+    /// short outages of the broker.
+    #[serde(default)]
+    pub random_faults: bool,
 }
 
 /// `automatic` counts only at the default rate, so that a caller may change just the rate of [`Traffic::DEFAULT`].
 impl PartialEq for Traffic {
     fn eq(&self, other: &Self) -> bool {
-        let Self { orders_per_s, automatic, payment_check_ms, relay_limit_per_s, replicas } = *self;
+        let Self { orders_per_s, automatic, payment_check_ms, relay_limit_per_s, replicas, random_faults } =
+            *self;
         orders_per_s == other.orders_per_s
             && (automatic == other.automatic || orders_per_s != Self::DEFAULT.orders_per_s)
             && payment_check_ms == other.payment_check_ms
             && relay_limit_per_s == other.relay_limit_per_s
             && replicas == other.replicas
+            && random_faults == other.random_faults
     }
 }
 
 impl Traffic {
     /// The load of a new system.
-    pub const DEFAULT: Self =
-        Self { orders_per_s: 20, automatic: true, payment_check_ms: 5, relay_limit_per_s: None, replicas: 1 };
+    pub const DEFAULT: Self = Self {
+        orders_per_s: 20,
+        automatic: true,
+        payment_check_ms: 5,
+        relay_limit_per_s: None,
+        replicas: 1,
+        random_faults: false,
+    };
 
     /// This load with a patch applied.
     pub fn with(self, patch: TrafficPatch) -> Self {
@@ -383,6 +395,7 @@ impl Traffic {
             payment_check_ms: patch.payment_check_ms.unwrap_or(self.payment_check_ms),
             relay_limit_per_s: patch.relay_limit_per_s.unwrap_or(self.relay_limit_per_s),
             replicas: patch.replicas.unwrap_or(self.replicas),
+            random_faults: patch.random_faults.unwrap_or(self.random_faults),
         }
     }
 }
@@ -412,6 +425,9 @@ pub struct TrafficPatch {
     #[serde(skip_serializing_if = "Option::is_none")]
     #[cfg_attr(feature = "schema", schemars(range(min = 1, max = 2)))]
     pub replicas: Option<u64>,
+    /// Whether random faults strike the background orders. They need `orders_per_s` above 0.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub random_faults: Option<bool>,
 }
 
 /// Distinguishes a null from a missing field.

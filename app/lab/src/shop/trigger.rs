@@ -126,6 +126,16 @@ pub struct Description {
     pub metric: fn(Protections) -> Option<Metric>,
     /// The lesson that explains the effect.
     pub lesson: fn(Protections) -> Option<&'static str>,
+    /// Whether the trigger's result is `ongoing` until the user ends it, as that of an outage is.
+    pub is_ongoing: bool,
+    /// Whether the user moves the trigger's orders step by step.
+    pub is_manual: bool,
+    /// Whether background orders join the trigger's result.
+    pub strikes_traffic: bool,
+    /// Whether the result gets a card of its own on the dashboard.
+    pub has_card: bool,
+    /// Whether the stage plays the traces of the trigger's orders.
+    pub has_film: bool,
 }
 
 impl Description {
@@ -145,13 +155,16 @@ impl Trigger {
     pub const fn description(self) -> Description {
         match self {
             Self::Burst => BURST,
-            Self::FlashSale | Self::HoldWrites | Self::Step => Description { metric: |_| None, ..BURST },
+            Self::FlashSale => Description { metric: |_| None, is_ongoing: true, ..BURST },
+            Self::HoldWrites => Description { is_ongoing: true, ..STEP },
+            Self::Step => STEP,
             Self::LoseResponse => LOSE_RESPONSE,
             Self::HotKey => HOT_KEY,
             Self::PauseHolder => PAUSE_HOLDER,
             Self::DeclinePayment => DECLINE_PAYMENT,
             Self::CrashService => Description { lesson: |_| Some("two-systems"), ..CUT_BROKER },
-            Self::CutBroker | Self::RestoreBroker => CUT_BROKER,
+            Self::CutBroker => Description { is_ongoing: true, strikes_traffic: true, ..CUT_BROKER },
+            Self::RestoreBroker => Description { has_card: false, ..CUT_BROKER },
             Self::SlowConsumer => SLOW_CONSUMER,
             Self::AddPartition => ADD_PARTITION,
             Self::Duplicate => DUPLICATE,
@@ -159,13 +172,19 @@ impl Trigger {
             Self::Rebalance => REBALANCE,
             Self::CrashRelay => CRASH_RELAY,
             Self::CrashConsumer => Description { metric: |_| None, ..DUPLICATE },
-            Self::CutDatabase | Self::RestoreDatabase => CUT_DATABASE,
+            Self::CutDatabase => Description { is_ongoing: true, strikes_traffic: true, ..CUT_DATABASE },
+            Self::RestoreDatabase => Description { has_card: false, ..CUT_DATABASE },
             Self::Poison => POISON,
             Self::Redrive => Description { metric: |_| Some(Metric::Lag), ..POISON },
-            Self::Repair | Self::ReadBack => Description { tables: &[ORDERS, VIEW], ..HARMLESS },
+            Self::Repair => Description { tables: &[ORDERS, VIEW], has_card: false, ..HARMLESS },
+            Self::ReadBack => Description { tables: &[ORDERS, VIEW], ..HARMLESS },
             Self::Replay => Description { protections: &[], tables: &[VIEW, SHIPMENTS], ..DUPLICATE },
-            Self::Restock | Self::EndSale | Self::Reset => HARMLESS,
-            Self::HoldDeclined | Self::Hold | Self::Deliver | Self::Release => HOLD,
+            Self::Restock => HARMLESS,
+            Self::EndSale => Description { has_card: false, ..HARMLESS },
+            Self::Reset => Description { has_card: false, has_film: false, ..HARMLESS },
+            Self::HoldDeclined | Self::Hold => Description { is_ongoing: true, ..HOLD },
+            Self::Deliver => HOLD,
+            Self::Release => Description { has_card: false, ..HOLD },
         }
     }
 }
@@ -182,10 +201,14 @@ const HARMLESS: Description = Description {
     tables: &[STOCK],
     metric: |_| None,
     lesson: |_| None,
+    is_ongoing: false,
+    is_manual: false,
+    strikes_traffic: false,
+    has_card: true,
+    has_film: true,
 };
 
 const BURST: Description = Description {
-    requirement: None,
     protections: &[Protection::Stock],
     anomalies: &[AnomalyKind::LostUpdates, AnomalyKind::Oversold],
     tables: &[STOCK, ORDERS],
@@ -201,15 +224,19 @@ const BURST: Description = Description {
         Stock::SingleWriter => Some("in-line"),
         Stock::None | Stock::AtomicUpdate | Stock::Mutex => Some("lost-update"),
     },
+    ..HARMLESS
 };
 
+const STEP: Description =
+    Description { metric: |_| None, is_manual: true, has_card: false, has_film: false, ..BURST };
+
 const LOSE_RESPONSE: Description = Description {
-    requirement: None,
     protections: &[Protection::Requests],
     anomalies: &[AnomalyKind::DuplicateOrders],
     tables: &[ORDERS, "requests"],
     metric: |all| if_on(all, Protection::Requests, Metric::Duplicates),
     lesson: |_| Some("another-service"),
+    ..HARMLESS
 };
 
 const HOT_KEY: Description = Description {
@@ -247,21 +274,21 @@ const PAUSE_HOLDER: Description = Description {
 };
 
 const DECLINE_PAYMENT: Description = Description {
-    requirement: None,
     protections: &[Protection::Compensation],
     anomalies: &[AnomalyKind::StrandedUnits],
     tables: &[STOCK, ORDERS, COMPENSATIONS],
     metric: |all| if_on(all, Protection::Compensation, Metric::Compensations),
     lesson: |_| Some("undo"),
+    ..HARMLESS
 };
 
 const CUT_BROKER: Description = Description {
-    requirement: None,
     protections: &[Protection::Publishing],
     anomalies: &[AnomalyKind::LostEvents],
     tables: &[ORDERS, OUTBOX, VIEW, SHIPMENTS],
     metric: |_| None,
     lesson: |_| Some("relay"),
+    ..HARMLESS
 };
 
 const CUT_DATABASE: Description = Description {
@@ -280,7 +307,6 @@ const CUT_DATABASE: Description = Description {
 };
 
 const REORDER: Description = Description {
-    requirement: None,
     protections: &[Protection::Ordering],
     anomalies: &[AnomalyKind::StaleViews],
     tables: &[ORDERS, VIEW],
@@ -290,6 +316,7 @@ const REORDER: Description = Description {
         Ordering::Buffer => Some(Metric::Buffer),
     },
     lesson: |_| Some("out-of-order"),
+    ..HARMLESS
 };
 
 const SLOW_CONSUMER: Description = Description {
@@ -315,12 +342,12 @@ const ADD_PARTITION: Description = Description {
 };
 
 const DUPLICATE: Description = Description {
-    requirement: None,
     protections: &[Protection::Dedup],
     anomalies: &[AnomalyKind::DoubleShipments],
     tables: &[SHIPMENTS, INBOX],
     metric: |all| if_on(all, Protection::Dedup, Metric::Duplicates),
     lesson: |_| Some("once-more"),
+    ..HARMLESS
 };
 
 const REBALANCE: Description =
@@ -339,6 +366,7 @@ const CRASH_RELAY: Description = Description {
     }),
     metric: |_| None,
     lesson: |_| Some("relay"),
+    strikes_traffic: true,
     ..DUPLICATE
 };
 
@@ -353,5 +381,6 @@ const HOLD: Description = Description {
     protections: &[Protection::Dedup, Protection::Ordering],
     anomalies: &[AnomalyKind::DoubleShipments, AnomalyKind::StaleViews],
     metric: |_| None,
+    is_manual: true,
     ..REORDER
 };

@@ -15,6 +15,7 @@ use lab::shop::{Anomalies, AuditSummary, Evidence, Fix, Gauges, Protection};
 use self::ledger::Ledger;
 use self::pages::Pages;
 use self::stock::StockAudit;
+use super::progress::{Order, OrderFindings};
 use super::{
     Feed, Health, Inspector, Journal, Limits, Products, Progress, Results, ShopNetwork, SystemError, Wiring,
     locked,
@@ -30,10 +31,32 @@ pub(super) struct Findings {
     pub compensations: u64,
     pub gauges: Gauges,
     pub anomalies: Anomalies,
+    /// The part of `anomalies` that has no wrong row now.
+    pub harmless: Anomalies,
+    pub orders_missing_events: u64,
     /// The measured order rate, which does not fall while the outbox has a backlog.
     pub orders_per_s: u64,
     /// The system is idle for as long as its progress stays at this revision.
     pub idle_at: Option<u64>,
+}
+
+impl Findings {
+    /// Replaces an order's share in the harmless lost events, and in the orders that miss events.
+    fn recount_lost_events(&mut self, before: OrderFindings, now: OrderFindings) {
+        self.harmless.lost_events += now.harmless_events();
+        self.harmless.lost_events -= before.harmless_events();
+        self.orders_missing_events += u64::from(now.misses_events);
+        self.orders_missing_events -= u64::from(before.misses_events);
+    }
+
+    /// Notes that an order's rows are gone, so that no check finds its anomalies any more.
+    fn count_pruned(&mut self, order: &Order) {
+        self.recount_lost_events(order.found, OrderFindings::default());
+        self.harmless.duplicate_orders += u64::from(order.is_duplicate);
+        for (kind, count) in order.found.counts() {
+            *self.harmless.of_mut(kind) += count;
+        }
+    }
 }
 
 /// The audit of one shop.

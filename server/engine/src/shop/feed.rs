@@ -279,3 +279,20 @@ impl Watcher {
         self.first.take()
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_flood_of_anomalies_pushes_no_marker_out_of_the_snapshot() {
+        let (feed, markers) = (Feed::new(), [NoticeKind::Trigger, NoticeKind::Switch, NoticeKind::Fault]);
+        let flood = [NoticeKind::Anomaly, NoticeKind::Prevented].repeat(10 * NOTICES_MAX);
+        for kind in markers.into_iter().chain(flood) {
+            feed.notice(kind, "name", String::new());
+        }
+        let snapshot = locked(&feed.history).snapshot((Status::new(String::new()), FrameDetails::default()));
+        let Frame::Snapshot { events, .. } = snapshot.frame else { panic!("no snapshot") };
+        assert_eq!(events.iter().take(3).map(|notice| notice.kind).collect::<Vec<_>>(), markers);
+    }
+}

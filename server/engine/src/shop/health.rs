@@ -1,5 +1,6 @@
 //! Tracks which links, engines and processes of a shop are down.
 
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
@@ -14,16 +15,24 @@ const RESTART: Duration = Duration::from_secs(1);
 
 pub(super) struct Health {
     down: Mutex<Down>,
+    /// Whether the broker's cut is a random fault. It is read and written under the lock of `down`.
+    is_cut_random: AtomicBool,
     feed: Arc<Feed>,
 }
 
 impl Health {
     pub fn new(feed: Arc<Feed>) -> Self {
-        Self { down: Mutex::default(), feed }
+        Self { down: Mutex::default(), is_cut_random: AtomicBool::new(false), feed }
     }
 
     pub fn down(&self) -> Down {
         locked(&self.down).clone()
+    }
+
+    /// The parts that are down, and whether the broker's cut among them is a random fault.
+    pub fn down_and_random_cut(&self) -> (Down, bool) {
+        let down = locked(&self.down);
+        (down.clone(), self.is_cut_random.load(Ordering::Relaxed))
     }
 
     pub fn is_cut(&self, link: Link) -> bool {
@@ -34,6 +43,16 @@ impl Health {
         let mut down = locked(&self.down);
         down.cut.retain(|other| *other != link);
         down.cut.extend(is_cut.then_some(link));
+        if link == Link::Broker {
+            self.is_cut_random.store(false, Ordering::Relaxed);
+        }
+    }
+
+    /// Shows the link to the broker, which was up, as cut by a random fault.
+    pub fn cut_broker_at_random(&self) {
+        let mut down = locked(&self.down);
+        down.cut.push(Link::Broker);
+        self.is_cut_random.store(true, Ordering::Relaxed);
     }
 
     /// Refuses work that needs the database while that is known to be down.

@@ -10,6 +10,7 @@ use tokio::time::{Instant, timeout};
 
 use super::progress::Work;
 use super::race::Races;
+use super::random_faults::{OrderFault, RandomFaults};
 use super::{Audit, Health, Journal, Limits, OrderService, Progress, Switches, SystemError, Tasks, Wiring};
 
 /// The generator wakes at most this often.
@@ -33,6 +34,7 @@ pub(super) struct Intake {
     queue: Arc<Semaphore>,
     orders: Arc<OrderService>,
     audit: Arc<Audit>,
+    random_faults: Arc<RandomFaults>,
     limits: Limits,
     switches: Arc<Switches>,
     progress: Arc<Progress>,
@@ -43,10 +45,27 @@ pub(super) struct Intake {
 }
 
 impl Intake {
-    pub fn new(wiring: &Wiring, orders: Arc<OrderService>, audit: Arc<Audit>) -> Self {
+    pub fn new(
+        wiring: &Wiring,
+        orders: Arc<OrderService>,
+        audit: Arc<Audit>,
+        random_faults: Arc<RandomFaults>,
+    ) -> Self {
         let Wiring { limits, switches, progress, health, journal, tasks, races, .. } = wiring.clone();
         let queue = Arc::new(Semaphore::new(limits.orders_in_flight));
-        Self { queue, orders, audit, limits, switches, progress, health, journal, tasks, races }
+        Self {
+            queue,
+            orders,
+            audit,
+            random_faults,
+            limits,
+            switches,
+            progress,
+            health,
+            journal,
+            tasks,
+            races,
+        }
     }
 
     /// Queues a caller's order. The task yields the response, or `None` if the shop stops first.
@@ -117,23 +136,28 @@ impl Intake {
             let elapsed = (now - std::mem::replace(&mut last, now)).min(wait + CATCH_UP_MAX);
             due += rate.min(orders_per_s()) * elapsed.as_secs_f64();
             while due >= 1.0 {
-                due -= 1.0;
-                self.place_background_order();
+                let fault = self.random_faults.draw();
+                due -= f64::from(fault.map_or(1, OrderFault::orders));
+                self.place_background_order(fault);
             }
         }
     }
 
-    fn place_background_order(&self) {
+    fn place_background_order(&self, fault: Option<OrderFault>) {
         if self.limits.orders_in_flight - self.queue.available_permits() >= WAITING_MAX
             || self.races.pauses_traffic()
         {
             return;
         }
         let (Ok(queued), orders) = (self.enqueue(), self.orders.clone()) else { return };
+        let random_faults = self.random_faults.clone();
         self.tasks.spawn(async move {
             // The journal counts refusals.
             if let Ok(request) = orders.own_request(None).await {
-                let _ = orders.order(&request).await;
+                let _ = match fault {
+                    Some(fault) => random_faults.strike(fault, request).await,
+                    None => orders.order(&request).await.map(drop),
+                };
             }
             drop(queued);
         });

@@ -122,7 +122,8 @@ impl Journal {
             let last = entries.last().map_or(0, |entry| entry.seq);
             let notices: Vec<_> = {
                 let mut meter = locked(&self.meter);
-                entries.iter().filter_map(|entry| meter.see(entry)).collect()
+                let is_random = |order| self.results.is_left_to_random_faults(order);
+                entries.iter().filter_map(|entry| meter.see(entry, is_random)).collect()
             };
             self.results.count(&entries);
             {

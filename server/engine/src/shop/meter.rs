@@ -15,6 +15,8 @@ const LATENCY_WINDOW_US: u64 = 5_000_000;
 const LATENCIES_MAX: usize = 1_024;
 /// Two notices about one counter are at least this far apart, in microseconds.
 const NOTICES_APART_US: u64 = 400_000;
+/// The notices about random faults, which strike all the time, are this far apart for each counter.
+const RANDOM_NOTICES_APART_US: u64 = 10_000_000;
 /// This many events that reached the view are remembered, to tell a duplicate from a late event.
 const APPLIED_MAX: usize = 8_192;
 
@@ -31,17 +33,23 @@ pub(super) struct Meter {
     /// The newest events that reached the view, by order and id.
     applied: BTreeSet<(u64, Text)>,
     last_notice_us: HashMap<&'static str, u64>,
+    last_random_notice_us: HashMap<&'static str, u64>,
 }
 
 impl Meter {
-    /// Counts an entry, and returns a notice if it deserves one.
-    pub fn see(&mut self, entry: &Entry) -> Option<NoticeDraft> {
+    /// Counts an entry, and returns a notice if it deserves one. `is_random` tells the orders of random faults.
+    pub fn see(&mut self, entry: &Entry, is_random: impl Fn(u64) -> bool) -> Option<NoticeDraft> {
         let name = self.count(entry)?;
         let order = order_of(entry.operation.as_ref()?)?;
-        if self.last_notice_us.get(name).is_some_and(|last| entry.at_us < last + NOTICES_APART_US) {
+        let (last_notice_us, apart_us) = if is_random(order) {
+            (&mut self.last_random_notice_us, RANDOM_NOTICES_APART_US)
+        } else {
+            (&mut self.last_notice_us, NOTICES_APART_US)
+        };
+        if last_notice_us.get(name).is_some_and(|last| entry.at_us < last + apart_us) {
             return None;
         }
-        self.last_notice_us.insert(name, entry.at_us);
+        last_notice_us.insert(name, entry.at_us);
         let (kind, text) = match &entry.event {
             Event::Conflict { row, .. } => (
                 NoticeKind::Prevented,

@@ -78,7 +78,7 @@ struct State {
     awaited: HashMap<u64, oneshot::Sender<()>>,
 }
 
-/// A delayed or duplicated delivery. It is due once its order's last event has been handled.
+/// A delayed or duplicated delivery. It is due once its order's last event has been handled, or is lost.
 struct ExtraDelivery {
     delivery: Delivery,
     until: Instant,
@@ -185,7 +185,10 @@ impl ShopNetwork {
     }
 
     fn is_due(&self, ExtraDelivery { delivery, until }: &ExtraDelivery) -> bool {
-        self.progress.handled(order(&delivery.message)) == LAST_VERSION || Instant::now() >= *until
+        let id = order(&delivery.message);
+        self.progress.handled(id) == LAST_VERSION
+            || self.progress.has_lost_last_event(id)
+            || Instant::now() >= *until
     }
 
     /// Gives the deliveries that were set aside back to the broker, once they have been overtaken.

@@ -36,6 +36,8 @@ pub(super) enum TargetedFault {
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub(super) struct OrderFindings {
     pub lost_events: u32,
+    /// Whether the lost events have left the order without its effect or its latest view.
+    pub misses_events: bool,
     pub surplus_shipments: u32,
     pub is_stale: bool,
     pub is_stranded: bool,
@@ -43,6 +45,11 @@ pub(super) struct OrderFindings {
 }
 
 impl OrderFindings {
+    /// The lost events that have left no wrong row.
+    pub fn harmless_events(self) -> u64 {
+        if self.misses_events { 0 } else { self.lost_events.into() }
+    }
+
     /// The number of anomalies of each kind.
     pub fn counts(self) -> [(AnomalyKind, u64); 5] {
         [
@@ -59,6 +66,8 @@ impl OrderFindings {
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub(super) struct Order {
     aim: Option<TargetedFault>,
+    /// Whether `aim` is a random fault, and not that of a trigger.
+    is_aim_random: bool,
     /// Whether the service has written its last version.
     is_done: bool,
     /// Whether the order will be cancelled, and took its unit while the saga was on.
@@ -198,6 +207,20 @@ impl Progress {
         self.begin_where(aim, |_| true)
     }
 
+    /// Allots the id of a background order that a random fault is aimed at.
+    pub fn begin_with_random_fault(&self, aim: TargetedFault) -> u64 {
+        let id = self.begin(Some(aim));
+        self.change_order(id, |order| order.is_aim_random = true);
+        id
+    }
+
+    /// Removes the random faults that have not struck yet.
+    pub fn withdraw_random_faults(&self) {
+        for order in locked(&self.0).orders.values_mut().filter(|order| order.is_aim_random) {
+            order.aim = None;
+        }
+    }
+
     /// Allots the next id that a trigger can use, and skips those before it.
     pub fn begin_where(&self, aim: Option<TargetedFault>, is_usable: impl Fn(u64) -> bool) -> u64 {
         self.change(|state| {
@@ -286,6 +309,13 @@ impl Progress {
     /// Whether the broker has stored this event.
     pub fn has_reached(&self, id: u64, version: u64) -> bool {
         locked(&self.0).orders.get(&id).is_some_and(|order| order.reached.get(index(version)) == Some(&true))
+    }
+
+    /// Whether the service has finished an order, and its event "shipped" is neither in the outbox nor in the broker.
+    pub fn has_lost_last_event(&self, id: u64) -> bool {
+        let is_lost =
+            |order: &Order| order.is_done && order.reached.last() == Some(&false) && !order.awaits_relay();
+        locked(&self.0).orders.get(&id).is_some_and(is_lost)
     }
 
     pub fn is_in_doubt(&self, id: u64) -> bool {
@@ -405,6 +435,8 @@ impl Progress {
             return false;
         };
         order.found = found;
+        // A random fault whose event was lost must not strike the repair that publishes the event again.
+        order.aim = order.aim.filter(|_| !order.is_aim_random);
         state.unsettled.remove(&id)
     }
 
@@ -426,12 +458,13 @@ impl Progress {
         Some(first..=run.last().unwrap_or(first))
     }
 
-    /// Forgets orders whose rows are gone.
-    pub fn forget(&self, ids: RangeInclusive<u64>) {
+    /// Forgets orders whose rows are gone, and returns them.
+    pub fn forget(&self, ids: RangeInclusive<u64>) -> Vec<Order> {
         let mut state = locked(&self.0);
-        for id in ids {
-            state.orders.remove(&id);
+        let forget = |id| {
             state.unsettled.remove(&id);
-        }
+            state.orders.remove(&id)
+        };
+        ids.filter_map(forget).collect()
     }
 }

@@ -56,10 +56,7 @@ impl Results {
         for other in records.iter_mut().filter(|other| other.result.ongoing && ends(&other.result.trigger)) {
             other.end();
         }
-        record.result.ongoing = matches!(
-            trigger,
-            Action::Cut { .. } | Action::FlashSale { .. } | Action::Hold {} | Action::HoldWrites {}
-        );
+        record.result.ongoing = trigger.description().is_ongoing;
         records.push_back(record);
         if records.len() > RESULTS_KEPT {
             // An outage that lasts must go on collecting its orders.
@@ -72,7 +69,7 @@ impl Results {
     pub fn finish(&self, action: u64, error: Option<String>) {
         self.change(action, |record| {
             record.is_running = false;
-            record.result.ongoing &= error.is_none() && record.result.trigger != Action::HoldWrites {};
+            record.result.ongoing &= error.is_none();
             record.result.error = error;
         });
     }
@@ -169,6 +166,16 @@ impl Results {
     /// Whether any trigger but a reset has a result.
     pub fn has_trigger(&self) -> bool {
         locked(&self.records).iter().any(|record| record.result.trigger != Action::Reset {})
+    }
+
+    /// Whether a result that can still change meets a condition.
+    pub fn has_open(&self, is_meant: impl Fn(&ActionResult) -> bool) -> bool {
+        locked(&self.records).iter().any(|record| record.result.is_open() && is_meant(&record.result))
+    }
+
+    /// Whether random faults are on, and no trigger follows this order.
+    pub fn is_left_to_random_faults(&self, order: u64) -> bool {
+        self.switches.traffic().random_faults && !locked(&self.records).iter().any(|record| record.has(order))
     }
 
     pub fn is_ongoing(&self, action: u64) -> bool {

@@ -5,8 +5,8 @@ use std::sync::atomic::{AtomicU64, Ordering};
 
 use lab::event::{Entry, Text};
 use lab::shop::{
-    Action, Down, Engines, FrameDetails, NoticeKind, Protection, Protections, Routing, Sale, Status, Stock,
-    Traffic,
+    Action, Down, Engines, FrameDetails, NoticeKind, Protection, Protections, RANDOM_FAULTS, Routing, Sale,
+    Status, Stock, Traffic,
 };
 use smol_str::format_smolstr;
 use tokio::sync::{Notify, mpsc};
@@ -21,6 +21,7 @@ use super::protections::StockLocks;
 use super::protections::outbox::{Outbox, relay_limit};
 use super::protections::saga::Saga;
 use super::race::Races;
+use super::random_faults::RandomFaults;
 use super::reader::{Reader, interrupted};
 use super::schema::query;
 use super::tables::{INSPECTOR, unavailable};
@@ -78,6 +79,7 @@ pub(super) struct Shop {
     messaging: Arc<Messaging>,
     consumers: Arc<Consumers>,
     audit: Arc<Audit>,
+    random_faults: Arc<RandomFaults>,
     triggers: Triggers,
 }
 
@@ -111,6 +113,7 @@ impl Shop {
         tasks.spawn(shop.audit.clone().run(resources.tempo.clone()));
         tasks.spawn(shop.messaging.clone().release_abandoned());
         tasks.spawn(shop.intake.clone().generate_traffic());
+        tasks.spawn(shop.random_faults.clone().run(resources.tempo.clone()));
         Ok(Arc::new(shop))
     }
 
@@ -182,10 +185,29 @@ impl Shop {
         let orders =
             OrderService::new(&wiring, scope, pool, inventory.clone(), locks.clone(), messaging.clone());
         let orders = Arc::new(orders);
-        let intake = Arc::new(Intake::new(&wiring, orders.clone(), audit.clone()));
-        let triggers =
-            Triggers::new(&wiring, orders.clone(), inventory.clone(), messaging.clone(), audit.clone());
-        Self { wiring, intake, orders, inventory, locks, outbox, messaging, consumers, audit, triggers }
+        let random_faults = Arc::new(RandomFaults::new(&wiring, orders.clone(), audit.clone()));
+        let intake = Arc::new(Intake::new(&wiring, orders.clone(), audit.clone(), random_faults.clone()));
+        let triggers = Triggers::new(
+            &wiring,
+            orders.clone(),
+            inventory.clone(),
+            messaging.clone(),
+            audit.clone(),
+            random_faults.clone(),
+        );
+        Self {
+            wiring,
+            intake,
+            orders,
+            inventory,
+            locks,
+            outbox,
+            messaging,
+            consumers,
+            audit,
+            random_faults,
+            triggers,
+        }
     }
 
     pub fn intake(&self) -> &Intake {
@@ -258,9 +280,12 @@ impl Shop {
         status.traffic = switches.traffic();
         status.throttle = switches.throttle();
         status.engine = engines.clone();
-        status.down = health.down();
+        (status.down, status.random_cut) = health.down_and_random_cut();
+        status.random_faults_note = self.random_faults.note().map(str::to_owned);
         status.sale = products.sale();
         status.repaired = self.audit.repaired();
+        status.harmless = findings.harmless;
+        status.orders_missing_events = findings.orders_missing_events;
         sample.at_ms = feed.now_ms();
         sample.counters.orders = findings.orders;
         sample.counters.compensations = findings.compensations;
@@ -296,6 +321,14 @@ impl Shop {
         if !fixes.is_empty() {
             self.audit.split_at_fix(fixes).await;
         }
+        if traffic.random_faults != old.random_faults {
+            let position = if traffic.random_faults { "on" } else { "off" };
+            feed.notice(NoticeKind::Switch, RANDOM_FAULTS, format!("Random faults {position}"));
+        }
+        if switched.contains(&Protection::Publishing) && !protections.is_on(Protection::Publishing) {
+            // Only a cut shows that the outbox is missing.
+            self.random_faults.cut_soon();
+        }
         for protection in switched {
             if protection == Protection::Stock {
                 health.forget(LOCKS);
@@ -306,6 +339,7 @@ impl Shop {
                 switches::announcement(protections, protection),
             );
         }
+        self.random_faults.update();
         Ok(())
     }
 

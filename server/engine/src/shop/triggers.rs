@@ -9,7 +9,7 @@ mod duplicate;
 mod hold;
 mod hold_writes;
 mod hot_key;
-mod lose_response;
+pub(super) mod lose_response;
 mod outage;
 mod pause_holder;
 mod poison;
@@ -40,6 +40,7 @@ use self::press::Press;
 use self::read_back::Buyer;
 use self::repair::Repairer;
 use self::replay::Replayer;
+use super::random_faults::RandomFaults;
 use super::reader::{Reader, interrupted};
 use super::{
     Audit, Health, Inventory, Messaging, OrderService, Switches, SystemError, TargetedFault, Wiring,
@@ -148,6 +149,8 @@ struct Strike {
     /// Refuses the trigger while a link that it needs is down.
     check_links: fn(&Health) -> Result<(), SystemError>,
     takes_long: bool,
+    /// Every other trigger ends a race by hand.
+    starts_race: bool,
     run: Box<dyn FnOnce(Press) -> Striking + Send>,
 }
 
@@ -161,6 +164,7 @@ impl Strike {
             announcement: announcement.into(),
             check_links: Health::check_database,
             takes_long: false,
+            starts_race: false,
             run: Box::new(|press| Box::pin(run(press))),
         }
     }
@@ -173,6 +177,11 @@ impl Strike {
     /// Gives the caller its response without waiting for the strike.
     fn taking_long(self) -> Self {
         Self { takes_long: true, ..self }
+    }
+
+    /// Gives the caller its response once the buyers of the trigger's race have stopped.
+    fn starting_race(self) -> Self {
+        Self { starts_race: true, ..self }
     }
 
     fn needing_both_links(self) -> Self {
@@ -209,6 +218,7 @@ pub(super) struct Triggers {
     messaging: Arc<Messaging>,
     audit: Arc<Audit>,
     reader: Arc<Reader>,
+    random_faults: Arc<RandomFaults>,
 }
 
 impl Triggers {
@@ -218,6 +228,7 @@ impl Triggers {
         inventory: Arc<Inventory>,
         messaging: Arc<Messaging>,
         audit: Arc<Audit>,
+        random_faults: Arc<RandomFaults>,
     ) -> Self {
         let places = Arc::new(Semaphore::new(TRIGGERS_MAX));
         let reader = Arc::new(Reader::new(wiring));
@@ -230,6 +241,7 @@ impl Triggers {
             messaging,
             audit,
             reader,
+            random_faults,
         }
     }
 
@@ -259,22 +271,24 @@ impl Triggers {
                     .ok_or_else(interrupted)??
             }
             ByHolds => {
+                self.random_faults.make_way_for(&action);
                 return Holds::new(&self.wiring, self.orders.clone(), self.messaging.clone())
                     .act(action)
                     .await;
             }
             ByRace | BySystem => return Err(misrouted(&action)),
         };
+        let place = self.take_place()?;
+        self.random_faults.make_way_for(&action);
         (strike.check_links)(&health)?;
-        let is_race = action == Action::HoldWrites {};
-        if !is_race {
+        if !strike.starts_race {
             // The audit cannot judge later orders while those of a race are open.
             self.wiring.races.interrupt("Another trigger ended the race.").await;
             self.wiring.races.forget_ended();
         }
-        let place = self.take_place()?;
         let (kind, work) = (action.kind(), progress.work());
         let number = journal.begin_trigger(&action, strike.announcement);
+        self.random_faults.update();
         let press = Press::new(&self.wiring, number, action, self.orders.clone(), self.audit.clone());
         let striking = (strike.run)(press);
         let task = tasks.spawn(async move {
@@ -286,7 +300,7 @@ impl Triggers {
             drop((place, work));
             done
         });
-        if is_race && self.wiring.races.has_begun(number).await || strike.takes_long {
+        if strike.starts_race && self.wiring.races.has_begun(number).await || strike.takes_long {
             return Ok(number);
         }
         match timeout(FIRST_ORDER_WAIT_MAX, task).await {

@@ -20,19 +20,19 @@ const RESTORE: Action = Action::Restore { target: Link::Broker };
 
 impl Shop {
     /// Presses a trigger, and returns its result once that has settled, or its outage has begun.
-    async fn outcome(&self, action: Action) -> ActionResult {
+    pub async fn outcome(&self, action: Action) -> ActionResult {
         let number = self.0.trigger(action).await.expect("it is accepted").action;
         let result = || self.action_result(number).expect("a result");
         self.until("a result", |_| result().settled || result().ongoing).await;
         result()
     }
 
-    async fn repair(&self, anomaly: AnomalyKind) -> Repair {
+    pub async fn repair(&self, anomaly: AnomalyKind) -> Repair {
         let result = self.outcome(Action::Repair { anomaly }).await;
         result.repair.unwrap_or_else(|| panic!("{anomaly:?}: {:?}", result.error))
     }
 
-    async fn found(&self, kind: AnomalyKind) -> Vec<Row> {
+    pub async fn found(&self, kind: AnomalyKind) -> Vec<Row> {
         self.check(kind).await.expect("a check").rows
     }
 
@@ -140,6 +140,8 @@ pub async fn every_repair_heals_random_damage(on: &str) {
         assert_eq!(shop.doubles().await, doubles);
         let found = shop.recounted().await.0.sample.anomalies;
         assert_eq!([found.lost_updates, found.stale_views, found.stranded_units], [0; 3]);
+        let status = shop.report();
+        assert_eq!([status.open_damage().lost_events, status.orders_missing_events], [0; 2], "{status:#?}");
         shop.stop().await;
     }
 }

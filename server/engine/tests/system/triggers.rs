@@ -5,6 +5,7 @@ use lab::shop::{AnomalyKind, Counters, Protection, Protections, Status};
 use serde_json::{Value as Json, json};
 
 use crate::harness::{Server, Shop};
+use crate::random_faults::{a_soak_of_random_faults_does_no_damage, random_faults_move_every_curve};
 use crate::repairs::every_repair_heals_random_damage;
 use crate::scale_out::*;
 use crate::scenes::every_side_plays;
@@ -270,10 +271,12 @@ on_all_engines!(
         an_added_partition_reorders_a_moved_key,
         the_buffer_applies_every_version_or_waits;
     slow_on_servers:
+        random_faults_move_every_curve,
         a_rebalance_ships_twice_without_the_inbox,
         each_stock_protection_prevents_oversell,
         protections_survive_random_triggers;
     slow:
+        a_soak_of_random_faults_does_no_damage,
         every_side_plays,
         every_repair_heals_random_damage,
         held_events_are_delivered_in_any_order,

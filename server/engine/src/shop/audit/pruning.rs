@@ -1,5 +1,6 @@
 //! Deletes the oldest settled orders with all their rows. The audit's totals keep what was found in them.
 
+use super::Findings;
 use crate::backends::store::BackendError;
 use crate::bench::integer;
 use crate::shop::Audit;
@@ -26,7 +27,7 @@ const TABLES: [(&str, &str); 8] = [
 ];
 
 /// Counts and deletes in one transaction, so that no check sees half an order and no recount misses a sale.
-pub async fn prune(audit: &Audit, counted_up_to: u64) -> Result<(), BackendError> {
+pub async fn prune(audit: &Audit, counted_up_to: u64, findings: &mut Findings) -> Result<(), BackendError> {
     let _pruning = audit.pruning.lock().await;
     let Some(ids) = audit.progress.surplus(audit.limits.orders_kept, counted_up_to, PRUNED_MAX) else {
         return Ok(());
@@ -35,6 +36,6 @@ pub async fn prune(audit: &Audit, counted_up_to: u64) -> Result<(), BackendError
     let statements = std::iter::once(COUNT.to_owned()).chain(deletes);
     let range = [integer(*ids.start()), integer(*ids.end())];
     audit.inspector.transaction(statements.map(|sql| query(sql, range.clone())).collect()).await?;
-    audit.progress.forget(ids);
+    audit.progress.forget(ids).iter().for_each(|order| findings.count_pruned(order));
     Ok(())
 }

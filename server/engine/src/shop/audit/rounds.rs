@@ -101,6 +101,7 @@ impl Rounds<'_> {
         self.count_new_orders(&mut stock).await?;
         self.findings.orders = stock.run(audit, &mut self.findings.anomalies).await?;
         self.findings.compensations = stock.returned();
+        self.findings.harmless.oversold = stock.covered();
         let counted_up_to = stock.counted_up_to;
         drop(stock);
         // The stock's audit has waited for the journal, so this counter is current.
@@ -115,7 +116,7 @@ impl Rounds<'_> {
             .complete(audit, &audit.journal, &audit.feed, counted_up_to)
             .await
             .map_err(|error| BackendError::Lost(error.to_string()))?;
-        super::pruning::prune(audit, counted_up_to).await
+        super::pruning::prune(audit, counted_up_to, &mut self.findings).await
     }
 
     async fn read_outbox(&mut self) -> Result<(), BackendError> {
@@ -212,11 +213,14 @@ impl Rounds<'_> {
         let (handled, before) = (u64::from(seen.handled), seen.found);
         let (is_cancelled, compensations) = (row.text("status") == CANCELLED, count(row, "compensations"));
         let status = |version| if is_cancelled && version > 1 { CANCELLED } else { status(version) };
+        // A buffered event was acknowledged, but is not meant to be in the view yet.
+        let is_stale = shown < handled && count(row, "buffered") == 0;
+        let is_incomplete = shipments + compensations == 0 || shown < count(row, "version") && !is_stale;
         let found = OrderFindings {
+            misses_events: !lost.is_empty() && is_incomplete,
             lost_events: u32::try_from(lost.len()).unwrap_or(u32::MAX),
             surplus_shipments: u32::try_from(shipments.saturating_sub(1)).unwrap_or(u32::MAX),
-            // A buffered event was acknowledged, but is not meant to be in the view yet.
-            is_stale: shown < handled && count(row, "buffered") == 0,
+            is_stale,
             is_stranded: is_cancelled && compensations == 0,
             surplus_compensations: u32::try_from(compensations.saturating_sub(1)).unwrap_or(u32::MAX),
         };
@@ -229,11 +233,14 @@ impl Rounds<'_> {
                 *totals.of_mut(kind) = totals.of(kind) + new - old;
             }
         }
+        self.findings.recount_lost_events(before, found);
         locked(&self.audit.ledger).count_repaired(id, before, found);
         if found.lost_events > before.lost_events {
             let names: Vec<&str> = lost.iter().map(|version| status(*version)).collect();
             let events = if lost.len() == 1 { "Event" } else { "Events" };
-            let text = format!("{events} of order {id} never reached the broker: {}.", names.join(", "));
+            let outcome = if found.misses_events { "" } else { " A later event made up for it." };
+            let text =
+                format!("{events} of order {id} never reached the broker: {}.{outcome}", names.join(", "));
             self.announce(|trails| trails.of_lost_events(id, &lost, text));
         }
         if found.surplus_shipments > before.surplus_shipments {

@@ -110,6 +110,11 @@ impl StockAudit {
         self.products.values().map(|account| account.level.returned).sum()
     }
 
+    /// The oversold units in the totals that a restock has covered.
+    pub fn covered(&self) -> u64 {
+        self.products.values().map(|account| account.level.covered.min(account.totals.1)).sum()
+    }
+
     /// Whether a finding waits for orders in flight.
     pub fn is_pending(&self) -> bool {
         self.products.values().any(|account| account.postponed > 0)

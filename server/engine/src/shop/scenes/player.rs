@@ -159,10 +159,8 @@ impl<Show: FnMut(&[ActionResult], &[Trace])> Player<Show> {
         }
         let mut silent = self.shop.down().unreachable;
         for result in &self.results {
-            if let Action::Cut { target } = result.trigger {
-                silent.remove(target.name());
-            } else if matches!(result.trigger, Action::ReadBack { outage: true, .. }) {
-                silent.remove(Link::Broker.name());
+            if let Some(link) = result.trigger.cut_link() {
+                silent.remove(link.name());
             }
         }
         let has_refusal = self.results.iter().any(|result| result.counters.refused > 0);

@@ -20,7 +20,9 @@ pub fn strike(wiring: &Wiring, inventory: Arc<Inventory>) -> Result<Strike, Syst
         }
         let mut race = press.record_rise(&name, runner.run(press.number, &press.orders, requests)).await?;
         race.lost_updates = results.get(press.number).map(|result| result.anomalies.lost_updates);
+        results.report(press.number, |result| result.ongoing = false);
         runner.conclude(race);
         Ok(())
-    }))
+    })
+    .starting_race())
 }

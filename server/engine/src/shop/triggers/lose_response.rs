@@ -3,13 +3,21 @@
 use std::sync::Arc;
 
 use super::Strike;
-use crate::shop::{Journal, Mark};
+use crate::shop::{Journal, Mark, OrderService, Request, SystemError};
 
-pub fn strike(journal: Arc<Journal>) -> Strike {
+pub(super) fn strike(journal: Arc<Journal>) -> Strike {
     Strike::new("Response lost; the customer retries", |press| async move {
-        let request = press.request(None).await?;
-        let first = press.orders.order(&request).await?;
-        journal.mark(first.id, Mark::ResponseLost).await;
-        press.orders.order(&request).await.map(drop)
+        order_and_retry(&press.orders, &journal, &press.request(None).await?).await
     })
+}
+
+/// The customer's side of the fault.
+pub async fn order_and_retry(
+    orders: &Arc<OrderService>,
+    journal: &Journal,
+    request: &Request,
+) -> Result<(), SystemError> {
+    let first = orders.order(request).await?;
+    journal.mark(first.id, Mark::ResponseLost).await;
+    orders.order(request).await.map(drop)
 }

@@ -30,6 +30,7 @@ pub struct Overlap {
     /// The clients that have read the stock under a mutex.
     readers: watch::Sender<u64>,
     lock_waits_before: u64,
+    wait_max: Duration,
 }
 
 impl Overlap {
@@ -39,13 +40,19 @@ impl Overlap {
             has_held_lock: AtomicBool::new(false),
             readers: watch::Sender::new(0),
             lock_waits_before,
+            wait_max: OVERLAP_WAIT_MAX,
         }
+    }
+
+    /// Sets how long a client waits for the others.
+    pub fn waiting_at_most(self, wait_max: Duration) -> Self {
+        Self { wait_max, ..self }
     }
 
     /// Keeps the first holder of a mutex from writing until a second client has read, which only the other replica's can.
     pub async fn until_both_replicas_have_read(&self) {
         self.readers.send_modify(|readers| *readers += 1);
-        let _ = timeout(OVERLAP_WAIT_MAX, self.readers.subscribe().wait_for(|readers| *readers > 1)).await;
+        let _ = timeout(self.wait_max, self.readers.subscribe().wait_for(|readers| *readers > 1)).await;
     }
 }
 
@@ -74,7 +81,7 @@ impl Placement<'_> {
         let seen = self.read(false).await?;
         self.worker = None;
         if let Some(overlap) = self.request.overlap.as_ref().filter(|_| self.attempt == 1) {
-            let _ = timeout(OVERLAP_WAIT_MAX, overlap.all_have_read.wait()).await;
+            let _ = timeout(overlap.wait_max, overlap.all_have_read.wait()).await;
         }
         Ok(seen.filter(|seen| seen.amount > 0))
     }
@@ -172,7 +179,7 @@ impl Placement<'_> {
                     sleep(OVERLAP_LOOK_EVERY).await;
                 }
             };
-            let _ = timeout(OVERLAP_WAIT_MAX / 2, contended).await;
+            let _ = timeout(overlap.wait_max / 2, contended).await;
         }
         self.check_payment().await;
     }
