@@ -1,5 +1,5 @@
 // Measures the dashboard's frame times and memory at 200 orders a second, with a trigger every five seconds, and the
-// time from each press to its first chip. Further tests measure each scene, and the steps of a race by hand.
+// time from each press to its first chip. Further tests measure the cards, each scene, and the steps of a race by hand.
 //
 //   npx playwright test -c dashboard-frames.config.ts
 //
@@ -87,6 +87,31 @@ test(`the dashboard stays smooth at ${ORDERS_PER_S} orders a second`, async ({ l
   const rate = (times.length * 1_000) / times.reduce((all, time) => all + time, 0);
   console.log(`${rate.toFixed(1)} frames a second; first chip after ${waits[waits.length >> 1]!.toFixed(0)} ms (median), ${waits.at(-1)!.toFixed(0)} ms at most`);
   expect(share).toBeGreaterThanOrEqual(0.99);
+});
+
+test('a press shows in its curve, and random faults keep the page smooth', async ({ lab, page }) => {
+  await page.setViewportSize({ width: 1366, height: 650 });
+  await lab.open('/dashboard?orders_per_s=0');
+  await expect(lab.at('dashboard')).toHaveAttribute('data-phase', 'live');
+  for (const [card, trigger] of Object.entries({ writes: 'burst', ordering: 'reorder', duplicates: 'duplicate', outbox: 'cut-broker' })) {
+    await lab.at('trigger-reset').click();
+    await frames(page, 2_000);
+    const wait = await page.evaluate(async ([curve, button]: string[]): Promise<number> => {
+      const [line, start] = [document.querySelector(`[data-testid="${curve}"] path.is-first`)!, performance.now()];
+      document.getElementById(button!)!.click();
+      // The axis lies at 10,000, so a shorter number is above it.
+      while (!/,\d{1,4}$/.test(line.getAttribute('d')!)) await new Promise(requestAnimationFrame);
+      return Math.round(performance.now() - start);
+    }, [`curve-${card}`, `trigger-${trigger}`]);
+    console.log(`${trigger} shows in its curve after ${wait} ms`);
+  }
+  await lab.at('trigger-cut-broker').click();
+  for (const faults of [0, 1]) {
+    await lab.open(`/dashboard?orders_per_s=20&random_faults=${faults}`);
+    await expect(lab.at('dashboard')).toHaveAttribute('data-phase', 'live');
+    const times = await frames(page, SECONDS * 1_000);
+    console.log(`random_faults=${faults}: ${(times.length / SECONDS).toFixed(1)} frames a second`);
+  }
 });
 
 test('a press moves the picture of a scene', async ({ lab, page }) => {

@@ -1,8 +1,9 @@
-// Records both sides of the first scene as docs/tour.gif, for the README. It needs ffmpeg.
+// Records both sides of the first scene and then the dashboard under random faults as docs/tour.gif, for the README. The
+// last frame is also docs/dashboard.png. It needs ffmpeg.
 //
 //   npm run tour-picture
 //
-// The page's timers and animations are stepped by hand, so the picture is as smooth on a slow machine as on a fast one.
+// The scene's timers and animations are stepped by hand, so the picture is as smooth on a slow machine as on a fast one.
 import { execFileSync } from 'node:child_process';
 import { copyFileSync, mkdirSync, statSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
@@ -10,7 +11,10 @@ import type { Page } from '@playwright/test';
 import { expect, test } from './tests/lab.js';
 
 const PICTURE: string = fileURLToPath(new URL('../docs/tour.gif', import.meta.url));
+const STILL: string = fileURLToPath(new URL('../docs/dashboard.png', import.meta.url));
 const FRAME_MS = 80;
+/** The dashboard runs for a minute, of which the second half is recorded in time lapse. */
+const CONSOLE = { warmUpMs: 25_000, shots: 40, shotEveryMs: 800, framesPerShot: 4, inboxOffAt: 20 };
 /** Eighty seconds: the scene takes under a minute. */
 const FRAMES_MAX = 1_000;
 /** A verdict stays for four seconds. */
@@ -32,7 +36,7 @@ async function step(page: Page): Promise<void> {
   }, FRAME_MS);
 }
 
-test('a scene as a moving picture', async ({ lab, page }, info) => {
+test('a scene as a moving picture', async ({ lab, page, browser, server }, info) => {
   const frames = info.outputPath('frames');
   mkdirSync(frames);
   await page.setViewportSize({ width: 1366, height: 650 });
@@ -40,8 +44,11 @@ test('a scene as a moving picture', async ({ lab, page }, info) => {
   await lab.open('/dashboard?scene=lost-update');
   await expect(lab.at('dashboard')).toHaveAttribute('data-phase', 'live');
   await page.clock.pauseAt((await page.evaluate(() => Date.now())) + 5_000);
-  const clip = (await lab.at('stage').boundingBox())!;
+  const clip = { x: 24, y: 50, width: 1318, height: 600 };
   let frame = 0;
+  const hold = (count: number): void => {
+    for (const end = frame + count; frame < end; frame++) copyFileSync(`${frames}/${frame - 1}.png`, `${frames}/${frame}.png`);
+  };
   for (const side of [0, 1]) {
     await lab.at(`scene-switch-${side}`).dispatchEvent('click');
     await expect(lab.at('dashboard')).toHaveAttribute('data-play', 'ended');
@@ -49,8 +56,21 @@ test('a scene as a moving picture', async ({ lab, page }, info) => {
       await step(page);
       await page.screenshot({ path: `${frames}/${frame++}.png`, clip });
     }
-    for (const end = frame + VERDICT_FRAMES; frame < end; frame++) copyFileSync(`${frames}/${frame - 1}.png`, `${frames}/${frame}.png`);
+    hold(VERDICT_FRAMES);
   }
+  // A new context has a running clock.
+  const live = await browser.newPage({ viewport: page.viewportSize(), reducedMotion: 'reduce' });
+  await live.goto(`${server.url}/dashboard?random_faults=1&orders_per_s=20`);
+  await live.waitForTimeout(CONSOLE.warmUpMs);
+  for (let shot = 0; shot < CONSOLE.shots; shot++) {
+    if (shot === CONSOLE.inboxOffAt) await live.getByTestId('protection-dedup').click();
+    await live.waitForTimeout(CONSOLE.shotEveryMs);
+    await live.screenshot({ path: `${frames}/${frame++}.png`, clip });
+    hold(CONSOLE.framesPerShot - 1);
+  }
+  hold(VERDICT_FRAMES);
+  await live.screenshot({ path: STILL });
+  await live.close();
   execFileSync('ffmpeg', ['-y', '-loglevel', 'error', '-framerate', String(1_000 / FRAME_MS), '-i', `${frames}/%d.png`, '-vf', FILTER, PICTURE]);
   expect(statSync(PICTURE).size).toBeLessThan(BYTES_MAX);
 });

@@ -1,4 +1,4 @@
-// The controls around the stage: triggers below their parts, offers, the verdict's button, and Compare locks.
+// The controls around the stage: triggers, offers, the verdict's button, and Compare locks.
 import type { Route } from '@playwright/test';
 import { expect, test, type Lab } from './lab.js';
 import { open, settled, status, stopShop, systemPath, violations } from './shop.js';
@@ -22,20 +22,8 @@ test.use({ viewport: { width: 1366, height: 650 }, contextOptions: { reducedMoti
 
 test.afterEach(({ page }) => stopShop(page));
 
-test('a trigger stands below its part and above its protection, and its sentences stay', async ({ lab, page }) => {
+test('the sentences of a trigger stay, and lead back to their pictures', async ({ lab, page }) => {
   await open(lab, 'orders_per_s=0&dedup=none');
-  for (const column of [
-    ['node-service', 'trigger-burst', 'protection-stock'],
-    ['node-outbox', 'trigger-crash-service', 'protection-publishing'],
-    ['node-broker', 'trigger-slow-consumer', 'protection-routing'],
-    ['node-consumers', 'trigger-duplicate', 'protection-dedup'],
-  ]) {
-    const boxes = await Promise.all(column.map(async (id) => (await lab.at(id).boundingBox())!));
-    for (const [above, box] of boxes.slice(1).entries()) {
-      expect(Math.abs(box.x - boxes[above]!.x), column.join()).toBeLessThan(12);
-      expect(box.y, column.join()).toBeGreaterThan(boxes[above]!.y);
-    }
-  }
   await expect(page.getByRole('button', { name: 'Pause', exact: true })).toHaveCount(1);
 
   await lab.at('trigger-duplicate').click();

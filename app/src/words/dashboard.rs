@@ -2,6 +2,7 @@
 
 pub(crate) mod afterwards;
 pub(crate) mod brokers;
+pub(crate) mod cards;
 pub(crate) mod costs;
 pub mod flow;
 pub mod integrity;
@@ -152,6 +153,9 @@ pub fn marker(notice: &Notice) -> String {
     match notice.kind {
         // For instance "Inbox off", or "Stock protection on: row lock".
         NoticeKind::Switch => notice.text.split(':').next().unwrap_or_default().to_owned(),
+        NoticeKind::Fault => {
+            super::capital(notice.name.trim_start_matches("random-").replace(['-', '_'], " "))
+        }
         _ => super::capital(notice.name.replace(['-', '_'], " ")),
     }
 }

@@ -19,8 +19,8 @@ pub(crate) const OPEN_DASHBOARD: &str = "All controls";
 /// Describes the section Dashboard.
 pub(crate) const DASHBOARD: &str =
     "Inject faults into a running shop, switch its protections, and deliver its messages by hand.";
-pub(crate) const WATCH_FIRST: &str = "To begin, switch Inbox off and press Duplicate.";
-pub(crate) const WATCH_LINK: &str = "Watch the shop";
+pub(crate) const WATCH_FIRST: &str = "Switch a protection off, and its curve turns red.";
+pub(crate) const WATCH_LINK: &str = "Watch the shop under random faults";
 
 /// Describes the section Learn.
 pub(crate) const LEARN: &str =

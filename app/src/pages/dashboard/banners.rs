@@ -31,7 +31,9 @@ pub fn badge(connection: ShopConnection, status: LiveStatus, measurements: Measu
         Phase::Reconnecting => ("bad", words::RECONNECTING),
         Phase::Gone(_) => ("bad", words::STOPPED),
         Phase::Live if measurements.is_frozen.get() => ("idle", words::PAUSED),
-        Phase::Live if status.down.with(|down| !down.cut.is_empty() || !down.unreachable.is_empty()) => {
+        Phase::Live
+            if !status.cut_by_user().is_empty() || status.down.with(|down| !down.unreachable.is_empty()) =>
+        {
             ("bad", words::DEGRADED)
         }
         Phase::Live if matches!(status.throttle.get(), Some(Throttle::Busy { .. })) => {

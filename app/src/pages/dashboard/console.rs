@@ -1,12 +1,15 @@
 //! Lays out the console: a running shop with triggers, protections, results, charts and an audit.
 
+mod cards;
 mod chart;
+mod curve;
 mod flow;
 mod head;
 mod integrity;
 mod interrupted;
 mod manual;
 mod metrics;
+mod more;
 mod offer;
 mod race;
 mod result;
@@ -27,6 +30,7 @@ use leptos::prelude::*;
 use self::result::ResultCard;
 use super::dialogs::costs::Costs;
 use super::dialogs::{rows, settings, steps, why};
+use super::scene::race::RaceControl;
 use super::setup::{SALE_KEY, SYSTEM_KEY};
 use super::state::Shop;
 use super::{PAGE, banners, sale, scene, testids};
@@ -43,6 +47,7 @@ pub fn page(shop: Shop, engines: Vec<EngineCard>, has_settings: bool) -> AnyView
     interrupted::resume_and_remember(shop.connection, shop.results, shop.playlist);
     tour::prepare(shop, has_settings);
     triggers::press_named_trigger(shop.connection, shop.measurements, shop.commands);
+    let control = RaceControl::new(shop);
     let costs = Costs::new(shop.connection, shop.status, &engines);
     let shows_sale =
         Memo::new(move |_| shop.layout.wants_sale.get() || shop.status.sale.with(Option::is_some));
@@ -59,8 +64,13 @@ pub fn page(shop: Shop, engines: Vec<EngineCard>, has_settings: bool) -> AnyView
             {head::head(shop, costs)}
             {banners::all(shop)}
             {tour::ending(shop.status, shop.tour)}
+            <div class="console-first">
+                {cards::summary(shop.measurements)}
+                {flow::diagram(shop, control)}
+                {cards::row(shop, control)}
+            </div>
+            {more::panel(shop)}
             {scene::list::invitation(shop.status)}
-            {flow::diagram(shop)}
             {tips::tips(shop)}
             <div class="dash-bottom" class:has-sale=flag(move || shows_sale.get())>
                 <ResultCard shop />
@@ -68,7 +78,7 @@ pub fn page(shop: Shop, engines: Vec<EngineCard>, has_settings: bool) -> AnyView
                     let shows_sale = shows_sale.get();
                     untrack(|| if shows_sale { sale::panel(shop) } else { chart::panel(shop.measurements) })
                 })}
-                {metrics::tiles(shop.measurements)}
+                {metrics::tiles(shop.measurements, cards::other_metrics())}
                 {integrity::panel(shop)}
             </div>
             {settings::footer(shop.connection)}

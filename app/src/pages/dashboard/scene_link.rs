@@ -1,15 +1,15 @@
 //! Makes the addresses of scenes and their sides, and links a trigger's result back to its lesson.
 
 use lab::shop::scenes::{SceneSpec, SideSpec};
-use lab::shop::{ActionResult, Traffic};
+use lab::shop::{ActionResult, Protection, Traffic, Trigger};
 use leptos::prelude::*;
 
 use super::PAGE;
-use super::setup::{SCENE_KEY, Setup, TRIGGER_KEY};
+use super::setup::{RANDOM_FAULTS_KEY, SCENE_KEY, Setup, TRIGGER_KEY};
 use crate::pages::lessons;
 use crate::state::address::Pairs;
 use crate::state::draft::encode;
-use crate::words::dashboard::integrity;
+use crate::words::dashboard::{cards, integrity};
 
 /// The address of a scene, with further keys.
 pub fn scene_address(scene: &SceneSpec, mut pairs: Pairs) -> String {
@@ -33,4 +33,20 @@ pub(super) fn lesson_link(name: &str) -> AnyView {
 /// The lesson that explains a result.
 pub(super) fn lesson_of(result: &ActionResult) -> Option<&'static str> {
     (result.trigger.description().lesson)(result.protections)
+}
+
+/// The address of the console with random faults.
+pub fn random_faults_address() -> String {
+    format!("{PAGE}?{RANDOM_FAULTS_KEY}=1")
+}
+
+/// Renders the link from the scene of an outage to the same outage on the console, with its background orders.
+pub(super) fn at_scale(scene: &SceneSpec, mut engines: Pairs) -> Option<AnyView> {
+    let side = scene.sides.last()?;
+    let trigger = Some(side.presses.first()?.trigger()).filter(|trigger| *trigger == Trigger::CutBroker)?;
+    // An address that names a protection also gives a reused shop the default traffic.
+    let outbox = (Protection::Publishing.name(), side.protections.value(Protection::Publishing));
+    engines.extend([outbox, (TRIGGER_KEY, trigger.name())].map(|(key, value)| (key.into(), value.into())));
+    let address = [PAGE, &encode(&engines)].concat();
+    Some(view! { <a class="live-only" href=address rel="external" data-testid="scene-at-scale">{cards::OUTAGE_AT_SCALE}</a> }.into_any())
 }

@@ -26,6 +26,7 @@ pub const ORDERS_KEY: &str = "orders_per_s";
 const PAYMENT_KEY: &str = "payment_check_ms";
 const RELAY_KEY: &str = "relay_limit_per_s";
 const REPLICAS_KEY: &str = "replicas";
+pub const RANDOM_FAULTS_KEY: &str = "random_faults";
 /// The keys of the engines, which are also their ports in the catalog.
 pub const PORTS: [&str; 3] = ["store", "broker", "locks"];
 
@@ -56,6 +57,7 @@ impl Setup {
         patch.traffic.payment_check_ms = Some(self.traffic.payment_check_ms);
         patch.traffic.relay_limit_per_s = Some(self.traffic.relay_limit_per_s);
         patch.traffic.replicas = Some(self.traffic.replicas);
+        patch.traffic.random_faults = Some(self.traffic.random_faults);
         patch
     }
 
@@ -106,6 +108,7 @@ impl Setup {
             (PAYMENT_KEY, Some(payment_check_ms)),
             (RELAY_KEY, relay_limit_per_s),
             (REPLICAS_KEY, Some(replicas)),
+            (RANDOM_FAULTS_KEY, Some(self.traffic.random_faults.into())),
         ];
         let numbers = numbers.into_iter().filter_map(|(key, number)| Some((key, number?.to_string())));
         let engines = PORTS.map(|port| (port, self.engine_at(port).to_owned()));
@@ -153,6 +156,9 @@ impl PageRequest {
             PAYMENT_KEY => traffic.payment_check_ms = number(PAYMENT_CHECK_MS)?,
             RELAY_KEY => traffic.relay_limit_per_s = Some(number(RELAY_LIMIT_PER_S)?),
             REPLICAS_KEY => traffic.replicas = number(REPLICAS)?,
+            RANDOM_FAULTS_KEY => {
+                traffic.random_faults = value == "true" || value != "false" && number(0..=1)? == 1
+            }
             SCENE_KEY => self.scene = Some(value.to_owned()),
             SALE_KEY => self.wants_sale = value != "0",
             PRESENT_KEY => self.is_presenting = true,
@@ -172,7 +178,8 @@ impl PageRequest {
                 self.has_settings = true;
             }
         }
-        self.has_settings |= [ORDERS_KEY, PAYMENT_KEY, RELAY_KEY, REPLICAS_KEY].contains(&key);
+        self.has_settings |=
+            [ORDERS_KEY, PAYMENT_KEY, RELAY_KEY, REPLICAS_KEY, RANDOM_FAULTS_KEY].contains(&key);
         Ok(())
     }
 }
@@ -190,7 +197,7 @@ mod tests {
         assert_eq!(Setup::default().pairs(), []);
         let mut traffic = Traffic::DEFAULT;
         (traffic.orders_per_s, traffic.automatic, traffic.payment_check_ms) = (20, false, 50);
-        (traffic.relay_limit_per_s, traffic.replicas) = (Some(0), 2);
+        (traffic.relay_limit_per_s, traffic.replicas, traffic.random_faults) = (Some(0), 2, true);
         let mut setup = Setup { protections: Protections::OFF, traffic, ..Setup::default() };
         setup.set_engine("store", "postgres".into());
         let request = PageRequest::read(&setup.pairs());

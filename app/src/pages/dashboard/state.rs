@@ -2,6 +2,7 @@
 
 pub mod commands;
 mod connection;
+pub mod damage;
 pub mod history;
 mod measurements;
 pub mod notices;
@@ -101,7 +102,7 @@ impl Shop {
 
     fn apply_sample(self, status: Status) {
         self.status.apply(&status);
-        self.measurements.add_sample(status.sample);
+        self.measurements.add_sample(status);
     }
 
     fn apply_notice(self, notice: Notice) {
@@ -119,7 +120,7 @@ impl Shop {
 fn chart_new_outages(status: LiveStatus, measurements: Measurements) {
     let mut known = Vec::new();
     effect(move || {
-        let cut = status.down.get().cut;
+        let cut = status.cut_by_user();
         let has_outbox = untrack(|| status.is_on(Protection::Publishing));
         match cut.iter().find(|link| !known.contains(*link)) {
             Some(Link::Broker) if has_outbox => measurements.suggest(Metric::Outbox),

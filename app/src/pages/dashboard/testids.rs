@@ -1,7 +1,8 @@
 //! Names the dashboard's elements for browser tests.
 //!
 //! Triggers are `trigger-KIND` or `trigger-KIND-TARGET`, switches `protection-KEY`, tiles `tile-NAME`, the stage's parts
-//! `node-NAME`, tables `table-NAME`, the audit's totals `anomalies-KIND` and engine choices `engine-PORT`.
+//! `node-NAME`, tables `table-NAME`, the audit's totals `anomalies-KIND` and engine choices `engine-PORT`. The cards are
+//! `card-NAME`, each with its `curve-NAME` and `damage-NAME`.
 
 pub const DASHBOARD: &str = "dashboard";
 pub const STATUS: &str = "system-status";
@@ -29,6 +30,7 @@ pub const COMPARE_AGAIN: &str = "comparison-again";
 pub const FLOW_NOTE: &str = "flow-note";
 pub const TOUR: &str = "tour";
 pub const HOLD: &str = "hold";
+pub const HOLD_WRITES: &str = "hold-writes";
 pub const HOLD_KEEP: &str = "hold-keep";
 pub const HOLD_RELEASE: &str = "hold-release";
 pub const REPLAY: &str = "stage-replay";
@@ -74,3 +76,8 @@ pub const SCENE_LIST: &str = "scene-list";
 pub const SCENE_CODE: &str = "scene-code";
 pub const SCENE_TRIGGER: &str = "scene-trigger";
 pub const SCENE_SWITCH: &str = "scene-switch";
+pub const RANDOM_FAULTS: &str = "random-faults";
+pub const RANDOM_FAULTS_START: &str = "random-faults-start";
+pub const TRAFFIC_START: &str = "traffic-start";
+pub const AUDIT_VERDICT: &str = "audit-verdict";
+pub const AUDIT_CLOSED: &str = "audit-closed";

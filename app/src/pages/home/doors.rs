@@ -19,7 +19,7 @@ pub(super) fn show() -> AnyView {
             {title(Section::Dashboard, "door-dashboard")}
             <p>{about_dashboard}</p>
             <p class="quiet live-only" data-testid="home-dashboard">
-                {words::WATCH_FIRST}" "<a href=dashboard::PAGE>{words::WATCH_LINK}</a>
+                {words::WATCH_FIRST}" "<a href=dashboard::scene_link::random_faults_address()>{words::WATCH_LINK}</a>
             </p>
         </section>
         <section class="home-door panel">

@@ -12,8 +12,8 @@ use crate::platform::reactive::{Each, Live, attribute, flag, piece, text};
 use crate::words::dashboard::{brokers, flow, stage as words};
 
 /// The backlog at which the outbox is drawn half full.
-const OUTBOX_HALF_FULL: u64 = 200;
-/// The most grey marks in a lane.
+const OUTBOX_HALF_FULL: u64 = 120;
+/// The most marks in a lane.
 const LAG_MARKS_MAX: u64 = 24;
 /// The grey dots that stand for customers.
 const CUSTOMERS: usize = 9;
@@ -99,7 +99,10 @@ pub fn backdrop(around: Memo<Surroundings>, shown: RwSignal<Shown>) -> AnyView {
     // The chips and this number add up to the outbox's depth.
     let undrawn = move || {
         let drawn = shown.with(|shown| shown.unsent) as u64;
-        let backlog = around.with(|around| if around.is_broker_cut { around.outbox_depth } else { 0 });
+        let backlog = around.with(|around| {
+            let is_behind = around.is_broker_cut || around.troubles[Zone::Outbox as usize].is_some();
+            if is_behind && drawn > 0 { around.outbox_depth } else { 0 }
+        });
         words::more(backlog.max(drawn) - drawn.min(OUTBOX_SLOTS as u64))
     };
     let level = move || {
@@ -210,7 +213,7 @@ fn wires(plan: Plan, has_outbox: bool, partitions: Option<u8>) -> AnyView {
         narrow += &wire.narrow;
     }
     let drawing = |class: &'static str, size: Point, path: String| {
-        view! { <svg class=class viewBox=format!("0 0 {} {}", size.x, size.y)><path d=path></path></svg> }
+        view! { <svg class=class viewBox=format!("0 0 {} {}", size.x, size.y) preserveAspectRatio="none"><path d=path></path></svg> }
     };
     [drawing("shop-wires is-wide", SIZE.wide, wide), drawing("shop-wires is-narrow", SIZE.narrow, narrow)]
         .into_any()

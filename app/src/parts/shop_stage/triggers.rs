@@ -19,7 +19,7 @@ mod replay;
 mod slow_consumer;
 mod upkeep;
 
-use lab::shop::{Action, ActionResult, Trigger};
+use lab::shop::{Action, ActionResult, Protection, Trigger};
 
 use super::script::{Script, Subject};
 use crate::words::dashboard::result::{self, Outcome};
@@ -92,14 +92,33 @@ pub struct TriggerButton {
     pub help: fn(&str) -> &'static str,
 }
 
-/// The part of the stage below which a button stands, or the menu.
+/// The place of a trigger's button on the console.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Group {
-    Service,
-    Outbox,
-    Broker,
-    Consumers,
+    Card(Concern),
+    /// The further controls below a card.
+    Below(Concern),
     Menu,
+}
+
+/// The subject of one of the console's four cards.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Concern {
+    Writes,
+    Outbox,
+    Ordering,
+    Duplicates,
+}
+
+impl Concern {
+    pub const fn of(protection: Protection) -> Self {
+        match protection {
+            Protection::Publishing => Self::Outbox,
+            Protection::Ordering | Protection::Routing => Self::Ordering,
+            Protection::Dedup | Protection::Requests => Self::Duplicates,
+            _ => Self::Writes,
+        }
+    }
 }
 
 pub fn of(action: &Action) -> &'static TriggerView {

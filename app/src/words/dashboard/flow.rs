@@ -134,8 +134,6 @@ pub(crate) const BUFFER: &str = "Buffer";
 pub(crate) const BUFFER_HELP: &str = "An early event waits in a table for the versions before it, so the view skips none. While 1,000 events wait, further ones skip their gaps.";
 /// The line below the buffer's switch while the buffer is at its limit.
 pub(crate) const BUFFER_FULL: &str = "Full: gaps are skipped";
-/// The heading of the row of switches.
-pub(crate) const PROTECT: &str = "Protect";
 /// The name of the select for the replicas.
 pub(crate) const REPLICAS: &str = "Replicas of the order service";
 

@@ -22,8 +22,6 @@ texts! {
     DONE = "Done";
 }
 
-/// The heading of the row of triggers.
-pub(crate) const BREAK: &str = "Break";
 /// The button that makes room for another partition.
 pub(crate) const RESET_AND_ADD: &str = "Reset the shop and add one";
 

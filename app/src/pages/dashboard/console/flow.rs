@@ -1,43 +1,51 @@
-//! Shows the stage with the live state of the shop around it, and the triggers and switches below its parts.
+//! Shows the stage with the live state of the shop around it.
 
-use lab::shop::{Anomalies, BUFFER, COMPENSATIONS, DEAD_LETTERS, Link, Process, Protection};
+use lab::shop::{Anomalies, Link, Process, Protection};
 use leptos::prelude::*;
 
-use super::{manual, race, switches, triggers, verdict};
-use crate::pages::dashboard::dialogs::{rows, steps};
+use super::{manual, race, verdict};
+use crate::pages::dashboard::dialogs::steps;
 use crate::pages::dashboard::scene::race::RaceControl;
-use crate::pages::dashboard::state::history::Series;
+use crate::pages::dashboard::state::history::{History, Series, has_backlog};
 use crate::pages::dashboard::state::{LiveStatus, Measurements, Playlist, Shop};
 use crate::pages::dashboard::testids;
 use crate::parts::shop_stage::{self, Extras, Subject, Surroundings, TOOL, Zone};
 use crate::parts::system_flow::Trouble;
 use crate::parts::widgets::Button;
 use crate::platform::browser;
-use crate::platform::reactive::{Each, effect, flag, piece_when, text};
-use crate::words::dashboard::{brokers, flow as words, stage};
+use crate::platform::reactive::{effect, flag, piece_when, text};
+use crate::words::dashboard::{brokers, cards, flow as words, stage};
 
-/// An outbox whose oldest row has waited this long has a backlog.
-const BACKLOG_MS: u64 = 1_000;
 /// The id of the element around the stage.
 pub const STAGE: &str = "dashboard-stage";
-/// The tables that have a button.
-const TABLES: [&str; 9] =
-    ["stock", "orders", "outbox", DEAD_LETTERS, "inbox", BUFFER, "order_view", "shipments", COMPENSATIONS];
 
 /// Scrolls the stage into view, unless all of it is.
 pub fn reveal_stage() {
     browser::scroll_soon(STAGE, false);
 }
 
-/// Renders the stage with its triggers and switches.
-pub fn diagram(shop: Shop) -> AnyView {
+/// Renders the stage, or a race in its place.
+pub fn diagram(shop: Shop, control: RaceControl) -> AnyView {
     let player = shop.playlist.player;
     let is_paused = Memo::new(move |_| shop.measurements.is_frozen.get());
     effect(move || {
         let is_paused = is_paused.get();
         untrack(|| player.pause(is_paused));
     });
-    let note = Memo::new(move |_| note(shop.status, shop.measurements, shop.playlist));
+    let lacks_traffic = move || {
+        let traffic = shop.status.setup.with(|setup| setup.traffic);
+        traffic.random_faults && traffic.orders_per_s == 0 && !shop.tour.is_running.get()
+    };
+    let start_traffic = move || {
+        Button::new(testids::TRAFFIC_START, cards::START_TRAFFIC)
+            .class("link-button")
+            .enabled(shop.commands.allowed_flag())
+            .on_press(move || shop.commands.set_traffic(|traffic| traffic.automatic = Some(true)))
+    };
+    let note = Memo::new(move |_| match note(shop.status, shop.measurements, shop.playlist) {
+        note if note.is_empty() && lacks_traffic() => cards::NEEDS_TRAFFIC.to_owned(),
+        note => note,
+    });
     let has_order = flag(move || player.shown.with(|shown| shown.orders > 0));
     let show_steps = move || {
         if let Some(order) = player.shown.with_untracked(|shown| shown.order) {
@@ -54,13 +62,6 @@ pub fn diagram(shop: Shop) -> AnyView {
         tools: tools.into_any(),
     };
     let around = Memo::new(move |_| surroundings(shop.status, shop.measurements, shop.playlist));
-    let table = |table: &'static str| {
-        Button::new(&format!("table-{table}"), table)
-            .class("dash-table")
-            .enabled(flag(move || shop.connection.is_running()))
-            .on_press(move || rows::open_at_problems(shop.measurements, shop.dialogs, table))
-    };
-    let control = RaceControl::new(shop);
     let stage = view! {
         {piece_when(move || control.is_shown(), move || race::on_dashboard(control))}
         <div hidden=flag(move || control.is_shown() && !shop.playlist.has_held.get())>
@@ -70,34 +71,17 @@ pub fn diagram(shop: Shop) -> AnyView {
     view! {
         <section class="dash-shop panel" aria-label=words::TITLE>
             {manual::around(shop, stage.into_any())}
-            {triggers::row(shop.status, shop.measurements, shop.commands, race::button(control))}
-            {switches::row(shop)}
-            <p class="dash-note" role="status" data-testid=testids::FLOW_NOTE>{text(move || note.get())}</p>
-            <div class="dash-shop-foot">
-                {triggers::traffic(shop.status, shop.commands)}
-                <div class="dash-tables" role="group" aria-label=words::TABLES>{TABLES.map(table).each()}</div>
-                {switches::relay_limit(shop.status, shop.measurements, shop.commands)}
+            <div class="dash-note">
+                <p role="status" data-testid=testids::FLOW_NOTE>{text(move || note.get())}</p>
+                {piece_when(lacks_traffic, start_traffic)}
             </div>
-            {broker_name(shop.status, shop.measurements)}
         </section>
     }
     .into_any()
 }
 
-/// Renders the name under which the broker's own tools show the shop.
-fn broker_name(status: LiveStatus, measurements: Measurements) -> AnyView {
-    let name = Memo::new(move |_| measurements.broker.with(|broker| broker.name.clone()));
-    view! {
-        <p class="dash-broker quiet" hidden=flag(move || name.with(Option::is_none))>
-            {text(move || brokers::name_label(&status.broker_name()))}
-            " "
-            <code data-testid="broker-name">{text(move || name.get().unwrap_or_default())}</code>
-        </p>
-    }
-    .into_any()
-}
-
-/// Returns the most important note about the flow, or an empty string.
+/// Returns the most important note about the flow, or an empty string. Screen readers announce it, so the
+/// frequent random outages get none.
 fn note(status: LiveStatus, measurements: Measurements, playlist: Playlist) -> String {
     let down = status.down.get();
     if let Some((engine, error)) = down.unreachable.first_key_value() {
@@ -105,7 +89,7 @@ fn note(status: LiveStatus, measurements: Measurements, playlist: Playlist) -> S
     }
     let note = if down.cut.contains(&Link::Database) {
         words::DATABASE_CUT
-    } else if down.cut.contains(&Link::Broker) {
+    } else if status.cut_by_user().contains(&Link::Broker) {
         match (brokers::is_external(&status.broker_name()), status.is_on(Protection::Publishing)) {
             (true, true) => brokers::CUT,
             (true, false) => brokers::CUT_DIRECT,
@@ -114,7 +98,7 @@ fn note(status: LiveStatus, measurements: Measurements, playlist: Playlist) -> S
         }
     } else if measurements.with_history(|history, now_ms| history.is_relay_outrun(now_ms)) {
         words::OUTRUN
-    } else if is_draining(measurements) {
+    } else if !status.has_random_faults() && measurements.with_history(History::is_draining) {
         words::DRAINING
     } else if playlist.has_held.get() && playlist.player.shown.with(|shown| shown.subject != Subject::Manual)
     {
@@ -123,20 +107,6 @@ fn note(status: LiveStatus, measurements: Measurements, playlist: Playlist) -> S
         ""
     };
     note.to_owned()
-}
-
-fn has_backlog(measurements: Measurements) -> bool {
-    measurements
-        .sample
-        .with(|sample| sample.gauges.outbox_depth > 0 && sample.gauges.outbox_oldest_ms >= BACKLOG_MS)
-}
-
-fn is_draining(measurements: Measurements) -> bool {
-    let is_falling = measurements.with_history(|history, now_ms| {
-        let depth = |ms| history.at(ms).map(|sample| sample.gauges.outbox_depth);
-        depth(now_ms) < depth(now_ms.saturating_sub(BACKLOG_MS / 2))
-    });
-    has_backlog(measurements) && is_falling
 }
 
 fn surroundings(status: LiveStatus, measurements: Measurements, playlist: Playlist) -> Surroundings {
@@ -192,8 +162,12 @@ fn trouble(
     match zone {
         Zone::Customers => None,
         Zone::Service => crash(Process::Service).or(without_database),
-        Zone::Outbox if has_backlog(measurements) => {
-            Some(Trouble::Behind(if is_draining(measurements) { words::IS_DRAINING } else { words::BACKLOG }))
+        Zone::Outbox if measurements.sample.with(has_backlog) => {
+            Some(Trouble::Behind(if measurements.with_history(History::is_draining) {
+                words::IS_DRAINING
+            } else {
+                words::BACKLOG
+            }))
         }
         Zone::Outbox => unused,
         Zone::Relay => crash(Process::Relay).or(unused),

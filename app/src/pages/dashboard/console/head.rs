@@ -3,7 +3,7 @@
 use lab::shop::Action;
 use leptos::prelude::*;
 
-use super::tour;
+use super::{integrity, switches, tour};
 use crate::pages::dashboard::banners::{self, QUIET};
 use crate::pages::dashboard::dialogs::costs::Costs;
 use crate::pages::dashboard::dialogs::settings;
@@ -24,6 +24,8 @@ pub fn head(shop: Shop, costs: Costs) -> AnyView {
             <h1>{words::HEADING}</h1>
             {banners::badge(shop.connection, shop.status, shop.measurements)}
             <span class="dash-engines quiet">{text(move || shop.status.versions.with(words::engines))}</span>
+            {integrity::verdict(shop.connection, shop.measurements, shop.dialogs)}
+            {switches::random_faults(shop.status, shop.commands)}
             <div class="dash-starts">{tour::button(shop)}{costs.button()}</div>
             <div class="dash-tools">
                 {piece_when(is_away, to_teacher)}

@@ -6,33 +6,60 @@ use lab::shop::{AnomalyKind, Finding, Notice, NoticeKind};
 use leptos::prelude::*;
 
 use crate::pages::dashboard::dialogs::why;
-use crate::pages::dashboard::state::{Dialogs, Shop};
+use crate::pages::dashboard::state::{Dialogs, Measurements, Phase, Shop, ShopConnection};
 use crate::pages::dashboard::testids;
 use crate::parts::icon::{Icon, Sign};
+use crate::platform::browser;
 use crate::platform::reactive::{Each, Piece, Row, flag, piece_when, press, rows, text};
-use crate::words::dashboard::integrity as words;
+use crate::words::dashboard::{cards, integrity as words};
+
+/// Renders the open damage for the page's head. A press explains the newest finding.
+pub fn verdict(connection: ShopConnection, measurements: Measurements, dialogs: Dialogs) -> AnyView {
+    let open = move || measurements.damage.get().open;
+    let newest = move || {
+        let is_open = |finding: &&Finding| open().of(finding.kind) > 0;
+        measurements.audit.with(|audit| audit.findings.iter().find(is_open).map(|finding| finding.id))
+    };
+    let explain = move || match untrack(newest) {
+        Some(anomaly) => why::open(dialogs, anomaly),
+        None => browser::scroll_soon(testids::INTEGRITY, false),
+    };
+    let state = Memo::new(move |_| match open() {
+        open if open.total() > 0 => ("bad", cards::ask_why(&open)),
+        _ if connection.phase.get() == Phase::Live => ("good", cards::AUDIT_CLEAN.to_owned()),
+        _ => ("idle", cards::AUDIT_UNKNOWN.to_owned()),
+    });
+    view! {
+        <button type="button" class="dash-audit-verdict" data-testid=testids::AUDIT_VERDICT data-tone=text(move || state.get().0) on:click=press(explain)>
+            {text(move || state.get().1)}
+        </button>
+    }
+    .into_any()
+}
 
 /// Renders the audit's verdict, the anomalies, the other activity and the totals.
 pub fn panel(shop: Shop) -> AnyView {
     let anomalies = Memo::new(move |_| shop.measurements.sample.with(|sample| sample.anomalies));
+    let damage = shop.measurements.damage;
     let total = |kind: &AnomalyKind| {
         let kind = *kind;
         let count = move || anomalies.get().of(kind);
+        let open = move || damage.get().open.of(kind);
         view! {
-            <li data-testid=format!("anomalies-{}", kind.name()) data-count=text(move || count().to_string())>
-                {text(move || words::anomaly_count(kind, count()))}
+            <li data-testid=format!("anomalies-{}", kind.name()) data-count=text(move || count().to_string()) data-open=text(move || open().to_string())>
+                {text(move || cards::open_count(kind, open()))}
             </li>
         }
     };
-    let is_clean = move || shop.measurements.audit.with(|audit| audit.new.total() == 0);
+    let audit = Memo::new(move |_| damage.get().open_part_of(shop.measurements.audit.get()));
+    let is_clean = move || audit.with(|audit| audit.new.total() == 0);
     let summary = move || {
         let orders = shop.measurements.sample.with(|sample| sample.counters.orders);
-        shop.measurements
-            .audit
-            .with(|audit| words::since_fix(audit, orders, shop.status.protections(), shop.status.replicas()))
+        audit.with(|audit| words::since_fix(audit, orders, shop.status.protections(), shop.status.replicas()))
     };
+    let closed = text(move || damage.with(|damage| cards::closed(&damage.repaired, &damage.harmless)));
     let is_pointed_at = RwSignal::new(false);
-    let findings = held(is_pointed_at, move || shop.measurements.audit.with(|audit| audit.findings.clone()));
+    let findings = held(is_pointed_at, move || audit.with(|audit| audit.findings.clone()));
     let activity = held(is_pointed_at, move || {
         shop.measurements.notices.with(|all| all.activity.iter().cloned().collect())
     });
@@ -47,16 +74,18 @@ pub fn panel(shop: Shop) -> AnyView {
             class="dash-integrity panel"
             class:is-clean=flag(is_clean)
             aria-labelledby="integrity-title"
+            id=testids::INTEGRITY
             data-testid=testids::INTEGRITY
         >
             <div class="dash-panel-head">
                 <h2 id="integrity-title">{words::TITLE}</h2>
                 <span class="dash-status" data-tone=text(move || if is_clean() { "good" } else { "bad" })>
-                    {text(move || shop.measurements.audit.with(words::status))}
+                    {text(move || audit.with(words::status))}
                 </span>
             </div>
             <p class="dash-audit quiet" data-testid=testids::AUDIT>{text(summary)}</p>
             <ul class="dash-totals">{AnomalyKind::ALL.iter().map(total).each()}</ul>
+            <p class="quiet" data-testid=testids::AUDIT_CLOSED>{closed}</p>
             <div
                 class="dash-lists"
                 on:pointerenter=move |_| is_pointed_at.set(true)

@@ -113,14 +113,19 @@ fn busiest_writer(sample: &Sample) -> f64 {
     sample.gauges.writer_backlog.iter().copied().max().unwrap_or(0) as f64
 }
 
-/// Renders a tile for each metric.
-pub fn tiles(measurements: Measurements) -> AnyView {
+/// A metric's value, and the words beside it.
+pub fn reading(measurements: Measurements, metric: Metric) -> Memo<(String, String)> {
+    let shown = view_of(metric);
+    Memo::new(move |_| {
+        let value = number(measurements.value(shown.series.0));
+        measurements.sample.with(|sample| (shown.reading)(value, sample))
+    })
+}
+
+/// Renders a tile for each of these metrics.
+pub fn tiles(measurements: Measurements, metrics: impl Iterator<Item = Metric>) -> AnyView {
     let tile = |metric: Metric| {
-        let (name, shown) = (metric.name(), view_of(metric));
-        let reading = Memo::new(move |_| {
-            let value = number(measurements.value(shown.series.0));
-            measurements.sample.with(|sample| (shown.reading)(value, sample))
-        });
+        let (name, shown, reading) = (metric.name(), view_of(metric), reading(measurements, metric));
         let series = Arc::new(move || {
             measurements.with_history(|history, now| {
                 history.peaks(shown.series.0, now, SPARK_PERIOD_MS, SPARK_POINTS)
@@ -140,7 +145,7 @@ pub fn tiles(measurements: Measurements) -> AnyView {
     };
     view! {
         <section class="tiles dash-tiles" aria-label=words::TITLE>
-            {Metric::ALL.iter().copied().map(tile).each()}
+            {metrics.map(tile).each()}
         </section>
     }
     .into_any()

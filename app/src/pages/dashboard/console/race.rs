@@ -5,14 +5,16 @@ use leptos::prelude::*;
 
 use super::flow::reveal_stage;
 use crate::pages::dashboard::scene::race::{Host, RaceControl, stage};
+use crate::pages::dashboard::testids;
 use crate::parts::widgets::Button;
 use crate::platform::browser;
 use crate::words::dashboard::race as words;
 
 /// Renders the dashboard's button that starts a race.
 pub fn button(control: RaceControl) -> AnyView {
-    let button =
-        Button::new("hold-writes", words::HOLD).with_id().enabled(control.shop.connection.control_flag());
+    let button = Button::new(testids::HOLD_WRITES, words::HOLD)
+        .with_id()
+        .enabled(control.shop.connection.control_flag());
     let start = move || {
         control.start();
         reveal_stage();
@@ -27,7 +29,7 @@ pub fn on_dashboard(control: RaceControl) -> AnyView {
     let leave = Callback::new(move |()| {
         control.finish();
         control.hide();
-        browser::move_keyboard_focus("hold-writes");
+        browser::move_keyboard_focus(testids::HOLD_WRITES);
     });
     stage(control, Host { fix, leave, next: None, links: ().into_any() })
 }

@@ -4,11 +4,11 @@ use lab::shop::load::BUFFER_DEPTH_MAX;
 use lab::shop::{Ordering, Protection, Protections, ProtectionsPatch, REPLICAS, Stock};
 use leptos::prelude::*;
 
-use crate::pages::dashboard::state::{Commands, LiveStatus, Measurements, Shop};
+use crate::pages::dashboard::state::{Commands, LiveStatus, Measurements};
 use crate::pages::dashboard::testids;
 use crate::parts::widgets::{Button, Choice, choice};
 use crate::platform::reactive::{Live, attribute, flag, press, text};
-use crate::words::dashboard::{flow as words, with_key};
+use crate::words::dashboard::{cards, flow as words, with_key};
 
 /// The relay's speed limits that can be chosen, in events a second. The empty one is automatic, and 0 is no limit.
 const RELAY_LIMITS: [&str; 6] = ["", "30", "100", "300", "1000", "0"];
@@ -37,27 +37,7 @@ fn flip(status: LiveStatus, commands: Commands, protection: Protection) {
     commands.switch(protection, if is_on { Protections::OFF } else { Protections::ON });
 }
 
-/// Renders the row of switches. Each group stands below the part of the stage that it guards.
-pub fn row(shop: Shop) -> AnyView {
-    let switch = move |protection| switch(shop, protection);
-    view! {
-        <div class="dash-row dash-protections" role="group" aria-label=words::PROTECTIONS>
-            <div class="dash-row-name"><b>{words::PROTECT}</b></div>
-            <div class="dash-group is-service">
-                {stock(shop.status, shop.measurements, shop.commands)}
-                {replicas(shop.status, shop.commands)}
-                {switch(Protection::Requests)}
-                {switch(Protection::Compensation)}
-            </div>
-            <div class="dash-group">{switch(Protection::Publishing)}</div>
-            <div class="dash-group">{switch(Protection::Routing)}</div>
-            <div class="dash-group is-consumers">{switch(Protection::Dedup)}{switch(Protection::Ordering)}{buffer(shop)}{all(shop.status, shop.commands)}</div>
-        </div>
-    }
-    .into_any()
-}
-
-fn all(status: LiveStatus, commands: Commands) -> AnyView {
+pub fn all(status: LiveStatus, commands: Commands) -> AnyView {
     let button = |testid, label| Button::new(testid, label).enabled(commands.allowed_flag());
     let all_on = move || {
         commands.end_tour();
@@ -107,18 +87,20 @@ struct Toggle {
 }
 
 impl Toggle {
-    fn on_flip(self, shop: Shop, flip: impl Fn() + 'static) -> AnyView {
+    fn on_flip(self, commands: Commands, flip: impl Fn() + 'static) -> AnyView {
         let Self { testid, label, help, key, is_on } = self;
+        let id = testid.clone();
         view! {
             <button
                 type="button"
                 class="dash-switch"
                 role="switch"
+                id=id
                 data-testid=testid
                 title=key.map_or_else(|| help.to_owned(), |key| with_key(help, key))
                 aria-keyshortcuts=key
                 aria-checked=text(move || is_on().to_string())
-                aria-disabled=attribute(move || (!shop.connection.can_control()).then_some("true"))
+                aria-disabled=attribute(move || (!commands.are_allowed()).then_some("true"))
                 on:click=press(flip)
             >
                 {label}
@@ -128,29 +110,53 @@ impl Toggle {
     }
 }
 
-fn switch(shop: Shop, protection: Protection) -> AnyView {
+pub fn switch(
+    status: LiveStatus,
+    measurements: Measurements,
+    commands: Commands,
+    protection: Protection,
+) -> AnyView {
+    if protection == Protection::Stock {
+        return stock(status, measurements, commands);
+    }
     let toggle = Toggle {
         testid: testid(protection),
         label: words::switch_name(protection),
         help: words::switch_help(protection),
         key: Some(key(protection)),
-        is_on: flag(move || shop.status.is_on(protection)),
+        is_on: flag(move || status.is_on(protection)),
     };
     with_effect(
-        shop.status,
-        shop.measurements,
+        status,
+        measurements,
         protection,
-        toggle.on_flip(shop, move || flip(shop.status, shop.commands, protection)),
+        toggle.on_flip(commands, move || flip(status, commands, protection)),
     )
 }
 
+/// Renders the switch of the random faults.
+pub fn random_faults(status: LiveStatus, commands: Commands) -> AnyView {
+    let toggle = Toggle {
+        testid: testids::RANDOM_FAULTS.to_owned(),
+        label: cards::RANDOM_FAULTS,
+        help: cards::RANDOM_FAULTS_HELP,
+        key: None,
+        is_on: flag(move || status.has_random_faults()),
+    };
+    let flip = move || {
+        let is_on = commands.expected_setup().traffic.random_faults;
+        commands.set_traffic(|traffic| traffic.random_faults = Some(!is_on));
+    };
+    view! { <div class="dash-control dash-random">{toggle.on_flip(commands, flip)}</div> }.into_any()
+}
+
 /// The buffer is a stricter version check, so the plain check remains when it is switched off.
-fn buffer(shop: Shop) -> AnyView {
-    let is_on = move || shop.status.protections().ordering == Ordering::Buffer;
+pub fn buffer(status: LiveStatus, measurements: Measurements, commands: Commands) -> AnyView {
+    let is_on = move || status.protections().ordering == Ordering::Buffer;
     let flip = move || {
         let mut patch = ProtectionsPatch::default();
         patch.ordering = Some(if untrack(is_on) { Ordering::VersionCheck } else { Ordering::Buffer });
-        shop.commands.set_protections(patch);
+        commands.set_protections(patch);
     };
     let toggle = Toggle {
         testid: testids::BUFFER.to_owned(),
@@ -160,12 +166,12 @@ fn buffer(shop: Shop) -> AnyView {
         is_on: flag(is_on),
     };
     let caption = text(move || {
-        if shop.measurements.sample.with(|sample| sample.gauges.buffer_depth >= BUFFER_DEPTH_MAX) {
+        if measurements.sample.with(|sample| sample.gauges.buffer_depth >= BUFFER_DEPTH_MAX) {
             return words::BUFFER_FULL.to_owned();
         }
-        words::buffer_effect(is_on(), shop.measurements.sample.with(|sample| sample.counters.events_buffered))
+        words::buffer_effect(is_on(), measurements.sample.with(|sample| sample.counters.events_buffered))
     });
-    captioned(toggle.on_flip(shop, flip), caption, text(move || if is_on() { "on" } else { "optional" }))
+    captioned(toggle.on_flip(commands, flip), caption, text(move || if is_on() { "on" } else { "optional" }))
 }
 
 fn stock(status: LiveStatus, measurements: Measurements, commands: Commands) -> AnyView {
@@ -182,7 +188,7 @@ fn stock(status: LiveStatus, measurements: Measurements, commands: Commands) -> 
     with_effect(status, measurements, Protection::Stock, select)
 }
 
-fn replicas(status: LiveStatus, commands: Commands) -> AnyView {
+pub fn replicas(status: LiveStatus, commands: Commands) -> AnyView {
     let choices = REPLICAS.map(|count| Choice { value: count.to_string(), label: words::replicas(count) });
     let choose = Callback::new(move |count: String| {
         commands.set_traffic(|traffic| traffic.replicas = count.parse().ok())

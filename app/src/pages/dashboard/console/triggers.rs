@@ -4,8 +4,8 @@ use lab::shop::Action;
 use leptos::prelude::*;
 use wasm_bindgen::JsCast;
 
+use super::flow;
 use super::offer::send_or_offer;
-use super::{flow, manual};
 use crate::pages::dashboard::setup::TRIGGER_KEY;
 use crate::pages::dashboard::state::{Commands, LiveStatus, Measurements, Phase, ShopConnection};
 use crate::pages::dashboard::testids;
@@ -20,34 +20,33 @@ use crate::words::dashboard::{triggers as words, with_key};
 const RATES: [u64; 12] = [0, 1, 2, 5, 10, 20, 50, 100, 200, 500, 1_000, 2_000];
 const MENU: &str = "trigger-menu";
 
-/// Renders the row of triggers. Each group stands below the part of the stage that it strikes.
-pub fn row(
+/// Renders the buttons of one group.
+pub fn group(
     status: LiveStatus,
     measurements: Measurements,
     commands: Commands,
-    hold_writes: AnyView,
-) -> AnyView {
-    let in_group = |group| all_buttons().filter(move |button| button.group == group);
-    let buttons =
-        |group| in_group(group).map(|button| trigger(status, measurements, commands, button)).each();
-    let more = in_group(Group::Menu).map(|button| {
+    group: Group,
+) -> Vec<AnyView> {
+    let buttons = all_buttons().filter(|button| button.group == group);
+    // The registry has the main trigger of a card last.
+    let mut views = buttons.map(|button| trigger(status, measurements, commands, button)).each();
+    if matches!(group, Group::Card(_)) {
+        views.reverse();
+    }
+    views
+}
+
+/// Renders the menu of the rarer triggers.
+pub fn menu(status: LiveStatus, measurements: Measurements, commands: Commands) -> AnyView {
+    let items = all_buttons().filter(|button| button.group == Group::Menu).map(|button| {
         view! { <li>{trigger(status, measurements, commands, button)}<p>{text(move || (button.help)(&status.broker_name()))}</p></li> }
     });
     close_menu_on_outside_press();
     view! {
-        <div class="dash-row dash-triggers" role="group" aria-label=words::BREAK>
-            <div class="dash-row-name"><b>{words::BREAK}</b></div>
-            {[Group::Service, Group::Outbox, Group::Broker].map(|group| view! { <div class="dash-group">{buttons(group)}</div> }).each()}
-            <div class="dash-group">
-                {buttons(Group::Consumers)}
-                {manual::button(commands)}
-                {hold_writes}
-                <details class="dash-menu" id=MENU>
-                    <summary class="button" id=testids::MORE data-testid=testids::MORE>{words::MORE}</summary>
-                    <ul>{more.each()}</ul>
-                </details>
-            </div>
-        </div>
+        <details class="dash-menu" id=MENU>
+            <summary class="button" id=testids::MORE data-testid=testids::MORE>{words::MORE}</summary>
+            <ul>{items.each()}</ul>
+        </details>
     }
     .into_any()
 }
@@ -61,9 +60,7 @@ pub fn press_key(status: LiveStatus, commands: Commands, key: &str) -> bool {
 /// The action that a trigger's button sends now: while a link is cut, it restores it.
 fn in_force(status: LiveStatus, action: &Action) -> Action {
     match *action {
-        Action::Cut { target } if status.down.with(|down| down.cut.contains(&target)) => {
-            Action::Restore { target }
-        }
+        Action::Cut { target } if status.cut_by_user().contains(&target) => Action::Restore { target },
         _ => action.clone(),
     }
 }

@@ -9,7 +9,9 @@ use crate::pages::dashboard::state::{Commands, LiveStatus, Measurements, Playlis
 use crate::pages::dashboard::testids;
 use crate::parts::shop_stage::{Subject, Verdict, triggers};
 use crate::parts::widgets::Button;
+use crate::platform::browser;
 use crate::platform::reactive::{piece_when, text};
+use crate::words::dashboard::cards;
 use crate::words::dashboard::result::{self as words, Outcome};
 
 /// The verdict on the scene that the stage shows, once that has been played and judged (tracked).
@@ -34,7 +36,7 @@ pub fn of_scene(results: Results, playlist: Playlist) -> Option<Verdict> {
     })
 }
 
-/// Renders the button, once a trigger has a result.
+/// Renders the button. Until a trigger has a result, it offers random faults.
 pub fn button(shop: Shop) -> AnyView {
     let pair = Memo::new(move |_| shop.results.recent.with(|results| Pair::of(results)));
     let button = move || {
@@ -46,7 +48,28 @@ pub fn button(shop: Shop) -> AnyView {
             .enabled(shop.connection.control_flag())
             .on_press(move || take_step(shop.measurements, shop.results, shop.commands))
     };
-    piece_when(move || pair.with(Option::is_some), button).into_any()
+    let offers_faults = move || {
+        let is_idle =
+            pair.with(Option::is_none) && !shop.tour.is_running.get() && !shop.layout.wants_sale.get();
+        is_idle && !shop.status.has_random_faults()
+    };
+    view! {
+        {piece_when(move || pair.with(Option::is_some), button)}
+        {piece_when(offers_faults, move || start_random_faults(shop.commands))}
+    }
+    .into_any()
+}
+
+fn start_random_faults(commands: Commands) -> AnyView {
+    let button = Button::new(testids::RANDOM_FAULTS_START, cards::START_RANDOM_FAULTS).primary();
+    button.enabled(commands.allowed_flag()).on_press(move || {
+        let has_traffic = commands.expected_setup().traffic.orders_per_s > 0;
+        commands.set_traffic(|traffic| {
+            traffic.random_faults = Some(true);
+            traffic.automatic = (!has_traffic).then_some(true);
+        });
+        browser::move_keyboard_focus(testids::RANDOM_FAULTS);
+    })
 }
 
 fn label(status: LiveStatus, pair: &Pair) -> String {

@@ -8,6 +8,7 @@ use super::code;
 use super::playback::{Playback, UNCONFIRMED};
 use super::race::{self, Host, RaceControl};
 use super::route::Stop;
+use crate::pages::dashboard::testids;
 use crate::parts::widgets::Button;
 use crate::platform::browser;
 use crate::platform::reactive::{effect, piece_when};
@@ -70,7 +71,7 @@ impl ByHand {
             self.wanted.set(Some(stop));
         };
         let button =
-            move || Button::new("hold-writes", words::OFFER).class("button live-only").on_press(start);
+            move || Button::new(testids::HOLD_WRITES, words::OFFER).class("button live-only").on_press(start);
         piece_when(move || can_be_raced(playback.stop.get().scene), button).into_any()
     }
 

@@ -6,6 +6,7 @@ use leptos::prelude::*;
 use super::playback::Playback;
 use super::tabs;
 use crate::pages::dashboard::dialogs::steps;
+use crate::pages::dashboard::scene_link::at_scale;
 use crate::pages::dashboard::testids;
 use crate::pages::{lessons, recipes};
 use crate::parts::widgets::Button;
@@ -118,6 +119,7 @@ pub fn links(playback: Playback) -> AnyView {
         <p class="scene-further">
             <a href=text(move || format!("{}/{}", lessons::PAGE, scene().lesson)) data-testid="result-lesson">{words::LESSON}</a>
             {piece(move || scene().recipe.map(recipe))}
+            {piece(move || at_scale(scene(), playback.shop.status.setup.get().engine_pairs()))}
             {piece(move || order.get().map(all_steps))}
         </p>
     }

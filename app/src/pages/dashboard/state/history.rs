@@ -2,41 +2,53 @@
 
 use std::collections::VecDeque;
 
-use lab::shop::{Counters, Sample};
+use lab::shop::{Anomalies, AnomalyKind, Counters, Sample};
 
 /// The time for which samples are kept.
 pub const KEPT_MS: u64 = 300_000;
 /// The most samples kept. Five a second are regular; triggers and switches add more.
 const SAMPLES_MAX: usize = 2_500;
+/// An outbox whose oldest row has waited this long has a backlog.
+const BACKLOG_MS: u64 = 1_000;
 /// A rate is measured over at least this long.
 const RATE_MS: u64 = 1_000;
+
+/// Whether the outbox holds more than the rows of the last moment.
+pub const fn has_backlog(sample: &Sample) -> bool {
+    sample.gauges.outbox_depth > 0 && sample.gauges.outbox_oldest_ms >= BACKLOG_MS
+}
 
 /// A number that can be charted.
 #[derive(Debug, Clone, Copy)]
 pub enum Series {
     /// A counter's increase per second.
     Rate(fn(&Counters) -> u64),
+    /// The anomalies of these kinds that the audit finds per second.
+    Damage(&'static [AnomalyKind]),
     /// A level.
     Level(fn(&Sample) -> f64),
 }
 
-/// A sample, with the earlier counters against which its rates are measured.
+/// A sample, with the earlier totals against which its rates are measured.
 #[derive(Debug, Clone)]
 struct Point {
     sample: Sample,
     base: Counters,
+    base_anomalies: Anomalies,
     base_ms: u64,
 }
 
 impl Point {
     fn value(&self, series: Series) -> f64 {
-        match series {
-            Series::Level(read) => read(&self.sample),
-            Series::Rate(read) => {
-                let rise = read(&self.sample.counters).saturating_sub(read(&self.base));
-                rise as f64 * 1e3 / (self.sample.at_ms - self.base_ms).max(RATE_MS) as f64
+        let rise = match series {
+            Series::Level(read) => return read(&self.sample),
+            Series::Rate(read) => read(&self.sample.counters).saturating_sub(read(&self.base)),
+            Series::Damage(kinds) => {
+                let (now, before) = (&self.sample.anomalies, &self.base_anomalies);
+                kinds.iter().map(|kind| now.of(*kind).saturating_sub(before.of(*kind))).sum()
             }
-        }
+        };
+        rise as f64 * 1e3 / (self.sample.at_ms - self.base_ms).max(RATE_MS) as f64
     }
 }
 
@@ -53,8 +65,8 @@ impl History {
         }
         let base = self.at(now.saturating_sub(RATE_MS)).or(self.0.front().map(|point| &point.sample));
         let base = base.unwrap_or(&sample);
-        let (base, base_ms) = (base.counters, base.at_ms);
-        self.0.push_back(Point { sample, base, base_ms });
+        let (base, base_anomalies, base_ms) = (base.counters, base.anomalies, base.at_ms);
+        self.0.push_back(Point { sample, base, base_anomalies, base_ms });
         let is_old = |point: &Point| point.sample.at_ms + KEPT_MS + RATE_MS < now;
         while self.0.len() > SAMPLES_MAX || self.0.front().is_some_and(is_old) {
             self.0.pop_front();
@@ -96,11 +108,19 @@ impl History {
         (0..count).rev().map(peak).collect()
     }
 
+    /// Whether the outbox has a backlog that is shrinking.
+    pub fn is_draining(&self, now_ms: u64) -> bool {
+        let samples = self.at(now_ms).zip(self.at(now_ms.saturating_sub(BACKLOG_MS / 2)));
+        samples.is_some_and(|(now, before)| {
+            has_backlog(now) && now.gauges.outbox_depth < before.gauges.outbox_depth
+        })
+    }
+
     /// Whether the outbox grew in each of the last three seconds although the relay was publishing.
     pub fn is_relay_outrun(&self, now_ms: u64) -> bool {
         let ago = |seconds: u64| self.at(now_ms.checked_sub(seconds * 1_000)?);
         // A healthy outbox holds the rows of the last moment, and their number varies.
-        let is_behind = ago(0).is_some_and(|now| now.gauges.outbox_oldest_ms >= 1_000);
+        let is_behind = ago(0).is_some_and(has_backlog);
         is_behind
             && (0..3).all(|seconds| {
                 ago(seconds).zip(ago(seconds + 1)).is_some_and(|(after, before)| {

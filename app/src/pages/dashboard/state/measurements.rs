@@ -1,11 +1,12 @@
 //! Holds the shop's numbers, their history, its notices and the audit's findings, and can freeze them.
 
-use lab::shop::{AuditSummary, BrokerState, Metric, Notice, NoticeKind, Sample};
+use lab::shop::{AuditSummary, BrokerState, Metric, Notice, NoticeKind, Sample, Status};
 use leptos::prelude::*;
 
 use super::change;
+use super::damage::Damage;
 use super::history::{History, Series};
-use super::notices::Notices;
+use super::notices::{Notices, is_random_outage};
 use crate::state::following;
 
 /// Screen readers hear of the audit's findings at most this often.
@@ -20,6 +21,7 @@ pub struct Measurements {
     pub broker: RwSignal<BrokerState>,
     history: StoredValue<History>,
     pub notices: RwSignal<Notices>,
+    pub damage: RwSignal<Damage>,
     pub audit: RwSignal<AuditSummary>,
     /// The next announcement for screen readers.
     pub announcement: RwSignal<String>,
@@ -37,6 +39,7 @@ impl Measurements {
             broker: RwSignal::default(),
             history: StoredValue::default(),
             notices: RwSignal::default(),
+            damage: RwSignal::default(),
             audit: RwSignal::default(),
             announcement: RwSignal::default(),
             announce_from_ms: StoredValue::default(),
@@ -89,10 +92,11 @@ impl Measurements {
         self.freeze(false);
     }
 
-    pub(super) fn add_sample(self, sample: Sample) {
-        self.history.update_value(|history| history.push(sample.clone()));
+    pub(super) fn add_sample(self, status: Status) {
+        self.history.update_value(|history| history.push(status.sample.clone()));
         if !self.is_frozen.get_untracked() {
-            self.sample.set(sample);
+            change(self.damage, Damage::of(&status));
+            self.sample.set(status.sample);
         }
     }
 
@@ -122,7 +126,7 @@ impl Measurements {
         let from_ms = self.announce_from_ms.get_value();
         let next_ms = match notice.kind {
             NoticeKind::Trigger => 0,
-            NoticeKind::Fault => from_ms,
+            NoticeKind::Fault if !is_random_outage(notice) => from_ms,
             NoticeKind::Prevented if from_ms == 0 => notice.at_ms,
             NoticeKind::Anomaly if notice.at_ms >= from_ms => notice.at_ms + ANNOUNCE_MS,
             _ => return,

@@ -60,17 +60,7 @@ fn are_comparable(one: &Action, other: &Action) -> bool {
 impl Pair {
     /// Picks from results that are sorted oldest first. The end of an outage or a sale completes the card of its start.
     pub fn of(results: &[ActionResult]) -> Option<Self> {
-        let has_card = |result: &&ActionResult| {
-            !matches!(
-                result.trigger,
-                Action::Restore { .. }
-                    | Action::EndSale {}
-                    | Action::Reset {}
-                    | Action::Repair { .. }
-                    | Action::Release {}
-                    | Action::HoldWrites {}
-            )
-        };
+        let has_card = |result: &&ActionResult| result.trigger.description().has_card;
         let latest = results.iter().rfind(has_card)?;
         let other = results.iter().rfind(|other| {
             has_card(other)

@@ -1,15 +1,18 @@
 //! Decides what the stage plays: the latest trigger, else the held events, else one background order at a time.
 
-use lab::shop::{Action, ActionResult, Link, Protections, Sample, Status, Trace, TraceFrame};
+use lab::shop::{Action, ActionResult, Link, Protection, Protections, Sample, Status, Trace, TraceFrame};
 use leptos::prelude::*;
 
+use super::history::has_backlog;
 use super::{LiveStatus, Results, TourProgress};
 use crate::parts::shop_stage::{Player, Scene, Subject, change, has_held_events};
-use crate::words::dashboard::stage::openings;
+use crate::words::dashboard::stage::{Caption, openings};
 
 /// A trigger's last picture and its verdict stay this long before a background order replaces them, in milliseconds.
 const LINGER_MS: u64 = 60_000;
-/// The same before held events come back.
+/// The shorter stay under random faults, whose outages need the stage.
+const LINGER_WITH_FAULTS_MS: u64 = 12_000;
+/// The stay before held events come back.
 const LINGER_BEFORE_HELD_MS: u64 = 2_500;
 /// The steps of an ongoing trigger follow a snapshot within this time.
 const CATCH_UP_MS: u64 = 1_000;
@@ -45,6 +48,8 @@ struct State {
     catches_up_until_ms: u64,
     /// The switches when a trigger's scene was last seen playing.
     played_with: Option<Protections>,
+    /// The sentence about a random outage that the stage shows.
+    told_outage: Option<Caption>,
 }
 
 fn is_manual(frame: &TraceFrame) -> bool {
@@ -92,9 +97,9 @@ impl Playlist {
         let newest_action = results.last().map_or(0, |result| result.action);
         let mut state = State { newest_action, ..State::default() };
         let mut scene = Scene::idle(status.protections);
-        if let Some(result) = results.iter().rfind(|result| {
-            result.ongoing && !matches!(result.trigger, Action::Hold {} | Action::HoldWrites {})
-        }) {
+        if let Some(result) =
+            results.iter().rfind(|result| result.ongoing && !result.trigger.description().is_manual)
+        {
             scene = Scene::of(result.action, &result.trigger, result.protections);
             scene.take_findings(result);
             state.catches_up_until_ms = status.sample.at_ms + CATCH_UP_MS;
@@ -163,6 +168,7 @@ impl Playlist {
             });
         }
         self.follow_switches();
+        self.interrupt_background();
         change(self.has_held, self.state.with_value(|state| !state.held.is_empty()));
         self.fill_pause(others.into_iter().rfind(|frame| frame.action.is_none() && frame.from == 0));
     }
@@ -180,7 +186,7 @@ impl Playlist {
     fn begin(self, result: &ActionResult) {
         let is_release = result.trigger == (Action::Release {});
         let goes_on = is_release && self.player.with_scene(|scene| scene.subject() == Subject::Manual);
-        if goes_on || matches!(result.trigger, Action::Reset {} | Action::HoldWrites {}) {
+        if goes_on || !result.trigger.description().has_film {
             return;
         }
         let mut scene = Scene::of(result.action, &result.trigger, result.protections);
@@ -191,6 +197,7 @@ impl Playlist {
         }
         self.state.update_value(|state| {
             state.replaced = None;
+            state.told_outage = None;
             state.catches_up_until_ms = 0;
             state.played_ms = self.status.clock_ms.get_untracked();
         });
@@ -204,6 +211,11 @@ impl Playlist {
         scene.is_broker_cut =
             scene.subject() != Subject::Recovery && untrack(|| self.status.is_down(Link::Broker));
         self.sample.with_untracked(|sample| count_partitions(scene, sample));
+        let has_traffic = self.status.setup.with_untracked(|setup| setup.traffic.orders_per_s > 0);
+        if has_traffic && matches!(scene.subject(), Subject::Outage | Subject::Recovery) {
+            // Further chips would hide the outbox's level.
+            scene.script.drawn_max = 1;
+        }
         scene.earlier = self.player.last_rows();
         self.player.with_scene(|before| scene.follow(before));
     }
@@ -253,6 +265,41 @@ impl Playlist {
         player.play(next);
     }
 
+    /// The sentence about a random outage, while it lasts or its backlog drains.
+    fn random_outage(self) -> Option<Caption> {
+        untrack(|| {
+            if self.status.is_random_cut.get() {
+                return Some(openings::random_cut(self.status.is_on(Protection::Publishing)));
+            }
+            let has_told = self.state.with_value(|state| state.told_outage.is_some());
+            let is_draining = !self.status.is_down(Link::Broker) && self.sample.with(has_backlog);
+            (has_told && is_draining).then(openings::random_recovery)
+        })
+    }
+
+    /// Drops a background order whose slow replay would contradict the live shop: it must not pass a broker that is
+    /// cut, or a gate that has been switched off.
+    fn interrupt_background(self) {
+        if self.player.is_paused.get_untracked()
+            || self.player.with_scene(Scene::subject) != Subject::Background
+        {
+            return;
+        }
+        let (outage, protections) = (self.random_outage(), untrack(|| self.status.protections()));
+        let is_told = self.state.with_value(|state| state.told_outage == outage);
+        if is_told && self.player.with_scene(|scene| scene.protections == protections) {
+            return;
+        }
+        let mut next = Scene::idle(protections);
+        self.set_up(&mut next);
+        let hint = untrack(|| self.status.has_random_faults()).then(openings::random_faults);
+        if let Some(sentence) = outage.clone().or(hint) {
+            next.script.opening = sentence;
+        }
+        self.state.update_value(|state| state.told_outage = outage);
+        self.player.play(next);
+    }
+
     /// Once a scene has ended and its last picture was seen, shows the held events or a background order.
     fn fill_pause(self, background: Option<TraceFrame>) {
         let (player, now_ms) = (self.player, self.status.clock_ms.get_untracked());
@@ -269,12 +316,15 @@ impl Playlist {
             Subject::Outage => is_cut,
             Subject::Race => self.status.sale.with_untracked(Option::is_some),
             Subject::Manual => !held.is_empty(),
+            Subject::Background => self.state.with_value(|state| state.told_outage.is_some()),
             _ => false,
         };
         if is_busy || is_ongoing || self.tour.is_running.get_untracked() {
             return;
         }
         let protections = untrack(|| self.status.protections());
+        let has_faults = untrack(|| self.status.has_random_faults());
+        let linger_ms = if has_faults { LINGER_WITH_FAULTS_MS } else { LINGER_MS };
         let mut next = match background {
             _ if !held.is_empty() && has_rested(LINGER_BEFORE_HELD_MS) => {
                 let mut scene = Scene::of(self.newest_action(), &(Action::Hold {}), protections);
@@ -282,7 +332,7 @@ impl Playlist {
                 scene
             }
             // In an outage, no order travels to the tables.
-            Some(frame) if !is_cut && has_rested(LINGER_MS) => Scene::background(frame.trace, protections),
+            Some(frame) if !is_cut && has_rested(linger_ms) => Scene::background(frame.trace, protections),
             _ => return,
         };
         self.set_up(&mut next);

@@ -16,6 +16,8 @@ pub struct LiveStatus {
     pub is_overloaded: RwSignal<bool>,
     pub versions: RwSignal<EngineNames>,
     pub down: RwSignal<Down>,
+    /// Whether random faults, and not the user, have cut the broker.
+    pub is_random_cut: RwSignal<bool>,
     pub sale: RwSignal<Option<Sale>>,
     /// The tickets that the sale's stock row shows.
     pub tickets_left: RwSignal<Option<u64>>,
@@ -31,6 +33,7 @@ impl LiveStatus {
             is_overloaded: RwSignal::default(),
             versions: RwSignal::default(),
             down: RwSignal::default(),
+            is_random_cut: RwSignal::default(),
             sale: RwSignal::default(),
             tickets_left: RwSignal::default(),
             clock_ms: RwSignal::default(),
@@ -67,6 +70,17 @@ impl LiveStatus {
         self.setup.with(|setup| setup.engine.broker == KAFKA)
     }
 
+    pub fn has_random_faults(self) -> bool {
+        self.setup.with(|setup| setup.traffic.random_faults)
+    }
+
+    /// The links that the user has cut, and must restore.
+    pub fn cut_by_user(self) -> Vec<Link> {
+        let (mut cut, is_random) = (self.down.get().cut, self.is_random_cut.get());
+        cut.retain(|link| !is_random || *link != Link::Broker);
+        cut
+    }
+
     /// Whether a trigger has cut a link, or its engine does not answer.
     pub fn is_down(self, link: Link) -> bool {
         self.down.with(|down| down.cut.contains(&link) || down.unreachable.contains_key(link.name()))
@@ -83,6 +97,7 @@ impl LiveStatus {
         change(self.is_overloaded, status.overloaded);
         change(self.versions, status.versions.clone());
         change(self.down, status.down.clone());
+        change(self.is_random_cut, status.random_cut);
         change(self.sale, status.sale.clone());
     }
 }

@@ -2,7 +2,7 @@
 
 use lab::shop::{Action, Protection, StepKind, Trigger};
 
-use super::{Group, TriggerButton, TriggerView};
+use super::{Concern, Group, TriggerButton, TriggerView};
 use crate::parts::shop_stage::close_up::overtaking::NEW_PARTITION;
 use crate::parts::shop_stage::moments::overtaking;
 use crate::parts::shop_stage::picture::{EventChip, LAST_VERSION, Picture, Place};
@@ -15,7 +15,7 @@ pub const ADD_PARTITION: TriggerView = TriggerView {
     label: "Add partition",
     button: Some(TriggerButton {
         action: &Action::AddPartition {},
-        group: Group::Broker,
+        group: Group::Below(Concern::Ordering),
         key: None,
         help: |_| "Add partition: an order's key moves while its event waits in the old partition. Protection: version check, or buffer.",
     }),

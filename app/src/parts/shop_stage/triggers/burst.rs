@@ -2,7 +2,7 @@
 
 use lab::shop::{Action, BURST_CLIENTS_DEFAULT, Protection, StepKind, Stock, Trigger};
 
-use super::{Group, TriggerButton, TriggerView};
+use super::{Concern, Group, TriggerButton, TriggerView};
 use crate::parts::shop_stage::close_up::{race, writers};
 use crate::parts::shop_stage::picture::{Picture, Request};
 use crate::parts::shop_stage::scene::{Sales, Scene};
@@ -16,7 +16,7 @@ pub const BURST: TriggerView = TriggerView {
     label: "Burst",
     button: Some(TriggerButton {
         action: &Action::Burst { clients: None },
-        group: Group::Service,
+        group: Group::Card(Concern::Writes),
         key: Some("1"),
         help: |_| "Burst: 16 customers order one product at the same moment. Protection: a lock, or an atomic update.",
     }),

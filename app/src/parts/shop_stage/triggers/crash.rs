@@ -2,7 +2,7 @@
 
 use lab::shop::{Action, KAFKA, Process, Protection, Trigger};
 
-use super::{Group, TriggerButton, TriggerView};
+use super::{Concern, Group, TriggerButton, TriggerView};
 use crate::parts::shop_stage::close_up::copies::FROM_RELAY;
 use crate::parts::shop_stage::close_up::dual_write::DUAL_WRITE;
 use crate::parts::shop_stage::picture::{LAST_VERSION, Picture, Place};
@@ -16,7 +16,7 @@ pub const CRASH_SERVICE: TriggerView = TriggerView {
     label: "Crash service",
     button: Some(TriggerButton {
         action: &Action::Crash { target: Process::Service },
-        group: Group::Outbox,
+        group: Group::Card(Concern::Outbox),
         key: Some("5"),
         help: |_| "Crash service: a simulated crash after the commit, before the event is published. Protection: outbox.",
     }),

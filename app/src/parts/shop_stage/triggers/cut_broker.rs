@@ -2,7 +2,7 @@
 
 use lab::shop::{Action, KAFKA, Link, Protection, RABBITMQ, StepKind, Trigger};
 
-use super::{Group, TriggerButton, TriggerView};
+use super::{Concern, Group, TriggerButton, TriggerView};
 use crate::parts::shop_stage::close_up::outage::{ORDERS_MAX, OUTAGE};
 use crate::parts::shop_stage::picture::{Picture, Place};
 use crate::parts::shop_stage::scene::Scene;
@@ -15,7 +15,7 @@ pub const CUT_BROKER: TriggerView = TriggerView {
     label: "Cut broker",
     button: Some(TriggerButton {
         action: &Action::Cut { target: Link::Broker },
-        group: Group::Outbox,
+        group: Group::Card(Concern::Outbox),
         key: Some("7"),
         help: |broker| match broker {
             KAFKA | RABBITMQ => {
@@ -46,7 +46,7 @@ fn script() -> Script {
         guard: Some(Protection::Publishing),
         tell,
         ending,
-        shot: |scene| Shot::close_up(scene, &OUTAGE),
+        shot,
         drawn_max: ORDERS_MAX,
         ..Script::new(Tone::Plain.says("Broker cut", "The broker is cut off."))
     }
@@ -60,6 +60,11 @@ fn restore() -> Script {
         begins_at: |_, step| matches!(step.kind, StepKind::Published | StepKind::Delivered),
         ..script()
     }
+}
+
+/// A scene and the tour have no other orders. The console keeps the whole shop in view, with its live backlog.
+fn shot(scene: &Scene) -> Shot {
+    if scene.is_side || scene.is_brief { Shot::close_up(scene, &OUTAGE) } else { Shot::Whole }
 }
 
 fn tell(cue: &Cue<'_>) -> Option<Caption> {

@@ -2,7 +2,7 @@
 
 use lab::shop::{Action, COMPENSATIONS, Protection, StepKind, Trigger};
 
-use super::{Group, TriggerButton, TriggerView};
+use super::{Concern, Group, TriggerButton, TriggerView};
 use crate::parts::shop_stage::close_up::payment;
 use crate::parts::shop_stage::script::{Cue, Script, Shot};
 use crate::words::dashboard::result::{first_order, only_order};
@@ -13,7 +13,7 @@ pub const DECLINE_PAYMENT: TriggerView = TriggerView {
     label: "Decline payment",
     button: Some(TriggerButton {
         action: &Action::DeclinePayment {},
-        group: Group::Service,
+        group: Group::Below(Concern::Writes),
         key: None,
         help: |_| "Decline payment: an order takes its unit, and is then cancelled. Protection: compensation.",
     }),

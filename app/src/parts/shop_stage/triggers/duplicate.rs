@@ -2,7 +2,7 @@
 
 use lab::shop::{Action, KAFKA, Protection, RABBITMQ, StepKind, Trigger};
 
-use super::{Group, TriggerButton, TriggerView};
+use super::{Concern, Group, TriggerButton, TriggerView};
 use crate::parts::shop_stage::close_up::copies::FROM_BROKER;
 use crate::parts::shop_stage::picture::Place;
 use crate::parts::shop_stage::script::{Cue, Script, Shot};
@@ -14,7 +14,7 @@ pub const DUPLICATE: TriggerView = TriggerView {
     label: "Duplicate",
     button: Some(TriggerButton {
         action: &Action::Duplicate {},
-        group: Group::Consumers,
+        group: Group::Card(Concern::Duplicates),
         key: Some("3"),
         help: |broker| match broker {
             KAFKA => {

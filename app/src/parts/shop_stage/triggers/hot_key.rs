@@ -2,7 +2,7 @@
 
 use lab::shop::{Action, HOT_KEY_ORDERS, Protection, StepKind, Trigger, WRITERS};
 
-use super::{Group, TriggerButton, TriggerView};
+use super::{Concern, Group, TriggerButton, TriggerView};
 use crate::parts::shop_stage::close_up::writers;
 use crate::parts::shop_stage::picture::{Picture, Request};
 use crate::parts::shop_stage::scene::Scene;
@@ -15,7 +15,7 @@ pub const HOT_KEY: TriggerView = TriggerView {
     label: "Hot key",
     button: Some(TriggerButton {
         action: &Action::HotKey {},
-        group: Group::Service,
+        group: Group::Below(Concern::Writes),
         key: None,
         help: |_| "Hot key: many orders for one product queue at its single writer, and that writer's other products wait too.",
     }),

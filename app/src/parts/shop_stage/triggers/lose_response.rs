@@ -2,7 +2,7 @@
 
 use lab::shop::{Action, Protection, StepKind, Trigger};
 
-use super::{Group, TriggerButton, TriggerView};
+use super::{Concern, Group, TriggerButton, TriggerView};
 use crate::parts::shop_stage::close_up::retry::RETRY;
 use crate::parts::shop_stage::script::{Cue, Script, Shot};
 use crate::words::dashboard::result::{first_order, only_order};
@@ -13,7 +13,7 @@ pub const LOSE_RESPONSE: TriggerView = TriggerView {
     label: "Lose response",
     button: Some(TriggerButton {
         action: &Action::LoseResponse {},
-        group: Group::Service,
+        group: Group::Card(Concern::Duplicates),
         key: Some("4"),
         help: |_| "Lose response: the simulated network drops a response, and the customer retries. Protection: idempotency key.",
     }),

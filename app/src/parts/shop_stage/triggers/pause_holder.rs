@@ -2,7 +2,7 @@
 
 use lab::shop::{Action, Protection, StepKind, Trigger};
 
-use super::{Group, TriggerButton, TriggerView};
+use super::{Concern, Group, TriggerButton, TriggerView};
 use crate::parts::shop_stage::close_up::lock_service;
 use crate::parts::shop_stage::picture::Picture;
 use crate::parts::shop_stage::scene::Scene;
@@ -15,7 +15,7 @@ pub const PAUSE_HOLDER: TriggerView = TriggerView {
     label: "Pause holder",
     button: Some(TriggerButton {
         action: &Action::PauseHolder {},
-        group: Group::Service,
+        group: Group::Below(Concern::Writes),
         key: None,
         help: |_| "Pause holder: an order pauses until its lock has expired, and then writes. Protection: a distributed lock with fencing.",
     }),

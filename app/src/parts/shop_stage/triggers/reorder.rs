@@ -2,7 +2,7 @@
 
 use lab::shop::{Action, ActionResult, Protection, RABBITMQ, StepKind, Trigger};
 
-use super::{Group, TriggerButton, TriggerView};
+use super::{Concern, Group, TriggerButton, TriggerView};
 use crate::parts::shop_stage::close_up::overtaking::DELAY;
 use crate::parts::shop_stage::moments::overtaking;
 use crate::parts::shop_stage::script::{Cue, Script, Shot};
@@ -14,7 +14,7 @@ pub const REORDER: TriggerView = TriggerView {
     label: "Reorder",
     button: Some(TriggerButton {
         action: &Action::Reorder {},
-        group: Group::Consumers,
+        group: Group::Card(Concern::Ordering),
         key: Some("2"),
         help: |broker| match broker {
             RABBITMQ => {

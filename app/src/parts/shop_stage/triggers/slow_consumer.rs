@@ -2,7 +2,7 @@
 
 use lab::shop::{Action, Protection, StepKind, Trigger};
 
-use super::{Group, TriggerButton, TriggerView};
+use super::{Concern, Group, TriggerButton, TriggerView};
 use crate::parts::shop_stage::close_up::overtaking::STALL;
 use crate::parts::shop_stage::moments::overtaking;
 use crate::parts::shop_stage::overview::stall_mark;
@@ -18,7 +18,7 @@ pub const SLOW_CONSUMER: TriggerView = TriggerView {
     label: "Slow consumer",
     button: Some(TriggerButton {
         action: &Action::SlowConsumer {},
-        group: Group::Broker,
+        group: Group::Below(Concern::Ordering),
         key: Some("6"),
         help: |_| "Slow consumer: one consumer stalls while it holds an event. Protection: partition by key, or version check.",
     }),

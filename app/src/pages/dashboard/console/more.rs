@@ -1,0 +1,72 @@
+//! Shows the controls that have no room on the first screen, each group below its card.
+
+use lab::shop::{BUFFER, COMPENSATIONS, DEAD_LETTERS, Protection};
+use leptos::prelude::*;
+
+use super::{switches, triggers};
+use crate::pages::dashboard::dialogs::rows;
+use crate::pages::dashboard::state::{LiveStatus, Measurements, Shop};
+use crate::parts::shop_stage::triggers::{Concern, Group};
+use crate::parts::widgets::Button;
+use crate::platform::reactive::{Each, flag, text};
+use crate::words::dashboard::{brokers, cards, flow as words, stage};
+
+/// The tables that have a button.
+const TABLES: [&str; 9] =
+    ["stock", "orders", "outbox", DEAD_LETTERS, "inbox", BUFFER, "order_view", "shipments", COMPENSATIONS];
+
+/// Renders the further triggers and switches, the traffic and the tables.
+pub fn panel(shop: Shop) -> AnyView {
+    let Shop { status, measurements, commands, .. } = shop;
+    let buttons = |concern| triggers::group(status, measurements, commands, Group::Below(concern));
+    let table = |table: &'static str| {
+        Button::new(&format!("table-{table}"), table)
+            .class("dash-table")
+            .enabled(flag(move || shop.connection.is_running()))
+            .on_press(move || rows::open_at_problems(shop.measurements, shop.dialogs, table))
+    };
+    view! {
+        <section class="dash-more panel" aria-label=cards::MORE>
+            <div class="dash-group">
+                <h2>{cards::MORE_WRITES}</h2>
+                {buttons(Concern::Writes)}
+                {switches::switch(status, measurements, commands, Protection::Compensation)}
+                {switches::replicas(status, commands)}
+            </div>
+            <div class="dash-group">
+                <h2>{cards::MORE_OUTBOX}</h2>
+                {triggers::traffic(status, commands)}
+                {switches::relay_limit(status, measurements, commands)}
+            </div>
+            <div class="dash-group">
+                <h2>{cards::MORE_ORDERING}</h2>
+                {buttons(Concern::Ordering)}
+                {switches::buffer(status, measurements, commands)}
+            </div>
+            <div class="dash-group">
+                <h2>{cards::MORE_SHOP}</h2>
+                {triggers::menu(status, measurements, commands)}
+                {switches::all(status, commands)}
+            </div>
+            <div class="dash-tables" role="group" aria-label=words::TABLES>
+                <b>{stage::TABLES}</b>
+                {TABLES.map(table).each()}
+            </div>
+            {broker_name(status, measurements)}
+        </section>
+    }
+    .into_any()
+}
+
+/// Renders the name under which the broker's own tools show the shop.
+fn broker_name(status: LiveStatus, measurements: Measurements) -> AnyView {
+    let name = Memo::new(move |_| measurements.broker.with(|broker| broker.name.clone()));
+    view! {
+        <p class="dash-broker quiet" hidden=flag(move || name.with(Option::is_none))>
+            {text(move || brokers::name_label(&status.broker_name()))}
+            " "
+            <code data-testid="broker-name">{text(move || name.get().unwrap_or_default())}</code>
+        </p>
+    }
+    .into_any()
+}

@@ -1,0 +1,36 @@
+//! Separates the anomalies that have a wrong row now from those that no longer have one.
+
+use lab::shop::{Anomalies, AnomalyKind, AuditSummary, Status};
+
+/// The audit's totals, by what has become of them.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
+pub struct Damage {
+    /// The anomalies that have a wrong row now. For lost events, this counts their orders.
+    pub open: Anomalies,
+    /// The anomalies that stay in the totals, but have left no wrong row.
+    pub harmless: Anomalies,
+    pub repaired: Anomalies,
+}
+
+impl Damage {
+    pub fn of(status: &Status) -> Self {
+        let mut open = status.open_damage();
+        open.lost_events = status.orders_missing_events;
+        Self { open, harmless: status.harmless, repaired: status.repaired }
+    }
+
+    /// Leaves out of a summary the kinds that no longer have any wrong row.
+    pub fn open_part_of(&self, mut audit: AuditSummary) -> AuditSummary {
+        let is_closed = |kind: AnomalyKind| self.harmless.of(kind) > 0 && self.open.of(kind) == 0;
+        for kind in AnomalyKind::ALL.iter().filter(|kind| is_closed(**kind)) {
+            (*audit.earlier.of_mut(*kind), *audit.new.of_mut(*kind)) = (0, 0);
+        }
+        audit.findings.retain(|finding| !is_closed(finding.kind));
+        audit
+    }
+
+    /// The open anomalies of these kinds.
+    pub fn count(&self, kinds: &[AnomalyKind]) -> u64 {
+        kinds.iter().map(|kind| self.open.of(*kind)).sum()
+    }
+}

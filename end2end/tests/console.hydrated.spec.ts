@@ -1,0 +1,121 @@
+// The dashboard's first screen: four cards, random faults, the outbox's level, and the end of a repair.
+import type { Locator } from '@playwright/test';
+import { expect, type Lab } from './lab.js';
+import { isLive, open, status, stopShop, test, violations } from './shop.js';
+
+const CARDS = {
+  writes: ['tile-conflicts', 'tile-retries', 'trigger-burst', 'hold-writes', 'protection-stock'],
+  outbox: ['tile-outbox', 'trigger-cut-broker', 'trigger-crash-service', 'protection-publishing'],
+  ordering: ['tile-stale', 'trigger-reorder', 'hold', 'protection-ordering', 'protection-routing'],
+  duplicates: ['tile-duplicates', 'trigger-duplicate', 'trigger-lose-response', 'protection-dedup', 'protection-requests'],
+};
+
+/** Whether a line of a card's curve leaves the axis, which lies at 10,000. */
+async function rises(lab: Lab, card: string, line: 'first' | 'damage'): Promise<boolean> {
+  const path = (await lab.at(`curve-${card}`).locator(`path.is-${line}`).getAttribute('d')) ?? '';
+  return [...path.matchAll(/,(\d+)/g)].some((match) => Number(match[1]) < 10_000);
+}
+
+function markers(lab: Lab, card: string): Locator {
+  return lab.at(`curve-${card}`).locator('.dash-marker');
+}
+
+test.use({ viewport: { width: 1366, height: 650 }, contextOptions: { reducedMotion: 'reduce' } });
+
+test.afterEach(({ page }) => stopShop(page));
+
+test('the cards share the first screen with a close-up, a hold and a race, and their controls stay in place', async ({ lab, page }) => {
+  await open(lab, 'orders_per_s=0');
+  const controls = Object.entries(CARDS).flatMap(([card, ids]) => ids.map((id) => lab.at(`card-${card}`).getByTestId(id)));
+  const tops = () => Promise.all(controls.map(async (control) => Math.round((await control.boundingBox())!.y)));
+  for (const part of [lab.at('stage'), lab.at('audit-verdict'), ...controls]) await expect(part).toBeInViewport({ ratio: 1 });
+  const before = await tops();
+
+  await lab.at('trigger-duplicate').click();
+  await expect(lab.at('stage').locator('[data-focus="close-up"]')).toBeVisible();
+  await expect.poll(() => rises(lab, 'duplicates', 'first')).toBe(true);
+  await expect(markers(lab, 'duplicates')).toHaveText(['Duplicate']);
+  await expect(markers(lab, 'writes')).toHaveCount(0);
+  expect(await tops()).toEqual(before);
+
+  await lab.at('hold').click();
+  await expect(lab.at('hold-release')).toBeVisible();
+  expect(await tops()).toEqual(before);
+  await lab.at('hold-release').click();
+  await expect(lab.at('hold-release')).toBeHidden();
+  await lab.at('hold-writes').click();
+  await expect(lab.at('race')).toBeVisible();
+  expect(await tops()).toEqual(before);
+  expect(await page.evaluate(() => scrollY)).toBe(0);
+});
+
+test('random faults move all four curves, and damage only the card whose protection is off', async ({ lab, page, shop }) => {
+  await shop.traffic({ orders_per_s: 10 });
+  await shop.open();
+  await lab.at('random-faults-start').click();
+  await expect(page).toHaveURL(/random_faults=1/);
+  for (const card of Object.keys(CARDS)) await expect.poll(() => rises(lab, card, 'first'), card).toBe(true);
+  await expect(lab.at('audit-verdict')).toHaveAttribute('data-tone', 'good');
+
+  await lab.at('protection-dedup').click();
+  await expect.poll(() => rises(lab, 'duplicates', 'damage')).toBe(true);
+  await expect(lab.at('card-duplicates')).toContainText(/Inbox off for \d+ s/);
+  await lab.at('protection-dedup').click();
+  await shop.traffic({ orders_per_s: 0 });
+  await shop.idle();
+  const shipped = (await shop.rows('shipments')).map((row) => row.order_id);
+  await expect(lab.at('damage-duplicates')).toHaveAttribute('data-count', String(shipped.length - new Set(shipped).size));
+  for (const card of ['writes', 'outbox', 'ordering']) await expect(lab.at(`damage-${card}`)).toHaveAttribute('data-count', '0');
+  await lab.at('audit-verdict').click();
+  await expect(lab.at('why-fix-dedup')).toBeVisible();
+});
+
+test('random faults without traffic ask for some', async ({ lab, page }) => {
+  await open(lab, 'random_faults=1&orders_per_s=0');
+  await expect(lab.at('random-faults')).toBeChecked();
+  await expect(lab.at('flow-note')).toContainText('traffic');
+  expect(await violations(page)).toEqual([]);
+  await lab.at('traffic-start').click();
+  await expect.poll(async () => (await status(page)).counters.orders).toBeGreaterThan(0);
+  await expect(lab.at('traffic-start')).toBeHidden();
+});
+
+test('the scene of an outage leads to an outbox that fills and drains on the stage', async ({ lab, page }) => {
+  await open(lab, 'scene=broker-outage');
+  await lab.at('scene-at-scale').click();
+  await expect(lab.at('card-outbox')).toBeVisible();
+  await isLive(page);
+  await lab.at('traffic').fill('5');
+  const level = () => lab.at('stage').locator('.shop-tank i').evaluate((tank: HTMLElement) => Number(tank.style.getPropertyValue('--fill')));
+  await expect.poll(level).toBeGreaterThan(50);
+  await expect(lab.at('stage').locator('.shop-tank')).toBeVisible();
+  await lab.at('trigger-cut-broker').click();
+  await expect.poll(level).toBeLessThan(15);
+  await expect(markers(lab, 'outbox')).toHaveText(['Restore', 'Cut']);
+});
+
+test('after a repair, no lost event counts as open damage', async ({ lab, shop }) => {
+  await shop.protect({ publishing: 'after-commit' });
+  await shop.open();
+  await shop.trigger({ kind: 'cut', target: 'broker' });
+  await expect(lab.at('damage-outbox')).toHaveAttribute('data-count', '1');
+  await shop.trigger({ kind: 'restore', target: 'broker' });
+  expect((await shop.check('lost_events')).rows).toHaveLength(1);
+  await shop.protect({ publishing: 'outbox' });
+  await shop.repair('lost_events');
+  await expect(lab.at('damage-outbox')).toHaveAttribute('data-count', '0');
+  await expect(lab.at('audit-verdict')).toHaveAttribute('data-tone', 'good');
+  await expect(lab.at('anomalies-lost_events')).toHaveAttribute('data-open', '0');
+  await expect(lab.at('audit-closed')).toContainText('lost event');
+  expect((await shop.check('lost_events')).rows).toEqual([]);
+});
+
+test('a phone has the four numbers beside the stage, and a press returns to the stage', async ({ lab, page }) => {
+  await page.setViewportSize({ width: 390, height: 844 });
+  await open(lab, 'orders_per_s=0');
+  const numbers = page.locator('.console-summary');
+  for (const part of [numbers, lab.at('stage')]) await expect(part).toBeInViewport({ ratio: 1 });
+  await lab.at('trigger-duplicate').click();
+  await expect(numbers.locator('b').last()).toHaveText('1');
+  for (const part of [numbers, lab.at('stage')]) await expect(part).toBeInViewport({ ratio: 1 });
+});
