@@ -21,7 +21,7 @@ use crate::run::{Halt, Reading, Runner};
 use crate::world::World;
 
 pub struct Judge {
-    /// The serial orders; none if the file has invariants.
+    /// The comparison with serial runs, which is used only if the test file has no invariants.
     pub serial: Option<Serial>,
 }
 
@@ -29,7 +29,7 @@ pub struct Judge {
 pub struct Judged {
     pub record: Record,
     pub ending: Ending,
-    /// Without an invariant: how its rows differ from those of the nearest serial order.
+    /// Sentences on how the final rows differ from the nearest serial order. Empty if there are invariants.
     pub cells: Vec<String>,
 }
 
@@ -45,7 +45,7 @@ impl Judge {
         if self.serial.is_some() { Reading::Changes } else { Reading::Invariants }
     }
 
-    /// Judges a run, for which serial orders may have to be run.
+    /// Judges a finished run. Without invariants, this may execute serial orders to compare it with.
     pub async fn judge(&mut self, runner: &mut Runner<'_>, mut record: Record) -> Result<Judged, Halt> {
         let (serial, cells) = match self.serial.as_mut().filter(|_| !record.is_aborted()) {
             Some(serial) => {

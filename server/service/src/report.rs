@@ -1,4 +1,4 @@
-//! What a test of a service found, in a form that serialises.
+//! The serializable report of a service test: verdict, counterexample, search bound and timings.
 
 pub(crate) mod doubt;
 mod flow;
@@ -10,16 +10,16 @@ use script::{Played, Report};
 use serde::{Deserialize, Serialize};
 pub use summary::{ChangeKind, ChangedCell, ChangedRow, Summary, SummaryLine};
 
-/// The name under which a 5xx breaks a test.
+/// The name of the built-in invariant that a 5xx response violates.
 pub const STATUS_INVARIANT: &str = "no request fails with a 5xx";
-/// The name under which a run breaks a test whose rows equal a serial order's, but not its statuses.
+/// The name of the built-in invariant violated when a run's rows match a serial order but its statuses don't.
 pub const STATUSES_INVARIANT: &str = "the statuses equal those of a serial order";
-/// The name under which an exit of the service breaks a test.
+/// The name of the built-in invariant that is violated when the service exits.
 pub const EXIT_INVARIANT: &str = "the service keeps running";
-/// The name under which a deadlock, or a row that blocks a queue, breaks a test.
+/// The name of the built-in invariant violated by a deadlock, or by a row that blocks a queue.
 pub const STUCK_INVARIANT: &str = "no work is stuck";
 
-/// The result of a test. As JSON it has the fields of a check's report, and its own.
+/// The result of a service test. Its JSON extends the report of `interleave check` with more fields.
 #[derive(Debug, Clone, Serialize, Deserialize)]
 #[non_exhaustive]
 pub struct Tested {
@@ -27,36 +27,36 @@ pub struct Tested {
     /// steps.
     #[serde(flatten)]
     pub checked: script::Checked,
-    /// How the runs were chosen.
+    /// Whether the runs came from a systematic search or from sampling.
     #[serde(default)]
     pub method: Method,
-    /// What the search covers if it is complete.
+    /// The limits on preemptions and faults within which a complete search tries every interleaving.
     pub bound: Bound,
-    /// What belongs to the counterexample besides its steps.
+    /// Further data on the counterexample, such as process output and changed rows.
     #[serde(flatten)]
     pub details: Details,
     /// Milliseconds from the start to the first run of the search.
     pub setup_ms: u64,
-    /// Milliseconds of the search's runs.
+    /// Milliseconds spent in the runs of the search.
     pub search_ms: u64,
-    /// Milliseconds from the start to the verdict, as the clock shows them.
+    /// Wall-clock milliseconds from the start to the verdict.
     pub total_ms: u64,
     /// False if a violation did not replay, or slow background work may repair it. The verdict is then undecided, with a counterexample.
     pub is_confirmed: bool,
-    /// Milliseconds for which the processes ran free without repairing the violation, if its work might have been late.
+    /// Milliseconds for which the processes ran unscheduled, to see whether late work repairs the violation.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub waited_ms: Option<u64>,
-    /// Sentences that limit the verdict `holds`, such as the length of an outage that a client has hidden.
+    /// Sentences that qualify the verdict `holds`, such as how long an outage was that a client absorbed.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub caveats: Vec<String>,
-    /// Sentences on findings that happen in a serial order too.
+    /// Sentences on other violations, which occur even when the requests run serially.
     pub also_broken: Vec<String>,
     /// Sentences on what went wrong without changing the verdict, such as a failed cleanup.
     pub warnings: Vec<String>,
-    /// The system could neither guard nor watch connections, so the processes may have used other servers unnoticed.
+    /// Outgoing connections could be neither blocked nor observed, so other servers may have been used.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub connections_unwatched: bool,
-    /// Present if a saved run was repeated instead of a search.
+    /// The progress of the replay, if a saved run was replayed instead of searching.
     pub replay: Option<Replayed>,
     /// The text that `--save` writes, if there is a counterexample.
     #[serde(skip)]
@@ -68,7 +68,7 @@ pub struct Tested {
 #[serde(rename_all = "lowercase")]
 #[non_exhaustive]
 pub enum Method {
-    /// Every order within the bound, one step at a time.
+    /// A systematic search of every interleaving within the bound, one step at a time.
     #[default]
     Search,
     /// Some runs in real time, each with one held step or one fault. The verdict is never `holds`.
@@ -79,9 +79,9 @@ pub enum Method {
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[non_exhaustive]
 pub struct Replayed {
-    /// The saved choices that were made.
+    /// The number of saved scheduling choices that the replay could repeat.
     pub followed: usize,
-    /// All saved choices.
+    /// The total number of scheduling choices in the saved run.
     pub choices: usize,
 }
 
@@ -92,17 +92,17 @@ impl Tested {
     }
 }
 
-/// The runs that a complete search makes.
+/// The limits of a search: how many preemptions and which faults a run may have.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[non_exhaustive]
 pub struct Bound {
     /// The most preemptions in a run without a fault.
     pub preemptions: usize,
-    /// The faults, of which a run has at most one.
+    /// The names of the faults that may be injected, at most one per run.
     pub faults: Vec<String>,
     /// The most preemptions in a run with a fault; none without faults.
     pub preemptions_with_fault: Option<usize>,
-    /// A broker delivered messages one or two at a time, and no longer batch.
+    /// True if a broker's deliveries were limited to batches of one or two messages.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub short_batches: bool,
 }
@@ -126,75 +126,75 @@ impl std::fmt::Display for Bound {
     }
 }
 
-/// What belongs to a run besides its steps.
+/// Data that accompanies a run's steps in a report: process output, changed rows and the summary.
 #[derive(Debug, Clone, Default, Serialize, Deserialize)]
 #[serde(default)]
 #[non_exhaustive]
 pub struct Details {
     /// The kind of each step.
     pub step_kinds: Vec<StepKind>,
-    /// What the processes printed during the run.
+    /// The stdout and stderr of the processes during the run.
     pub output: Vec<Output>,
     /// The short report of a violation.
     pub summary: Option<Summary>,
-    /// For each step, the first rows that it changed.
+    /// The first rows that each step changed, indexed by step.
     pub changes: Vec<Vec<ChangedRow>>,
     /// The role of each step, for the timeline.
     #[serde(skip)]
     pub step_roles: Vec<StepRole>,
 }
 
-/// What a [`script::Step`] is. Its `sql` holds the text of any kind.
+/// The kind of a [`script::Step`], whose `sql` field holds the step's text even if that is not SQL.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash, Serialize, Deserialize)]
 #[serde(rename_all = "lowercase")]
 #[non_exhaustive]
 pub enum StepKind {
-    /// We sent a request.
+    /// The tester sent an HTTP request.
     Request,
     /// The service sent a statement.
     Statement,
     /// The service called `{{outside}}`.
     Call,
-    /// We crashed a process or dropped a response.
+    /// The tester injected a fault, such as a crash or a lost response.
     Fault,
     /// The service answered, or failed to.
     Response,
 }
 
-/// The end of what one process printed.
+/// The tail of one process's output.
 #[derive(Debug, Clone, Serialize, Deserialize)]
 #[non_exhaustive]
 pub struct Output {
-    /// The sessions that the process serves.
+    /// A label for the process, which names the sessions that it serves.
     pub process: String,
-    /// Its stdout and stderr.
+    /// The process's stdout and stderr.
     pub text: String,
 }
 
-/// The start of a run that a user chose step by step.
+/// The state of a run that a user steps through manually.
 #[derive(Debug, Clone, Serialize)]
 #[non_exhaustive]
 pub struct Stepped {
     /// The steps so far, and the ending once no session can move.
     #[serde(flatten)]
     pub played: Played,
-    /// What belongs to them.
+    /// Further data on the steps so far, such as process output and changed rows.
     #[serde(flatten)]
     pub details: Details,
-    /// What can happen next.
+    /// The steps that the user can choose next.
     pub moves: Vec<Move>,
 }
 
-/// Something that can happen next.
+/// A step that the user can choose next in a manually stepped run.
 #[derive(Debug, Clone, Serialize)]
 #[non_exhaustive]
 pub struct Move {
-    /// Add it to the choices to make the move.
+    /// The number to append to the list of choices to make this move.
     pub choice: usize,
-    /// An index into the sessions.
+    /// The index of the session that would make the step.
     pub session: usize,
-    /// The kind of its step.
+    /// The kind of step that the move makes.
     pub kind: StepKind,
-    /// The request, statement, call or fault.
+    /// The text of the request, statement, call or fault, for display.
     pub text: String,
 }

@@ -20,19 +20,19 @@ use crate::step::rows::{Row, RowChange};
 
 const TITLE_CHARACTERS_MAX: usize = 120;
 
-/// The names of the actors that the file does not declare.
+/// The name of the actor that sends the `[[after]]` requests. The test file does not declare it.
 pub const AFTER: &str = "after";
 pub const BACKGROUND: &str = "background";
 
 /// An index into the actors of a run. The sessions of the file come first, in its order.
 pub type ActorId = usize;
 
-/// A lane of the transcript.
+/// One concurrent participant of a run, such as a client or a worker. Each has a lane in the transcript.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Actor {
     pub name: String,
     pub kind: ActorKind,
-    /// The process that does its work.
+    /// The index of the process that does the actor's work.
     pub process: usize,
 }
 
@@ -42,13 +42,13 @@ pub enum ActorKind {
     Client,
     /// A delivery of a `[[message]]`.
     Delivery,
-    /// A copy of a `[[worker]]`, or the pollers and listeners in a process of the service.
+    /// A replica of a `[[worker]]`, or the pollers and listeners in a process of the service.
     Worker,
     /// The requests of `[[after]]`.
     After,
 }
 
-/// Steps are listed in the order in which they started.
+/// One action of an actor, such as a request or a statement. A run lists its steps in order of their start.
 #[derive(Debug, Clone)]
 pub struct Step {
     pub actor: ActorId,
@@ -56,17 +56,17 @@ pub struct Step {
     pub line: usize,
     /// How often the request has been sent, or how many jobs the worker has begun.
     pub attempt: u32,
-    /// The process that goes on after it. Calls take an actor's work into other services.
+    /// The process that continues after this step. A call moves an actor's work into another service.
     pub process: usize,
     pub body: StepBody,
 }
 
 #[derive(Debug, Clone)]
 pub enum StepBody {
-    /// We sent a request.
+    /// The tester sent an HTTP request to the service.
     Request(Http),
     Statement(Box<Statement>),
-    /// A command of Redis.
+    /// The process sent a Redis command.
     Command(Box<Command>),
     /// A publish, a delivery, an ack or an offset commit.
     Broker(Box<broker::Step>),
@@ -74,7 +74,7 @@ pub enum StepBody {
     Call(Http),
     /// The process calls another service of the test.
     ServiceCall(Http),
-    /// It gets the answer to that call.
+    /// The process receives the response to its call to another service.
     ServiceAnswer(Http, Reply),
     /// The process answered, or failed to.
     Response(Reply),
@@ -88,22 +88,22 @@ pub enum StepBody {
 
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Http {
-    /// The service that it goes to, if the test has several.
+    /// The name of the target service, if the test has several.
     pub service: Option<String>,
     pub method: String,
     /// The path and the query.
     pub target: String,
-    /// Shortened, and on one line.
+    /// The request body, truncated and joined into one line.
     pub body: String,
-    /// Only of a call.
+    /// The idempotency key of an outgoing call. None for the tester's own requests.
     pub idempotency_key: Option<String>,
 }
 
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Reply {
-    /// The body is shortened, and on one line.
+    /// An HTTP response arrived. Its body is truncated and joined into one line.
     Answered { status: u16, body: String },
-    /// The connection closed, for this reason.
+    /// The connection closed without a response. The string gives the reason.
     Missing(String),
     /// The process ended by itself, with this status.
     Exited(String),
@@ -122,11 +122,11 @@ pub enum Fault {
     LostAnswer(Http),
     /// A call or a publish fails, and has no effect.
     Outage(Box<Outage>),
-    /// Change data capture restarts, and has not saved how far it had come.
+    /// Change data capture restarts without having saved its position, so it publishes rows again.
     CdcCrash,
-    /// The actor's lease ends while the actor lives. The changes made its rows older.
+    /// The actor's lease expires while it still works. The row changes backdate the lease's timestamps.
     Expire(Vec<RowChange>),
-    /// No injected fault: nothing else could happen, so this much time passed. The changes made rows older.
+    /// Simulated time advanced because no actor could move. The row changes backdate stored timestamps.
     TimePasses(Vec<RowChange>, Duration),
 }
 
@@ -147,39 +147,40 @@ pub enum CallError {
     Disconnected,
 }
 
-/// A statement, a commit or a rollback. BEGIN and settings are no steps.
+/// An SQL statement, a commit or a rollback, with its result. BEGIN and settings do not count as steps.
 #[derive(Debug, Clone)]
 pub struct Statement {
-    /// As the process sent it, with `$1` and comments.
+    /// The SQL text as the process sent it, with placeholders such as `$1` and with comments.
     pub source: Rc<str>,
-    /// As PostgreSQL would print them, except that booleans read `true` and `false`. A long one is cut and ends with `…`.
+    /// The bind parameters in PostgreSQL's text format, except that booleans read `true` and `false`. A long
+    /// value is truncated and ends with `…`.
     pub parameters: Vec<Option<String>>,
-    /// For people: with its parameters filled in, and after the BEGIN that preceded it.
+    /// The SQL text for display: parameters are filled in, and a preceding BEGIN is prepended.
     pub sql: String,
     pub role: Role,
-    /// The process did not spell it out: the commit of a write outside a transaction, or a rollback by a disconnect.
+    /// True for a step that the process did not send: an autocommit, or the rollback after a disconnect.
     pub is_implicit: bool,
     /// An index into the file's databases.
     pub database: usize,
-    /// The same for all steps of one connection.
+    /// Identifies the database connection that sent the statement.
     pub connection: usize,
-    /// The same for all steps of one transaction, and unique in the run. A read outside a transaction has its own.
+    /// Identifies the transaction within the run. A read outside a transaction gets a number of its own.
     pub transaction: usize,
     /// The transaction is REPEATABLE READ or SERIALIZABLE.
     pub has_snapshot: bool,
-    /// Present if the transaction ended with this step.
+    /// The outcome of the transaction, if it ended with this step.
     pub end: Option<TransactionEnd>,
-    /// Present if it waited for a lock.
+    /// The actors that blocked the statement, if it waited for a lock.
     pub waits_for: Option<Vec<ActorId>>,
-    /// If it waited: the index of the step after which it finished.
+    /// The index of the step after which the statement finished, if it waited for a lock.
     pub resumed_after: Option<usize>,
     pub is_finished: bool,
     pub columns: Vec<String>,
-    /// The first rows of its result.
+    /// The first rows that the statement returned.
     pub rows: Vec<Row>,
     pub row_count: Option<u64>,
     pub error: Option<StepError>,
-    /// What it wrote, with its triggers and cascades. Others see that only if the transaction commits.
+    /// The rows written by the statement and its triggers and cascades, whether or not they were committed.
     pub changes: Vec<RowChange>,
 }
 
@@ -190,7 +191,7 @@ pub enum TransactionEnd {
 }
 
 impl Statement {
-    /// The server's message if it refuses the statement whatever the rows are: a name, the syntax or a type is wrong.
+    /// PostgreSQL's error message if the SQL itself is wrong, as with a bad name, syntax or type.
     pub fn coding_error(&self) -> Option<&str> {
         const CODES: [&str; 10] =
             ["3F000", "42501", "42601", "42702", "42703", "42803", "42804", "42883", "42P01", "42P10"];
@@ -205,7 +206,7 @@ impl Fault {
 }
 
 impl Outage {
-    /// The step that the operation would have been.
+    /// The step that the failed call or publish would have been without the outage.
     pub fn attempt(&self) -> StepBody {
         match self {
             Self::Call(call, ..) if call.service.is_some() => StepBody::ServiceCall(call.clone()),
@@ -232,7 +233,7 @@ impl StepBody {
         if let Self::Statement(statement) = self { Some(statement) } else { None }
     }
 
-    /// Whether it reaches beyond the database: a call or a publish.
+    /// Whether the step has an effect outside the database: a call to `{{outside}}` or a publish.
     pub fn is_outgoing(&self) -> bool {
         match self {
             Self::Call(_) | Self::Fault(Fault::LostCall(_)) => true,
@@ -241,7 +242,7 @@ impl StepBody {
         }
     }
 
-    /// A step without its values, which may be secrets. It is for a message or a log.
+    /// Describes the step for a message or a log, leaving out values, which may be secrets.
     pub fn outline(&self) -> String {
         match self {
             Self::Statement(statement) => outline_of(&statement.source),
@@ -253,7 +254,7 @@ impl StepBody {
         }
     }
 
-    /// One short line, with its values.
+    /// Describes the step in one short line that includes its values.
     pub fn title(&self) -> String {
         let text = match self {
             Self::Statement(statement) => one_line(&statement.sql),
@@ -290,13 +291,13 @@ impl Step {
     }
 }
 
-/// SQL on one short line, without the texts in its quotes.
+/// Shortens SQL to one line, and replaces its string literals with an ellipsis.
 pub fn outline_of(sql: &str) -> String {
     let outside_quotes = Vec::from_iter(sql.split('\'').step_by(2));
     clip_to(&one_line(&outside_quotes.join("'…'")), TITLE_CHARACTERS_MAX)
 }
 
-/// The same in every release and on every machine, since saved runs name their steps by such hashes.
+/// Hashes a value identically in every release and on every machine: saved runs identify steps by hash.
 pub fn hash(value: impl Hash) -> u64 {
     let mut hasher = Xxh3Default::new();
     value.hash(&mut hasher);

@@ -40,17 +40,17 @@ pub use tokens::{names_the_clock, words};
 use crate::step::rows::RowChange;
 use crate::step::{Statement, Step};
 
-/// Answers questions about the statements of one test.
+/// Analyses what the statements of one test read, write and lock, and which of them conflict.
 pub struct Analysis {
     schema: Schema,
     invariants: Vec<Rc<Access>>,
     statements: Statements,
-    /// Of the run that [`Self::conflicts`] saw last.
+    /// The transactions of the run that was analysed last, for [`Self::hides_steps`].
     history: History,
 }
 
 impl Analysis {
-    /// Each invariant comes with its database.
+    /// Creates the analysis. Each of `invariants` is a database index and the invariant's SQL.
     pub fn new(schema: Schema, invariants: &[(usize, &str)]) -> Self {
         let accesses = |(database, sql): &(usize, &str)| Access::of_source(&schema.of(*database), sql);
         let invariants = invariants.iter().flat_map(accesses).collect();
@@ -63,7 +63,7 @@ impl Analysis {
         self.pairs(steps, |_, pairs| pairs)
     }
 
-    /// The conflicts without those whose order a lock has decided.
+    /// The conflicting pairs of steps, except those that a common exclusive lock keeps apart.
     pub fn races(&mut self, steps: &[Step]) -> Vec<(usize, usize)> {
         self.pairs(steps, |run, mut pairs| {
             let exclusions = Exclusions::new(run);
@@ -87,7 +87,7 @@ impl Analysis {
         select(&run, pairs.into_sorted())
     }
 
-    /// Takes note of a statement that is no step. An EXECUTE whose PREPARE was not seen conflicts with everything.
+    /// Records an unscheduled statement such as PREPARE. An unknown EXECUTE would conflict with everything.
     pub fn note_local(&mut self, database: usize, connection: usize, source: &Rc<str>) {
         self.statements.parts(&self.schema.of(database), connection, source, &[]);
     }
@@ -130,11 +130,11 @@ impl Analysis {
         })
     }
 
-    /// Why another session could run inside this statement and change its result, as a clause that names the routine or
-    /// the trigger.
+    /// Describes a race that may hide inside this statement, in a routine or trigger where the scheduler
+    /// cannot switch sessions.
     ///
-    /// Call it after [`Self::conflicts`] of the statement's run, which shows who else writes, which locks serialise, and
-    /// which triggers a commit fires.
+    /// Call it after [`Self::conflicts`] of the statement's run, which shows who else writes, which locks
+    /// serialise, and which triggers a commit fires.
     pub fn hides_steps(&mut self, statement: &Statement) -> Option<String> {
         let parts = self.statements.parts(
             &self.schema.of(statement.database),

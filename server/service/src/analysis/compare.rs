@@ -24,7 +24,7 @@ use times::Times;
 
 use crate::step::rows::{Row, TableDifference, TableInfo};
 
-/// How a run left the database, and when it ran.
+/// The final state of a run as differences from the saved rows, with its start and end times.
 #[derive(Debug, Clone)]
 pub struct Ended {
     pub differences: Vec<TableDifference>,
@@ -37,12 +37,12 @@ pub struct Ended {
 pub struct Comparison {
     ignored: BTreeSet<String>,
     generated: Generated,
-    /// A tolerance cannot be hashed, so each time is put into a class when it is first seen.
+    /// Equivalence classes of timestamps, assigned on first sight, since approximate equality has no hash.
     times: RefCell<Times>,
 }
 
 impl Comparison {
-    /// `ignore` has the tables and columns that are not compared, as `table` or `table.column`.
+    /// Creates a comparison that skips the entries of `ignore`, each `table` or `table.column`.
     pub fn new(ignore: &[String]) -> Self {
         Self { ignored: ignore.iter().cloned().collect(), ..Self::default() }
     }
@@ -57,7 +57,7 @@ impl Comparison {
         self.generated.learn(&first, &second, self.times.get_mut())
     }
 
-    /// A hash of the rows after renaming. Only hashes of one `Comparison` can be compared.
+    /// Hashes a run's final rows, up to generated values. Only hashes of one `Comparison` are comparable.
     pub fn state(&self, ended: &Ended) -> String {
         format!("{:016x}", self.rename(&self.without_ignored(ended)).hash())
     }
@@ -79,7 +79,7 @@ impl Comparison {
         self.generated.columns()
     }
 
-    /// Why it proves nothing if this run equals a serial order, and what to do.
+    /// A message with a remedy, if this run's rows cannot be compared reliably with a serial order's.
     pub fn doubt(&self, ended: &Ended) -> Option<String> {
         let ended = self.without_ignored(ended);
         if let Some(difference) = ended.differences.iter().find(|difference| difference.is_truncated) {
@@ -134,7 +134,7 @@ fn column_name(table: &TableInfo, column: usize) -> String {
     format!("{}.{}", table.name, table.columns[column].name)
 }
 
-/// A column with several ids whose table is not known. One alone cannot be mistaken for another.
+/// Finds a column with several new ids whose table is unknown, so that a mix-up of them would not show.
 fn unresolved_references(renamed: &Renamed) -> Option<String> {
     let mut seen = BTreeSet::new();
     for row in &renamed.rows {
@@ -150,7 +150,8 @@ fn unresolved_references(renamed: &Renamed) -> Option<String> {
     None
 }
 
-/// A column whose update renaming hides: a number became a random one, or nothing but random values changed at all.
+/// Finds a column in which ignoring random values could hide a lost update: a number became a random one, or
+/// the run changed nothing but random values.
 fn hidden_update(renamed: &Renamed) -> Option<String> {
     let removed: usize = renamed.ended.differences.iter().map(|difference| difference.removed.len()).sum();
     let mut has_visible_change = removed != renamed.rows.len();

@@ -6,17 +6,17 @@
 use crate::step::commands::{Key, Lifetime, commands};
 use crate::step::{ActorId, Step};
 
-/// An actor that sends a command this often without effect waits for its keys.
+/// The number of fruitless Redis commands in a row after which an actor counts as waiting for their key.
 pub const TRIES_OF_A_WAIT: usize = 3;
 
-/// One edge of a cycle.
+/// An edge of the wait-for graph: `actor` waits for a lock that `holder` has.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Wait {
     pub actor: ActorId,
     /// The step in which the actor began to wait.
     pub step: usize,
     pub holder: ActorId,
-    /// The key, and the step that took it. None for a lock of PostgreSQL.
+    /// The Redis key used as the lock, and the step that acquired it. None for a PostgreSQL lock.
     pub key: Option<(Key, usize)>,
 }
 
@@ -25,7 +25,7 @@ impl Wait {
         self.key.as_ref().map(|(_, taken)| *taken)
     }
 
-    /// The lock, as a sentence names it.
+    /// Names the awaited lock for use in a sentence.
     pub fn lock(&self) -> String {
         self.key.as_ref().map_or("a lock in PostgreSQL".into(), |(key, _)| format!("the lock `{key}`"))
     }
@@ -59,7 +59,7 @@ fn wait_of(steps: &[Step], actor: ActorId) -> Option<Wait> {
     })
 }
 
-/// The cycle in which the actor waits after these steps, beginning with its own wait.
+/// The deadlock cycle through a Redis key that the actor is in after these steps, starting with its wait.
 pub fn cycle(steps: &[Step], actor: ActorId) -> Option<Vec<Wait>> {
     let mut waits = vec![wait_of(steps, actor)?];
     loop {
@@ -73,9 +73,9 @@ pub fn cycle(steps: &[Step], actor: ActorId) -> Option<Vec<Wait>> {
     }
 }
 
-/// The first cycle that a run had, whether or not it ended.
+/// The first deadlock cycle of a run, even if it was resolved later.
 pub fn first_cycle(steps: &[Step]) -> Option<Vec<Wait>> {
-    /// A loop that began later than this is not examined, since each step costs a pass over the earlier ones.
+    /// The most steps that are checked for a deadlock, since each costs a pass over the earlier ones.
     const STEPS_EXAMINED_MAX: usize = 2_000;
     commands(steps).next()?;
     let mut examined = steps.iter().enumerate().take(STEPS_EXAMINED_MAX);

@@ -46,13 +46,13 @@ pub use transcript::{crashed_service, transcript};
 use crate::step::rows::TableDifference;
 use crate::step::{Actor, Step};
 
-/// Candidates for one run. Each costs a rerun.
+/// The most candidate causes for one run. Testing each costs a rerun.
 const CANDIDATES_MAX: usize = 4;
 
 /// Replaces the secrets in a text.
 type Mask<'a> = &'a dyn Fn(&mut String);
 
-/// What is known about a run that broke a test. Steps are named by their indexes.
+/// The input for explaining a run that broke a test. Steps are referred to by index.
 #[derive(Clone, Copy)]
 pub struct Evidence<'a> {
     pub actors: &'a [Actor],
@@ -62,21 +62,21 @@ pub struct Evidence<'a> {
     pub ending: &'a Ending,
     pub values: &'a [InvariantValue],
     pub differences: &'a [TableDifference],
-    /// None if there is no serial run, or it is broken too.
+    /// The final table differences of the serial run. None if there is none, or it breaks the test too.
     pub serial_differences: Option<&'a [TableDifference]>,
-    /// Without an invariant: sentences such as "stock, id 1: allocated is 1; a serial order gives 2".
+    /// Sentences like "stock, id 1: allocated is 1; a serial order gives 2". Empty if there are invariants.
     pub cells: &'a [String],
     /// Pairs of steps that do not commute.
     pub conflicts: &'a [(usize, usize)],
-    /// A statement, and another actor's write whose rows its predicates may match and whose commit it did not see.
+    /// Pairs of a read and another actor's write that may match it, but whose commit the read did not see.
     pub missed: &'a [(usize, usize)],
     pub blocker: Option<&'a Blocker>,
 }
 
-/// A possible cause. It is established if the rerun of its test no longer has the finding.
+/// A possible cause, which is confirmed if the violation disappears in the rerun that `test` describes.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Candidate {
-    /// Its sentence is not masked.
+    /// The proposed cause. Secrets in its sentence are not masked yet.
     pub cause: Cause,
     pub test: CauseTest,
 }
@@ -89,19 +89,20 @@ pub enum CauseTest {
         until: usize,
     },
     WithoutFault,
-    /// The run must end well without its outage. A crash in its place skips the handling of the error and clears the
-    /// process's memory, but keeps what was committed before. `ends_well` is the result that the cause predicts.
+    /// Rerun without the outage, which must pass, and with a crash in its place, for which the cause predicts
+    /// `ends_well`. A crash skips error handling and clears memory, but keeps earlier commits.
     CrashInstead {
         ends_well: bool,
     },
-    /// Like `Delay`. Besides, the run must still break if the work that begins with `older` waits for the step `newer_end`.
+    /// Rerun as for `Delay`. To rule out a race, the run must also still break if the work that begins with
+    /// step `older` waits for step `newer_end`.
     Reorder {
         step: usize,
         until: usize,
         older: usize,
         newer_end: usize,
     },
-    /// The steps establish it.
+    /// No rerun is needed: the recorded steps prove the cause.
     None,
 }
 
@@ -110,11 +111,11 @@ pub fn causes(evidence: &Evidence) -> Vec<Candidate> {
     diagnoses(&History::new(evidence)).into_iter().map(|(_, candidate)| candidate).collect()
 }
 
-/// The same, each with the mistake that it shows if that has a name of its own.
+/// The possible causes, likeliest first, each with the known mistake that it matches, if any.
 fn diagnoses(history: &History) -> Vec<(Option<Pattern>, Candidate)> {
     let mut races = reads::stale_reads(history);
     let mut overwrite = messages::stale_overwrite(history);
-    // After a rebalance the older message also runs twice, which says less.
+    // Rank an overwrite after a rebalance above the duplicate handling that comes with it.
     let after_fault =
         overwrite.take_if(|(_, found)| found.test == CauseTest::WithoutFault && races.is_empty());
     races.extend(overwrite);
@@ -149,7 +150,7 @@ fn diagnoses(history: &History) -> Vec<(Option<Pattern>, Candidate)> {
             found.push((pattern, candidate));
         }
     }
-    // No rerun can refute these, so they come last.
+    // No rerun can refute the following causes, so they come last.
     let last = key
         .or(kept_lock)
         .or_else(|| patterns::call_before_commit(history).map(named))

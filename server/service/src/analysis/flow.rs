@@ -16,36 +16,36 @@ use writes::{Write, committed_writes};
 use crate::report::{Flow, FlowChange, FlowEvent, FlowNode, NodeKind};
 use crate::step::{ActorId, Fault, Statement, Step, StepBody};
 
-/// What is beyond these is not drawn.
+/// The most nodes in the flow diagram. Further ones are not drawn.
 const NODES_MAX: usize = 24;
 const TABLES_MAX: usize = 12;
 const POLLS_MAX: usize = 200;
 
-/// The names of those who send requests.
+/// The name of the node that sends the sessions' requests.
 pub const CLIENTS: &str = "clients";
 pub const WEBHOOKS: &str = "webhooks";
 
-/// What an actor is in the flow. Copies have equal roles.
+/// An actor's place in the flow diagram. Replicas have equal roles.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Role {
-    /// The name of the processes that do its work.
+    /// The name of the service or worker that does the actor's work.
     pub name: String,
     pub copies: usize,
-    /// The name and the number of those who send its requests; none for a worker.
+    /// The node name and the number of the clients that send the actor's requests; none for a worker.
     pub clients: Option<(&'static str, usize)>,
 }
 
-/// The parts that runs have shown. It only grows, so that the drawing stays in place from run to run.
+/// The components seen in all runs so far. The map only grows, so that the diagram stays stable.
 #[derive(Default)]
 pub struct FlowMap {
-    /// By actor.
+    /// The role of each actor, indexed by [`ActorId`].
     roles: Vec<Role>,
-    /// By process, if there are several services: the name and the number of processes of its service.
+    /// The service name and replica count of each process. Empty unless the test has several services.
     services: Vec<(String, usize)>,
-    /// The partitions of the declared topics; none without Kafka.
+    /// The number of partitions of each declared topic; none without Kafka.
     topics: Option<BTreeMap<String, usize>>,
     nodes: Vec<FlowNode>,
-    /// The statements that begin a worker's jobs, each with the tables that it looks at.
+    /// Maps each statement that begins a worker's job, as database index and SQL, to the tables it polls.
     polls: BTreeMap<(usize, Rc<str>), Vec<String>>,
 }
 
@@ -54,7 +54,7 @@ pub struct FlowMap {
 struct Events(Vec<FlowEvent>);
 
 impl Events {
-    /// `step` is the index of the step in which it happened.
+    /// Records an event at `node` during the step with index `step`. Does nothing without a node.
     fn add(&mut self, step: usize, node: Option<usize>, change: FlowChange) {
         self.0.extend(node.map(|node| FlowEvent { steps: step + 1, node, change }));
     }
@@ -103,7 +103,7 @@ impl FlowMap {
         }
     }
 
-    /// The flow of a run, or of its first steps.
+    /// Builds the flow diagram of a complete or partial run, and remembers any new components.
     pub fn draw(&mut self, steps: &[Step]) -> Flow {
         let (mut events, writes) = (Events::default(), committed_writes(steps));
         let mut begun_jobs = BTreeSet::new();
@@ -166,14 +166,14 @@ impl FlowMap {
         let change = match &step.body {
             StepBody::Fault(Fault::Crash { .. }) => FlowChange::Crash,
             StepBody::Fault(Fault::Expire(_)) => FlowChange::Expiry,
-            // The fault's own step precedes it.
+            // The preceding fault step has already recorded this loss.
             StepBody::Broker(step) if step.act == Act::Lose => return,
             _ => FlowChange::Step,
         };
         events.add(index, own, change);
     }
 
-    /// The caller is the process of the actor's step before the call.
+    /// Draws a call between services. The caller is the process of the actor's previous step.
     fn draw_call(&mut self, steps: &[Step], index: usize, events: &mut Events) {
         let call = &steps[index];
         if matches!(call.body, StepBody::ServiceCall(_)) {
@@ -204,7 +204,7 @@ impl FlowMap {
         }
     }
 
-    /// The lanes of a burst come after the known actors, and work for the first session's process.
+    /// The role of an actor. The extra actors of a stress run have none, and get the first session's.
     fn role(&self, actor: ActorId) -> &Role {
         self.roles.get(actor).unwrap_or(&self.roles[0])
     }
@@ -217,7 +217,7 @@ impl FlowMap {
         of.is_some_and(|node| self.nodes[node].sources.contains(&source))
     }
 
-    /// The name and the number of the processes that do an actor's work in this process.
+    /// The name and replica count of the service or worker that does an actor's work in `process`.
     fn program(&self, actor: ActorId, process: usize) -> (&str, usize) {
         match self.services.get(process) {
             Some((name, copies)) => (name, *copies),
@@ -229,14 +229,14 @@ impl FlowMap {
         self.find(NodeKind::Process, self.program(step.actor, step.process).0)
     }
 
-    /// A table is a [`NodeKind::Log`] until its worker is seen to change it, so that kind finds both.
+    /// Finds a node's index. [`NodeKind::Log`] also matches a table since reclassified as [`NodeKind::Jobs`].
     fn find(&self, kind: NodeKind, name: &str) -> Option<usize> {
         let has_kind =
             |node: &FlowNode| node.kind == kind || (node.kind, kind) == (NodeKind::Jobs, NodeKind::Log);
         self.nodes.iter().position(|node| has_kind(node) && node.name == name)
     }
 
-    /// Returns the node's index, also if it is known already.
+    /// Adds a node unless it exists, and returns its index. None if the diagram is full.
     fn add_node(&mut self, kind: NodeKind, name: &str, copies: usize) -> Option<usize> {
         if let Some(index) = self.find(kind, name) {
             self.nodes[index].copies = copies.max(self.nodes[index].copies);
@@ -263,7 +263,7 @@ impl FlowMap {
         BTreeSet::from_iter(nodes.map(|(node, _)| node)).into_iter().collect()
     }
 
-    /// The node of a queue or a partition, and the partition's number.
+    /// Adds the node for a queue or a `topic/partition`. Returns its index and the partition number.
     fn add_place(&mut self, place: &str) -> Option<(usize, usize)> {
         let partition =
             place.rsplit_once('/').and_then(|(topic, number)| Some((topic, number.parse().ok()?)));

@@ -11,12 +11,12 @@ use crate::run::record::{Answer, Record};
 use crate::step::{ActorKind, StepBody};
 use crate::world::World;
 
-/// With these a request usually has not reached the code under test.
+/// HTTP statuses that usually mean that the request never reached the code under test.
 const TURNED_AWAY: [u16; 13] = [301, 302, 307, 308, 400, 401, 403, 404, 405, 406, 415, 419, 422];
-/// With these a service asks for a login.
+/// HTTP statuses with which a service asks for a login.
 const LOGGED_OUT: [u16; 4] = [302, 401, 403, 419];
 
-/// A path with one of these in it is a login.
+/// Path segments that identify a login page.
 const LOGIN_WORDS: [&str; 11] = [
     "login",
     "logon",
@@ -31,22 +31,22 @@ const LOGIN_WORDS: [&str; 11] = [
     "authorize",
 ];
 
-/// A request of the file: the index of its program, or none for `[[after]]`, and its own.
+/// Locates a request in the test file: its program's index (None for `[[after]]`), then its index there.
 type Place = (Option<usize>, usize);
 
 #[derive(Default)]
 pub struct Activity {
-    /// The last status of each request; none once the request has got through.
+    /// The latest rejection status of each request; none once the request has been accepted in any run.
     turned_away: BTreeMap<Place, Option<Status>>,
     /// The statuses that requests have had in runs without a fault.
     usual: BTreeSet<(Place, Status)>,
-    /// A line, and a status with which its request was turned away only after a fault.
+    /// The test file line and the status of a request that was asked to log in only after a fault.
     logged_out: Option<(usize, Status)>,
-    /// A session's request has been neither refused nor sent to a login, or was expected to be.
+    /// Some session's request was neither refused nor redirected to a login, or got an expected status.
     has_succeeded: bool,
-    /// The first request of a session for which that was not so.
+    /// The doubt about the first session request that was refused or redirected to a login.
     first_failure: Option<Doubt>,
-    /// The first process of each kind whose worker has had a step.
+    /// The workers that have made a step, each identified by the process of its first replica.
     have_worked: BTreeSet<usize>,
     /// A run has changed a row or called `{{outside}}`.
     pub has_changed: bool,
@@ -66,14 +66,14 @@ fn requests(file: &Parts) -> impl Iterator<Item = (Place, &Request)> {
 
 fn is_turned_away(file: &Parts, request: &Request, answer: &Answer, is_message: bool) -> bool {
     let Status { code, has_errors } = answer.status;
-    // A form redirects after its work, and a failed login may be logged.
+    // A redirect with effects is a successful form. A 4xx is a refusal even if it wrote, say, a log row.
     let is_refused = TURNED_AWAY.contains(&code) && (code >= 400 || answer.effects == 0);
     let is_never_accepted = is_message && (300..500).contains(&code);
     let seems_so = is_refused || has_errors || is_never_accepted || file.allowed_statuses.contains(&code);
     seems_so && !request.statuses.contains(&code)
 }
 
-/// Why a request has done nothing although its status may have a meaning of its own, such as 409 or 303.
+/// The reason to think that a request did no work: a 4xx, a login redirect, or a redirect without effect.
 fn failure_of(world: &World, record: &Record, request: &Request, answer: &Answer) -> Option<Reason> {
     let is_login =
         |path: &str| path.to_lowercase().split(['/', '.', '?']).any(|part| LOGIN_WORDS.contains(&part));
@@ -136,7 +136,7 @@ impl Activity {
         }
     }
 
-    /// An outbox or a job table that nothing has taken up so far.
+    /// The name of an outbox or job table whose rows no process has consumed so far.
     pub fn unattended_queue(&self, world: &World) -> Option<&str> {
         self.backlog.table(world)
     }
@@ -177,12 +177,12 @@ impl Activity {
         idle.map(doubt).collect()
     }
 
-    /// The doubt about a request that a fault has logged out.
+    /// The doubt about a request that lost its login after a fault, so that its retry was not tested.
     pub fn logout(&self) -> Option<Doubt> {
         self.logged_out.map(|(line, status)| Reason::LoggedOutByFault { status }.at(line))
     }
 
-    /// Why a search without a finding proves nothing.
+    /// The reasons why the runs tested too little for the verdict `holds`.
     pub fn doubts(&self, world: &World) -> Vec<Doubt> {
         let file = &world.file;
         let mut doubts = self.turned_away(file);

@@ -12,14 +12,14 @@ use crate::step::rows::{RowChange, TableInfo};
 use crate::step::times;
 use crate::world::World;
 
-/// A table with one of these in its name usually has a poller.
+/// Parts of a table name that suggest a queue with a poller.
 const QUEUE_NAMES: [&str; 3] = ["outbox", "job", "queue"];
-/// So does a table with one of these as a word in the name of a column.
+/// Words in a column name that suggest that the table is a queue with a poller.
 const QUEUE_COLUMNS: [&str; 6] = ["sent", "published", "processed", "dispatched", "relayed", "attempts"];
 
 #[derive(Default)]
 pub struct Backlog {
-    /// The queues that got rows, by oid.
+    /// The queue-like tables into which rows were inserted, by oid.
     filled: BTreeMap<u32, Rc<TableInfo>>,
     /// The tables in which a row was updated or deleted.
     taken_up: BTreeSet<u32>,
@@ -28,7 +28,7 @@ pub struct Backlog {
     has_calls: bool,
 }
 
-/// Whether an inserted row seems to wait for a poller. That of an inbox has been processed already.
+/// Whether an inserted row seems to wait for a poller. An inbox row, inserted as processed, does not.
 fn is_queued(RowChange { table, new, .. }: &RowChange) -> bool {
     let is_now = |cell: &str| times::find(cell).any(|time| time.is_within(times::NEAR));
     let cells = table.columns.iter().zip(new.iter().flatten());
@@ -53,7 +53,7 @@ impl Backlog {
         }
     }
 
-    /// The name of such a table, unless the file says how slow its timers are.
+    /// The name of a queue-like table that was filled and never consumed. None if the file sets `settle_ms`.
     pub fn table(&self, world: &World) -> Option<&str> {
         let is_polled = |oid: u32| world.rig.background().is_polled(oid);
         let mut filled = self.filled.iter().filter(|_| world.file.settle.is_none());

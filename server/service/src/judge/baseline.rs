@@ -1,7 +1,8 @@
-//! Runs the requests one after another, first and last. That warms the service up, and shows state that no reset reaches.
+//! Makes serial runs before and after the search, to warm the service up and to detect state that survives a
+//! reset.
 //!
-//! Renewed logins replace restarts only if two runs then give the statuses, calls and numbers of row changes of the very
-//! first, because a process may remember a user and not a token.
+//! Logging in again replaces restarting the processes only if two runs then repeat the first run's statuses,
+//! calls and numbers of row changes, because a process may cache by user and not by token.
 
 use std::collections::BTreeMap;
 
@@ -22,16 +23,16 @@ use crate::step::queues::is_library_table;
 use crate::step::rows::{TableDifference, TableInfo};
 use crate::world::{Renewal, World};
 
-/// Digits of a number that may be a counter, and is too small to be a time.
+/// The most digits of a number that is taken for a counter. A longer one may be a Unix timestamp.
 const COUNTER_DIGITS_MAX: usize = 9;
-/// PostgreSQL's type `oid`. Such a column refers to large objects, which the server numbers, and not the process.
+/// The type oid of `oid`. Such columns hold large object ids, which the server assigns, not the process.
 const OID_TYPE: u32 = 26;
 
-/// The outcome of a serial run, as far as it should be the same each time. Reads that a cache saves are no part of it.
+/// The parts of a serial run's outcome that must be repeatable. Reads are left out: a cache may skip them.
 #[derive(PartialEq, Eq, Hash)]
 struct Signature {
     statuses: BTreeMap<RequestId, Status>,
-    /// For each table that changed: how many rows were removed and added.
+    /// The numbers of rows removed and added, by table name.
     sizes: BTreeMap<String, (usize, usize)>,
     calls: usize,
     is_broken: bool,
@@ -39,9 +40,9 @@ struct Signature {
 
 pub struct Baseline {
     signature: Signature,
-    /// The second serial run.
+    /// The reference serial run: the second, warm one, or the first if processes restart for each run.
     pub record: Record,
-    /// The first requests of a process send statements that later ones do not.
+    /// A cold process sends statements that a warm one does not, so it needs a warm-up run.
     needs_warming: bool,
     pub held_ids: HeldIds,
     pub doubt: Option<Doubt>,
@@ -62,7 +63,7 @@ impl Baseline {
             && !runner.world.rig.fleet.was_refused()
             && !cold.is_aborted()
         {
-            // All its work may follow its responses.
+            // The service may use the database only after it has responded, so wait for a connection.
             runner.rest(&cold, runner.world.file.settle.unwrap_or(waits::SETTLE)).await?;
         }
         refuse_unusable(runner.world, &mut cold)?;
@@ -112,12 +113,12 @@ impl Baseline {
         Ok(Self { signature: first, record, needs_warming, held_ids, doubt, horizon_note })
     }
 
-    /// Whether the requests break an invariant even one after another.
+    /// Whether the requests violate an invariant even when they run serially.
     pub fn is_broken(&self) -> bool {
         self.signature.is_broken
     }
 
-    /// Warms up the processes that have started since the last time.
+    /// Makes a serial run to warm up freshly started processes, if they behave differently when cold.
     pub async fn warm_up(&self, runner: &mut Runner<'_>) -> Result<(), Halt> {
         if self.needs_warming && runner.world.rig.restarts.is_cold() {
             run(runner).await?;
@@ -126,7 +127,7 @@ impl Baseline {
         Ok(())
     }
 
-    /// Halts if a run of the search shows that the processes must not keep their blocks of ids.
+    /// Halts, and has the processes restart for each run, if the ids that they reserved affect `record`.
     pub fn check_ids(&mut self, runner: &mut Runner<'_>, record: &Record) -> Result<(), Halt> {
         let Some(cause) = self.held_ids.check(runner.world, record) else { return Ok(()) };
         restart_for_each_run(runner, cause);
@@ -140,7 +141,7 @@ impl Baseline {
         Ok(signature(runner.world, &record) == self.signature)
     }
 
-    /// Repeats the first run. If it ends differently, the runs so far have left something in the processes or elsewhere.
+    /// Repeats the first serial run. A different outcome means that state has leaked between runs.
     pub async fn repeat(&mut self, runner: &mut Runner<'_>, activity: &mut Activity) -> Result<(), Halt> {
         if self.doubt.is_some() {
             return Ok(());
@@ -191,7 +192,7 @@ impl Signature {
     }
 }
 
-/// A restart ends the timers of the last run, so each new path must wait for its own.
+/// Makes the processes restart before each run. A restart cancels pending timers, so runs then wait for them.
 fn restart_for_each_run(runner: &mut Runner<'_>, cause: String) {
     runner.world.rig.restarts.set_cause(Some(cause));
     runner.timing.wait_for_timers(runner.world.file.settle.unwrap_or(waits::TIMER));
@@ -247,7 +248,7 @@ fn matters(world: &World, table: &TableInfo) -> bool {
     !is_ignored && !is_library_table(table) && !world.rig.router().heartbeats.has_table(table)
 }
 
-/// The changes to tables that matter.
+/// The run's final table differences, except in ignored, queue library and heartbeat tables.
 fn differences<'a>(world: &'a World, record: &'a Record) -> impl Iterator<Item = &'a TableDifference> {
     let all = record.ended().into_iter().flat_map(|ended| &ended.differences);
     all.filter(|difference| matters(world, &difference.table))
@@ -255,7 +256,7 @@ fn differences<'a>(world: &'a World, record: &'a Record) -> impl Iterator<Item =
 
 fn signature(world: &World, record: &Record) -> Signature {
     let of_steps = signature_of_steps(world, record);
-    // The rows of the setup's requests are then new too, so an update of one would not show in the final rows.
+    // Repeating the setup's logins inserts new rows, whose updates the final differences would not show.
     if world.renews_tokens() {
         return of_steps;
     }
@@ -265,7 +266,7 @@ fn signature(world: &World, record: &Record) -> Signature {
     Signature { sizes: differences(world, record).map(size).collect(), ..of_steps }
 }
 
-/// A signature whose sizes count each change that a step made.
+/// Builds a signature that counts the row changes of every step, rather than the final differences.
 fn signature_of_steps(world: &World, record: &Record) -> Signature {
     let mut sizes: BTreeMap<String, (usize, usize)> = BTreeMap::new();
     let changes = record.steps().iter().filter_map(|step| step.statement()).flat_map(|own| &own.changes);
@@ -282,7 +283,7 @@ fn signature_of_steps(world: &World, record: &Record) -> Signature {
     }
 }
 
-/// The small whole numbers in the changed rows, by column. A counter in memory shows in them.
+/// The small integers in the changed rows, by column. Comparing them between runs reveals in-memory counters.
 fn small_numbers(world: &World, record: &Record, held_ids: &HeldIds) -> BTreeMap<String, Vec<i32>> {
     let mut numbers = BTreeMap::new();
     for TableDifference { table, added, .. } in differences(world, record) {
@@ -300,7 +301,7 @@ fn small_numbers(world: &World, record: &Record, held_ids: &HeldIds) -> BTreeMap
     numbers
 }
 
-/// The first column whose small numbers differ.
+/// The first column whose small integers differ between two runs, probably from an in-memory counter.
 fn counting_column(world: &World, one: &Record, other: &Record, held_ids: &HeldIds) -> String {
     let (one, other) = (small_numbers(world, one, held_ids), small_numbers(world, other, held_ids));
     let mut columns = one.keys().chain(other.keys());

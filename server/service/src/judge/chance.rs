@@ -1,7 +1,7 @@
-//! Notices a choice by chance among a few values, such as a random seat. The search cannot try the other values.
+//! Detects a random choice among a few values, such as a seat. The search cannot try the other values.
 //!
-//! After the same moves, a statement must write the same cells. Ids, tokens and times may differ, and are told from a
-//! choice by being long and by never coming back.
+//! After the same schedule, a statement must write the same cells. Ids, tokens and times may differ. They are
+//! distinguished from a choice by being long and by never repeating.
 
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 
@@ -15,21 +15,21 @@ use crate::step::queues::is_library_table;
 use crate::step::rows::{RowChange, TableInfo};
 use crate::step::{StepBody, hash};
 
-/// A value that is this short, or a word in lower case of at most the second length, is one of a few.
+/// A value this short, or a lower-case word up to `WORD_CHARACTERS_MAX`, is taken to come from a small set.
 const SHORT_CHARACTERS_MAX: usize = 2;
 const WORD_CHARACTERS_MAX: usize = 10;
-/// Values that are kept for one cell, and rows that are looked at for one statement.
+/// The most values that are remembered for one cell.
 const VALUES_MAX: usize = 8;
 const ROWS_MAX: usize = 20;
-/// A column with one of these in its name holds a measurement or a process, which differs and is no choice.
+/// Parts of column names that suggest a measurement or a process id, which vary without being a choice.
 const MEASUREMENTS: [&str; 10] =
     ["duration", "elapsed", "latency", "took", "time", "second", "milli", "_ms", "delay", "pid"];
 
 #[derive(Default)]
 pub struct Chance {
-    /// By a hash of the moves so far and of the cell's place: hashes of its values, the latest last.
+    /// The hashed values of each cell, latest last, keyed by a hash of the schedule and the cell's position.
     values: HashMap<u64, Vec<u64>>,
-    /// By table and column: the line of the request or worker that chose.
+    /// Maps the table and column of each random choice to the test file line of its request or worker.
     choices: BTreeMap<(String, String), usize>,
 }
 
@@ -38,7 +38,7 @@ impl Chance {
         if record.is_burst() || record.was_contended() || *record.variation() != Variation::default() {
             return;
         }
-        // The trial of a poll may use up values of a sequence.
+        // Ignore new ids: they can differ because the tester's trial polls consume sequence values.
         let changes = record.steps().iter().filter_map(|step| step.statement()).flat_map(|own| &own.changes);
         let ids = BTreeSet::from_iter(changes.flat_map(new_ids));
         let mut history = 0;
@@ -46,7 +46,7 @@ impl Chance {
         for (step, made_by) in steps.take_while(|(step, _)| !matches!(step.body, StepBody::Fault(_))) {
             let choice = record.moves().get(*made_by).map(|choice| (choice.offered.shape, choice.rank));
             history = hash((history, step.actor, choice));
-            // What a statement writes after a wait depends on later moves.
+            // Skip a statement that waited for a lock, since its writes depend on later scheduling choices.
             let Some(statement) = step.statement().filter(|own| own.waits_for.is_none()) else { continue };
             for (row, RowChange { table, new, .. }) in statement.changes.iter().take(ROWS_MAX).enumerate() {
                 for (column, cell) in new.iter().flatten().enumerate() {
@@ -61,7 +61,7 @@ impl Chance {
         }
     }
 
-    /// Takes in the value of a cell, and tells whether it differs from the last one as a choice does.
+    /// Records a cell's value. Returns true if it changed to a value seen earlier, or to one of a small set.
     fn is_choice(&mut self, place: u64, cell: &str) -> bool {
         if self.values.len() >= CACHED_MAX && !self.values.contains_key(&place) {
             return false;
@@ -78,7 +78,7 @@ impl Chance {
         is_choice
     }
 
-    /// The doubt about a choice in a table by which runs are judged.
+    /// The doubt about a random choice in a table that affects the verdict.
     pub fn doubt(&self, file: &Parts) -> Option<Doubt> {
         let names =
             BTreeSet::from_iter(file.invariants.iter().flat_map(|invariant| words(&invariant.sql.text)));

@@ -1,7 +1,7 @@
-//! Decides whether processes that hold blocks of ids can live on from run to run.
+//! Decides whether processes that reserve ids in blocks (hi/lo) can be reused between runs without a restart.
 //!
-//! Their ids then differ in each run, and the search does not choose which process has the lower ones. That is harmless
-//! unless something names an id, sorts by it, or has used it already.
+//! Their ids then differ in each run, and the search does not control which process has the lower ones. That
+//! is harmless unless the test hard-codes an id, a query sorts by it, or a saved row already has it.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -13,7 +13,7 @@ use crate::step::rows::{RowChange, TableInfo};
 use crate::world::World;
 
 /// An integer that a process wrote into a column.
-struct Written {
+struct WrittenInteger {
     value: i64,
     process: usize,
     /// The value is a new id, or may refer to one.
@@ -24,9 +24,9 @@ struct Written {
 pub struct HeldIds {
     /// The columns in which two serial runs differ only by new ids: keys, and references to them.
     columns: BTreeSet<NamedColumn>,
-    /// The keys that got the same values in both, which therefore come from the requests.
+    /// The columns with the same values in both serial runs, which therefore come from the requests.
     given_keys: BTreeSet<NamedColumn>,
-    /// Why the ids must be the same in each run.
+    /// The reason why ids must be the same in each run, which forces a restart before each.
     pub need_to_repeat: Option<String>,
 }
 
@@ -68,7 +68,7 @@ impl HeldIds {
         self.columns.contains(&(table.oid, table.columns[column].name.clone()))
     }
 
-    /// Why this run shows that the ids must be the same in each.
+    /// Returns a reason to restart for each run if reserved ids may collide, or a query sorts by them.
     pub fn check(&self, world: &mut World, record: &Record) -> Option<String> {
         if !keeps_blocks(world) {
             return None;
@@ -101,7 +101,7 @@ impl HeldIds {
     }
 }
 
-/// A text such as `ORD-1` may be made from an id. Only the first run then writes it, and every run may name it.
+/// Returns a reason to restart for each run if the test hard-codes a text made from an id, such as `ORD-1`.
 fn named_text(world: &World, first: &Record, second: &Record) -> Option<String> {
     let texts = |record| {
         let rows = changes(record).flat_map(|(_, change)| change.new.iter().flatten().flatten());
@@ -136,41 +136,41 @@ fn changes(record: &Record) -> impl Iterator<Item = (usize, &RowChange)> {
     })
 }
 
-/// The key of an inserted row if it may come from a block: its column, its value, and the highest saved one.
+/// The key column, the id and the highest saved id of an inserted row whose id may come from a block.
 fn new_id(change: &RowChange) -> Option<(&str, i64, i64)> {
     let key = *change.table.key.first()?;
     let (column, row) = (&change.table.columns[key], change.new.as_ref().filter(|_| change.old.is_none())?);
     Some((&column.name, row.get(key)?.as_ref()?.parse().ok()?, column.highest_saved_id?))
 }
 
-fn integers(world: &World, record: &Record) -> BTreeMap<NamedColumn, Vec<Written>> {
+fn integers(world: &World, record: &Record) -> BTreeMap<NamedColumn, Vec<WrittenInteger>> {
     let mut owners: BTreeMap<i64, BTreeSet<usize>> = BTreeMap::new();
     for (process, change) in changes(record) {
         if let Some((_, id, _)) = new_id(change) {
             owners.entry(id).or_default().insert(process);
         }
     }
-    let mut integers: BTreeMap<NamedColumn, Vec<Written>> = BTreeMap::new();
+    let mut integers: BTreeMap<NamedColumn, Vec<WrittenInteger>> = BTreeMap::new();
     for (process, change) in changes(record) {
         for (cell, column) in change.new.iter().flatten().zip(&change.table.columns) {
             let Some(value) = cell.as_ref().and_then(|cell| cell.parse().ok()) else { continue };
-            // A counter in the memory of each replica may keep step with the ids of the first.
+            // A match with another replica's id may be a coincidence: an in-memory counter can run in step.
             let may_know = |owner: &usize| {
                 *owner == process || world.cast.first_twin(*owner) != world.cast.first_twin(process)
             };
             let may_be_id = owners.get(&value).is_some_and(|owners| owners.iter().any(may_know));
-            let written = Written { value, process, may_be_id };
+            let written = WrittenInteger { value, process, may_be_id };
             integers.entry((change.table.oid, column.name.clone())).or_default().push(written);
         }
     }
     integers
 }
 
-/// The values of `all` that are left when each value of `others` has taken one away.
-fn surplus<'a>(all: &'a [Written], others: &[Written]) -> Vec<&'a Written> {
+/// The multiset difference of `all` minus `others`, by value.
+fn surplus<'a>(all: &'a [WrittenInteger], others: &[WrittenInteger]) -> Vec<&'a WrittenInteger> {
     let mut counts: BTreeMap<i64, isize> = BTreeMap::new();
     others.iter().for_each(|written| *counts.entry(written.value).or_default() += 1);
-    let mut is_left = |written: &&Written| {
+    let mut is_left = |written: &&WrittenInteger| {
         let count = counts.entry(written.value).or_default();
         *count -= 1;
         *count < 0

@@ -16,7 +16,7 @@ use crate::run::record::Record;
 use crate::run::{Halt, Reading, Runner, Variation};
 use crate::step::{ActorKind, Step};
 
-/// The report's note if runs end before a deadline.
+/// A note for the report, present if runs are judged before a deadline comes due.
 pub type Note = Option<String>;
 
 fn is_right(record: &Record) -> bool {
@@ -27,7 +27,7 @@ fn has_effect(step: &Step) -> bool {
     step.body.is_outgoing() || step.statement().is_some_and(|statement| !statement.changes.is_empty())
 }
 
-/// The steps from a passage to the next.
+/// The steps from one advance of simulated time to the next, or to the end of the run.
 fn steps_after<'a>(record: &'a Record, passage: &Passage) -> &'a [Step] {
     let next = record.passages().iter().map(|later| later.step).find(|step| *step > passage.step);
     record.steps().get(passage.step..next.unwrap_or(record.steps().len())).unwrap_or_default()
@@ -46,7 +46,8 @@ fn workers_in(record: &Record) -> usize {
     workers.filter(is_at_work).count()
 }
 
-/// Safely before a deadline, which is known only roughly. A guess says only that it lies after the last passage.
+/// A simulated time safely before a deadline, which is known only roughly. A guessed deadline is only known
+/// to lie after the previous advance of time.
 fn time_before(record: &Record, passage: &Passage) -> Duration {
     match passage.deadline.kind {
         DeadlineKind::Guess => {
@@ -57,7 +58,7 @@ fn time_before(record: &Record, passage: &Passage) -> Duration {
     }
 }
 
-/// Sets the runner's horizon. `whole` is a serial run with the file's.
+/// Sets how far the runner may advance simulated time. `whole` is a serial run with the file's full horizon.
 pub async fn fit(runner: &mut Runner<'_>, whole: &Record) -> Result<Note, Halt> {
     let file = runner.world.file.clone();
     let is_optional =
@@ -82,7 +83,7 @@ pub async fn fit(runner: &mut Runner<'_>, whole: &Record) -> Result<Note, Halt> 
             runner.horizon = Horizon { checkpoint: Some(limit), ..usual };
             return Ok(None);
         } else if is_right(whole) && !is_cleanup && workers_in(&before) == 0 && !file.workers.is_empty() {
-            // The work of the deadline is all that there is to test.
+            // No worker acts before this deadline, so stopping there would leave the workers untested.
             continue;
         }
         return Ok(Some(format!(

@@ -1,7 +1,7 @@
-//! Compares the statuses and final rows of a run with those of the requests one after another.
+//! Checks serializability: compares a run's statuses and final rows with those of serial orders.
 //!
-//! A serial order has each message once and each request once, and the workers do their jobs whole in between. As a check
-//! leaves out the transactions that were aborted, it leaves out the requests that were told to try again and changed nothing.
+//! A serial order has each message and each request once, and workers run whole jobs in between. It may leave
+//! out requests that were told to retry and changed nothing, just as `check` leaves out aborted transactions.
 
 use std::collections::{BTreeMap, BTreeSet, HashMap, HashSet, VecDeque};
 use std::time::Duration;
@@ -22,21 +22,21 @@ use crate::run::{Action, Choice, Halt, Reading, RequestId, Runner, Variation};
 use crate::step::ActorId;
 use crate::step::queues::is_library_table;
 
-/// With these a service says that a request lost a race, and may be sent again.
+/// HTTP statuses with which a service says that a request lost a race and may be retried.
 const CONFLICTS: [u16; 4] = [409, 412, 423, 429];
-/// Differing cells that a report lists.
+/// The most differing cells that a report lists.
 const CELLS_MAX: usize = 8;
 
 #[derive(Clone, PartialEq, Eq, Hash)]
 struct Order {
     skipped: BTreeSet<RequestId>,
-    /// The session of each of the other requests.
+    /// The session of each request that is not skipped, in the order of sending.
     sessions: Vec<ActorId>,
-    /// The workers take each job as soon as it is there. Otherwise they wait for the last request.
+    /// True if workers take each job at once; false if they wait until the last request has ended.
     has_prompt_workers: bool,
 }
 
-/// The end of a serial order.
+/// The final rows and the responses of one serial order.
 struct Outcome {
     ended: Ended,
     state: String,
@@ -52,7 +52,7 @@ pub struct Serial {
     /// The final states of runs in which no work overlapped. They cover the orders of the workers' jobs.
     serial_states: HashSet<String>,
     has_probed: bool,
-    /// Why equal rows prove nothing.
+    /// The reason, if any, why matching the rows of a serial order would not prove a run correct.
     doubt: Option<String>,
     /// A request that was refused, and whose run equals only a serial order without it.
     pub refused: Option<(RequestId, Status)>,
@@ -85,7 +85,7 @@ impl Serial {
         Ok(serial)
     }
 
-    /// Returns the comparison, and if no order matches, the cells that differ from the nearest.
+    /// Compares a run with the serial orders. If none matches, also lists how the nearest one's cells differ.
     pub async fn compare(
         &mut self,
         runner: &mut Runner<'_>,
@@ -109,7 +109,8 @@ impl Serial {
                 self.states.insert(orders.state.clone());
                 return Ok((orders, Vec::new()));
             }
-            // A date or a minute may have changed since the serial orders ran, and another order may fill other columns.
+            // Before reporting a mismatch, refresh the cached outcomes, since the date or the minute may have
+            // changed. Then probe this run's order, which may put generated values into other columns.
             if !std::mem::replace(&mut is_fresh, true) {
                 self.outcomes.clear();
             } else if self.has_probed
@@ -183,7 +184,7 @@ impl Serial {
         Ok(is_match)
     }
 
-    /// Whether a serial order has answered this request, or a copy of it, like this.
+    /// Whether any serial order answered this request, in any copy of its session, with `status`.
     fn is_usual(&self, file: &Parts, (session, index): RequestId, status: Status) -> bool {
         let program = |session: ActorId| file.sessions.get(session).map(|session| session.program);
         let mut answers = self.outcomes.values().flatten().flat_map(|outcome| &outcome.answers);
@@ -192,7 +193,7 @@ impl Serial {
         })
     }
 
-    /// The statuses of a run, for a report: those that no serial order gives, or else all.
+    /// Lists a run's HTTP statuses for a report: those that no serial order gives, or else all.
     fn odd_statuses(&self, record: &Record, skipped: &BTreeSet<RequestId>) -> String {
         let gives = |request: &RequestId, status: Status| {
             let mut outcomes = self.outcomes.values().flatten();
@@ -207,7 +208,7 @@ impl Serial {
         if odd.is_empty() { Vec::from_iter(compared().map(got)).join(", ") } else { odd.join(", ") }
     }
 
-    /// Tells whether an order without `skipped` gives the run's statuses, and its rows if they are compared.
+    /// Whether a serial order without `skipped` gives the run's statuses, and its rows if `compares_rows`.
     async fn search(
         &mut self,
         runner: &mut Runner<'_>,
@@ -254,8 +255,8 @@ impl Serial {
         Ok(false)
     }
 
-    /// Finds generated values: it runs an order again, after `pause` and with other sequence values. Tells whether there
-    /// are new ones.
+    /// Learns which values are generated by running `order` twice, the second time after `pause` and with
+    /// advanced sequences. Returns whether it found new ones.
     async fn probe(&mut self, runner: &mut Runner<'_>, order: &Order, pause: Duration) -> Result<bool, Halt> {
         let first = play(runner, order, false, Reading::Changes).await?.and_then(Record::into_ended);
         tokio::time::sleep(pause).await;
@@ -270,12 +271,12 @@ impl Serial {
         Ok(has_learned)
     }
 
-    /// Why a match with the serial orders proves nothing.
+    /// The doubt, if any, that remains even when every run matches a serial order.
     pub fn doubt(&self, runner: &Runner<'_>) -> Option<Doubt> {
         if let Some(cause) = &self.doubt {
             return Some(Reason::RowsNotCompared(cause.clone()).at(first_line(runner)));
         }
-        // Every order of the messages is a serial order, so a wrong result of the later one coming first would pass.
+        // Every order of the messages counts as serial, so a bug from out-of-order delivery would pass.
         let file = &runner.world.file;
         let over_http =
             file.programs.iter().filter(|program| program.is_message).map(|program| program.requests[0].line);
@@ -312,7 +313,7 @@ fn as_ended(file: &Parts, record: &Record, skipped: &BTreeSet<RequestId>) -> Ord
     Order { skipped: skipped.clone(), sessions, has_prompt_workers: false }
 }
 
-/// `likeliest`, and then every order of its requests.
+/// The serial orders to try: `likeliest` first, then every permutation of its requests.
 fn candidates(likeliest: Order, has_workers: bool) -> impl Iterator<Item = Order> {
     let mut sorted = likeliest.sessions.clone();
     sorted.sort_unstable();

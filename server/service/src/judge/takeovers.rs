@@ -9,7 +9,7 @@ use crate::report::doubt::{Doubt, Reason};
 use crate::run::record::Record;
 use crate::run::{Claim, Runner};
 
-/// The claims, by the fault's name, the table and the shape of the statement that wrote the claim.
+/// The job claims that a fault interrupted, by fault name, table oid and shape of the claiming statement.
 #[derive(Default)]
 pub struct Takeovers(BTreeMap<(&'static str, u32, u64), Claim>);
 
@@ -22,7 +22,8 @@ impl Takeovers {
         }
     }
 
-    /// A claim is a row in a polled table, in a state that runs without a fault only pass through.
+    /// The doubt about an interrupted job that no worker took over. Only a row of a polled table counts, and
+    /// only in a state that is transient in runs without a fault.
     pub fn doubt(&self, runner: &Runner<'_>) -> Option<Doubt> {
         let world = &*runner.world;
         let is_missed = |claim: &&Claim| {

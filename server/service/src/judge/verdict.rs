@@ -15,36 +15,36 @@ use crate::report::doubt::{Doubt, Doubts};
 
 pub struct Evidence<'a> {
     pub violation: Option<&'a Violation>,
-    /// Every run was made, and so were the checks that follow them.
+    /// The search made every planned run, and its final checks.
     pub is_complete: bool,
     pub doubts: &'a [Doubt],
 }
 
-/// What is known of a run that broke the test.
+/// The evidence on a run that broke the test, which decides between `broken` and `undecided`.
 #[derive(Debug, Clone, Default)]
 pub struct Violation {
-    /// It has happened again, or the user has chosen this very run.
+    /// The violation was reproduced, or the user chose this exact run.
     pub is_repeatable: bool,
     pub ending: Ending,
-    /// Why it may be our doing, or may yet be repaired.
+    /// Reasons why the tester may have caused the violation, or why later work may still repair it.
     pub excuses: Doubts,
-    /// How long the processes have run free, if the missing work might only have been late.
+    /// How long the processes ran unscheduled to finish missing work, if that might only have been late.
     pub waited: Option<Duration>,
 }
 
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub enum Ending {
-    /// Work may still be on its way.
+    /// Work that repairs the violation may still be in flight.
     #[default]
     InMotion,
-    /// Time has passed, and every process has then run free for the settle time.
+    /// Simulated time has passed, and every process has then run unscheduled for the settle time.
     AtRest,
     /// A request failed or a process ended, which nothing later can repair.
     Final,
 }
 
 impl Violation {
-    /// The excuses that apply to it.
+    /// The doubts that apply to this violation. After a final failure, only its possible causes count.
     pub fn doubts(&self) -> impl Iterator<Item = &Doubt> {
         self.excuses.iter().filter(|doubt| self.ending != Ending::Final || doubt.reason.may_cause_failures())
     }

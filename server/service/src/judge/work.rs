@@ -7,10 +7,10 @@ use crate::step::rows::{RowChange, TableInfo};
 use crate::step::{Step, StepBody, TransactionEnd};
 use crate::world::World;
 
-/// These statuses come from a login or a rate limit, which may keep records and ask other servers.
-const GATEKEEPERS: [u16; 5] = [401, 403, 407, 419, 429];
+/// HTTP statuses from authentication or rate limiting, whose writes and calls are not the request's work.
+const AUTH_OR_RATE_LIMIT: [u16; 5] = [401, 403, 407, 419, 429];
 const PAYMENT_REQUIRED: u16 = 402;
-/// Words in the names of tables that only record who came.
+/// Last words in the names of tables that only log requests, as in `access_log`.
 const LOG_WORDS: [&str; 7] = ["log", "audit", "access", "visit", "hit", "attempt", "session"];
 
 fn changes(step: &Step) -> &[RowChange] {
@@ -21,7 +21,7 @@ fn changes(step: &Step) -> &[RowChange] {
 pub struct Scope {
     /// The words of the invariants, in lower case.
     names: BTreeSet<String>,
-    /// The invariants name a table, the calls or the publishes. Otherwise any write may matter, as through a view.
+    /// The invariants name a table, the calls or the publishes. If not, any write may matter, as via a view.
     names_data: bool,
 }
 
@@ -42,8 +42,8 @@ impl Scope {
         !self.names_data || self.names.contains("calls") || self.names.contains("published")
     }
 
-    /// Whether a request with these steps had begun its work before it was refused: it took a write back, or wrote again
-    /// as a payment was declined. A log entry or a call alone shows nothing, because a gateway makes those too.
+    /// Whether a refused request had begun its work: it undid a write, or wrote again after a declined
+    /// payment. A log entry or a call alone proves nothing, because a gateway makes those too.
     pub fn has_compensated(&self, status: u16, steps: &[&Step]) -> bool {
         let is_work = |change: &&RowChange| self.has_table(&change.table);
         let work =
@@ -57,10 +57,10 @@ impl Scope {
                 && statements.iter().any(|write| write.transaction == end.transaction)
         });
         let is_declined = status == PAYMENT_REQUIRED && (writes.len() > 1 || is_rolled_back);
-        !GATEKEEPERS.contains(&status) && (is_declined || writes.iter().enumerate().any(is_undone))
+        !AUTH_OR_RATE_LIMIT.contains(&status) && (is_declined || writes.iter().enumerate().any(is_undone))
     }
 
-    /// Whether a run did nothing that is judged, as when it only wrote an access log.
+    /// Whether the steps changed nothing that the invariants read, as when they only wrote an access log.
     pub fn is_only_logged(&self, steps: &[Step]) -> bool {
         steps.iter().all(|step| match &step.body {
             StepBody::Command(command) => command.changes.is_empty() || !self.may_read_keys(),
@@ -69,7 +69,7 @@ impl Scope {
         })
     }
 
-    /// An invariant sees Redis only through a response.
+    /// Whether the verdict may depend on Redis keys, which an invariant can see only through responses.
     fn may_read_keys(&self) -> bool {
         !self.names_data || self.names.contains("responses")
     }

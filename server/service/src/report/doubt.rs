@@ -11,22 +11,22 @@ pub use text::span;
 
 use crate::file::{FaultKind, error_at};
 
-/// Doubts that a report lists.
+/// The most doubts that a report lists.
 const DOUBTS_MAX: usize = 20;
 
-/// Two doubts are equal if their lines and reasons are.
+/// A reason why the verdict is `undecided`, tied to a line of the test file. Equality ignores `output`.
 #[derive(Debug, Clone)]
 pub struct Doubt {
-    /// In the test file.
+    /// The line of the test file that the doubt refers to.
     pub line: usize,
     pub reason: Reason,
-    /// What the process has printed, as a sentence.
+    /// A sentence that quotes the process's output, appended to the reason. May be empty.
     output: String,
 }
 
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Reason {
-    // The user's own error
+    // Errors in the user's own code
     SqlError(SqlError),
     JobAlwaysFails {
         worker: String,
@@ -81,7 +81,7 @@ pub enum Reason {
     SingleDelivery,
     SingleSession,
 
-    // A fault was not followed to its end
+    // Recovery from a fault was not fully tested
     JobNotTakenOver {
         table: String,
         fault: FaultKind,
@@ -114,7 +114,7 @@ pub enum Reason {
     },
     TooManyBatches,
 
-    // Time
+    // Limits of simulated time
     WorkBeyondHorizon {
         subject: String,
         horizon: Duration,
@@ -141,7 +141,7 @@ pub enum Reason {
     },
     KeyExpiredEarly,
 
-    // Something was not scheduled
+    // Work that ran outside the scheduler's control
     SlowTimer {
         statement: String,
     },
@@ -194,14 +194,14 @@ pub enum Reason {
     },
     OtherConnections {
         connections: String,
-        /// The value of `ignore_connections` that excuses them.
+        /// The addresses to list in `ignore_connections` to allow these connections.
         addresses: Vec<String>,
     },
     TooManyCalls,
-    /// The text of a stand-in, the proxy or the database, with its remedy.
+    /// A simulated broker, the proxy or the database met an unsupported feature. The text has the remedy.
     Unsupported(String),
 
-    // Sampling
+    // Limits of sampling, and work that may only be late
     NotScheduled {
         process: String,
         statement: Option<String>,
@@ -209,7 +209,7 @@ pub enum Reason {
     SearchTooSlow,
     FirstSampleWrong,
     NeverAtRest,
-    /// Without a place, effects of the first run are missing.
+    /// A sampled run left work unfinished in `place`. None means that expected writes or calls never came.
     SampleUnfinished {
         place: Option<String>,
     },
@@ -253,7 +253,7 @@ pub enum Reason {
     },
 
     // The test's servers differ from the user's
-    /// The guard's effect on a connection, with the remedy.
+    /// The guard on outgoing connections interfered with one. The text says how, and gives the remedy.
     DisturbedByGuard(String),
     MergedAdvisoryLocks,
     MergedDatabases {
@@ -287,14 +287,14 @@ pub enum Reason {
     KeysNotCompared {
         key: String,
     },
-    /// The text of the comparison, with its remedy.
+    /// The final rows cannot be compared with a serial order's. The text says why, and gives the remedy.
     RowsNotCompared(String),
 }
 
 /// A statement that the server refuses whatever the rows are, as for a misspelt table.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct SqlError {
-    /// As a message names the process that sent it.
+    /// The display name of the process that sent the statement.
     pub sender: String,
     pub statement: String,
     pub message: String,
@@ -303,9 +303,9 @@ pub struct SqlError {
 /// How a request was answered.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct Status {
-    /// 0 if there was no response.
+    /// The HTTP status code, or 0 if there was no response.
     pub code: u16,
-    /// The code is 2xx, and the body has a list of `errors`, as GraphQL refuses.
+    /// The code is 2xx but the body has a list of `errors`, which is how GraphQL reports a failure.
     pub has_errors: bool,
 }
 
@@ -324,7 +324,7 @@ impl Reason {
         Doubt { line, reason: self, output: String::new() }
     }
 
-    /// Whether it says that background work was not scheduled, or was not followed to its end.
+    /// Whether the search could not schedule or finish background work, so that sampling should be tried.
     pub fn calls_for_sampling(&self) -> bool {
         matches!(
             self,
@@ -344,7 +344,7 @@ impl Reason {
         )
     }
 
-    /// Whether the processes were seen to go on with the work of a broken run.
+    /// Whether the processes kept working after a violating run ended, so that the work may only be late.
     pub fn is_late_work(&self) -> bool {
         matches!(
             self,
@@ -356,7 +356,7 @@ impl Reason {
         )
     }
 
-    /// Whether it may also be why a request or a process failed, which nothing later can repair.
+    /// Whether this reason could itself explain a failed request or a process exit.
     pub fn may_cause_failures(&self) -> bool {
         matches!(
             self,

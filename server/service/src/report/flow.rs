@@ -1,32 +1,32 @@
 //! The parts of a system, and what passed between them in a run. Everything in it was observed in steps.
 
-/// A system's parts, and the events of one run in them.
+/// The data-flow graph of the tested system, with the events of one run.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct Flow {
-    /// The parts that any run has shown so far.
+    /// The components that have been observed in any run so far.
     pub nodes: Vec<FlowNode>,
-    /// In no order.
+    /// The events of this run, unsorted.
     pub events: Vec<FlowEvent>,
 }
 
-/// A part of a system.
+/// A component of the tested system, such as a service, a queue or a polled table.
 #[derive(Debug, Clone, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct FlowNode {
-    /// As the test file, the database or the broker names it.
+    /// The component's name in the test file, the database or the broker.
     pub name: String,
-    /// What it is.
+    /// The kind of component.
     pub kind: NodeKind,
-    /// Its sessions, its processes or its partitions.
+    /// The number of sessions, processes or partitions that the node stands for.
     pub copies: usize,
-    /// The nodes that it has got something from, in the order in which that first happened.
+    /// The indexes of the nodes that have sent data to this one, in order of first occurrence.
     pub sources: Vec<usize>,
-    /// The tables that it writes, except those that are nodes.
+    /// The tables that this node writes, except those that are nodes themselves.
     pub tables: Vec<String>,
 }
 
-/// What a [`FlowNode`] is.
+/// The kind of component that a [`FlowNode`] stands for.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum NodeKind {
@@ -34,7 +34,7 @@ pub enum NodeKind {
     Clients,
     /// The service, its background work, or a worker.
     Process,
-    /// A table that a worker polls, and whose rows it changes or deletes. Its backlog is the rows that it has not touched.
+    /// A table whose rows a worker polls and then changes or deletes. Untouched rows are its backlog.
     Jobs,
     /// A table that a worker polls and only reads. Its backlog is the rows that were inserted.
     Log,
@@ -48,29 +48,29 @@ pub enum NodeKind {
     Outside,
 }
 
-/// Something that happened at a node.
+/// An event at one node of the data-flow graph, such as an arrival or a crash.
 #[derive(Debug, Clone, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct FlowEvent {
-    /// It has happened once this many steps are made.
+    /// The number of steps after which the event has happened; 0 for the initial state.
     pub steps: usize,
-    /// An index into the nodes.
+    /// The index in [`Flow::nodes`] of the node where the event happened.
     pub node: usize,
-    /// What happened.
+    /// The kind of event.
     pub change: FlowChange,
 }
 
-/// What a [`FlowEvent`] is.
+/// The kind of a [`FlowEvent`].
 #[derive(Debug, Clone, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum FlowChange {
     /// The node made a step.
     Step,
-    /// It got a request, a row, a message or a call.
+    /// The node received a request, a row, a message or a call.
     Arrival,
     /// The backlog of this partition grew by one. A table or a queue has only partition 0.
     Queued(usize),
-    /// It shrank by one.
+    /// The backlog of this partition shrank by one.
     Taken(usize),
     /// The node committed a changed row in this table.
     Write(String),
@@ -78,64 +78,64 @@ pub enum FlowChange {
     Conflict,
     /// A request, or a statement that had failed, was sent again.
     Retry,
-    /// It got a message that it or one of its copies had got before.
+    /// The node received a message that one of its replicas had received before.
     Redelivery,
-    /// It handled a repeated message or request, and changed no row, published nothing and called nobody.
+    /// The node handled a duplicate message or request without any write, publish or call.
     DroppedDuplicate,
-    /// One of its processes was killed.
+    /// One of the node's processes was killed.
     Crash,
-    /// It lost a lease, a message or a partition while it lived.
+    /// The node lost a lease, a message or a partition while it was still running.
     Expiry,
 }
 
-/// What a step does to transactions and messages, which its text only describes.
+/// A step's effect on transactions and messages, in structured form for the timeline.
 #[derive(Debug, Clone, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum StepRole {
     /// A statement of SQL.
     Statement {
-        /// The same for all steps of one transaction.
+        /// Identifies the statement's transaction within the run.
         transaction: usize,
         /// The transaction committed with this step.
         commits: bool,
     },
-    /// It publishes the messages with these numbers.
+    /// The actor publishes the messages with these numbers.
     Publish(Vec<usize>),
-    /// A consumer gets them.
+    /// A consumer receives the messages with these numbers.
     Receive(Vec<usize>),
-    /// It acknowledges, deletes, requeues or rejects a message of a queue.
+    /// A consumer acknowledges, deletes, requeues or rejects a message of a queue.
     Settle,
-    /// It commits offsets.
+    /// A consumer commits offsets.
     CommitOffsets,
-    /// The broker takes its partitions away.
+    /// The broker takes a consumer's partitions away.
     LosePartitions,
-    /// It is back in its group after that.
+    /// A consumer rejoins its group after losing its partitions.
     Rejoin,
-    /// It leaves partitions to a consumer that has rejoined.
+    /// A consumer gives up partitions to another that has rejoined the group.
     GiveUpPartitions,
-    /// A rebalance assigns partitions to it.
+    /// A rebalance assigns partitions to a consumer.
     GetPartitions,
-    /// The broker takes its messages back.
+    /// The broker takes a consumer's unacknowledged messages back.
     LoseMessages,
-    /// Its process is killed.
+    /// The actor's process is killed.
     Crash,
     /// A process of this service is killed while it works for the actor.
     CrashService(String),
     /// Change data capture restarts.
     CrashCdc,
-    /// Its lease ends.
+    /// The actor's lease expires.
     Expire,
-    /// The answer to its request or its call is lost.
+    /// The response to the actor's request or call is lost.
     LoseAnswer,
-    /// Leases and delays run out.
+    /// Simulated time advances, so that leases and delays run out.
     PassTime,
     /// A command of Redis.
     Command,
     /// A listener is notified.
     Notification,
-    /// It calls this service.
+    /// The actor calls the named service.
     CallService(String),
-    /// That service answers with this status, or fails to.
+    /// The named service answers a call with this HTTP status, or None if it fails to answer.
     ServiceAnswer(String, Option<u16>),
     /// A request, a call to the outside or a response.
     Http,

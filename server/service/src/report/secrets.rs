@@ -27,30 +27,30 @@ use crate::step::{self, Fault, Reply, Statement, StepBody};
 use crate::transport::http::Response;
 
 const MASK: &str = "***";
-/// Ends a text that was cut.
+/// The character that marks the end of a truncated text.
 const ELLIPSIS: char = '…';
-/// A shorter value would match ordinary words and numbers.
+/// The minimum length of a secret that is masked by value. Shorter ones would match ordinary words.
 const SECRET_BYTES_MIN: usize = 5;
-/// A value of this length is masked whatever its name is.
+/// The length from which a captured or configured value counts as a secret regardless of its name.
 const UNNAMED_BYTES_MIN: usize = 12;
-/// A process may cut a value without an ellipsis, so a start of this length is masked too.
+/// A secret's prefix of this length is masked too, since a process may truncate it without an ellipsis.
 const PREFIX_BYTES: usize = 32;
-/// These passwords hide nothing, and masking the words would garble SQL and messages.
+/// Default passwords that are never masked: they hide nothing, and masking them would garble SQL.
 const WELL_KNOWN: [&str; 8] =
     ["password", "postgres", "postgresql", "secret", "token", "admin", "false", "localhost"];
 const RESERVED_IN_URL: &AsciiSet = &NON_ALPHANUMERIC.remove(b'-').remove(b'_').remove(b'.').remove(b'~');
 
 #[derive(Debug, Clone, Default)]
 pub struct Secrets {
-    /// Each spelling of each secret.
+    /// Maps each encoding of each secret (plain, JSON, SQL, URL) to its mask.
     known: BTreeMap<String, Mask>,
     /// The secrets that are also the name of a table, a program or a queue.
     namesakes: BTreeSet<String>,
-    /// The highest number of a mask.
+    /// The highest number given to a `Mask::Numbered` so far.
     numbered: usize,
 }
 
-/// What stands in a secret's place.
+/// The placeholder shown instead of a secret: `***`, `***1` or `{{name}}`.
 #[derive(Debug, Clone)]
 enum Mask {
     Plain,
@@ -73,7 +73,7 @@ impl Secrets {
         self.insert(value, &Mask::Plain);
     }
 
-    /// A captured value is shown as its name, so that a reader can still follow it.
+    /// Registers a captured value if it looks secret. It is masked as `{{name}}`, so readers can follow it.
     pub fn add_capture(&mut self, name: &str, value: &Json) {
         let is_secret = |text: &&str| names::is_suspect(name) || text.len() >= UNNAMED_BYTES_MIN;
         if let Some(text) = value.as_str().filter(is_secret) {
@@ -98,7 +98,7 @@ impl Secrets {
         self.known.extend(spellings.map(|spelling| (spelling, mask.clone())));
     }
 
-    /// What both know keeps the mask that it has here.
+    /// Adds the secrets of `other`. A secret that both know keeps the mask that it has in `self`.
     pub fn extend(&mut self, other: &Self) {
         self.namesakes.extend(other.namesakes.iter().cloned());
         let mut renumbered = BTreeMap::new();
@@ -121,7 +121,7 @@ impl Secrets {
         Mask::Numbered(self.numbered)
     }
 
-    /// Takes the secrets in the bodies, statements, results and row changes of a run.
+    /// Registers the secrets found in the bodies, statements, results and row changes of a run.
     pub fn learn(&mut self, steps: &[step::Step]) {
         self.learn_names(steps);
         for step in steps {
@@ -164,11 +164,11 @@ impl Secrets {
         }
     }
 
-    /// Takes the values whose key or field has a secret's name, and a token that is part of a key.
+    /// Registers Redis values stored under a secret-like key or field, and tokens embedded in keys.
     fn learn_command(&mut self, command: &Command) {
         for (name, value) in &command.values {
             let (Ok(name), Ok(value)) = (str::from_utf8(name), str::from_utf8(value)) else { continue };
-            // In `reset_token:ann`, the last part says only whose it is.
+            // Check every segment of the key: in `reset_token:ann`, the last one only names the owner.
             let is_in_group =
                 value.len() >= UNNAMED_BYTES_MIN && name.split(':').any(|part| names::is_secret(part, value));
             if name.len() <= TEXT_CHARACTERS_MAX && (is_in_group || names::is_secret(name, value)) {
@@ -186,7 +186,7 @@ impl Secrets {
         command.reply.iter().for_each(|reply| self.learn_text(reply));
     }
 
-    /// As in `select value from setting where name = 'smtp_password'`.
+    /// Registers the result of a query like `select value from setting where name = 'smtp_password'`.
     fn learn_selected_setting(&mut self, statement: &Statement) {
         let literals = || statement.sql.split('\'').skip(1).step_by(2);
         for value in statement.rows.iter().flat_map(|row| cells(&statement.columns, row, names::holds_values))
@@ -197,7 +197,7 @@ impl Secrets {
         }
     }
 
-    /// Takes the values of the columns that have a secret's name, and those of rows that are a secret setting.
+    /// Registers the values of columns with secret-like names, and of name/value rows with such a name.
     pub fn learn_rows(&mut self, columns: &[String], rows: &[Row]) {
         for row in rows.iter().filter(|_| columns.iter().any(|column| names::holds_values(column))) {
             for value in cells(columns, row, names::holds_values) {
@@ -213,7 +213,7 @@ impl Secrets {
         }
     }
 
-    /// Takes the cookies that a response sets, apart from short ones such as a language.
+    /// Registers the cookies that a response sets as secrets, except short ones such as a language.
     pub fn learn_cookies(&mut self, response: &Response) {
         for (name, value) in response.cookies() {
             if value.len() >= UNNAMED_BYTES_MIN || names::is_suspect(name) {
@@ -235,7 +235,7 @@ impl Secrets {
     }
 
     fn learn_text(&mut self, text: &str) {
-        // `"password": "is too short"` is a message.
+        // A value with spaces is probably a message, as in `"password": "is too short"`.
         for value in values_by_shape(text).filter(|value| !value.contains(' ')) {
             self.learn_value(&value);
         }
@@ -249,7 +249,7 @@ impl Secrets {
         }
     }
 
-    /// Masking a text again does not change it.
+    /// Replaces every secret in `text` with its mask. Idempotent.
     pub fn mask(&self, text: &mut String) {
         let known = text.char_indices().filter_map(|(start, _)| self.known_at(text, start));
         let mut found =
@@ -270,7 +270,7 @@ impl Secrets {
         *text = masked + &text[end..];
     }
 
-    /// The longest known secret that starts at a place.
+    /// The byte range and the mask of the longest known secret that starts at offset `start`.
     fn known_at(&self, text: &str, start: usize) -> Option<(Range<usize>, &Mask)> {
         let is_of_word = |letter: char| letter.is_alphanumeric() || letter == '_';
         let starts_word = !text[..start].ends_with(is_of_word);
@@ -288,7 +288,7 @@ impl Secrets {
                 let is_in_word = is_wordlike(secret) && (!starts_word || after.starts_with(is_of_word));
                 let is_name = self.namesakes.contains(secret) && !namesakes::is_value(&text[..start], after);
                 let is_cut = after.starts_with(ELLIPSIS) || common.len() >= PREFIX_BYTES;
-                // A part may be the start of several secrets, so its number could mislead.
+                // A truncated value may be the prefix of several secrets, so its mask gets no number.
                 let mask = if is_whole || matches!(mask, Mask::Capture(_)) && common.len() >= PREFIX_BYTES {
                     mask
                 } else {
@@ -341,7 +341,7 @@ impl Secrets {
     }
 }
 
-/// The cells of a row in some of its columns.
+/// The non-NULL cells of `row` whose column name satisfies `is_wanted`.
 fn cells<'a>(
     columns: &'a [String],
     row: &'a Row,
@@ -358,14 +358,14 @@ fn is_maskable(value: &str) -> bool {
     value.len() >= SECRET_BYTES_MIN && !WELL_KNOWN.iter().any(|word| word.eq_ignore_ascii_case(value))
 }
 
-/// Such a secret may be part of an ordinary word or number, where it is left alone.
+/// Whether a secret is a short word or number. Such a secret is not masked inside a longer word.
 fn is_wordlike(secret: &str) -> bool {
     let is_word = secret.bytes().all(|byte| byte.is_ascii_lowercase());
     let is_number = secret.bytes().all(|byte| byte.is_ascii_digit());
     secret.len() < UNNAMED_BYTES_MIN && (is_word || is_number)
 }
 
-/// Each as the service reads it from a URL or a form, and as it is written.
+/// The values in `text` that look like secrets, each both percent-decoded and as written.
 fn values_by_shape(text: &str) -> impl Iterator<Item = String> {
     shapes::find(text).into_iter().flat_map(|span| {
         let written = &text[span];

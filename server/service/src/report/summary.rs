@@ -6,25 +6,25 @@ use serde::{Deserialize, Serialize};
 
 use super::StepKind;
 
-/// What a reader needs to understand a violation. Its texts are masked, short and on one line each.
+/// The short explanation of a violation. Each of its texts is masked and fits on one line.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[non_exhaustive]
 pub struct Summary {
-    /// What is wrong, with the value if it is known. Code stands between backticks.
+    /// A sentence that states the violation, with the wrong value if known. Code is in backticks.
     pub headline: String,
     /// The anomaly's name, such as `lost update`.
     pub anomaly: Option<String>,
-    /// The sentence of the cause, or one that says that no race is needed.
+    /// A sentence that gives the cause, or says that the violation needs no race.
     pub cause: Option<String>,
     /// The fix, if the run shows the conditions under which it works.
     pub fix: Option<String>,
-    /// The name of the recipe with that fix.
+    /// The name of the recipe that demonstrates the fix.
     pub recipe: Option<String>,
-    /// The actors that `lines` shows.
+    /// The names of the actors that appear in `lines`, one for each lane.
     pub lanes: Vec<String>,
-    /// The steps that matter, with the others folded.
+    /// The transcript of the relevant steps. The others are collapsed into counts.
     pub lines: Vec<SummaryLine>,
-    /// The rows that matter, from the saved state to the end of the run.
+    /// The rows most relevant to the violation, with their values before and after the run.
     pub rows: Vec<ChangedRow>,
     /// Further differences from a serial order, and what was left out.
     pub notes: Vec<String>,
@@ -34,23 +34,23 @@ pub struct Summary {
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[non_exhaustive]
 pub struct SummaryLine {
-    /// An index into the lanes.
+    /// The index of the step's actor in [`Summary::lanes`].
     pub lane: usize,
-    /// An index into the counterexample; none for folded steps.
+    /// The index of the step in the counterexample; none for a line of collapsed steps.
     pub step: Option<usize>,
-    /// The kind of that step.
+    /// The kind of the step; none for a line of collapsed steps.
     pub kind: Option<StepKind>,
-    /// The cause speaks of it.
+    /// The step is part of the cause, and is highlighted.
     pub is_marked: bool,
-    /// The step without its long lists, or a count such as `… 41 statements`.
+    /// The step's text with long lists elided, or a count such as `… 41 statements`.
     pub text: String,
-    /// Its wait, its error, or the cells of its result that matter.
+    /// The step's lock wait, its error, or the relevant cells of its result.
     pub outcome: Option<String>,
-    /// The file and line that a comment in the statement names.
+    /// The source file and line that sent the statement, if an SQL comment names them.
     pub origin: Option<String>,
 }
 
-/// What happened to a row.
+/// The kind of write that changed a row.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "lowercase")]
 #[non_exhaustive]
@@ -61,7 +61,7 @@ pub enum ChangeKind {
     Updated,
     /// The row is gone.
     Deleted,
-    /// It stands for rows that are not shown or not known.
+    /// A placeholder for further changed rows that are not shown or not known.
     Others,
 }
 
@@ -71,9 +71,9 @@ pub enum ChangeKind {
 pub struct ChangedRow {
     /// The table's name.
     pub table: String,
-    /// Its primary key, such as `id 1`; none if the table has none.
+    /// The row's primary key, such as `id 1`; none if the table has none.
     pub key: Option<String>,
-    /// What happened to it.
+    /// Whether the row was inserted, updated or deleted.
     pub kind: ChangeKind,
     /// The cells that changed, those that matter most first.
     pub cells: Vec<ChangedCell>,
@@ -87,11 +87,11 @@ pub struct ChangedRow {
 pub struct ChangedCell {
     /// The column's name.
     pub column: String,
-    /// None in a row that was inserted.
+    /// The value before the change; none in an inserted row.
     pub old: Option<String>,
-    /// None in a row that was deleted.
+    /// The value after the change; none in a deleted row.
     pub new: Option<String>,
-    /// Its value after a serial order, if that is another.
+    /// The value that a serial run leaves in this cell, if it differs from `new`.
     pub serial: Option<String>,
 }
 

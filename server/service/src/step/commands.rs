@@ -9,7 +9,7 @@ use script::text::{clip_to, one_line};
 
 use super::{Step, StepBody};
 
-/// A key that lives longer is a record, such as that of an idempotency key, and no lease.
+/// The longest TTL of a Redis key that counts as a lease. Longer-lived keys are data, like idempotency keys.
 pub const LEASE_MAX: Duration = Duration::from_secs(2 * 60 * 60);
 const KEY_CHARACTERS_MAX: usize = 200;
 
@@ -19,22 +19,22 @@ pub struct Key {
     pub name: Bytes,
 }
 
-/// A command, a script, or everything from MULTI to EXEC.
+/// One atomic Redis operation: a command, a script, or everything from MULTI to EXEC.
 #[derive(Debug, Clone)]
 pub struct Command {
-    /// In capitals.
+    /// The command's name in upper case, such as `SET`.
     pub name: String,
-    /// For people: with its arguments.
+    /// The command with its arguments, for display.
     pub text: String,
-    /// None if we sent it, to make keys expire.
+    /// The connection that sent the command. None if the tester sent it to expire keys.
     pub connection: Option<usize>,
-    /// The keys that it names.
+    /// The keys among the command's arguments.
     pub keys: Vec<Key>,
     pub reach: Reach,
     pub may_write: bool,
-    /// The values in it and in its reply, each after the key or the field that names it.
+    /// Pairs of a key or field name and its value, from the arguments and the reply. Used to find secrets.
     pub values: Vec<(Bytes, Bytes)>,
-    /// Present once it has run. Shortened, and on one line.
+    /// Redis's reply, truncated to one line. None until the command has run.
     pub reply: Option<String>,
     pub changes: Vec<KeyChange>,
 }
@@ -42,7 +42,7 @@ pub struct Command {
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Reach {
     NamedKeys,
-    /// It may use any key or channel, as a script may.
+    /// The command may use any key or channel, as a script can.
     Everything,
 }
 
@@ -57,7 +57,7 @@ pub struct KeyChange {
 pub enum Lifetime {
     Ended,
     Unlimited,
-    /// It keeps the time to live that it had.
+    /// The key keeps its previous time to live.
     Kept,
     Set(Duration),
 }
@@ -69,7 +69,7 @@ impl fmt::Display for Key {
 }
 
 impl Command {
-    /// The step in which these keys expire. `changes` also has what a queue's library then does.
+    /// Builds the step in which `keys` expire. `changes` also includes a queue library's reaction.
     pub fn expiry(keys: Vec<Key>, changes: Vec<KeyChange>) -> Self {
         let names = Vec::from_iter(keys.iter().map(Key::to_string)).join(", ");
         Self {
@@ -85,7 +85,7 @@ impl Command {
         }
     }
 
-    /// The step in which the times in these keys get older.
+    /// Builds the step that backdates the timestamps stored in the changed keys, to simulate passing time.
     pub fn aging(changes: Vec<KeyChange>) -> Self {
         let keys = Vec::from_iter(changes.iter().map(|change| change.key.clone()));
         let names = Vec::from_iter(keys.iter().map(Key::to_string)).join(", ");
@@ -115,7 +115,7 @@ pub fn commands(steps: &[Step]) -> impl DoubleEndedIterator<Item = (usize, &Comm
     steps.iter().enumerate().filter_map(|(index, step)| Some((index, step.command()?)))
 }
 
-/// The keys that may be leases after these steps, each with the step that gave it its time to live.
+/// The Redis keys that may be leases after these steps, each with the step that set its time to live.
 pub fn leases(steps: &[Step]) -> BTreeMap<&Key, usize> {
     let mut leases = BTreeMap::new();
     for (index, command) in commands(steps) {

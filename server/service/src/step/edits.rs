@@ -1,4 +1,4 @@
-//! The changes that the test itself makes to rows, on behalf of time, a reaper or a heartbeat.
+//! The row changes that the tester itself makes to simulate passing time, a job reaper or a heartbeat.
 
 use std::rc::Rc;
 
@@ -9,17 +9,17 @@ use super::rows::{ColumnKind, Row, TableInfo};
 
 #[derive(Clone)]
 pub enum Edit {
-    /// Gives cells of a row new values, unless they were written since the row was read.
+    /// Updates cells of a row, unless they have changed since the row was read (compare-and-set).
     Replace(Cells),
-    /// Gives them new values in any case.
+    /// Updates cells of a row unconditionally.
     Overwrite(Cells),
-    /// Inserts a row unless it is there, and keeps its sequences from giving its values to another.
+    /// Inserts a row unless it exists, and advances the table's sequences past the row's ids.
     Insert(Rc<TableInfo>, Row),
     /// Deletes a row. Only the cells of its key are needed.
     Delete(Rc<TableInfo>, Row),
-    /// Frees a job in the table of a library.
+    /// Releases a claimed job in a queue library's table, so that another worker can take it.
     Free(Rc<TableInfo>, Row, &'static Reaper),
-    /// With its database.
+    /// Runs arbitrary SQL in the database with the given index.
     Sql(usize, String),
 }
 
@@ -27,14 +27,14 @@ pub enum Edit {
 pub struct Cells {
     pub table: Rc<TableInfo>,
     pub row: Row,
-    /// By column.
+    /// The new values, each with the index of its column.
     pub values: Vec<(usize, String)>,
     /// The edit is undone if a trigger writes other rows because of it.
     pub is_optional: bool,
 }
 
 impl Edit {
-    /// None if it may change any.
+    /// The table that the edit changes. None for arbitrary SQL, which may change any table.
     pub fn table(&self) -> Option<&TableInfo> {
         match self {
             Self::Replace(Cells { table, .. })
@@ -103,14 +103,15 @@ fn insert(table: &TableInfo, row: &Row) -> String {
     sql
 }
 
-/// SQL that is true of this row alone.
+/// Builds a WHERE condition that identifies `row`.
 pub fn condition(table: &TableInfo, row: &Row) -> String {
     let equalities = table.identifying_columns(row).into_iter().map(|column| equality(table, row, column));
     let equalities = Vec::from_iter(equalities);
     if equalities.is_empty() { "true".into() } else { equalities.join(" and ") }
 }
 
-/// Not every type has an equality, and the text of a timestamp depends on the session.
+/// Builds the SQL test that a column has the value in `row`. Cells are compared as text, since some types
+/// lack `=`. Keys and timestamps are compared by value: a timestamp's text depends on the session.
 fn equality(table: &TableInfo, row: &Row, column: usize) -> String {
     let name = escape_identifier(&table.columns[column].name);
     let is_typed = table.key.contains(&column) || table.columns[column].kind() == ColumnKind::Timestamp;

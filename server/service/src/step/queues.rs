@@ -4,12 +4,12 @@ use std::collections::BTreeSet;
 
 use crate::step::rows::TableInfo;
 
-/// Stands in for a library's reaper, which runs too rarely to wait for. It applies to one row.
+/// SQL that releases one job of a dead worker. A queue library's own cleanup runs too rarely to wait for.
 pub struct Reaper {
     table: &'static str,
     /// Columns that tell the library's table from another of the same name.
     columns: &'static [&'static str],
-    /// The SET of an UPDATE.
+    /// The SET clause of the UPDATE that releases the job.
     pub frees: &'static str,
     /// The condition under which the row is held by a worker.
     pub is_held: &'static str,
@@ -32,11 +32,11 @@ const REAPERS: [Reaper; 4] = [
         frees: GRAPHILE_FREES,
         is_held: GRAPHILE_IS_HELD,
     },
-    // The partitions of pg-boss have names of their own.
+    // The empty name matches any table, because pg-boss gives each partition its own name.
     Reaper {
         table: "",
         columns: &["state", "retry_limit", "retry_count", "start_after", "started_on", "singleton_key"],
-        // The poll asks for `start_after < now()`, and a trial frees and polls at one moment, so that time stays.
+        // `start_after` stays: the poll needs `start_after < now()`, and a trial poll has the same `now()`.
         frees: "state = (array[state, 'retry', 'failed'])[case when retry_count < retry_limit then 2 else 3 end]",
         is_held: "state = 'active'",
     },
@@ -48,12 +48,12 @@ const REAPERS: [Reaper; 4] = [
     },
 ];
 
-/// The other tables of those libraries.
+/// Schemas in which every table belongs to a job queue library.
 const SCHEMAS: [&str; 2] = ["graphile_worker", "pgboss"];
 const TABLES: [&str; 3] = ["procrastinate_events", "procrastinate_workers", "procrastinate_periodic_defers"];
 
-/// What those libraries send from timers of their own, each by the names and texts that it has. None of it takes or ends
-/// a job.
+/// Housekeeping statements that queue libraries send on timers, each recognised by the words and literals
+/// that it contains. None of them claims or finishes a job.
 const MAINTENANCE: [&[&str]; 9] = [
     &["_private_jobs", "_private_job_queues", "locked_at", "'4 hours'"],
     &["version", "cron_on", "'1 week'"],
@@ -66,12 +66,14 @@ const MAINTENANCE: [&[&str]; 9] = [
     &["procrastinate_jobs", "abort_requested", "'doing'", "true", "select", "queue_name"],
 ];
 
-/// `words` are the names and keywords of a statement, and its texts and parameters in quotes.
+/// Whether a statement is a queue library's housekeeping. `words` has the statement's identifiers and
+/// keywords, and its string literals and parameters in quotes.
 pub fn is_maintenance(words: &BTreeSet<String>) -> bool {
     MAINTENANCE.iter().any(|known| known.iter().all(|word| words.contains(*word)))
 }
 
-/// Whether a function is one of theirs, given its name and the names in its body. We trust what it does to their tables.
+/// Whether an SQL function belongs to a known queue library, and is therefore trusted not to race. `body`
+/// yields the identifiers in its source.
 pub fn is_library_function<'a>(name: &str, mut body: impl Iterator<Item = &'a str>) -> bool {
     let is_of_graphile = GRAPHILE_FUNCTIONS.contains(&name) && body.any(|name| name == "graphile_worker");
     is_of_graphile || name.starts_with("procrastinate_")

@@ -13,10 +13,10 @@ pub struct TableInfo {
     pub oid: u32,
     /// An index into the file's databases.
     pub database: usize,
-    /// As a report and the key `ignore` name it: with its database if that is declared, and with its schema only if that is
-    /// not on the search path.
+    /// The name used in reports and in `ignore`. It includes the database if the test file declares one, and
+    /// the schema only if that is not on the search path.
     pub name: String,
-    /// Quoted and qualified.
+    /// The table's quoted, schema-qualified name, for use in SQL.
     pub sql: String,
     pub columns: Vec<ColumnInfo>,
     /// The indexes of the primary key's columns; empty if there is none.
@@ -26,18 +26,18 @@ pub struct TableInfo {
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct ColumnInfo {
     pub name: String,
-    /// For a domain, that of its base type.
+    /// The oid of the column's type, or of the base type if that is a domain.
     pub type_oid: u32,
-    /// It is an identity column, its default calls `nextval`, or its values may come from blocks of ids.
+    /// The column holds generated ids: by identity, by `nextval`, or from blocks that a process reserves.
     pub is_sequence: bool,
-    /// Present in the last case.
+    /// The highest id in the saved state, if processes may reserve this column's ids in blocks (hi/lo).
     pub highest_saved_id: Option<i64>,
-    /// It is computed from other columns.
+    /// The column is computed from other columns (GENERATED ALWAYS AS).
     pub is_generated: bool,
 }
 
-/// An insert has no old row, and a delete no new one. A change with neither stands for rows that are not known, as after
-/// TRUNCATE or beyond a limit.
+/// A row before and after a write. An insert has no old row, and a delete no new one. A change with neither
+/// stands for unknown rows, as after TRUNCATE or beyond a limit.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct RowChange {
     pub table: Rc<TableInfo>,
@@ -51,20 +51,20 @@ pub struct TableDifference {
     pub table: Rc<TableInfo>,
     pub removed: Vec<Row>,
     pub added: Vec<Row>,
-    /// More rows differ than these.
+    /// More rows differ than `removed` and `added` list.
     pub is_truncated: bool,
 }
 
-/// A column in every scratch database of a test: the [`TableInfo::id`] of its table, and its index.
+/// Identifies a column across scratch databases, by its table's [`TableInfo::id`] and its index.
 pub type ColumnId = (String, usize);
 
-/// What a column's type says about the times that it may hold.
+/// Classifies a column's type by how it may store points in time.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum ColumnKind {
     Timestamp,
-    /// It may count since 1970.
+    /// A numeric type, which may hold a Unix timestamp.
     Number,
-    /// It may be a date with a time of day, or JSON.
+    /// A text type, which may hold a date and time, or JSON.
     Text,
     Json,
     Other,
@@ -75,11 +75,11 @@ impl ColumnInfo {
     pub const TIMESTAMP_WITH_ZONE: u32 = 1184;
 
     pub fn kind(&self) -> ColumnKind {
-        /// `int8`, `int4`, `float8` and `numeric`.
+        /// The type oids of `int8`, `int4`, `float8` and `numeric`.
         const NUMBERS: [u32; 4] = [20, 23, 701, 1700];
-        /// `text` and `varchar`.
+        /// The type oids of `text` and `varchar`.
         const TEXTS: [u32; 2] = [25, 1043];
-        /// `json` and `jsonb`.
+        /// The type oids of `json` and `jsonb`.
         const JSONS: [u32; 2] = [114, 3802];
         match self.type_oid {
             Self::TIMESTAMP | Self::TIMESTAMP_WITH_ZONE => ColumnKind::Timestamp,
@@ -92,12 +92,12 @@ impl ColumnInfo {
 }
 
 impl TableInfo {
-    /// The same after the scratch databases have been replaced, unlike its oid.
+    /// An identifier of the table that, unlike its oid, survives recreating the scratch databases.
     pub fn id(&self) -> String {
         format!("{} {}", self.database, self.sql)
     }
 
-    /// The times in a cell, at any distance from the present. A key has one only if it is a timestamp.
+    /// Finds the timestamps in a cell, however old. A primary key column counts only if typed as a timestamp.
     pub fn times_in(&self, row: &Row, column: usize) -> Vec<Found> {
         let (info, is_key) = (&self.columns[column], self.key.contains(&column));
         let can_change = !info.is_generated && (!is_key || info.kind() == ColumnKind::Timestamp);
@@ -116,7 +116,7 @@ impl TableInfo {
         }
     }
 
-    /// The columns that tell a row from others: its key, or else all that are whole and have no times.
+    /// The columns that identify a row: its primary key, or else all untruncated cells without timestamps.
     pub fn identifying_columns(&self, row: &Row) -> Vec<usize> {
         if !self.key.is_empty() {
             return self.key.clone();

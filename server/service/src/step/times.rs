@@ -9,7 +9,7 @@ use std::time::{Duration, SystemTime};
 use regex::{Captures, Regex};
 use time::{Date, Month, OffsetDateTime, PrimitiveDateTime, Time, UtcOffset};
 
-/// A time that is further from the present than this and the horizon is a constant.
+/// A stored time further from now than this margin plus the run's time horizon is treated as a constant.
 pub const NEAR: Duration = Duration::from_secs(2 * 24 * 60 * 60);
 
 static TIMES: LazyLock<Option<Regex>> = LazyLock::new(|| {
@@ -22,11 +22,11 @@ static TIMES: LazyLock<Option<Regex>> = LazyLock::new(|| {
 
 #[cfg(test)]
 thread_local! {
-    /// A test in virtual time sets it, so that the speed of the machine changes no stored time.
+    /// Overrides `now()` in tests with virtual time, so that the machine's speed affects no stored time.
     pub static STOPPED_CLOCK: std::cell::Cell<Option<SystemTime>> = const { std::cell::Cell::new(None) };
 }
 
-/// The time of day, with which stored times are compared.
+/// The current wall-clock time, with which stored timestamps are compared.
 pub fn now() -> SystemTime {
     #[cfg(test)]
     if let Some(time) = STOPPED_CLOCK.get() {
@@ -39,11 +39,11 @@ pub fn since(earlier: SystemTime) -> Duration {
     now().duration_since(earlier).unwrap_or_default()
 }
 
-/// A time within a text.
+/// A timestamp found in a text, with its position and format.
 pub struct Found {
-    /// Without a zone, it is taken as UTC.
+    /// The parsed instant. A timestamp without a time zone is read as UTC.
     pub time: OffsetDateTime,
-    /// What a move by whole seconds rewrites.
+    /// The byte range that is rewritten when the timestamp is shifted by whole seconds.
     place: Range<usize>,
     format: Format,
 }
@@ -56,7 +56,7 @@ enum Format {
 impl Found {
     fn of(found: &Captures<'_>) -> Option<Self> {
         if let Some(digits) = found.name("count") {
-            // A negative number, or the fraction of another.
+            // Digits after `-` or `.` are a negative number or a fraction, not a Unix timestamp.
             let count: i64 = digits.as_str().parse().ok().filter(|_| found["before"].is_empty())?;
             let per_second = 10_i64.pow(digits.len() as u32 - 10);
             let nanoseconds = i128::from(count) * 1_000_000_000 / i128::from(per_second);
@@ -114,7 +114,7 @@ pub fn find(text: &str) -> impl Iterator<Item = Found> {
     TIMES.iter().flat_map(move |times| times.captures_iter(text)).filter_map(|found| Found::of(&found))
 }
 
-/// The text with the chosen times later by `seconds`, or earlier if that is negative. None if it has none.
+/// Adds `seconds`, which may be negative, to the chosen timestamps in `text`. None if none is chosen.
 pub fn shift(text: &str, seconds: i64, is_chosen: impl Fn(&Found) -> bool) -> Option<String> {
     let (mut shifted, mut end) = (String::new(), 0);
     for found in find(text).filter(is_chosen) {

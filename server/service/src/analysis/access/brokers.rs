@@ -14,7 +14,7 @@ pub fn find(run: &Run, pairs: &mut Pairs) {
             pairs.add(*index, *other);
         }
     }
-    // A crash gives messages and partitions back.
+    // A crash returns messages and partitions to the broker, so it conflicts with deliveries and rebalances.
     let takes = |step: &Step| step.is_delivery() || step.act.is_rebalance();
     let deliveries = Vec::from_iter(all.iter().filter(|(_, step)| takes(step)).map(|(index, _)| *index));
     pairs.add_each(&run.steps_where(|step| is_crash(&run.steps[step])), &deliveries);

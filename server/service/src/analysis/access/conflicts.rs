@@ -7,14 +7,14 @@ use super::run::{Duration, Lock, Resource, Run, View, is_crash};
 use super::schema::TableId;
 use crate::step::{Reply, Statement, StepBody};
 
-/// A serialization failure, a deadlock, a lock that was not available, and a timeout.
+/// The SQLSTATEs of a serialization failure, a deadlock, an unavailable lock and a timeout.
 const CONCURRENCY_ERRORS: [&str; 4] = ["40001", "40P01", "55P03", "57014"];
 const WORD_BITS: usize = u64::BITS as usize;
 
-/// The pairs that have been found.
+/// The set of conflicting pairs of steps in a run.
 pub struct Pairs<'a> {
     run: &'a Run<'a>,
-    /// By step: a bit for each later step, once it has one.
+    /// One bitset for each step, of the later steps that conflict with it. Allocated on first use.
     later: Vec<Vec<u64>>,
 }
 
@@ -72,7 +72,7 @@ impl Run<'_> {
     }
 }
 
-/// Adds the pairs. Returns those whose steps certainly asked for the same exclusive lock.
+/// Adds all database conflicts to `pairs`. Returns the pairs that certainly asked for one exclusive lock.
 pub fn find(run: &Run, pairs: &mut Pairs) -> Vec<(usize, usize)> {
     reads_and_commits(run, pairs);
     waits_and_errors(run, pairs);
@@ -107,7 +107,7 @@ fn reads_and_commits(run: &Run, pairs: &mut Pairs) {
 fn locks(run: &Run, pairs: &mut Pairs) -> Vec<(usize, usize)> {
     let mut contentions = Vec::new();
     for (resource, locks) in &run.locks {
-        // Most locks are those of foreign keys, which conflict with few.
+        // Most locks are shared ones from foreign key checks, and need no comparison with each other.
         let (strong, weak): (Vec<&Lock>, Vec<&Lock>) =
             locks.iter().partition(|lock| lock.mode >= Mode::NoKeyUpdate);
         for (index, one) in strong.iter().enumerate() {
@@ -137,7 +137,7 @@ fn locks(run: &Run, pairs: &mut Pairs) -> Vec<(usize, usize)> {
     contentions
 }
 
-/// The steps that may have released a lock, besides an unlock, which is among the locks itself.
+/// The steps that may have released `lock`. Explicit unlocks are left out: `Run::locks` lists them.
 fn releases(run: &Run, resource: Resource, lock: &Lock) -> Vec<usize> {
     match lock.duration {
         Duration::None | Duration::Released => Vec::new(),
@@ -166,7 +166,7 @@ fn releases(run: &Run, resource: Resource, lock: &Lock) -> Vec<usize> {
     }
 }
 
-/// What the run showed conflicts, whether or not the statements explain it.
+/// Adds the conflicts that lock waits and concurrency errors prove, even if the SQL does not explain them.
 fn waits_and_errors(run: &Run, pairs: &mut Pairs) {
     for (step, statement) in run.statements() {
         let has_failed =
@@ -194,7 +194,7 @@ fn waits_and_errors(run: &Run, pairs: &mut Pairs) {
             if has_failed {
                 pairs.add_each(&own.snapshot_steps, &other.releases);
             }
-            // The step that took the lock is one on the same tables. If there is none, it may be any.
+            // If no known lock explains it, blame the other's steps on the same tables, or else all of them.
             let earlier: Vec<usize> = other.steps.iter().copied().filter(|other| *other <= end).collect();
             let is_explained = earlier.iter().any(|other| run.may_block(*other, step));
             let shares_table = |other: &usize| !run.facts[*other].tables.is_disjoint(&tables);
@@ -225,8 +225,8 @@ impl Run<'_> {
     }
 }
 
-/// SERIALIZABLE tracks reads by page or by table, and fails a transaction for a pattern among three. So all steps that
-/// take part in such a dependency conflict, with the starts and ends of their transactions.
+/// Adds conflicts among all steps of SERIALIZABLE transactions on a shared, written table, and their starts
+/// and ends. PostgreSQL may track reads by page or table, so even disjoint rows can cause an abort.
 fn serializable(run: &Run, pairs: &mut Pairs) {
     let all: Vec<_> = run.transactions.iter().filter(|transaction| transaction.may_be_serializable).collect();
     let mut users: HashMap<TableId, BTreeSet<usize>> = HashMap::new();
@@ -256,7 +256,7 @@ fn serializable(run: &Run, pairs: &mut Pairs) {
     pairs.add_each(&involved, &involved);
 }
 
-/// A step that may do anything conflicts with every use of the database, and so do the ends of its transaction.
+/// Makes each step that could not be analysed, and its transaction's end, conflict with all database steps.
 fn opaque(run: &Run, pairs: &mut Pairs) {
     let mut opaque = run.steps_where(|step| run.facts[step].is_opaque);
     for transaction in &run.transactions {
@@ -271,7 +271,7 @@ fn opaque(run: &Run, pairs: &mut Pairs) {
     pairs.add_each(&opaque, &run.steps_where(uses_database));
 }
 
-/// Notifications are sent by the commit, and arrive in the order of the commits.
+/// Makes commits that NOTIFY conflict with each other and with deliveries, which follow commit order.
 fn notifications(run: &Run, pairs: &mut Pairs) {
     let arrivals = run.steps_where(|step| matches!(run.steps[step].body, StepBody::Notification { .. }));
     if arrivals.is_empty() {
@@ -284,7 +284,7 @@ fn notifications(run: &Run, pairs: &mut Pairs) {
     pairs.add_each(&commits, &commits);
 }
 
-/// A crash also cuts off the other actors of its process: those that lose a transaction, or their response.
+/// Makes a crash conflict with the steps of each actor that loses a transaction or a response through it.
 fn crashes(run: &Run, pairs: &mut Pairs) {
     for crash in run.steps_where(|step| is_crash(&run.steps[step])) {
         let lost = run.transactions.iter().filter(|transaction| transaction.releases.contains(&crash));

@@ -30,13 +30,13 @@ const SEES_EVERYTHING: [&str; 20] = [
     "pg_sequences",
     "pg_largeobject",
 ];
-/// Transaction ids are drawn as from a sequence. No sequence of the user has this oid.
+/// A fake sequence oid for transaction ids, which behave like a sequence. No user sequence has this oid.
 const TRANSACTION_IDS: u32 = 1;
 /// Statements of a function's body that change the schema or end the transaction.
 const UNKNOWN_STATEMENTS: [&str; 9] =
     ["create", "alter", "drop", "truncate", "refresh", "commit", "rollback", "grant", "do"];
 
-/// The modes of row locks, from the weakest. Other locks use those that conflict in the same way.
+/// PostgreSQL's row lock modes, weakest first. Other kinds of lock map to the mode with the same conflicts.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Mode {
     KeyShare,
@@ -74,9 +74,9 @@ pub enum AdvisoryAction {
 pub struct Advisory {
     pub action: AdvisoryAction,
     pub mode: Mode,
-    /// The arguments that are known, each with a number for its position and form. Only like ones are compared.
+    /// The lock key's constant arguments. The number encodes the position and whether `hashtext` is used.
     key: Vec<(usize, Kind, Constant)>,
-    /// It waits for an exclusive lock of the transaction, and `key` has all its arguments.
+    /// The call is `pg_advisory_xact_lock`, which always gets its lock, and all its arguments are in `key`.
     is_certain: bool,
 }
 
@@ -103,7 +103,7 @@ impl Advisory {
         Some(Self { action, mode, key, is_certain })
     }
 
-    /// The key, if the call certainly locks it until the transaction ends.
+    /// The lock key, if the call certainly holds it exclusively until the transaction ends.
     pub fn exclusive_key(&self, parameters: &[Option<String>]) -> Option<Filter> {
         let is_known = |(_, kind, constant): &(usize, Kind, Constant)| {
             constant.values(*kind, parameters).is_some_and(|values| values.len() == 1)
@@ -117,7 +117,7 @@ impl Advisory {
         }))
     }
 
-    /// In a function's body, `$1` is not the statement's parameter.
+    /// A copy without the key parts that are parameters: in a function body, `$1` is not the statement's.
     fn without_parameters(&self) -> Self {
         let mut advisory = Self { is_certain: false, ..self.clone() };
         advisory.key.retain(|(_, kind, constant)| constant.text(*kind, &[]).is_some());
@@ -125,24 +125,24 @@ impl Advisory {
     }
 }
 
-/// What some SQL may do to whole tables, and to things that are not rows.
+/// The possible effects of some SQL at table level, and on sequences, advisory locks and notifications.
 #[derive(Debug, Clone, Default)]
 pub struct Effects {
-    /// It may read, write and lock anything.
+    /// The SQL could not be analysed, so it may read, write and lock anything.
     pub is_opaque: bool,
     pub reads: BTreeSet<TableId>,
-    /// It may lock any row of these.
+    /// The tables in which any row may be locked.
     pub locks: BTreeSet<TableId>,
     pub writes: BTreeSet<(TableId, Event)>,
-    /// An insert into these may meet an equal key and go on.
+    /// The tables in which an insert may hit a duplicate key without failing.
     pub upserts: BTreeSet<TableId>,
     pub table_locks: BTreeSet<(TableId, Mode)>,
     pub advisory: Vec<Advisory>,
-    /// The sequences that it names; None is one that is not known.
+    /// The oids of the sequences that the SQL names. None stands for an unknown sequence.
     pub sequences: BTreeSet<Option<u32>>,
     pub large_objects: Option<Mode>,
     pub notifies: bool,
-    /// The functions, views and policies that it runs.
+    /// The functions, views and policies that the SQL runs.
     pub calls: BTreeSet<BodyId>,
 }
 
@@ -151,7 +151,7 @@ impl Effects {
         Self { is_opaque: true, ..Self::default() }
     }
 
-    /// Those of the functions that the tokens call.
+    /// Collects the effects of the function calls in `tokens`.
     pub fn of_calls(schema: &Schema, tokens: &[Token]) -> Self {
         let mut effects = Self { notifies: word_at(tokens, 0) == "notify", ..Self::default() };
         for (index, token) in tokens.iter().enumerate() {
@@ -159,7 +159,7 @@ impl Effects {
             effects.is_opaque |= SEES_EVERYTHING.contains(&name);
             let rest = &tokens[index + 1..];
             let is_call = rest.first() == Some(&Token::LParen);
-            // `row.f` calls `f(row)`.
+            // In PostgreSQL, `row.f` can be the function call `f(row)`.
             let is_field = index > 0 && tokens[index - 1] == Token::Period && !schema.has_column(name);
             if is_call || is_field {
                 effects.calls.extend(schema.routines(name));
@@ -180,7 +180,7 @@ impl Effects {
             }
             "lo_put" | "lowrite" | "lo_create" | "lo_creat" | "lo_from_bytea" | "lo_import" | "lo_unlink"
             | "lo_truncate" | "lo_truncate64" => self.large_objects = Some(Mode::Update),
-            // `currval` and `lastval` repeat what their own session drew.
+            // `currval` and `lastval` are left out, since they only read their own session's state.
             "nextval" | "setval" | "pg_sequence_last_value" => {
                 let named = sequences_named(schema, rest);
                 if named.is_empty() {
@@ -195,7 +195,7 @@ impl Effects {
         }
     }
 
-    /// Those of one statement that was not parsed, at the top or in a function's body.
+    /// Estimates the effects of one unparsed statement from its tokens, at top level or in a function body.
     pub fn of_statement(schema: &Schema, tokens: &[Token]) -> Self {
         let mut effects = Self::of_calls(schema, tokens);
         let first = word_at(tokens, 0);
@@ -246,14 +246,14 @@ impl Effects {
         }
     }
 
-    /// Adds those of another statement.
+    /// Merges in the effects of another statement that has the same parameters.
     pub fn add(&mut self, other: &Self) {
         self.add_body(other);
         self.advisory.truncate(self.advisory.len() - other.advisory.len());
         self.advisory.extend(other.advisory.iter().cloned());
     }
 
-    /// Adds those of code that it runs.
+    /// Merges in the effects of called code, whose parameters are not those of the caller.
     pub fn add_body(&mut self, other: &Self) {
         self.is_opaque |= other.is_opaque;
         self.reads.extend(&other.reads);
@@ -283,7 +283,7 @@ fn sequences_named(schema: &Schema, call: &[Token]) -> Vec<u32> {
     relations_named(schema, &name).into_iter().filter_map(sequence).collect()
 }
 
-/// Each relation that a name may mean, with the index at which the qualified name starts.
+/// The relations that the names in `tokens` may refer to, each with the index of the name's first token.
 pub fn relations_named(schema: &Schema, tokens: &[Token]) -> Vec<(usize, Relation)> {
     let mut named = Vec::new();
     for (index, token) in tokens.iter().enumerate() {
@@ -302,7 +302,7 @@ pub fn relations_named(schema: &Schema, tokens: &[Token]) -> Vec<(usize, Relatio
     named
 }
 
-/// Whether a relation may be named at this index. An alias or a variable may have the name of one.
+/// Whether SQL allows a relation name at `start`. Elsewhere, the same name is an alias or a variable.
 fn may_be_relation(tokens: &[Token], start: usize) -> bool {
     const BEFORE: [&str; 9] = ["from", "join", "into", "update", "using", "only", "table", "lock", "copy"];
     let previous = tokens[..start].iter().rfind(|token| **token != Token::LParen);
@@ -330,7 +330,7 @@ pub fn has_locking_clause(tokens: &[Token]) -> bool {
         .any(|pair| matches!(word(&pair[0]), "for" | "key") && matches!(word(&pair[1]), "update" | "share"))
 }
 
-/// What follows PL/pgSQL's EXECUTE.
+/// The tokens after PL/pgSQL's EXECUTE, if the statement runs dynamic SQL.
 pub fn dynamic_sql(tokens: &[Token]) -> Option<&[Token]> {
     tokens::position(tokens, &["execute"]).map(|index| &tokens[index + 1..])
 }

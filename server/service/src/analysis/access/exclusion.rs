@@ -19,27 +19,27 @@ use super::schema::Key;
 use super::statement::{Command, Part};
 use crate::step::Statement;
 
-/// One thing that can be locked.
+/// A row or an advisory key that a transaction can lock exclusively.
 #[derive(PartialEq, Eq, Hash)]
 enum Lockable {
     /// The oid of a table, and a row's values in the columns of a unique key.
     Row(u32, BTreeMap<usize, u64>),
-    /// A database, and a key.
+    /// An advisory lock: the index of its database, and its key.
     Advisory(usize, Filter),
 }
 
 /// The steps that began while a transaction held a lock.
-type Held = Range<usize>;
+type HeldDuring = Range<usize>;
 
 pub struct Exclusions<'a> {
     run: &'a Run<'a>,
-    /// By two transactions that held one lock, in the order in which they did.
-    turns: HashMap<(usize, usize), Vec<(Held, Held)>>,
+    /// Maps two transactions that held a lock in turn, the earlier first, to the steps each held it for.
+    turns: HashMap<(usize, usize), Vec<(HeldDuring, HeldDuring)>>,
 }
 
 impl<'a> Exclusions<'a> {
     pub fn new(run: &'a Run<'a>) -> Self {
-        let mut holders: HashMap<Lockable, Vec<(usize, Held)>> = HashMap::new();
+        let mut holders: HashMap<Lockable, Vec<(usize, HeldDuring)>> = HashMap::new();
         for (number, transaction) in run.transactions.iter().enumerate() {
             for (lock, held) in locks_of(run, transaction) {
                 holders.entry(lock).or_default().push((number, held));
@@ -51,7 +51,7 @@ impl<'a> Exclusions<'a> {
                 for (second, later) in holders.iter().filter(|(_, later)| earlier.end <= later.start) {
                     let (known, turn) =
                         (turns.entry((*first, *second)).or_default(), (earlier.clone(), later.clone()));
-                    // One statement may lock a thousand rows.
+                    // Deduplicate, since one statement may lock a thousand rows for the same steps.
                     if !known.contains(&turn) {
                         known.push(turn);
                     }
@@ -61,7 +61,7 @@ impl<'a> Exclusions<'a> {
         Self { run, turns }
     }
 
-    /// Whether a lock has kept these steps apart.
+    /// Whether both steps ran under the same exclusive lock, and so cannot race.
     pub fn separate(&self, earlier: usize, later: usize) -> bool {
         let transactions = self.run.facts[earlier].transaction.zip(self.run.facts[later].transaction);
         let mut turns = transactions.and_then(|both| self.turns.get(&both)).into_iter().flatten();
@@ -70,7 +70,7 @@ impl<'a> Exclusions<'a> {
 }
 
 /// The exclusive locks of a transaction. Any step that may release one ends them all.
-fn locks_of(run: &Run, transaction: &Transaction) -> Vec<(Lockable, Held)> {
+fn locks_of(run: &Run, transaction: &Transaction) -> Vec<(Lockable, HeldDuring)> {
     let mut locks = Vec::new();
     let mut open: HashMap<Lockable, usize> = HashMap::new();
     let mut end_all = |open: &mut HashMap<Lockable, usize>, end: usize| {
@@ -157,7 +157,7 @@ fn selected_rows(run: &Run, part: &Part, count: u64) -> Option<Vec<Lockable>> {
     Some(keys.filter_map(rows_named_by).flatten().map(|key| Lockable::Row(oid, key)).collect())
 }
 
-/// The values of which a row that matches has one in this column.
+/// The values to which `filter` restricts `column`. None if no restriction is known.
 fn demanded_values(filter: &Filter, column: usize) -> Option<BTreeSet<u64>> {
     match filter {
         Filter::In(own, values) if *own == column => Some(values.iter().copied().collect()),

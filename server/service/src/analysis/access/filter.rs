@@ -15,14 +15,14 @@ use super::schema::Table;
 #[serde(rename_all = "snake_case")]
 pub enum Kind {
     Integer,
-    /// With a deterministic collation.
+    /// A text type with a deterministic collation, so that equal values have equal bytes.
     Text,
     Uuid,
     Boolean,
     Enum,
-    /// It may hold a reading of a clock. Any two values may be equal.
+    /// A date or time type. Values are not compared: any two are assumed to be possibly equal.
     Time,
-    /// Any two values may be equal.
+    /// Any other type. Values are not compared: any two are assumed to be possibly equal.
     Other,
 }
 
@@ -58,7 +58,7 @@ impl Cell {
     }
 }
 
-/// Whether a text has a date with a time, a count of time since 1970, or an id that begins with the time.
+/// Whether a text contains a clock reading: a date and time, a Unix timestamp, or a time-ordered id.
 pub fn may_hold_a_reading(text: &str) -> bool {
     static READING: LazyLock<Option<Regex>> = LazyLock::new(|| {
         let forms = [
@@ -82,19 +82,19 @@ pub fn hash(value: impl Hash) -> u64 {
 #[derive(Debug, Clone)]
 pub enum Origin {
     Literal(Option<String>),
-    /// Counted from zero.
+    /// The zero-based index of a bind parameter: `$1` is 0.
     Parameter(usize),
 }
 
-/// A literal or a parameter, with what its casts demand.
+/// A literal or a bind parameter in a statement, with the effects of its casts.
 #[derive(Debug, Clone)]
 pub struct Constant {
     pub origin: Origin,
-    /// It stands for the elements of an array.
+    /// The constant is an array whose elements are compared, as in `= ANY($1)`.
     pub is_array: bool,
-    /// It passed through a type other than text, so its text says something only about a column of that kind.
+    /// The constant's type, if not text. Its value can then only be compared with a column of that kind.
     pub cast: Option<Kind>,
-    /// A cast cuts it to so many characters.
+    /// The length to which a cast such as `varchar(5)` truncates the value.
     pub length_max: Option<usize>,
 }
 
@@ -103,7 +103,7 @@ impl Constant {
         Self { origin, is_array: false, cast, length_max: None }
     }
 
-    /// The outer None is a value that is not known, and the inner one is NULL.
+    /// The constant's text for a column of `kind`. None means unknown, and `Some(None)` means NULL.
     pub fn text<'a>(&'a self, kind: Kind, parameters: &'a [Option<String>]) -> Option<Option<&'a str>> {
         let text = match &self.origin {
             Origin::Literal(text) => text.as_deref(),
@@ -114,7 +114,7 @@ impl Constant {
         (fits_kind && !is_cut).then_some(text)
     }
 
-    /// The values that equal it; none if they are not known.
+    /// The hashed column values that equal this constant or its array elements; none if unknown.
     pub fn values(&self, kind: Kind, parameters: &[Option<String>]) -> Option<Vec<u64>> {
         let Some(text) = self.text(kind, parameters)? else { return Some(Vec::new()) };
         let value = |text: &str| match Cell::new(kind, Some(text)) {
@@ -129,7 +129,7 @@ impl Constant {
     }
 }
 
-/// The elements of an array of one dimension. A NULL is kept as that word, which only adds matches.
+/// Parses a one-dimensional array literal. NULL stays the text `NULL`, which can only add matches.
 fn array_elements(text: &str) -> Option<Vec<String>> {
     let mut letters = text.strip_prefix('{')?.strip_suffix('}')?.chars();
     let mut elements = Vec::new();
@@ -152,7 +152,7 @@ fn array_elements(text: &str) -> Option<Vec<String>> {
     Some(elements)
 }
 
-/// What a statement demands of the rows of one table, before its parameters are known.
+/// A statement's predicate on the rows of one table, before its parameters are bound.
 #[derive(Debug, Clone)]
 pub enum Condition {
     Any,
@@ -181,11 +181,11 @@ impl Condition {
     }
 }
 
-/// A superset of the rows that matter.
+/// A predicate with bound values, which matches at least the rows that a statement reads or locks.
 #[derive(Debug, Clone, PartialEq, Eq, Hash)]
 pub enum Filter {
     Any,
-    /// The values are sorted.
+    /// The column at this index has one of these hashed values, which are sorted.
     In(usize, Vec<u64>),
     IsNull(usize),
     And(Vec<Filter>),
@@ -203,7 +203,7 @@ impl Filter {
         if parts.len() > 1 { Self::And(parts) } else { parts.pop().unwrap_or(Self::Any) }
     }
 
-    /// The rows that may have these cells.
+    /// Builds a filter for the rows that may have the given cell in each given column.
     pub fn of_cells(cells: impl Iterator<Item = (usize, Cell)>) -> Self {
         Self::all(cells.map(|(column, cell)| match cell {
             Cell::Null => Self::IsNull(column),
@@ -226,7 +226,7 @@ impl Filter {
         }
     }
 
-    /// Whether one row may match both.
+    /// Whether some row may match both filters.
     pub fn may_overlap(&self, other: &Self) -> bool {
         match (self, other) {
             (Self::Or(parts), other) | (other, Self::Or(parts)) => {
@@ -245,7 +245,7 @@ impl Filter {
         }
     }
 
-    /// Calls `visit` with each column and value that it asks for.
+    /// Calls `visit` with each column and value that the filter tests for equality.
     pub fn each_value(&self, visit: &mut impl FnMut(usize, u64)) {
         match self {
             Self::Any | Self::IsNull(_) => {}

@@ -14,7 +14,7 @@ pub type NamedColumn = (u32, String);
 pub struct Lookups {
     /// The columns by which rows may be sorted, or that may be in an inequality or a calculation.
     pub ranked: BTreeSet<NamedColumn>,
-    /// The columns that are tested for equality with a constant. An integer stands for itself.
+    /// The columns tested for equality, each with the constant: an integer as it is, a text as its hash.
     pub values: BTreeSet<(NamedColumn, u64)>,
 }
 

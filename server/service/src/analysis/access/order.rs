@@ -14,44 +14,45 @@ use super::statement::{Access, Part};
 use crate::step::{ActorId, Step, StepBody};
 
 /// The writes of one row, in their order.
-type History<'a> = Vec<&'a Write>;
+type RowHistory<'a> = Vec<&'a Write>;
 
-/// A statement that reads, with its filters by scan.
+/// A reading statement or an invariant, with one bound filter for each of its table scans.
 #[derive(Clone, Copy)]
 struct Observer<'a> {
     access: &'a Access,
     filters: &'a [Filter],
-    /// None for an invariant.
+    /// The actor that sent the statement; none for an invariant.
     actor: Option<ActorId>,
 }
 
-/// The steps whose order one observer can tell, if they are at least two.
+/// The groups of steps whose relative order can affect the result of one query.
 #[derive(Default)]
-struct Seen {
-    /// By table: the inserts.
+struct ObservedOrder {
+    /// The inserting steps, by table, whose order shows in the physical order of rows.
     positions: HashMap<TableId, BTreeSet<usize>>,
-    /// By sequence.
+    /// The steps, by sequence oid, whose order shows in the ids that they drew.
     draws: HashMap<u32, BTreeSet<usize>>,
-    /// The writes of a time.
+    /// The steps whose order shows in the timestamps that they wrote.
     times: BTreeSet<usize>,
     compares_time: bool,
 }
 
 struct Finder<'a> {
     run: &'a Run<'a>,
-    /// By table.
-    histories: Vec<Vec<History<'a>>>,
-    /// By value: the sequence and the step that drew it.
+    /// The write history of each row, indexed by table.
+    histories: Vec<Vec<RowHistory<'a>>>,
+    /// Maps a generated id to each sequence oid and step that drew it.
     draws: HashMap<u64, Vec<(u32, usize)>>,
-    /// By sequence: the steps that may have drawn from it, also without a row to show for it.
+    /// Maps a sequence oid to the steps that may have drawn from it, even if they inserted no row.
     drawers: HashMap<u32, BTreeSet<usize>>,
-    /// The integers in the results of each actor.
-    told: HashSet<(ActorId, u64)>,
-    /// The actors that have had a request.
+    /// The integers that queries returned to each actor.
+    returned_integers: HashSet<(ActorId, u64)>,
+    /// The actors that have handled an HTTP request.
     clients: HashSet<ActorId>,
-    /// Any two steps of one group conflict.
+    /// Groups of steps in which every two conflict.
     groups: HashSet<BTreeSet<usize>>,
-    /// The draws that conflict with all others from their sequence.
+    /// The draws, as sequence oid and step, whose exact id is observed. Each conflicts with every other draw
+    /// from its sequence.
     exposed: BTreeSet<(u32, usize)>,
 }
 
@@ -115,7 +116,7 @@ impl<'a> Finder<'a> {
             histories: run.writes.iter().map(|writes| histories(writes)).collect(),
             draws: HashMap::new(),
             drawers: HashMap::new(),
-            told: HashSet::new(),
+            returned_integers: HashSet::new(),
             clients: run
                 .steps
                 .iter()
@@ -156,7 +157,7 @@ impl<'a> Finder<'a> {
                 step.statement().filter(|_| !finder.draws.is_empty()).into_iter().flat_map(|own| &own.rows);
             for cell in rows.flatten() {
                 if let Cell::Known(value) = Cell::new(Kind::Integer, cell.as_deref()) {
-                    finder.told.insert((step.actor, value));
+                    finder.returned_integers.insert((step.actor, value));
                 }
             }
         }
@@ -164,7 +165,7 @@ impl<'a> Finder<'a> {
     }
 
     fn observe(&mut self, observer: Observer) {
-        let mut seen = Seen::default();
+        let mut seen = ObservedOrder::default();
         for (scan, filter) in observer.access.scans.iter().zip(observer.filters) {
             self.look_up(scan.table, filter, observer.actor);
             self.observe_scan(observer, scan, filter, &mut seen);
@@ -174,7 +175,7 @@ impl<'a> Finder<'a> {
         self.add_clock_readings(&seen.times, observer.actor.filter(|_| seen.compares_time));
     }
 
-    fn observe_scan(&mut self, observer: Observer, scan: &Scan, filter: &Filter, seen: &mut Seen) {
+    fn observe_scan(&mut self, observer: Observer, scan: &Scan, filter: &Filter, seen: &mut ObservedOrder) {
         let run = self.run;
         let ordering = &observer.access.ordering;
         let is_invariant = observer.actor.is_none();
@@ -182,8 +183,8 @@ impl<'a> Finder<'a> {
         let is_listed = ordering.depends_on_position
             || ordering.returns_rows && !is_invariant
             || observer.access.effects.reads.contains(&scan.table);
-        // The clock of a request may have been read when it arrived. That of a poll or an invariant is later than every
-        // time that it sees, so a comparison with it tells nothing about their order.
+        // A request may have read the clock on arrival. A poll or an invariant reads it after every time that
+        // it sees, so its comparisons with the clock reveal nothing about their order.
         let is_client = observer.actor.is_some_and(|actor| self.clients.contains(&actor));
         let mut ranked = Vec::new();
         for (index, column) in run.schema.tables[scan.table].columns.iter().enumerate() {
@@ -204,7 +205,7 @@ impl<'a> Finder<'a> {
         if !is_listed && ranked.is_empty() {
             return;
         }
-        let is_matched = |history: &&History| history.iter().any(|write| write.written.may_match(filter));
+        let is_matched = |history: &&RowHistory| history.iter().any(|write| write.written.may_match(filter));
         let writes: Vec<&Write> =
             self.histories[scan.table].iter().filter(is_matched).flatten().copied().collect();
         if is_listed && !scan.is_in_key_order {
@@ -240,7 +241,7 @@ impl<'a> Finder<'a> {
         }
     }
 
-    /// Whether a value that one step wrote may be the one that another drew, and not just an equal number.
+    /// Whether the `value` that step `writer` wrote may be the id that `drawer` drew, not a coincidence.
     fn may_copy(&self, writer: usize, drawer: usize, value: u64) -> bool {
         let passes_it_on = |part: &Part| {
             let access = &part.access;
@@ -255,7 +256,7 @@ impl<'a> Finder<'a> {
         drawer == writer || drawer < writer && is_own && self.run.facts[writer].parts.iter().any(passes_it_on)
     }
 
-    /// The sequence of the column, or of the one that it refers to.
+    /// The oid of the sequence that fills the column, or the column that its foreign key references.
     fn sequence_of(&self, table: TableId, column: usize) -> Option<u32> {
         let schema = self.run.schema;
         schema.tables[table].columns[column].sequence.or_else(|| {
@@ -266,7 +267,8 @@ impl<'a> Finder<'a> {
         })
     }
 
-    /// An actor that looks up an id which the database did not return to it may get a different row in a different order.
+    /// Marks generated ids that an actor looks up without having received them from the database. In another
+    /// interleaving, such an id may belong to a different row.
     fn look_up(&mut self, table: TableId, filter: &Filter, actor: Option<ActorId>) {
         filter.each_value(&mut |column, value| {
             let Some(draws) = self.draws.get(&value) else { return };
@@ -276,14 +278,14 @@ impl<'a> Finder<'a> {
                 let is_cut = self.run.steps[*step].statement().is_some_and(|statement| {
                     !statement.rows.is_empty() && statement.row_count > Some(statement.rows.len() as u64)
                 });
-                if actor != Some(drawer) || !(is_cut || self.told.contains(&(drawer, value))) {
+                if actor != Some(drawer) || !(is_cut || self.returned_integers.contains(&(drawer, value))) {
                     self.exposed.insert((*drawn_from, *step));
                 }
             }
         });
     }
 
-    /// An id that the database has returned may leave in a message or a call, whose receiver may compare it with others.
+    /// Makes inserts conflict if their ids may be sent in a message or call, where they may be compared.
     fn add_ids_that_leave(&mut self) {
         let steps = &self.run.steps;
         let leaves = |step: &Step| {
@@ -295,7 +297,7 @@ impl<'a> Finder<'a> {
             for (sequence, step) in draws {
                 let actor = steps[*step].actor;
                 let is_sent = steps[*step..].iter().any(|later| later.actor == actor && leaves(later));
-                if is_sent && self.told.contains(&(actor, *value)) {
+                if is_sent && self.returned_integers.contains(&(actor, *value)) {
                     by_sequence.entry(*sequence).or_default().insert(*step);
                 }
             }
@@ -322,8 +324,9 @@ impl<'a> Finder<'a> {
         self.add_clock_readings(&times, None);
     }
 
-    /// The time in a row was read by its statement, at the start of the transaction, just before either, or when the
-    /// request arrived. `reader` compares these times with one of its own.
+    /// Adds conflicts between the steps that may have read the clock for `writes`: each write, its
+    /// transaction's start, the step before either, and the request. `reader` is an actor that compares the
+    /// written times with its own clock.
     fn add_clock_readings(&mut self, writes: &BTreeSet<usize>, reader: Option<ActorId>) {
         let run = self.run;
         let writers: BTreeSet<ActorId> = writes.iter().map(|step| run.steps[*step].actor).collect();
@@ -356,9 +359,9 @@ impl<'a> Finder<'a> {
         self.groups.insert(readings);
     }
 
-    /// `nextval`, `setval` and a read of a sequence conflict with every other use of it.
+    /// Makes `nextval`, `setval` and reads of a sequence conflict with every other use of that sequence.
     fn add_named_sequences(&mut self, invariants: &[Rc<Access>]) {
-        /// No sequence has this oid. Its drawers are the steps that name any sequence.
+        /// A fake oid under which the uses of an unknown sequence are recorded.
         const ANY: u32 = 0;
         let mut uses = Vec::new();
         for (step, facts) in self.run.facts.iter().enumerate() {
@@ -380,8 +383,8 @@ impl<'a> Finder<'a> {
 }
 
 /// Groups a table's writes by row: an update continues the write whose new row is its old one.
-fn histories<'a>(writes: &'a [Write]) -> Vec<History<'a>> {
-    let mut histories: Vec<History> = Vec::new();
+fn histories<'a>(writes: &'a [Write]) -> Vec<RowHistory<'a>> {
+    let mut histories: Vec<RowHistory> = Vec::new();
     let mut by_row: HashMap<Vec<Cell>, Vec<usize>> = HashMap::new();
     for write in writes {
         let identity =

@@ -31,9 +31,9 @@ pub struct Scan {
     pub table: TableId,
     pub condition: Condition,
     pub lock: Option<RowLock>,
-    /// Its columns may be used without being named.
+    /// The statement may use columns of the table without naming them, as with `*`.
     pub uses_all_columns: bool,
-    /// Its rows are sorted by a key, or there is at most one, so where they lie in the table makes no difference.
+    /// The rows are sorted by a unique key, or there is at most one, so their physical order is irrelevant.
     pub is_in_key_order: bool,
 }
 
@@ -43,16 +43,16 @@ pub struct RowLock {
     pub rows: LockedRows,
 }
 
-/// What shows the rows that a scan locked.
+/// How to tell which rows a scan locked.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum LockedRows {
-    /// They are the statement's result.
+    /// The locked rows are those that the statement returned.
     Returned,
-    /// They are those that the statement changed and counted.
+    /// The locked rows are those that the statement updated or deleted.
     Changed,
-    /// Only its condition does.
+    /// Any row that matches the scan's condition may be locked.
     Matching,
-    /// Nothing does: the lock is a guess from tokens.
+    /// The statement was not parsed, so the lock is a guess and may cover any row.
     Guessed,
 }
 
@@ -61,26 +61,26 @@ pub struct Insertion {
     pub table: TableId,
     /// The columns that each row sets, with their value if it is constant. The others get their default.
     pub rows: Vec<Vec<(usize, Option<Constant>)>>,
-    /// The lock that ON CONFLICT takes on, or waits for in, a row with an equal key.
+    /// The row lock mode that ON CONFLICT needs on a conflicting row; none without that clause.
     pub on_conflict: Option<Mode>,
 }
 
-/// How a statement may tell the order of rows or of generated values.
+/// The ways in which a statement's result may depend on the order of rows or of generated values.
 #[derive(Debug, Clone, Default)]
 pub struct Ordering {
-    /// Its result has a row for each row that it read.
+    /// The statement returns individual rows rather than only aggregates.
     pub returns_rows: bool,
-    /// It picks, numbers or lists rows.
+    /// The statement picks, numbers or lists rows by position, as with LIMIT, a window or `array_agg`.
     pub depends_on_position: bool,
-    /// It may use columns that it does not name.
+    /// The statement may use columns without naming them, as with `*`.
     pub uses_whole_rows: bool,
     /// Columns in ORDER BY, `min` and `max`.
     pub sorted: BTreeSet<String>,
     /// Columns in inequalities, calculations and other functions.
     pub compared: BTreeSet<String>,
-    /// Columns that it uses only once, in an inequality with the server's clock.
+    /// Columns that are used only once, in an inequality with the server's clock.
     pub timed: BTreeSet<String>,
-    /// Columns that it tests for equality with a constant.
+    /// Columns that are tested for equality with a constant.
     pub equated: BTreeSet<String>,
 }
 
@@ -88,16 +88,16 @@ pub struct Ordering {
 pub struct Parsed {
     pub scans: Vec<Scan>,
     pub insertions: Vec<Insertion>,
-    /// Its writes, and its reads of views and sequences.
+    /// The statement's writes, and its reads of views and sequences.
     pub effects: Effects,
     pub ordering: Ordering,
-    /// The tables of which it may change a unique key.
+    /// The tables in which the statement may change a unique key.
     pub rekeyed: BTreeSet<TableId>,
     /// Relations that the schema does not have.
     pub unknown_tables: Vec<String>,
 }
 
-/// None if any part of the statement is not understood.
+/// Parses a statement into its table scans, inserts and effects. None if any part is not understood.
 pub fn parse(schema: &Schema, tokens: &[Token]) -> Option<Parsed> {
     if tokens.len() > PARSED_TOKENS_MAX || has(tokens, &["table"]) {
         return None;
@@ -120,7 +120,7 @@ pub fn parse(schema: &Schema, tokens: &[Token]) -> Option<Parsed> {
         depth: 0,
     };
     walker.statement(&statement, Level::Top)?;
-    // A subquery in a clause that the walk does not know would be a read that nobody sees.
+    // Give up unless every SELECT was visited: a subquery in an unknown clause would be a missed read.
     let selects = tokens.iter().filter(|token| word(token) == "select").count();
     (walker.selects == selects).then(|| walker.finish())
 }
@@ -129,7 +129,8 @@ fn is_name(token: &Token, name: &str) -> bool {
     matches!(token, Token::Word(word) if word.value == name)
 }
 
-/// The parser knows neither NO KEY UPDATE and KEY SHARE, nor a list after OF. Without its list a clause locks more.
+/// Simplifies locking clauses that the parser rejects: drops NO and KEY after FOR, and a list after OF.
+/// Dropping the list is safe, since the clause then locks more.
 fn with_plain_locking_clauses(tokens: &[Token]) -> Vec<Token> {
     let mut plain: Vec<Token> = Vec::with_capacity(tokens.len());
     let mut index = 0;
@@ -159,14 +160,14 @@ enum Level {
     Nested,
 }
 
-/// A locking clause, on its way to the tables that it covers.
+/// A locking clause such as FOR UPDATE, and the table after its OF, if any.
 #[derive(Clone)]
 struct Locking {
     lock: RowLock,
     of: Option<String>,
 }
 
-/// The sources whose columns one query level can name.
+/// The FROM items whose columns are visible at one level of a query.
 #[derive(Default)]
 struct Scope {
     sources: Vec<usize>,
@@ -290,7 +291,7 @@ impl Walker<'_> {
         }
     }
 
-    /// Tells whether its result shows values of single rows.
+    /// Walks a query body. Returns whether its result has values of individual rows, not only aggregates.
     fn body(&mut self, body: &SetExpr, level: Level, locks: &[Locking]) -> Option<bool> {
         match body {
             SetExpr::Select(select) => self.select(select, locks),
@@ -374,7 +375,7 @@ impl Walker<'_> {
         Some(())
     }
 
-    /// The left side is the scope's sources from `start` on.
+    /// Walks a join and applies its condition. The left side is the scope's sources from index `start` on.
     fn join(&mut self, start: usize, join: &Join, locks: &[Locking]) -> Option<()> {
         use JoinOperator::{CrossJoin, FullOuter, Inner, Left, LeftOuter, Right, RightOuter};
         let left = self.scopes.last()?.sources[start..].to_vec();
@@ -474,7 +475,7 @@ impl Walker<'_> {
         Some(())
     }
 
-    /// The tables that a name may mean.
+    /// Resolves a name to the tables that it may mean, and records a read if it is a view or a sequence.
     fn relation(&mut self, name: &ObjectName, lock: Option<RowLock>) -> Option<Vec<TableId>> {
         let qualifier =
             name.0.iter().rev().nth(1).and_then(|part| part.as_ident()).map(|part| part.value.as_str());
@@ -493,11 +494,11 @@ impl Walker<'_> {
                 }
             }
         }
-        // A name that may be a table or a view has no certain columns.
+        // Give up if the name may mean both a table and a view, since its columns are then unknown.
         (tables.is_empty() || tables.len() == relations.len()).then_some(tables)
     }
 
-    /// Adds the table that an UPDATE or a DELETE changes, and returns what its name may mean.
+    /// Adds the target of an UPDATE or a DELETE, and returns the tables that its name may refer to.
     fn target(&mut self, target: &TableWithJoins, event: Event, level: Level) -> Option<Vec<TableId>> {
         let rows = if level == Level::Top { LockedRows::Changed } else { LockedRows::Matching };
         let mode = if event == Event::Delete { Mode::Update } else { Mode::NoKeyUpdate };
@@ -522,7 +523,7 @@ impl Walker<'_> {
         self.selection(update.selection.as_ref())
     }
 
-    /// Returns the mode in which they lock a row.
+    /// Walks the assignments of a SET clause, and returns the row lock mode that the update needs.
     fn assignments(&mut self, tables: &[TableId], assignments: &[Assignment]) -> Option<Mode> {
         let mut mode = Mode::NoKeyUpdate;
         for assignment in assignments {
@@ -562,7 +563,7 @@ impl Walker<'_> {
         let tables = self.relation(name, Some(RowLock { mode: Mode::Update, rows: LockedRows::Changed }))?;
         if let Some(source) = &insert.source {
             self.query(source, Level::Nested, &[])?;
-            // It inserts, and draws from sequences, in the order in which it reads.
+            // INSERT … SELECT inserts rows, and draws their ids, in the order in which it reads them.
             self.parsed.ordering.depends_on_position |= match &*source.body {
                 SetExpr::Values(_) => false,
                 SetExpr::Select(select) => !select.from.is_empty(),
@@ -571,7 +572,7 @@ impl Walker<'_> {
         }
         let own_name =
             insert.table_alias.as_ref().map(|alias| alias.alias.value.as_str()).or(last_name(name))?;
-        // Its subqueries cannot be narrowed by the target's columns, which no WHERE restricts.
+        // Add the target without known columns: no WHERE restricts them, so they cannot narrow subqueries.
         self.add_source(Source::named(own_name))?;
         let on_conflict = match &insert.on {
             None => None,
@@ -594,7 +595,7 @@ impl Walker<'_> {
     }
 }
 
-/// The same locks for a subquery, whose rows are not the statement's result.
+/// Adapts locking clauses to a subquery, which may lock any matching row, returned or not.
 fn matching(locks: &[Locking]) -> Vec<Locking> {
     let mut locks = locks.to_vec();
     locks.iter_mut().for_each(|locking| locking.lock.rows = LockedRows::Matching);
@@ -609,7 +610,7 @@ fn alias_name(alias: Option<&TableAlias>) -> Option<&str> {
     alias.map(|alias| alias.name.value.as_str())
 }
 
-/// None for a wildcard.
+/// The expression of a select list item; none for a wildcard.
 fn item_expression(item: &SelectItem) -> Option<&Expr> {
     match item {
         SelectItem::UnnamedExpr(expr) | SelectItem::ExprWithAlias { expr, .. } => Some(expr),

@@ -11,15 +11,15 @@ use super::tokens::{self, Token, has, word, word_at};
 use crate::step::queues::is_library_function;
 use crate::step::{ActorId, Statement, TransactionEnd};
 
-/// Dynamic SQL that starts with one of these is taken to read nothing.
+/// First keywords of dynamic SQL that is assumed to read no table.
 const WRITE_ONLY: [&str; 5] = ["insert", "create", "alter", "drop", "notify"];
 /// The levels of RAISE that are no error.
 const MESSAGES: [&str; 5] = ["debug", "log", "info", "notice", "warning"];
 
-/// What a run showed about its transactions.
+/// The writes and lock contention of a run's transactions, used to tell who could interfere with a routine.
 #[derive(Default)]
 pub struct History {
-    /// By [`Statement::transaction`].
+    /// The run's transactions, keyed by [`Statement::transaction`].
     transactions: HashMap<usize, Transaction>,
 }
 
@@ -28,7 +28,7 @@ struct Transaction {
     actor: ActorId,
     sources: Vec<Rc<str>>,
     written: BTreeSet<(TableId, Event)>,
-    /// For each transaction that asks for one of its exclusive locks: the position of the first statement that took one.
+    /// Maps each rival for an exclusive lock to the position of our first statement that took such a lock.
     excludes: HashMap<usize, usize>,
 }
 
@@ -62,7 +62,7 @@ impl History {
         Some(())
     }
 
-    /// Whether another actor wrote the table, or any if it is None, and no earlier lock kept it out of the statement.
+    /// Whether another actor could write `table` (any, if None) during the statement, despite earlier locks.
     fn may_interfere(&self, statement: &Statement, table: Option<TableId>) -> bool {
         let Some(own) = self.transactions.get(&statement.transaction) else { return true };
         let position = match statement.end {
@@ -90,7 +90,7 @@ pub fn hides_steps(
     }
     let hazard = |body: BodyId| {
         let mut effects = Effects { calls: BTreeSet::from([body]), ..Effects::default() };
-        schema.close(&mut effects);
+        schema.add_called_effects(&mut effects);
         effects.calls.iter().find_map(|inner| {
             let hazard = hazard(schema, *inner, &|table| history.may_interfere(statement, table))?;
             let name = &schema.bodies[*inner].name;
@@ -120,18 +120,18 @@ pub fn hides_steps(
     })
 }
 
-/// The tables that have been read on the way to a statement. None stands for dynamic SQL, which may read any.
+/// The tables that a function body has read so far. None stands for dynamic SQL, which may read any.
 type Reads = Vec<Option<TableId>>;
 
-/// An IF that has not ended.
+/// An open PL/pgSQL IF block, tracked so that reads in one branch do not count in another.
 struct Branching {
     /// How many of the reads came before the current branch.
     start: usize,
-    /// Those of the earlier branches.
+    /// The reads of the earlier branches, which count again after END IF.
     others: Reads,
 }
 
-/// What the body does that leaves room for another session, as the end of a sentence.
+/// Describes a possible race inside a function body, such as an unlocked read and then a write, as a clause.
 fn hazard(schema: &Schema, body: BodyId, may_interfere: &dyn Fn(Option<TableId>) -> bool) -> Option<String> {
     let body = &schema.bodies[body];
     if is_library_function(&body.name, body.tokens.iter().filter_map(tokens::name)) {
@@ -166,7 +166,7 @@ fn hazard(schema: &Schema, body: BodyId, may_interfere: &dyn Fn(Option<TableId>)
                 row_locks.push((own.reads.clone(), condition(tokens)));
             }
         } else {
-            // A lock on a row of another table is taken to guard the read. One in the same table guards only that row.
+            // Assume that a row lock in another table guards the read. In the same table, it guards one row.
             let is_guarded = |table: &Option<TableId>| {
                 row_locks.iter().any(|(locked, rows)| {
                     table.is_none_or(|table| !locked.contains(&table)) || *rows == condition(tokens)
@@ -191,7 +191,7 @@ fn hazard(schema: &Schema, body: BodyId, may_interfere: &dyn Fn(Option<TableId>)
 
 fn called_effects(schema: &Schema, own: &Effects) -> Effects {
     let mut called = Effects { calls: own.calls.clone(), ..Effects::default() };
-    schema.close(&mut called);
+    schema.add_called_effects(&mut called);
     called
 }
 
@@ -203,7 +203,7 @@ fn raises(tokens: &[Token]) -> bool {
     word_at(tokens, 0) == "raise" && !MESSAGES.contains(&word_at(tokens, 1))
 }
 
-/// What the statement does that may depend on an earlier read.
+/// Names the statement's action that may depend on an earlier read: it writes, or it raises an error.
 fn action(tokens: &[Token], own: &Effects, called: &Effects) -> Option<&'static str> {
     let writes =
         |effects: &Effects| !effects.writes.is_empty() || effects.large_objects == Some(Mode::Update);
@@ -214,7 +214,7 @@ fn action(tokens: &[Token], own: &Effects, called: &Effects) -> Option<&'static 
     }
 }
 
-/// Whether it waits for an exclusive advisory or table lock.
+/// Whether the statement takes an exclusive advisory or table lock.
 fn takes_exclusive_lock(tokens: &[Token], own: &Effects, called: &Effects) -> bool {
     let is_shared = has(tokens, &["in", "share", "mode"])
         || has(tokens, &["in", "row"])

@@ -18,10 +18,10 @@ use crate::step::{Fault, Statement, Step, StepBody, TransactionEnd};
 pub struct Run<'a> {
     pub schema: &'a Schema,
     pub steps: &'a [Step],
-    /// By step.
+    /// The analysis of each step, indexed like `steps`.
     pub facts: Vec<StepFacts>,
     pub transactions: Vec<Transaction>,
-    /// By table.
+    /// The row writes in step order, indexed by [`TableId`].
     pub writes: Vec<Vec<Write>>,
     pub reads: Vec<Read<'a>>,
     pub locks: HashMap<Resource, Vec<Lock>>,
@@ -32,22 +32,22 @@ pub struct StepFacts {
     /// An index into [`Run::transactions`].
     pub transaction: Option<usize>,
     pub parts: Vec<Part>,
-    /// The later steps during which it may have gone on after a wait.
+    /// The later steps during which this statement may have resumed after a lock wait.
     pub resumptions: Vec<usize>,
     pub is_opaque: bool,
-    /// The tables that it read, wrote or locked.
+    /// The tables that the step read, wrote or locked.
     pub tables: BTreeSet<TableId>,
 }
 
-/// A fault that changes rows is a transaction of its own.
+/// The steps of one database transaction. A fault that changes rows counts as a transaction of its own.
 #[derive(Default)]
 pub struct Transaction {
     pub steps: Vec<usize>,
-    /// The steps that may have taken its snapshot; none at READ COMMITTED.
+    /// The steps that may have taken the transaction's snapshot; empty at READ COMMITTED.
     pub snapshot_steps: Vec<usize>,
     pub may_be_serializable: bool,
     pub commit: Option<usize>,
-    /// The steps that released some or all of its locks.
+    /// The steps that released some or all of the transaction's locks.
     pub releases: Vec<usize>,
     pub written: BTreeSet<(TableId, Event)>,
 }
@@ -59,21 +59,21 @@ pub struct Write {
 }
 
 pub struct Read<'a> {
-    /// The step whose result depends on it.
+    /// The step that made the read.
     pub step: usize,
     pub table: TableId,
     pub filter: Filter,
     pub view: View,
-    /// For the check of a foreign key: its columns. An update of others changes nothing for it.
+    /// The key's columns, if the read is a foreign key check. Updates of other columns cannot affect it.
     pub key: Option<&'a [usize]>,
 }
 
-/// Which commits a read sees.
+/// The commits that are visible to a read.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub enum View {
-    /// Those before its transaction's snapshot, or its own.
+    /// The read sees the commits made before the snapshot of its transaction or statement.
     Snapshot,
-    /// Also later ones, as locks and constraints do.
+    /// The read also sees commits after its snapshot, as locking reads and constraint checks do.
     Latest,
 }
 
@@ -83,7 +83,7 @@ pub enum Resource {
     /// The entries of a table's unique index or exclusion constraint.
     Key(TableId, usize),
     Table(TableId),
-    /// Those of a database.
+    /// The advisory locks of the database with this index.
     Advisory(usize),
     LargeObjects,
 }
@@ -93,7 +93,7 @@ pub struct Lock {
     pub mode: Mode,
     pub target: Target,
     pub duration: Duration,
-    /// The statement shows that it asks for this lock.
+    /// The lock is known to be requested, rather than assumed for safety.
     pub is_certain: bool,
 }
 
@@ -105,7 +105,7 @@ pub enum Target {
 
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub enum Duration {
-    /// The step only notices the locks of others.
+    /// The step holds no lock, but may wait for or skip the locks of others.
     None,
     Transaction,
     Session,
@@ -160,7 +160,7 @@ impl<'a> Run<'a> {
         self.facts[step].transaction.map(|index| &self.transactions[index])
     }
 
-    /// The step, and those during which it went on.
+    /// The steps during which a statement may have executed: its own, and any that ended its lock waits.
     pub fn moments(&self, step: usize) -> impl Iterator<Item = usize> {
         std::iter::once(step).chain(self.facts[step].resumptions.iter().copied())
     }
@@ -179,7 +179,7 @@ impl<'a> Run<'a> {
                 self.transactions.len() - 1
             });
             self.facts[index].transaction = Some(number);
-            // The source of an implicit end may be that of the statement before it.
+            // Skip an implicit commit or rollback, whose `source` may repeat the previous statement's SQL.
             if !(statement.is_implicit && matches!(statement.role, Role::Commit | Role::Rollback)) {
                 self.facts[index].parts = statements.parts(
                     &self.schema.of(statement.database),
@@ -225,7 +225,7 @@ impl<'a> Run<'a> {
         }
     }
 
-    /// A statement that waited may have gone on, and waited again, at each release of those that it waited for.
+    /// Records when each blocked statement may have resumed: at any lock release until it finished.
     fn find_resumptions(&mut self) {
         for (index, step) in self.steps.iter().enumerate() {
             let Some(statement) = step.statement().filter(|statement| statement.waits_for.is_some()) else {
@@ -291,7 +291,7 @@ impl<'a> Run<'a> {
         if written.is_unknown() {
             self.guess_lock(step, resource, Duration::Transaction);
         }
-        // Nobody else sees an inserted row, or its new version, before the commit.
+        // An inserted row needs no row lock, since no other transaction sees it before the commit.
         let Some(old) = &written.old else { return };
         let keeps_keys =
             written.is_update() && !written.changed.iter().any(|column| table.is_in_key(*column));
@@ -336,7 +336,7 @@ impl<'a> Run<'a> {
             self.push_read(Read { step, table: scan.table, filter, view, key: None });
         }
         for insertion in &access.insertions {
-            // One that has met no conflict has done what a plain insert does.
+            // An upsert that inserted all its rows acted as a plain insert, so its row changes show its keys.
             let writes = self.writes_of(step, insertion.table);
             let is_inserted = |write: &Write| write.written.old.is_none() && !write.written.is_unknown();
             let has_inserted_all = count == Some(insertion.rows.len() as u64)
@@ -385,7 +385,7 @@ impl<'a> Run<'a> {
         self.facts[step].tables.extend(access.effects.writes.iter().map(|(table, _)| *table));
     }
 
-    /// Every use of a table takes a lock on it, which only matters if the run also has LOCK TABLE.
+    /// Adds the implicit table lock of each read and write, for the tables on which the run uses LOCK TABLE.
     fn add_weak_table_locks(&mut self) {
         for table in 0..self.schema.tables.len() {
             if !self.locks.contains_key(&Resource::Table(table)) {
@@ -429,7 +429,7 @@ impl<'a> Run<'a> {
         );
     }
 
-    /// A lock on anything in the resource.
+    /// Assumes an exclusive lock on all of `resource`, for a step whose exact target is unknown.
     fn guess_lock(&mut self, step: usize, resource: Resource, duration: Duration) {
         let target = Target::Matching(Filter::Any);
         self.push_lock(resource, Lock { step, mode: Mode::Update, target, duration, is_certain: false });

@@ -36,7 +36,7 @@ const PURE_EXTENSIONS: [&str; 14] = [
 const RANDOM_UUIDS: [&str; 5] =
     ["gen_random_uuid", "uuid_generate_v1", "uuid_generate_v4", "uuidv4", "uuidv7"];
 
-/// The catalog of all databases, in which names are looked up as in one of them.
+/// The shared catalog of all databases, with the current database in which names are resolved.
 #[derive(Debug, Default)]
 pub struct Schema {
     catalog: Rc<Catalog>,
@@ -53,7 +53,7 @@ impl Deref for Schema {
 
 #[derive(Debug, Default)]
 pub struct Catalog {
-    /// By database. An invariant may use one like that of a schema.
+    /// The name of each database. An invariant may qualify a table with one, as if it were a schema.
     database_names: Vec<String>,
     pub(super) tables: Vec<Table>,
     pub(super) foreign_keys: Vec<ForeignKey>,
@@ -62,12 +62,12 @@ pub struct Catalog {
     pub(super) implicit: Vec<BodyId>,
     /// A part of the catalog could not be read.
     pub(super) is_incomplete: bool,
-    /// By name, with their database and the name of their schema.
+    /// Maps a name to the relations that have it, each after its database index and its schema name.
     relations: HashMap<String, Vec<(usize, String, Relation)>>,
-    /// By database and name.
+    /// The overloads of each function or procedure, by database index and name.
     routines: HashMap<(usize, String), Vec<BodyId>>,
     column_names: HashSet<String>,
-    /// By oid: the table, and where it has each column of the [`TableInfo`].
+    /// Maps a table oid to its [`Table`], and to the index there of each column of its [`TableInfo`].
     layouts: HashMap<u32, (TableId, Vec<usize>)>,
 }
 
@@ -87,7 +87,7 @@ pub struct Table {
     pub columns: Vec<Column>,
     pub keys: Vec<Key>,
     pub triggers: Vec<Trigger>,
-    /// What a write runs besides: defaults, checks and rules.
+    /// The code other than triggers that a write runs: defaults, check constraints and rules.
     pub expressions: Vec<BodyId>,
     pub policies: Vec<BodyId>,
 }
@@ -96,9 +96,9 @@ pub struct Table {
 pub struct Column {
     pub name: String,
     pub kind: Kind,
-    /// It is never NULL.
+    /// The column is NOT NULL.
     pub is_required: bool,
-    /// The sequence that its default draws from.
+    /// The oid of the sequence that supplies the column's default.
     pub sequence: Option<u32>,
     default: Option<String>,
 }
@@ -106,9 +106,9 @@ pub struct Column {
 /// A unique index or an exclusion constraint.
 #[derive(Debug, PartialEq, Eq)]
 pub struct Key {
-    /// Two rows collide only if these are equal.
+    /// The key's columns. Two rows can collide only if they are equal in all of them.
     pub parts: Vec<KeyPart>,
-    /// No other column decides whether they collide.
+    /// `parts` alone decides whether two rows collide; no other column is involved.
     pub is_exact: bool,
     pub is_deferrable: bool,
     pub has_equal_nulls: bool,
@@ -117,7 +117,7 @@ pub struct Key {
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct KeyPart {
     pub column: usize,
-    /// It is inside `lower` or `upper`.
+    /// The index wraps the column in `lower` or `upper`.
     pub ignores_case: bool,
 }
 
@@ -144,19 +144,19 @@ pub struct Body {
     database: usize,
     pub name: String,
     pub tokens: Vec<Token>,
-    /// Without those of the code that it runs in turn.
+    /// The body's direct effects, without those of the code that it calls.
     pub effects: Effects,
-    /// Its language, if that is an interpreted one which we cannot read.
+    /// The procedural language, if the body is in one that cannot be analysed, such as PL/Python.
     pub unknown_language: Option<String>,
 }
 
-/// A row change in terms of a [`Table`].
+/// A row change with hashed cells, in the column order of its [`Table`].
 #[derive(Debug)]
 pub struct Written {
     pub table: TableId,
     pub old: Option<Rc<[Cell]>>,
     pub new: Option<Rc<[Cell]>>,
-    /// The columns that differ; all of them unless it is an update.
+    /// The columns that an update changed; all columns for an insert or a delete.
     pub changed: Vec<usize>,
     /// The columns whose new cell looks like a reading of a clock, whatever their type.
     pub readings: Vec<usize>,
@@ -204,16 +204,16 @@ struct TriggerEntry {
 }
 
 impl Schema {
-    /// Reads everything but our own objects.
+    /// The SQL that reads a database's catalog, without the tester's own objects.
     pub const QUERY: &str = include_str!("schema.sql");
 
-    /// Of a single database.
+    /// Builds the schema of a single database from the rows of [`Self::QUERY`].
     #[cfg(test)]
     pub fn from_rows(rows: Vec<Row>, tables: &[Rc<TableInfo>]) -> Self {
         Self::of_databases(vec![rows], Vec::new(), tables)
     }
 
-    /// `rows` has those of [`Self::QUERY`] for each database, and `tables` those that row changes refer to.
+    /// Builds the schema from each database's result of [`Self::QUERY`]. Row changes refer to `tables`.
     pub fn of_databases(rows: Vec<Vec<Row>>, names: Vec<String>, tables: &[Rc<TableInfo>]) -> Self {
         let mut builder = Builder::default();
         builder.schema.database_names = names;
@@ -224,7 +224,7 @@ impl Schema {
         builder.finish(tables)
     }
 
-    /// As another database sees it.
+    /// A view of the same catalog that resolves names in `database`.
     pub(super) fn of(&self, database: usize) -> Self {
         Self { catalog: Rc::clone(&self.catalog), database }
     }
@@ -251,7 +251,7 @@ impl Schema {
         self.column_names.contains(name)
     }
 
-    /// None if the table is not known.
+    /// Converts a row change to the catalog's column order and hashes its cells. None for an unknown table.
     pub(super) fn written(&self, change: &RowChange) -> Option<Written> {
         let (table, layout) = self.layouts.get(&change.table.oid)?;
         let columns = &self.tables[*table].columns;
@@ -284,14 +284,14 @@ impl Schema {
         })
     }
 
-    /// The text of a cell in a row of this table.
+    /// The text of a cell in `row`, where `column` is an index into the catalog's [`Table::columns`].
     pub(super) fn text<'a>(&self, info: &TableInfo, row: &'a Row, column: usize) -> Option<&'a str> {
         let (_, layout) = self.layouts.get(&info.oid)?;
         row.get(layout.iter().position(|own| *own == column)?)?.as_deref()
     }
 
-    /// Adds the effects of all code that these run in turn: functions, views, policies and triggers.
-    pub(super) fn close(&self, effects: &mut Effects) {
+    /// Extends `effects` transitively with those of the functions, views, policies and triggers that run.
+    pub(super) fn add_called_effects(&self, effects: &mut Effects) {
         let mut added = BTreeSet::new();
         loop {
             for table in &effects.reads {
@@ -328,7 +328,7 @@ impl Table {
         self.keys.iter().any(|key| key.parts.iter().any(|part| part.column == column))
     }
 
-    /// An index's column, alone or inside `lower` or `upper`.
+    /// Parses an index expression that is a column, alone or inside `lower` or `upper`.
     fn key_part(&self, sql: &str) -> Option<KeyPart> {
         let mut tokens = tokens::tokenize(sql)?;
         tokens.retain(|token| !matches!(token, Token::LParen | Token::RParen));
@@ -347,7 +347,7 @@ impl Table {
 }
 
 impl Column {
-    /// Whether its default is a value that no other row has.
+    /// Whether the column's default is always a new value: a random UUID, or the next of a sequence.
     pub fn has_fresh_default(&self) -> bool {
         let default = self.default.as_deref().and_then(tokens::tokenize).unwrap_or_default();
         let is_random = match &default[..] {
@@ -408,13 +408,13 @@ impl Written {
     }
 }
 
-/// Turns oids into indexes while the entries arrive.
+/// Builds a [`Catalog`] from the rows of the catalog query, and maps oids to indexes.
 #[derive(Default)]
 struct Builder {
     schema: Catalog,
-    /// That of the entries that arrive.
+    /// The index of the database whose entries are being read.
     database: usize,
-    /// From a table to another of its inheritance tree. The chain ends at the one that stands for all.
+    /// Union-find links between table oids, which merge an inheritance tree or partitions into one table.
     links: HashMap<u32, u32>,
     tables: HashMap<u32, TableId>,
     routines: HashMap<u32, BodyId>,
@@ -424,7 +424,7 @@ impl Builder {
     fn read(&mut self, row: Row) {
         let text = row.into_iter().flatten().next().unwrap_or_default();
         match serde_json::from_str(&text) {
-            // What belongs to a relation that is not listed, such as a view's trigger, is left out.
+            // An entry for an unlisted table, such as a view's trigger, is ignored.
             Ok(entry) => drop(self.add(entry)),
             Err(error) => {
                 tracing::warn!(%error, "an entry of the catalog cannot be read, so all statements conflict");
@@ -452,7 +452,7 @@ impl Builder {
         self.schema.relations.entry(name).or_default().push((self.database, schema, relation));
     }
 
-    /// Code without tokens may do anything.
+    /// Registers the code of a function, view or policy. Without `tokens`, it is assumed to do anything.
     fn body(&mut self, name: String, tokens: Option<Vec<Token>>) -> BodyId {
         let effects = Effects { is_opaque: tokens.is_none(), ..Effects::default() };
         self.schema.bodies.push(Body {
@@ -556,7 +556,7 @@ impl Builder {
         let is_pure = routine.is_immutable
             || routine.extension.is_some_and(|name| PURE_EXTENSIONS.contains(&name.as_str()));
         let mut code = if is_readable { tokens::tokenize(&routine.sql) } else { is_pure.then(Vec::new) };
-        // A body in the SQL standard's form comes with its CREATE FUNCTION.
+        // An SQL-standard body (BEGIN ATOMIC or RETURN) includes its CREATE FUNCTION header, so strip that.
         if let Some(code) =
             code.as_mut().filter(|code| tokens::position(code, &["create", "or", "replace"]) == Some(0))
         {

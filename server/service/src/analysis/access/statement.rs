@@ -1,4 +1,4 @@
-//! Tells what each statement of a query string may read, write and lock, and remembers that.
+//! Works out and caches what each statement of a query string may read, write and lock.
 
 use std::collections::{BTreeSet, HashMap, HashSet};
 use std::rc::Rc;
@@ -30,33 +30,33 @@ const CONTROL: [&str; 16] = [
     "discard",
 ];
 
-/// What one statement may do, with all code that it runs.
+/// The possible reads, writes and locks of one statement, including the functions and triggers that it runs.
 #[derive(Debug, Default)]
 pub struct Access {
-    /// All its reads, also those of [`Self::effects`].
+    /// All table reads of the statement, including those in [`Self::effects`].
     pub scans: Vec<Scan>,
     pub insertions: Vec<Insertion>,
     pub effects: Effects,
     pub ordering: Ordering,
-    /// The tables into which it may put unique keys that [`Self::insertions`] do not show.
+    /// The tables in which the statement may write unique keys that [`Self::insertions`] do not show.
     pub rekeyed: BTreeSet<TableId>,
-    /// The functions and views that it names itself.
+    /// The functions and views that the statement names directly.
     pub named_code: BTreeSet<BodyId>,
     pub names: BTreeSet<String>,
-    /// Its literals that are integers.
+    /// The integer literals in the statement.
     pub integers: BTreeSet<u64>,
     pub command: Command,
     unknown_tables: Vec<String>,
 }
 
-/// The kinds of statement that matter beyond their reads and writes.
+/// The kinds of statement that need special handling, such as cursors and prepared statements.
 #[derive(Debug, Default)]
 pub enum Command {
     #[default]
     Other,
-    /// It takes no snapshot.
+    /// A statement that takes no snapshot, such as BEGIN, SET or LOCK.
     Control,
-    /// CALL or DO, as a message names it.
+    /// CALL or DO, with its label for messages, such as `CALL transfer`.
     Procedure(String),
     CreateTemporary(String),
     Declare(String),
@@ -134,28 +134,28 @@ impl Access {
         for scan in &parsed.scans {
             parsed.effects.calls.extend(&schema.tables[scan.table].policies);
         }
-        Self::close(schema, parsed, tokens)
+        Self::with_called_code(schema, parsed, tokens)
     }
 
     fn of_tokens(schema: &Schema, tokens: &[Token]) -> Self {
         let effects = Effects::of_statement(schema, tokens);
         let rekeyed = effects.writes.iter().map(|(table, _)| *table).collect();
         let ordering = Ordering { uses_whole_rows: true, ..Ordering::default() };
-        Self::close(schema, Parsed { effects, rekeyed, ordering, ..Parsed::default() }, tokens)
+        Self::with_called_code(schema, Parsed { effects, rekeyed, ordering, ..Parsed::default() }, tokens)
     }
 
     fn of_bodies(schema: &Schema, bodies: &[BodyId]) -> Self {
         let effects = Effects { calls: bodies.iter().copied().collect(), ..Effects::default() };
-        Self::close(schema, Parsed { effects, ..Parsed::default() }, &[])
+        Self::with_called_code(schema, Parsed { effects, ..Parsed::default() }, &[])
     }
 
-    /// Adds the code that the statement runs.
-    fn close(schema: &Schema, parsed: Parsed, tokens: &[Token]) -> Self {
+    /// Completes a parsed statement with the effects of the functions, views and triggers that it runs.
+    fn with_called_code(schema: &Schema, parsed: Parsed, tokens: &[Token]) -> Self {
         let Parsed { mut scans, insertions, mut effects, ordering, mut rekeyed, unknown_tables } = parsed;
         let named_code = effects.calls.clone();
         effects.calls.extend(&schema.implicit);
         effects.is_opaque |= schema.is_incomplete;
-        schema.close(&mut effects);
+        schema.add_called_effects(&mut effects);
         let inner_writes = effects.calls.iter().flat_map(|body| &schema.bodies[*body].effects.writes);
         rekeyed.extend(inner_writes.map(|(table, _)| *table));
         scans.extend(effects.reads.iter().map(|table| {
@@ -192,18 +192,18 @@ impl Access {
     }
 }
 
-/// A statement of a step, with its parameters.
+/// One statement of a step's query string, or the triggers that it fires, with the bind parameters.
 #[derive(Clone)]
 pub struct Part {
     pub access: Rc<Access>,
     pub parameters: Rc<[Option<String>]>,
-    /// It may read, write and lock anything.
+    /// The statement could not be analysed, so it may read, write and lock anything.
     pub is_opaque: bool,
-    /// The step's count of rows is that of all rows that this statement returned or changed.
+    /// The step's `row_count` is exactly the number of rows that this statement returned or changed.
     pub is_counted: bool,
 }
 
-/// A query string, with its database.
+/// A database index and a query string: the key of the analysis cache.
 type Source = (usize, Rc<str>);
 
 /// The analysed statements, and the names that connections gave to cursors, statements and temporary tables.
@@ -241,7 +241,7 @@ impl Statements {
         self.cursors.clear();
     }
 
-    /// Triggers, as a part of the step that fires them.
+    /// Wraps the effects of trigger bodies as an extra [`Part`] of the step that fires them.
     pub fn triggers(&mut self, schema: &Schema, bodies: Vec<BodyId>) -> Part {
         if self.by_bodies.len() >= CACHED_MAX {
             self.by_bodies.clear();
@@ -266,7 +266,7 @@ impl Statements {
         source: &Rc<str>,
         parameters: &[Option<String>],
     ) -> Vec<Part> {
-        // A name that is forgotten makes the statements that use it opaque.
+        // Clearing is safe: a statement that uses a forgotten name conflicts with everything.
         if self.cursors.len() + self.prepared.len() + self.temporary_tables.len() >= CACHED_MAX {
             self.cursors.clear();
             self.prepared.clear();
@@ -314,7 +314,7 @@ fn integer(token: &Token) -> Option<u64> {
     }
 }
 
-/// The text of an argument of EXECUTE, if no conversion can change it.
+/// The literal value of an EXECUTE argument, if no cast can change it. `Some(None)` is NULL.
 fn argument_text(argument: &Constant) -> Option<Option<String>> {
     let Origin::Literal(text) = &argument.origin else { return None };
     let is_canonical = |text: &String| text.parse::<i64>().is_ok_and(|number| number.to_string() == *text);

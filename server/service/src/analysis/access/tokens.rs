@@ -4,7 +4,7 @@ use sqlparser::dialect::PostgreSqlDialect;
 pub use sqlparser::tokenizer::Token;
 use sqlparser::tokenizer::Tokenizer;
 
-/// PostgreSQL cuts longer names.
+/// The length to which PostgreSQL truncates identifiers.
 const NAME_BYTES_MAX: usize = 63;
 
 /// The tokens without white space and comments. None if a quote is not closed, or a name has Unicode escapes.
@@ -25,7 +25,7 @@ pub fn tokenize(sql: &str) -> Option<Vec<Token>> {
     Some(tokens)
 }
 
-/// The names and keywords of a statement, and its texts in quotes.
+/// The identifiers and keywords of a statement, and its string literals with their quotes.
 pub fn words(sql: &str) -> impl Iterator<Item = String> {
     tokenize(sql).into_iter().flatten().filter_map(|token| match token {
         Token::Word(word) => Some(word.value),
@@ -77,7 +77,7 @@ pub fn string(token: &Token) -> Option<&str> {
     }
 }
 
-/// Where these keywords first follow each other.
+/// The index of the first occurrence of this sequence of keywords.
 pub fn position(tokens: &[Token], words: &[&str]) -> Option<usize> {
     tokens.windows(words.len()).position(|window| window.iter().map(word).eq(words.iter().copied()))
 }

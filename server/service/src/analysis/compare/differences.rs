@@ -15,23 +15,23 @@ use crate::step::rows::{Row, TableDifference};
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct CellDifference {
     pub table: String,
-    /// Such as `id 1`. Empty if the table has no primary key.
+    /// The row's primary key, such as `id 1`. Empty if the table has none.
     pub key: String,
     pub mismatch: Mismatch,
 }
 
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Mismatch {
-    /// A value is None if it is NULL. `saved` is None if the row is new.
+    /// One cell differs between the runs. A NULL value is None, and `saved` is None if the row is new.
     Cell { column: String, saved: Option<Option<String>>, found: Option<String>, expected: Option<String> },
-    /// Only the run has this row.
+    /// A row that the run has and the serial order lacks.
     ExtraRow(Row),
-    /// Only the serial order has this row.
+    /// A row that the serial order has and the run lacks.
     MissingRow(Row),
 }
 
 impl fmt::Display for CellDifference {
-    /// Values are whole, so that secrets in them can be masked.
+    /// Writes the difference with untruncated values, so that secrets in them can be masked later.
     fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
         let cell = |cell: &Option<String>| cell.as_deref().map_or("NULL".into(), one_line);
         let row = |row: &Row| Vec::from_iter(row.iter().map(cell)).join(", ");
@@ -80,7 +80,8 @@ pub fn with_untouched_rows(run: &Ended, other: &Ended) -> Ended {
     run
 }
 
-/// Follows references only as far as needed, since one difference changes the colour of all that refers to it.
+/// Lists the differences between two final states. References are followed only until a difference shows,
+/// since one difference changes the hash of every row that refers to it.
 pub fn between(mut found: Renamed, mut expected: Renamed) -> Vec<CellDifference> {
     let tables = BTreeSet::from_iter(found.ended.differences.iter().map(|difference| &difference.table.name));
     for _ in 0..=REFERENCE_DEPTH_MAX {
@@ -130,7 +131,7 @@ fn in_table(found: Vec<Coloured>, expected: Vec<Coloured>) -> Vec<CellDifference
         };
         let (partner, partner_colours) = missing.remove(nearest);
         let mut columns = differing(&partner_colours);
-        // A new id differs only through what refers to it.
+        // Prefer non-key columns: a new id's hash differs only because of the rows that use it.
         if columns.iter().any(|index| !table.key.contains(index)) {
             columns.retain(|index| !table.key.contains(index));
         }
@@ -146,7 +147,7 @@ fn in_table(found: Vec<Coloured>, expected: Vec<Coloured>) -> Vec<CellDifference
     }
     differences
         .extend(missing.iter().rev().map(|(row, _)| difference(row, Mismatch::MissingRow(row.text.clone()))));
-    // A cell that reads the same in both runs explains nothing, if there is another.
+    // Drop cells whose text is the same in both runs, unless no other difference is left.
     let reads_alike = |one: &CellDifference| matches!(&one.mismatch, Mismatch::Cell { found, expected, .. } if found == expected);
     if !differences.iter().all(reads_alike) {
         differences.retain(|one| !reads_alike(one));

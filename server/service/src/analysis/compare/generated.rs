@@ -7,28 +7,28 @@ use super::tokens::{self, Kind, Token, surplus};
 use super::{Ended, column_name};
 use crate::step::rows::{Row, TableInfo};
 
-/// Random numbers with fewer digits are often equal by chance.
+/// The fewest digits of a number that is treated as a random id. Shorter ones are often equal by chance.
 const RANDOM_DIGITS_MIN: usize = 4;
-/// The least by which sequences are advanced for the second run.
+/// The minimum offset by which sequences are advanced in the second of two runs, to reveal generated ids.
 const SEQUENCE_OFFSET_MIN: u64 = 100;
 
-/// A piece of a cell, as it is compared.
+/// A token of a cell, normalised for comparison between runs.
 #[derive(Debug, Clone, PartialEq, Eq, Hash)]
 pub enum Value {
     Literal(String),
-    /// The class of a time.
+    /// A timestamp, represented by its equivalence class.
     Time(Moment),
-    /// Only its equality with others matters.
+    /// A generated id or token. Only where else it occurs is compared, not its value.
     Renamed(Identity),
-    /// It differs between runs, and may equal another by chance, as a measured duration does.
+    /// A value that varies between runs and is not compared, such as a measured duration.
     Noise,
-    /// A new id of one of several tables.
+    /// A reference to a new row whose table could not be determined.
     UnknownReference,
 }
 
 #[derive(Debug, Clone, PartialEq, Eq, Hash)]
 pub enum Identity {
-    /// A number of the sequence that fills this column.
+    /// An id from a sequence: the `table.column` that the sequence fills, and the number.
     Id(String, u64),
     Random(String),
 }
@@ -40,7 +40,7 @@ impl Value {
     }
 }
 
-/// Where a token is: in which column, and after which keys or words.
+/// A token's position in the data: its column, and the JSON keys or words that precede it.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Place {
     pub column: String,
@@ -53,22 +53,22 @@ impl Place {
     }
 }
 
-/// What fills one of the numbers in the words of a place.
+/// The origin of a number that differs between two runs of the same serial order.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Source {
-    /// The ids of one of these columns.
+    /// The number refers to a new id in one of these columns.
     References(BTreeSet<String>),
-    /// A sequence that no column with new rows owns.
+    /// The number comes from a sequence that fills no id column of the new rows.
     Sequence,
     Noise,
 }
 
-/// What is known about a place.
+/// Describes which parts of the values at one [`Place`] are generated.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Rule {
-    /// The length of the shortest random word.
+    /// The length of the shortest random word seen at the place; none if no word was random.
     pub random_length: Option<usize>,
-    /// By their position among the parts of a word.
+    /// The origin of each generated number, by its position among the parts of a word.
     pub numbers: BTreeMap<usize, Source>,
     pub has_random_times: bool,
 }
@@ -76,7 +76,7 @@ pub struct Rule {
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Generated {
     pub rules: BTreeMap<Place, Rule>,
-    /// The words that both runs had at a place with a rule.
+    /// Words that were the same in both runs at a place with generated values. They are compared literally.
     pub constants: BTreeSet<String>,
     /// The lowest new id of each column that a sequence fills.
     pub first_ids: BTreeMap<String, u64>,
@@ -85,7 +85,7 @@ pub struct Generated {
     time_columns: BTreeSet<String>,
 }
 
-/// The tokens at one place in one run.
+/// The words and timestamps that one run wrote at one [`Place`].
 #[derive(Default)]
 struct Sample {
     words: Vec<String>,
@@ -102,7 +102,7 @@ impl Generated {
         BTreeSet::from_iter(columns.chain(&self.time_columns)).into_iter().cloned().collect()
     }
 
-    /// Tells whether values are now renamed differently.
+    /// Learns generated values from two runs of one serial order. Returns whether the renaming rules changed.
     pub fn learn(&mut self, first: &Ended, second: &Ended, times: &mut Times) -> bool {
         let mut before = self.clone();
         let first_ids = new_ids(first);
@@ -138,7 +138,7 @@ impl Generated {
                 self.rules.insert(place, rule);
             }
         }
-        // These are only reported.
+        // `time_columns` is only used in reports, so a change to it does not count.
         before.time_columns.clone_from(&self.time_columns);
         *self != before
     }
@@ -195,7 +195,7 @@ impl Rule {
     }
 }
 
-/// What turned the numbers `from` into `to`. None if they are random.
+/// Infers why the numbers `from` of the first run became `to` in the second. None if they are random.
 fn source(from: &[&str], to: &[&str], ids: &NewIds) -> Option<Source> {
     let parse = |numbers: &[&str]| {
         numbers.iter().map(|number| number.parse().ok()).collect::<Option<BTreeSet<u64>>>()
@@ -219,7 +219,7 @@ fn source(from: &[&str], to: &[&str], ids: &NewIds) -> Option<Source> {
     }
 }
 
-/// The words with each number left out, in a fixed order.
+/// The distinct shapes of the words, with their numbers blanked out.
 fn patterns<'a>(words: &[&'a str]) -> BTreeSet<Vec<&'a str>> {
     let blank = |part: &'a str| if tokens::is_number(part) { "" } else { part };
     words.iter().map(|word| tokens::parts(word).into_iter().map(blank).collect()).collect()

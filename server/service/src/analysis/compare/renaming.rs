@@ -20,7 +20,7 @@ pub struct RenamedRow<'a> {
 }
 
 impl<'a> RenamedRow<'a> {
-    /// What this row was before the run, if it is an updated one.
+    /// The row's values before the run, if the run updated it.
     pub fn saved(&self) -> Option<&'a Row> {
         let TableDifference { table, removed, added, .. } = self.difference;
         if table.key.is_empty() {
@@ -41,7 +41,7 @@ impl<'a> RenamedRow<'a> {
     }
 }
 
-/// The rows that a run added.
+/// The rows that a run inserted or updated, with generated values replaced by placeholders.
 pub struct Renamed<'a> {
     pub ended: &'a Ended,
     pub rows: Vec<RenamedRow<'a>>,
@@ -85,7 +85,7 @@ impl<'a> Renamed<'a> {
         hash_of((added, removed))
     }
 
-    /// Follows references one step further. Returns how many kinds of generated value it tells apart.
+    /// Runs one round of colour refinement. Returns the number of distinct colours among generated values.
     pub fn refine(&mut self) -> usize {
         let mut uses: HashMap<Identity, Vec<(u64, usize)>> = HashMap::new();
         for row in &self.rows {
@@ -111,7 +111,7 @@ impl<'a> Renamed<'a> {
     }
 
     fn row_colour(&self, row: &RenamedRow) -> u64 {
-        // Colours alone do not tell a row that refers to itself from one that refers to its like.
+        // Hash where ids repeat too: colours cannot tell a self-reference from a reference to a similar row.
         let mut firsts = HashMap::new();
         let first_use = |(position, identity)| *firsts.entry(identity).or_insert(position);
         let repeats = Vec::from_iter(row.identities().enumerate().map(first_use));
@@ -125,7 +125,7 @@ fn hash_of(value: impl Hash) -> u64 {
     hasher.finish()
 }
 
-/// Reads the cells of one run.
+/// Converts the cells of one run to normalised [`Value`]s.
 struct CellReader<'a> {
     generated: &'a Generated,
     times: &'a mut Times,
@@ -154,7 +154,7 @@ impl CellReader<'_> {
         let text = token.text;
         let is_saved = self.saved.contains(text);
         let is_constant = is_saved || self.generated.constants.contains(text);
-        // A column of settings may hold a token in one row and a count in another.
+        // A much shorter word is not random: a settings column may hold both tokens and counts.
         let is_random = !is_constant && rule.random_length.is_some_and(|length| 2 * text.len() >= length);
         let value = match token.kind {
             Kind::Time(moment) if is_saved && times::has_fraction(moment) => Value::Literal(text.to_owned()),
@@ -191,7 +191,7 @@ impl CellReader<'_> {
             .then(|| Value::Time(self.times.class(&place.column, moment, Notation::Number, self.clock)))
     }
 
-    /// None if the id is that of a saved row.
+    /// Normalises a reference to a new id in one of `columns`. None if the row existed before the run.
     fn reference(&self, id: u64, columns: &BTreeSet<String>, place: &Place, row: &Row) -> Option<Value> {
         let is_new = |column: &String| {
             self.ids.get(column).is_some_and(|ids| ids.contains(&id))
@@ -204,8 +204,8 @@ impl CellReader<'_> {
     }
 }
 
-/// Which of `columns` an id belongs to: the only one, that whose table the place or the row names, or the only one of
-/// another table.
+/// Picks the id column that a reference points to: the only candidate, the one whose table the place or the
+/// row names, or the only one in another table.
 fn referenced<'a>(columns: &'a BTreeSet<String>, place: &Place, row: &Row) -> Option<&'a String> {
     let only = |is_meant: &dyn Fn(&str) -> bool| {
         let mut meant = columns.iter().filter(|column| is_meant(table_and_name(column).0));

@@ -10,11 +10,12 @@ use super::differences::Mismatch;
 use super::*;
 use crate::step::rows::ColumnInfo;
 
-/// Milliseconds since 1970, in the middle of a minute.
+/// The start time of the test runs, in Unix milliseconds. It is not on a minute boundary.
 const START: i64 = 1_798_613_232_345;
 const DAY: i64 = 86_400_000;
 
-/// `head` is the table's name and its columns. `*` marks a key from a sequence, and `!` another key. Cells end at `|`.
+/// Builds a table difference. `head` has the table's name and columns, where `*` marks a key from a sequence
+/// and `!` another key. `|` separates the cells of a row.
 fn table(head: &str, removed: &[&str], added: &[&str]) -> TableDifference {
     let (name, columns) = head.split_once(' ').unwrap();
     let columns = Vec::from_iter(columns.split(' '));

@@ -15,9 +15,9 @@ const SECOND: i64 = 1_000_000;
 const MINUTE: i64 = 60 * SECOND;
 const HOUR: i64 = 60 * MINUTE;
 const DAY: i64 = 24 * HOUR;
-/// Covers rounding to whole seconds.
+/// The margin within which two times count as equal, which covers rounding to whole seconds.
 const TOLERANCE: i64 = SECOND;
-/// A number further from the clock than this is not taken for a time.
+/// The furthest that a number may be from the run's start to be read as a timestamp.
 const EPOCH_RANGE: i64 = 11 * 366 * DAY;
 
 /// When a run started and ended.
@@ -39,23 +39,23 @@ impl Clock {
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Notation {
     Calendar,
-    /// As a number, which may also be an amount or a counter.
+    /// A plain number such as a Unix timestamp, which could also be an amount or a counter.
     Number,
 }
 
 #[derive(Debug, Clone, Copy)]
-struct Sighting {
+struct ObservedTime {
     moment: Moment,
     clock: Clock,
 }
 
-impl Sighting {
-    /// The least and the most that may have been added to the clock.
+impl ObservedTime {
+    /// The lower and upper bound of the timestamp's offset from the clock at the time it was written.
     fn distance(self) -> (i64, i64) {
         (self.moment - self.clock.ended - TOLERANCE, self.moment - self.clock.started + TOLERANCE)
     }
 
-    /// Whether the distance is one that a program would add: short, or a whole number of minutes or quarter hours.
+    /// Whether the offset from the clock looks deliberate: short, or whole minutes or quarter hours.
     fn has_round_distance(self) -> bool {
         let (least, most) = self.distance();
         let unit = if least.abs() < DAY { MINUTE } else { 15 * MINUTE };
@@ -84,12 +84,12 @@ impl Sighting {
 
 #[derive(Debug, Default)]
 struct Column {
-    /// The first time of each class that follows the clock, with that class.
-    firsts: Vec<(Sighting, Moment)>,
+    /// The first timestamp of each class that may be relative to the clock, with that class's id.
+    firsts: Vec<(ObservedTime, Moment)>,
     classes: HashMap<Moment, Moment>,
 }
 
-/// The times that each column has had.
+/// The timestamps seen in each column, grouped into classes that count as equal across runs.
 #[derive(Debug, Default)]
 pub struct Times {
     columns: HashMap<String, Column>,
@@ -97,17 +97,17 @@ pub struct Times {
 }
 
 impl Times {
-    /// The class of a time, which is named after its first member.
+    /// Returns a timestamp's equivalence class, which is identified by its first member.
     pub fn class(&mut self, column: &str, moment: Moment, notation: Notation, clock: Clock) -> Moment {
         let column = self.columns.entry(column.to_owned()).or_default();
-        let seen = Sighting { moment, clock };
+        let seen = ObservedTime { moment, clock };
         let may_follow_clock = notation == Notation::Calendar || seen.has_round_distance();
         let by_instant = column.classes.get(&moment).copied();
         let by_distance = || {
             let mut firsts = column.firsts.iter().filter(|_| may_follow_clock);
             firsts.find(|(first, _)| first.is_as_far_as(seen)).map(|(_, class)| *class)
         };
-        // A clock that counts seconds reaches, by chance, the instants that earlier runs had computed.
+        // Whole seconds may equal an earlier run's instant by chance, so match them by clock offset first.
         let counts_seconds = moment % SECOND == 0 && moment % MINUTE != 0;
         let known =
             if counts_seconds { by_distance().or(by_instant) } else { by_instant.or_else(by_distance) };
@@ -123,7 +123,7 @@ impl Times {
     }
 }
 
-/// Whether a time is so exact that no clock gives it twice.
+/// Whether a time has a fraction of a second, so that two clock readings are unlikely to give it.
 pub fn has_fraction(moment: Moment) -> bool {
     moment % SECOND != 0
 }
@@ -163,14 +163,14 @@ pub fn parse(text: &str, today: Moment) -> Option<(Moment, usize)> {
     (!is_cut).then_some((moment, text.len() - reader.rest.len()))
 }
 
-/// The `time` crate parses only whole texts of one format, and these lie inside other text.
+/// A cursor that parses times inside other text. The `time` crate parses only whole texts of one format.
 #[derive(Clone, Copy)]
 struct Reader<'a> {
     rest: &'a str,
 }
 
 impl Reader<'_> {
-    /// Reads nothing if `read` fails.
+    /// Runs `read`, and consumes input only if it succeeds.
     fn attempt(&mut self, read: impl FnOnce(&mut Self) -> Option<i64>) -> Option<i64> {
         let mut copy = *self;
         let value = read(&mut copy)?;
@@ -190,7 +190,7 @@ impl Reader<'_> {
         Some(value)
     }
 
-    /// Two digits after a colon.
+    /// Reads a colon and two digits: the minutes or the seconds of a time.
     fn field(&mut self) -> Option<i64> {
         self.attempt(|reader| reader.sign(":").and_then(|()| reader.digits(2)))
     }

@@ -9,7 +9,7 @@ use serde_json::Value as Json;
 use super::times::{self, Moment};
 
 const UUID_LENGTH: usize = 36;
-/// Besides letters and digits, these occur in base64, JWTs and password hashes.
+/// Punctuation that counts as part of a word, since it occurs in base64, JWTs and password hashes.
 const WORD_SIGNS: &str = "_-+/=.$~";
 const EPOCH_SECONDS_DIGITS: usize = 10;
 
@@ -25,18 +25,18 @@ pub enum Kind {
 pub struct Token<'a> {
     pub kind: Kind,
     pub text: &'a str,
-    /// The last two keys of JSON, or words of a sentence, before it. They tell an id from an amount in the same cell.
+    /// The two JSON keys or words before the token. They distinguish, say, an id from an amount in one cell.
     pub context: [&'a str; 2],
 }
 
-/// `today` is any instant of the day to which a time without a date belongs.
+/// Splits a cell into tokens. A time of day without a date gets the date of `today`.
 pub fn split(cell: &str, today: Moment) -> Vec<Token<'_>> {
     let is_json = cell.starts_with(['{', '[']);
     let mut tokens = Vec::new();
     let mut context = [""; 2];
     let mut rest = cell;
     while !rest.is_empty() {
-        let (kind, length) = shaped(rest, today).unwrap_or_else(|| plain(rest, today));
+        let (kind, length) = uuid_or_time(rest, today).unwrap_or_else(|| word_or_separator(rest, today));
         let (text, after) = rest.split_at(length);
         tokens.push(Token { kind, text, context });
         let is_key = after.trim_start_matches('\\').starts_with("\":")
@@ -52,7 +52,7 @@ pub fn split(cell: &str, today: Moment) -> Vec<Token<'_>> {
 }
 
 /// The UUID or time that `text` starts with, and its length.
-fn shaped(text: &str, today: Moment) -> Option<(Kind, usize)> {
+fn uuid_or_time(text: &str, today: Moment) -> Option<(Kind, usize)> {
     if text.get(..UUID_LENGTH).is_some_and(|start| uuid::Uuid::try_parse(start).is_ok()) {
         return Some((Kind::Uuid, UUID_LENGTH));
     }
@@ -60,20 +60,21 @@ fn shaped(text: &str, today: Moment) -> Option<(Kind, usize)> {
 }
 
 /// The word or separator that `text` starts with, and its length.
-fn plain(text: &str, today: Moment) -> (Kind, usize) {
+fn word_or_separator(text: &str, today: Moment) -> (Kind, usize) {
     let is_word = |sign: char| sign.is_alphanumeric() || WORD_SIGNS.contains(sign);
     let starts_word = text.starts_with(is_word);
     let mut previous = ' ';
     let mut length = text.len();
     for (at, sign) in text.char_indices() {
-        let starts_shape = at > 0 && !previous.is_alphanumeric() && shaped(&text[at..], today).is_some();
+        let starts_shape =
+            at > 0 && !previous.is_alphanumeric() && uuid_or_time(&text[at..], today).is_some();
         if is_word(sign) != starts_word || starts_shape {
             length = at;
             break;
         }
         previous = sign;
     }
-    // A full stop is no part of the word before it, but a random token may end with any sign.
+    // Strip a final dot only before a space, where it ends a sentence. A random token may end with one too.
     let is_full_stop = length > 1 && text[..length].ends_with('.') && text[length..].starts_with(' ');
     match starts_word {
         true => (Kind::Word, length - usize::from(is_full_stop)),
@@ -106,7 +107,7 @@ pub fn is_number(part: &str) -> bool {
     part.starts_with(|sign: char| sign.is_ascii_digit())
 }
 
-/// Orders the members of JSON objects that are keyed by ids by their values, since the order of new ids means nothing.
+/// Sorts the members of id-keyed JSON objects by value, since the order of generated ids is arbitrary.
 pub fn with_ordered_members(cell: &str) -> Cow<'_, str> {
     let json = cell.starts_with(['{', '[']).then(|| serde_json::from_str(cell).ok()).flatten();
     json.filter(has_ids_as_keys).map_or(Cow::Borrowed(cell), |json| Cow::Owned(print(&json)))

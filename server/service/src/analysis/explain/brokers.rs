@@ -5,14 +5,14 @@ use broker::Act;
 use super::history::History;
 use crate::step::ActorKind;
 
-/// The step that began the job of a step, and the number of its message.
+/// The index of the delivery that started the job containing `step`, and the number of its message.
 pub fn delivery_of(history: &History, step: usize) -> Option<(usize, usize)> {
     let first = *history.task(step).first()?;
     let delivery = history.steps[first].broker().filter(|step| step.is_delivery())?;
     Some((first, *delivery.messages.first()?))
 }
 
-/// Whether a step belongs to the job of a poll or of a ticker's message, which finds its work in the tables.
+/// Whether the step's job finds its work in tables, having been started by a poll or a timer's message.
 pub fn is_of_poller(history: &History, step: usize) -> bool {
     let Some((delivery, _)) = delivery_of(history, step) else {
         return history.kind(step) == ActorKind::Worker;
@@ -33,13 +33,13 @@ pub fn publish_of(history: &History, message: usize) -> Option<usize> {
     history.steps.iter().position(|step| step.broker().is_some_and(publishes))
 }
 
-/// Whether a message came only when time had passed.
+/// Whether the broker held a message back until a delay had passed.
 pub fn was_delayed(history: &History, message: usize) -> bool {
     let mut steps = history.steps.iter().filter_map(|step| step.broker());
     steps.any(|step| step.act == Act::Due && step.messages.contains(&message))
 }
 
-/// The step after which the message of the crashed job could no longer come again, and what it did as a clause.
+/// The step in which a job acknowledged its message before `crash`, and a clause that describes it.
 pub fn acknowledgement(history: &History, crash: usize) -> Option<(usize, &'static str)> {
     let (_, message) = delivery_of(history, crash)?;
     history.task(crash).iter().filter(|step| **step < crash).find_map(|index| {

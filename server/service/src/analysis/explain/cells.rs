@@ -10,16 +10,16 @@ use crate::report::{ChangeKind, ChangedCell, ChangedRow};
 use crate::step::rows::{Row, RowChange};
 use crate::step::{Fault, Step, StepBody};
 
-/// Rows of one step that are shown.
+/// The most changed rows that are shown for one step.
 const STEP_ROWS_MAX: usize = 5;
-/// Cells of such a row.
+/// The most cells that are shown for a row that a step changed.
 const STEP_CELLS_MAX: usize = 8;
-/// Cells of a row in the short report.
+/// The most cells that are shown for a row in the short report.
 const SUMMARY_CELLS_MAX: usize = 3;
-/// Characters of a value.
+/// The length to which a cell's value is truncated for display.
 const VALUE_CHARACTERS_MAX: usize = 40;
 
-/// For each step, the first rows that it changed, whether or not it committed.
+/// Lists the first rows that each step changed, whether or not they were committed.
 pub fn changed_cells(steps: &[Step], mask: &dyn Fn(&mut String)) -> Vec<Vec<ChangedRow>> {
     let relevance = Relevance::default();
     let rows_of = |step: &Step| {
@@ -43,7 +43,7 @@ pub fn changed_cells(steps: &[Step], mask: &dyn Fn(&mut String)) -> Vec<Vec<Chan
 
 pub fn final_row(changed: &FinalRow, relevance: &Relevance, mask: Mask) -> ChangedRow {
     let mut shown = row(changed, relevance, SUMMARY_CELLS_MAX, mask);
-    // Beside a wrong cell, the others only distract.
+    // If some cells differ from the serial run, show only those.
     if shown.cells.iter().any(|cell| cell.serial.is_some()) {
         shown.cells.retain(|cell| cell.serial.is_some());
         shown.more_cells = changed.wrong_columns().len().saturating_sub(shown.cells.len());

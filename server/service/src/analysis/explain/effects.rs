@@ -1,4 +1,4 @@
-//! Lists what a run did for good: its committed writes, its calls and its publishes.
+//! Lists a run's durable effects: committed writes, calls and publishes.
 
 use std::collections::HashMap;
 
@@ -9,14 +9,14 @@ use super::sql::Sql;
 use crate::step::rows::RowChange;
 use crate::step::{Fault, Http, Statement, Step, StepBody, TransactionEnd};
 
-/// Characters of a call's path in a sentence.
+/// The longest call path or publish destination that a sentence quotes.
 const PATH_CHARACTERS_MAX: usize = 40;
 
 pub struct Effect<'a> {
     pub step: usize,
-    /// The step with which it took effect.
+    /// The step that made the effect visible: a write's commit, or the call or publish itself.
     pub commit: usize,
-    /// The same for the same work with other values.
+    /// The operation without its values, used to recognise repeats and to match effects across runs.
     pub shape: String,
     pub body: EffectBody<'a>,
 }
@@ -28,7 +28,7 @@ pub enum EffectBody<'a> {
     Publish(&'a broker::Step),
 }
 
-/// For each transaction that committed, the step that did it.
+/// Maps each committed transaction to the index of the step that committed it.
 pub fn commits(steps: &[Step]) -> HashMap<usize, usize> {
     let statements = steps.iter().enumerate().filter_map(|(index, step)| Some((index, step.statement()?)));
     statements
@@ -66,7 +66,7 @@ pub fn of(steps: &[Step]) -> Vec<Effect<'_>> {
     effects
 }
 
-/// A part of the path with a digit is probably an id.
+/// A call's method and path, without the segments that contain a digit, which are probably ids.
 pub fn shape_of_call(call: &Http) -> String {
     let parts = path(call).split('/').filter(|part| !part.contains(|letter: char| letter.is_ascii_digit()));
     format!("{} {}", call.method, parts.collect::<Vec<_>>().join("/"))
@@ -76,12 +76,12 @@ pub fn shape_of_publish(publish: &broker::Step) -> String {
     format!("publish {}", publish.subject.replace(|letter: char| letter.is_ascii_digit(), ""))
 }
 
-/// Equal statements on two databases are different effects.
+/// A statement's text without values, after its database index, so that databases are told apart.
 pub fn shape_of(statement: &Statement) -> String {
     format!("{} {}", statement.database, Sql::new(&statement.source).shape())
 }
 
-/// How often each shape occurs.
+/// Counts the effects by shape, that is, by operation regardless of values.
 pub fn counts<'a>(effects: &'a [Effect<'_>]) -> HashMap<&'a str, usize> {
     let mut counts = HashMap::new();
     for effect in effects {
@@ -104,7 +104,7 @@ pub fn verb(change: &RowChange) -> &'static str {
 }
 
 impl EffectBody<'_> {
-    /// Such as "insert into `payment`", or "call `POST /charges`".
+    /// Names the effect for a sentence, such as "insert into `payment`" or "call `POST /charges`".
     pub fn noun(self, relevance: &Relevance) -> String {
         match self {
             EffectBody::Call(call) if path(call).chars().count() > PATH_CHARACTERS_MAX => "call".to_owned(),
@@ -142,7 +142,7 @@ impl Effect<'_> {
         }
     }
 
-    /// False for an update that left its rows as they were, apart from their times.
+    /// Whether the effect changed anything. An update that only moved timestamps does not count.
     pub fn makes_a_difference(&self) -> bool {
         match self.body {
             EffectBody::Call(_) | EffectBody::Publish(_) => true,
@@ -152,7 +152,7 @@ impl Effect<'_> {
         }
     }
 
-    /// Whether both have the same values too.
+    /// Whether two effects have the same content, including their values.
     pub fn is_identical(&self, other: &Self) -> bool {
         match (self.body, other.body) {
             (EffectBody::Call(one), EffectBody::Call(other)) => one == other,

@@ -11,7 +11,7 @@ use super::relevance::is_same_row;
 use super::{Candidate, CauseTest, outages};
 use crate::step::{ActorKind, Fault, StepBody};
 
-/// Effects on each side of the fault that are compared.
+/// The most effects on each side of a fault that are compared.
 const EFFECTS_MAX: usize = 500;
 
 pub fn cause(history: &History) -> Option<Candidate> {
@@ -66,7 +66,8 @@ fn struck_effects<'h, 'a>(history: &'h History<'a>, fault: usize) -> Vec<&'h Eff
         .collect()
 }
 
-/// The same for a fault between two services: a call was sent again, or change data capture published a row again.
+/// Finds work that ran twice after a fault between services: a call was retried, or change data capture
+/// published a row again. Returns the cause with its relevance.
 fn repeated_elsewhere(history: &History, step: usize, fault: &Fault) -> Option<(u32, Cause)> {
     let (counts, serial_counts) =
         (effects::counts(&history.effects), effects::counts(&history.serial_effects));
@@ -199,7 +200,7 @@ fn repeated_work(history: &History, step: usize, fault: &Fault) -> Option<(u32, 
     Some((again.weight(&history.relevance), cause.with_kind(kind)))
 }
 
-/// The weightiest effect that the crashed request or job has in the serial run, and that this run lacks.
+/// The most relevant effect that the crashed request or job has in the serial run, but not in this run.
 pub fn missing_effect<'h, 'a>(history: &'h History<'a>, crash: usize) -> Option<&'h Effect<'a>> {
     let (counts, serial_counts) =
         (effects::counts(&history.effects), effects::counts(&history.serial_effects));
@@ -215,7 +216,7 @@ pub fn missing_effect<'h, 'a>(history: &'h History<'a>, crash: usize) -> Option<
         .max_by_key(|effect| effect.weight(&history.relevance))
 }
 
-/// The crash came between that effect and an earlier one.
+/// Explains work lost by a crash after a response, an ack or a partial commit. Also returns its relevance.
 fn missing_work(history: &History, crash: usize, was_answered: bool) -> Option<(u32, Cause)> {
     let struck = struck_effects(history, crash);
     let done = struck
@@ -259,7 +260,7 @@ fn missing_work(history: &History, crash: usize, was_answered: bool) -> Option<(
     Some((weight, Cause::new(sentence, vec![done.step, done.commit, crash]).with_kind(kind)))
 }
 
-/// An effect of the actor whose lease expired, after one of the actor that took over.
+/// Finds an effect of an expired lease's holder that landed after another actor had taken over.
 fn late_write(history: &History, expiry: usize) -> Option<(u32, Cause)> {
     let StepBody::Fault(Fault::Expire(leases)) = &history.steps[expiry].body else { return None };
     let takes_over = |effect: &&Effect| {
@@ -276,6 +277,6 @@ fn late_write(history: &History, expiry: usize) -> Option<(u32, Cause)> {
     let sentence =
         format!("{name}'s lease expired and {other} took over, but {name}'s {work} still took effect.");
     let cause = Cause::new(sentence, vec![expiry, takeover.step, late.step, late.commit]);
-    // A repetition of the same weight says more.
+    // Subtract one, so that repeated work of equal relevance is preferred as the cause.
     Some((late.weight(&history.relevance).checked_sub(1)?, cause.with_kind(CauseKind::LeaseLost)))
 }

@@ -19,9 +19,9 @@ use crate::step::{ActorKind, Fault, Step, StepBody};
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Fix {
-    /// A sentence that follows "Fix:".
+    /// The advice, as a sentence that follows "Fix:".
     pub text: &'static str,
-    /// The name of the recipe that shows it.
+    /// The name of the recipe that demonstrates the fix.
     pub recipe: Option<&'static str>,
 }
 
@@ -137,12 +137,12 @@ pub fn choose(history: &History, pattern: Option<Pattern>, candidate: &Candidate
         (kind @ CauseKind::AcknowledgedBeforeWork, _) if case.is_of_consumer() => {
             Some(fix(kind.fix(), "inbox"))
         }
-        // The steps that establish each of the other kinds are the conditions of its fix.
+        // The usual fix of any other kind applies whenever that kind is diagnosed.
         (kind, _) => Some(usual(kind)),
     }
 }
 
-/// A cause in its run.
+/// A cause together with the run that shows it, from which a fix is chosen.
 struct Case<'h, 'a> {
     history: &'h History<'a>,
     cause: &'h Cause,
@@ -206,7 +206,7 @@ impl<'a> Case<'_, 'a> {
         })
     }
 
-    /// Whether the read is a plain query that returned rows, and the write changed rows that existed.
+    /// Whether FOR UPDATE could prevent the race: a plain query returned rows, and the write was no insert.
     fn can_lock_row(&self, race: Race) -> bool {
         let (history, sql) = (self.history, self.history.sql(race.read));
         let mut missed = history.changes(race.write).iter().filter(|change| sql.names(&change.table.name));
@@ -222,7 +222,7 @@ impl<'a> Case<'_, 'a> {
         own.any(|own| history.changes(race.write).iter().any(|missed| is_same_row(own, missed)))
     }
 
-    /// Whether the reader asked for that level as its transaction began.
+    /// Whether the reader's transaction began as SERIALIZABLE.
     fn is_serializable(&self, race: Race) -> bool {
         let first =
             self.history.transaction(race.read).first().and_then(|step| self.history.statement(*step));
@@ -234,7 +234,8 @@ impl<'a> Case<'_, 'a> {
         both.is_none_or(|(one, other)| one.database == other.database)
     }
 
-    /// ON CONFLICT lets the loser go on, which is wrong if the row guards work that a serial run does only once.
+    /// Chooses the fix for a duplicate insert. ON CONFLICT alone lets the loser continue, which is wrong if
+    /// the row guards work that must happen only once.
     fn for_second_insert(&self, kind: CauseKind, race: Race) -> Option<Fix> {
         let history = self.history;
         let insert = history.effects.iter().find(|effect| effect.step == race.write)?;
@@ -253,7 +254,8 @@ impl<'a> Case<'_, 'a> {
         })
     }
 
-    /// Transactions that wait in the same statement have one order already, as when both upgrade a shared lock.
+    /// Chooses the fix for a deadlock. Lock ordering is not advised if all transactions wait in the same
+    /// statement, as when both upgrade a shared lock.
     fn for_deadlock(&self) -> Option<Fix> {
         let statements = self.cause.steps.iter().filter_map(|step| self.history.statement(*step));
         let waiters = Vec::from_iter(statements.filter(|own| own.waits_for.is_some() || own.error.is_some()));
@@ -266,7 +268,7 @@ impl<'a> Case<'_, 'a> {
         }
     }
 
-    /// Whether the transactions that lost made no call and no publish.
+    /// Whether a retry is safe: the transactions that lost the conflict made no call and no publish.
     fn can_retry(&self) -> bool {
         let history = self.history;
         let has_lost = |step: &&usize| {
@@ -278,7 +280,7 @@ impl<'a> Case<'_, 'a> {
         })
     }
 
-    /// Whether a request or job makes a call or a publish after one of its steps, up to another.
+    /// Whether the request or job of step `start` makes a call or a publish after it, up to step `end`.
     fn sends_between(&self, start: usize, end: usize) -> bool {
         let steps = self.history.after(start).iter().take_while(|step| **step <= end);
         steps
@@ -286,13 +288,14 @@ impl<'a> Case<'_, 'a> {
             .any(|body| body.is_outgoing() || matches!(body, StepBody::ServiceCall(_)))
     }
 
-    /// A record in the sender's database stops no repeat of a call or a publish if a fault can come between the two.
+    /// Chooses the fix for work that ran twice. If a fault can separate a call or publish from the sender's
+    /// record of it, only the receiver can drop the duplicate.
     fn for_repeat(&self, kind: CauseKind) -> Option<Fix> {
         let again = self.effects().next_back()?;
         let is_cut_short = |step: &usize| matches!(&self.history.steps[*step].body, StepBody::Fault(fault) if !matches!(fault, Fault::LostResponse(_) | Fault::LostAnswer(_) | Fault::CdcCrash));
         let has_outage = self.cause.steps.iter().any(|step| self.history.steps[*step].outage().is_some());
         match again.body {
-            // A retry that only finds its key would leave the failed operation undone.
+            // An idempotency key would make the retry skip everything, including the operation that failed.
             EffectBody::Write { .. } if has_outage => Some(FINISH_ON_RETRY),
             EffectBody::Write { .. } => Some(usual(kind)),
             _ if !self.cause.steps.iter().any(is_cut_short) => Some(usual(kind)),
@@ -307,7 +310,7 @@ impl<'a> Case<'_, 'a> {
         }
     }
 
-    /// One transaction can hold both effects only if they are writes to one database.
+    /// Chooses the fix for a crash between two effects: one transaction within a database, or else a saga.
     fn for_partial_work(&self) -> Option<Fix> {
         let history = self.history;
         let missing = missing_effect(history, self.crash()?)?;

@@ -10,11 +10,16 @@ use super::sql::Sql;
 use crate::step::rows::RowChange;
 use crate::step::{ActorId, ActorKind, Statement, Step, StepBody};
 
-/// Changes of one statement that are looked at.
+/// The most row changes of one statement that are examined.
 const CHANGES_MAX: usize = 20;
 
-/// The actor, the line and the attempt: one request or job.
-type Task = (ActorId, usize, u32);
+/// Identifies one attempt of a request, or one job.
+#[derive(PartialEq, Eq, Hash)]
+struct Task {
+    actor: ActorId,
+    line: usize,
+    attempt: u32,
+}
 
 pub struct History<'a> {
     pub evidence: Evidence<'a>,
@@ -29,7 +34,7 @@ pub struct History<'a> {
 }
 
 fn task(step: &Step) -> Task {
-    (step.actor, step.line, step.attempt)
+    Task { actor: step.actor, line: step.line, attempt: step.attempt }
 }
 
 impl<'a> History<'a> {
@@ -66,7 +71,7 @@ impl<'a> History<'a> {
         &all[..all.len().min(CHANGES_MAX)]
     }
 
-    /// It has no tokens unless the step is a statement.
+    /// The step's tokenized SQL, which is empty unless the step is a statement.
     pub fn sql(&self, step: usize) -> &Sql {
         self.tokens[step]
             .get_or_init(|| Sql::new(self.statement(step).map_or("", |statement| &statement.source)))
@@ -85,7 +90,7 @@ impl<'a> History<'a> {
         self.evidence.actors.get(self.actor(step)).map_or("", |actor| &actor.name)
     }
 
-    /// Present if the step is the crash of one of several services.
+    /// The name of the crashed service, if the step is a crash and the test has several services.
     pub fn crashed_service(&self, step: usize) -> Option<&str> {
         super::transcript::crashed_service(self.evidence.actors, &self.steps[step])
     }
@@ -105,12 +110,12 @@ impl<'a> History<'a> {
         steps.map_or(&[], Vec::as_slice)
     }
 
-    /// The steps of the same attempt of a request, or of the same job.
+    /// All steps of the request attempt or job that `step` belongs to.
     pub fn task(&self, step: usize) -> &[usize] {
         self.tasks.get(&task(&self.steps[step])).map_or(&[], Vec::as_slice)
     }
 
-    /// The steps of its task that follow a step.
+    /// The steps after `step` in the same request attempt or job.
     pub fn after(&self, step: usize) -> &[usize] {
         let task = self.task(step);
         &task[task.partition_point(|other| *other <= step)..]

@@ -10,12 +10,12 @@ use super::{Candidate, CauseTest};
 use crate::step::commands::{Command, Key, Lifetime, commands};
 use crate::step::{Fault, StepBody};
 
-/// The keys that a command changed and left in place.
+/// The keys that a Redis command wrote and did not delete.
 fn stored(command: &Command) -> impl Iterator<Item = &Key> {
     command.changes.iter().filter(|change| change.lifetime != Lifetime::Ended).map(|change| &change.key)
 }
 
-/// Another actor took a key that had expired, and its first holder went on.
+/// Finds a Redis lock that expired while its holder still worked, and that another actor then took.
 pub fn lost_lock(history: &History) -> Option<Candidate> {
     let fault =
         history.steps.iter().position(|step| matches!(step.body, StepBody::Fault(Fault::Expire(_))))?;
@@ -35,7 +35,7 @@ pub fn lost_lock(history: &History) -> Option<Candidate> {
     })
 }
 
-/// A request or job ended with a lock that it releases in the serial run, and the lock then refused another.
+/// Finds a Redis lock that was never released, unlike in the serial run, and then blocked another actor.
 pub fn kept_lock(history: &History) -> Option<(Pattern, Candidate)> {
     history.evidence.serial_differences?;
     let last_change = |steps, key: &Key| commands(steps).rfind(|(_, command)| command.has_changed(key));
@@ -65,7 +65,7 @@ pub fn kept_lock(history: &History) -> Option<(Pattern, Candidate)> {
     })
 }
 
-/// An actor stored a key after it had read a row, and a writer of that row had already deleted or replaced the key.
+/// Finds a cache fill with stale data: the key was stored after the row's writer had invalidated it.
 pub fn stale_cache(history: &History) -> Option<Candidate> {
     let writes = |steps: &[usize]| {
         let commands = steps.iter().filter_map(|step| Some((*step, history.steps[*step].command()?)));

@@ -4,7 +4,8 @@ use super::history::History;
 use super::{Evidence, effects, messages, outages};
 use crate::step::{Fault, Step, StepBody};
 
-/// Whether the run may only lack work. The evidence has serial steps only if those do not break the same invariant.
+/// Whether the violation may only be missing work, which waiting could repair. `evidence` has serial steps
+/// only if the serial run does not break the same invariant.
 pub fn may_be_late(evidence: &Evidence) -> bool {
     let history = History::new(evidence);
     if evidence.serial_steps.is_empty() {
@@ -16,7 +17,7 @@ pub fn may_be_late(evidence: &Evidence) -> bool {
     let cuts_work_short = |step: &Step| matches!(&step.body, StepBody::Fault(fault) if fault.is_injected() && !matches!(fault, Fault::Expire(_)));
     match history.steps.iter().any(cuts_work_short) {
         true => lacks_effect || !repeats_effect || outages::has_left_work(&history),
-        // The loser of a race may do the winner's work in place of its own.
+        // One missing and one repeated effect suggest a race, in which the loser redid the winner's work.
         false => lacks_effect && !repeats_effect,
     }
 }

@@ -18,37 +18,38 @@ use crate::report::SummaryLine;
 use crate::step::commands::commands;
 use crate::step::{ActorId, ActorKind, Fault, Reply, Statement, StepBody};
 
-/// Lines of the transcript, with those of folded steps.
+/// The most lines in the short transcript, including those for collapsed steps.
 pub const LINES_MAX: usize = 28;
 pub const LANES_MAX: usize = 4;
-/// A run of this many steps is shown whole.
+/// A run of at most this many steps is shown in full.
 const SHORT_RUN: usize = 16;
 /// Characters that are kept at the start and at the end of a long statement.
-const STATEMENT_ENDS: (usize, usize) = (70, 90);
-/// Characters of any other step, of an error's message and of an origin.
+const STATEMENT_HEAD: usize = 70;
+const STATEMENT_TAIL: usize = 90;
+/// The length to which non-SQL steps, error messages and source locations are truncated.
 const TEXT_CHARACTERS_MAX: usize = 100;
-/// Reads, and refusals, that are shown although no cause names them.
+/// The most reads, and the most refused operations, that are shown without being part of the cause.
 const DECISIONS_MAX: usize = 6;
-/// Cells of a result.
+/// The most cells of a query result that are shown.
 const CELLS_MAX: usize = 3;
 
-/// Why a step is shown, the best reason first.
+/// The reason to show a step in the short transcript, in order of priority.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 enum Reason {
     Cause,
     Failure,
-    /// A read on which one of those, or a wrong write, may rest, or a step that was refused.
+    /// A read on which the cause or a wrong write may be based, or an operation that was refused.
     Decision,
-    /// It begins or ends a request with one of those.
+    /// A request, response or broker step of the work that contains the cause or a failure.
     Frame,
     WrongData(Reverse<u32>),
     Exchange,
     Context,
 }
 
-/// A line before it has its text.
+/// A line of the short transcript before it is rendered as text.
 enum Entry {
-    /// With the commit that directly follows it.
+    /// One step. A commit that directly follows it shares its line.
     Step {
         step: usize,
         commit: Option<usize>,
@@ -65,10 +66,10 @@ pub struct Lines<'h, 'a> {
     marked: &'h [usize],
     mask: Mask<'h>,
     pub actors: Vec<ActorId>,
-    /// Actors with steps that have no lane.
+    /// The number of actors that made steps but are left out of the transcript.
     pub other_actors: usize,
     shown: BTreeSet<usize>,
-    /// That of the weightiest write. Writes of half of it or less are noise.
+    /// The highest relevance of any write. Writes with at most half of it are treated as noise.
     best_weight: u32,
 }
 
@@ -113,7 +114,7 @@ impl<'h, 'a> Lines<'h, 'a> {
         for (_, step) in wanted.into_iter().take(2 * LINES_MAX) {
             let before = lines.shown.clone();
             lines.shown.insert(step);
-            // Others see a write only from its commit on.
+            // Show a write's commit too, since that is when other transactions see it.
             lines.shown.extend(history.commit(step).filter(|_| history.is_effect(step)));
             if lines.entries().len() > LINES_MAX {
                 lines.shown = before;
@@ -144,8 +145,8 @@ impl<'h, 'a> Lines<'h, 'a> {
         }
     }
 
-    /// For the effects that matter most: the latest read before each in its request or job, of data that the run changes.
-    /// A read of a table that matters goes before a later one of another.
+    /// Finds the read on which each of the most relevant effects was probably based: an earlier read by its
+    /// request or job, of data that the run changes. The most relevant table wins, then the latest read.
     fn decisions(&self, wanted: &[(Reason, usize)]) -> BTreeSet<usize> {
         let history = self.history;
         let mut tables = BTreeMap::new();
@@ -204,7 +205,7 @@ impl<'h, 'a> Lines<'h, 'a> {
         steps
     }
 
-    /// Folded steps stand where the first of them ran.
+    /// Lays out the transcript. An actor's hidden steps collapse into one entry where the first of them ran.
     fn entries(&self) -> Vec<Entry> {
         let mut entries: Vec<Entry> = Vec::new();
         let mut open_folds: [Option<usize>; LANES_MAX] = [None; LANES_MAX];
@@ -298,7 +299,7 @@ impl<'h, 'a> Lines<'h, 'a> {
         line
     }
 
-    /// The columns that the step or a step of the cause changed, the weightiest first.
+    /// The columns that the step or a step of the cause changed, the most relevant first.
     fn columns_that_matter(&self, step: usize) -> Vec<&'a str> {
         let history = self.history;
         let mut columns = Vec::new();
@@ -334,7 +335,7 @@ impl<'h, 'a> Lines<'h, 'a> {
         Some(result.map_or(wait.clone(), |result| format!("{wait}, then {result}")))
     }
 
-    /// The cells that the cause's writes changed, or else those of a narrow result, or else the count.
+    /// Summarises a result by the cells that the cause changed, all cells if few, or else the row count.
     fn result(&self, step: usize, statement: &Statement) -> String {
         let count = statement.row_count.unwrap_or(statement.rows.len() as u64);
         let mut changes = self.marked.iter().flat_map(|step| self.history.changes(*step));
@@ -366,7 +367,7 @@ impl<'h, 'a> Lines<'h, 'a> {
     }
 }
 
-/// A text that was cut has lost its WHERE, so it is filled in again from the source.
+/// The statement's full SQL. A truncated text may lack its WHERE, so it is rebuilt from the source.
 fn whole_text(statement: &Statement) -> String {
     if !statement.sql.ends_with('…') {
         return statement.sql.clone();
@@ -380,7 +381,7 @@ fn whole_text(statement: &Statement) -> String {
 }
 
 fn without_middle(text: &str) -> String {
-    let (head, tail) = STATEMENT_ENDS;
+    let (head, tail) = (STATEMENT_HEAD, STATEMENT_TAIL);
     let characters: Vec<char> = text.chars().collect();
     if characters.len() <= head + tail {
         return text.to_owned();

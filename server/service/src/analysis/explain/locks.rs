@@ -50,7 +50,7 @@ fn deadlock(history: &History, victim: usize) -> Candidate {
     }
 }
 
-/// The statements that waited for each other, each for the next. It is empty if the waits do not show them.
+/// The statements of the victim's deadlock, each waiting for the next. Empty if the waits are ambiguous.
 fn cycle(history: &History, victim: usize) -> Vec<usize> {
     let closing = history.statement(victim).and_then(|statement| statement.resumed_after).unwrap_or(victim);
     let was_waiting = |step: &usize| {
@@ -62,7 +62,7 @@ fn cycle(history: &History, victim: usize) -> Vec<usize> {
         let holders = history.statement(waiter).and_then(|statement| statement.waits_for.as_ref());
         holders.is_some_and(|holders| holders.contains(&history.actor(holder)))
     };
-    // The server ended the wait of the closing statement before we saw it, so the cycle is followed backwards from it.
+    // The wait that closed the cycle ended before it could be observed, so follow the cycle backwards.
     let mut cycle = vec![closing];
     loop {
         let behind: Vec<usize> = waiters
@@ -70,7 +70,7 @@ fn cycle(history: &History, victim: usize) -> Vec<usize> {
             .copied()
             .filter(|waiter| !cycle.contains(waiter) && waits_for(*waiter, cycle[0]))
             .collect();
-        // A statement whose transaction holds nothing only stands behind the cycle.
+        // A transaction's first statement holds no earlier lock, so it only queues behind the cycle.
         let holders: Vec<usize> = behind
             .into_iter()
             .filter(|waiter| history.transaction(*waiter).first() != Some(waiter))

@@ -9,10 +9,10 @@ use super::relevance::{changed_columns, is_same_row};
 use super::{Candidate, CauseTest, order};
 use crate::step::ActorKind;
 
-/// Effects of deliveries that are compared with each other.
+/// The most effects of deliveries that are compared with each other.
 const EFFECTS_MAX: usize = 200;
 
-/// Effects of two different deliveries, the earlier first.
+/// All pairs of effects from two different deliveries, the one that committed earlier first.
 fn pairs<'h, 'a>(history: &'h History<'a>) -> Vec<(&'h Effect<'a>, &'h Effect<'a>)> {
     let is_delivered = |effect: &&Effect| {
         history.kind(effect.step) == ActorKind::Delivery || delivery_of(history, effect.step).is_some()
@@ -25,12 +25,12 @@ fn pairs<'h, 'a>(history: &'h History<'a>) -> Vec<(&'h Effect<'a>, &'h Effect<'a
     .collect()
 }
 
-/// Orders the messages by age: by their numbers at a broker, or else by their lines in the test file.
+/// The publish order of an effect's message: its number at the broker, or else its line in the test file.
 fn rank(history: &History, effect: &Effect) -> usize {
     delivery_of(history, effect.step).map_or(history.steps[effect.step].line, |(_, message)| message)
 }
 
-/// It has no test, so the work must have to do with the finding.
+/// Finds a message that took effect twice. No rerun tests this, so the effect must relate to the violation.
 pub fn duplicate(history: &History) -> Option<Candidate> {
     let (first, again) = pairs(history)
         .into_iter()
@@ -84,13 +84,13 @@ pub fn stale_overwrite(history: &History) -> Option<(u32, Candidate)> {
         // Two handlers of one process overlapped, and their steps cannot be told apart.
         Some(((old_delivery, _), _)) if late == early && old_delivery < newer.commit => return None,
         Some(_) if history.has_fault() => CauseTest::WithoutFault,
-        // A delay has reordered them, so no run has the other order.
+        // A broker delay reordered the messages, so no rerun can deliver them in the other order.
         Some(((_, message), _))
             if was_delayed(history, message) && history.relevance.of_change(change) > 0 =>
         {
             CauseTest::None
         }
-        // A worker's jobs cannot be put in another order by holding it back, but the serial run has that order.
+        // Delaying one worker cannot reorder its own jobs, so the passing serial run serves as the proof.
         Some(_) if late == early => history.evidence.serial_differences.map(|_| CauseTest::None)?,
         _ => order::reorder_test(history, newer.step, older)?,
     };

@@ -9,9 +9,9 @@ use super::patterns::refusal_at;
 use super::{Candidate, CauseTest};
 use crate::step::{ActorKind, Statement, Step, StepBody};
 
-/// Effects, and statements without rows, that are compared.
+/// The most effects, and the most statements with an empty result, that are compared.
 const STEPS_MAX: usize = 200;
-/// A word with a digit and this many characters may be a time or a random id.
+/// The length from which a word with a digit is ignored, as a probable timestamp or random id.
 const VOLATILE_CHARACTERS: usize = 8;
 
 /// Whether the work of two requests or jobs was interleaved, or one job had several messages at once.
@@ -29,13 +29,13 @@ pub fn has_overlap(steps: &[Step]) -> bool {
         .any(|run| !seen.insert(task(run[0])) || run.iter().filter(|step| is_delivery(step)).count() > 1)
 }
 
-/// Orders messages by age: by their numbers at a broker, or else by their lines in the test file.
+/// The actor kind and publish order of a step's message: its broker number, or else its test file line.
 fn age_of(history: &History, step: usize) -> Option<(ActorKind, usize)> {
     let line = (history.kind(step) == ActorKind::Delivery).then_some(history.steps[step].line);
     Some((history.kind(step), delivery_of(history, step).map(|(_, message)| message).or(line)?))
 }
 
-/// The rerun in which `early` waits for `late`. None if neither a rerun nor the serial run can show that.
+/// Chooses how to verify that `early` overtaking `late` is the cause. None if nothing can verify it.
 fn test_of(history: &History, early: usize, late: &Effect) -> Option<CauseTest> {
     history.evidence.serial_differences?;
     if history.has_fault() {
@@ -47,8 +47,8 @@ fn test_of(history: &History, early: usize, late: &Effect) -> Option<CauseTest> 
     }
 }
 
-/// The test of the claim that the message of the step `newer` came before an older one. If their work overlaps, a race
-/// may be the cause instead, so the same order must also break without that overlap.
+/// Chooses the rerun that verifies that the message of step `newer` overtook an older one. If their work
+/// overlaps, a race may be the cause instead, so the same order must also break without that overlap.
 pub fn reorder_test(history: &History, newer: usize, late: &Effect) -> Option<CauseTest> {
     let (step, until) = (*history.task(newer).first()?, late.commit);
     let is_work =
@@ -67,7 +67,7 @@ fn with_deliveries(history: &History, steps: &[usize]) -> Vec<usize> {
     deliveries.chain(steps.iter().copied()).collect()
 }
 
-/// A message found no row, because an older message had yet to write it. In the serial run it finds one.
+/// Finds a message whose handler found no row because it overtook the older message that writes the row.
 pub fn came_early(history: &History) -> Option<Candidate> {
     let is_empty = |statement: &Statement| statement.row_count == Some(0) && statement.error.is_none();
     let is_unusual = |step: &usize| {
@@ -109,7 +109,7 @@ pub fn came_early(history: &History) -> Option<Candidate> {
     })
 }
 
-/// What a publish, a call or an insert adds, without the parts that differ from run to run.
+/// The words of a publish, a call or an insert, without the ids and times that differ between runs.
 fn content(effect: &Effect) -> Option<Vec<String>> {
     let text = match effect.body {
         EffectBody::Publish(publish) => String::from_utf8_lossy(publish.body.as_deref()?).into_owned(),
@@ -126,7 +126,7 @@ fn content(effect: &Effect) -> Option<Vec<String>> {
     Some(words.filter(is_steady).map(str::to_owned).chain([effect.shape.clone()]).collect())
 }
 
-/// Two jobs added what they add in the serial run, in the opposite order.
+/// Finds two jobs that made the same publishes, calls or inserts as in the serial run, but in reverse order.
 pub fn overtaken(history: &History) -> Option<Candidate> {
     let relevance = &history.relevance;
     if effects::counts(&history.effects) != effects::counts(&history.serial_effects) {
@@ -140,7 +140,7 @@ pub fn overtaken(history: &History) -> Option<Candidate> {
     let is_a_job =
         |effect: &&Effect| matches!(history.kind(effect.step), ActorKind::Worker | ActorKind::Delivery);
     let placed = Vec::from_iter(history.effects.iter().filter(is_a_job).take(STEPS_MAX).filter_map(place));
-    // Wrong cells can follow from the order only through a consumer.
+    // Reordered effects can explain wrong cells only if a consumer received both as messages.
     let are_cells_right = relevance.rows.iter().all(|row| row.wrong_columns().is_empty());
     let is_consumed = |effect: &Effect| {
         let EffectBody::Publish(publish) = effect.body else { return false };
@@ -165,7 +165,7 @@ pub fn overtaken(history: &History) -> Option<Candidate> {
     Some(Candidate { cause, test: test_of(history, early.step, late)? })
 }
 
-/// The run has only deliveries, one after another, and differs from the serial run in nothing but their order.
+/// Blames delivery order if the run has only non-overlapping deliveries, ordered unlike the serial run's.
 pub fn delivered_out_of_order(history: &History) -> Option<Candidate> {
     history.evidence.serial_differences?;
     let messages = |steps: &[Step]| {

@@ -1,4 +1,4 @@
-//! Explains a call or a publish that failed in an outage, and was never made up for.
+//! Explains a call or a publish that failed in an outage and was never repeated successfully.
 
 use std::ops::Range;
 
@@ -13,7 +13,7 @@ use super::{Candidate, CauseTest};
 use crate::step::rows::RowChange;
 use crate::step::{ActorKind, Outage, Reply, Step, StepBody};
 
-/// The shape of a call or a publish, which is the same whether it took effect or failed.
+/// A call or a publish without its values, used to match a failed attempt with successful ones.
 fn shape_of(body: &StepBody) -> Option<String> {
     match body {
         StepBody::Call(call) | StepBody::ServiceCall(call) => Some(shape_of_call(call)),
@@ -28,7 +28,7 @@ fn count(steps: &[Step], shape: &str) -> usize {
     alike.map(|step| step.broker().map_or(1, |publish| publish.messages.len())).sum()
 }
 
-/// The noun for the operation that failed.
+/// Names the failed call or publish for a sentence, such as "call `POST /charges`".
 pub fn noun(history: &History, outage: &Outage) -> String {
     match outage {
         Outage::Call(call, ..) => EffectBody::Call(call).noun(&history.relevance),
@@ -36,7 +36,7 @@ pub fn noun(history: &History, outage: &Outage) -> String {
     }
 }
 
-/// The possible reasons why the run has fewer operations like the failed one than the serial run.
+/// The candidate causes for a call or a publish that failed in an outage and never succeeded afterwards.
 pub fn causes(history: &History) -> Vec<(Pattern, Candidate)> {
     let Some(failure) = Failure::find(history) else { return Vec::new() };
     match (failure.outage, failure.retry) {
@@ -74,7 +74,7 @@ struct Failure<'h, 'a> {
     history: &'h History<'a>,
     fault: usize,
     outage: &'a Outage,
-    /// The last write that was committed before the failure, and the first one after it.
+    /// The last write that the request or job committed before the failure. `later` is the first after it.
     earlier: Option<&'h Effect<'a>>,
     later: Option<&'h Effect<'a>>,
     /// The step in which the same request or message came again.
@@ -112,7 +112,7 @@ impl<'h, 'a> Failure<'h, 'a> {
         })
     }
 
-    /// `sequel` continues a sentence that has named the failure.
+    /// Builds a candidate whose sentence names the failed operation and continues with `sequel`.
     fn candidate(
         &self,
         sequel: &str,
@@ -128,7 +128,7 @@ impl<'h, 'a> Failure<'h, 'a> {
         Candidate { cause, test }
     }
 
-    /// The work ended as if it were done, so nothing asked for it again.
+    /// Explains a failure that was ignored: the request or job ended as if done, so it was never retried.
     fn given_up(&self, pattern: Pattern) -> Option<(Pattern, Candidate)> {
         let (history, relevance) = (self.history, &self.history.relevance);
         let end = history.task(self.fault).iter().copied().find(|step| ends_as_done(&history.steps[*step]));
@@ -142,7 +142,7 @@ impl<'h, 'a> Failure<'h, 'a> {
         Some((pattern, self.candidate(&sequel, self.later.or(self.earlier), end, CauseTest::WithoutFault)))
     }
 
-    /// The write that the retry last looked at, among those of the failed work that were committed in these steps.
+    /// The failed attempt's write, committed within `commits`, whose table the retry read last.
     fn seen_by(&self, retry: usize, commits: Range<usize>) -> Option<&'h Effect<'a>> {
         let history = self.history;
         let is_own = |write: &&Effect| {
@@ -177,7 +177,7 @@ impl<'h, 'a> Failure<'h, 'a> {
         Some((Pattern::RecordedEarly, self.candidate(&sequel, seen, Some(retry), test)))
     }
 
-    /// The clients of Kafka and SQS connect again by themselves.
+    /// Explains a process that never published after a RabbitMQ outage. Kafka and SQS clients auto-reconnect.
     fn not_reconnected(&self) -> Option<(Pattern, Candidate)> {
         let Outage::Publish(_, PublishError::Down(Protocol::Amqp)) = self.outage else { return None };
         let steps = &self.history.steps[self.fault..];

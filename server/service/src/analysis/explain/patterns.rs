@@ -12,19 +12,19 @@ use super::{Candidate, CauseTest, faults};
 use crate::step::rows::RowChange;
 use crate::step::{Fault, Http, Reply, Statement, Step, StepBody};
 
-/// Calls that are compared with each other.
+/// The most calls that are compared with each other.
 const CALLS_MAX: usize = 200;
-/// Characters of a key in a sentence. A longer one is left out, since a secret that is cut cannot be masked.
+/// The longest idempotency key that a sentence quotes. A truncated secret could not be masked.
 const KEY_CHARACTERS_MAX: usize = 40;
 
-/// What the summary says in place of a cause's kind.
+/// A specific mistake, which the summary names instead of the cause's general kind of anomaly.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Pattern {
     Reordered,
     IgnoredRowCount,
     ChangingKey,
     UnflushedPublish,
-    /// The steps do not show whether the process had handed the message to its client.
+    /// Work was marked as done before its publish, which may have been buffered or not yet attempted.
     LatePublish,
     EarlyRelease,
     KeptLock,
@@ -67,7 +67,7 @@ impl Pattern {
     }
 }
 
-/// A more exact account of a cause. It keeps the cause's kind, and has the same test.
+/// Narrows a cause down to a specific mistake, if one matches. The cause keeps its kind and its test.
 pub fn refine(history: &History, candidate: &Candidate) -> Option<(Pattern, Cause)> {
     let cause = &candidate.cause;
     let kind = cause.kind?;
@@ -81,7 +81,7 @@ pub fn refine(history: &History, candidate: &Candidate) -> Option<(Pattern, Caus
         | CauseKind::RepeatedWork
         | CauseKind::LeaseLost => {
             let is_marked = |call: &Call| cause.steps.contains(&call.step);
-            let key = key_change(history, is_marked).map(|(first, again)| key_account(history, first, again));
+            let key = key_change(history, is_marked).map(|(first, again)| explain_key(history, first, again));
             work_after_no_row(history, cause).or_else(|| early_release(history, candidate)).or(key)?
         }
         CauseKind::LostUpdate
@@ -93,11 +93,11 @@ pub fn refine(history: &History, candidate: &Candidate) -> Option<(Pattern, Caus
     Some((pattern, Cause::new(sentence, [cause.steps.clone(), steps].concat()).with_kind(kind)))
 }
 
-/// A pattern, its sentence and its steps.
-pub type Account = (Pattern, String, Vec<usize>);
+/// A recognised mistake, the sentence that explains it, and the indexes of the steps that show it.
+pub type Explanation = (Pattern, String, Vec<usize>);
 
-/// A poller crashed after a write that its job undoes or overwrites in the serial run, and the row stayed that way.
-fn endless_claim(history: &History, cause: &Cause) -> Option<Account> {
+/// Finds a row that a poller claimed before it crashed, and that nothing released or took over.
+fn endless_claim(history: &History, cause: &Cause) -> Option<Explanation> {
     let (&claim, &crash) = cause.steps.first().zip(cause.steps.last())?;
     if !is_of_poller(history, crash) {
         return None;
@@ -135,7 +135,7 @@ fn endless_claim(history: &History, cause: &Cause) -> Option<Account> {
     (!later.any(|later| is_same_row(own, later))).then_some((Pattern::EndlessClaim, sentence, Vec::new()))
 }
 
-/// A called service read the old state of a row that its caller had written, and committed only afterwards.
+/// Finds a called service that read stale data because its caller had not committed yet.
 pub fn call_before_commit(history: &History) -> Option<(Pattern, Candidate)> {
     history.effects.iter().take(CALLS_MAX).filter(|_| history.evidence.serial_differences.is_none()).find_map(
         |write| {
@@ -164,8 +164,8 @@ pub fn call_before_commit(history: &History) -> Option<(Pattern, Candidate)> {
     )
 }
 
-/// The crash prevented a publish, after the step that marked its work as done.
-fn lost_publish(history: &History, cause: &Cause) -> Option<Account> {
+/// Explains a publish that a crash prevented after its work had been marked as done.
+fn lost_publish(history: &History, cause: &Cause) -> Option<Explanation> {
     let (&crash, before) = cause.steps.split_last()?;
     let (mark, missing) = (*before.first()?, faults::missing_effect(history, crash)?);
     let EffectBody::Publish(_) = missing.body else { return None };
@@ -178,7 +178,7 @@ fn lost_publish(history: &History, cause: &Cause) -> Option<Account> {
         (StepBody::Response(_), StepBody::Response(_)) => true,
         _ => false,
     };
-    // The same code has both orders, so the mark does not wait for the publish.
+    // If the serial run published before marking the work as done, the code does not await the publish.
     let publish = &serial[missing.step];
     let is_same_task = |step: &&Step| {
         (step.actor, step.line, step.attempt) == (publish.actor, publish.line, publish.attempt)
@@ -202,7 +202,8 @@ pub struct Refusal<'a> {
     pub change: &'a RowChange,
 }
 
-/// The statement is a compare-and-set that the winner's change refutes, or inserts a marker that the winner has inserted.
+/// Recognises a write that changed no row because a rival won: a failed compare-and-set, or an insert of a
+/// deduplication row that already exists.
 pub fn refusal_at<'a>(history: &History<'a>, step: usize) -> Option<Refusal<'a>> {
     let statement = history.statement(step).filter(|own| own.row_count == Some(0) && own.error.is_none())?;
     let sql = history.sql(step);
@@ -235,8 +236,8 @@ pub fn refusal_at<'a>(history: &History<'a>, step: usize) -> Option<Refusal<'a>>
     })
 }
 
-/// The loser of a conditional write did the work that follows it, as the winner did.
-fn work_after_no_row(history: &History, cause: &Cause) -> Option<Account> {
+/// Finds an actor that ignored a conditional write's row count of 0, and repeated the winner's work.
+fn work_after_no_row(history: &History, cause: &Cause) -> Option<Explanation> {
     let counts = effects::counts(&history.effects);
     let serial_counts = effects::counts(&history.serial_effects);
     let is_extra = |effect: &&Effect| {
@@ -266,7 +267,7 @@ fn is_retried(history: &History, step: usize) -> bool {
     history.after(step).iter().any(|later| history.sql(*later).shape() == history.sql(step).shape())
 }
 
-/// An optimistic lock refused an update, and its request or job ended as if it had succeeded.
+/// Finds an update that an optimistic lock refused, but whose request or job ended as if it had succeeded.
 pub fn dropped_update(history: &History) -> Option<(Pattern, Candidate)> {
     let gives_up = |step: &usize| match &history.steps[*step].body {
         StepBody::Response(reply) => !matches!(reply, Reply::Answered { status: ..300, .. }),
@@ -311,7 +312,7 @@ struct Call<'a> {
     key: &'a str,
 }
 
-/// Two wanted calls that differ in nothing but their idempotency keys.
+/// Finds two calls that satisfy `is_wanted` and differ only in their idempotency keys.
 fn key_change<'a>(history: &History<'a>, is_wanted: impl Fn(&Call) -> bool) -> Option<(Call<'a>, Call<'a>)> {
     let call = |effect: &Effect<'a>| match effect.body {
         EffectBody::Call(http) => {
@@ -332,7 +333,7 @@ fn key_change<'a>(history: &History<'a>, is_wanted: impl Fn(&Call) -> bool) -> O
     })
 }
 
-fn key_account(history: &History, first: Call, again: Call) -> Account {
+fn explain_key(history: &History, first: Call, again: Call) -> Explanation {
     let fits = |key: &&str| key.chars().count() <= KEY_CHARACTERS_MAX && !key.contains(['`', '\n']);
     let keys = match [first.key, again.key].iter().all(fits) {
         true => format!(": `{}`, then `{}`", first.key, again.key),
@@ -343,7 +344,7 @@ fn key_account(history: &History, first: Call, again: Call) -> Account {
     (Pattern::ChangingKey, sentence, vec![first.step, again.step])
 }
 
-/// The broken invariant is about idempotency keys, and the run has more of them than it should.
+/// Finds a call that was repeated with a new idempotency key, if the broken invariant is about such keys.
 pub fn changing_key(history: &History) -> Option<(Pattern, Candidate)> {
     let has_serial_run = history.evidence.serial_differences.is_some();
     let (counts, serial_counts) =
@@ -354,7 +355,7 @@ pub fn changing_key(history: &History) -> Option<(Pattern, Candidate)> {
         !has_serial_run || counts.get(shape) > serial_counts.get(shape)
     };
     let (first, again) = key_change(history, is_extra).filter(|_| history.relevance.is_about_keys())?;
-    let (pattern, sentence, mut steps) = key_account(history, first, again);
+    let (pattern, sentence, mut steps) = explain_key(history, first, again);
     let is_fault = |step: &Step| matches!(&step.body, StepBody::Fault(fault) if Fault::is_injected(fault));
     let fault = history.steps.iter().position(is_fault);
     steps.extend(fault);

@@ -3,33 +3,33 @@
 use script::Cause;
 
 use super::history::History;
-use super::patterns::{Account, Pattern};
+use super::patterns::{Explanation, Pattern};
 use super::{Candidate, CauseTest};
 use crate::step::commands::{Command, Key, Lifetime};
 
-/// Locks of one request or job that are compared.
+/// The most locks of one request or job that are compared.
 const LOCKS_MAX: usize = 50;
 const TRANSACTION_LOCKS: [&str; 2] = ["pg_advisory_xact_lock", "pg_try_advisory_xact_lock"];
 const SESSION_LOCKS: [&str; 2] = ["pg_advisory_lock", "pg_try_advisory_lock"];
 const UNLOCKS: [&str; 2] = ["pg_advisory_unlock", "pg_advisory_unlock_all"];
 
-/// A statement that missed another actor's write, by their steps.
+/// A read that missed another actor's write. The fields are step indexes.
 #[derive(Clone, Copy)]
 pub struct Race {
     pub read: usize,
     pub write: usize,
-    /// The commit of the write.
+    /// The step that committed the write.
     pub commit: usize,
 }
 
-/// An exclusive lock on rows, an advisory lock, or a key of Redis, by its steps.
+/// The steps that took and released an exclusive row lock, an advisory lock or a Redis lock.
 #[derive(Clone, Copy)]
 pub struct Lock {
     pub taken: usize,
     pub released: usize,
 }
 
-/// One lock, as each side of a race took it.
+/// A lock that both the reader and the writer of a race took, with the steps in which each held it.
 #[derive(Clone, Copy)]
 pub struct CommonLock {
     pub reader: Lock,
@@ -43,7 +43,7 @@ impl Lock {
 }
 
 impl Race {
-    /// Two actors may each have missed the other's write. The race is the one that the candidate's rerun removes.
+    /// Finds the race behind a cause. If both actors missed a write, picks the one that the rerun removes.
     pub fn of(history: &History, Candidate { cause, test }: &Candidate) -> Option<Self> {
         let named = history
             .evidence
@@ -84,7 +84,7 @@ impl Race {
     }
 }
 
-/// The key that a command sets only if it is missing.
+/// The key that a Redis command tries to acquire with `SET … NX` or `SETNX`.
 pub fn wanted_key(command: &Command) -> Option<&Key> {
     let has_option =
         command.name == "SET" && command.text.split(' ').any(|word| word.eq_ignore_ascii_case("NX"));
@@ -137,18 +137,18 @@ fn is_same_lock(history: &History, first: usize, second: usize) -> bool {
         return key(first) == key(second);
     };
     let is_same_query = one.database == other.database && one.source == other.source;
-    // A poll has the same text for each job, and may have the time as a parameter.
+    // A poll's text and parameters do not identify the rows that it locked, so compare the returned rows.
     match history.sql(first).has("limit") || history.sql(first).has("skip") {
         true => is_same_query && one.rows.iter().any(|row| other.rows.contains(row)),
         false => is_same_query && one.parameters == other.parameters,
     }
 }
 
-/// Both actors took one lock, and the first gave it up before the work of the cause had taken effect.
-pub fn early_release(history: &History, candidate: &Candidate) -> Option<Account> {
+/// Finds a lock that both actors took, but that the first released before its work had taken effect.
+pub fn early_release(history: &History, candidate: &Candidate) -> Option<Explanation> {
     let race = Race::of(history, candidate)?;
     let action = race.action(history, &candidate.cause);
-    // A lock under which an actor does other work is not meant for this work.
+    // Count only a lock that covers the read, or that was taken before it and guards no other effect.
     let is_for_the_read = |CommonLock { reader, .. }: &CommonLock| {
         let is_empty =
             !history.after(reader.taken).iter().any(|step| reader.covers(*step) && history.is_effect(*step));

@@ -12,17 +12,17 @@ use super::{Candidate, CauseTest};
 use crate::step::rows::{Row, RowChange};
 use crate::step::{ActorKind, Statement, StepBody};
 
-/// Pairs of a read and a write that are examined, those with the weightiest writes first.
+/// The most pairs of a read and a missed write that are examined, starting with the most relevant writes.
 const PAIRS_MAX: usize = 300;
-/// Characters of a value in a sentence. A longer one is left out, since a secret that is cut cannot be masked.
+/// The longest value that a sentence quotes. A truncated secret could not be masked.
 const VALUE_CHARACTERS_MAX: usize = 40;
-/// Columns of a result that a sentence names.
+/// The most columns of a query result that a sentence quotes.
 const COLUMNS_MAX: usize = 2;
-/// The weight of a stale value or a missing row that led to a write of the same data.
-const FLOW: u32 = 3;
+/// The relevance added when a stale value or a missing row led to a write of the same data.
+const DATA_FLOW: u32 = 3;
 const UNIQUE_VIOLATIONS: [&str; 2] = ["23505", "23P01"];
 
-/// The candidates with their weights, the likeliest first.
+/// The candidate causes in which a read missed a write, each with its relevance, the likeliest first.
 pub fn stale_reads(history: &History) -> Vec<(u32, Candidate)> {
     let mut pairs: Vec<(usize, usize, usize)> = (history.evidence.missed.iter())
         .filter(|(read, _)| history.statement(*read).is_some_and(|statement| statement.error.is_none()))
@@ -47,24 +47,24 @@ pub fn stale_reads(history: &History) -> Vec<(u32, Candidate)> {
         found.extend(misses.filter_map(|miss| miss.candidate()).max_by_key(|(weight, _)| *weight));
     }
     found.sort_by_key(|(weight, _)| Reverse(*weight));
-    // If the weighty ones fail their tests, the others are noise that passes by serialising the actors.
+    // Drop weak candidates: their reruns could pass merely because the delay serialises the actors.
     let best = found.first().map_or(0, |(weight, _)| *weight);
     found.retain(|(weight, _)| *weight > 0 && 2 * weight > best);
     found
 }
 
-/// Whether a result's column stands for a table's. ORMs put the table's alias before it.
+/// Whether a result column names a table column, perhaps with an ORM's prefix, as in `Stock_id`.
 pub fn is_alias(result: &str, column: &str) -> bool {
     let (result, column) = (result.to_lowercase(), column.to_lowercase());
     result.strip_suffix(&column).is_some_and(|prefix| prefix.is_empty() || prefix.ends_with(['_', '.']))
 }
 
-/// A result and a stored row may spell a boolean differently.
+/// Whether a result cell equals a stored cell, where booleans read `t` and `f` instead of `true` and `false`.
 fn is_same_value(one: Option<&str>, other: Option<&str>) -> bool {
     one == other || matches!((one, other), (Some("true"), Some("t")) | (Some("false"), Some("f")))
 }
 
-/// The row and the column of the result that has this cell of the table's row.
+/// Locates a cell of a table's `row` in the statement's result, as a row index and a column index.
 pub fn find_cell(
     statement: &Statement,
     change: &RowChange,
@@ -95,7 +95,7 @@ struct Miss<'h, 'a> {
     change: &'a RowChange,
 }
 
-/// What the reader did with a stale result.
+/// The anomaly that followed from a stale read, with its steps and its relevance.
 struct Consequence {
     kind: CauseKind,
     steps: Vec<usize>,
@@ -108,7 +108,7 @@ impl Miss<'_, '_> {
         let (weight, cause) =
             match self.skipped_by_cursor().or_else(|| self.published_early()).or_else(|| self.queued_early())
             {
-                Some(cause) => (2 * FLOW, cause),
+                Some(cause) => (2 * DATA_FLOW, cause),
                 None if history.sql(self.read).verb().is_some() => self.missed_by_write()?,
                 None => self.missed_by_read()?,
             };
@@ -116,14 +116,14 @@ impl Miss<'_, '_> {
         let relevance = if is_beside { 0 } else { history.relevance.of_change(self.change) };
         let snapshot = history.transaction(self.read).first().filter(|_| self.statement.has_snapshot);
         let test = match self.is_in_one_worker() {
-            // Holding a worker back would hold both of its jobs. In the serial run they do not overlap.
+            // Delaying a worker would delay both of its jobs, so the passing serial run is the proof.
             true => history.evidence.serial_differences.map(|_| CauseTest::None)?,
             false => CauseTest::Delay { step: snapshot.copied().unwrap_or(self.read), until: self.commit },
         };
         Some((relevance + weight, Candidate { cause, test }))
     }
 
-    /// The reader handles a message that the writer published before its commit.
+    /// Explains a consumer that missed a write because the message was published before the commit.
     fn published_early(&self) -> Option<Cause> {
         let history = self.history;
         let (delivery, message) = delivery_of(history, self.read)?;
@@ -144,7 +144,7 @@ impl Miss<'_, '_> {
         [self.read, self.write, self.commit].into_iter().chain(more.iter().copied()).chain(commits).collect()
     }
 
-    /// Such as "ann's update".
+    /// Names the missed write for a sentence, such as "ann's update".
     fn missed_change(&self) -> String {
         if self.is_in_one_worker() {
             return format!("the {} of its other job", verb(self.change));
@@ -170,7 +170,7 @@ impl Miss<'_, '_> {
             return None;
         }
         let subject = format!("{}'s {}", history.name(self.read), sql.verb()?);
-        let weight = history.relevance.of_changes(history.changes(self.read)).min(FLOW);
+        let weight = history.relevance.of_changes(history.changes(self.read)).min(DATA_FLOW);
         if self.has_waited() {
             let was_waited_for = self.write
                 == *history.transaction(self.write).iter().find(|step| history.is_effect(**step))?;
@@ -225,7 +225,7 @@ impl Miss<'_, '_> {
         Some((consequence.weight, cause))
     }
 
-    /// The updated columns whose old values the result has, the weightiest first.
+    /// The updated columns whose old values the read returned, the most relevant first.
     fn stale_columns(&self) -> Vec<usize> {
         let Some(old) = &self.change.old else { return Vec::new() };
         let mut columns = changed_columns(self.change);
@@ -242,7 +242,7 @@ impl Miss<'_, '_> {
         pair.map_or_else(|| format!("an old `{name}`"), |pair| format!("`{pair}`"))
     }
 
-    /// A result without an old cell is stale only if the change adds or removes one of its rows, or enters its aggregate.
+    /// Describes the read's result, if the missed write would have added or removed a row or changed a total.
     fn stale_result(&self) -> Option<String> {
         let (sql, table) = (self.history.sql(self.read), &self.change.table);
         let is_named = |column: usize| sql.names(&table.columns[column].name);
@@ -280,15 +280,15 @@ impl Miss<'_, '_> {
             history.commit(*step) > Some(self.commit)
                 && history.sql(*step).replaces(&table.columns[column].name)
         })?;
-        // Two actors that both set a flag or a status lose nothing. Each took a decision that only one should take.
+        // Setting a flag or status to the same value twice is a check-then-act race, not a lost update.
         let is_same_flag = !is_number(table, column)
             && cell(own.new.as_ref()?, column) == cell(self.change.new.as_ref()?, column);
         let is_lost = !is_same_flag && !history.relevance.ends_as_in_serial_run(own, column);
         let steps = self.writers_read(column).into_iter().chain([step]).collect();
-        is_lost.then_some(Consequence { kind: CauseKind::LostUpdate, steps, weight: FLOW + 1 })
+        is_lost.then_some(Consequence { kind: CauseKind::LostUpdate, steps, weight: DATA_FLOW + 1 })
     }
 
-    /// Whether a lost update is of the wrong data, or its value went into that, as a counter's goes into an invoice.
+    /// Whether the lost update hit the violated data, or was copied into it, like a counter into an invoice.
     fn reaches_the_finding(&self, column: usize) -> bool {
         let (history, relevance) = (self.history, &self.history.relevance);
         let versions = self.change.old.iter().chain(&self.change.new);
@@ -305,7 +305,7 @@ impl Miss<'_, '_> {
         !relevance.is_beside_the_finding(self.change) || later.any(takes_value)
     }
 
-    /// The writer's own read of the same old cell.
+    /// The step in which the writer had read the same old value as the reader.
     fn writers_read(&self, column: usize) -> Option<usize> {
         let old = self.change.old.as_ref()?;
         let has_cell = |step: &usize| {
@@ -336,21 +336,21 @@ impl Miss<'_, '_> {
             let is_refused = history.error_code(step).is_some_and(|code| UNIQUE_VIOLATIONS.contains(&code));
             let inserts = |own: &RowChange| own.old.is_none() && own.table.oid == table.oid;
             let (kind, weight) = if is_refused && history.sql(step).names(&table.name) {
-                (CauseKind::UniqueViolation, 2 * FLOW)
+                (CauseKind::UniqueViolation, 2 * DATA_FLOW)
             } else if !history.is_effect(step) || !history.changes(step).iter().any(inserts) {
                 return None;
             } else if self.found_nothing() {
-                (CauseKind::DuplicateInsert, FLOW)
+                (CauseKind::DuplicateInsert, DATA_FLOW)
             } else if self.is_mutual(step) {
-                (CauseKind::WriteSkew, FLOW)
+                (CauseKind::WriteSkew, DATA_FLOW)
             } else {
-                (CauseKind::CheckThenAct, FLOW)
+                (CauseKind::CheckThenAct, DATA_FLOW)
             };
             Some(Consequence { kind, steps: vec![step], weight })
         })
     }
 
-    /// Whether the writer had missed this write of the reader in turn.
+    /// Whether the writer, before its own write, also missed the reader's write `own_write`.
     fn is_mutual(&self, own_write: usize) -> bool {
         let task = self.history.task(self.write);
         let mut missed = self.history.evidence.missed.iter();
@@ -359,7 +359,7 @@ impl Miss<'_, '_> {
         })
     }
 
-    /// The same by any statement of the writer's transaction, also one that follows its write.
+    /// Whether any statement of the writer's transaction missed the reader's write `own_write`.
     fn is_missed_in_turn(&self, own_write: usize) -> bool {
         let transaction = self.history.transaction(self.write);
         self.history
@@ -369,7 +369,7 @@ impl Miss<'_, '_> {
             .any(|(read, write)| *write == own_write && transaction.contains(read))
     }
 
-    /// Both transactions wrote rows of their own, checked the result without the other's row, and committed.
+    /// Finds a write skew in which each transaction wrote its row first, then checked without the other's.
     fn check_after_write(&self) -> Option<Consequence> {
         let history = self.history;
         let commit = history.commit(self.read).filter(|_| self.rewrites().next().is_none())?;
@@ -381,10 +381,10 @@ impl Miss<'_, '_> {
                 && self.is_missed_in_turn(*step)
         };
         let write = history.transaction(self.read).iter().copied().find(is_skewed)?;
-        Some(Consequence { kind: CauseKind::WriteSkew, steps: vec![write, commit], weight: FLOW })
+        Some(Consequence { kind: CauseKind::WriteSkew, steps: vec![write, commit], weight: DATA_FLOW })
     }
 
-    /// A later query of the reader returned another row as the same transaction had left it.
+    /// Finds a read skew: a later query of the reader saw another row that the missed transaction wrote.
     fn read_skew(&self) -> Option<Consequence> {
         let history = self.history;
         let writes = history.transaction(self.write).iter().flat_map(|step| history.changes(*step));
@@ -409,10 +409,10 @@ impl Miss<'_, '_> {
         let queries =
             history.after(self.read).iter().filter(|step| **step > self.commit && !history.is_effect(**step));
         let second = queries.take(PAIRS_MAX).find(sees_commit)?;
-        Some(Consequence { kind: CauseKind::ReadSkew, steps: vec![*second], weight: FLOW - 1 })
+        Some(Consequence { kind: CauseKind::ReadSkew, steps: vec![*second], weight: DATA_FLOW - 1 })
     }
 
-    /// The reader's weightiest effect or error after the read.
+    /// Classifies the anomaly by the reader's most relevant effect or error after the stale read.
     fn decision(&self) -> Option<Consequence> {
         let history = self.history;
         let weigh = |&step: &usize| match &history.steps[step].body {
@@ -433,14 +433,14 @@ impl Miss<'_, '_> {
             _ => CauseKind::CheckThenAct,
         };
         let weight = match rewrite {
-            // A guard matters as much as the action behind it, and comes after the races on that data itself.
-            Some(step) if step < action && weight > 0 && self.is_guard(step) => weight + FLOW - 1,
-            _ => weight.min(FLOW - 1) + u32::from(weight > 0 && rewrite.is_some()),
+            // A raced status check gets the weight of the action it guards, just below a race on that data.
+            Some(step) if step < action && weight > 0 && self.is_guard(step) => weight + DATA_FLOW - 1,
+            _ => weight.min(DATA_FLOW - 1) + u32::from(weight > 0 && rewrite.is_some()),
         };
         Some(Consequence { kind, steps: rewrite.into_iter().chain([action]).collect(), weight })
     }
 
-    /// Whether the reader's write repeats the missed one on a status or flag that it had read, and that ends as it should.
+    /// Whether the race is on a status or flag that only guards other work: both actors set the same value.
     fn is_guard(&self, rewrite: usize) -> bool {
         let (history, table) = (self.history, &self.change.table);
         let own = history.changes(rewrite).iter().find(|own| is_same_row(own, self.change));
@@ -453,7 +453,7 @@ impl Miss<'_, '_> {
         history.relevance.of_change(self.change) == 0 && self.stale_columns().into_iter().any(is_repeated)
     }
 
-    /// The read asked for ids or times above a cursor, and returned one above that of the missed row, which it never got.
+    /// Finds a row that a cursor skipped: a poll returned a higher id or time before the row had committed.
     fn skipped_by_cursor(&self) -> Option<Cause> {
         let (history, table, sql) = (self.history, &self.change.table, self.history.sql(self.read));
         let row = self.change.new.as_ref().filter(|_| sql.names(&table.name))?;
@@ -492,12 +492,12 @@ impl Miss<'_, '_> {
         Some(Cause::new(sentence, self.steps(&[])).with_kind(CauseKind::CursorSkipped))
     }
 
-    /// The reader is a worker whose job the writer had committed apart from the missed row.
+    /// Explains a worker that missed a write because its job was committed first, in another transaction.
     fn queued_early(&self) -> Option<Cause> {
         let history = self.history;
         let is_stale =
             self.found_nothing() || self.statement.row_count == Some(0) || !self.stale_columns().is_empty();
-        // Workers also share the rows in which their library keeps its own state, and these look like jobs.
+        // Rule out lost updates: workers also race on their library's state rows, which look like jobs.
         let is_lost = self.stale_columns().into_iter().any(|column| self.lost_update(column).is_some());
         if history.kind(self.read) != ActorKind::Worker || !is_stale || is_lost {
             return None;
@@ -535,7 +535,7 @@ impl Miss<'_, '_> {
     }
 }
 
-/// None if the value is too long for a sentence.
+/// Formats `column = value` for a sentence. None if the value is too long or would break the layout.
 fn pair(column: &str, value: Option<&str>) -> Option<String> {
     let value = value.unwrap_or("NULL");
     let fits = value.chars().count() <= VALUE_CHARACTERS_MAX && !value.contains(['\n', '\r', '\t', '`']);

@@ -1,4 +1,4 @@
-//! Weighs tables and cells by how much they have to do with the finding, to tell them from logs and touched sessions.
+//! Scores tables and cells by their relevance to the violation, to filter out noise such as log tables.
 
 use std::collections::{HashMap, HashSet};
 use std::rc::Rc;
@@ -8,11 +8,11 @@ use crate::report::{EXIT_INVARIANT, STATUS_INVARIANT};
 use crate::step::Step;
 use crate::step::rows::{Row, RowChange, TableDifference, TableInfo};
 
-/// The weight of a name in a broken invariant's values, or in a sentence on a wrong cell.
+/// The score of a table or column that a broken invariant's values, or a sentence on a wrong cell, name.
 const NAMED: u32 = 4;
-/// The weight of a difference from the serial run.
+/// The score of data that ends differently than in the serial run.
 const DIFFERS: u32 = 2;
-/// The weight of a word in a broken invariant's name, and of a text that differs, which may be a random token.
+/// The score of weak evidence: a word in a broken invariant's name, or a differing text, which may be random.
 const HINTED: u32 = 1;
 
 /// The type ids of `date`, `time`, `timestamp`, `timestamptz` and `timetz`.
@@ -22,13 +22,13 @@ const NUMBER_TYPES: [u32; 6] = [20, 21, 23, 700, 701, 1700];
 const BOOLEAN_TYPE: u32 = 16;
 /// Numbers that are probably seconds or milliseconds since 1970.
 const EPOCH_RANGES: [std::ops::Range<f64>; 2] = [1.5e9..4e9, 1.5e12..4e12];
-/// Changes of one statement that are weighed.
+/// The most row changes of one statement that are scored.
 const CHANGES_MAX: usize = 100;
 
-/// A row from the saved state to the end of the run.
+/// A row's net change from the saved state to the end of the run.
 pub struct FinalRow {
     pub change: RowChange,
-    /// For a row of the saved state that both runs kept: the row after the serial run.
+    /// The row as the serial run left it, if it existed before and neither run deleted it.
     pub serial: Option<Row>,
 }
 
@@ -45,10 +45,10 @@ pub struct Relevance {
     pub growths: Vec<Growth>,
     named: HashSet<String>,
     hinted: HashSet<String>,
-    /// By table and column: the weight of its differences from the serial run.
+    /// The score of each column that differs from the serial run, by table oid and column index.
     differing: HashMap<(u32, usize), u32>,
     calls_differ: bool,
-    /// The finding is a failed request, or names data that the run wrote.
+    /// The violation's subject is known: a failed request, an exit, or data that the run wrote.
     has_subject: bool,
 }
 
@@ -98,12 +98,12 @@ impl Relevance {
         names.chain([&table.name]).any(|name| self.of_name(name) >= NAMED)
     }
 
-    /// Whether the finding is known to be about other data. A race on this row may be real, and still explain nothing.
+    /// Whether the violation is known to concern other data, so that a race on this row cannot explain it.
     pub fn is_beside_the_finding(&self, change: &RowChange) -> bool {
         self.has_subject && !self.is_named(change)
     }
 
-    /// Inserted rows are only counted, since their keys may be generated.
+    /// Records how a table differs from the serial run. Inserts are only counted, as their ids may vary.
     fn compare(&mut self, table: &Rc<TableInfo>, mut own: Vec<RowChange>, serial: &[RowChange]) {
         let growth = |changes: &[RowChange]| -> isize {
             changes
@@ -147,7 +147,7 @@ impl Relevance {
         NAMED * u32::from(self.named.contains(&name)) + HINTED * u32::from(is_hinted)
     }
 
-    /// Every sentence on a row names its key, so that counts for nothing.
+    /// A column's relevance. The name of a key column scores nothing, since every sentence on a row has it.
     pub fn of_column(&self, table: &TableInfo, column: usize) -> u32 {
         let info = table.columns.get(column).filter(|_| !table.key.contains(&column));
         info.map_or(0, |info| self.of_name(&info.name))
@@ -174,7 +174,7 @@ impl Relevance {
         changes.iter().take(CHANGES_MAX).map(|change| self.of_change(change)).max().unwrap_or(0)
     }
 
-    /// Invariants read the calls and the publishes from the views `interleave.calls` and `interleave.published`.
+    /// The relevance of calls and publishes, which invariants read as `interleave.calls` and `.published`.
     pub fn of_calls(&self) -> u32 {
         self.of_name("calls").max(self.of_name("published")) + DIFFERS * u32::from(self.calls_differ)
     }
@@ -232,7 +232,7 @@ pub fn is_time(table: &TableInfo, column: usize, value: Option<&str>) -> bool {
         || is_number(table, column) && value.parse().is_ok_and(is_epoch)
 }
 
-/// Without a primary key, two changes are of one row if one starts where the other ends.
+/// Whether two changes hit the same row: by primary key, or else if one's new row is the other's old row.
 pub fn is_same_row(one: &RowChange, other: &RowChange) -> bool {
     if one.table.oid != other.table.oid {
         return false;

@@ -9,9 +9,9 @@ use super::patterns::{Pattern, refusal_at};
 use super::{Candidate, CauseTest};
 use crate::step::StepBody;
 
-/// Statements that lost a conflict and are examined, the latest first.
+/// The most statements that are examined for having lost a conflict, starting with the latest.
 const LOSSES_MAX: usize = 50;
-/// A serialization failure, a deadlock, and a lock that is not available.
+/// The SQLSTATEs of a serialization failure, a deadlock and an unavailable lock.
 const CONFLICTS: [&str; 3] = ["40001", "40P01", "55P03"];
 
 fn has_lost(history: &History, step: usize) -> bool {
@@ -45,7 +45,7 @@ fn given_up_after(history: &History, last: usize) -> Option<Candidate> {
     }
     let (first_refusal, last_refusal) = (refusal_at(history, first), refusal_at(history, last));
     if let Some(refusal) = &last_refusal {
-        // A batch whose rows another actor has taken loses nothing: each of its writes takes effect once all the same.
+        // Nothing is lost if the write took effect as often as in the serial run: another actor did the work.
         let shape = shape_of(history.statement(refusal.winner)?);
         let count = |effects: &[Effect]| effects.iter().filter(|effect| effect.shape == shape).count();
         if count(&history.effects) >= count(&history.serial_effects) {

@@ -6,13 +6,13 @@ use percent_encoding::percent_decode_str;
 use sqlparser::dialect::PostgreSqlDialect;
 use sqlparser::tokenizer::{Token as RawToken, Tokenizer, Whitespace};
 
-/// Bytes of a statement that are read.
+/// The most bytes of a statement that are tokenized.
 const SQL_BYTES_MAX: usize = 64 * 1024;
-/// A statement of this many characters is not folded.
+/// A statement of at most this many characters is shown in full.
 const SHORT_STATEMENT: usize = 60;
-/// Nor is a list of this many.
+/// A list of at most this many characters is shown in full, rather than as an ellipsis.
 const SHORT_LIST: usize = 30;
-/// Assignments of an update that are kept.
+/// The most assignments of a long SET clause that are shown.
 const ASSIGNMENTS_MAX: usize = 3;
 /// The keys under which sqlcommenter, Rails and Marginalia name a place in the source.
 const ORIGIN_KEYS: [&str; 4] = ["file", "source_location", "source", "line"];
@@ -43,10 +43,10 @@ enum Class {
 #[derive(Debug, Clone)]
 struct Token {
     class: Class,
-    /// As written, but a name without its quotes.
+    /// The token's source text, without the quotes of an identifier.
     text: String,
     follows_space: bool,
-    /// The parentheses around it.
+    /// The number of parentheses that enclose the token.
     depth: usize,
 }
 
@@ -71,7 +71,7 @@ pub struct Sql {
 }
 
 impl Sql {
-    /// What cannot be read, such as a string that was cut, becomes an ellipsis.
+    /// Tokenizes a statement. An unreadable rest, such as a truncated string, becomes an ellipsis.
     pub fn new(text: &str) -> Self {
         let start = &text[..text.floor_char_boundary(SQL_BYTES_MAX)];
         let mut raw = Vec::new();
@@ -106,7 +106,7 @@ impl Sql {
         sql
     }
 
-    /// Its keywords and names.
+    /// The statement's keywords and identifiers, without values, so that repeats of it compare equal.
     pub fn shape(&self) -> String {
         let is_word =
             |token: &&Token| token.class != Class::Other && !token.is_any(&["null", "true", "false"]);
@@ -117,18 +117,18 @@ impl Sql {
         self.tokens.iter().any(|token| token.is(keyword))
     }
 
-    /// Whether it has the name of this column, or of this table with or without its schema.
+    /// Whether the statement mentions this column or table. A schema prefix in `name` is ignored.
     pub fn names(&self, name: &str) -> bool {
         let name = name.rsplit('.').next().unwrap_or_default();
         self.tokens.iter().any(|token| token.is_name(name))
     }
 
-    /// Whether it names the column after a WHERE.
+    /// Whether the statement mentions the column after a WHERE.
     pub fn filters_by(&self, column: &str) -> bool {
         self.tokens.iter().skip_while(|token| !token.is("where")).any(|token| token.is_name(column))
     }
 
-    /// Whether it asks for the rows in which the column is above some value.
+    /// Whether the WHERE clause has a lower bound on the column, as in `id > $1`.
     pub fn bounds_below(&self, column: &str) -> bool {
         let condition = Vec::from_iter(self.tokens.iter().skip_while(|token| !token.is("where")));
         // `(created_at, id) > ($1, $2)` compares its first column first.
@@ -148,7 +148,7 @@ impl Sql {
         self.tokens.windows(2).any(|pair| pair[0].is_any(&AGGREGATES) && pair[1].is("("))
     }
 
-    /// `insert`, `update`, `delete` or `merge`; none for a query.
+    /// The kind of write: `insert`, `update`, `delete` or `merge`; none for a query.
     pub fn verb(&self) -> Option<&'static str> {
         let verb_at = |index: usize| {
             let is_lock = index > 0 && self.tokens[index - 1].is_any(&["for", "key"]);
@@ -159,19 +159,19 @@ impl Sql {
         (0..self.tokens.len()).find_map(verb_at)
     }
 
-    /// Whether it is a query with FOR UPDATE or FOR SHARE.
+    /// Whether the statement has a locking clause, such as FOR UPDATE or FOR SHARE.
     pub fn locks_rows(&self) -> bool {
         self.tokens
             .windows(2)
             .any(|pair| pair[0].is("for") && pair[1].is_any(&["update", "share", "no", "key"]))
     }
 
-    /// Whether it has FOR UPDATE or FOR NO KEY UPDATE.
+    /// Whether the statement has FOR UPDATE or FOR NO KEY UPDATE.
     pub fn locks_rows_exclusively(&self) -> bool {
         self.tokens.windows(2).any(|pair| pair[0].is("for") && pair[1].is_any(&["update", "no"]))
     }
 
-    /// The table after its first UPDATE, INTO or FROM.
+    /// The table name after the statement's first UPDATE, INTO or FROM.
     pub fn table(&self) -> Option<&str> {
         let keyword = self.tokens.iter().position(|token| token.is_any(&["update", "into", "from"]))?;
         let is_qualified = self.tokens.get(keyword + 2).is_some_and(|token| token.is("."));
@@ -179,7 +179,7 @@ impl Sql {
         (name.class != Class::Other).then_some(&name.text)
     }
 
-    /// Whether it sets the column to a value that does not depend on the stored one, unlike `n = n + 1`.
+    /// Whether the statement overwrites the column without using its stored value, unlike `n = n + 1`.
     pub fn replaces(&self, column: &str) -> bool {
         let sets = (0..self.tokens.len()).filter(|index| self.tokens[*index].is("set"));
         sets.flat_map(|set| self.items(self.clause(set))).any(|assignment| {
@@ -191,7 +191,7 @@ impl Sql {
         })
     }
 
-    /// The file and line that a comment names.
+    /// The source file and line that sent the statement, from a comment such as sqlcommenter adds.
     pub fn origin(&self) -> Option<String> {
         let pairs = self.comments.iter().flat_map(|comment| comment.split(','));
         let pairs: Vec<(&str, String)> = pairs
@@ -256,7 +256,7 @@ impl Sql {
         sources + usize::from(self.verb() == Some("update")) <= 1
     }
 
-    /// The list after IN or VALUES unless it is a query, and the columns before VALUES.
+    /// The token ranges to elide at an IN or VALUES: a long list of values, and an INSERT's long column list.
     fn lists_around(&self, keyword: usize) -> Vec<Range<usize>> {
         let depth = self.tokens[keyword].depth;
         let is_outside = |index: &usize| self.tokens[*index].depth <= depth;
@@ -324,7 +324,7 @@ impl Sql {
         tokens.map(|token| token.text.chars().count() + usize::from(token.follows_space)).sum()
     }
 
-    /// Each fold becomes an ellipsis.
+    /// Renders the tokens, with an ellipsis for each range in `folds`, and without the ranges in `dropped`.
     fn text(&self, folds: &[Range<usize>], dropped: &[Range<usize>]) -> String {
         let mut text = String::new();
         let mut index = 0;

@@ -7,14 +7,14 @@ use super::patterns::Pattern;
 use super::{Candidate, CauseTest};
 use crate::analysis::deadlock::{Wait, first_cycle};
 
-/// A row that a worker took again and again. When the test deleted it, the worker went on with other rows.
+/// A poison message: a row that a worker kept retrying, and that blocked it until the tester deleted it.
 #[derive(Debug, Clone)]
 pub struct Blocker {
-    /// Such as "the row of `outbox` with id 1".
+    /// A description of the row, such as "the row of `outbox` with id 1".
     pub row: String,
     /// The first steps that took the row.
     pub steps: Vec<usize>,
-    /// The line that the worker printed each time.
+    /// The error line that the worker printed at each attempt.
     pub error: Option<String>,
 }
 
@@ -30,7 +30,7 @@ pub fn blocked_queue(history: &History) -> Option<(Pattern, Candidate)> {
     ))
 }
 
-/// Actors waited in a cycle that includes a key of Redis, which no server resolves.
+/// Explains a deadlock that involves a Redis lock, which neither Redis nor PostgreSQL can detect.
 pub fn deadlock(history: &History) -> Option<(Pattern, Candidate)> {
     let cycle = first_cycle(history.steps)?;
     let clause = |(index, wait): (usize, &Wait)| {

@@ -15,15 +15,15 @@ use crate::report::{
 };
 use crate::step::{Reply, Step, StepBody};
 
-/// Characters of the headline, of the cause and of a note.
+/// The length to which the headline, the cause and each note are truncated.
 const SENTENCE_CHARACTERS_MAX: usize = 240;
-/// Characters of an actor's name, and of a request in the headline.
+/// The length to which an actor's name, or a request in the headline, is truncated.
 const NAME_CHARACTERS_MAX: usize = 40;
 const ROWS_MAX: usize = 4;
-/// Notes on differences from a serial order.
+/// The most notes on differences from a serial order that a summary has.
 const DIFFERENCES_MAX: usize = 2;
 
-/// Its size has a limit, whatever the size of the run.
+/// Builds the short report of a violation. Its size is bounded, however long the run is.
 pub fn summarize(evidence: &Evidence, cause: Option<&Cause>, mask: &dyn Fn(&mut String)) -> Summary {
     let history = History::new(evidence);
     let sentence = |text: &str| short(text, SENTENCE_CHARACTERS_MAX, mask);
@@ -74,7 +74,7 @@ pub fn summarize(evidence: &Evidence, cause: Option<&Cause>, mask: &dyn Fn(&mut 
     }
 }
 
-/// The weightiest rows, and the number of the others.
+/// The most relevant changed rows, and the number of changed rows that are left out.
 fn rows(history: &History, mask: Mask) -> (Vec<ChangedRow>, usize) {
     let relevance = &history.relevance;
     let has_changed = |row: &FinalRow| row.change.old != row.change.new;
@@ -90,7 +90,7 @@ fn rows(history: &History, mask: Mask) -> (Vec<ChangedRow>, usize) {
     (shown, others.iter().filter(|(_, row)| has_changed(row)).count())
 }
 
-/// Sentences on the tables whose number of rows differs from the serial run, the weightiest first.
+/// Sentences on the tables whose row count differs from the serial run, the most relevant first.
 fn growths(history: &History) -> Vec<String> {
     let mut growths: Vec<&Growth> = history.relevance.growths.iter().collect();
     growths.sort_by_key(|growth| Reverse(history.relevance.of_name(&growth.table.name)));
@@ -134,13 +134,13 @@ fn headline(history: &History, rows: &[ChangedRow], mask: Mask) -> String {
     }
 }
 
-/// Of several differences from the serial run, it is not known which one an invariant is about.
+/// Whether just one cell or row count differs from the serial run, so that it can be blamed in the headline.
 fn has_one_difference(history: &History) -> bool {
     let wrong_cells = history.relevance.rows.iter().map(|row| row.wrong_columns().len());
     wrong_cells.sum::<usize>() + history.relevance.growths.len() == 1
 }
 
-/// The first difference from the serial run.
+/// A sentence on the most relevant cell or row count that differs from the serial run.
 fn difference(history: &History, rows: &[ChangedRow]) -> Option<String> {
     let wrong_cell = rows.first().and_then(|row| {
         let cell = row.cells.iter().find(|cell| cell.serial.is_some())?;
@@ -151,7 +151,7 @@ fn difference(history: &History, rows: &[ChangedRow]) -> Option<String> {
     wrong_cell.or_else(|| growths(history).into_iter().next())
 }
 
-/// None if several requests failed in different ways, since the file may allow some of the statuses.
+/// Describes the failed request. None if requests failed in different ways, as the file may allow some.
 fn failed_request(history: &History, mask: Mask) -> Option<String> {
     let failure = |(index, step): (usize, &Step)| match &step.body {
         StepBody::Response(Reply::Answered { status: status @ 500.., .. }) => {

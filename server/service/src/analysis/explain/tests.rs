@@ -16,7 +16,7 @@ use crate::step::{Actor, ActorKind, Fault, Http, Reply, Statement, Step, StepBod
 const ANN: usize = 0;
 const BOB: usize = 1;
 
-/// The first column is the key. A column is a time if its name ends with `_at`, a text if it is `status`, or else a number.
+/// Builds a table keyed by its first column. `*_at` columns are times, `status` is text, others are integers.
 fn table(name: &str, columns: &[&str]) -> Rc<TableInfo> {
     let column = |name: &&str| ColumnInfo {
         is_generated: false,
@@ -39,12 +39,12 @@ fn table(name: &str, columns: &[&str]) -> Rc<TableInfo> {
     })
 }
 
-/// Spaces separate the cells.
+/// Parses a row whose cells are separated by spaces.
 fn row(cells: &str) -> Row {
     cells.split(' ').map(|cell| (cell != "NULL").then(|| cell.to_owned())).collect()
 }
 
-/// An empty text stands for no row.
+/// Builds a row change. An empty `old` makes an insert, and an empty `new` a delete.
 fn change(table: &Rc<TableInfo>, old: &str, new: &str) -> RowChange {
     let version = |cells: &str| (!cells.is_empty()).then(|| row(cells));
     RowChange { table: table.clone(), old: version(old), new: version(new) }
@@ -69,14 +69,14 @@ struct Run {
     differences: Vec<TableDifference>,
     serial_differences: Vec<TableDifference>,
     missed: Vec<(usize, usize)>,
-    /// For each actor.
+    /// The test file line of each actor's steps.
     lines: Vec<usize>,
     attempts: Vec<u32>,
     transactions: Vec<usize>,
 }
 
 impl Run {
-    /// The first two actors are ann and bob. `found` is the value of the broken invariant.
+    /// Starts a run whose first two actors are ann and bob. `found` is the value of the broken invariant.
     fn new(kinds: &[ActorKind], found: &str) -> Self {
         let name =
             |index: usize| ["ann", "bob"].get(index).map_or(format!("actor-{index}"), |name| (*name).into());
@@ -94,7 +94,7 @@ impl Run {
         }
     }
 
-    /// Two clients that have sent their requests.
+    /// Starts a run in which two clients have sent their requests.
     fn of_clients(found: &str) -> Self {
         let mut run = Self::new(&[ActorKind::Client; 2], found);
         run.request(ANN);
@@ -125,7 +125,7 @@ impl Run {
         self.push(actor, StepBody::Call(http(target)))
     }
 
-    /// The actor's next steps are a new attempt.
+    /// Adds a fault step. Unless it is a lease expiry, the actor's next steps belong to a new attempt.
     fn fault(&mut self, actor: usize, fault: Fault) -> usize {
         let is_retried = !matches!(fault, Fault::Expire(_));
         let step = self.push(actor, StepBody::Fault(fault));
@@ -190,7 +190,7 @@ impl Run {
         step
     }
 
-    /// Writes and commits, and returns the write.
+    /// Adds a write and its commit, and returns the write's step index.
     fn save(&mut self, actor: usize, sql: &str, change: RowChange) -> usize {
         self.write(actor, sql, change);
         self.commit(actor) - 1

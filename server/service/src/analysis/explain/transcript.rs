@@ -1,4 +1,4 @@
-//! Converts steps to the released form, in which every kind of step has its text in `sql`.
+//! Converts steps to the public report format, in which every kind of step has its text in `sql`.
 
 use broker::Act;
 use script::text::{clip_to, one_line};
@@ -9,10 +9,10 @@ use crate::step::{
 };
 use crate::transport::http::shown_body;
 
-/// Characters of a notification's payload. PostgreSQL allows fewer than 8,000 bytes.
+/// The most characters of a notification's payload that are shown. PostgreSQL allows under 8,000 bytes.
 const PAYLOAD_CHARACTERS_MAX: usize = 8_000;
 
-/// One entry for each step. Nothing is masked.
+/// Converts each step to its report form and its kind. Secrets are not masked yet.
 pub fn transcript(actors: &[Actor], steps: &[Step]) -> (Vec<script::Step>, Vec<StepKind>) {
     let name = |actor: &ActorId| actors.get(*actor).map(|actor| actor.name.clone()).unwrap_or_default();
     let convert = |step: &Step| {
@@ -58,7 +58,7 @@ pub fn kind(body: &StepBody) -> StepKind {
     }
 }
 
-/// The service whose process a crash has killed, unless that is the only one, or the step's own lane.
+/// The name of the service that a crash step killed, unless it is the only service or the step's own actor.
 pub fn crashed_service<'a>(actors: &'a [Actor], step: &Step) -> Option<&'a str> {
     let own =
         actors.iter().position(|actor| actor.kind == ActorKind::Worker && actor.process == step.process)?;

@@ -50,7 +50,7 @@ fn identity(table: &TableInfo, row: &Row) -> Row {
 }
 
 pub(super) fn of_brokers(map: &mut FlowMap, steps: &[Step], events: &mut Events) {
-    // By message and node: the consumers that have yet to get it.
+    // The consumers that have yet to receive a message, by message number and queue or topic node.
     let mut owed: BTreeMap<(usize, usize), BTreeSet<usize>> = BTreeMap::new();
     for (index, step) in steps.iter().enumerate() {
         let Some(sent) = step.broker().filter(|sent| sent.act == Act::Publish || sent.is_delivery()) else {

@@ -8,7 +8,7 @@ use super::{Events, FlowMap, WEBHOOKS, Write};
 use crate::report::FlowChange;
 use crate::step::{ActorId, Fault, Reply, Step, StepBody, hash};
 
-/// Serialization failure, deadlock, unique violation, exclusion violation, and lock not available.
+/// SQLSTATEs: serialization failure, deadlock, unique and exclusion violation, and lock not available.
 const CONFLICTS: [&str; 5] = ["40001", "40P01", "23505", "23P01", "55P03"];
 
 /// An actor's work on a message or a request.
@@ -48,7 +48,7 @@ fn conflicts_and_retries(map: &FlowMap, steps: &[Step], events: &mut Events) {
     }
 }
 
-/// A duplicate counts as dropped only at the ack or the response that ends its handling.
+/// Records redeliveries, and duplicates that were acknowledged or answered without having any effect.
 fn duplicates(map: &FlowMap, steps: &[Step], writes: &[Write<'_>], events: &mut Events) {
     let commits = BTreeSet::from_iter(writes.iter().map(|write| (write.actor, write.commit)));
     let (mut numbers, mut contents) = (HashSet::new(), HashSet::new());

@@ -11,7 +11,7 @@ use super::FlowMap;
 use super::writes::committed_writes;
 use crate::step::{Actor, Fault, Step, StepBody};
 
-/// Something that a process does for a message.
+/// A kind of effect that a crash can lose: a publish to a destination, a call, or a write to a table.
 #[derive(PartialEq, Eq, PartialOrd, Ord)]
 enum Effect<'a> {
     Publish(&'a str),
@@ -20,7 +20,7 @@ enum Effect<'a> {
 }
 
 impl FlowMap {
-    /// One sentence on the loss, if there is one.
+    /// Describes in one sentence the work that a crash lost compared with the `serial` run, if any.
     pub fn loss(&self, actors: &[Actor], steps: &[Step], serial: &[Step]) -> Option<String> {
         let crash =
             steps.iter().position(|step| matches!(step.body, StepBody::Fault(Fault::Crash { .. })))?;

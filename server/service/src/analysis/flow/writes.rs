@@ -7,7 +7,7 @@ use crate::step::{ActorId, Step, TransactionEnd};
 
 /// A row that a committed transaction wrote.
 pub(super) struct Write<'a> {
-    /// The index of the step that committed it.
+    /// The index of the step that committed the row.
     pub commit: usize,
     pub actor: ActorId,
     /// The statement that ended the transaction.
@@ -15,7 +15,8 @@ pub(super) struct Write<'a> {
     pub change: &'a RowChange,
 }
 
-/// In the order of their commits. A savepoint is no step, so rows that a rollback to it has undone are among them.
+/// Lists the committed row changes in commit order. Changes undone by ROLLBACK TO are included, since
+/// savepoints are not recorded as steps.
 pub(super) fn committed_writes(steps: &[Step]) -> Vec<Write<'_>> {
     let mut open: BTreeMap<usize, Vec<&RowChange>> = BTreeMap::new();
     let mut writes = Vec::new();

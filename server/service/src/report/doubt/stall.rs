@@ -1,4 +1,4 @@
-//! Why an actor made no progress, so that its run did not end.
+//! The ways in which an actor can stop making progress, so that its run does not end.
 
 use std::fmt;
 use std::time::Duration;
@@ -6,7 +6,7 @@ use std::time::Duration;
 use crate::limits::waits;
 use crate::limits::{JOBS_MAX, STEPS_MAX};
 
-/// Its text follows the name of the actor's work.
+/// The way in which an actor got stuck. Displays as the rest of a sentence that starts with the actor.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Stall {
     TooManySteps,
@@ -28,7 +28,7 @@ pub enum Stall {
     SilentAfterOutage(Duration),
 }
 
-/// What else was going on while a request was silent.
+/// Where other work was paused while a request made no progress. Selects the advice in the report.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Silence {
     Alone,

@@ -1,4 +1,4 @@
-//! What a report says for each reason.
+//! The message that a report shows for each reason for `undecided`.
 
 use std::fmt;
 use std::time::Duration;
@@ -9,7 +9,7 @@ use super::{Reason, SqlError, Status};
 use crate::limits::waits;
 use crate::limits::{BATCH_PAIRS_MAX, CALLS_MAX};
 
-/// A time of a run in its largest fitting unit, rounded.
+/// Formats a duration, rounded to its largest fitting unit, such as `3 hours`.
 pub fn span(time: Duration) -> String {
     const UNITS: [(&str, f64); 3] = [("days", 86_400.0), ("hours", 3_600.0), ("minutes", 60.0)];
     let seconds = time.as_secs_f64();
@@ -521,7 +521,7 @@ impl fmt::Display for SqlError {
 }
 
 impl Status {
-    /// What to do about a request that always gets it.
+    /// Advice for the user whose request is always answered with this status.
     fn advice(self, is_signed: bool) -> &'static str {
         match self.code {
             _ if self.has_errors => "see the errors in its response",

@@ -5,13 +5,15 @@ use std::ops::Range;
 use super::names;
 use super::shapes::quoted;
 
-/// Whatever these get is a secret.
+/// SQL functions whose string arguments are treated as secrets.
 const PASSWORD_FUNCTIONS: [&str; 3] = ["crypt", "pgp_sym_encrypt", "pgp_sym_decrypt"];
-/// These also make the keys of advisory locks, so they count only in a statement that has a secret's name.
+/// SQL functions whose arguments are masked only if the statement has a secret-like name, because hashes also
+/// serve as advisory lock keys.
 const HASH_FUNCTIONS: [&str; 8] = ["md5", "sha1", "sha224", "sha256", "sha384", "sha512", "digest", "hmac"];
-/// A shorter literal is rather an option, as in `gen_salt('bf')`.
+/// The shortest hash argument that is masked. A shorter one is probably an option, as in `gen_salt('bf')`.
 const ARGUMENT_BYTES_MIN: usize = 5;
-/// A shorter one is rather a state, as in `('password', 'active')`.
+/// The shortest literal that is masked after a secret's name. A shorter one is probably a state, as in
+/// `('password', 'active')`.
 const VALUE_BYTES_MIN: usize = 8;
 
 fn is_of_word(letter: char) -> bool {
@@ -28,7 +30,7 @@ pub fn find(text: &str) -> Vec<Range<usize>> {
         return found;
     }
     let mut names_a_secret = None;
-    // The word before each parenthesis that is open, how many of those are hash functions, and the last literal.
+    // `calls` is the stack of open calls, `hashing` counts its hash functions, `last` is the last literal.
     let (mut calls, mut hashing, mut last) = (Vec::new(), 0, None::<Range<usize>>);
     let mut at = 0;
     while let Some(offset) = text.get(at..).and_then(|rest| rest.find(['(', ')', '\''])) {

@@ -1,10 +1,10 @@
 //! Tells by the name of a field, a column or a variable whether its value is a secret.
 
-/// Words that make even a number or a plain word a secret.
+/// Words in a name that mark its value as a password, even if the value is a number or a plain word.
 const PASSWORD_WORDS: [&str; 7] = ["pass", "pwd", "pw", "pin", "otp", "cvv", "cvc"];
 const PASSWORD_ENDINGS: [&str; 4] = ["password", "passwd", "passphrase", "passcode"];
 const SECRET_WORDS: [&str; 8] = ["auth", "jwt", "bearer", "dsn", "salt", "sid", "sig", "csrf"];
-/// They may end a longer word, as in `csrftoken`.
+/// Suffixes that mark a name as a secret's, even inside a longer word such as `csrftoken`.
 const SECRET_ENDINGS: [&str; 9] = [
     "secret",
     "token",
@@ -16,7 +16,7 @@ const SECRET_ENDINGS: [&str; 9] = [
     "signature",
     "sessionid",
 ];
-/// What makes a `key` a secret.
+/// Words that make a following `key` a secret, as in `api_key`.
 const KEY_KINDS: [&str; 12] = [
     "api",
     "access",
@@ -31,7 +31,7 @@ const KEY_KINDS: [&str; 12] = [
     "hmac",
     "ssh",
 ];
-/// Words that may follow without changing what the value is, as in `password_hash`.
+/// Words that may follow a secret's name and leave it a secret, as in `password_hash`.
 const FORM_WORDS: [&str; 15] = [
     "hash",
     "hashed",
@@ -49,7 +49,7 @@ const FORM_WORDS: [&str; 15] = [
     "new",
     "old",
 ];
-/// Such a token is what a report is about.
+/// Words that mark a key or token as not secret. Reports must show idempotency keys and fencing tokens.
 const PUBLIC_WORDS: [&str; 6] = ["idempotency", "idempotence", "fencing", "page", "public", "publishable"];
 const SETTING_WORDS: [&str; 8] = ["name", "key", "setting", "option", "parameter", "property", "path", "id"];
 const SUSPECT_PARTS: [&str; 10] =
@@ -57,12 +57,12 @@ const SUSPECT_PARTS: [&str; 10] =
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Kind {
-    /// A person chose it, so it may look like anything.
+    /// A secret chosen by a person, which may look like any word or number.
     Password,
     Token,
 }
 
-/// In lower case, from `snake_case`, `kebab-case`, `camelCase` or `user[password]`, and without numbers.
+/// Splits `snake_case`, `kebab-case`, `camelCase` or `user[password]` into lower-case words without digits.
 fn words(name: &str) -> Vec<String> {
     let mut spaced = String::new();
     let mut follows_lower_case = false;
@@ -76,7 +76,7 @@ fn words(name: &str) -> Vec<String> {
     spaced.split_whitespace().map(str::to_owned).collect()
 }
 
-/// The last word decides, so `token_id` and `password_changed_at` are no secrets.
+/// The kind of secret that a name suggests, if any. The last word decides, so `token_id` is not a secret.
 pub fn kind(name: &str) -> Option<Kind> {
     let words = words(name);
     if words.iter().any(|word| PUBLIC_WORDS.contains(&word.as_str())) {
@@ -102,7 +102,7 @@ pub fn kind(name: &str) -> Option<Kind> {
     None
 }
 
-/// A flag, a count or a time is no secret whatever it is called, unless it is a password.
+/// Whether a named value is a secret. Booleans never are; numbers and times are only as passwords.
 pub fn is_secret(name: &str, value: &str) -> bool {
     let is_constant =
         ["", "t", "f", "true", "false", "null", "none", "{}", "[]"].contains(&value.to_lowercase().as_str());
@@ -115,7 +115,7 @@ pub fn is_secret(name: &str, value: &str) -> bool {
     }
 }
 
-/// The same for a name that is itself a value, as in a table of settings. A sentence is no name.
+/// Like [`is_secret`] for a name stored as data, as in a settings table. Free text is not taken as a name.
 pub fn is_secret_setting(name: &str, value: &str) -> bool {
     name.bytes().all(|byte| byte.is_ascii_alphanumeric() || b"_-.:/".contains(&byte))
         && is_secret(name, value)
@@ -126,19 +126,19 @@ pub fn holds_names(column: &str) -> bool {
     words(column).last().is_some_and(|word| SETTING_WORDS.contains(&word.as_str()))
 }
 
-/// Whether it may hold their values.
+/// Whether a column may hold the values in a table of settings.
 pub fn holds_values(column: &str) -> bool {
     words(column).iter().any(|word| ["value", "val"].contains(&word.as_str()))
 }
 
-/// In the environment, every `…_KEY` is one.
+/// Whether an environment variable holds a secret. Unlike for other names, the ending `_KEY` is enough.
 pub fn is_secret_variable(name: &str, value: &str) -> bool {
     let is_folder = ["PWD", "OLDPWD"].contains(&name);
     !is_folder && is_secret(name, value)
         || is_suspect(name) && words(name).last().is_some_and(|word| word == "key")
 }
 
-/// A wider net, for the few names of headers and captures. A report is hard to read without its idempotency keys.
+/// Whether a header, capture or variable name hints at a secret, by substring. Idempotency keys are exempt.
 pub fn is_suspect(name: &str) -> bool {
     let name = name.to_lowercase();
     SUSPECT_PARTS.iter().any(|part| name.contains(part)) && !name.contains("idempot")

@@ -9,7 +9,7 @@ use super::{Mask, Secrets, UNNAMED_BYTES_MIN, names};
 use crate::file::Parts;
 use crate::step::{Step, StepBody};
 
-/// A variable whose name ends with one of these words holds a name.
+/// Last words of environment variables, as in `DB_USER`, whose value is a name and so should stay readable.
 const NAME_WORDS: [&str; 11] = [
     "DB",
     "DATABASE",
@@ -23,7 +23,7 @@ const NAME_WORDS: [&str; 11] = [
     "EXCHANGE",
     "GROUP",
 ];
-/// Words before a value that may announce it, as in "the password is".
+/// How many words before a value are searched for a secret's name, as in "the password is".
 const WORDS_BEFORE: usize = 2;
 
 impl Secrets {
@@ -46,7 +46,7 @@ impl Secrets {
         }
     }
 
-    /// Takes the names of the tables, columns, queues and topics of a run.
+    /// Records which secrets are also the name of a table, column, queue or topic in these steps.
     pub fn learn_names(&mut self, steps: &[Step]) {
         if !self.known.keys().any(|secret| may_be_name(secret)) {
             return;
@@ -85,7 +85,7 @@ impl Secrets {
     }
 }
 
-/// A long text with digits or capitals may be random, and stays masked even in the name of a queue.
+/// Whether a secret could also be an ordinary name. A long one with digits or capitals is taken as random.
 fn may_be_name(text: &str) -> bool {
     let is_short = text.len() < UNNAMED_BYTES_MIN;
     text.starts_with(char::is_alphabetic)
@@ -94,7 +94,8 @@ fn may_be_name(text: &str) -> bool {
         })
 }
 
-/// Whether a word between these texts is a value: a whole cell, a string of SQL, or what follows a secret's name.
+/// Whether the word between `before` and `after` is used as a value rather than a name: it is a whole cell,
+/// an SQL string, or follows a secret's name.
 pub(super) fn is_value(before: &str, after: &str) -> bool {
     let line = before.rsplit('\n').next().unwrap_or_default();
     let words = line.split_whitespace().rev().take(WORDS_BEFORE);

@@ -8,13 +8,13 @@ use regex::Regex;
 use super::names::{self, Kind};
 use super::{ELLIPSIS, MASK, literals};
 
-/// The longest name before a value that is looked at.
+/// The most bytes before a `:` or `=` that are read as the name of a value.
 const NAME_BYTES_MAX: usize = 64;
-/// The longest that an ordinary word of a message is taken to be.
+/// The maximum length of a word that still counts as prose rather than as a token.
 const WORD_BYTES_MAX: usize = 14;
 
-/// Each expression with texts of which a match contains one, since those are much quicker to look for. Its group is the
-/// secret, if it has one.
+/// Regexes for well-known secret formats, each after substrings that serve as a fast prefilter. The secret is
+/// the capture group that matched, or else the whole match.
 const PATTERNS: [(&[&str], &str); 10] = [
     // Password hashes in the form of crypt(3).
     (
@@ -24,7 +24,7 @@ const PATTERNS: [(&[&str], &str); 10] = [
             r"[0-9A-Za-z./+=$,_-]*[0-9A-Za-z./+=$_-]",
         ),
     ),
-    // Those of Django, Werkzeug and PostgreSQL.
+    // Password hashes of Django, Werkzeug and PostgreSQL.
     (
         &["pbkdf2", "argon2", "crypt", "md5$", "sha1$", "SCRAM-"],
         concat!(
@@ -38,7 +38,7 @@ const PATTERNS: [(&[&str], &str); 10] = [
     (&["k_live_", "k_test_", "whsec_"], r"\b(?:[sr]k_(?:live|test)|whsec)_[0-9A-Za-z+/=]{4,}"),
     (&["PRIVATE KEY-"], r"-----BEGIN [A-Z ]*PRIVATE KEY-----([^-…]+)"),
     (&["PASSWORD '", "password '"], r"\b(?:PASSWORD|password) '((?:[^']|'')+)"),
-    // Such a URL is itself the credential.
+    // A webhook URL of Slack, Discord or Teams is itself the credential.
     (
         &["hooks.slack.com/", "/api/webhooks/", "webhook.office.com/"],
         r"(?:hooks\.slack\.com/[a-z]+|discord(?:app)?\.com/api/webhooks|webhook\.office\.com/[a-z0-9]+)/([0-9A-Za-z/@_-]+)",
@@ -51,7 +51,7 @@ static COMPILED: LazyLock<[Regex; PATTERNS.len()]> = LazyLock::new(|| {
     PATTERNS.map(|(_, pattern)| Regex::new(pattern).expect("the tests compile every pattern"))
 });
 
-/// The places of the secrets, which may overlap.
+/// Returns the byte ranges in `text` that look like secrets. They may overlap.
 pub fn find(text: &str) -> Vec<Range<usize>> {
     let mut found = Vec::new();
     for (index, (hints, _)) in PATTERNS.iter().enumerate() {
@@ -82,7 +82,7 @@ pub fn is_masked(value: &str) -> bool {
     value.strip_prefix(MASK).is_some_and(is_number) || value.starts_with("{{") && value.ends_with("}}")
 }
 
-/// From `start` to the first letter that `ends`, or to the end of the text.
+/// The range from `start` to the first character that satisfies `ends`, or to the end of the text.
 fn until(text: &str, start: usize, ends: impl Fn(char) -> bool) -> Range<usize> {
     start..text[start..].find(ends).map_or(text.len(), |length| start + length)
 }
@@ -91,13 +91,13 @@ fn ends_word(letter: char) -> bool {
     letter.is_whitespace() || "\"'`\\<>".contains(letter)
 }
 
-/// As in "Bearer token is missing".
+/// Whether a value is an ordinary word and not a credential, like "token" in "Bearer token is missing".
 fn is_plain_word(value: &str) -> bool {
     let word = value.trim_end_matches(['.', ':', '!']);
     word.len() <= WORD_BYTES_MAX && word.bytes().skip(1).all(|byte| byte.is_ascii_lowercase())
 }
 
-/// It may contain an `@` or a `/` that nobody escaped.
+/// Finds the password of a URL whose authority begins at `start`. It may contain an unescaped `@` or `/`.
 fn url_password(text: &str, start: usize) -> Option<Range<usize>> {
     let user = until(text, start, |letter| ends_word(letter) || ":/@?[".contains(letter));
     let start = text[user.end..].starts_with(':').then_some(user.end + 1)?;
@@ -114,7 +114,7 @@ fn bearer_token(text: &str, start: usize) -> Option<Range<usize>> {
     (!is_plain_word(&text[span.clone()]) && !is_parameter).then_some(span)
 }
 
-/// `start` is that of the field's name, in a body whose lines may have been joined.
+/// Finds the value of a secret multipart field whose name begins at `start`. Lines may have been joined.
 fn multipart_field(text: &str, start: usize) -> Option<Range<usize>> {
     let name = until(text, start, |letter| letter == '"');
     names::kind(&text[name.clone()])?;
@@ -156,7 +156,7 @@ fn named_value(text: &str, separator: usize) -> Option<Range<usize>> {
     names::is_secret(name, &text[span.clone()]).then_some(span)
 }
 
-/// To the closing quote, which a backslash or a second quote escapes.
+/// The range from `start` to the closing quote. A backslash or a doubled quote is an escape.
 pub fn quoted(text: &str, start: usize, quote: char) -> Range<usize> {
     let mut letters = text[start..].char_indices().peekable();
     while let Some((at, letter)) = letters.next() {
@@ -170,7 +170,7 @@ pub fn quoted(text: &str, start: usize, quote: char) -> Range<usize> {
     start..text.len()
 }
 
-/// As in `?token=abc&`, but not in `set token=$1`, `token=t.token` or `token=md5(…)`.
+/// Finds an unquoted value after `=`, as in `?token=abc&`. Skips SQL such as `token=$1` or `token=md5(…)`.
 fn bare_assigned(text: &str, start: usize, name: &str) -> Option<Range<usize>> {
     let span = until(text, start, |letter| ends_word(letter) || "&;,)".contains(letter));
     let value = &text[span.clone()];
@@ -181,7 +181,7 @@ fn bare_assigned(text: &str, start: usize, name: &str) -> Option<Range<usize>> {
     (!is_parameter && !is_column && !after_word.starts_with('(')).then_some(span)
 }
 
-/// As in a log's `password: abc` or `Cookie: a=1; b=2`, but not in "invalid token: expired".
+/// Finds an unquoted value after `:`, as in `password: abc`. Skips prose such as "invalid token: expired".
 fn bare_after_colon(text: &str, start: usize, name: &str, kind: Kind) -> Option<Range<usize>> {
     let name = name.to_lowercase();
     if name.ends_with("authorization") || name.ends_with("cookie") {

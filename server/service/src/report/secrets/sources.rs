@@ -7,10 +7,10 @@ use crate::file::template::{self, Variables};
 use crate::file::{Body, Content, Parts, Request};
 use crate::process::environment::dotenv::{self, Origin, Setting};
 
-/// A part of a URL of this length may be random.
+/// The minimum length at which a segment of a URL may be a random token.
 const TOKEN_BYTES_MIN: usize = 16;
 
-/// The parts of a web address that look random. In that of a webhook, they are all that a sender needs.
+/// The segments of a URL that look like random tokens. In a webhook URL, they are the credential.
 fn tokens_in_url(value: &str) -> impl Iterator<Item = &str> {
     let rest = value.strip_prefix("https://").or_else(|| value.strip_prefix("http://")).unwrap_or_default();
     rest.split(['/', '?', '&', '=', '#']).skip(1).filter(|part| {
@@ -20,7 +20,7 @@ fn tokens_in_url(value: &str) -> impl Iterator<Item = &str> {
 }
 
 impl Secrets {
-    /// Those of the file, and those that its commands get from our environment or may read from `.env*` files.
+    /// Collects the secrets of the test file, the inherited environment and the project's `.env*` files.
     pub fn of(file: &Parts) -> Self {
         let folders = file.launches().map(|launch| &launch.folder).chain([&file.folder, &file.setup.folder]);
         let folders = Vec::from_iter(folders.map(AsRef::as_ref));
@@ -50,7 +50,7 @@ impl Secrets {
             Origin::Environment => is_long && names::is_suspect(name),
             Origin::File(_) => false,
         };
-        // Not every reader of a file replaces `$NAME`.
+        // Mask both the expanded and the raw value, since not every dotenv library expands `$NAME`.
         for value in [value, written] {
             if is_secret || names::is_secret_variable(name, value) {
                 self.add_literal(value);
@@ -97,7 +97,7 @@ impl Secrets {
         }
     }
 
-    /// Both parsers limit how deeply values nest.
+    /// Registers the secret fields of a JSON value. The JSON and TOML parsers limit the recursion's depth.
     fn add_json(&mut self, name: &str, json: &Json, fill: &impl Fn(&str) -> String) {
         match json {
             Json::Object(fields) => fields.iter().for_each(|(name, value)| self.add_json(name, value, fill)),

@@ -76,7 +76,7 @@ fn cast(mut constant: Constant, data_type: &DataType) -> Option<Constant> {
     Some(constant)
 }
 
-/// The kind of a type to which a cast loses nothing. A type of the user is of use only if it is an enum.
+/// The kind of a cast's target type, if the cast preserves equality. A custom type is taken as an enum.
 pub fn kind(data_type: &DataType) -> Option<Kind> {
     use DataType::{BigInt, Int, Int2, Int4, Int8, Integer, SmallInt};
     match data_type {

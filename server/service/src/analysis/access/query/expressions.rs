@@ -1,4 +1,4 @@
-//! Walks expressions for their subqueries, and for the columns whose order they may tell.
+//! Walks expressions to find subqueries, and the columns that are sorted or compared.
 
 use sqlparser::ast::{
     BinaryOperator, Expr, Function, FunctionArg, FunctionArgExpr, FunctionArgumentClause, FunctionArguments,
@@ -12,7 +12,7 @@ use crate::limits::EXPRESSION_DEPTH_MAX;
 const CLOCKS: [&str; 4] = ["now", "current_timestamp", "clock_timestamp", "statement_timestamp"];
 /// Aggregates whose result does not depend on the order of their input.
 const COMMUTATIVE: [&str; 8] = ["count", "sum", "avg", "min", "max", "bool_and", "bool_or", "every"];
-/// Aggregates whose result does.
+/// Aggregates whose result depends on the order of their input.
 const LISTING: [&str; 10] = [
     "array",
     "array_agg",
@@ -26,14 +26,14 @@ const LISTING: [&str; 10] = [
     "any_value",
 ];
 
-/// What an expression does with a column's value, from the least telling.
+/// How an expression uses a column. Later variants reveal more about the order of the column's values.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Usage {
-    /// It passes it on, counts it, or tests it for equality with another column.
+    /// The value is passed on, counted, or tested for equality with another column.
     Plain,
     Sorted,
     Equated,
-    /// It compares it with the server's clock.
+    /// The value is compared with the server's clock.
     Timed,
     Compared,
 }
@@ -159,7 +159,7 @@ fn operand_usage(expression: &Expr, usage: Usage) -> Usage {
             } else if is_column(left) || is_column(right) {
                 Usage::Plain
             } else {
-                // As in `max(id) = count(*)`.
+                // An equality of computed values, such as `max(id) = count(*)`, depends on their size.
                 Usage::Compared
             }
         }
@@ -176,7 +176,7 @@ fn operand_usage(expression: &Expr, usage: Usage) -> Usage {
     }
 }
 
-/// Such as `now() - interval '30 seconds'`.
+/// Whether an expression is the current time, perhaps with an offset: `now() - interval '30 seconds'`.
 fn is_clock(expression: &Expr) -> bool {
     match expression {
         Expr::Function(function) => last_name(&function.name).is_some_and(|name| CLOCKS.contains(&name)),

@@ -1,4 +1,4 @@
-//! Turns the conditions of WHERE and ON into what they demand of each table.
+//! Derives a predicate for each table from the conditions of WHERE and ON.
 
 use std::rc::Rc;
 
@@ -13,15 +13,15 @@ use crate::limits::JOIN_STEPS_MAX;
 /// An item of a FROM clause.
 pub struct Source {
     pub name: String,
-    /// The tables that it may be; none for a subquery, a view or a function.
+    /// The tables that the item's name may refer to; empty for a subquery, a view or a function.
     pub tables: Vec<TableId>,
-    /// It is one table, under that table's column names.
+    /// The item is exactly one table, and no alias renames its columns.
     pub has_known_columns: bool,
-    /// A row of it matters only as part of a joined row for which all these are true.
+    /// The WHERE and ON conditions that a row of this item must meet, once joined, to affect the result.
     pub facts: Vec<Rc<Fact>>,
-    /// An outer join fills it with NULLs where it has no row.
+    /// The item is on the nullable side of an outer join.
     pub is_nullable: bool,
-    /// Its row is used as one value.
+    /// The item's whole row is used as one value, as in `to_json(a)`.
     pub is_used_whole: bool,
     pub is_in_key_order: bool,
     pub lock: Option<RowLock>,
@@ -59,7 +59,7 @@ pub enum Fact {
 }
 
 impl Walker<'_> {
-    /// The expression has been walked, so its depth is within the limit.
+    /// Converts a condition to a [`Fact`]. Walk the expression first, which checks its depth limit.
     pub(super) fn fact(&self, expression: &Expr) -> Fact {
         self.known_fact(expression).unwrap_or(Fact::Unknown)
     }
@@ -118,7 +118,7 @@ impl Walker<'_> {
         (left.kind == right.kind).then_some(Fact::Equal(left, right))
     }
 
-    /// The table's column that an expression is, if that is certain.
+    /// Resolves an expression to a table's column, if it is an unambiguous column reference.
     fn reference(&self, expression: &Expr) -> Option<ColumnReference> {
         match expression {
             Expr::Nested(inner) => self.reference(inner),
@@ -147,7 +147,7 @@ impl Walker<'_> {
                 let visible = self.scopes.iter().rev().flat_map(|scope| &scope.sources);
                 let mut named = visible.filter(|source| self.sources[**source].name == table.value);
                 let source = named.next()?;
-                // Only the schema would tell two tables of one name apart.
+                // Sources do not record their schema, so `schema.table.column` needs a unique table name.
                 let is_certain = names.len() == 2 || named.next().is_none();
                 self.column_of(*source, &column.value).filter(|_| is_certain)
             }
@@ -168,7 +168,7 @@ impl Walker<'_> {
     }
 }
 
-/// What the statement demands of the rows of one source.
+/// The predicate that the statement puts on the rows of one FROM item.
 pub fn condition(sources: &[Source], source: usize) -> Condition {
     Condition::And(sources[source].facts.iter().map(|fact| project(sources, source, fact)).collect())
 }
@@ -184,7 +184,7 @@ fn project(sources: &[Source], source: usize, fact: &Fact) -> Condition {
             Condition::IsNull(own.column)
         }
         Fact::Equal(own, other) | Fact::Equal(other, own) if own.source == source => {
-            let values = Search { sources, visited: vec![*own] }.values(*other);
+            let values = JoinSearch { sources, visited: vec![*own] }.values(*other);
             values.map_or(Condition::Any, |values| Condition::In(own.column, values))
         }
         _ => Condition::Any,
@@ -192,12 +192,12 @@ fn project(sources: &[Source], source: usize, fact: &Fact) -> Condition {
 }
 
 /// Follows join equalities to a column that is compared with constants.
-struct Search<'a> {
+struct JoinSearch<'a> {
     sources: &'a [Source],
     visited: Vec<ColumnReference>,
 }
 
-impl Search<'_> {
+impl JoinSearch<'_> {
     fn values(&mut self, column: ColumnReference) -> Option<Vec<Constant>> {
         if self.visited.contains(&column) || self.visited.len() > JOIN_STEPS_MAX {
             return None;

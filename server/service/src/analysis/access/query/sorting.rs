@@ -6,11 +6,11 @@ use super::Walker;
 use crate::analysis::access::schema::{Key, KeyPart};
 use crate::analysis::access::tokens::has;
 
-/// With these, rows are numbered or picked before they are sorted.
+/// Keywords of clauses that number or pick rows before ORDER BY sorts them.
 const BEFORE_SORTING: [&str; 3] = ["over", "distinct", "group"];
 
 impl Walker<'_> {
-    /// Notes an ORDER BY that has a whole key of the scope's only table.
+    /// Marks the scope's only table as read in key order if the ORDER BY covers one of its unique keys.
     pub(super) fn note_sorting(&mut self, keys: &[OrderByExpr]) {
         if BEFORE_SORTING.iter().all(|word| !has(self.tokens, &[word])) {
             self.note_key_among(&Vec::from_iter(keys.iter().map(|key| &key.expr)));
@@ -27,7 +27,7 @@ impl Walker<'_> {
         }
     }
 
-    /// A subquery can name the outer row only with a qualifier, if it reads the same table.
+    /// Whether a subquery may refer to the outer row. Over the same table, that takes a qualified name.
     fn may_be_correlated(&self) -> bool {
         let has_one_table = self.sources.windows(2).all(|pair| pair[0].tables == pair[1].tables);
         !has_one_table || self.tokens.contains(&sqlparser::tokenizer::Token::Period)
@@ -51,7 +51,7 @@ impl Walker<'_> {
         self.sources[source].is_in_key_order |= is_in_key_order;
     }
 
-    /// An output column of that name would be sorted in its place.
+    /// Whether the statement has `AS name`. ORDER BY would then sort by that alias, not the table's column.
     fn renames(&self, name: &str) -> bool {
         has(self.tokens, &["as", name])
     }

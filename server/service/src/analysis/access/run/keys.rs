@@ -11,13 +11,13 @@ use crate::step::rows::RowChange;
 const UNIQUE_VIOLATION: &str = "23505";
 
 impl<'a> Run<'a> {
-    /// The step, and for a constraint that may be deferred the end of its transaction.
+    /// The steps that may check a constraint: the write, and if deferrable, the transaction's last step.
     fn checking_steps(&self, step: usize, is_deferrable: bool) -> impl Iterator<Item = usize> + use<> {
         let last = self.transaction(step).and_then(|transaction| transaction.steps.last().copied());
         std::iter::once(step).chain(last.filter(|last| is_deferrable && *last != step))
     }
 
-    /// Another transaction that writes an equal key waits for this one.
+    /// Locks the unique index entries that a row change touches, since a writer of an equal key must wait.
     pub(super) fn claim_keys(&mut self, step: usize, change: &RowChange, written: &Written) {
         let schema = self.schema;
         let table = &schema.tables[written.table];
@@ -40,7 +40,7 @@ impl<'a> Run<'a> {
         }
     }
 
-    /// An insert that failed or met a conflict has looked at keys that no row change shows.
+    /// Adds the unique key checks of an insert that failed or hit a conflict, which no row change shows.
     pub(super) fn probe_inserted_keys(
         &mut self,
         step: usize,
@@ -64,7 +64,7 @@ impl<'a> Run<'a> {
                 let is_fresh = |part: &KeyPart| {
                     value(part.column).is_none() && table.columns[part.column].has_fresh_default()
                 };
-                // A sequence may run into an id that another statement spelled out. Then the insert fails or skips its row.
+                // A generated key cannot collide, unless a trigger or another statement sets ids explicitly.
                 if key.parts.iter().any(is_fresh)
                     && !may_be_rewritten
                     && !self.has_explicit_ids(insertion.table, key)
@@ -101,7 +101,7 @@ impl<'a> Run<'a> {
         })
     }
 
-    /// The step may have looked at any key of the table.
+    /// Assumes that the step checked every unique key entry of the table, since its values are unknown.
     pub(super) fn probe_all_keys(&mut self, step: usize, table: TableId) {
         let keys = self.schema.tables[table].keys.len();
         for index in 0..keys {
@@ -131,7 +131,7 @@ impl<'a> Run<'a> {
         }
     }
 
-    /// Reads and locks the rows on the other side of the key that have the values of this row's columns.
+    /// Adds a foreign key check: reads and locks the rows of `other` that match `row` in `columns`.
     fn check(
         &mut self,
         step: usize,
@@ -167,7 +167,7 @@ impl<'a> Run<'a> {
         }
     }
 
-    /// A write that did not go through has no row changes, but may have checked foreign keys and followed their cascades.
+    /// Assumes the foreign key checks and cascades of a failed write or an upsert, which leave no trace.
     pub(super) fn guess_foreign_keys(&mut self, step: usize, statement: &Statement, effects: &Effects) {
         let schema = self.schema;
         let is_duplicate = statement.error.as_ref().is_some_and(|error| error.code == UNIQUE_VIOLATION);
@@ -178,7 +178,7 @@ impl<'a> Run<'a> {
         let mut seen = pending.clone();
         while let Some((table, event)) = pending.pop() {
             for key in &schema.foreign_keys {
-                // Unique keys are checked first.
+                // PostgreSQL checks unique keys first, so a duplicate never reaches the foreign key check.
                 if key.child == table && event != Event::Delete && !is_duplicate {
                     self.lock(step, Resource::Rows(key.parent), Mode::KeyShare, Filter::Any, Duration::None);
                     let columns = Some(&key.parent_columns[..]);
@@ -217,7 +217,7 @@ fn key_cell(table: &Table, part: KeyPart, text: Option<&str>) -> Cell {
     }
 }
 
-/// The index entries that equal a row's; none if a NULL makes it differ from all.
+/// A filter for the unique index entries that collide with a row's; none if a NULL rules out a collision.
 fn entry(key: &Key, cell: impl Fn(KeyPart) -> Cell) -> Option<Filter> {
     let cells: Vec<Cell> = key.parts.iter().map(|part| cell(*part)).collect();
     let may_collide = key.has_equal_nulls || !cells.contains(&Cell::Null);

@@ -13,7 +13,7 @@ fn count(run: &mut Script, actor: usize) {
     run.sql(actor, "update counter set n = n + 1").wrote("counter", "1", "2");
 }
 
-/// Whether the updates of the counter race, if each of two transactions does something before its own.
+/// Whether two transactions' updates of the counter race when each transaction first runs `before`.
 fn race_after(before: impl Fn(&mut Script, usize)) -> bool {
     let mut run = Script::default();
     let updates = [0, 1].map(|actor| {

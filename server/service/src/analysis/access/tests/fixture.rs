@@ -1,4 +1,4 @@
-//! Reads the test schema from PostgreSQL once, and writes down runs on it.
+//! Reads the test schema from PostgreSQL once, and builds synthetic runs on it.
 
 use std::rc::Rc;
 use std::sync::LazyLock;
@@ -60,12 +60,12 @@ pub fn table(name: &str) -> Rc<TableInfo> {
     Rc::new(CATALOG.1.iter().find(|table| table.name == name).unwrap().clone())
 }
 
-/// Cells are separated by `|`, and an empty one is NULL.
+/// Parses a row whose cells are separated by `|`. An empty cell is NULL.
 fn row(text: &str) -> Row {
     text.split('|').map(|cell| (!cell.is_empty()).then(|| cell.to_owned())).collect()
 }
 
-/// An empty text is no row.
+/// Builds a change in the table `name`. An empty `old` makes an insert, and an empty `new` a delete.
 pub fn change(name: &str, old: &str, new: &str) -> RowChange {
     let [old, new] = [old, new].map(|text| (!text.is_empty()).then(|| row(text)));
     RowChange { table: table(name), old, new }

@@ -4,10 +4,10 @@ use super::fixture::{Script, change};
 use crate::step::{Fault, StepBody};
 
 const ANN: &str = "1|ann@x|5|";
-/// Each statement with the other, and with the other's rollback.
+/// The conflicts of two contending transactions: each statement with the other, and with its rollback.
 const CONTENDED: [(usize, usize); 3] = [(0, 2), (0, 3), (1, 2)];
 
-/// Two transactions of one statement each that roll back, so that only their locks conflict.
+/// The conflicts of two one-statement transactions that roll back, so that only their locks count.
 fn rolled_back(
     first: impl Fn(&mut Script) -> &mut Script,
     second: impl Fn(&mut Script) -> &mut Script,

@@ -7,7 +7,7 @@ fn http() -> Http {
     Http { method: "POST".into(), target: "/".into(), ..Http::default() }
 }
 
-/// The requests are steps 0 and 3, and the inserts 1 and 4.
+/// Builds a run in which two requests (steps 0 and 3) each insert an event (steps 1 and 4).
 fn events() -> Script {
     let mut run = Script::default();
     for (actor, id, owner) in [(0, "1", "ann"), (1, "2", "bob")] {

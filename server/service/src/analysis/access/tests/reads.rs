@@ -1,4 +1,4 @@
-//! Which commits a read conflicts with.
+//! Tests which commits a read conflicts with.
 
 use super::fixture::{Script, analysis, change, table};
 
@@ -287,7 +287,7 @@ fn very_deep_and_very_long_statements_conflict_by_table() {
     assert!(sees(&long, &[], "account", ANN));
 }
 
-/// The requests of a checkout that reads its own rows again and again.
+/// Builds a run of two checkouts that each reread their own rows, and then update a shared counter.
 fn checkouts(lines: usize) -> Script {
     let mut run = Script::default();
     for actor in 0..2 {

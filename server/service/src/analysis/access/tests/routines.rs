@@ -1,8 +1,8 @@
-//! What functions and triggers read, and which of them hide steps.
+//! Tests what functions and triggers read, and which of them may race internally.
 
 use super::fixture::{Script, analysis};
 
-/// What the first statement hides when two actors run these statements, the last of which changes the row.
+/// The result of `hides_steps` for the last of `statements`, which writes `row`, when two actors run them.
 fn hidden(statements: &[&str], table: &str, row: &str) -> Option<String> {
     let mut run = Script::default();
     for actor in 0..2 {

@@ -13,7 +13,7 @@ fn anomaly(run: &Run) -> Option<String> {
     summarize(&run.evidence(), Some(&cause), &|_| {}).anomaly
 }
 
-/// Only the stand-in can make its steps: a publish of the body, and its delivery as the message with this number.
+/// Builds the publish and the delivery of message `number`. Only a simulated broker can construct such steps.
 fn broker_steps(number: usize, body: &str) -> [broker::Step; 2] {
     let mut broker = broker::Broker::default();
     let id = broker.connect(broker::Protocol::Sqs, 0, ([127, 0, 0, 1], 1).into());
