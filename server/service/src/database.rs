@@ -1,8 +1,8 @@
 //! The scratch database of a test: its setup, the rows that statements write, and the reset between runs.
 //!
-//! A trigger on every table reports each changed row twice: in a notice to the proxy, at once, and in a log that commits
-//! or rolls back with the change. The log gives the differences from the saved state, and undoes the changes of large
-//! tables. Small tables are copied back instead, which also restores the order of their rows.
+//! A trigger on every table reports each changed row twice: at once in a notice to the proxy, and in a log
+//! table that commits or rolls back with the change. The log gives the differences from the saved state, and
+//! undoes the changes of large tables. Small tables are copied back, which also restores their row order.
 
 mod cache;
 mod changes;
@@ -38,23 +38,23 @@ pub use tables::Tables;
 
 type Result<T, E = Failure> = std::result::Result<T, E>;
 
-/// The schema of our objects. No login has its name, so `"$user"` in a search path never finds it.
+/// The schema for our log table and functions. No role has this name, so `"$user"` never resolves to it.
 const SCHEMA: &str = "_interleave";
 
-/// Ends with [`Self::into_external`], whose database must be removed in every case.
+/// A scratch database that can be saved and reset. Always drop it on the server, via [`Self::into_external`].
 pub struct Database {
     external: ExternalDatabase,
-    /// Its index among the databases of the test, and its name in the file.
+    /// The database's index in the test file, and its `[[database]]` name if it has one.
     place: (usize, Option<String>),
     changes: Changes,
     tables: Tables,
     lists: Lists,
     pub id_blocks: IdBlocks,
-    /// Present once the state is saved.
+    /// Restores the saved state. `None` until [`Self::save`] has run.
     reset: Option<Reset>,
-    /// For each table, the changes that the proxy saw since the last restore. The log lacks those that were rolled back.
-    noted: BTreeMap<u32, usize>,
-    /// Present from a cache's miss until the state is stored.
+    /// Row changes per table OID since the last restore, including rolled-back ones, which the log lacks.
+    write_counts: BTreeMap<u32, usize>,
+    /// The server's state before the setup, kept from a cache miss until the setup's result is cached.
     before_setup: Option<cache::BeforeSetup>,
 }
 
@@ -68,12 +68,12 @@ impl Database {
             lists: Lists::default(),
             id_blocks: IdBlocks::default(),
             reset: None,
-            noted: BTreeMap::new(),
+            write_counts: BTreeMap::new(),
             before_setup: None,
         })
     }
 
-    /// Makes it the database that the file declares with this index and name.
+    /// Sets the index and name under which the test file declares this database.
     pub fn declared_as(self, index: usize, name: Option<String>) -> Self {
         Self { place: (index, name), ..self }
     }
@@ -93,10 +93,10 @@ impl Database {
 
     /// Saves the state, and installs the triggers and views. Call it once, while no transaction is open.
     pub async fn save(&mut self) -> Result<Analyzer> {
-        // The catalog and the copies come first, so that they know nothing of our objects.
+        // Read the catalog and copy the tables while none of our objects exist, to keep those out.
         self.changes.uninstall(&mut self.external).await?;
         let analyzer = self.external.analyze().await?;
-        // A serializable reader of the log could make the service's transactions fail.
+        // Use READ COMMITTED: reading our log serializably could abort the service's transactions.
         self.external
             .own_query("set default_transaction_isolation = 'read committed'; set statement_timeout = 0; set jit = off")
             .await?;
@@ -109,46 +109,46 @@ impl Database {
         self.changes.reinstall(&mut self.external).await?;
         differences::prepare(&mut self.external, &self.tables, &undone).await?;
         self.reset = Some(Reset::prepare(&mut self.external, &self.tables, undone).await?);
-        self.noted.clear();
+        self.write_counts.clear();
         Ok(analyzer)
     }
 
-    /// Empty until the state is saved.
+    /// The user's tables. Empty until the state is saved.
     pub fn tables(&self) -> Tables {
         self.tables.clone()
     }
 
-    /// Call it for each change that the proxy sees, committed or not: dead rows decide where new ones are stored.
+    /// Counts a row change for the next reset. Rolled-back ones matter too: dead tuples affect row order.
     pub fn note_written(&mut self, table_oid: u32) {
-        *self.noted.entry(table_oid).or_default() += 1;
+        *self.write_counts.entry(table_oid).or_default() += 1;
     }
 
-    /// Says that notices may have been missed.
+    /// Marks every table as possibly written, because row change notices may have been missed.
     pub fn suspect_all(&mut self) {
         for table in self.tables.all() {
-            self.noted.entry(table.oid).or_insert(1);
+            self.write_counts.entry(table.oid).or_insert(1);
         }
     }
 
-    /// Puts the saved state back, while no transaction is open. Tells whether that was possible: it is not after a table
-    /// was created, altered or dropped, or a large one was truncated.
+    /// Restores the saved state. No transaction may be open. Returns false if that is impossible, because a
+    /// table was created, altered or dropped, or a large one was truncated.
     pub async fn restore(&mut self) -> Result<bool> {
         let reset = self.reset.as_mut().ok_or_else(not_saved)?;
         self.changes.clear(&mut self.external).await?;
         let keeping = self.id_blocks.keeping_sql(&mut self.external).await?;
-        let is_restored = reset.restore(&mut self.external, std::mem::take(&mut self.noted)).await?;
+        let is_restored = reset.restore(&mut self.external, std::mem::take(&mut self.write_counts)).await?;
         if let Some(sql) = keeping {
             self.external.own_query(&sql).await?;
         }
         Ok(is_restored)
     }
 
-    /// Collects the rows that a table has and gets, for the `[[cdc]]` with this index. Call it before [`Self::save`].
+    /// Starts to capture the existing and new rows of a `[[cdc]]` table. Call it before [`Self::save`].
     pub async fn watch_inserts(&mut self, index: usize, cdc: &Cdc) -> Result<()> {
         self.changes.install(&mut self.external, index, cdc).await
     }
 
-    /// The rows that were committed to those tables since the last call, in the order of their commits.
+    /// The rows committed to the `[[cdc]]` outbox tables since the last call, in commit order.
     pub async fn take_inserted(&mut self) -> Result<Vec<Inserted>> {
         self.changes.take(&mut self.external).await
     }
@@ -159,18 +159,18 @@ impl Database {
         differences::read(&mut self.external, &self.tables, |oid| reset.is_copied(oid)).await
     }
 
-    /// The rows that a report shows.
+    /// Reads a table's current rows for the report, up to the display limit.
     pub async fn rows_of(&mut self, table: &TableInfo) -> Result<Table> {
         let columns = table.columns.iter().map(|column| column.name.clone()).collect();
         Ok(Table { columns, ..self.external.table(&table.name, &table.sql).await? })
     }
 
-    /// Gives their rows to the views `interleave.responses`, `interleave.calls` and `interleave.published`.
+    /// Sets the rows of the views `interleave.responses`, `interleave.calls` and `interleave.published`.
     pub async fn set_lists(&mut self, responses: &[Json], calls: &[Json], published: &[Json]) -> Result<()> {
         lists::set(&mut self.external, [responses, calls, published]).await
     }
 
-    /// Runs an invariant. If it is false, the values that it compared come with it.
+    /// Runs an invariant's query. If the result is false, also returns the values that it compared.
     pub async fn invariant(
         &mut self,
         name: &str,
@@ -179,7 +179,7 @@ impl Database {
         self.lists.invariant(&mut self.external, name, sql).await
     }
 
-    /// Moves each sequence ahead by a distance of its own, which shows the columns that it fills and that refer to them.
+    /// Advances each sequence by a different amount, so that a run reveals which columns hold its values.
     pub async fn advance_sequences(&mut self) -> Result<()> {
         let advance = "select count(nextval(seqrelid)) from (
                 select seqrelid, row_number() over (order by seqrelid) as place from pg_catalog.pg_sequence
@@ -198,7 +198,7 @@ fn not_saved() -> Failure {
     Failure::Engine("The state of the scratch database has not been saved.".into())
 }
 
-/// The rows of one of our queries, which has `N` columns.
+/// Converts query rows to arrays, and fails unless each has exactly `N` columns.
 fn cells<const N: usize>(rows: Vec<Vec<String>>) -> Result<Vec<[String; N]>> {
     rows.into_iter().map(|row| row.try_into().map_err(|_| unexpected())).collect()
 }
@@ -211,7 +211,6 @@ fn unexpected() -> Failure {
     Failure::Engine("PostgreSQL gave an unexpected answer to a query of Interleave's own.".into())
 }
 
-/// An array literal.
 fn oid_array(oids: impl IntoIterator<Item = u32>) -> String {
     format!("'{{{}}}'::oid[]", Vec::from_iter(oids.into_iter().map(|oid| oid.to_string())).join(","))
 }

@@ -1,4 +1,4 @@
-//! Starts a command in a process group of its own, keeps the end of its output, watches it, and ends the whole group.
+//! Runs a command in its own process group, keeps the tail of its output, monitors it, and kills the group.
 
 #[cfg(all(target_os = "linux", any(target_arch = "x86_64", target_arch = "aarch64")))]
 pub mod connects;
@@ -30,22 +30,22 @@ use self::sockets::Sockets;
 pub use self::sockets::{Peer, can_watch_sockets, is_of_our_user, redis_process_at};
 use crate::limits::OUTPUT_BYTES_MAX;
 
-/// Runs `$0` beside a watchdog that kills the group when our end of its pipe closes, so also after our own SIGKILL. While
-/// the watchdog lives, no stranger can get the group's id.
+/// A shell script that runs `$0` beside a watchdog, which kills the process group when our pipe closes, even
+/// after our own SIGKILL. The watchdog also keeps the group's id from being reused.
 const WRAPPER: &str = r#"exec 3<&0 </dev/null 2>&1
 ( (trap '' TERM INT HUP; read -r _ <&3; kill -s KILL 0) >/dev/null 2>&1 & )
 exec /bin/sh -c "$0" 3<&-"#;
-/// Lines of output in a message.
+/// The most lines of a process's output that an error message quotes.
 const LINES_SHOWN: usize = 30;
-/// Frames of a stack trace that are kept in a row. More would push the error itself out of the message.
+/// The most consecutive stack frames quoted. More would push the error itself out of the message.
 const FRAMES_SHOWN: usize = 3;
-/// The start and the end that are shown of a long line.
+/// The most characters shown from the start of a long output line.
 const LINE_CHARACTERS_MAX: usize = 400;
 const LINE_END_BYTES: usize = 300;
 /// How long a process gets to end by itself at the end of a test, and for its last output to arrive.
 const GRACE: Duration = Duration::from_millis(300);
 
-/// Other systems cannot report a `connect` before it happens.
+/// A stub for platforms on which `connect` cannot be intercepted.
 #[cfg(not(all(target_os = "linux", any(target_arch = "x86_64", target_arch = "aarch64"))))]
 pub mod connects {
     use super::{Command, Policy, Rc, io};
@@ -59,30 +59,30 @@ pub mod connects {
     }
 }
 
-/// Decides the connections of a command's processes before they are made.
+/// Decides whether each outgoing connection of a command is allowed, refused or redirected.
 pub trait Policy {
-    /// A command starts. Once the token is cancelled, its processes can connect to nothing.
+    /// Called when a command starts. Once the returned token is cancelled, all its `connect` calls fail.
     fn begin(&self) -> CancellationToken;
 
-    /// A datagram socket is asked about too, but is never redirected.
+    /// Decides a `connect` to `peer`. Also called for UDP sockets, but those are never redirected.
     fn decide(&self, peer: &Peer) -> Decision;
 
-    /// A port that the command's processes ask for, and the one on which they listen instead.
+    /// The fixed port that the command tries to bind, and the port that it gets instead.
     fn moved_port(&self) -> Option<(u16, u16)>;
 
-    /// A connection for `destination` was redirected, and comes from `source`.
+    /// Records that the connection from `source` was redirected, and was meant for `destination`.
     fn note_redirect(&self, source: SocketAddr, destination: SocketAddr);
 
-    /// A connection was refused because it could not be examined.
+    /// Reports that a `connect` was refused because inspecting it failed with `error`.
     fn note_failure(&self, error: &io::Error);
 
     fn note_side_effect(&self, effect: SideEffect);
 }
 
-/// A way in which deciding a connection has changed what its client sees.
+/// A way in which intercepting `connect` has changed the behaviour that a client sees.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub enum SideEffect {
-    /// A signal ended a `connect` that waited for its decision, so the connection was never begun.
+    /// A signal interrupted a `connect` while it waited for our decision, so no connection was started.
     InterruptedCall,
     /// A socket was replaced after the client had registered it with epoll.
     LostRegistration,
@@ -92,11 +92,11 @@ pub enum SideEffect {
 pub enum Decision {
     Allow,
     Refuse,
-    /// To this port on loopback.
+    /// Connect the socket to this loopback port instead of its destination.
     Redirect(u16),
 }
 
-/// The processes of a command, as long as it runs.
+/// A weak handle to the OS processes of a running command. Empty once its [`Process`] is dropped.
 #[derive(Default)]
 pub struct Members(Weak<RefCell<Family>>);
 
@@ -116,16 +116,16 @@ impl Members {
     }
 }
 
-/// The end of what the processes of one slot printed.
+/// The tail of a process's stdout and stderr, kept across its restarts.
 #[derive(Clone, Default)]
 pub struct Log(Rc<RefCell<Tail>>);
 
 #[derive(Default)]
 struct Tail {
     kept: VecDeque<u8>,
-    /// Bytes before those.
+    /// The number of older output bytes that were discarded to stay within the size limit.
     dropped: u64,
-    /// What [`Log::last_output`] said when the log was last cleared and had something to say.
+    /// The output excerpt from before the last [`Log::clear`], shown if nothing has been printed since.
     earlier: Option<String>,
 }
 
@@ -138,7 +138,7 @@ impl Log {
         *dropped += excess as u64;
     }
 
-    /// Begins the output of another run.
+    /// Empties the log for a new run, but keeps an excerpt for error messages.
     pub fn clear(&self) {
         if !self.0.borrow().kept.is_empty() {
             let earlier = Some(self.last_output());
@@ -146,7 +146,7 @@ impl Log {
         }
     }
 
-    /// Without the escape sequences that colour it.
+    /// The retained output, without ANSI escape sequences.
     pub fn text(&self) -> String {
         let Tail { kept, dropped, .. } = &mut *self.0.borrow_mut();
         let raw = String::from_utf8_lossy(kept.make_contiguous()).replace("\r\n", "\n");
@@ -154,12 +154,12 @@ impl Log {
         if *dropped == 0 {
             return text;
         }
-        // The cut may have split a secret, which could then not be masked.
+        // Drop the partial first line: it may hold part of a secret, which masking would miss.
         let whole_lines = text.split_once('\n').map_or("", |(_, rest)| rest);
         format!("({dropped} bytes of earlier output were dropped)\n{whole_lines}")
     }
 
-    /// The sentence that ends a message about the process.
+    /// Quotes the last lines of output, as text to append to an error message about the process.
     pub fn last_output(&self) -> String {
         let text = self.text();
         let lines = Vec::from_iter(text.lines().filter(|line| !line.trim().is_empty()));
@@ -181,9 +181,9 @@ impl Log {
     }
 }
 
-/// Shortens a long line. A tool that quotes a whole statement gives its reason last, so the end stays.
+/// Shortens a long line but keeps its end, where tools that quote a whole statement put the error.
 fn without_middle(line: &str) -> String {
-    // The end begins with a whole word, because a secret that is cut cannot be masked.
+    // Cut at a space, because masking would miss a secret that is cut in two.
     let mut gaps = line.match_indices(' ').map(|(index, _)| index);
     match gaps.find(|gap| line.len() - gap <= LINE_END_BYTES).map(|gap| line.split_at(gap)) {
         Some((start, end)) => script::text::clip_to(start, LINE_CHARACTERS_MAX) + end,
@@ -191,7 +191,7 @@ fn without_middle(line: &str) -> String {
     }
 }
 
-/// Dropping it kills the group.
+/// A running shell command and its process group. Dropping it kills the group.
 pub struct Process {
     group: Option<Pid>,
     status: watch::Receiver<Option<ExitStatus>>,
@@ -201,7 +201,7 @@ pub struct Process {
 }
 
 impl Process {
-    /// It inherits our environment without the variables `removed`, and gets `env` on top.
+    /// Runs `command` in a shell, with our environment minus `removed` and plus `env`.
     ///
     /// `on_exit` is awaited when the command has ended, for whatever reason.
     pub fn start(
@@ -215,7 +215,7 @@ impl Process {
     ) -> io::Result<Self> {
         let mut shell = Command::new("/bin/sh");
         shell.args(["-c", WRAPPER, command]).current_dir(folder).process_group(0);
-        // They would lead the service to other databases, or give it the administrator's password.
+        // Remove the variables that could point the service at a real database, or leak the admin password.
         for (name, _) in std::env::vars_os() {
             if name.to_str().is_some_and(|name| {
                 name.starts_with("PG") && !name.starts_with("PG_") || name == "INTERLEAVE_ENGINE"
@@ -243,7 +243,7 @@ impl Process {
         let (sender, status) = watch::channel(None);
         tokio::task::spawn_local(async move {
             let status = child.wait().await.unwrap_or_default();
-            // Its children may keep the pipe open.
+            // Wait only briefly for the remaining output, since child processes may keep the pipe open.
             drop(tokio::time::timeout(GRACE / 6, reader).await);
             sender.send_replace(Some(status));
             on_exit.await;
@@ -252,12 +252,12 @@ impl Process {
         Ok(Self { group, status, family, sockets: RefCell::default(), _watchdog: watchdog })
     }
 
-    /// None while it runs.
+    /// The command's exit status. `None` while it is running.
     pub fn status(&self) -> Option<ExitStatus> {
         *self.status.borrow()
     }
 
-    /// Of all threads in its group and of its descendants. None where `/proc` does not tell.
+    /// Samples the threads of the process group and its descendants. `None` if `/proc` is unavailable.
     pub fn activity(&mut self) -> Option<Activity> {
         self.family.as_ref()?.borrow_mut().activity().ok()
     }
@@ -266,14 +266,14 @@ impl Process {
         Members(self.family.as_ref().map(Rc::downgrade).unwrap_or_default())
     }
 
-    /// Where its group and its descendants have connected to, apart from each other. A Unix socket is listed if its peer
-    /// has a name and has accepted. Empty where `/proc` does not tell.
+    /// The external peers that the process group and its descendants are connected to. A Unix socket is
+    /// listed only if its peer has a name and has accepted. Empty if `/proc` is unavailable.
     pub fn connections(&self) -> Vec<Peer> {
         self.sockets().map(|sockets| sockets.peers()).unwrap_or_default()
     }
 
-    /// Whether one of the watched processes listens on a port. If another does, as behind `docker run`, then
-    /// [`Self::activity`] and [`Self::connections`] are blind to the service.
+    /// Whether the command's own processes listen on `port`. If another program does, as with `docker run`,
+    /// [`Self::activity`] and [`Self::connections`] cannot see the service.
     pub fn listens_on(&self, port: u16) -> bool {
         self.sockets().is_some_and(|sockets| sockets.listens_on(port))
     }
@@ -285,16 +285,16 @@ impl Process {
     }
 
     fn signal(&self, signal: Signal) {
-        // It fails only if the group is gone.
+        // Ignore the error, which only means that the process group has already exited.
         let _ = self.group.map(|group| kill_process_group(group, signal));
     }
 
-    /// Asks it to end, so that a wrapper such as `docker run` can stop what it started.
+    /// Sends SIGTERM to the group, so that a wrapper such as `docker run` can stop what it started.
     pub fn terminate(&self) {
         self.signal(Signal::TERM);
     }
 
-    /// Waits a moment for it to end, and kills what is left.
+    /// Waits briefly for the command to exit, and then kills the rest of its process group.
     pub async fn end(mut self) {
         drop(tokio::time::timeout(GRACE, self.status.wait_for(Option::is_some)).await);
         self.kill().await;

@@ -1,7 +1,7 @@
-//! What a process talks to, and the one seam through which the scheduler holds it.
+//! The proxies and stubs that the processes connect to, through which the scheduler controls their I/O.
 //!
-//! A transport listens on a port for each process, so the port says who sent something. It gives the scheduler a
-//! [`Channel`] for each connection or call. Handshakes and settings pass by themselves; a step waits in its channel.
+//! Each process has its own ports, which identify the sender. Each connection or call is a [`Channel`].
+//! Handshakes and settings are forwarded at once; a *step* is held until the scheduler releases it.
 
 pub mod brokers;
 pub mod calls;
@@ -26,80 +26,80 @@ use tokio::task::spawn_local;
 
 use crate::step::{CallError, Outage, StepBody, outline_of};
 
-/// After `accept` has failed, as without free file descriptors.
+/// The pause before retrying a failed `accept`, as when file descriptors run out.
 const ACCEPT_PAUSE: Duration = Duration::from_millis(50);
 
 pub type ChannelId = usize;
 pub type SharedChannel = Rc<RefCell<dyn Channel>>;
 
-/// A connection or a call, which carries one operation at a time.
+/// A connection or HTTP call as the scheduler controls it. A channel carries one operation at a time.
 pub trait Channel {
     fn stage(&self) -> Stage;
 
-    /// Whether it has an operation that waits for the scheduler, even if it is busy with something of ours.
+    /// Whether an operation is waiting for the scheduler, even while the proxy runs a query of its own.
     fn is_holding(&self) -> bool {
         self.stage() == Stage::Held
     }
 
-    /// The operation that is held, running or done.
+    /// The channel's current operation, whether held, running or done. `None` if there is none.
     fn operation(&self) -> Option<Operation>;
 
-    /// That operation as a step, without its result.
+    /// Describes the current operation as a step for the transcript, without its result.
     fn step(&self) -> Option<StepBody>;
 
-    /// Lets the held operation take effect. The process is not told until [`Self::finish`].
+    /// Executes the held operation. The process does not get the result until [`Self::finish`].
     fn start(&mut self);
 
-    /// Gives the process the result of the operation that is done.
+    /// Delivers the completed operation's result to the process.
     fn finish(&mut self) -> Option<Finished>;
 
-    /// Answers the held operation with an earlier reply, and lets nothing take effect.
+    /// Answers the held operation with a recorded reply, without executing it.
     fn dismiss(&mut self, reply: &Recording);
 
-    /// Ends the operation that is done without an answer.
+    /// Injects a lost response: the operation has taken effect, but the process gets no reply.
     fn lose_answer(&mut self) {}
 
-    /// Fails the held call or publish, and lets nothing take effect. A broker has its own way to fail, and ignores `error`.
+    /// Fails the held call or publish without executing it. Brokers ignore `error` and use their own.
     fn fail(&mut self, _error: CallError) -> Option<Outage> {
         None
     }
 
-    /// Fails the held call or publish as a server does that stays down.
+    /// Fails the held call or publish as in a lasting outage, rather than a single transient error.
     fn go_down(&mut self, error: CallError) -> Option<Outage> {
         self.fail(error)
     }
 
-    /// The broker, if this is a connection to one.
+    /// The broker protocol that this connection speaks. `None` if it does not lead to a broker.
     fn protocol(&self) -> Option<broker::Protocol> {
         None
     }
 
-    /// The held operation in a form that can be tried out without effect.
+    /// A copy of the held operation that can be dry-run, to see what it would return.
     fn probe(&self) -> Option<Probe> {
         None
     }
 
-    /// Prepares an operation that has been held for long. It fails if the process must send it again.
+    /// Brings a long-held operation's current time up to date. Returns false if the process must resend it.
     fn refresh(&mut self) -> bool {
         true
     }
 
-    /// The server's side, if it is a connection to PostgreSQL.
+    /// The backend's PID and transaction state, if this is a PostgreSQL connection.
     fn backend(&self) -> Option<Backend> {
         None
     }
 
-    /// Present for a call to another service.
+    /// The caller, callee and progress, if this channel is an HTTP call to another service under test.
     fn call(&self) -> Option<calls::Ends> {
         None
     }
 
-    /// Whether the process has hung up on its call.
+    /// Whether the caller closed its HTTP connection before the response.
     fn is_abandoned(&self) -> bool {
         false
     }
 
-    /// Whether its process gets work through it without asking.
+    /// Whether the process waits on this channel for pushed work: LISTEN, SUBSCRIBE or a blocking pop.
     fn listens(&self) -> bool {
         false
     }
@@ -109,7 +109,7 @@ pub trait Channel {
         self.listens()
     }
 
-    /// Makes the server send the notifications that are due.
+    /// Makes the server send its pending notifications now, so that the proxy can hold them.
     fn fetch_notifications(&mut self) {}
 
     /// Drops what a run has left behind, such as an open transaction.
@@ -119,7 +119,7 @@ pub trait Channel {
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Stage {
     Idle,
-    /// It passes something on that is no step.
+    /// The channel is forwarding traffic that is not scheduled, such as a SET or a ping.
     Busy,
     Held,
     Running,
@@ -127,15 +127,15 @@ pub enum Stage {
     Closed,
 }
 
-/// What the scheduler knows of a step before it runs.
+/// A statement, command or call as the scheduler sees it before it runs.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Operation {
-    /// It counts the operations of its channel.
+    /// The operation's sequence number within its channel.
     pub number: u64,
     pub kind: OperationKind,
-    /// A hash without values, which names the step in every run.
+    /// A hash of the operation without its values, which identifies the same step across runs.
     pub shape: u64,
-    /// A hash of the shape and of the values that are no numbers, times or ids. It identifies a poll.
+    /// A hash of `shape` and the stable values (not numbers, times or ids), to recognize a repeated poll.
     pub key: u64,
     pub effect: Effect,
 }
@@ -145,37 +145,37 @@ pub enum OperationKind {
     Statement,
     /// Several statements that cannot be sent one at a time.
     Batch,
-    /// It prepares a statement, which the next operation executes.
+    /// A request that only prepares a SQL statement, which a later operation executes.
     Preparation,
-    /// To `{{outside}}`.
+    /// An HTTP call to `{{outside}}`, the stub for external APIs.
     Call,
     ServiceCall,
-    /// The answer of the service that was called.
+    /// The HTTP response to a call from one service under test to another.
     ServiceAnswer,
     Notification,
     /// A publish, an ack or an offset commit.
     Broker,
 }
 
-/// The most that an operation can do.
+/// The strongest effect that an operation can have on shared state.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Effect {
     Reads,
-    /// It writes or locks, and a crash undoes that.
+    /// The operation writes or locks without committing, so a crash would undo it.
     Tentative,
-    /// It ends a transaction that has changed nothing.
+    /// The operation leaves no lasting change, like a rollback or the commit of a read-only transaction.
     Releases,
-    /// It commits a write, or calls out.
+    /// The operation commits a write or calls another system, so a crash would not undo it.
     Durable,
 }
 
 /// The result of an operation.
 pub struct Finished {
     pub step: StepBody,
-    /// A hash of what the process was told.
+    /// A hash of the reply that the process received, for comparing results.
     pub answer: u64,
     pub reply: Recording,
-    /// It committed changed rows, or called out.
+    /// Whether the operation committed a change, published a message or called an external API.
     pub has_effect: bool,
 }
 
@@ -183,7 +183,7 @@ pub struct Finished {
 #[derive(Debug, Clone, Default)]
 pub struct Recording(pub Vec<Bytes>);
 
-/// An operation that we can send ourselves, to see what it would find.
+/// A copy of a process's query that we can dry-run, to see whether it would find work.
 #[derive(Clone)]
 pub enum Probe {
     Sql(Rc<postgres::SqlProbe>),
@@ -197,7 +197,7 @@ impl std::fmt::Debug for Probe {
 }
 
 impl Probe {
-    /// Whether the two differ in more than the process's clock.
+    /// Whether two polls differ in SQL or parameters. False if this one contains the current time.
     pub fn has_other_values(&self, other: &Self) -> bool {
         let (Self::Sql(one), Self::Sql(other)) = (self, other);
         one.has_other_values(other)
@@ -210,40 +210,40 @@ pub struct Backend {
     pub pid: i32,
     /// The connection has sent BEGIN, which has fixed the value of `now()`.
     pub has_begun: bool,
-    /// Its transaction has had a step.
+    /// Whether a transaction is open and has run at least one scheduled statement.
     pub is_in_transaction: bool,
     pub may_hold_locks: bool,
     pub has_uncommitted_writes: bool,
     pub has_lock_timeout: bool,
-    /// A hash of the database that the client means: its name, its server, and the setting that gave the login. Several
-    /// may lead to one scratch database.
+    /// A hash of the database that the client meant: its name, its server, and the variable that configured
+    /// it. Several such databases may be redirected to one scratch database.
     pub asked_database: u64,
 }
 
-/// One start of a process. What an earlier start has sent is dropped.
+/// The sender of an event: a process and its restart count, so that stale events can be dropped.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Origin {
     pub process: usize,
     pub start: u64,
 }
 
-/// What a transport tells the scheduler.
+/// A message from a proxy or stub to the scheduler's event loop.
 pub enum Event {
     /// A connection has begun to log in. `Connected` follows.
     Connecting,
-    /// The login is over. The cause is present if it failed, and the user should know why.
+    /// A login has finished. `refusal` is the message for the user if it failed for a reason worth reporting.
     Connected {
         refusal: Option<String>,
     },
     Opened(ChannelId, SharedChannel),
     Changed(ChannelId),
-    /// The process asks to interrupt this backend.
+    /// The process asks to cancel the running statement of the PostgreSQL backend with this PID.
     Cancel(i32),
-    /// Something that only ends a wait.
+    /// Wakes the event loop so that it checks its wait condition again, as after a response or an exit.
     Woken,
 }
 
-/// Sends the events of one start of a process.
+/// Sends events to the scheduler, tagged with the process instance that caused them.
 #[derive(Clone)]
 pub struct Reporter {
     origin: Origin,
@@ -263,7 +263,7 @@ impl Reporter {
     }
 }
 
-/// The ports of one process.
+/// Opens the ports that one process connects to, and attributes their connections to that process.
 #[derive(Clone)]
 pub struct Ports {
     origin: Rc<Cell<Origin>>,
@@ -272,7 +272,7 @@ pub struct Ports {
 }
 
 impl Ports {
-    /// `channels` counts the channels of all processes.
+    /// Creates the listener factory for `process`. `channels` is the id counter shared by all processes.
     pub fn new(process: usize, events: Sender<(Origin, Event)>, channels: Rc<Cell<ChannelId>>) -> Self {
         Self { origin: Rc::new(Cell::new(Origin { process, start: 0 })), events, channels }
     }
@@ -289,7 +289,7 @@ impl Ports {
         Reporter { origin: self.origin(), events: self.events.clone(), channels: Rc::clone(&self.channels) }
     }
 
-    /// Serves a new port on loopback until the test ends, and returns it.
+    /// Listens on a new loopback port, spawning `serve` for each connection. Returns the port number.
     pub async fn listen<F>(&self, serve: impl Fn(TcpStream, Reporter) -> F + 'static) -> io::Result<u16>
     where
         F: Future<Output = ()> + 'static,
@@ -312,14 +312,14 @@ impl Ports {
     }
 }
 
-/// Whether a value is likely to be the same each time that a poll is sent, unlike a time, an id or a cursor.
+/// Whether a value is likely to be the same in every poll, unlike a timestamp, an id or a cursor.
 pub fn is_steady(value: &str) -> bool {
     const DIGITS_MAX: usize = 2;
     let digits = value.bytes().filter(u8::is_ascii_digit).count();
     digits == 0 || digits <= DIGITS_MAX && value.contains(char::is_alphabetic)
 }
 
-/// What tells the server at an address from others. `localhost` has several addresses.
+/// Normalizes an address for comparing servers: all addresses of `localhost` get the host `None`.
 pub fn server_at(address: SocketAddr) -> (Option<IpAddr>, u16) {
     let host = Some(address.ip().to_canonical()).filter(|ip| !ip.is_loopback() && !ip.is_unspecified());
     (host, address.port())

@@ -1,7 +1,7 @@
-//! The system under test, from its setup to its end.
+//! The lifecycle of the system under test: setup, reset between runs, and shutdown.
 //!
-//! [`World::set_up`] brings the system to the saved state, and [`World::reset`] brings it back before each run. In between,
-//! a run works on the [`Rig`] alone. All input and output go through `driver`.
+//! [`World::set_up`] creates the saved state, and [`World::reset`] restores it before each run. A run itself
+//! uses only the [`Rig`]. All I/O goes through `driver`.
 
 pub mod background;
 mod brokers;
@@ -64,26 +64,26 @@ pub struct World {
     pub guard: Rc<Guard>,
     pub secrets: Secrets,
     remarks: Remarks,
-    /// Why no run can prove anything.
+    /// Problems with the setup that make the test inconclusive even if every run passes.
     pub doubts: Doubts,
     pub renewal: Renewal,
     /// When the latest setup ended.
     pub ready_since: Instant,
     pub timed_rows: TimedRows,
     options: Options,
-    /// The captures and cookies of the setup.
+    /// The cookies and captured variables from the setup's requests. Every session starts with a copy.
     client: Client,
     queued: QueuedWork,
-    /// The queues in Redis that are taken out while the processes start, since one would take their jobs.
+    /// Redis queues that are removed while the processes start, so that no worker takes the setup's jobs.
     hidden_queues: Vec<Key>,
-    /// For sampling: the state is saved before the workers start, so that they find the jobs that the setup has queued.
+    /// Whether to save the state before the workers start, so that sampled runs still find the queued jobs.
     saves_before_start: bool,
-    /// The databases have been filled before, so the setup is now repeated.
+    /// Whether the databases were seeded before. A repeated setup skips the build command.
     was_filled: bool,
 }
 
 impl World {
-    /// Creates the scratch database, and listens. Call [`Self::close`] in every case.
+    /// Creates the scratch databases and opens the proxies' ports. Always call [`Self::close`] afterwards.
     pub async fn open(file: Arc<Parts>, options: &Options) -> Result<Self, Failure> {
         let cast = Cast::of(&file);
         let links = Links::new(&cast, start_brokers(&file));
@@ -125,7 +125,7 @@ impl World {
         }
     }
 
-    /// Ends the processes and drops the database. Returns the warnings, also one if that failed.
+    /// Stops the processes and drops the scratch databases. Returns all warnings, such as a failed drop.
     pub async fn close(mut self) -> Vec<String> {
         self.rig.fleet.close().await;
         (0..=self.cast.setup_process()).for_each(|process| self.rig.router.close(process));
@@ -133,7 +133,7 @@ impl World {
         self.remarks.warnings
     }
 
-    /// The line of a process's command.
+    /// The line of the test file that has this process's command.
     pub fn line_of(&self, process: usize) -> usize {
         self.cast.line_of(process)
     }
@@ -142,14 +142,14 @@ impl World {
         self.rig.brokers.are_used()
     }
 
-    /// Asks for new processes for the next run, unless that would lose what the setup's requests left in their memory.
+    /// Requests a restart before the next run, unless setup requests may have left state in memory.
     pub fn prefer_restart(&mut self) {
         if self.file.setup.requests.is_empty() {
             self.rig.restarts.request();
         }
     }
 
-    /// The report's notes about the guard, the setup and the brokers.
+    /// The report's notes about the connection guard, the setup and the simulated brokers.
     pub fn notes(&self) -> Vec<String> {
         [self.guard.notes(), self.remarks.notes.clone(), self.rig.brokers.notes()].concat()
     }
@@ -169,7 +169,7 @@ impl World {
         failure
     }
 
-    /// Tells the user of an error in their SQL before the search goes on without a fix.
+    /// Shows the user the first SQL error of their service right away, without waiting for the report.
     pub fn announce_sql_error(&self) {
         if let Some((notify, (_, error))) = self.options.on_notice.as_ref().zip(self.rig.fleet.sql_error()) {
             let mut text = error.to_string();

@@ -1,6 +1,7 @@
-//! Keeps the state after a setup, for the other files of a command and, with `[setup] cache`, for later commands.
+//! Caches the database state after a setup, for other test files and, with `[setup] cache`, on disk.
 //!
-//! The state is a dump, so it outlives a temporary server. What a dump cannot hold is not cached.
+//! The cache holds a `pg_dump`, so it outlives a temporary server. State that a dump would lose is not
+//! cached.
 
 mod dump;
 mod folder;
@@ -19,7 +20,7 @@ use dump::Dump;
 use folder::Folder;
 pub use key::SetupKey;
 
-/// What decides a setup's result besides its own text and files.
+/// A query for the server's part of the cache key: its version, encoding, locale, and the login's settings.
 const SERVER: &str = "
 select concat_ws(' ', version(), current_user, current_setting('is_superuser'), encoding, datcollate, datctype,
     (select rolcreaterole from pg_roles where rolname = current_user),
@@ -32,32 +33,32 @@ const ROLES: &str = "select array_agg(oid) from pg_roles";
 pub enum Loaded {
     Hit,
     Miss,
-    /// With the cause. The entry is removed, and the setup must run.
+    /// The cache entry was unusable for the given reason and was removed, so the setup must run.
     Damaged(String),
 }
 
-/// One for all files of a command. Clones share their entries.
+/// The cache of setup dumps, shared by all test files of one invocation. Clones share their entries.
 #[derive(Clone)]
 pub struct SetupCache {
     dumps: Arc<Mutex<HashMap<String, Arc<Dump>>>>,
-    /// None if the user has no home.
+    /// The on-disk cache. `None` if neither `XDG_CACHE_HOME` nor `HOME` names a folder.
     folder: Option<Folder>,
 }
 
-/// Where a setup may have left something that a dump cannot bring back.
+/// The facts needed to detect side effects of a setup that a cached dump could not reproduce.
 #[derive(Default)]
 pub struct Traces {
-    /// None if it has no command.
+    /// When the setup command started, to find the files that it wrote. `None` if there is no command.
     pub command_began: Option<SystemTime>,
-    /// The ports that its command was given. The next test has others.
+    /// The ports given to the setup command. A dump that contains one would be wrong for the next test.
     pub ports: Vec<u16>,
 }
 
-/// The server before the setup ran.
+/// The server's settings and roles before the setup ran, to detect changes that a dump would miss.
 pub(super) struct BeforeSetup {
     time: Instant,
     server: String,
-    /// An array of their oids.
+    /// The OIDs of the existing roles, as a PostgreSQL array literal.
     roles: String,
 }
 
@@ -68,7 +69,7 @@ impl Default for SetupCache {
 }
 
 impl SetupCache {
-    /// Fills a new database. It stays empty unless the result is a hit.
+    /// Loads the cached setup into a new database, which stays empty unless the result is a hit.
     pub async fn load(&self, key: &SetupKey, database: &mut Database) -> Result<Loaded> {
         let server = value(database, SERVER).await?;
         let name = key.entry_name(&server);
@@ -89,8 +90,8 @@ impl SetupCache {
         Ok(problem.map_or(Loaded::Miss, Loaded::Damaged))
     }
 
-    /// Call it when the setup has run after a [`Self::load`], and before the service has started. It does nothing after
-    /// a hit or a fast setup. Returns a note if the state should be kept, but cannot be.
+    /// Caches the database after [`Self::load`] and the setup, and before the service starts. Does nothing
+    /// after a hit or a fast setup. Returns a note for the report if the state cannot be cached.
     pub async fn store(&self, key: &SetupKey, database: &mut Database, traces: &Traces) -> Option<String> {
         let before =
             database.before_setup.take().filter(|before| before.time.elapsed() >= CACHED_SETUP_MIN)?;
@@ -134,7 +135,7 @@ impl SetupCache {
         }
     }
 
-    /// Fails if the command writes files in the project. A build that is up to date writes none, so that is remembered.
+    /// Fails if the setup command wrote project files now or earlier, since an up-to-date build writes none.
     fn check_for_build(&self, key: &SetupKey, began: SystemTime) -> Result<(), String> {
         const ADVICE: &str =
             "and the cache would skip that work. Run a build before the test, and not in the setup";
@@ -163,14 +164,14 @@ impl SetupCache {
     }
 }
 
-/// Whether a text has the address of loopback and one of these ports, together or apart.
+/// Whether `text` contains both `127.0.0.1` and one of `ports`, not necessarily next to each other.
 fn has_address(text: &str, ports: &[u16]) -> bool {
     let mut numbers =
         text.split(|letter: char| !letter.is_ascii_digit()).filter_map(|number| number.parse().ok());
     text.contains("127.0.0.1") && numbers.any(|number| number != 0 && ports.contains(&number))
 }
 
-/// The one cell of a query of ours. NULL is an empty string.
+/// Runs a query that returns a single value. NULL becomes an empty string.
 async fn value(database: &mut Database, sql: &str) -> Result<String> {
     match database.query(sql).await? {
         Ok(rows) => Ok(rows.into_iter().flatten().flatten().collect()),

@@ -1,7 +1,7 @@
-//! Collects the rows that are inserted into the tables of `[[cdc]]`, as a reader of the write-ahead log would see them.
+//! Captures the inserts into `[[cdc]]` tables, as a reader of the write-ahead log would see them.
 //!
-//! A deferred trigger copies each row as its transaction commits. So a row that was rolled back is missing, a row that was
-//! deleted again is there, and the time of the copy gives the order of the commits.
+//! A deferred trigger copies each row at commit. So rolled-back rows are absent, rows that were deleted again
+//! are present, and the time of the copy gives the commit order.
 
 use std::collections::BTreeMap;
 
@@ -15,20 +15,20 @@ use crate::file::{Cdc, failure_at};
 
 const SCHEMA: &str = "_interleave_cdc";
 
-/// A row of the table of one `[[cdc]]`.
+/// An outbox row that change data capture has seen committed.
 pub struct Inserted {
-    /// An index into the file's.
+    /// The index of the test file's `[[cdc]]` entry that captured the row.
     pub cdc: usize,
-    /// By column.
+    /// The row's values as text, keyed by column name. `None` is NULL.
     pub cells: BTreeMap<String, Option<String>>,
-    /// The payload is `bytea`, and its cell is in the hex format.
+    /// Whether the payload column is `bytea`, so that its value is in PostgreSQL's hex format.
     pub is_binary: bool,
     /// Kafka Connect's type of the key's column.
     pub key_type: &'static str,
 }
 
 struct Watched {
-    /// Quoted and qualified.
+    /// The outbox table's name, quoted and schema-qualified.
     table: String,
     has_binary_payload: bool,
     key_type: &'static str,
@@ -36,14 +36,14 @@ struct Watched {
 
 #[derive(Default)]
 pub(super) struct Changes {
-    /// By the index of their `[[cdc]]`.
+    /// The captured outbox tables, keyed by the index of their `[[cdc]]` entry.
     watched: BTreeMap<usize, Watched>,
-    /// The places of the copies that were taken. The broker limits their number.
+    /// The `ctid`s of the captured rows already returned. The broker's message limit bounds this list.
     taken: Vec<String>,
 }
 
 impl Changes {
-    /// The rows that the table has come first, as in a connector's snapshot.
+    /// Installs the capture trigger on a table, and captures its existing rows like a connector's snapshot.
     pub(super) async fn install(
         &mut self,
         external: &mut ExternalDatabase,
@@ -64,7 +64,7 @@ impl Changes {
         Ok(())
     }
 
-    /// Our objects must be no part of the saved state.
+    /// Drops the capture table and triggers, so that they do not become part of the saved state.
     pub(super) async fn uninstall(&mut self, external: &mut ExternalDatabase) -> Result<()> {
         self.taken.clear();
         if self.watched.is_empty() {
@@ -117,7 +117,7 @@ impl Changes {
     }
 }
 
-/// Fails unless the table is there, with the columns that are needed.
+/// Looks up a `[[cdc]]` table in the catalog. Fails if the table or a configured column is missing.
 async fn inspect(external: &mut ExternalDatabase, cdc: &Cdc) -> Result<Watched> {
     let sql = format!(
         "select format('%I.%I', nspname, relname), attname, atttypid::regtype::text
@@ -168,7 +168,7 @@ fn connect_type(name: &str) -> &'static str {
     }
 }
 
-/// As in the log of row changes, there is no index and no sequence.
+/// SQL that creates the capture table and function. An index or a sequence could disturb the service.
 fn objects() -> String {
     format!(
         "create schema {SCHEMA};

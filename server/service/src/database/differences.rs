@@ -1,4 +1,4 @@
-//! Adds up the log, which gives the rows that differ from the saved state.
+//! Computes which rows differ from the saved state, by netting the inserts and deletes in the change log.
 
 use std::collections::BTreeSet;
 use std::rc::Rc;
@@ -10,10 +10,10 @@ use super::{Result, SCHEMA, Tables, cells, number, oid_array};
 use crate::limits::{DIFFERENCE_BYTES_MAX, DIFFERENCE_ROWS_MAX};
 use crate::step::rows::{TableDifference, TableInfo};
 
-/// What a row of the answer costs besides its cells.
+/// The bytes that each row counts against the size limit, in addition to its values.
 const ROW_OVERHEAD: usize = 200;
 
-/// TRUNCATE logs no rows, so the small tables are printed now, to be compared after one.
+/// Prepares the diff query, and stores the small tables' rows to compare after a TRUNCATE, which logs none.
 pub(super) async fn prepare(
     external: &mut ExternalDatabase,
     tables: &Tables,
@@ -34,13 +34,14 @@ pub(super) async fn prepare(
     external.own_query_of_all_rows(&sql).await.map(drop)
 }
 
-/// All rows of a table, as entries of the log.
+/// Builds a query for all rows of a table in the change log's format, as added (1) or removed (-1).
 fn rows(table: &TableInfo, sign: i32) -> String {
     format!("select {}::oid, {sign}, {SCHEMA}.print(t.*) from only {} t", table.oid, table.sql)
 }
 
-/// A query for the rows whose entries do not cancel out: the table, the sum, the row, and the table's count of such
-/// rows. Each table has its first row, if only without cells. The sum 0 stands for TRUNCATE, and comes first.
+/// Builds a query that nets log entries into (table OID, net count, encoded row, differing rows in the
+/// table). Each table keeps its first row, without values if too large. A net count of 0 is TRUNCATE, and
+/// sorts first.
 fn sum(entries: &str) -> String {
     format!(
         "select table_oid, surplus, case when bytes <= {DIFFERENCE_BYTES_MAX} then encoded end, total from (
@@ -84,7 +85,7 @@ pub(super) async fn read(
     Ok(differences)
 }
 
-/// Whether the table still has its name.
+/// Whether the table still exists under the name that it had when the state was saved.
 async fn exists(external: &mut ExternalDatabase, table: &TableInfo) -> Result<bool> {
     let name = format!(
         "select format('%I.%I', nspname, relname) from pg_class c join pg_namespace n on n.oid = relnamespace
@@ -110,7 +111,7 @@ fn difference(table: &Rc<TableInfo>, sums: &[[String; 4]]) -> Result<TableDiffer
         };
         let surplus: isize = number(surplus)?;
         let list = if surplus > 0 { &mut difference.added } else { &mut difference.removed };
-        // A table without a key may have one row many times.
+        // A table without a primary key may contain duplicates, so limit how often the row is repeated.
         let bytes = encoded.len() + ROW_OVERHEAD;
         let copies = surplus.unsigned_abs().min(DIFFERENCE_ROWS_MAX - list.len()).min(bytes_left / bytes);
         bytes_left -= copies * bytes;

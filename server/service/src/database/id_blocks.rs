@@ -1,5 +1,5 @@
-//! Sequences that hand out ids in blocks, as JPA's do. A process keeps the rest of its block in memory, so such a sequence
-//! must not go back while that process lives.
+//! Handles sequences that allocate ids in blocks, as JPA's do. A process keeps its block in memory, so a
+//! reset must not rewind such a sequence while that process runs.
 
 use std::collections::BTreeSet;
 use std::rc::Rc;
@@ -10,22 +10,22 @@ use script::external::ExternalDatabase;
 use super::{Result, cells, number, oid_array};
 use crate::step::rows::TableInfo;
 
-/// The sequence of an identity column is drawn from by its inserts alone.
+/// A query for sequences with an increment above 1. Skips identity columns, whose ids no client preallocates.
 const SEQUENCES: &str = "
 select seqrelid, relname from pg_catalog.pg_sequence join pg_catalog.pg_class on oid = seqrelid
 where seqincrement > 1 and relpersistence <> 't' and not exists (
     select from pg_catalog.pg_depend where classid = 'pg_class'::regclass and objid = seqrelid and deptype = 'i'
 )";
-/// `int8`, `int2` and `int4`.
+/// The type OIDs of `int8`, `int2` and `int4`.
 const INTEGERS: [u32; 3] = [20, 21, 23];
 
 #[derive(Default)]
 pub struct IdBlocks {
     /// The oid and the name of each sequence.
     sequences: Vec<(u32, String)>,
-    /// A restore leaves them where they are.
+    /// Whether a restore leaves these sequences at their current values instead of rewinding them.
     pub are_kept: bool,
-    /// Those from which a process has drawn. The others only fill a default, so no process holds their values.
+    /// The sequences on which a process has called `nextval`. The others only fill column defaults.
     pub drawn: BTreeSet<String>,
 }
 
@@ -36,12 +36,12 @@ impl IdBlocks {
         Ok(Self { sequences, are_kept: true, drawn: BTreeSet::new() })
     }
 
-    /// The names of the sequences that are kept.
+    /// The names of the block-allocating sequences, or none if a restore is to rewind them.
     pub fn kept(&self) -> Vec<String> {
         self.sequences.iter().filter(|_| self.are_kept).map(|(_, name)| name.clone()).collect()
     }
 
-    /// No default shows which columns get these ids, so every primary key of one integer may.
+    /// Marks every single-integer primary key as sequence-filled, since any of them may use id blocks.
     pub(super) async fn mark_columns(
         &self,
         external: &mut ExternalDatabase,
@@ -64,7 +64,7 @@ impl IdBlocks {
         Ok(tables)
     }
 
-    /// SQL that puts the kept sequences back to where they are now.
+    /// Builds the `setval` calls that undo a restore's rewind of the sequences whose id blocks are in use.
     pub(super) async fn keeping_sql(&self, external: &mut ExternalDatabase) -> Result<Option<String>> {
         if !self.are_kept || self.sequences.is_empty() {
             return Ok(None);

@@ -1,6 +1,6 @@
 //! The views through which invariants read a run's responses, calls and published messages.
 //!
-//! They read settings of the invariants' connection, so that a run writes no table of ours.
+//! The views read settings of the invariants' connection, so that a run writes no table of ours.
 
 use script::external::{ExternalDatabase, SetupError, move_relations};
 use script::{InvariantResult, InvariantValue};
@@ -12,20 +12,20 @@ use super::{Result, SCHEMA};
 const PUBLIC_NAME: &str = "interleave";
 const NAMES: [&str; 3] = ["responses", "calls", "published"];
 const SETTINGS: [&str; 3] = ["interleave.responses", "interleave.calls", "interleave.published"];
-/// Besides `number`, which comes last.
+/// The column definitions of each view in [`NAMES`]. Each view also gets a final column `number`.
 const COLUMNS: [&str; 3] = [
     "session text, method text, path text, query text, status int, body jsonb",
     "session text, method text, path text, query text, headers jsonb, body jsonb",
     "session text, destination text, key text, headers jsonb, body jsonb",
 ];
 
-/// Where the views are.
+/// The schema that holds the views `responses`, `calls` and `published`.
 #[derive(Default, PartialEq, Eq)]
 pub(super) enum Lists {
-    /// In the schema `interleave`, where the user's own functions find them too.
+    /// The views are in the schema `interleave`, where the user's own functions can read them too.
     #[default]
     Public,
-    /// In our own schema. The search path of a login called `interleave` would begin with a schema of that name.
+    /// The views are in our private schema, because a role or a schema is already called `interleave`.
     Moved,
 }
 
@@ -61,7 +61,7 @@ impl Lists {
             return external.invariant(name, sql).await;
         }
         let mut answer = external.invariant(name, &move_relations(sql, &NAMES, PUBLIC_NAME, SCHEMA)).await?;
-        // The values quote parts of the query.
+        // The result quotes parts of the rewritten query, so restore the schema name that the user wrote.
         if let Ok((_, Some(value))) = &mut answer {
             value.found = value.found.replace(&format!("{SCHEMA}."), &format!("{PUBLIC_NAME}."));
         }
@@ -69,7 +69,7 @@ impl Lists {
     }
 }
 
-/// The lists are in the order of [`NAMES`].
+/// Sets the rows of the views `responses`, `calls` and `published`, in that order.
 pub(super) async fn set(external: &mut ExternalDatabase, lists: [&[Json]; 3]) -> Result<()> {
     let settings = SETTINGS.into_iter().zip(lists.map(|rows| json!(rows).to_string()));
     external.set(&Vec::from_iter(settings)).await

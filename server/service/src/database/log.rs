@@ -1,8 +1,8 @@
-//! The triggers that report each changed row in a notice and in the log, and the format of both.
+//! The triggers that report each changed row in a notice and in the change log, and the format of both.
 //!
-//! The log only gets inserts, and has no index and no sequence, so it causes no wait or serialization failure and leaves
-//! `lastval()` alone. It needs no order: `sign` is 1 for a version of a row that was added, -1 for one that was removed,
-//! and 0 for TRUNCATE. `place` and `creator` are the version's `ctid` and `xmin`, which together identify it.
+//! The log is insert-only and has no index or sequence, so it causes no lock wait or serialization failure,
+//! and leaves `lastval()` alone. It needs no order: `sign` is 1 for an added row version, -1 for a removed
+//! one, and 0 for TRUNCATE. `place` and `creator` are the `ctid` and `xmin` that identify the version.
 
 use std::rc::Rc;
 
@@ -14,13 +14,13 @@ use super::{Result, SCHEMA, Tables};
 use crate::limits::{CELL_CHARACTERS_KEPT, CELL_CHARACTERS_MAX, TRANSACTION_CHANGES_MAX};
 use crate::step::rows::{Row, RowChange, TableInfo};
 
-/// The SQLSTATE of our notices.
+/// The SQLSTATE that identifies the row change notices of our triggers.
 pub(super) const SQLSTATE: &str = "IL0RC";
-/// Turns the triggers off until the transaction ends.
+/// SQL that turns our row change triggers off until the transaction ends.
 pub(super) const PAUSE: &str = "set local interleave.is_paused = on";
-/// Tables whose triggers are created in one transaction, which locks them all.
+/// The most tables that get their triggers in one transaction, which must lock them all.
 const LOCKED_TABLES_MAX: usize = 50;
-/// The settings that decide how a value is printed.
+/// Function settings that fix the text format of values, whatever the client's session has set.
 const PRINTING: &str = "set search_path = pg_catalog, pg_temp set timezone = 'UTC' set datestyle = 'ISO, YMD'
     set intervalstyle = postgres set extra_float_digits = 1 set bytea_output = hex set quote_all_identifiers = off
     set lc_monetary from current";
@@ -39,7 +39,7 @@ pub(super) async fn install(external: &mut ExternalDatabase, tables: &Tables) ->
     Ok(())
 }
 
-/// Triggers fire in the order of their names. Ours come first, so that a change is reported before its consequences.
+/// SQL that creates a table's logging triggers. The `!` sorts them first, so they fire before the user's.
 fn triggers(table: &str) -> String {
     let action = format!(
         "when (pg_catalog.current_setting('interleave.is_paused', true) is distinct from 'on')
@@ -53,8 +53,8 @@ fn triggers(table: &str) -> String {
     )
 }
 
-/// `encode_row` shortens the long cells of a printed row, and marks each with `~` after its closing quote. Its result is
-/// Base64, which every client encoding can carry.
+/// SQL that creates `encode_row`, which shortens the long values of a row's text form and marks each with `~`
+/// after its closing quote. The result is Base64, which every client encoding can carry.
 fn encode_function() -> String {
     format!(
         r#"create function {SCHEMA}.encode_row(cells text) returns text language plpgsql strict as $$
@@ -74,8 +74,8 @@ fn encode_function() -> String {
     )
 }
 
-/// The notice is `table,old row,new row`. Two settings of the transaction count its changes, and list the tables for
-/// which it has said that more rows changed.
+/// SQL that creates the trigger function, which logs a change and raises the notice `table,old row,new row`.
+/// After `TRANSACTION_CHANGES_MAX` changes, a transaction raises just one notice per table, without rows.
 fn trigger_function() -> String {
     format!(
         "create function {SCHEMA}.report() returns trigger language plpgsql security definer {PRINTING} as $$
@@ -121,7 +121,7 @@ pub(super) fn read_notice(tables: &Tables, sqlstate: &str, message: &str) -> Opt
     let (oid, rows) = message.split_once(',')?;
     let (old, new) = rows.split_once(',')?;
     let Some(table) = tables.get(oid.parse().ok()?) else { return Some(Vec::new()) };
-    // The rows of a table that was altered do not fit, and so are not known.
+    // After an ALTER TABLE the rows may not match the known columns, and then decode as `None`.
     Some(vec![RowChange {
         table: Rc::clone(table),
         old: decode_row(table, old),

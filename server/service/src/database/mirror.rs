@@ -1,7 +1,7 @@
-//! Lets an invariant read several databases: `orders.purchase` is the table `purchase` of the database `orders`.
+//! Lets an invariant read several databases: `orders.purchase` is `purchase` in the database `orders`.
 //!
-//! Such an invariant runs in a scratch database of its own, which has a schema for each database, and copies of the tables
-//! and views that the invariants name. The user's databases may have schemas of the same names.
+//! Such an invariant runs in an extra scratch database, the mirror, with one schema per database and copies
+//! of the tables and views that it names. In the user's databases, those schema names could be taken.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -14,38 +14,38 @@ use super::{Database, Result, log, unexpected};
 use crate::file::{Invariant, Parts, failure_at};
 use crate::step::hash;
 
-/// A table or a view, and its copy.
+/// A table or view that a cross-database invariant reads, and its copy in the mirror database.
 struct Relation {
     database: usize,
-    /// Both are quoted and qualified.
+    /// The original table's name, quoted and schema-qualified like `copy`.
     source: String,
     copy: String,
-    /// A hash of the rows that the copy has.
+    /// A hash of the rows last copied, so that an unchanged table is not copied again.
     rows: Option<u64>,
 }
 
-/// What the catalog says about a relation.
+/// The definition of a table or view, read from the catalog in order to create a copy.
 struct Found {
     source: String,
-    /// Each with its type, which may be one of `enums`.
+    /// The name and SQL type of each column. A type may be a key of `enums`.
     columns: Vec<(String, String)>,
-    /// The columns whose type or collation is the user's own. Their copies are text, which compares differently.
+    /// The columns with a user-defined type or collation. Their copies are text, which compares differently.
     inexact: Vec<String>,
-    /// By name: the labels of each, in SQL.
+    /// Maps the name of each enum type to its labels, as a list of SQL literals.
     enums: BTreeMap<String, String>,
 }
 
 #[derive(Default)]
 pub struct Mirror {
-    /// Present if an invariant needs it.
+    /// The extra scratch database that holds the copies. `None` if no invariant reads across databases.
     pub database: Option<Database>,
     relations: Vec<Relation>,
-    /// By the index of such an invariant: the schema of its own database, and the indexes of its relations.
+    /// Maps each cross-database invariant's index to its default schema and its indexes into `relations`.
     invariants: BTreeMap<usize, (String, BTreeSet<usize>)>,
 }
 
 impl Mirror {
-    /// Call it when the databases have their tables. Later calls change nothing.
+    /// Creates the mirror database if an invariant needs it. Call it after the setup; repeats do nothing.
     pub async fn prepare(&mut self, url: &str, file: &Parts, databases: &mut [Database]) -> Result<()> {
         if self.database.is_some() || file.databases.is_empty() {
             return Ok(());
@@ -65,7 +65,7 @@ impl Mirror {
         mirror.save().await.map(drop)
     }
 
-    /// Adds the statements that create what an invariant needs, if it names a database.
+    /// Appends the DDL for the tables that an invariant reads, if it qualifies any with a database's name.
     async fn add(
         &mut self,
         index: usize,
@@ -132,7 +132,7 @@ impl Mirror {
         self.invariants.contains_key(&invariant)
     }
 
-    /// Copies what an invariant reads, and returns the database in which it runs.
+    /// Copies the tables that an invariant reads into the mirror database, and returns that database.
     pub async fn fill(
         &mut self,
         invariant: usize,
@@ -182,8 +182,8 @@ impl Found {
     }
 }
 
-/// The relations that a name may mean: that of the search path, or else those of all schemas. A domain becomes its base
-/// type.
+/// Finds the tables or views called `name`: the one on the search path, or else those of all schemas. Columns
+/// of a domain type get its base type.
 async fn find(database: &mut Database, schema: Option<&str>, name: &str) -> Result<Vec<Found>> {
     let (schema, name) = (schema.map_or("nspname".into(), escape_literal), escape_literal(name));
     let sql = format!(
@@ -224,7 +224,7 @@ async fn find(database: &mut Database, schema: Option<&str>, name: &str) -> Resu
     Ok(all)
 }
 
-/// The names in a query, each with the name before its dot.
+/// The identifiers in a query, as (qualifier, name): `a.b` gives `(Some("a"), "b")`.
 fn names_in(sql: &str) -> BTreeSet<(Option<String>, String)> {
     let mut tokens = Tokenizer::new(&PostgreSqlDialect {}, sql).tokenize().unwrap_or_default();
     tokens.retain(|token| !matches!(token, Token::Whitespace(_)));

@@ -1,15 +1,15 @@
-//! Restores what can have no trigger: large objects, materialized views, and the values that sequences have cached.
+//! Restores the state that triggers cannot track: large objects, materialized views and sequence caches.
 
 use script::Failure;
 use script::external::ExternalDatabase;
 
 use super::{Result, SCHEMA, cells};
 
-/// RESTART makes every connection forget the values that it has taken in advance.
+/// A query that generates a RESTART for each caching sequence, so that sessions drop their cached values.
 const RESTART_CACHING_SEQUENCES: &str = "
 select format('alter sequence %s restart;', seqrelid::regclass) from pg_sequence join pg_class on oid = seqrelid
 where seqcache > 1 and relpersistence <> 't'";
-/// A view is older than those that read it.
+/// A query for the materialized views in creation order, so that each precedes the views that read it.
 const VIEWS: &str = "select oid, oid::regclass, relispopulated from pg_class where relkind = 'm' order by 1";
 
 pub(super) struct Objects {
@@ -20,14 +20,14 @@ pub(super) struct Objects {
 struct MaterializedView {
     oid: String,
     name: String,
-    /// It changes with each refresh.
+    /// A fingerprint of the view's storage, which changes when the view is refreshed.
     version: String,
     contents: Contents,
 }
 
 enum Contents {
     Unpopulated,
-    /// With a checksum.
+    /// The view is populated, and its saved rows have this checksum.
     Rows(String),
     /// No two refreshes give the same rows, as with `now()`.
     Volatile,
@@ -49,12 +49,12 @@ impl Objects {
         Ok(Self { restoring_sql, views })
     }
 
-    /// For the transaction that restores the tables, before it sets the sequences.
+    /// SQL that resets sequence caches and large objects. Run it in the restore, before sequences are set.
     pub(super) fn restoring_sql(&self) -> &str {
         &self.restoring_sql
     }
 
-    /// Call it when the tables are restored.
+    /// Refreshes the materialized views that a run has changed. Call it after the tables are restored.
     pub(super) async fn restore_views(&mut self, external: &mut ExternalDatabase) -> Result<()> {
         if self.views.is_empty() {
             return Ok(());
@@ -73,7 +73,7 @@ impl Objects {
 }
 
 impl MaterializedView {
-    /// Only a refresh can write it.
+    /// Restores the view by a refresh, the only way to write it. Fails if the saved contents were stale.
     async fn restore(&mut self, external: &mut ExternalDatabase) -> Result<()> {
         let name = &self.name;
         let data = if matches!(self.contents, Contents::Unpopulated) { "no data" } else { "data" };
@@ -98,7 +98,7 @@ impl MaterializedView {
     }
 }
 
-/// A refresh gives the view a new file, except with CONCURRENTLY, which needs a unique index and writes rows.
+/// SQL that creates `view_version`, which detects a refresh by a new file or, with CONCURRENTLY, new `xmin`s.
 fn version_function() -> String {
     format!(
         "create function {SCHEMA}.view_version(view_oid oid) returns text language plpgsql as $$
@@ -124,7 +124,7 @@ async fn checksum(external: &mut ExternalDatabase, view: &str) -> Result<String>
     Ok(external.own_query(&sum).await?.concat().concat())
 }
 
-/// Returns the SQL that restores them.
+/// Copies all large objects into a table, and returns the SQL that restores them.
 async fn save_large_objects(external: &mut ExternalDatabase) -> Result<String> {
     /// The mode of `lo_open` for writing.
     const INV_WRITE: u32 = 0x20000;

@@ -8,7 +8,7 @@ use super::objects::Objects;
 use super::{Result, SCHEMA, Tables, cells, log, number, oid_array, unexpected};
 use crate::limits::{COPIED_TABLE_BYTES_MAX, COPIED_TOAST_BYTES_MAX, LOG_BYTES_MAX};
 
-/// Copies the small tables, and returns the others.
+/// Saves a copy of each small table. Returns the OIDs of the others, which are reset by undoing the log.
 pub(super) async fn copy_small_tables(
     external: &mut ExternalDatabase,
     tables: &Tables,
@@ -24,22 +24,22 @@ pub(super) async fn copy_small_tables(
 }
 
 pub(super) struct Reset {
-    /// The tables that have no copy.
+    /// The undo SQL for each table that has no saved copy, keyed by table OID.
     undone: BTreeMap<u32, Undo>,
-    /// A checksum of the tables, their columns and our triggers.
+    /// A checksum of the tables, their columns and our triggers, to detect schema changes during a run.
     layout: String,
     objects: Objects,
 }
 
 /// How the changes of one table are undone.
 struct Undo {
-    /// Two queries of a WITH, which delete the new versions of rows and insert the old ones.
+    /// Two CTEs, which delete the row versions that a run added and reinsert those that it removed.
     queries: String,
-    /// The foreign keys that would act on that deletion.
+    /// The foreign keys to drop during the undo, because their ON DELETE actions would fire.
     keys: Vec<ForeignKey>,
 }
 
-/// Sorted by age, which is the order in which they act.
+/// The SQL to drop and re-add a foreign key. Sorts by OID, so that re-added keys keep their firing order.
 #[derive(PartialEq, Eq, PartialOrd, Ord)]
 struct ForeignKey {
     oid: u32,
@@ -47,7 +47,7 @@ struct ForeignKey {
     add: String,
 }
 
-/// What the log says about one table.
+/// A summary of the change log's entries for one table.
 struct Logged {
     oid: u32,
     entries: usize,
@@ -72,8 +72,8 @@ impl Reset {
         for table in undone.iter().filter_map(|oid| tables.get(*oid)) {
             undos.insert(table.oid, Undo::prepare(external, table.oid, &table.sql).await?);
         }
-        // The lateral join keeps the planner from scanning all of `pg_attribute`.
-        // VACUUM FULL and CLUSTER give a table a new file, in which the places in the log mean nothing.
+        // The lateral join keeps the planner from scanning all of `pg_attribute`. The checksum includes file
+        // nodes, because VACUUM FULL and CLUSTER invalidate the `ctid`s in the log.
         let inspection = format!(
             "prepare interleave_inspection as select concat_ws(' ',
                 (select sum(hashnameextended(relname, oid::int8 + relnamespace::int8)) from pg_class
@@ -98,7 +98,7 @@ impl Reset {
         !self.undone.contains_key(&oid)
     }
 
-    /// `written` counts the changes that are known besides the log.
+    /// Restores the saved rows, or returns false if it cannot. `written` has the proxy's per-table counts.
     pub(super) async fn restore(
         &mut self,
         external: &mut ExternalDatabase,
@@ -126,14 +126,14 @@ impl Reset {
         Ok(true)
     }
 
-    /// One statement for all tables, so that foreign keys are checked only at its end.
+    /// Builds one statement that undoes all large tables' changes, so foreign keys are checked last.
     fn undo(&self, logged: &[Logged]) -> String {
         let mut queries = Vec::new();
         let mut keys = BTreeSet::new();
         for table in logged {
             let Some(undo) = self.undone.get(&table.oid) else { continue };
             queries.push(undo.queries.as_str());
-            // No saved row refers to a row that was only inserted.
+            // Foreign keys can stay if rows were only inserted, since no saved row refers to those.
             keys.extend(undo.keys.iter().filter(|_| table.has_lost_rows));
         }
         if queries.is_empty() {
@@ -147,7 +147,7 @@ impl Reset {
 
 impl Undo {
     async fn prepare(external: &mut ExternalDatabase, oid: u32, table: &str) -> Result<Self> {
-        // Autovacuum would change the plans, and the places of new rows, in the middle of a search.
+        // Turn autovacuum off: it would change query plans and physical row order between runs.
         let columns = format!(
             "alter table {table} set (autovacuum_enabled = false);
              select '(' || string_agg(quote_ident(attname), ', ' order by attnum) || ')',
@@ -155,7 +155,7 @@ impl Undo {
              from pg_attribute where attrelid = {oid} and attnum > 0 and not attisdropped and attgenerated = ''"
         );
         let [columns, values] = cells(external.own_query(&columns).await?)?.pop().ok_or_else(unexpected)?;
-        // The count makes the deletion end before the first insert, which may need its unique values.
+        // The `count(*)` forces the delete to finish before the insert, which avoids unique violations.
         let queries = format!(
             "deleted_{oid} as (
                 delete from only {table}
@@ -167,13 +167,13 @@ impl Undo {
                 ) lost where (select count(*) from deleted_{oid}) >= 0
             )"
         );
-        Ok(Self { queries, keys: acting_keys(external, oid).await? })
+        Ok(Self { queries, keys: foreign_keys_to_drop(external, oid).await? })
     }
 }
 
-/// Only a superuser can turn foreign keys off. NO ACTION accepts a row that is back at the end of the statement, but
-/// RESTRICT, CASCADE and SET do not, so the owner drops them for that time. NOT VALID spares a scan when they are added.
-async fn acting_keys(external: &mut ExternalDatabase, oid: u32) -> Result<Vec<ForeignKey>> {
+/// Finds the foreign keys to drop while a table is restored, since only a superuser can disable them. Unlike
+/// NO ACTION, the actions RESTRICT, CASCADE and SET fire at once. NOT VALID avoids a scan on re-adding.
+async fn foreign_keys_to_drop(external: &mut ExternalDatabase, oid: u32) -> Result<Vec<ForeignKey>> {
     let keys = format!(
         "with keys as (
             select * from pg_constraint where contype = 'f' and conparentid = 0

@@ -7,8 +7,8 @@ use script::external::ExternalDatabase;
 use super::{Result, cells, log, number};
 use crate::step::rows::{ColumnInfo, RowChange, TableInfo};
 
-/// One row for each column of each table that stores rows, and one for a table without columns. A partition does not
-/// inherit an identity, so its root is asked too.
+/// A query with one row per column of each user table, and one for a table without columns. A partition does
+/// not inherit identity columns, so its root table is checked too.
 const COLUMNS: &str = "
 with recursive base (type, base) as (
     select oid, typbasetype from pg_type where typtype = 'd'
@@ -36,7 +36,7 @@ pub struct Tables {
 }
 
 impl Tables {
-    /// `prefix` is the database's name in the file.
+    /// Reads the user's tables from the catalog. `prefix` is the `[[database]]` name, for display names.
     pub(super) async fn read(
         external: &mut ExternalDatabase,
         database: usize,
@@ -55,7 +55,7 @@ impl Tables {
         Self { by_name: by_name.into(), by_oid: by_oid.into() }
     }
 
-    /// Sorted by database, schema and name.
+    /// All tables, sorted by database, schema and name.
     pub fn all(&self) -> &[Rc<TableInfo>] {
         &self.by_name
     }
@@ -64,7 +64,7 @@ impl Tables {
         self.by_oid.binary_search_by_key(&oid, |table| table.oid).ok().map(|index| &self.by_oid[index])
     }
 
-    /// The changes that a notice reports, if it is ours.
+    /// Decodes the row changes in a PostgreSQL notice. `None` if our triggers did not raise it.
     pub fn read_notice(&self, sqlstate: &str, message: &str) -> Option<Vec<RowChange>> {
         log::read_notice(self, sqlstate, message)
     }

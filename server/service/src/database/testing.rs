@@ -41,7 +41,7 @@ pub async fn with_database(url: &str, test: impl AsyncFnOnce(&mut Database)) {
     database.into_external().remove().await.unwrap();
 }
 
-/// Runs `test` on a saved database.
+/// Creates a database, runs `setup` and saves the state. Then runs `test` with a connected client.
 pub async fn with_saved(url: &str, setup: &str, test: impl AsyncFnOnce(&mut Database, &mut Client)) {
     with_database(url, async |database| {
         set_up(database, setup).await;

@@ -1,4 +1,4 @@
-//! Row changes, differences, the reset and dumps, on a real PostgreSQL.
+//! Tests row changes, differences, resets and dumps against a real PostgreSQL.
 
 use serde_json::json;
 

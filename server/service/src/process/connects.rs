@@ -1,10 +1,10 @@
-//! Starts a command, on Linux, so that each `connect` of its processes waits until a [`Policy`] has decided it.
+//! Starts a command on Linux so that each of its `connect` calls blocks until a [`Policy`] decides it.
 //!
-//! A connection is redirected by connecting a copy of the process's socket. Where we may not take one, as under Docker's
-//! default profile, a socket of ours takes its place. A call that cannot be examined fails.
+//! To redirect, we connect a duplicate of the process's socket. Where duplicating is forbidden, as by
+//! Docker's default profile, we replace the socket. A call that cannot be inspected fails.
 //!
-//! A seccomp filter does this, because Ubuntu and Docker deny network namespaces to ordinary users. The calls are answered
-//! on the scheduler's thread, because a process that waits for an answer sleeps, and must not count as idle.
+//! This uses seccomp, because Ubuntu and Docker deny network namespaces to ordinary users. Calls are answered
+//! on the scheduler's thread, so that a process blocked in one is not mistaken for idle.
 
 use std::ffi::OsStr;
 use std::fs::{self, File};
@@ -33,7 +33,7 @@ use super::{Decision, Peer, Policy, SideEffect};
 /// The size of `sockaddr_storage`.
 const ADDRESS_BYTES_MAX: usize = 128;
 
-/// Whether this system lets us decide connections. The error says why not.
+/// Checks once whether this system lets us intercept `connect`. The error says why not.
 pub fn support() -> Result<(), String> {
     static SUPPORT: OnceLock<Result<(), String>> = OnceLock::new();
     SUPPORT.get_or_init(probe).clone()
@@ -45,7 +45,7 @@ fn probe() -> Result<(), String> {
     let (listener, mut child) = filtered(false, || command.spawn()).map_err(|error| why_no_filter(&error))?;
     let memory = File::open(format!("/proc/{}/mem", child.id()));
     let can_redirect = copy_of(child.id(), 0).is_ok() || listener.can_replace_sockets();
-    // That closes its input first.
+    // `wait` first closes the child's stdin, which makes its `read` return.
     drop(child.wait());
     memory.map_err(|error| format!("the memory of a child process cannot be read: {error}"))?;
     can_redirect.then_some(()).ok_or_else(|| "it needs Linux 5.9 or newer".into())
@@ -53,7 +53,7 @@ fn probe() -> Result<(), String> {
 
 fn why_no_filter(error: &io::Error) -> String {
     match error.raw_os_error() {
-        // A process can have only one listener.
+        // The kernel allows only one seccomp listener per process.
         Some(libc::EBUSY) => {
             "another program already decides system calls with seccomp, as WSL does with mirrored \
                               networking; there, set networkingMode=nat in .wslconfig"
@@ -63,7 +63,7 @@ fn why_no_filter(error: &io::Error) -> String {
     }
 }
 
-/// Calls `spawn` on a thread of its own, since a filter cannot be removed.
+/// Installs the seccomp filter and calls `spawn` on a temporary thread, since a filter cannot be removed.
 fn filtered<T: Send>(
     reports_bind: bool,
     spawn: impl FnOnce() -> io::Result<T> + Send,
@@ -75,7 +75,7 @@ fn filtered<T: Send>(
     })
 }
 
-/// The policy applies until the command's last process has ended, or the policy's token is cancelled.
+/// Spawns `command` under `policy`, which applies until all its processes exit or its token is cancelled.
 pub fn spawn(command: &mut Command, policy: Rc<dyn Policy>) -> io::Result<Child> {
     let runtime = tokio::runtime::Handle::current();
     let (listener, child) = filtered(policy.moved_port().is_some(), || {
@@ -93,7 +93,7 @@ async fn supervise(listener: AsyncFd<Listener>, policy: Rc<dyn Policy>) {
         let call = match listener.async_io(Interest::READABLE, Listener::receive).await {
             Ok(Some(call)) => call,
             Ok(None) => return,
-            // The thread was killed or interrupted before we came to its call.
+            // The calling thread was killed or interrupted before we received its system call.
             Err(error) if matches!(error.kind(), io::ErrorKind::NotFound | io::ErrorKind::Interrupted) => {
                 continue;
             }
@@ -141,7 +141,7 @@ fn decide(listener: &Listener, call: &Call, policy: &dyn Policy) -> io::Result<A
     }
     let socket = copy.map_or_else(|| replacement(listener, call, is_v6), Ok)?;
     let answer = match connect(&socket, is_v6, port)? {
-        // Some clients would call again to learn the result, and their socket would be replaced again.
+        // Report success, or a client may repeat `connect` and have its socket replaced again.
         Answer::Fail(libc::EINPROGRESS) if is_replaced => Answer::Succeed,
         answer => answer,
     };
@@ -151,7 +151,7 @@ fn decide(listener: &Listener, call: &Call, policy: &dyn Policy) -> io::Result<A
     Ok(answer)
 }
 
-/// Binds the process's socket to the policy's port, if it asks for the one that is moved.
+/// Handles an intercepted `bind`: if it asks for the remapped port, binds to the substitute port instead.
 fn move_port(
     listener: &Listener,
     call: &Call,
@@ -182,7 +182,7 @@ fn family_of(address: &[u8]) -> Option<i32> {
     address.first_chunk().map(|family| u16::from_ne_bytes(*family).into())
 }
 
-/// Reads a `sockaddr`. None if it is of another family, or too short.
+/// Parses a `sockaddr`. `None` if it is too short, or not an IPv4, IPv6 or Unix address.
 fn peer_of(address: &[u8], thread: u32) -> Option<Peer> {
     let port = || Some(u16::from_be_bytes(*address.get(2..)?.first_chunk()?));
     match family_of(address)? {
@@ -236,7 +236,7 @@ fn is_registered_with_epoll(call: &Call) -> bool {
     })
 }
 
-/// The process loses the options that it has set on its socket, and a registration with epoll that came before the call.
+/// Swaps a new socket into the caller's descriptor. Earlier socket options and epoll registrations are lost.
 fn replacement(listener: &Listener, call: &Call, is_v6: bool) -> io::Result<Socket> {
     let flags = field(&format!("/proc/{}/fdinfo/{}", call.thread, call.socket), "flags:", 8)?;
     let socket = Socket::new(if is_v6 { Domain::IPV6 } else { Domain::IPV4 }, Type::STREAM, None)?;
@@ -246,11 +246,11 @@ fn replacement(listener: &Listener, call: &Call, is_v6: bool) -> io::Result<Sock
     Ok(socket)
 }
 
-/// Connects to our port on loopback. It never blocks, since this thread must also accept.
+/// Connects `socket` to a loopback port without blocking, since this same thread must accept the connection.
 fn connect(socket: &Socket, is_v6: bool, port: u16) -> io::Result<Answer> {
     let mut ip = IpAddr::from(Ipv4Addr::LOCALHOST);
     if is_v6 {
-        // If that fails, so does the connection.
+        // Allow an IPv4-mapped address. If this fails, the `connect` below reports the error.
         drop(socket.set_only_v6(false));
         ip = Ipv4Addr::LOCALHOST.to_ipv6_mapped().into();
     }

@@ -1,5 +1,5 @@
-//! Finds the user's other PostgreSQL databases, leads their variables to the scratch database, and recognises a connection
-//! to one of their servers.
+//! Finds the environment variables that name the user's real PostgreSQL databases, points them at the scratch
+//! database, and recognises connections to the real servers.
 
 mod address;
 pub mod dotenv;
@@ -19,7 +19,7 @@ use self::split::Field;
 use crate::file::template;
 use crate::process::Peer;
 
-/// A server of which a test has its own.
+/// A kind of server that a test replaces with its own instance or simulation.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub enum ServerKind {
     Postgres,
@@ -42,7 +42,7 @@ impl ServerKind {
         }
     }
 
-    /// The name of the placeholder for its whole address.
+    /// The name of the test file's placeholder for this server's full address.
     pub fn placeholder(self) -> &'static str {
         match self {
             Self::Postgres => "database_url",
@@ -54,7 +54,7 @@ impl ServerKind {
     }
 }
 
-/// Where a process reaches the scratch database.
+/// The address and credentials with which a process reaches the scratch database through the proxy.
 #[derive(Debug, Clone)]
 pub struct Scratch {
     pub host: String,
@@ -62,12 +62,12 @@ pub struct Scratch {
     pub name: String,
     pub user: String,
     pub password: String,
-    /// The names of databases that a setting keeps, so that its connections show which one it means.
+    /// Database names that rewritten variables keep, so that the proxy can tell the databases apart.
     pub kept_names: Vec<String>,
 }
 
 impl Scratch {
-    /// What a setting calls the database in place of `own`.
+    /// The database name for a rewritten variable: the original `own` if kept, or else the scratch name.
     fn name_for<'a>(&'a self, own: &'a str) -> &'a str {
         if self.kept_names.iter().any(|kept| kept == own) { own } else { &self.name }
     }
@@ -75,38 +75,38 @@ impl Scratch {
 
 #[derive(Default)]
 pub struct OtherDatabases {
-    /// Those of the test file first, then the environment's, then those of the nearest files.
+    /// The variables that name a real database, by precedence: test file, environment, nearest `.env` file.
     found: Vec<Found>,
-    /// Missing parts of split settings. Their defaults in the user's code would lead elsewhere.
+    /// Unset variables to supply, such as `DB_PORT` beside `DB_HOST`, whose defaults would bypass the proxy.
     implied: Vec<(String, Field)>,
-    /// Each with what a message calls it.
+    /// The user's real PostgreSQL servers, each with a label for messages, such as "DB_URL in .env".
     servers: Vec<(Server, String)>,
-    /// For each database that a split setting names: the first such variable.
+    /// Maps each database name in a variable like `DB_NAME` to the first variable that has it.
     variable_of_database: BTreeMap<String, String>,
 }
 
-/// A variable that leads to another database.
+/// An environment variable that points at one of the user's real databases.
 struct Found {
     setting: Setting,
     form: Form,
 }
 
 enum Form {
-    /// It contains a URL or a connection string.
+    /// The variable contains a whole URL or connection string.
     Address,
     Split(Field),
 }
 
 impl OtherDatabases {
-    /// Looks in `own_env` (the `env` of the test file, with its placeholders), in our environment, and in the `.env*` files
-    /// that commands in these folders may load.
+    /// Finds the variables that name PostgreSQL databases in `own_env` (the test file's unexpanded `env`), in
+    /// our environment, and in the `.env*` files that commands in `folders` may load.
     pub fn find(folders: &[&Path], own_env: &[(String, String)]) -> Self {
         Self::among(&dotenv::settings(folders, own_env, dotenv::inherited()))
     }
 
     fn among(settings: &[Setting]) -> Self {
         let mut others = Self::default();
-        // They configure us, and no service reads them.
+        // Skip the `INTERLEAVE_` variables, which configure this tool and not the service.
         let settings =
             Vec::from_iter(settings.iter().filter(|setting| !setting.name.starts_with("INTERLEAVE_")));
         for setting in settings.iter().filter(|setting| !names_scratch(setting)) {
@@ -121,7 +121,7 @@ impl OtherDatabases {
                 continue;
             }
             others.implied.extend(group.missing());
-            // A variable that stands in several files still has only one value.
+            // Use only the first definition: a variable set in several files still names one database.
             if let Some((name, _)) = group.members.iter().find(|(_, field)| *field == Field::Name)
                 && !settings.iter().any(|other| other.name == name.name && is_scratch_name(other))
             {
@@ -135,14 +135,14 @@ impl OtherDatabases {
         others
     }
 
-    /// The split settings whose different databases all become the scratch database, if there are several. They may
-    /// share a login, so a connection does not show which was meant.
+    /// Lists the variables like `DB_NAME` if they name different databases that all become the scratch
+    /// database. They may share a login, so a connection does not show which was meant.
     pub fn merged_variables(&self) -> Option<String> {
         let variables = Vec::from_iter(self.variable_of_database.values().map(String::as_str));
         (variables.len() > 1).then(|| variables.join(" and "))
     }
 
-    /// The names of the databases in the settings, if there are several.
+    /// The distinct database names in the user's variables. Empty unless there are at least two.
     pub fn different_names(&self) -> Vec<String> {
         let name = |Found { setting, form }: &Found| match form {
             Form::Address => address::database(&setting.value),
@@ -153,14 +153,14 @@ impl OtherDatabases {
         if names.len() > 1 { names.into_iter().collect() } else { Vec::new() }
     }
 
-    /// Has [`Self::server_of`] know one more server.
+    /// Registers the server of `url` as one of the user's, so that [`Self::server_of`] reports it as `label`.
     pub fn add_server(&mut self, url: &str, label: &str) {
         let servers = address::servers(url).unwrap_or_default();
         self.servers.extend(servers.into_iter().map(|server| (server, label.to_owned())));
     }
 
-    /// The variables, pointed at the scratch database. They go on top of the file's `env`, whose other values stay.
-    /// `env` is that of one command, and so only a part of what [`Self::find`] got.
+    /// The overrides that point one command's database variables at the scratch database. `env` is that
+    /// command's `env` in the test file; apply the result on top of it.
     pub fn redirect_for(&self, scratch: &Scratch, env: &[(String, String)]) -> Vec<(String, String)> {
         let own = |name: &str| env.iter().find(|(own, _)| own == name).map(|(_, value)| value);
         let mut variables = BTreeMap::new();
@@ -170,7 +170,7 @@ impl OtherDatabases {
                 None => setting.origin != Origin::TestFile,
             };
             if is_in_effect {
-                // These two are how a process gets its own database.
+                // These two variables name the process's own database, so they get the scratch name.
                 let is_given = ["DATABASE_URL", "PGDATABASE"].contains(&setting.name.as_str());
                 let plain = Scratch { kept_names: Vec::new(), ..scratch.clone() };
                 let scratch = if is_given && setting.origin != Origin::TestFile { &plain } else { scratch };
@@ -186,7 +186,7 @@ impl OtherDatabases {
         variables.into_iter().collect()
     }
 
-    /// The scratch database with a password by which the proxy tells this address from that of `DATABASE_URL`.
+    /// Adds a number to the password, by which the proxy tells this variable from `DATABASE_URL`.
     fn marked(&self, scratch: &Scratch, setting: &Setting) -> Scratch {
         let mut equal = self.found.iter().filter(|found| found.setting.value == setting.value);
         if equal.any(|found| found.setting.name == "DATABASE_URL") {
@@ -196,14 +196,14 @@ impl OtherDatabases {
         Scratch { password: format!("{}{number}", scratch.password), ..scratch.clone() }
     }
 
-    /// The sentence that tells the user which variables were redirected. It contains no value.
+    /// A message that names the redirected variables. Omits their values, which may be secret.
     pub fn notice(&self) -> Option<String> {
         redirect_notice("the scratch database", self.found.iter().map(|found| &found.setting))
     }
 
-    /// Names the variable, as in "DIRECT_URL in .env", or gives the label, if the peer is one of the servers.
+    /// The label of the user's database server at `peer`, such as "DIRECT_URL in .env", if it is one.
     ///
-    /// The first time that a peer has the port of a server with a host name, this waits for that name to be resolved.
+    /// Blocks on a DNS lookup the first time that a peer's port matches a server with a host name.
     pub fn server_of(&self, peer: &Peer) -> Option<String> {
         self.servers.iter().find(|(server, _)| server.is(peer)).map(|(_, label)| label.clone())
     }

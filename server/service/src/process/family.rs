@@ -1,8 +1,8 @@
-//! Follows the threads of a process group and of its descendants through `/proc`, and tells whether they run.
+//! Tracks the threads of a process group and its descendants through `/proc`, to tell whether they are idle.
 //!
-//! - A sample reads two small files of each thread, which stay open. It ends at the first thread that is awake.
-//! - Only a thread that ran can have started another, so new ones are looked for when all sleep again after work.
-//! - Linux gives out ids in rising order, so only the ids since the last look are examined.
+//! - A sample reads two small files per thread, which stay open, and stops at the first running thread.
+//! - Only a thread that ran can have spawned another, so we scan for new ones when all sleep again.
+//! - Linux assigns ids in rising order, so a scan examines only the ids assigned since the last one.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs::{self, File};
@@ -14,20 +14,20 @@ use rustix::process::Pid;
 
 use crate::limits::{NEW_IDS_MAX, THREADS_KEPT_OPEN};
 
-/// Holds a thread's `status`, unless it has hundreds of groups.
+/// The buffer size for a thread's `status` file in `/proc`. Enough unless it lists hundreds of groups.
 const FILE_BYTES_MAX: usize = 4096;
-/// In `stat`, only an id and a name of at most 15 bytes come before the state.
+/// An upper bound on the state field's offset in `/proc/PID/stat`, after the id and a 15-byte name.
 const STATE_OFFSET_MAX: usize = 32;
 
-/// What the threads of a command are doing.
+/// A sample of whether a command's threads are running.
 ///
-/// Threads are read one after another, so one may wake another unseen. The command was idle between two samples if both
-/// are asleep and have the same progress.
+/// Threads are read one by one, so a single sample can miss a wake-up. The command was idle between two
+/// samples if both are asleep and have the same `progress`.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Activity {
     /// No thread is runnable or waits for a disk.
     pub is_asleep: bool,
-    /// Grows whenever a thread has run.
+    /// A counter that grows whenever any thread has run since the previous sample.
     pub progress: u64,
 }
 
@@ -36,14 +36,14 @@ pub struct Family {
     threads: BTreeMap<i32, Thread>,
     clock: Clock,
     loadavg: ProcFile,
-    /// Every thread of ours with an id up to this is known.
+    /// The highest thread id already checked for membership. `None` forces a scan of all processes.
     examined_to: Option<i32>,
     progress: u64,
-    /// The progress at which all threads slept and none was missing.
+    /// The value of `progress` when all threads last slept and a scan found no new ones.
     complete_at: Option<u64>,
 }
 
-/// What tells that a thread has run.
+/// The `/proc` counter that is used to detect that a thread has run.
 #[derive(Clone, Copy)]
 enum Clock {
     /// Nanoseconds on a CPU, which not every kernel counts.
@@ -58,23 +58,23 @@ struct Thread {
     last_reading: Option<u64>,
 }
 
-/// A file that is read again and again.
+/// A `/proc` file that is read repeatedly, and kept open if possible.
 struct ProcFile {
     path: String,
     kept: Option<File>,
 }
 
-/// A thread that may be ours.
+/// A thread from `/proc` that may belong to the monitored command.
 struct Candidate {
     id: i32,
     process: i32,
     parent: i32,
-    /// 0 for a thread of the kernel, on which rustix's `getpgid` panics.
+    /// The process group id, read from `/proc` because rustix's `getpgid` panics on a kernel thread's 0.
     group: i32,
 }
 
 impl Family {
-    /// None where there is no `/proc` as Linux has it.
+    /// Starts to track a process group. `None` on a system without a Linux-style `/proc`.
     pub fn of(group: Pid) -> Option<Self> {
         Candidate::read(std::process::id().cast_signed()).ok()??;
         let schedstat = fs::read_to_string("/proc/self/schedstat").unwrap_or_default();
@@ -99,7 +99,7 @@ impl Family {
                 // The new threads may have started others, which the next call looks for.
                 is_asleep = self.sample()? && !self.discover()?;
             } else {
-                // An id is given out before `/proc` lists it. Since then, its parent was seen asleep.
+                // `/proc` lists new ids late, so trust only ids assigned before all threads slept.
                 self.examined_to = newest_before;
                 self.complete_at = Some(self.progress);
             }
@@ -126,7 +126,7 @@ impl Family {
         text.split_whitespace().last()?.parse().ok().filter(|id| *id > 0)
     }
 
-    /// Adds what the known threads did to the progress, and tells whether all are asleep.
+    /// Reads the known threads, increases `progress` if any has run, and returns whether all are asleep.
     fn sample(&mut self) -> io::Result<bool> {
         let mut buffer = [0; FILE_BYTES_MAX];
         for thread in self.threads.values() {
@@ -150,7 +150,7 @@ impl Family {
         Ok(true)
     }
 
-    /// Adds the threads that are ours and not yet known, and tells whether there were any.
+    /// Scans `/proc` for new threads of the command and tracks them. Returns whether it found any.
     fn discover(&mut self) -> io::Result<bool> {
         let ids = match (self.examined_to, self.newest_id()) {
             (Some(last), Some(newest)) if (0..=NEW_IDS_MAX).contains(&(newest - last)) => {
@@ -170,7 +170,7 @@ impl Family {
         Ok(self.threads.len() > known)
     }
 
-    /// The threads of all our processes, found by looking at every process.
+    /// The ids of all the command's threads, found by scanning every process in `/proc`.
     fn all_thread_ids(&self) -> io::Result<Vec<i32>> {
         let mut processes = Vec::new();
         for id in numbered_entries("/proc")? {
@@ -183,7 +183,7 @@ impl Family {
         Ok(ids)
     }
 
-    /// The known processes, and those of the candidates that are in the group or descend from one of ours.
+    /// The command's PIDs: the known ones, plus the candidates in its process group or descended from it.
     fn relatives(&self, candidates: &[Candidate]) -> BTreeSet<i32> {
         let members = candidates.iter().filter(|candidate| candidate.group == self.group);
         let mut ours = self.known_processes();
@@ -218,7 +218,7 @@ impl Family {
 
 impl Thread {
     fn is_awake(&self, buffer: &mut [u8]) -> io::Result<bool> {
-        // The state follows the name, which may contain anything.
+        // Find the state after the last `)`, since the thread's name may itself contain parentheses.
         let stat = self.stat.read(buffer)?;
         let start = &stat[..stat.len().min(STATE_OFFSET_MAX)];
         let after_name = start.rsplit(|byte| *byte == b')').next().unwrap_or_default();
@@ -238,7 +238,7 @@ impl Thread {
 impl Candidate {
     fn read(id: i32) -> io::Result<Option<Self>> {
         let text_of = |name: &str| match fs::read(format!("/proc/{id}/{name}")) {
-            // Another user's, where `/proc` hides those.
+            // Skip another user's process, which `/proc` may not let us read.
             Err(error) if error.kind() == io::ErrorKind::PermissionDenied => Ok(None),
             bytes => unless_gone(bytes.map(|bytes| String::from_utf8_lossy(&bytes).into_owned())),
         };
@@ -280,7 +280,7 @@ fn numbered_entries(folder: &str) -> io::Result<Vec<i32>> {
     Ok(fs::read_dir(folder)?.filter_map(|entry| entry.ok()?.file_name().to_str()?.parse().ok()).collect())
 }
 
-/// None if the thread has ended. Any other error stays one: a thread that cannot be read is not asleep.
+/// Maps a "thread has exited" error to `None`. Other errors propagate: an unreadable thread may be running.
 fn unless_gone<T>(result: io::Result<T>) -> io::Result<Option<T>> {
     match result {
         Err(error) if matches!(Errno::from_io_error(&error), Some(Errno::NOENT | Errno::SRCH)) => Ok(None),

@@ -1,4 +1,4 @@
-//! The system calls with which we decide a process's `connect`; see seccomp_unotify(2).
+//! Bindings to seccomp's user notifications, with which we intercept `connect`; see seccomp_unotify(2).
 //!
 //! No crate offers them without the C library libseccomp, and the build needs no system library.
 #![expect(unsafe_code, reason = "neither std nor rustix has seccomp's notifications")]
@@ -11,33 +11,33 @@ use libc::{c_long, c_ulong, seccomp_data, seccomp_notif, sock_filter};
 use tokio::io::Interest;
 use tokio::io::unix::AsyncFd;
 
-/// The kernel's `AUDIT_ARCH_*`. Programs of another architecture number their calls differently, and pass.
+/// This build's `AUDIT_ARCH_*` value. Programs of another architecture bypass the filter.
 const ARCHITECTURE: u32 = if cfg!(target_arch = "x86_64") { 0xc000_003e } else { 0xc000_00b7 };
 
-/// Receives the calls of the processes under one filter. Once it is closed, each of them fails with ENOSYS.
+/// Receives the system calls that one seccomp filter intercepts. Once it is closed, they fail with ENOSYS.
 pub struct Listener(OwnedFd);
 
-/// A `connect` or a `bind` that waits for its answer.
+/// An intercepted `connect` or `bind`, whose thread is blocked until we answer.
 #[derive(Clone, Copy)]
 pub struct Call {
     id: u64,
     pub is_bind: bool,
     pub thread: u32,
     pub socket: RawFd,
-    /// Where the address lies in the thread's memory.
+    /// The pointer to the `sockaddr` argument, in the calling thread's memory.
     pub address: u64,
     pub address_bytes: usize,
 }
 
 impl Call {
-    /// Whether no call came between the two. The kernel numbers the calls of a filter, also those that a signal ends.
+    /// Whether this call directly follows `earlier`. A gap in the ids means that a signal interrupted a call.
     pub fn follows(&self, earlier: &Self) -> bool {
         self.id == earlier.id.wrapping_add(1)
     }
 }
 
 pub enum Answer {
-    /// The kernel makes the call as it is.
+    /// The kernel executes the system call unchanged.
     Continue,
     Succeed,
     Fail(i32),
@@ -47,8 +47,8 @@ fn checked(result: impl Into<c_long>) -> io::Result<c_long> {
     Some(result.into()).filter(|result| *result >= 0).ok_or_else(io::Error::last_os_error)
 }
 
-/// Reports `connect`, and `bind` if asked to. It also denies io_uring, which connects without that call; its users then
-/// fall back to epoll.
+/// Builds the BPF filter that intercepts `connect`, and optionally `bind`. The filter also denies io_uring,
+/// which could connect unseen; its users then fall back to epoll.
 fn program(reports_bind: bool) -> [sock_filter; 10] {
     let instruction = |code: u32, k: u32, jt: u8, jf: u8| sock_filter { code: code as u16, jt, jf, k };
     let load = |offset: usize| instruction(libc::BPF_LD | libc::BPF_W | libc::BPF_ABS, offset as u32, 0, 0);
@@ -80,32 +80,32 @@ fn set_filter(flags: c_ulong, reports_bind: bool) -> io::Result<Listener> {
 }
 
 impl Listener {
-    /// Puts the calling thread under the filter for good, and so every process that it starts. Other threads stay free.
+    /// Installs the filter permanently on the calling thread and its future children, but on no other thread.
     pub fn install(reports_bind: bool) -> io::Result<Self> {
-        // A signal may interrupt a call until we have received it, and before Linux 5.19 until we have answered it.
+        // Prefer the flag from Linux 5.19 that keeps signals from interrupting a call that we have received.
         let install = || {
             set_filter(libc::SECCOMP_FILTER_FLAG_WAIT_KILLABLE_RECV, reports_bind)
                 .or_else(|_| set_filter(0, reports_bind))
         };
         install().or_else(|_| {
-            // Only an administrator may filter a process that can still gain privileges, as by sudo.
+            // An unprivileged user must set `no_new_privs` to install a filter, which disables sudo.
             let (on, unused): (c_ulong, c_ulong) = (1, 0);
-            // SAFETY: it takes no pointer.
+            // SAFETY: this `prctl` option takes no pointer.
             checked(unsafe { libc::prctl(libc::PR_SET_NO_NEW_PRIVS, on, unused, unused, unused) })?;
             install()
         })
     }
 
-    /// Has the runtime tell when a call waits.
+    /// Registers the listener with tokio, so that intercepted calls can be awaited.
     pub fn register(self) -> io::Result<AsyncFd<Self>> {
-        // SAFETY: it owns its descriptor, and neither closes nor replaces it while it lives.
+        // SAFETY: the listener owns its descriptor, and neither closes nor replaces it while it lives.
         Ok(unsafe { AsyncFd::register_with_interest(self, Interest::READABLE) }?)
     }
 
-    /// The next call, without waiting. None if no process is left, and `WouldBlock` if none calls.
+    /// Takes the next intercepted call. `WouldBlock` if none is pending, and `None` if all processes exited.
     pub fn receive(&self) -> io::Result<Option<Call>> {
         let mut poll = libc::pollfd { fd: self.0.as_raw_fd(), events: libc::POLLIN, revents: 0 };
-        // SAFETY: it is given one valid `pollfd`.
+        // SAFETY: `poll` gets a pointer to one valid `pollfd`, and a count of 1.
         checked(unsafe { libc::poll(&mut poll, 1, 0) })?;
         if poll.revents & libc::POLLIN == 0 {
             return if poll.revents & libc::POLLHUP == 0 {
@@ -129,13 +129,13 @@ impl Listener {
         }))
     }
 
-    /// Whether the thread still waits, so that its id has not gone to another.
+    /// Whether the caller is still blocked in `call`, which proves that its thread id was not reused.
     pub fn is_waiting(&self, call: &Call) -> bool {
         // SAFETY: this request reads a `u64`.
         unsafe { libc::ioctl(self.0.as_raw_fd(), libc::SECCOMP_IOCTL_NOTIF_ID_VALID, &call.id) == 0 }
     }
 
-    /// Puts a socket of ours in the place of the call's.
+    /// Replaces the calling process's socket with `socket`, under the same descriptor number.
     pub fn replace_socket(
         &self,
         call: &Call,
@@ -154,14 +154,14 @@ impl Listener {
             .map(drop)
     }
 
-    /// Whether the kernel has [`Self::replace_socket`]. It then looks for the call, and finds none.
+    /// Whether the kernel supports [`Self::replace_socket`]: if so, a dummy call fails with ENOENT.
     pub fn can_replace_sockets(&self) -> bool {
         let none = Call { id: 0, is_bind: false, thread: 0, socket: 0, address: 0, address_bytes: 0 };
         let result = self.replace_socket(&none, self.0.as_fd(), false);
         result.is_err_and(|error| error.kind() == io::ErrorKind::NotFound)
     }
 
-    /// A thread that has been killed meanwhile needs no answer.
+    /// Unblocks an intercepted call with `answer`. Ignores errors, since the thread may have been killed.
     pub fn answer(&self, call: &Call, answer: Answer) {
         let (error, flags) = match answer {
             Answer::Continue => (0, libc::SECCOMP_USER_NOTIF_FLAG_CONTINUE as u32),

@@ -21,7 +21,7 @@ const TCP_TABLES: [&str; 2] = ["/proc/net/tcp", "/proc/net/tcp6"];
 /// The other end of a connection.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum Peer {
-    /// An IPv4 address is never in its IPv6 form.
+    /// A TCP address. IPv4-mapped IPv6 addresses are normalized to IPv4.
     Tcp(SocketAddr),
     /// The path of a Unix socket. An abstract name starts with `@`.
     Unix(PathBuf),
@@ -52,7 +52,7 @@ struct Tcp {
 }
 
 impl Sockets {
-    /// The kernel takes milliseconds to list TCP's sockets, so it is asked only if there is a new one.
+    /// Lists the sockets of `processes` again. Reads the kernel's slow TCP tables only if a socket is new.
     pub fn refresh(&mut self, processes: &BTreeSet<i32>) {
         let mut maybe_tcp = BTreeSet::new();
         self.not_tcp.clear();
@@ -84,7 +84,7 @@ impl Sockets {
         self.tcp.iter().filter(|socket| socket.state == LISTEN).map(|socket| socket.local)
     }
 
-    /// Where they have connected to, apart from each other. Each peer is listed once.
+    /// The distinct peers of the processes' outgoing connections, except connections among themselves.
     pub fn peers(&self) -> Vec<Peer> {
         let is_listened_on = |address: SocketAddr| {
             self.listeners().any(|listener| {
@@ -102,7 +102,7 @@ impl Sockets {
             }
         }
         if !self.not_tcp.is_empty() {
-            // Not every kernel tells.
+            // Ignore errors, because not every kernel supports sock_diag for Unix sockets.
             peers.extend(
                 unix_sockets::peers_of(&self.not_tcp).unwrap_or_default().into_iter().map(Peer::Unix),
             );
@@ -116,7 +116,7 @@ pub fn can_watch_sockets() -> bool {
     Path::new("/proc/self/fd").is_dir() && Path::new(TCP_TABLES[0]).exists()
 }
 
-/// The inode of each, and the path of its descriptor.
+/// The inode and the `/proc/PID/fd` path of each socket that a process has open.
 fn open_sockets(process: i32) -> impl Iterator<Item = (u64, PathBuf)> {
     let entries = fs::read_dir(format!("/proc/{process}/fd")).into_iter().flatten().flatten();
     entries.filter_map(|entry| {
@@ -126,7 +126,7 @@ fn open_sockets(process: i32) -> impl Iterator<Item = (u64, PathBuf)> {
     })
 }
 
-/// Whether a connection that we have accepted comes from a process of our own user. Without `/proc`, any may.
+/// Whether an accepted TCP connection comes from a process of our own OS user. Always true without `/proc`.
 pub fn is_of_our_user(source: SocketAddr, destination: SocketAddr) -> bool {
     let is_it = |socket: &Tcp| socket.local == source && socket.remote == destination;
     let mut tables = TCP_TABLES.into_iter().filter_map(|table| fs::read_to_string(table).ok()).peekable();
@@ -140,10 +140,10 @@ fn is_redis(process: &i32) -> bool {
     ["redis-server", "valkey-server"].contains(&name.trim_end())
 }
 
-/// The id of the Redis server that listens on a Unix socket, if it is one.
+/// The PID of the Redis server that listens on the Unix socket at `path`. `None` for any other program.
 pub fn redis_process_at(path: &Path) -> Option<i32> {
-    // The sockets of another user's process cannot be listed, but a connection tells who listens. One of our own user
-    // may belong to the test, and may take a single connection.
+    // Another user's sockets cannot be listed, so connect and read the peer's credentials. Avoid that for our
+    // own user: the socket may belong to the test, and may accept only one connection.
     if fs::metadata(path).ok()?.uid() != rustix::process::geteuid().as_raw() {
         let socket = Socket::new(Domain::UNIX, Type::STREAM, None).ok()?;
         socket.set_nonblocking(true).and_then(|()| socket.connect(&SockAddr::unix(path)?)).ok()?;
@@ -187,7 +187,7 @@ impl Tcp {
     }
 }
 
-/// The kernel prints an address as words of 32 bits, in the machine's byte order.
+/// Parses an address from `/proc/net/tcp`, which prints the IP as 32-bit hex words in native byte order.
 fn address(text: &str) -> Option<SocketAddr> {
     let (words, port) = text.split_once(':')?;
     let mut bytes = Vec::new();

@@ -1,4 +1,4 @@
-//! Tests what is known about running commands.
+//! Tests the monitoring of a running command: its output, activity and connections.
 
 use std::net::TcpListener;
 use std::os::unix::net::UnixListener;

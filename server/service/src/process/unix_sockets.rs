@@ -13,7 +13,7 @@ const NETLINK_SOCK_DIAG: i32 = 4;
 const SOCK_DIAG_BY_FAMILY: u16 = 20;
 const NLM_F_REQUEST: u16 = 0x1;
 const NLM_F_DUMP: u16 = 0x300;
-/// The bit of the one state that is asked for.
+/// The state mask that makes sock_diag list only connected sockets.
 const ESTABLISHED: u32 = 1 << 1;
 const UDIAG_SHOW_NAME: u32 = 0x1;
 const UDIAG_SHOW_PEER: u32 = 0x4;
@@ -24,18 +24,18 @@ const HEADER_BYTES: usize = 16;
 const REQUEST_BYTES: usize = 24;
 const MESSAGE_BYTES: usize = 16;
 const ATTRIBUTE_BYTES: usize = 4;
-/// The kernel sends no more at once.
+/// The size of the largest netlink datagram that the kernel sends in a dump.
 const DATAGRAM_BYTES_MAX: usize = 32 * 1024;
 const TIMEOUT: Duration = Duration::from_secs(1);
 
 #[derive(Default)]
 struct Connected {
-    /// An accepted socket has the name of its listener.
+    /// The path to which the socket is bound. An accepted socket has its listener's path.
     name: Option<PathBuf>,
     peer: Option<u64>,
 }
 
-/// The names of the sockets that `own` are connected to, and that are not among them.
+/// The paths of the Unix sockets that the inodes in `own` are connected to, except peers within `own`.
 pub fn peers_of(own: &BTreeSet<u64>) -> io::Result<Vec<PathBuf>> {
     if !cfg!(target_os = "linux") {
         return Err(io::ErrorKind::Unsupported.into());
@@ -45,7 +45,7 @@ pub fn peers_of(own: &BTreeSet<u64>) -> io::Result<Vec<PathBuf>> {
     Ok(peers.filter_map(|peer| all.get(&peer)?.name.clone()).collect())
 }
 
-/// By inode.
+/// Lists all connected Unix sockets through netlink, keyed by inode.
 fn connected() -> io::Result<BTreeMap<u64, Connected>> {
     let mut kernel =
         Socket::new(Domain::from(AF_NETLINK), Type::DGRAM, Some(Protocol::from(NETLINK_SOCK_DIAG)))?;
@@ -57,7 +57,7 @@ fn connected() -> io::Result<BTreeMap<u64, Connected>> {
         let count = kernel.read(&mut buffer)?;
         let mut rest = &buffer[..count];
         while !rest.is_empty() {
-            // The end of the list, or an error.
+            // Any other message type marks the end of the list, or an error.
             if bytes_at(rest, 4).map(u16::from_ne_bytes) != Some(SOCK_DIAG_BY_FAMILY) {
                 return Ok(all);
             }

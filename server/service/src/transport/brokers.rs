@@ -1,7 +1,7 @@
-//! Serves `{{amqp_url}}`, `{{kafka_brokers}}` and `{{sqs_url}}`: it moves bytes between sockets and the crate `broker`.
+//! Connects the sockets of `{{amqp_url}}`, `{{kafka_brokers}}` and `{{sqs_url}}` to the crate `broker`.
 //!
-//! A connection holds one step at a time, because an ack must not overtake the publish before it. Neither need wait for its
-//! answer, so a broker's step comes before a statement that arrived with it, and the other order costs a preemption.
+//! A connection holds one step at a time, so that an ack cannot overtake a publish. Clients need not await
+//! either, so a broker step precedes SQL that arrived with it, and the other order costs a preemption.
 
 #[cfg(test)]
 pub mod scripted;
@@ -22,20 +22,20 @@ use super::{
 };
 use crate::step::{CallError, Outage, StepBody, hash};
 
-/// Each protocol with its placeholder.
+/// Each broker protocol, with the test file's placeholder for that broker's address.
 pub const PLACEHOLDERS: [(Protocol, &str); 3] =
     [(Protocol::Amqp, "amqp_url"), (Protocol::Kafka, "kafka_brokers"), (Protocol::Sqs, "sqs_url")];
 const TICK: Duration = Duration::from_millis(250);
 const READ_BYTES: usize = 16 * 1024;
 
-/// The stand-ins of one test.
+/// The simulated RabbitMQ, Kafka and SQS of one test, shared by all their connections.
 pub struct Brokers {
     broker: RefCell<Broker>,
-    /// Wakes the connections, any of which may have something to send.
+    /// Wakes all connection tasks when the broker's state changes, since any may now have output.
     changes: watch::Sender<()>,
-    /// Those that the file implies, and those that a process has spoken.
+    /// The broker protocols that the test file implies or that a process has connected with.
     pub protocols: RefCell<BTreeSet<Protocol>>,
-    /// A step that came on a timer was let through.
+    /// Whether a broker operation sent on a timer took effect outside the scheduler's control.
     pub has_unscheduled_step: Cell<bool>,
 }
 
@@ -59,13 +59,13 @@ impl Brokers {
     }
 }
 
-/// Names a step in every run. A part of its destination that may be an id is left out.
+/// A hash that identifies a broker operation across runs. Omits the id-like parts of its destination.
 pub fn shape_of(step: &broker::Step) -> u64 {
     let steady_parts = Vec::from_iter(step.subject.split(['.', '-', ':']).filter(|part| is_steady(part)));
     hash(("broker", step.act, steady_parts))
 }
 
-/// The key of every offset commit.
+/// The operation key that all Kafka offset commits share, whatever their topic.
 pub fn commit_key() -> u64 {
     hash("offset commit")
 }
@@ -133,7 +133,7 @@ impl Channel for Connection {
         self.brokers.read().protocol_of(self.id)
     }
 
-    /// What the client sends next waits behind it, so it cannot be left out.
+    /// Executes the operation after all: a broker cannot skip it, and the client's next ones wait behind it.
     fn dismiss(&mut self, _: &Recording) {
         self.brokers.has_unscheduled_step.set(true);
         self.start();
@@ -141,9 +141,9 @@ impl Channel for Connection {
     }
 }
 
-/// An ack gets no answer, so TCP would confirm its bytes 40 ms late, and a client with Nagle's algorithm would hold back
-/// its next step for that long.
-fn confirm_at_once(stream: &TcpStream) {
+/// Sets `TCP_QUICKACK`. A broker ack gets no reply, so TCP's delayed ACK would make a client that uses
+/// Nagle's algorithm hold back its next operation for 40 ms.
+fn disable_delayed_ack(stream: &TcpStream) {
     #[cfg(target_os = "linux")]
     drop(stream.set_quickack(true));
     #[cfg(not(target_os = "linux"))]
@@ -166,13 +166,13 @@ pub async fn serve(mut stream: TcpStream, reporter: Reporter, brokers: Rc<Broker
         if output.is_empty() || !is_open {
             output = brokers.broker.borrow_mut().take_output(id);
         }
-        // A client may leave right after a publish that needs no answer.
+        // Keep a closed connection while it holds a step: a client may leave right after it publishes.
         let has_left = !is_open && brokers.read().held_number(id).is_none();
         if has_left || output.is_empty() && brokers.read().is_closed(id) {
             break;
         }
         input.reserve(READ_BYTES);
-        // One that is overdue is left to the ticks, so that this loop cannot spin.
+        // Wake up for a long poll's deadline, unless it has passed, which would make this loop spin.
         let due = brokers.read().poll_due(id).filter(|due| *due > std::time::Instant::now());
         if let Some(due) = due.filter(|due| *due < std::time::Instant::now() + TICK) {
             ticks.reset_at(due.into());
@@ -184,7 +184,7 @@ pub async fn serve(mut stream: TcpStream, reporter: Reporter, brokers: Rc<Broker
             }
             read = reader.read_buf(&mut input), if is_open => {
                 is_open = read.is_ok_and(|count| count > 0);
-                confirm_at_once(reader.as_ref());
+                disable_delayed_ack(reader.as_ref());
                 brokers.broker.borrow_mut().receive(id, &input);
                 input.clear();
                 reporter.send(Event::Changed(channel)).await;

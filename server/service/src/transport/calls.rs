@@ -1,7 +1,7 @@
-//! `{{service:NAME}}`: passes a process's HTTP calls on to another service of the test.
+//! The proxy behind `{{service:NAME}}`, which forwards HTTP calls between the services under test.
 //!
-//! A call is one channel with two steps: the request goes to the callee, and the answer comes back. So only one process
-//! goes on after each step, and what the callee sends in between is the work of the caller's actor.
+//! A call is one channel with two steps: delivering the request, and delivering the response. Only one
+//! process resumes after each, and the callee's work is attributed to the calling session or worker.
 
 use std::cell::{Cell, RefCell};
 use std::net::SocketAddr;
@@ -23,38 +23,38 @@ use crate::step::{CallError, Http, Outage, Reply, StepBody, hash};
 
 type Error = Box<dyn std::error::Error + Send + Sync>;
 
-/// The process that gets the calls of one port.
+/// The service process to which a proxy port forwards HTTP calls.
 #[derive(Clone)]
 pub struct Callee {
     pub service: String,
     pub process: usize,
-    /// It changes with each start.
+    /// The address on which the callee listens. Shared, because it changes with each restart.
     pub address: Rc<Cell<SocketAddr>>,
 }
 
-/// The processes of a call, and how far it is.
+/// The calling and the called process of an HTTP call between services, and the call's progress.
 #[derive(Debug, Clone, Copy)]
 pub struct Ends {
     pub caller: usize,
     pub callee: usize,
-    /// The callee has got the request.
+    /// Whether the request was released to the callee.
     pub is_sent: bool,
-    /// It has answered, or has failed to.
+    /// Whether the callee has responded, or the connection to it has failed.
     pub is_answered: bool,
 }
 
 impl Ends {
-    /// Whether the callee is at work on it.
+    /// Whether the callee has the request and has not yet responded.
     pub fn is_open(self) -> bool {
         self.is_sent && !self.is_answered
     }
 
-    /// The process that has sent the present step.
+    /// The sender of the pending message: the caller for the request, the callee for the response.
     pub fn sender(self) -> usize {
         if self.is_sent { self.callee } else { self.caller }
     }
 
-    /// The process that goes on after the present step.
+    /// The recipient of the pending message: the callee for the request, the caller for the response.
     pub fn receiver(self) -> usize {
         if self.is_sent { self.caller } else { self.callee }
     }
@@ -67,10 +67,10 @@ struct Call {
     shape: u64,
     stage: Stage,
     connection: Caller,
-    /// Present until the request is sent.
+    /// Signals the forwarding task to send the request to the callee. `None` once that is done.
     send: Option<oneshot::Sender<()>>,
     response: Option<Result<Response, SendError>>,
-    /// If it is dropped, the caller's connection closes.
+    /// Sends the response to the caller. Dropping it closes the caller's connection.
     answer: Option<oneshot::Sender<Response>>,
 }
 
@@ -101,7 +101,7 @@ impl Channel for Call {
                 (2, OperationKind::ServiceAnswer, hash((self.shape, status)))
             }
         };
-        // The callee may change anything, also in its memory.
+        // Assume a durable effect, since the callee may change anything, including its memory.
         Some(Operation { number, kind, shape, key: shape, effect: Effect::Durable })
     }
 
@@ -124,7 +124,7 @@ impl Channel for Call {
         } else {
             if let (Some(answer), Some(Ok(response))) = (self.answer.take(), &self.response) {
                 result = hash((response.status, &response.body));
-                // The caller may have given up.
+                // Ignore a failed send: the caller may have disconnected.
                 drop(answer.send(response.clone()));
             }
             self.close();
@@ -132,7 +132,7 @@ impl Channel for Call {
         Some(Finished { step, answer: result, reply: Recording::default(), has_effect: false })
     }
 
-    /// Only the callee can answer, so the call fails.
+    /// Closes the caller's connection, because a service call has no recorded reply to replay.
     fn dismiss(&mut self, _: &Recording) {
         self.close();
     }
@@ -143,7 +143,7 @@ impl Channel for Call {
 
     fn fail(&mut self, error: CallError) -> Option<Outage> {
         if let Some(answer) = self.answer.take().filter(|_| error == CallError::Unavailable) {
-            // The caller may have given up.
+            // Ignore a failed send: the caller may have disconnected.
             drop(answer.send(Response::unavailable()));
         }
         self.close();
@@ -164,7 +164,7 @@ impl Channel for Call {
     }
 }
 
-/// Serves one connection. It carries one call, since a client treats the failure of a reused connection differently.
+/// Proxies one HTTP call. Keep-alive is off, because clients treat errors on a reused connection differently.
 pub async fn serve(stream: TcpStream, reporter: Reporter, callee: Callee) {
     reporter.send(Event::Woken).await;
     let watch = Watch::of(&stream);
@@ -172,7 +172,7 @@ pub async fn serve(stream: TcpStream, reporter: Reporter, callee: Callee) {
         let (head, body) = request.into_parts();
         let body = Limited::new(body, BODY_BYTES_MAX).collect().await?.to_bytes();
         let (answer, answered) = oneshot::channel();
-        // The callee goes on if the caller hangs up.
+        // Forward in a separate task, so that the callee continues if the caller disconnects.
         tokio::task::spawn_local(forward(
             hyper::Request::from_parts(head, body),
             answer,
@@ -185,7 +185,7 @@ pub async fn serve(stream: TcpStream, reporter: Reporter, callee: Callee) {
         response.headers.insert(header::CONNECTION, HeaderValue::from_static("close"));
         Ok::<_, Error>(response.into_hyper()?)
     });
-    // A connection that fails is the caller's matter.
+    // Ignore I/O errors: the caller sees its connection close.
     drop(hyper::server::conn::http1::Builder::new().serve_connection(TokioIo::new(stream), service).await);
 }
 
@@ -210,7 +210,7 @@ async fn forward(
         response: None,
         answer: Some(answer),
     }));
-    // The scheduler owns the call.
+    // Keep only a weak reference, so that the call ends when the scheduler drops it.
     let (id, weak) = (reporter.new_channel(), Rc::downgrade(&call));
     reporter.send(Event::Opened(id, call)).await;
     if is_released.await.is_err() {
@@ -227,7 +227,7 @@ async fn forward(
     reporter.send(Event::Changed(id)).await;
 }
 
-/// The services start side by side, so the callee may not listen yet.
+/// Connects to the called service, with retries: services start in parallel, so it may not listen yet.
 async fn connect(callee: &Callee) -> std::io::Result<TcpStream> {
     let deadline = Instant::now() + waits::CALLEE_START;
     loop {

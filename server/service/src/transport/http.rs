@@ -27,7 +27,7 @@ use crate::file::{Body, Request, Source, failure_at};
 use crate::limits::{BODY_BYTES_MAX, TEXT_CHARACTERS_MAX};
 use crate::step::{Http, hash};
 
-/// What cannot stand in the target of a request.
+/// The characters that must be percent-encoded in a request's path and query.
 const NOT_IN_TARGET: &AsciiSet =
     &CONTROLS.add(b' ').add(b'"').add(b'#').add(b'<').add(b'>').add(b'`').add(b'{').add(b'}').add(b'\\');
 
@@ -35,11 +35,11 @@ const NOT_IN_TARGET: &AsciiSet =
 #[derive(Clone)]
 pub struct Outgoing {
     request: hyper::Request<Bytes>,
-    /// What a transcript shows in place of the body.
+    /// A short text that transcripts show instead of a multipart body.
     summary: Option<String>,
 }
 
-/// Why there is no response.
+/// The reason why an HTTP request got no usable response.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum SendError {
     TooLarge,
@@ -88,7 +88,7 @@ impl Outgoing {
             built.headers_mut().entry(name).or_insert(HeaderValue::from_static(value));
         }
         if let Some(content_type) = body.content_type.and_then(|text| HeaderValue::try_from(text).ok()) {
-            // A multipart body cannot be read without our boundary.
+            // Override the user's Content-Type, because a multipart body needs our boundary in it.
             if matches!(request.body, Body::Multipart(_)) {
                 built.headers_mut().remove(header::CONTENT_TYPE);
             }
@@ -105,7 +105,7 @@ impl Outgoing {
 
     /// Adds the jar's cookies to those that the file gives, and fills each `{{cookie:NAME}}` of a header.
     pub fn with_cookies(mut self, jar: &Jar) -> Self {
-        // Scripts in a page decode a token before they copy it into a header.
+        // Percent-decode the cookie, as browser scripts do before copying a CSRF token into a header.
         let decoded = |name: &str| {
             percent_decode_str(jar.value(name).unwrap_or_default()).decode_utf8_lossy().into_owned()
         };
@@ -138,7 +138,7 @@ impl Outgoing {
         request.ok().map(|request| Self { request, summary: None })
     }
 
-    /// A request that a process has sent, to be passed on.
+    /// Prepares a process's request for forwarding to another service, without its hop-by-hop headers.
     pub fn forwarded(mut request: hyper::Request<Bytes>) -> Self {
         remove_hop_headers(request.headers_mut());
         request.headers_mut().remove(header::HOST);
@@ -162,7 +162,7 @@ impl Outgoing {
         }
     }
 
-    /// Each request has a connection of its own.
+    /// Sends the request on a new connection, and reads the whole response.
     pub async fn send(self, address: SocketAddr) -> Result<Response, SendError> {
         self.send_on(TcpStream::connect(address).await.map_err(SendError::other)?).await
     }
@@ -177,7 +177,7 @@ impl Outgoing {
             .title_case_headers(true)
             .handshake(TokioIo::new(stream));
         let (mut sender, connection) = handshake.await.map_err(SendError::other)?;
-        // It ends when the response has been read or dropped.
+        // The connection task ends when the response has been read or dropped.
         tokio::task::spawn_local(connection);
         let (head, body) =
             sender.send_request(self.request.map(Full::new)).await.map_err(SendError::other)?.into_parts();
@@ -196,7 +196,7 @@ pub struct Response {
 }
 
 impl Response {
-    /// The answer to a call in an outage.
+    /// The 503 response that a call gets during an injected outage.
     pub fn unavailable() -> Self {
         let json = (header::CONTENT_TYPE, HeaderValue::from_static("application/json"));
         let body = Bytes::from_static(br#"{"error":"The test simulates an outage."}"#);
@@ -209,15 +209,15 @@ impl Response {
         Ok(response)
     }
 
-    /// For a transcript.
+    /// The status code and the shortened body on one line, for a transcript.
     pub fn text(&self) -> String {
         with_body(self.status.to_string(), &self.body)
     }
 
-    /// Where it redirects to, without the query.
+    /// The path in the `Location` header of a 3xx response, without the query.
     pub fn redirect_path(&self) -> Option<String> {
         let location = self.headers.get(header::LOCATION).filter(|_| (300..400).contains(&self.status))?;
-        // A relative address, such as `login?next=/`, is no URI by itself.
+        // Cut the query off by hand, because `Uri` cannot parse a relative address like `login?next=/`.
         let address = location.to_str().ok()?.split(['?', '#']).next()?;
         let uri = address.parse::<hyper::Uri>().ok().filter(|uri| uri.scheme().is_some());
         Some(text::clip(uri.as_ref().map_or(address, hyper::Uri::path)))
@@ -232,13 +232,13 @@ impl Response {
         httpdate::parse_http_date(text).ok()?.duration_since(SystemTime::now()).ok()
     }
 
-    /// The names and values of the cookies that it sets.
+    /// The names and values in the response's `Set-Cookie` headers.
     pub fn cookies(&self) -> impl Iterator<Item = (&str, &str)> {
         let cookies = self.headers.get_all(header::SET_COOKIE).into_iter();
         cookies.filter_map(|cookie| cookie.to_str().ok()?.split(';').next()?.trim().split_once('='))
     }
 
-    /// Whether it succeeds by its status and lists `errors` in its body, as GraphQL refuses.
+    /// Whether a 2xx response has a non-empty `errors` field, which is how GraphQL reports a failure.
     pub fn is_refusal_in_body(&self) -> bool {
         if !(200..300).contains(&self.status) {
             return false;
@@ -251,7 +251,7 @@ impl Response {
         }
     }
 
-    /// None also for a source that is not part of a response.
+    /// Extracts a JSON field, header or cookie. `None` if it is missing, or `source` is a query or a call.
     pub fn capture(&self, source: &Source) -> Option<Json> {
         match source {
             Source::Pointer(pointer) => {
@@ -266,7 +266,7 @@ impl Response {
     }
 }
 
-/// Removes the headers that are about one connection.
+/// Removes the hop-by-hop headers, which a proxy must not forward.
 pub fn remove_hop_headers(headers: &mut HeaderMap) {
     for name in ["connection", "keep-alive", "transfer-encoding", "upgrade", "http2-settings", "expect", "te"]
     {
@@ -281,7 +281,7 @@ pub fn shape_of(request: &hyper::Request<Bytes>) -> u64 {
     hash((request.method().as_str(), words))
 }
 
-/// A body that is not JSON is a JSON string. `jsonb` cannot hold a NUL.
+/// Parses a body as JSON, or else wraps it in a JSON string. Replaces NUL, which `jsonb` cannot store.
 pub fn json_of(body: &[u8]) -> Json {
     fn without_nul(json: Json) -> Json {
         match json {
@@ -299,7 +299,7 @@ pub fn json_of(body: &[u8]) -> Json {
 
 /// A body for a transcript: shortened, and on one line.
 pub fn shown_body(body: &[u8]) -> String {
-    // A character has at most four bytes.
+    // Decode only as much as can be shown: a UTF-8 character has at most four bytes.
     let start = &body[..body.len().min(4 * TEXT_CHARACTERS_MAX)];
     let mut line = one_line(&String::from_utf8_lossy(start)).trim().to_owned();
     if start.len() < body.len() {

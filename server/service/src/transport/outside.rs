@@ -1,4 +1,4 @@
-//! `{{outside}}`: an HTTP server that stands in for a broker or a payment provider. The scheduler decides when it answers.
+//! `{{outside}}`: an HTTP stub for external APIs, such as payments. The scheduler decides when it responds.
 
 use std::cell::RefCell;
 use std::rc::Rc;
@@ -28,14 +28,14 @@ struct Call {
     request: hyper::Request<Bytes>,
     stage: Stage,
     connection: Caller,
-    /// Takes a response that replaces the stub's. If it is dropped, the caller's connection closes.
+    /// Releases the stub's response, or sends a replacement. Dropping it closes the caller's connection.
     answer: Option<oneshot::Sender<Option<Response>>>,
     log: CallLog,
 }
 
 impl Call {
     fn answer(&mut self, replacement: Option<Response>) {
-        // The caller may have given up. The call has arrived all the same.
+        // Ignore a failed send: the call counts as received even if the caller has disconnected.
         if let Some(answer) = self.answer.take() {
             _ = answer.send(replacement);
         }
@@ -52,7 +52,7 @@ impl Call {
         }
     }
 
-    /// A header such as `Idempotency-Key`, or a field such as `idempotencyKey`.
+    /// The value of a header such as `Idempotency-Key`, or of a body field such as `idempotencyKey`.
     fn idempotency_key(&self) -> Option<String> {
         let row = self.row();
         let mut fields = ["headers", "body"].into_iter().filter_map(|part| row[part].as_object()).flatten();
@@ -113,14 +113,14 @@ impl Channel for Call {
         self.answer.is_some() && self.connection.has_hung_up()
     }
 
-    /// The connection closes, which the caller cannot tell from a timeout.
+    /// Closes the connection without a response, so the caller cannot know whether its call took effect.
     fn lose_answer(&mut self) {
         self.answer = None;
         self.stage = Stage::Closed;
     }
 }
 
-/// Serves one connection. Each of its calls is a channel.
+/// Serves one connection to the `{{outside}}` stub, and holds each request for the scheduler.
 pub async fn serve(stream: TcpStream, reporter: Reporter, file: Arc<Parts>, log: CallLog) {
     reporter.send(Event::Woken).await;
     let watch = Watch::of(&stream);
@@ -140,7 +140,7 @@ pub async fn serve(stream: TcpStream, reporter: Reporter, file: Arc<Parts>, log:
         reporter.send(Event::Opened(reporter.new_channel(), Rc::new(RefCell::new(call)))).await;
         answered.await?.map_or(response, |replacement| Ok(replacement.into_hyper()?))
     });
-    // A connection that fails is the caller's matter.
+    // Ignore I/O errors: the caller sees its connection close.
     drop(hyper::server::conn::http1::Builder::new().serve_connection(TokioIo::new(stream), service).await);
 }
 

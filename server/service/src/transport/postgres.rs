@@ -1,7 +1,7 @@
-//! The proxy before PostgreSQL.
+//! The proxy between the processes under test and PostgreSQL.
 //!
-//! A process logs in to the proxy with a password of this test, and the proxy logs in to the server. So the process never
-//! learns the real password, and TLS is needed only on the server's side.
+//! A process logs in to the proxy with a per-test password, and the proxy logs in to the server. So the
+//! process never learns the real password, and only the server's side needs TLS.
 
 mod admission;
 mod clock;
@@ -31,23 +31,23 @@ use crate::step::hash;
 use crate::step::rows::RowChange;
 use crate::transport::ChannelId;
 
-/// What all connections to one database share.
+/// The state shared by all proxied connections to one scratch database.
 pub struct Proxy {
-    /// An index into the file's databases.
+    /// The index of this proxy's database in the test file.
     database: usize,
-    /// This, the count of transactions and the secrets are the same for all databases.
+    /// The password with which processes log in to the proxy. All databases of a test share it.
     pub password: String,
     analyses: RefCell<Analyses>,
     /// The tables whose row changes the server reports.
     tables: RefCell<Tables>,
-    /// How many rows of each were written since this was last taken, whether or not that was committed.
+    /// The number of rows written per table OID, committed or not, since the map was last drained.
     pub written: RefCell<BTreeMap<u32, usize>>,
     /// The PREPARE statements since this was last taken, each with its connection.
     pub preparations: RefCell<Vec<(ChannelId, Rc<str>)>>,
-    /// Hashes of query strings that stay within the scratch database.
+    /// Hashes of the SQL strings that were already checked not to reach beyond the scratch database.
     admitted: RefCell<HashSet<u64>>,
     transactions: Rc<Cell<usize>>,
-    /// The secret with which each backend's statement can be cancelled.
+    /// The secret key that a CancelRequest must present, keyed by backend PID.
     secrets: Rc<RefCell<BTreeMap<i32, u32>>>,
 }
 
@@ -66,34 +66,34 @@ impl Proxy {
         }
     }
 
-    /// The proxy of another database of the same test.
+    /// Creates the proxy for another database, sharing the password, transaction counter and cancel keys.
     pub fn beside(&self, database: usize) -> Self {
         let (transactions, secrets) = (Rc::clone(&self.transactions), Rc::clone(&self.secrets));
         Self { database, password: self.password.clone(), transactions, secrets, ..Self::new() }
     }
 
-    /// Tells equal operations on different databases apart.
+    /// Mixes the database's index into a statement's hash, so that equal SQL on two databases differs.
     fn shape_here(&self, shape: u64) -> u64 {
         if self.database == 0 { shape } else { hash((shape, self.database)) }
     }
 
-    /// Takes in the schema that the setup has made.
+    /// Sets the schema used to analyse statements and decode row changes, once the setup has created it.
     pub fn set_schema(&self, analyzer: Analyzer, tables: Tables) {
         self.analyses.replace(Analyses::new(analyzer));
         self.tables.replace(tables);
     }
 
-    /// Lets a bare `select nextval(…)` of these sequences pass. A process sends it only when its block of ids is used up.
+    /// Exempts `select nextval(…)` on these sequences from scheduling: it only refills a process's id block.
     pub fn pass_draws_from(&self, sequences: Vec<String>) {
         self.analyses.borrow_mut().pass_draws_from(sequences);
     }
 
-    /// Those of these sequences from which a process has drawn.
+    /// The names of the block-allocating sequences on which a process has called `nextval`.
     pub fn drawn_sequences(&self) -> BTreeSet<String> {
         self.analyses.borrow().drawn.clone()
     }
 
-    /// Call it when the scratch database is replaced.
+    /// Clears the cached tables, write counts and SQL checks. Call it when the scratch database is replaced.
     pub fn forget_tables(&self) {
         self.tables.take();
         self.written.take();

@@ -1,4 +1,4 @@
-//! Moves bytes between a socket and a channel, without letting either side flood the other.
+//! Socket I/O for the proxy, with send queues and backpressure.
 
 use std::cell::{Cell, RefCell};
 use std::future::poll_fn;
@@ -14,7 +14,7 @@ use tokio::sync::mpsc;
 use crate::limits::BACKLOG_BYTES_MAX;
 
 const READ_BYTES: usize = 16 * 1024;
-/// Between two looks at a queue that is full.
+/// How long a reader sleeps before it checks again whether a full queue has room.
 const FULL_PAUSE: Duration = Duration::from_millis(1);
 
 /// Bytes on their way to one socket. The socket closes when every clone is dropped.
@@ -24,7 +24,7 @@ pub struct SendQueue {
     backlog: Backlog,
 }
 
-/// The size of a [`SendQueue`]. The other socket is not read while it is above the limit.
+/// The number of unsent bytes in a [`SendQueue`]. Above the limit, the proxy stops reading from their source.
 #[derive(Clone, Default)]
 pub struct Backlog(Rc<Cell<usize>>);
 
@@ -44,7 +44,7 @@ impl SendQueue {
     pub fn send(&self, message: impl Into<Bytes>) {
         let message = message.into();
         self.backlog.0.update(|bytes| bytes + message.len());
-        // A socket that has closed needs no more.
+        // Sending fails only if the socket has closed, and then the bytes can be discarded.
         drop(self.messages.send(message));
     }
 
@@ -86,7 +86,7 @@ impl Duplex {
         matches!(read.await, Ok(1..))
     }
 
-    /// As [`Self::read`], but not before there is room.
+    /// Reads like [`Self::read`], but first waits until `is_full` returns false.
     pub async fn read_unless(&self, is_full: impl Fn() -> bool, buffer: &mut BytesMut) -> bool {
         while is_full() {
             tokio::time::sleep(FULL_PAUSE).await;
@@ -110,7 +110,7 @@ impl Duplex {
         .await
     }
 
-    /// Writes until the queue is dropped. After an error it drops the bytes, and the reader reports the end.
+    /// Writes queued bytes until the queue is dropped. After a write error, discards them instead.
     pub async fn write_all(&self, mut unsent: Unsent) {
         let mut batch = Vec::new();
         let mut is_open = true;

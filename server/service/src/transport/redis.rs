@@ -1,10 +1,10 @@
-//! `{{redis_url}}`: a proxy to a throw-away Redis server, which holds each command until the scheduler releases it.
+//! `{{redis_url}}`: a proxy to a temporary Redis, which holds each command until the scheduler releases it.
 //!
-//! - The server never waits for anything, so we call it without yielding, and no operation is ever seen running.
-//! - Handshakes, PING, the loading of scripts and what MULTI queues pass. A command, a script or an EXEC is a step.
-//! - A blocking pop is parked. While one of its keys exists, it is offered as a notification is.
-//! - No key expires by the clock: see [`keyspace`].
-//! - What cannot be scheduled is noted by its name, and then no run proves anything.
+//! - Redis never blocks here, so we call it synchronously, and no operation is ever seen running.
+//! - Commands, scripts and EXEC are scheduled. Handshakes, PING, SCRIPT LOAD and queuing in MULTI are not.
+//! - A blocking pop waits in the proxy, and is offered to the scheduler while one of its keys exists.
+//! - No key expires in real time: see [`keyspace`].
+//! - A command that cannot be scheduled is reported by name, and makes the test inconclusive.
 
 mod aging;
 mod connection;
@@ -37,10 +37,10 @@ use super::{Event, Reporter};
 use crate::limits::REDIS_BACKLOG_MAX;
 use crate::process::is_of_our_user;
 
-/// Between two looks at whether a pop should time out.
+/// The interval between checks whether a blocking pop should time out.
 const LOOK_PAUSE: Duration = Duration::from_millis(250);
 
-/// Serves one connection until it closes. If it `is_known` to come from a process of the test, any login is right.
+/// Proxies one Redis connection. If it `is_known` to come from a process under test, any password works.
 pub async fn serve(client: TcpStream, reporter: Reporter, server: Rc<Server>, role: Role, is_known: bool) {
     let (Ok(source), Ok(destination)) = (client.peer_addr(), client.local_addr()) else { return };
     let is_trusted = Box::new(move || is_known || is_of_our_user(source, destination));
@@ -60,7 +60,7 @@ pub async fn serve(client: TcpStream, reporter: Reporter, server: Rc<Server>, ro
     let (mut reader, mut writer) = client.into_split();
     let writing = async {
         while let Some(reply) = replies.recv().await {
-            // What a client sent before it left still takes effect.
+            // Ignore write errors, so that commands sent before a disconnect still take effect.
             drop(writer.write_all(&reply).await);
         }
     };

@@ -1,8 +1,8 @@
-//! `{{schema_registry}}`: a schema registry in memory, with the calls that Confluent's serializers make.
+//! `{{schema_registry}}`: an in-memory schema registry with the endpoints that Confluent's serializers use.
 //!
-//! Its calls are no steps, and no reset reaches it, since clients keep the ids that it gave them. It does not check whether
-//! a schema is valid or compatible. A client that needs a Protobuf schema in another form than it was registered in ends
-//! the test, since converting it takes a compiler.
+//! The registry is neither scheduled nor ever reset, since clients cache schema ids. It does not check
+//! validity or compatibility. The test aborts if a client needs a Protobuf schema converted between text and
+//! serialized form, since that takes a compiler.
 
 mod avro;
 
@@ -25,7 +25,7 @@ use crate::limits::{BODY_BYTES_MAX, SCHEMAS_MAX};
 
 type Error = Box<dyn std::error::Error + Send + Sync>;
 
-/// A registry's `error_code`, whose first three digits are the status, and its message.
+/// A schema registry error: its `error_code`, which starts with the HTTP status, and its message.
 type Refusal = (u32, &'static str);
 const UNKNOWN_CALL: Refusal = (404, "The stand-in for the schema registry does not have this call.");
 const UNKNOWN_SUBJECT: Refusal = (40401, "No such subject.");
@@ -34,7 +34,7 @@ const UNKNOWN_SCHEMA: Refusal = (40403, "No such schema.");
 const INVALID_SCHEMA: Refusal = (42201, "The body has no schema.");
 const FULL: Refusal = (50001, "The stand-in for the schema registry is full.");
 
-/// The message follows the name of the process.
+/// The error for an unsupported Protobuf conversion. The message is printed after the process's name.
 const OTHER_FORM: Refusal = (
     42201,
     "needs a Protobuf schema converted between text and its serialized form, which the stand-in for the schema registry \
@@ -61,13 +61,13 @@ impl Schema {
         self.references.as_deref().unwrap_or_default()
     }
 
-    /// The serialized form is Base64, which has no semicolon.
+    /// Whether this is Protobuf source text. The serialized form is Base64, so it has no semicolon.
     fn is_protobuf_text(&self) -> bool {
         self.kind() == PROTOBUF && self.schema.contains(';')
     }
 
-    /// The schema without its layout and its spelling.
-    fn meaning(&self) -> Json {
+    /// The schema in a normalized form, so that formatting and equivalent Avro notations compare equal.
+    fn normalized_json(&self) -> Json {
         let mut json =
             serde_json::from_str(&self.schema).unwrap_or_else(|_| Json::from(self.schema.as_str()));
         if self.kind() == DEFAULT_TYPE {
@@ -79,7 +79,7 @@ impl Schema {
     fn is_same(&self, other: &Self) -> bool {
         self.kind() == other.kind()
             && self.references() == other.references()
-            && self.meaning() == other.meaning()
+            && self.normalized_json() == other.normalized_json()
     }
 
     fn to_json(&self, id: usize) -> Json {
@@ -94,7 +94,7 @@ impl Schema {
     }
 }
 
-/// Names a schema in a record's header.
+/// Derives from a schema's id the GUID by which a Kafka record's header refers to it.
 fn guid_of(id: usize) -> String {
     format!("00000000-0000-4000-8000-{id:012}")
 }
@@ -106,11 +106,11 @@ fn in_format(answer: Json, query: &str) -> Result<Json, Refusal> {
     if wants_serialized && is_text { Err(OTHER_FORM) } else { Ok(answer) }
 }
 
-/// Ids and versions count from 1.
+/// The registered schemas and subjects. Schema ids and versions start at 1.
 #[derive(Default)]
 pub struct Registry {
     schemas: Vec<Schema>,
-    /// The ids of each subject's versions.
+    /// Maps each subject to its schema ids, in version order.
     subjects: BTreeMap<String, Vec<usize>>,
 }
 
@@ -144,7 +144,7 @@ impl Registry {
         }
     }
 
-    /// A schema has the same id under every subject.
+    /// Registers a schema under `subject` unless it is there already. Equal schemas share an id.
     fn register(&mut self, subject: &str, schema: Schema) -> Result<Json, Refusal> {
         if self.look_up(subject, &schema).is_err() {
             if self.subjects.values().map(Vec::len).sum::<usize>() >= SCHEMAS_MAX {
@@ -196,7 +196,7 @@ impl Registry {
         text.parse().ok().filter(|id| (1..=self.schemas.len()).contains(id)).ok_or(UNKNOWN_SCHEMA)
     }
 
-    /// The subjects that have a schema, each with its version.
+    /// The subjects under which the schema `id` is registered, each with its version number there.
     fn uses(&self, id: usize) -> impl Iterator<Item = (&str, usize)> {
         let subjects = self.subjects.iter();
         subjects.filter_map(move |(subject, ids)| {
@@ -205,7 +205,7 @@ impl Registry {
     }
 }
 
-/// Serves one connection. `stop` ends the test with a cause.
+/// Serves one HTTP connection to the schema registry. `stop` aborts the test with an error text.
 pub async fn serve(
     stream: TcpStream,
     reporter: Reporter,
@@ -216,7 +216,7 @@ pub async fn serve(
     let service = hyper::service::service_fn(|request: hyper::Request<Incoming>| async {
         let (head, body) = request.into_parts();
         let body = Limited::new(body, BODY_BYTES_MAX).collect().await?.to_bytes();
-        // A process that waits for the answer sleeps, and must not count as idle.
+        // Report activity, so that a process that is blocked on this response does not count as idle.
         reporter.send(Event::Woken).await;
         let parts = head.uri.path().split('/').filter(|part| !part.is_empty());
         let parts = Vec::from_iter(parts.map(|part| percent_decode_str(part).decode_utf8_lossy()));
@@ -238,7 +238,7 @@ pub async fn serve(
             .header(header::CONTENT_TYPE, "application/vnd.schemaregistry.v1+json");
         Ok::<_, Error>(response.body(Full::<Bytes>::from(json.to_string()))?)
     });
-    // A connection that fails is the caller's matter.
+    // Ignore I/O errors: the caller sees its connection close.
     drop(hyper::server::conn::http1::Builder::new().serve_connection(TokioIo::new(stream), service).await);
 }
 

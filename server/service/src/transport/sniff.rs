@@ -7,9 +7,9 @@ use tokio::time::Instant;
 
 use crate::process::environment::ServerKind;
 
-/// The start of a connection that is examined. It holds the head of an HTTP request, or the first record of TLS.
+/// The most bytes examined to detect a protocol: enough for HTTP headers or the first TLS record.
 const OPENING_BYTES_MAX: usize = 16 * 1024;
-/// How long the rest of an opening may take to come, and the pause between two looks.
+/// How long to wait, after a client's first byte, for enough bytes to detect its protocol.
 const OPENING_TIMEOUT: Duration = Duration::from_secs(1);
 const LOOK_PAUSE: Duration = Duration::from_millis(1);
 /// The major version in PostgreSQL's requests for TLS, for GSS and to cancel a statement.
@@ -17,18 +17,18 @@ const POSTGRES_REQUEST: u16 = 1234;
 const POSTGRES_VERSION: u16 = 3;
 const KAFKA_API_KEY_MAX: u16 = 127;
 const KAFKA_VERSION_MAX: u16 = 31;
-/// The key, the version, the correlation id and the length of the client's id.
+/// The size of a Kafka request header's fixed part: API key, version, correlation id and client id length.
 const KAFKA_HEADER_BYTES: usize = 10;
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Opening {
     Plain(ServerKind),
-    /// With the kind of server, if the handshake tells it.
+    /// A TLS handshake, with the kind of server if the ClientHello reveals it.
     Tls(Option<ServerKind>),
     Other,
 }
 
-/// Waits until the client speaks, and leaves its bytes unread. None if it closes the connection first.
+/// Detects the protocol by peeking at the client's first bytes. `None` if the client disconnects first.
 pub async fn opening_of(client: &TcpStream) -> Option<Opening> {
     let mut bytes = vec![0; OPENING_BYTES_MAX];
     let mut deadline = None;
@@ -42,13 +42,13 @@ pub async fn opening_of(client: &TcpStream) -> Option<Opening> {
     }
 }
 
-/// None if more must come.
+/// Detects the protocol from a connection's first bytes. `None` if more bytes are needed.
 fn recognize(bytes: &[u8]) -> Option<Opening> {
     match bytes {
         [] | [b'*' | 0x16] => None,
         [b'*', b'1'..=b'9', ..] => Some(Opening::Plain(ServerKind::Redis)),
         [0x16, 3, ..] => tls(bytes),
-        [0, ..] => framed(bytes),
+        [0, ..] => postgres_or_kafka(bytes),
         _ if bytes.starts_with(b"AMQP") => Some(Opening::Plain(ServerKind::Amqp)),
         _ if bytes.starts_with(b"POST ") => http(bytes),
         _ if b"AMQP".starts_with(bytes) || b"POST ".starts_with(bytes) => None,
@@ -64,7 +64,7 @@ fn contains(bytes: &[u8], text: &str) -> bool {
     bytes.windows(text.len()).any(|window| window.eq_ignore_ascii_case(text.as_bytes()))
 }
 
-/// The name of the host and that of the protocol are not encrypted.
+/// Detects SQS or PostgreSQL from the unencrypted host name (SNI) and protocol (ALPN) of a TLS ClientHello.
 fn tls(bytes: &[u8]) -> Option<Opening> {
     let hello = bytes.get(5..5 + usize::from(number_at(bytes, 3)?))?;
     let is_sqs = ["sqs.", "sqs-fips.", "queue.amazonaws."].iter().any(|name| contains(hello, name))
@@ -77,16 +77,16 @@ fn tls(bytes: &[u8]) -> Option<Opening> {
     Some(Opening::Tls(kind))
 }
 
-/// A request of SQS names its operation, or the service for which it is signed.
+/// Detects an SQS request by its `X-Amz-Target` header or by the service name in its AWS signature.
 fn http(bytes: &[u8]) -> Option<Opening> {
     let head = &bytes[..bytes.windows(4).position(|window| window == b"\r\n\r\n")?];
     let is_sqs = contains(head, "\nX-Amz-Target: AmazonSQS.") || contains(head, "/sqs/aws4_request");
     Some(if is_sqs { Opening::Plain(ServerKind::Sqs) } else { Opening::Other })
 }
 
-/// PostgreSQL and Kafka both begin with a size and two numbers. Version 3.0 of the one is a request for metadata of the
-/// other, but is followed by a name and not by a counter.
-fn framed(bytes: &[u8]) -> Option<Opening> {
+/// Tells PostgreSQL from Kafka, which both start with a size and two numbers. PostgreSQL's version 3.0 looks
+/// like Kafka's Metadata v0, but is followed by a parameter name rather than a correlation id.
+fn postgres_or_kafka(bytes: &[u8]) -> Option<Opening> {
     let size = u32::from_be_bytes(*bytes.first_chunk()?) as usize;
     if size < 8 {
         return Some(Opening::Other);
@@ -95,7 +95,7 @@ fn framed(bytes: &[u8]) -> Option<Opening> {
     if major == POSTGRES_REQUEST || major == POSTGRES_VERSION && bytes.get(8)?.is_ascii_graphic() {
         return Some(Opening::Plain(ServerKind::Postgres));
     }
-    // ZooKeeper begins with zeros, and no client of Kafka with a produce of version 0.
+    // Treat (0, 0) as ZooKeeper's handshake, since no Kafka client opens with Produce v0.
     if major > KAFKA_API_KEY_MAX
         || minor > KAFKA_VERSION_MAX
         || (major, minor) == (0, 0)
@@ -130,7 +130,7 @@ mod tests {
             (b"\x16\x03\x01\0\x1as3.eu-west-1.amazonaws.com", Opening::Tls(None)),
             (b"POST / HTTP/1.1\r\nX-Amz-Target: DynamoDB_20120810.GetItem\r\n\r\n", Opening::Other),
             (b"GET / HTTP/1.1\r\n\r\n", Opening::Other),
-            // ZooKeeper, Thrift and MongoDB.
+            // The first bytes of ZooKeeper, Thrift and MongoDB, which must not be mistaken for Kafka.
             (b"\0\0\0\x2c\0\0\0\0\0\0\0\0\0\0\0\0", Opening::Other),
             (b"\0\0\0\x11\x80\x01\0\x01\0\0\0\x04ping", Opening::Other),
             (b"\0\x01\0\0\x01\0\0\0\0\0\0\0\xd4\x07\0\0", Opening::Other),

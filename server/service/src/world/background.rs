@@ -1,7 +1,7 @@
-//! The work that the processes do without a request, as far as it is known. No I/O.
+//! The learned model of the processes' background work, such as polling loops and heartbeats. No I/O.
 //!
-//! A *round* is what a poller sends each time that it wakes up and finds nothing to do. Its first statement, the *poll*,
-//! is parked, and becomes a move when a trial shows that the round would find something.
+//! A *round* is the statements that a poller sends when it wakes up and finds no work. The proxy *parks*
+//! (holds) the first one, the *poll*, until a *trial* (a dry run that is rolled back) shows work for it.
 
 use std::collections::{BTreeMap, BTreeSet, HashMap, HashSet};
 use std::rc::Rc;
@@ -20,58 +20,58 @@ use crate::transport::postgres::Trial;
 use crate::transport::redis::Server;
 use crate::transport::{Probe, Recording};
 
-/// Answers that are learned to mean "nothing to do", besides the idle one. A gauge has one for each value.
+/// The most poll results, besides the idle one, that a polling round may learn to treat as "no work".
 const QUIET_ANSWERS_MAX: usize = 8;
 
 pub type RoundId = usize;
 
 #[derive(Default)]
 pub struct Round {
-    /// An outline of the poll, for messages to the user.
+    /// The polling statement, shortened for messages to the user.
     pub text: String,
     pub shape: u64,
-    /// The values that the poll had when it was learned.
+    /// The parameters and literals of the polling statement when it was first observed.
     pub values: Values,
-    /// The keys of the round's statements, with their idle replies.
+    /// Each statement's operation key, and the server's recorded reply when there was no work.
     pub replies: Vec<(u64, Recording)>,
-    /// The keys of the round's statements, with the hashes of their idle replies.
+    /// Each statement's operation key, and the hash of the server's reply when there was no work.
     pub answers: Vec<(u64, u64)>,
     pub probes: Vec<Probe>,
-    /// The tables that the round names or writes; none if it may touch any.
+    /// The OIDs of the tables that this polling round reads or writes. `None` if it may touch any table.
     pub tables: Option<BTreeSet<u32>>,
     pub interval: Duration,
-    /// The SQL or a parameter has the present time, or the poll leaves its conditions to a function.
+    /// Whether the poll may depend on the time: its SQL uses the current time, or has no WHERE to inspect.
     pub may_read_clock: bool,
-    /// The round writes or calls each time, like a heartbeat, so no trial can tell whether it has work.
+    /// Whether every iteration writes or calls out, like a heartbeat, so a dry run cannot detect work.
     pub is_periodic: bool,
-    /// The round is periodic, and changes nothing but the times in a row.
+    /// Whether every iteration only updates timestamps in existing rows.
     pub is_heartbeat: bool,
-    /// The round only publishes, as Celery beat does, and leaves the work to a consumer.
+    /// Whether every iteration only publishes to a broker, as Celery beat does, for a consumer to act on.
     pub is_tick: bool,
-    /// The tables that the round writes even when it has no work.
+    /// The OIDs of the tables that this polling round writes even when it finds no work.
     pub idle_writes: BTreeSet<u32>,
-    /// The keys of the statements that write a heartbeat beside each poll.
+    /// The operation keys of the statements that write a heartbeat along with each poll.
     pub heartbeats: Vec<u64>,
-    /// The round ends with a rollback even when it has found nothing.
+    /// Whether the poller rolls its transaction back even when it finds no work.
     pub rolls_back: bool,
-    /// The idle rows are the same each time. Otherwise only their number counts.
+    /// Whether an idle poll always returns the same rows. If not, only row counts are compared.
     pub has_steady_rows: bool,
-    /// The answers to the poll after which the process does nothing.
+    /// Hashes of the poll results that mean "no work". The first is the result on an idle system.
     pub quiet_answers: Vec<u64>,
     /// The poll has a parameter that changes with the work, such as the last id that was handled.
     pub has_cursor: bool,
-    /// A process sends the poll again before the last one was answered.
+    /// Whether a process was seen to poll again before its previous poll was answered.
     pub overlaps: bool,
-    /// A process hands its job to another thread or task, and polls again before that has ended.
+    /// Whether a process passes each job to another thread or task, and polls again while the job runs.
     pub hands_over: bool,
-    /// A job was paused for long enough to show whether its process hands it over.
+    /// Whether a job was once paused long enough to show if its process keeps polling meanwhile.
     pub was_watched_in_a_job: bool,
-    /// By the state of a job that is handed over: whether the next poll comes while the job is paused there. A library may
-    /// wait for the handler, and not for the statement or the publish that follows it.
+    /// Maps the state of a paused job to whether its process keeps polling meanwhile. A queue library may
+    /// wait for the handler, but not for the statement or publish that follows it.
     pub polls_in_state: BTreeMap<u64, bool>,
-    /// A job of this round has committed a write or made a call in some run.
+    /// Whether a job found by this poll has committed a write or made a call in any run.
     pub has_worked: bool,
-    /// The processes that send the round, each with its latest poll.
+    /// The processes that run this polling round, each with its latest polling statement.
     pub senders: BTreeMap<usize, Option<Probe>>,
 }
 
@@ -80,14 +80,14 @@ impl Round {
         if self.has_steady_rows { trial.rows } else { trial.counts }
     }
 
-    /// Learns that an answer means "nothing to do", and tells whether that is news.
+    /// Records that the poll result with this hash means "no work". Returns whether it was added.
     pub fn learn_quiet_answer(&mut self, answer: u64) -> bool {
         let is_news = self.quiet_answers.len() <= QUIET_ANSWERS_MAX && !self.quiet_answers.contains(&answer);
         self.quiet_answers.extend(is_news.then_some(answer));
         is_news
     }
 
-    /// Whether this answer counts as quiet only because the worker once did nothing on it.
+    /// Whether a dry run's result differs from the idle one, but the worker was seen to ignore it before.
     pub fn was_ignored(&self, trial: Trial) -> bool {
         self.quiet_answers.iter().skip(1).any(|answer| *answer == self.answer_of(trial))
     }
@@ -100,14 +100,14 @@ impl Round {
         self.tables.as_ref().is_none_or(|tables| tables.contains(&table))
     }
 
-    /// The edits that may change what it finds. SQL may depend on any of the others.
+    /// Selects the edits that may change the poll's result. Keeps all if one is raw SQL, which may need them.
     pub fn relevant(&self, edits: &[Edit]) -> Vec<Edit> {
         let has_sql = edits.iter().any(|edit| edit.table().is_none());
         let matters = |edit: &&Edit| has_sql || edit.table().is_some_and(|table| self.may_touch(table.oid));
         edits.iter().filter(matters).cloned().collect()
     }
 
-    /// The answer of a trial, unless it means that there is nothing to do.
+    /// The hash of a dry run's result if it shows work for the poller, or `None` if it means "no work".
     pub fn work_in(&self, trial: Trial) -> Option<u64> {
         Some(self.answer_of(trial)).filter(|answer| !self.quiet_answers.contains(answer))
     }
@@ -117,15 +117,15 @@ impl Round {
 pub struct Background {
     pub rounds: Vec<Round>,
     pub metrics: Metrics,
-    /// Reads that pass as long as no run writes their tables.
+    /// Background reads, by operation key, that run unscheduled until a run writes one of their tables.
     ignored: HashMap<u64, (Surprise, BTreeSet<u32>)>,
-    /// Work that could not be scheduled, and passes so that the search can go on.
+    /// The keys of background operations that could not be scheduled, and are let through instead.
     given_up: HashSet<u64>,
-    /// Notifications after which a process only polls.
+    /// The operation keys of notifications that only wake a poller, and so need no scheduling.
     wake_ups: HashSet<u64>,
-    /// By key: whether a statement is the maintenance of a job queue.
+    /// Caches, by operation key, whether a statement is a job queue library's housekeeping.
     maintenance: HashMap<u64, bool>,
-    /// A process has sent a poll that only others were known to send, or has sent one twice at once.
+    /// Whether new background behaviour was seen, such as another polling process or overlapping polls.
     pub has_news: bool,
 }
 
@@ -156,7 +156,7 @@ impl Background {
         self.rounds.iter().enumerate().filter(move |(_, round)| round.senders.contains_key(&process))
     }
 
-    /// The sender of a round that has a command of Redis, and the doubt about that command.
+    /// Finds a process that sends Redis commands on a timer, and the reason that makes the test inconclusive.
     pub fn timer_in(&self, server: &Server) -> Option<(usize, Reason)> {
         self.rounds.iter().find_map(|round| {
             let command = round.replies.iter().find_map(|(key, _)| server.name_of(*key))?;
@@ -164,7 +164,7 @@ impl Background {
         })
     }
 
-    /// A read that was ignored may belong to the round, or to one of its jobs.
+    /// Adds a polling round. Forgets the ignored reads, since they may belong to that round or its jobs.
     pub fn add(&mut self, round: Round) {
         self.ignored.clear();
         self.rounds.push(round);
@@ -198,7 +198,7 @@ impl Background {
         }
     }
 
-    /// Follows the tables into a new scratch database.
+    /// Maps the stored table OIDs to those of a recreated scratch database, matching tables by name.
     pub fn renumber_tables(&mut self, before: &[Rc<TableInfo>], now: &[Rc<TableInfo>]) {
         let renumber = |oid: &u32| {
             let old = before.iter().find(|table| table.oid == *oid)?;
@@ -218,7 +218,7 @@ impl Background {
         }
     }
 
-    /// An ignored read that may matter after all, now that these tables have been written.
+    /// Removes and returns an ignored background read that depends on one of the `written` tables.
     pub fn take_outdated(&mut self, written: &BTreeSet<u32>) -> Option<Surprise> {
         let key = *self.ignored.iter().find(|(_, (_, tables))| !tables.is_disjoint(written))?.0;
         self.ignored.remove(&key).map(|(read, _)| read)
@@ -232,7 +232,7 @@ impl Background {
         self.ignored.contains_key(&key) || self.given_up.contains(&key)
     }
 
-    /// Finds out whether an operation is maintenance, unless that is known.
+    /// Determines and caches whether the operation with this key is a job queue's housekeeping.
     pub fn classify(&mut self, key: u64, step: impl FnOnce() -> Option<StepBody>) {
         if self.maintenance.contains_key(&key) {
             return;

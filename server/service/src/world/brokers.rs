@@ -1,7 +1,7 @@
-//! The stand-in brokers, and what their consumers have shown over all runs.
+//! The simulated message brokers, and the consumer behaviour observed across runs.
 //!
-//! Touches only the brokers' model, and never waits. A proxy to a real broker would not do, because that makes choices of
-//! its own, and runs could not be replayed.
+//! This module only touches the in-memory broker model, and never waits. A real broker behind a proxy would
+//! make nondeterministic choices, so runs could not be replayed.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::rc::Rc;
@@ -17,12 +17,12 @@ use crate::report::doubt::{Doubt, Reason};
 use crate::step::hash;
 use crate::transport::brokers::{Brokers, PLACEHOLDERS, shape_of};
 
-/// After a consumer has left this many messages of one source waiting, it is taken to leave them all waiting.
-const CASES_OF_A_RULE: usize = 3;
-/// Destinations without a consumer that a report names.
+/// Once a busy consumer has deferred this many messages of one queue or topic, we assume it defers all.
+const DEFERRALS_TO_GENERALIZE: usize = 3;
+/// The most queues, topics or exchanges that a report lists as having no consumer.
 const UNREAD_MAX: usize = 3;
 
-/// The stand-ins are always there, since a process may reach one by an address of its own.
+/// Creates the simulated brokers, even if the file names none: the guard may redirect a connection to one.
 pub fn start(file: &Parts) -> Rc<Brokers> {
     let named = PLACEHOLDERS.into_iter().filter(|(_, placeholder)| file.names_broker(placeholder));
     let of_messages = file.messages.iter().filter_map(|message| match message.destination {
@@ -50,11 +50,11 @@ pub struct StandIns {
     file: Arc<Parts>,
     cast: Cast,
     shared: Rc<Brokers>,
-    /// By process: the most queues and topics that it has consumed.
+    /// The highest number of queues and topics that each process has subscribed to, indexed by process.
     subscriptions: Vec<usize>,
-    /// The names of the messages that were left waiting, by [`Self::overlap`].
+    /// The names of messages that a busy consumer did not start to handle, keyed by [`Self::overlap`].
     left_waiting: BTreeMap<u64, Vec<Option<String>>>,
-    /// Where runs have published without a consumer.
+    /// The destinations that were published to, but that no process consumes.
     unread: BTreeSet<String>,
 }
 
@@ -92,7 +92,7 @@ impl StandIns {
         self.shared.protocols.borrow().contains(&Protocol::Kafka)
     }
 
-    /// Whether a run has shown how offsets are committed, which changes the moves.
+    /// Returns, once, whether the broker has newly learned how a Kafka consumer commits its offsets.
     pub fn take_news(&self) -> bool {
         self.ask(Broker::has_news) && self.change(Broker::take_news)
     }
@@ -102,46 +102,46 @@ impl StandIns {
         self.subscriptions[process] > 0 || self.ask(|broker| broker.subscriptions(process) > 0)
     }
 
-    /// Whether a process is ready for all the queues and topics that it has consumed before.
+    /// Whether a restarted process has subscribed to as many queues and topics as before.
     pub fn is_subscribed(&self, process: usize) -> bool {
         self.ask(|broker| broker.subscriptions(process)) >= self.subscriptions[process]
     }
 
-    /// Tells whether a process consumes more than before.
+    /// Records how many queues and topics a process consumes. Returns whether that number has grown.
     pub(super) fn note_subscriptions(&mut self, process: usize) -> bool {
         let count = self.ask(|broker| broker.subscriptions(process));
         let known = &mut self.subscriptions[process];
         count > std::mem::replace(known, count.max(*known))
     }
 
-    /// A hash of a consumer's program, the source of the message that it handles, and the source of the next.
+    /// Identifies a case of concurrent delivery: the consumer's program, and the sources of both messages.
     fn overlap(&self, process: usize, busy_with: u64, next: &Delivery) -> u64 {
         hash((self.cast.first_twin(process), busy_with, shape_of(&next.step)))
     }
 
-    /// Whether a process is known to leave this message waiting while it handles one from the source `busy_with`. The
-    /// answer may depend on the message, as with a mutex for each key, so only several cases make a rule.
+    /// Whether a consumer is known to defer `next` while it handles a message from the source `busy_with`.
+    /// This may depend on the message, as with a mutex per key, so we generalize only after several cases.
     pub fn leaves_waiting(&self, process: usize, busy_with: u64, next: &Delivery) -> bool {
         let names = self.left_waiting.get(&self.overlap(process, busy_with, next));
-        names.is_some_and(|names| names.len() >= CASES_OF_A_RULE || names.contains(&next.name))
+        names.is_some_and(|names| names.len() >= DEFERRALS_TO_GENERALIZE || names.contains(&next.name))
     }
 
     pub fn note_left_waiting(&mut self, process: usize, busy_with: u64, next: &Delivery) {
         self.left_waiting.entry(self.overlap(process, busy_with, next)).or_default().push(next.name.clone());
     }
 
-    /// Whether every consumer of a halted run has come to the end of its message.
+    /// Whether every consumer has finished its message: none still has to ack or to rejoin its group.
     pub(super) fn are_consumers_done(&self) -> bool {
         self.cast.processes().all(|process| !matches!(self.debt(process), Some(Debt::Ack | Debt::Rejoin)))
     }
 
-    /// Whether a consumer has been turned away, or has partitions that it must not keep for the next run.
+    /// Whether consumers need a restart, because one was rejected or holds partitions that it must give up.
     pub(super) fn has_lost_a_consumer(&self) -> bool {
         self.ask(Broker::needs_new_consumers)
             || self.cast.processes().any(|process| self.debt(process) == Some(Debt::Rejoin))
     }
 
-    /// Present if a client has asked for something that a stand-in lacks.
+    /// The reason for an inconclusive verdict, if a client used a feature that the simulated broker lacks.
     pub(super) fn refusal(&self) -> Option<Doubt> {
         let broker = self.shared.read();
         let (process, cause) = broker.refusal()?;
@@ -169,7 +169,7 @@ impl StandIns {
         }
     }
 
-    /// Publishes the messages of the file, as a run begins. Tells whether a process consumes more than before.
+    /// Publishes the test file's messages for a new run. Returns whether a process has new subscriptions.
     pub(super) fn begin_run(&mut self, variables: &Variables) -> bool {
         let mut has_news = false;
         for process in self.cast.processes() {
@@ -194,7 +194,7 @@ impl StandIns {
         has_news
     }
 
-    /// Remembers, for the report, where a run has published without a consumer.
+    /// Records, for the report, the destinations of this run's messages that no process consumes.
     pub fn note_unread_messages(&mut self) {
         let broker = self.shared.read();
         for address in broker.published().iter().map(|published| &published.message.address) {
@@ -204,7 +204,7 @@ impl StandIns {
         }
     }
 
-    /// The report's notes about the stand-ins.
+    /// The report's notes on which brokers were simulated, and which messages had no consumer.
     pub fn notes(&self) -> Vec<String> {
         let stand_in = |protocol: &Protocol| {
             let proof = match protocol {
@@ -223,7 +223,7 @@ impl StandIns {
         notes
     }
 
-    /// Why runs with these brokers prove nothing.
+    /// The broker-related reasons why passing runs are inconclusive, such as a publish on a timer.
     pub fn doubts(&self) -> Vec<Doubt> {
         let brokers = &self.shared;
         let mut reasons =
@@ -240,7 +240,7 @@ impl StandIns {
     }
 }
 
-/// The doubt about a message without a consumer. `is_served` says that some process has connected to a stand-in.
+/// Explains that no process consumes `message`. `is_served` is whether any process connected to a broker.
 pub fn unconsumed(message: &Message, is_served: bool) -> Doubt {
     let (place, advice) = match &message.destination {
         Destination::Topic { name, .. } => (format!("the topic {}", clip(name)), "check its name"),

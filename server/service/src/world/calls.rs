@@ -1,4 +1,4 @@
-//! Finds mistakes in how services call each other: an endless cycle, and processes that nobody calls. Only reads.
+//! Detects misconfigured calls between services: endless call cycles, and processes that are never called.
 
 use std::collections::BTreeMap;
 
@@ -10,7 +10,7 @@ use crate::file::{Parts, Service, failure_at};
 use crate::limits::CYCLIC_CALLS_MAX;
 use crate::report::doubt::{Doubt, Reason};
 
-/// The doubts about services that have more processes than sessions and callers.
+/// Reports each service that has more processes than clients or callers, so that some get no request.
 pub fn idle_processes(file: &Parts, cast: &Cast) -> Vec<Doubt> {
     let doubt = |(index, service): (usize, &Service)| {
         let callers = cast.callers_of(file, index).len().max(file.clients_of(index).count()).max(1);
@@ -20,7 +20,7 @@ pub fn idle_processes(file: &Parts, cast: &Cast) -> Vec<Doubt> {
     file.services.iter().enumerate().filter_map(doubt).collect()
 }
 
-/// Fails if calls form a cycle and keep nesting. A callback is a cycle too, but ends.
+/// Fails if service calls form a cycle and nest too deeply. A callback is a cycle too, but a finite one.
 pub fn check_for_endless_calls(file: &Parts, cast: &Cast, router: &Router) -> Result<(), Failure> {
     if file.services.is_empty() {
         return Ok(());
@@ -30,13 +30,13 @@ pub fn check_for_endless_calls(file: &Parts, cast: &Cast, router: &Router) -> Re
     deep.find_map(|owner| cycle_of(file, cast, router, owner)).map_or(Ok(()), Err)
 }
 
-/// Present if a service has called itself, directly or not, and still waits for the answer.
+/// Returns an error that names the cycle, if the unanswered service calls of `owner` form one.
 pub fn cycle_of(file: &Parts, cast: &Cast, router: &Router, owner: Option<Owner>) -> Option<Failure> {
     let mut callees: BTreeMap<usize, Vec<usize>> = BTreeMap::new();
     for call in router.open_calls(owner) {
         callees.entry(cast.first_twin(call.caller)).or_default().push(cast.first_twin(call.callee));
     }
-    // The callers that remain lead into a cycle.
+    // Prune callers that lead only to dead ends. Every remaining caller leads into a cycle.
     for _ in 0..callees.len() {
         let callers = Vec::from_iter(callees.keys().copied());
         callees.retain(|_, next| {

@@ -1,6 +1,6 @@
-//! The cookies and captures that a client carries from one request to the next.
+//! The cookies and captured variables that a client carries from one request to the next.
 //!
-//! A capture is read from the response, the database or the last call to `{{outside}}`, and changes none of them.
+//! A capture reads its value from the response, the database or the last call to `{{outside}}`.
 
 use script::Failure;
 use script::text::clip_to;
@@ -12,7 +12,7 @@ use crate::file::{Capture, Request, Source, failure_at};
 use crate::report::secrets::Secrets;
 use crate::transport::http::{Jar, Response, json_of};
 
-/// Characters of a list of names in a message.
+/// The longest list of header, cookie or field names in an error message.
 const NAMES_CHARACTERS_MAX: usize = 300;
 
 #[derive(Clone, Default)]
@@ -22,7 +22,7 @@ pub struct Client {
 }
 
 impl Client {
-    /// Adds the captures to the client's variables, and to the secrets. The inner error says which found nothing.
+    /// Stores a request's captured values as variables and secrets. The inner error names a missing value.
     pub async fn capture(
         &mut self,
         request: &Request,
@@ -48,7 +48,7 @@ impl Client {
         Ok(Ok(()))
     }
 
-    /// The inner error says what is lacking. A value may be a secret, so it shows only names.
+    /// Reads a capture's value. The inner error says what is missing, without values that may be secret.
     async fn find(
         &self,
         capture: &Capture,
@@ -90,7 +90,7 @@ impl Client {
     }
 }
 
-/// A whole number stays one when it is sent as JSON.
+/// Converts a SQL cell to JSON: a number if it is a 32-bit integer, and a string otherwise.
 fn typed(cell: String) -> Json {
     let number = cell.parse::<i32>().ok().filter(|number| number.to_string() == cell);
     number.map_or(Json::String(cell), Json::from)

@@ -1,6 +1,6 @@
-//! Stands in for Debezium's outbox event router: it publishes the rows of an outbox to Kafka as they are committed.
+//! Simulates Debezium's outbox event router, which publishes committed outbox rows to Kafka.
 //!
-//! A real connector lags behind. So does every consumer here, since the scheduler decides when it gets a message.
+//! Connector lag needs no simulation, because the scheduler already delays deliveries to consumers.
 
 use script::Failure;
 
@@ -10,7 +10,7 @@ use crate::database::Inserted;
 use crate::file::{Cdc, failure_at};
 use crate::step::StepBody;
 
-/// Publishes a committed row of an outbox, and returns that step.
+/// Publishes a committed outbox row to Kafka, and returns the publish as a step for the transcript.
 pub fn publish(cdc: &Cdc, row: &Inserted, brokers: &StandIns) -> Result<StepBody, Failure> {
     let published = brokers.change(|broker| broker.publish(message(cdc, row)));
     let mut step = published.map_err(|cause| failure_at(cdc.line, cause))?;

@@ -1,4 +1,4 @@
-//! Makes the Kafka record for a row of an outbox, as Debezium's outbox event router and Kafka Connect's converters do.
+//! Builds the Kafka record for an outbox row, as Debezium's event router and Kafka Connect's converters do.
 
 use std::collections::BTreeSet;
 
@@ -35,7 +35,7 @@ pub fn message(cdc: &Cdc, row: &Inserted) -> Draft {
     draft
 }
 
-/// `kind` is Kafka Connect's type of the column.
+/// Serializes `cell` as a Kafka record key. `kind` is the column's Kafka Connect type.
 fn key(converter: Converter, cell: &str, kind: &str) -> Bytes {
     let value: Json = match kind {
         "bytes" if converter == Converter::String => return from_hex(cell).into(),
@@ -51,7 +51,7 @@ fn key(converter: Converter, cell: &str, kind: &str) -> Bytes {
     }
 }
 
-/// A payload that is neither an object nor an array stays a string.
+/// Parses a JSON payload as Debezium does. Anything but an object or an array stays a string.
 fn expand(payload: &str, keeps_nulls: bool) -> Json {
     let parsed = serde_json::from_str(payload).ok().filter(|_| payload.starts_with(['{', '[']));
     let mut value = parsed.unwrap_or_else(|| payload.into());
@@ -59,8 +59,8 @@ fn expand(payload: &str, keeps_nulls: bool) -> Json {
     value
 }
 
-/// The router infers a schema from the payload, and a null or an empty array shows no type. `siblings` share one schema,
-/// as the items of an array do, so each gets the fields that have a type in any of them.
+/// Drops the fields for which Debezium can infer no type: nulls and empty arrays. `siblings` share one
+/// schema, like the items of an array, so each gets every field that has a type in any of them.
 fn keep_typed_fields(siblings: Vec<&mut Json>, keeps_nulls: bool) {
     let has_type = |value: &Json| match value {
         Json::Null => keeps_nulls,
@@ -123,7 +123,7 @@ fn schema_of(value: &Json) -> Json {
     schema
 }
 
-/// Reads PostgreSQL's `\x0a0b`.
+/// Decodes PostgreSQL's hex format for `bytea`, such as `\x0a0b`.
 fn from_hex(text: &str) -> Vec<u8> {
     let pairs = text.trim_start_matches("\\x").as_bytes().chunks(2);
     pairs.filter_map(|pair| u8::from_str_radix(str::from_utf8(pair).ok()?, 16).ok()).collect()

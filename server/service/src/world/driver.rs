@@ -1,7 +1,7 @@
-//! All input and output of the scheduler: the processes and the database.
+//! The scheduler's I/O boundary: the processes under test and their databases.
 //!
-//! The layers above reach them only through [`Processes`], [`Store`] and the channels of `transport`, and read only
-//! tokio's clock. So their tests run them unchanged against `scripted`, in virtual time.
+//! Higher layers use only [`Processes`], [`Store`], the channels of `transport` and tokio's clock. Their
+//! tests can therefore run against the test doubles in `scripted`, in virtual time.
 
 mod aws;
 mod guard;
@@ -48,31 +48,31 @@ use crate::transport::redis::Server;
 use crate::transport::{ChannelId, Event, Origin, Ports, Probe};
 
 pub type Sending = Pin<Box<dyn Future<Output = Result<Response, SendError>>>>;
-/// For each connection that waits for a lock, the connections that it waits for.
+/// The wait-for graph: each connection that waits for a lock, and the connections that block it.
 pub type Waits = Vec<(ChannelId, Vec<ChannelId>)>;
 
-/// The processes of a test, by their numbers in [`Cast`].
+/// Starts, stops and observes the processes under test, identified by their indexes in [`Cast`].
 #[async_trait(?Send)]
 pub trait Processes {
     fn spawn(&mut self, process: usize, launch: &Launch) -> io::Result<()>;
 
     async fn kill(&mut self, process: usize);
 
-    /// Gives all processes a moment to end by themselves, and ends their Redis.
+    /// Terminates all processes, with a short grace period, and stops the test's Redis server.
     async fn close(&mut self);
 
     /// The exit status of a process that has ended by itself.
     fn exit(&self, process: usize) -> Option<ExitStatus>;
 
-    /// The activity of a process's threads. None if that cannot be seen.
+    /// Samples whether a process's threads are running. `None` if the system does not show that.
     fn activity(&mut self, process: usize) -> Option<Activity>;
 
-    /// Lets the processes run for less time than a timer can measure.
+    /// Yields the CPU to the processes for less time than an async timer can measure.
     fn pause_briefly(&self) {}
 
     async fn accepts(&mut self, process: usize) -> bool;
 
-    /// Whether the process itself serves its port. With a container, another program does.
+    /// Whether the process itself listens on its port, rather than a forwarder such as Docker's.
     fn serves_its_port(&self, process: usize) -> bool;
 
     fn send(&self, process: usize, request: Outgoing) -> Sending;
@@ -81,7 +81,7 @@ pub trait Processes {
 
     fn addresses(&self, process: usize) -> Addresses;
 
-    /// Tells the guard where the processes are connected.
+    /// Reports the processes' open connections to the guard, which checks them for the user's own servers.
     fn watch_connections(&self) {}
 
     /// The test's Redis, once it has started.
@@ -92,15 +92,15 @@ pub trait Processes {
 
 #[derive(Default)]
 pub struct Addresses {
-    /// Where the process listens.
+    /// The port on which the process serves HTTP.
     pub port: u16,
-    /// The process's `{{outside}}`.
+    /// The URL of the stub for external APIs, which the process gets as `{{outside}}`.
     pub outside: String,
-    /// The ports on which we listen for the process, and its own port.
+    /// The process's own port, and the ports of all proxies and stubs that serve it.
     pub all_ports: Vec<u16>,
 }
 
-/// The scratch databases, each by its index in the file. An inner error is the server's answer to SQL of the user's.
+/// The scratch databases, indexed as in the test file. Inner errors are SQL errors in the user's statements.
 #[async_trait(?Send)]
 pub trait Store {
     /// Replaces the scratch databases by empty ones. Returns a warning if an old one could not be dropped.
@@ -111,32 +111,32 @@ pub trait Store {
 
     async fn load_setup(&mut self, database: usize, key: &SetupKey) -> Result<Loaded, Failure>;
 
-    /// Returns a note if the state cannot be cached.
+    /// Caches a database's state after its setup. Returns a note for the report if it cannot be cached.
     async fn store_setup(&mut self, database: usize, key: &SetupKey, traces: &Traces) -> Option<String>;
 
     async fn set_up(&mut self, database: usize, sql: &str) -> Result<Option<SetupError>, Failure>;
 
-    /// Begins to collect the rows of the tables of `[[cdc]]`.
+    /// Starts to capture inserts into the outbox tables that `[[cdc]]` names.
     async fn watch_inserts(&mut self) -> Result<(), Failure> {
         Ok(())
     }
 
-    /// The rows that were committed to those tables since the last call.
+    /// The rows committed to the `[[cdc]]` outbox tables since the last call.
     async fn take_inserted(&mut self) -> Result<Vec<Inserted>, Failure> {
         Ok(Vec::new())
     }
 
-    /// Makes the present state the one with which each run begins. From then on, statements report their row changes.
+    /// Saves the current state as the start of every run, and installs the triggers that report row changes.
     async fn save(&mut self) -> Result<Schema, Failure>;
 
     /// Why the processes may see rows that row security hides from them in production.
     async fn row_security_doubt(&mut self) -> Result<Option<String>, Failure>;
 
-    /// Tells whether the saved state could be put back.
+    /// Restores the saved state. Returns false if that is impossible, as after a schema change.
     async fn restore(&mut self) -> Result<bool, Failure>;
 
-    /// Says whether processes that hold blocks of ids live on, as they do after a save. A restore then leaves the sequences
-    /// of such blocks alone, and taking a block is no step.
+    /// Sets whether running processes hold preallocated id blocks, as with JPA. If so, a restore does not
+    /// rewind those sequences, and fetching a block is not scheduled.
     fn keep_id_blocks(&mut self, _are_kept: bool) {}
 
     async fn advance_sequences(&mut self) -> Result<(), Failure>;
@@ -150,16 +150,16 @@ pub trait Store {
     /// The PREPARE statements since the last call, each with its database and its connection.
     fn take_preparations(&mut self) -> Vec<(usize, ChannelId, Rc<str>)>;
 
-    /// Says that row changes may have gone unreported.
+    /// Marks every table as possibly written, because row change notices may have been missed.
     fn suspect_all(&mut self);
 
-    /// Tries a process's statements out after the edits. Nothing takes effect.
+    /// Applies `edits` and runs a process's statements in a transaction that is rolled back.
     async fn try_out(&mut self, process: usize, edits: &[Edit], probes: &[Probe]) -> Result<Trial, Failure>;
 
-    /// Commits edits with the role of the processes, and returns what they changed.
+    /// Commits row edits under the service's database role, and returns the changed rows.
     async fn edit(&mut self, edits: &[Edit]) -> Result<Result<Vec<RowChange>, Refusal>, Failure>;
 
-    /// Commits each edit by itself, and skips those that a lock or a constraint refuses.
+    /// Commits each edit in its own transaction, and skips those that fail on a lock or a constraint.
     async fn edit_each(&mut self, edits: Vec<Edit>) -> Result<Vec<RowChange>, Failure> {
         let mut changes = Vec::new();
         for edit in edits {
@@ -171,7 +171,7 @@ pub trait Store {
     /// Whether the server would accept an edit. Nothing takes effect.
     async fn accepts(&mut self, edit: &Edit) -> Result<bool, Failure>;
 
-    /// The rows of a table with a timestamp within `reach` of the present, unless there are more than `limit`.
+    /// A table's rows that have a timestamp within `reach` of now. Empty if there are more than `limit`.
     async fn timed_rows(
         &mut self,
         table: &TableInfo,
@@ -179,17 +179,17 @@ pub trait Store {
         limit: usize,
     ) -> Result<Vec<Row>, Failure>;
 
-    /// `backends` are the connections to look at, each with its process id on the server.
+    /// Asks PostgreSQL which connections block each other. `backends` pairs each with its backend PID.
     async fn waits(&mut self, backends: Vec<(ChannelId, i32)>) -> Result<Waits, Failure>;
 
-    /// Waits until these backends are gone, and their locks with them.
+    /// Ends these PostgreSQL backends, and waits until their locks are released.
     async fn end_backends(&mut self, backends: &[i32]) -> Result<(), Failure>;
 
     async fn cancel(&mut self, backend: i32) -> Result<(), Failure>;
 
     async fn query(&mut self, database: usize, sql: &str) -> Result<Result<Vec<Row>, SetupError>, Failure>;
 
-    /// Gives their rows to `interleave.responses`, `interleave.calls` and `interleave.published`.
+    /// Sets the rows of the views `interleave.responses`, `interleave.calls` and `interleave.published`.
     async fn set_lists(
         &mut self,
         responses: &[Json],
@@ -215,7 +215,7 @@ pub type Checked = (InvariantResult, Option<InvariantValue>);
 
 /// The state that the scheduler and the transports share.
 pub struct Links {
-    /// The ports of each process.
+    /// The listeners that accept each process's connections, indexed by process.
     pub ports: Vec<Ports>,
     pub events: mpsc::Receiver<(Origin, Event)>,
     pub calls: CallLog,
@@ -243,7 +243,7 @@ pub struct Driver {
 }
 
 impl Driver {
-    /// Creates the scratch database, and listens for the processes.
+    /// Creates the scratch databases, and opens the ports that the processes will connect to.
     pub async fn open(
         file: &Arc<Parts>,
         options: &Options,

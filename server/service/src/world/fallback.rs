@@ -1,7 +1,7 @@
-//! Decides when a search that cannot schedule a worker is given up for sampling.
+//! Decides when to abandon the systematic search for random sampling, if a worker cannot be scheduled.
 //!
-//! The search is judged by its *idle time*, in which every process sleeps. A busy machine or a slow start adds little to
-//! that, so neither ends a search. The fallback only watches: it changes nothing in the system under test.
+//! The time limits count *idle time*, during which every process sleeps, so that a busy machine or a slow
+//! start does not end a search. This module only observes the system under test.
 
 use std::time::Duration;
 
@@ -16,12 +16,12 @@ use crate::file::cast::Cast;
 use crate::limits::waits::{self, Moment, sampling};
 use crate::report::doubt::{Doubt, Reason};
 
-/// Time in which a process is awake counts this many times less. A process may never sleep, so that time must count.
+/// Busy time counts as idle time divided by this, so that a process that never sleeps still times out.
 const AWAKE_DIVISOR: u32 = 5;
-/// The search waits for about this many settle times to learn a timer.
+/// The extra idle time that the search gets to learn a timer, in multiples of the file's `settle_ms`.
 const SETTLES: u32 = 3;
 
-/// Measures idle time by looking at the processes now and then.
+/// Measures how long all processes have been asleep, by sampling their activity.
 #[derive(Default)]
 pub struct IdleClock {
     now: Duration,
@@ -33,13 +33,13 @@ impl IdleClock {
         self.now
     }
 
-    /// Tells whether the clock has moved.
+    /// Samples the processes and adds the elapsed idle time. Returns false if no sample was due.
     pub fn advance(&mut self, rig: &mut Rig) -> bool {
-        // A longer gap was spent on work of our own.
+        // Cap the interval: a longer gap between samples was spent on our own work.
         let elapsed = self.looked.0.elapsed().min(2 * sampling::LOOK);
         let is_stopped = |process| rig.router.phase(process) == Phase::Stopped;
         if !is_stopped(rig.cast.setup_process()) {
-            // A build or a migration may take minutes, and has a time limit of its own.
+            // Do not count the setup command: a build may take minutes, and has its own time limit.
             self.looked = Moment::default();
             return false;
         } else if elapsed < sampling::LOOK {
@@ -58,9 +58,9 @@ impl IdleClock {
 pub enum Patience {
     #[default]
     Unlimited,
-    /// Sampling is still to come.
+    /// The search gives up early on trouble, because random sampling has not been tried yet.
     Short,
-    /// Sampling has found nothing, and the test ends at this time.
+    /// Random sampling found nothing, so the search may continue until this deadline of the test.
     Until(Instant),
 }
 
@@ -69,15 +69,15 @@ pub struct Fallback {
     patience: Patience,
     was_cut_short: bool,
     error: Option<Failure>,
-    /// An operation has come that no request or job was expected to send.
+    /// Whether an operation arrived outside any request or job, which suggests a timer.
     has_met_timer: bool,
-    /// A worker has taken jobs without end. Even where sampling is impossible, one sample can show the row that it is stuck on.
+    /// Whether a worker never runs out of jobs. One sampled run can then show the row that it is stuck on.
     pub has_endless_jobs: bool,
-    /// Present while the idle processes are studied.
+    /// When the current observation of the idle processes began. `None` if none is in progress.
     study_began: Option<Instant>,
     /// The idle time since the search last completed a run.
     clock: IdleClock,
-    /// The first sign of trouble in that time: the process, and its unexpected statement if there was one.
+    /// The first process that could not be scheduled since the last progress, and its unexpected statement.
     trouble: Option<(usize, Option<String>)>,
 }
 
@@ -104,14 +104,14 @@ impl Fallback {
         self.error.take()
     }
 
-    /// Says that a run has come to its end. After a sign of trouble, that is no progress until one is judged.
+    /// Records that a run ended. After a scheduling problem, only a judged run counts as progress.
     pub fn note_run(&mut self) {
         if self.trouble.is_none() {
             self.note_progress();
         }
     }
 
-    /// Says that the search has judged a run.
+    /// Records that the search has made progress, which restarts the timeout for falling back to sampling.
     pub fn note_progress(&mut self) {
         self.clock = IdleClock::default();
         self.trouble = None;
@@ -121,7 +121,7 @@ impl Fallback {
         self.study_began = began;
     }
 
-    /// A second timer in a process that has background work may be the first of many.
+    /// Records an unexpected operation. In a worker it counts as trouble, since more timers may follow.
     pub fn note_surprise(&mut self, surprise: &Surprise, is_worker: bool) {
         self.has_met_timer |= surprise.owner.is_none();
         if surprise.owner.is_none() && is_worker {
@@ -129,7 +129,7 @@ impl Fallback {
         }
     }
 
-    /// Takes in that a worker, which has been connected for this long, has not sent the poll that it had sent before.
+    /// Records a scheduling problem if a worker's known poll is overdue, `waited` after it connected.
     pub(super) fn note_wait_for_poll(&mut self, router: &Router, process: usize, waited: Duration) {
         let interval = router.rounds_of_copies(process).map(|(_, round)| round.interval).max();
         if interval.is_some_and(|interval| waited > waits::for_next_round(interval) + sampling::LATE_POLL) {
@@ -137,7 +137,7 @@ impl Fallback {
         }
     }
 
-    /// Whether the search has had its time. With `settle_ms` the user has said that the timers are slow.
+    /// Whether the search has been idle for too long. `settle` extends the limit for slow timers.
     fn is_out_of_patience(&self, settle: Option<Duration>) -> bool {
         let idle = self.clock.now().saturating_sub(SETTLES * settle.unwrap_or_default());
         match self.patience {
@@ -149,8 +149,8 @@ impl Fallback {
 }
 
 impl Rig {
-    /// Sampling needs background work and an invariant. It delivers no messages of a broker, and cannot tell which
-    /// session has made a call.
+    /// Whether random sampling can test this system. Sampling needs background work and an invariant, and can
+    /// neither deliver broker messages nor attribute a call to a session.
     pub fn can_be_sampled(&self) -> bool {
         let asks_for_caller = |sql: &str| {
             ["calls", "session"].iter().all(|name| words(sql).any(|word| word.eq_ignore_ascii_case(name)))
@@ -168,7 +168,7 @@ impl Rig {
             || !self.router.background.rounds.is_empty()
     }
 
-    /// Turns an error that only the scheduler has with a process into a reason to sample.
+    /// Handles a process that cannot be scheduled: falls back to sampling if possible, or returns `error`.
     pub fn cannot_schedule(&mut self, process: usize, error: Failure) -> Failure {
         if self.fallback.patience == Patience::Unlimited
             || !self.can_be_sampled() && !self.fallback.has_endless_jobs
@@ -179,7 +179,7 @@ impl Rig {
         self.give_up(not_scheduled(&self.cast, process, None))
     }
 
-    /// Fails if the search must be given up. Tells whether that may happen later.
+    /// Fails if the search has stalled and should yield to sampling. Returns whether to keep checking.
     pub(super) fn check_patience(&mut self) -> Result<bool, Failure> {
         if self.fallback.patience == Patience::Unlimited || !self.has_timers() {
             return Ok(false);
@@ -191,13 +191,13 @@ impl Rig {
             return Ok(true);
         }
         let last_process = self.cast.setup_process() - 1;
-        // The libraries that we know have slow polls, and are worth the wait.
+        // Known job queue libraries poll slowly, so a long observation is no sign of trouble with them.
         if self.fallback.study_began.is_some_and(|began| began.elapsed() > sampling::STUDY)
             && !self.has_job_library()
         {
             self.fallback.trouble.get_or_insert((last_process, None));
         }
-        // After a timer in Redis, the search has no verdict.
+        // The search can reach no verdict once a process sends Redis commands on a timer.
         let hopeless = self.fleet.redis().and_then(|server| self.router.background.timer_in(server));
         let is_over = hopeless.is_some() || self.fallback.is_out_of_patience(self.file.settle);
         if !is_over || !self.can_be_sampled() {

@@ -14,11 +14,11 @@ use crate::step::{ActorId, times};
 
 pub const ANN: ActorId = 0;
 pub const BOB: ActorId = 1;
-/// The actor and the process of the first worker.
+/// The actor id of the first worker.
 pub const WORKER: ActorId = 4;
 pub const WORKER_PROCESS: usize = 2;
 
-/// Ann and Bob each send one request to a process of their own.
+/// A test file in which two sessions, Ann and Bob, each send one request to a process of their own.
 const FILE: &str = "
     [setup]
     sql = 'create table job (id bigint primary key, due bigint)'
@@ -31,7 +31,7 @@ const FILE: &str = "
 ";
 pub const WITH_WORKER: &str = "[[worker]]\nname = 'payer'\ncommand = 'worker'\n";
 
-/// A request queues a job that is due in so many seconds, and a worker polls for it.
+/// A fake system in which a request queues a job due in `delay` seconds, and a worker polls for it.
 pub fn job_queue(delay: u64) -> System {
     let system = System::default().route("/", async move |process: Process| {
         process.sql(&format!("insert or ignore into job values (1, now() + {delay})")).await;
@@ -44,7 +44,7 @@ pub fn job_queue(delay: u64) -> System {
     })
 }
 
-/// Runs a test in virtual time on a world that is set up. `tables` are added to the file.
+/// Sets up a fake system and runs `test` on it in virtual time. `tables` is TOML to append to the test file.
 pub fn with_world(tables: &str, system: System, test: impl AsyncFnOnce(&mut World)) {
     let file = TestFile::parse(&format!("{FILE}{tables}"), Path::new("."), |_| Err(String::new())).unwrap().0;
     in_virtual_time(async {

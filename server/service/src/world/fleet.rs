@@ -1,7 +1,7 @@
 //! The processes under test: starts and kills them, sends them requests, and explains their failures.
 //!
-//! The fleet remembers what each process has shown over all its starts. Their operations are the router's business, and
-//! nothing here waits for one.
+//! The fleet keeps what was observed about each process across restarts. The router, not the fleet, handles
+//! the operations that they send.
 
 use std::cell::RefCell;
 use std::collections::BTreeMap;
@@ -24,7 +24,7 @@ use crate::transport::http::{Outgoing, Response, SendError};
 use crate::transport::redis::Server;
 use crate::transport::{Backend, Event, Origin, Ports};
 
-/// The response to a request, once it has come.
+/// A handle to an HTTP request in flight, which holds the response once it arrives.
 #[derive(Clone, Default)]
 pub struct Pending(Rc<RefCell<Option<Result<Response, SendError>>>>);
 
@@ -38,11 +38,11 @@ impl Pending {
     }
 }
 
-/// The facts about one process, over all its starts.
+/// The state and observed behaviour of one process, kept across its restarts.
 #[derive(Default)]
 pub(super) struct Slot {
     started: Moment,
-    /// How long its latest start took.
+    /// How long the process took to become ready when it was last started.
     pub start_time: Duration,
     /// The number of connections that have not logged in yet.
     pub connecting: usize,
@@ -51,11 +51,11 @@ pub(super) struct Slot {
     /// A request of the setup has reached the process.
     pub has_served_setup: bool,
     pub has_listened: bool,
-    /// Since its latest start, the process has had its time for a first heartbeat.
+    /// Whether we have already waited for the process's first heartbeat since it was last started.
     pub was_awaited_for_heartbeat: bool,
-    /// False if another program serves the port, as with a container. Then `/proc` says nothing about the process.
+    /// Whether `/proc` shows the service's activity. False if another program, such as Docker, has its port.
     pub is_visible: Option<bool>,
-    /// How often in a row the process did not become idle.
+    /// The number of consecutive timeouts while waiting for the process to become idle.
     pub idle_timeouts: u32,
 }
 
@@ -66,14 +66,14 @@ pub struct Fleet {
     guard: Rc<Guard>,
     ports: Vec<Ports>,
     slots: Vec<Slot>,
-    /// Each request that has no response yet holds a clone.
+    /// Counts the HTTP requests in flight: each holds a clone of this `Rc`.
     requests: Rc<()>,
-    /// The line of the setup's command that was started last.
+    /// The test file's line of the most recent setup command, for error messages.
     setup_line: usize,
-    /// Why the latest connection that failed could not be opened.
+    /// The reason why the most recent failed login was refused.
     refusal: Option<String>,
     sql_error: Option<(usize, SqlError)>,
-    /// By scratch database: the `asked_database` of the connection that took the first advisory lock.
+    /// Maps each scratch database to the `asked_database` of the first connection to take an advisory lock.
     advisory_locks: BTreeMap<usize, u64>,
 }
 
@@ -142,11 +142,11 @@ impl Fleet {
         self.clear_output();
     }
 
-    /// Follows the logins of a process. Returns false for an event of an earlier start, which must be dropped.
+    /// Tracks a process's logins. Returns false for a stale event from before a restart.
     pub(super) fn note_event(&mut self, origin: Origin, event: &Event) -> bool {
         let slot = &mut self.slots[origin.process];
         match event {
-            // A call outlives its caller.
+            // Keep these even after a restart: a service call continues when its caller is killed.
             Event::Changed(_) => {}
             _ if self.ports[origin.process].origin() != origin => return false,
             Event::Connecting => slot.connecting += 1,
@@ -177,7 +177,7 @@ impl Fleet {
         Rc::strong_count(&self.requests) > 1
     }
 
-    /// Sends a request to a process.
+    /// Sends an HTTP request to a process in the background, and returns a handle to the response.
     pub fn send(&self, process: usize, request: Outgoing) -> Pending {
         let (sending, reporter) = (self.processes.send(process, request), self.ports[process].reporter());
         let pending = Pending::default();
@@ -212,7 +212,7 @@ impl Fleet {
         self.refusal.is_some()
     }
 
-    /// The failure of a process, explained by its connections and its output.
+    /// Builds the error for a failed process: `cause`, plus any SQL error, refused login and recent output.
     pub fn failure_of(&self, process: usize, cause: &str) -> Failure {
         failure_at(self.cast.line_of(process), self.explain(process, cause))
     }
@@ -222,19 +222,19 @@ impl Fleet {
         format!("{error}{}{}", cause.trim_end(), self.circumstances(process))
     }
 
-    /// The doubt about a process, with what its connections and its output tell.
+    /// Builds a reason for an inconclusive verdict, with any refused login and the process's recent output.
     pub fn doubt_about(&self, process: usize, reason: Reason) -> Doubt {
         reason.at(self.cast.line_of(process)).with_output(self.circumstances(process))
     }
 
-    /// Sentences about a process's connections and output, to follow a message.
+    /// Context to append to an error message: any refused login, a hint, and the process's recent output.
     fn circumstances(&self, process: usize) -> String {
         let refusal = self.refusal.as_ref().map(|refusal| format!(" {refusal}")).unwrap_or_default();
         let output = self.processes.log(process).last_output();
         format!("{refusal}{} {output}", self.guard.failure_hint(&output))
     }
 
-    /// If the server has refused a statement whatever the rows are, keeps that for the report and returns it as a doubt.
+    /// Records and reports a statement that failed from a coding error, such as a missing column.
     pub fn note_sql_error(&mut self, process: usize, statement: &Statement) -> Option<Doubt> {
         let message = statement.coding_error()?.to_owned();
         let error =
@@ -281,7 +281,7 @@ impl Fleet {
         self.processes.redis()
     }
 
-    /// Does something with the test's Redis if there is one. Fails if that server has failed, now or before.
+    /// Calls `work` with the test's Redis, if it is running. Fails if that server has ever failed.
     pub fn with_redis(&self, work: impl FnOnce(&Server)) -> Result<(), Failure> {
         let Some(server) = self.redis() else { return Ok(()) };
         work(server);
@@ -294,13 +294,13 @@ impl Fleet {
         self.redis().is_some_and(|server| server.owes_a_pop(process))
     }
 
-    /// The first SQL error that a poll or a serial run has met, with the line of its process.
+    /// The first SQL error in a poll or a serial run, with the test file's line of the process that sent it.
     pub fn sql_error(&self) -> Option<&(usize, SqlError)> {
         self.sql_error.as_ref()
     }
 
-    /// Takes in an advisory lock. PostgreSQL keeps those of each database apart, so there is a doubt if several databases
-    /// have become one scratch database.
+    /// Records an advisory lock. Such locks are per database, so this returns a reason to distrust the result
+    /// if several of the user's databases were merged into one scratch database.
     pub fn note_advisory_lock(&mut self, database: usize, backend: Option<Backend>) -> Option<Reason> {
         let merged = self.guard.databases.merged_variables();
         if let Some(variables) = merged.filter(|_| self.file.databases.is_empty()) {

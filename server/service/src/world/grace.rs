@@ -1,4 +1,4 @@
-//! The grace period: the time that work gets before it counts as lost. That time is no part of the test's time limit.
+//! The grace period: how long late work may take before it counts as lost. The test's time limit excludes it.
 
 use std::cell::Cell;
 use std::rc::Rc;
@@ -12,9 +12,9 @@ use crate::limits::waits;
 
 pub struct Grace {
     pub length: Duration,
-    /// The time that has been spent in such waits, which the budget reads too.
+    /// The total time spent waiting for late work, which does not count against the test's time limit.
     pub spent: Rc<Cell<Duration>>,
-    /// In a serial run, a worker has left a row undone for the whole period.
+    /// Whether a worker has already left pending work untouched for a whole grace period.
     pub has_outlasted_row: bool,
 }
 
@@ -25,7 +25,7 @@ impl Grace {
 }
 
 impl Rig {
-    /// Waits like [`Self::wait_until`], but the search is not given up for sampling meanwhile.
+    /// Waits like [`Self::wait_until`], but without triggering the timeout that falls back to sampling.
     pub async fn wait_patiently(
         &mut self,
         limit: Duration,
@@ -39,7 +39,7 @@ impl Rig {
         Ok(is_met(self))
     }
 
-    /// Waits patiently, and outside the time limit.
+    /// Waits like [`Self::wait_patiently`], and excludes the wait from the test's time limit.
     pub async fn wait_in_grace(
         &mut self,
         limit: Duration,
@@ -52,7 +52,7 @@ impl Rig {
         result
     }
 
-    /// Gives each idle consumer its next message or pop, while nothing is scheduled.
+    /// Delivers the next broker message or Redis job to each idle consumer, bypassing the scheduler.
     pub fn feed_consumers(&mut self) -> Result<(), Failure> {
         for process in self.cast.processes().filter(|process| self.brokers.debt(*process).is_none()) {
             self.brokers.change(|broker| {

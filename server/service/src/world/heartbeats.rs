@@ -1,7 +1,7 @@
-//! Stands in for the heartbeats that show workers to be alive. Only computes row edits: the caller applies them.
+//! Simulates the workers' liveness heartbeats. Only computes row edits, which the caller applies.
 //!
-//! A heartbeat is a round that changes nothing but the times in a row. It stays parked, and we keep that row as fresh as it
-//! was when its process last wrote it. A crash or the fault `expire` stops that, and the row then gets older like a lease.
+//! A heartbeat is a periodic write that changes only timestamps. The proxy holds the real one, and we keep
+//! its row fresh instead. A crash or the fault `expire` stops that, and the row then ages like a lease.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::rc::Rc;
@@ -13,20 +13,20 @@ use crate::step::edits::{Cells, Edit};
 use crate::step::rows::{Row, RowChange, TableInfo};
 use crate::step::{StepBody, times};
 
-/// Rows that are kept of one process.
+/// The most possible heartbeat rows that are tracked for one process.
 const ROWS_MAX: usize = 16;
 
-/// A row that a process wrote outside a run.
+/// A row that a process wrote at startup or in a heartbeat, and that we may have to keep fresh.
 struct Written {
     table: Rc<TableInfo>,
     row: Row,
-    /// When the times in `row` were right.
+    /// When the timestamps in `row` were written or last refreshed.
     at: SystemTime,
 }
 
 #[derive(Default)]
 pub struct Heartbeats {
-    /// By the id of their table: the columns that heartbeats write.
+    /// The indexes of the columns that heartbeats update, keyed by table id.
     columns: BTreeMap<String, BTreeSet<usize>>,
     rows: BTreeMap<usize, Vec<Written>>,
     /// The processes that the fault `expire` has paused.
@@ -35,7 +35,7 @@ pub struct Heartbeats {
     refreshed: Option<Instant>,
 }
 
-/// Whether a change updates a row, and changes only cells with a time near the present.
+/// Whether a row change looks like a heartbeat: an update that only sets timestamps to about now.
 pub fn is_beat(change: &RowChange) -> bool {
     let (Some(_), Some(row)) = (&change.old, &change.new) else { return false };
     let is_time =
@@ -69,7 +69,7 @@ impl Heartbeats {
         self.columns.contains_key(&table.id())
     }
 
-    /// Takes in a step that a process made as it started, or as a heartbeat.
+    /// Remembers the rows that a process wrote in a startup statement or a heartbeat.
     pub fn note(&mut self, process: usize, step: &StepBody) {
         let StepBody::Statement(statement) = step else { return };
         let rows = self.rows.entry(process).or_default();
@@ -97,7 +97,7 @@ impl Heartbeats {
         self.rows.get(&process).into_iter().flatten().filter(has_times)
     }
 
-    /// Whether we stand in for the heartbeat of a process.
+    /// Whether we know a process's heartbeat row, and so can refresh it on the process's behalf.
     pub fn stands_in_for(&self, process: usize) -> bool {
         self.rows_of(process).next().is_some()
     }
@@ -124,7 +124,7 @@ impl Heartbeats {
         self.refreshed = None;
     }
 
-    /// The edits that put back the rows which the saved state lacks.
+    /// The inserts that bring back the running processes' heartbeat rows after a database reset.
     pub fn restore(&mut self) -> Vec<Edit> {
         self.refreshed = None;
         let rows = self.rows.keys().flat_map(|process| self.rows_of(*process));
@@ -140,7 +140,7 @@ impl Heartbeats {
         self.refresh()
     }
 
-    /// The edits that make the rows of all running processes fresh.
+    /// The updates that move the heartbeat timestamps of all unpaused processes to the current time.
     pub fn refresh(&mut self) -> Vec<Edit> {
         let mut edits = Vec::new();
         for (_, rows) in self.rows.iter_mut().filter(|(process, _)| !self.paused.contains(process)) {

@@ -1,7 +1,7 @@
-//! Slow timers that only count or sum rows, as a metric does. No I/O.
+//! Recognizes metrics queries: reads on a slow timer that only count or sum rows. No I/O.
 //!
-//! Such a read comes at any point of a run, and is too rare to be learned as a poll. So once it has come by itself, it passes
-//! and is no step. It stops being a metric, for good, if the process acts on its result or sends it for a request too.
+//! Such a read can arrive at any point of a run, and is too rare to learn as a poll, so it runs unscheduled
+//! once it has been seen alone. That ends for good if the process acts on it or sends it for a request.
 
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::time::Duration;
@@ -16,28 +16,28 @@ use crate::step::{Statement, times};
 use crate::transport::Probe;
 
 const AGGREGATES: [&str; 5] = ["count", "sum", "avg", "min", "max"];
-/// A read that is a step this often in the same state of a request or a job belongs to that work.
-const OWN_AFTER: u32 = 3;
+/// A read seen this often at the same point of a request or job is part of that work, and not a metric.
+const PART_OF_WORK_AFTER: u32 = 3;
 
-/// A read that looks like a metric, and was taken for a step.
+/// A read that was scheduled as part of a request or job, but may be a metrics query on a timer.
 struct Suspect {
-    /// By the state of the work in which it came: how often it has.
+    /// How often the read arrived in each state of a request or job, keyed by the state's hash.
     states: HashMap<u64, u32>,
-    /// The uptime of the process when the read came. A timer's interval is no longer than that.
+    /// The process's uptime when the read first arrived, which is an upper bound on its timer's interval.
     uptime: Duration,
     is_examined: bool,
 }
 
 pub struct Metric {
-    /// An outline, for messages to the user.
+    /// The query, shortened for messages to the user.
     pub text: String,
     pub process: usize,
     pub probe: Probe,
-    /// The tables that it reads; none if it may read any.
+    /// The OIDs of the tables that the query reads. `None` if it may read any table.
     pub tables: Option<BTreeSet<u32>>,
     /// The upper bound of the timer's interval.
     pub interval: Duration,
-    /// By process: when it last came, and in which turn of the router.
+    /// When each process last sent the query, and in which scheduler turn.
     last: BTreeMap<usize, (Instant, u64)>,
 }
 
@@ -48,7 +48,7 @@ pub struct Metrics {
     refuted: BTreeSet<u64>,
 }
 
-/// Whether a read returns aggregates, or reads no table. One that selects rows by their age may belong to a sweeper.
+/// Whether a read returns aggregates or uses no table. A read that filters by age may be a cleanup job's.
 pub fn looks_like_metric(read: &Statement) -> bool {
     let words = Vec::from_iter(words(&read.source).map(|word| word.to_lowercase()));
     let position = |wanted: &str| words.iter().position(|word| word == wanted);
@@ -85,13 +85,13 @@ impl Metrics {
         self.known.contains_key(&key)
     }
 
-    /// Whether nothing has shown that the read is more than a metric.
+    /// Whether the read with this key may still be a metrics query, because no run has shown otherwise.
     pub fn may_be_one(&self, key: u64) -> bool {
-        let is_own = |suspect: &Suspect| suspect.states.values().any(|count| *count >= OWN_AFTER);
+        let is_own = |suspect: &Suspect| suspect.states.values().any(|count| *count >= PART_OF_WORK_AFTER);
         !self.refuted.contains(&key) && !self.suspects.get(&key).is_some_and(is_own)
     }
 
-    /// Takes in that a read which looks like a metric has become a step, in this state of its request or job.
+    /// Records that a metric-like read was scheduled as a step, in this `state` of a request or job.
     pub fn note_step(&mut self, key: u64, state: u64, uptime: Duration) {
         if self.suspects.len() < CACHED_MAX {
             let new = || Suspect { states: HashMap::new(), uptime, is_examined: false };
@@ -102,12 +102,12 @@ impl Metrics {
         }
     }
 
-    /// Whether a read was taken for a step, and may have come from a timer.
+    /// Whether any read that was scheduled as a step may really be a metrics query on a timer.
     pub fn has_suspects(&self) -> bool {
         self.suspects.keys().any(|key| self.may_be_one(*key) && !self.is_known(*key))
     }
 
-    /// The keys of the suspects that were never awaited, and how long their timers may take. Each is returned once.
+    /// Returns the keys of possible metrics queries not yet examined, and how long to wait for their timers.
     pub fn take_suspects(&mut self) -> (Vec<u64>, Duration) {
         let is_open =
             |key: &u64| self.may_be_one(*key) && !self.is_known(*key) && !self.suspects[key].is_examined;
@@ -124,7 +124,7 @@ impl Metrics {
         self.known.insert(key, metric);
     }
 
-    /// Takes in a known metric that has come. Returns false, and forgets it, if it has come too soon for its timer.
+    /// Records an arrival of a metrics query. Returns false, and forgets it, if it is too early for a timer.
     pub fn note_arrival(&mut self, key: u64, process: usize, turn: u64) -> bool {
         let earlier =
             self.known.get_mut(&key).and_then(|metric| metric.last.insert(process, (Instant::now(), turn)));
@@ -137,7 +137,8 @@ impl Metrics {
         !is_too_soon
     }
 
-    /// Forgets the metrics that a process has sent just before an unexpected operation. Tells whether there were any.
+    /// Stops treating a process's recent queries as metrics, since it may have acted on their results.
+    /// Returns whether there were any.
     pub fn refute_recent(&mut self, process: usize) -> bool {
         let is_recent = |_: &u64, metric: &mut Metric| {
             metric.last.get(&process).is_some_and(|(came, _)| came.elapsed() < TIMER)
@@ -147,7 +148,7 @@ impl Metrics {
         !keys.is_empty()
     }
 
-    /// A new process sends its metrics when it likes.
+    /// Forgets when a process last sent its metrics queries, because a restart resets its timers.
     pub fn forget(&mut self, process: usize) {
         self.known.values_mut().for_each(|metric| _ = metric.last.remove(&process));
     }

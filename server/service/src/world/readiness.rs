@@ -1,7 +1,7 @@
-//! Decides when a process that was started can take work, and says why if it never can.
+//! Waits until a started process can take work, and explains why if it never can.
 //!
-//! A service is ready when it listens and answers its `ready` path, and a worker when it asks for work. Waiting lets the
-//! process's operations pass, and changes no other process.
+//! A service is ready when it listens and answers its `ready` path, and a worker when it asks for work. Until
+//! then, the process's operations run unscheduled. Other processes are not affected.
 
 use std::time::Duration;
 
@@ -12,11 +12,11 @@ use super::{Pending, Phase, Rig};
 use crate::limits::waits;
 use crate::transport::http::Outgoing;
 
-/// How far one start of one process has come.
+/// Tracks a starting process until it is ready to take work.
 #[derive(Default)]
 pub struct Readiness {
     process: usize,
-    /// The part of the uptime in which the process was a standby, and could not go on with its start.
+    /// The time spent waiting for the leader's lock, which does not count against the start timeout.
     time_as_standby: Duration,
     listening_since: Option<Instant>,
     request: Option<Pending>,
@@ -28,7 +28,7 @@ impl Readiness {
         Self { process, ..Self::default() }
     }
 
-    /// The rest of the start of a standby whose leader has just ended.
+    /// Tracks the remaining startup of a standby worker whose leader was just killed.
     pub fn of_standby(rig: &Rig, process: usize) -> Self {
         Self { time_as_standby: rig.fleet.uptime(process), ..Self::of(process) }
     }
@@ -62,7 +62,7 @@ impl Readiness {
                 if waiters.any(|line| line.process == process) {
                     return Ok(false);
                 }
-                // The start of a service may await its first poll. A worker that has sent one is ready.
+                // Answer a service's held polls, which may block its startup. A worker that polls is ready.
                 if process < rig.cast.service_processes {
                     rig.gate().dismiss_polls(process);
                 }
@@ -83,7 +83,7 @@ impl Readiness {
             return false;
         }
         if rig.cast.is_declared(process) {
-            // A standby that takes over has not sent the polls of its leader before.
+            // Use the polls of all copies, since a standby that takes over has never polled itself.
             let mut polls =
                 rig.router.rounds_of_copies(process).filter(|(_, round)| !round.is_periodic).peekable();
             return match polls.peek() {
@@ -146,7 +146,7 @@ impl Readiness {
         rig.fleet.failure_of(process, &cause)
     }
 
-    /// Whether a service takes requests, or a worker has connected or has had its time for that. Never waits.
+    /// Checks without waiting whether a service is ready, or a worker has connected or timed out.
     pub async fn is_up(&mut self, rig: &mut Rig) -> Result<bool, Failure> {
         let (process, is_late) = (self.process, self.is_late(rig));
         if rig.cast.is_declared(process) {
@@ -158,7 +158,7 @@ impl Readiness {
         }
     }
 
-    /// Whether the `ready` path has been unknown or forbidden for too long.
+    /// Whether the `ready` path has answered 401, 403, 404 or 405 for so long that waiting is pointless.
     fn is_hopeless(&self) -> bool {
         let is_unknown = matches!(self.last_answer, Some(Ok(401 | 403..=405)));
         is_unknown && self.listening_since.is_some_and(|since| since.elapsed() > waits::NOT_FOUND)
@@ -172,8 +172,8 @@ impl Readiness {
         self.time_spent(rig) > rig.cast.launch(&rig.file, self.process).start_timeout
     }
 
-    /// Whether the process should have more time to show which heartbeat row is its own. Row changes are reported only
-    /// once the state is saved.
+    /// Whether to keep waiting for the first heartbeat, which shows which row belongs to this process. Always
+    /// false before the state is saved, because row changes are not reported until then.
     fn owes_first_heartbeat(&self, rig: &Rig) -> bool {
         let has_time = |interval| self.time_spent(rig) < waits::for_next_round(interval);
         rig.router.setup_answers.is_none()

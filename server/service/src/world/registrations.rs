@@ -1,7 +1,7 @@
-//! Keeps the rows by which running workers are known, which the saved state lacks or has out of date.
+//! Preserves the workers' registration rows across database resets.
 //!
-//! A worker may insert a row for itself as it starts, and name it in each poll. The row of one that has started again is
-//! not in the saved state, so it is put back after each reset.
+//! A worker may insert a row for itself at startup, and refer to it in each poll. The saved state lacks the
+//! row of a restarted worker, so that row is inserted again after each reset.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::rc::Rc;
@@ -11,23 +11,23 @@ use crate::step::queues::heartbeat_of;
 use crate::step::rows::{Row, RowChange, TableInfo};
 use crate::step::{Statement, StepBody};
 
-/// Rows that are kept of one start.
+/// The most rows that are remembered from one process's startup.
 const ROWS_MAX: usize = 16;
 
 struct Inserted {
     table: Rc<TableInfo>,
     row: Row,
-    /// A poll of the inserting process has named the row's key.
-    is_named: bool,
+    /// Whether the process's polls use the row's primary key, which marks it as the worker's registration.
+    is_registration: bool,
 }
 
 #[derive(Default)]
 pub struct Registrations {
-    /// By process: the rows that it inserted as it started.
+    /// The rows that each process inserted during its startup.
     inserted: BTreeMap<usize, Vec<Inserted>>,
 }
 
-/// The parameters of a statement and the words and numbers that are written into it, each with how often it occurs.
+/// Counts how often each parameter value, word and number occurs in a statement.
 #[derive(Debug, Default, Clone)]
 pub struct Values(BTreeMap<String, usize>);
 
@@ -42,7 +42,7 @@ impl Values {
         Self(counts)
     }
 
-    /// The values that occur more often than in `usual`. A worker's id may equal a constant of its poll, as in `limit 2`.
+    /// The values that occur more often than in `usual`. Counts matter: an id may equal the 2 in `limit 2`.
     pub fn beyond(&self, usual: &Self) -> BTreeSet<String> {
         let added = self.0.iter().filter(|(value, count)| usual.0.get(*value) < Some(*count));
         added.map(|(value, _)| value.clone()).collect()
@@ -50,23 +50,23 @@ impl Values {
 }
 
 impl Registrations {
-    /// Takes in a step of a process that starts.
+    /// Remembers the rows that a starting process inserted in this step.
     pub fn note_start(&mut self, process: usize, step: &StepBody) {
         let StepBody::Statement(statement) = step else { return };
         for change in &statement.changes {
             let RowChange { table, old: None, new: Some(row) } = change else { continue };
             let rows = self.inserted.entry(process).or_default();
             if rows.len() < ROWS_MAX {
-                rows.push(Inserted { table: Rc::clone(table), row: row.clone(), is_named: false });
+                rows.push(Inserted { table: Rc::clone(table), row: row.clone(), is_registration: false });
             }
         }
     }
 
-    /// `values` are those of the process's poll, without those that the poll has always had.
+    /// Marks as registrations the startup rows whose key is among `values`, the new values in a poll.
     pub fn note_poll(&mut self, process: usize, values: &BTreeSet<String>) {
         for inserted in self.inserted.get_mut(&process).into_iter().flatten() {
             let mut key = inserted.table.key.iter().flat_map(|column| &inserted.row[*column]);
-            inserted.is_named |= key.any(|cell| values.contains(cell));
+            inserted.is_registration |= key.any(|cell| values.contains(cell));
         }
     }
 
@@ -74,11 +74,11 @@ impl Registrations {
         self.inserted.remove(&process);
     }
 
-    /// The edits that must follow the restoring of the saved state.
+    /// The edits that bring back the workers' registration rows after a database reset.
     pub fn edits(&self, tables: &[Rc<TableInfo>]) -> Vec<Edit> {
-        let named = self.inserted.values().flatten().filter(|inserted| inserted.is_named);
+        let named = self.inserted.values().flatten().filter(|inserted| inserted.is_registration);
         let rows = named.map(|inserted| Edit::Insert(Rc::clone(&inserted.table), inserted.row.clone()));
-        // A worker that starts removes those whose heartbeat is old.
+        // Refresh the heartbeats, or a starting worker would delete the other workers' rows as stale.
         let refresh = |table: &Rc<TableInfo>| {
             let sql = format!("update {} set {} = now()", table.sql, heartbeat_of(table)?);
             Some(Edit::Sql(table.database, sql))

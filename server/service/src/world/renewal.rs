@@ -1,7 +1,7 @@
-//! Sends the setup's requests before each run, so that its sessions have tokens that no process has seen.
+//! Token renewal: repeats the setup's requests before each run, so that sessions get fresh login tokens.
 //!
-//! A service may keep what it knows of a login in memory, where no reset reaches it. New logins take far less time than a
-//! restart. The saved state is then the one before the setup's requests.
+//! A service may keep per-login state in memory, which a database reset does not clear. Logging in again is
+//! much faster than a restart. With renewal, the state is saved before the setup's requests.
 
 use std::time::Duration;
 
@@ -16,11 +16,11 @@ use crate::limits::waits;
 pub enum Renewal {
     #[default]
     Untried,
-    /// With a hash of how a serial run ended before.
+    /// The setup's requests are repeated. `expected` hashes a serial run made without renewal.
     On {
         expected: u64,
     },
-    /// The requests could not be repeated, so the state is not the one that a run needs.
+    /// The setup's requests could not be repeated, so the setup must be redone before the next run.
     Failed,
     GivenUp,
 }
@@ -30,8 +30,8 @@ impl World {
         matches!(self.renewal, Renewal::On { .. })
     }
 
-    /// Without an invariant, the rows of the setup's requests would be compared too. With blocks of ids, they would get
-    /// other ids each time.
+    /// Whether the setup's requests can be repeated before each run. Without an invariant, their rows would
+    /// be compared between runs, and with preallocated id blocks they would get different ids each time.
     pub fn may_renew_tokens(&self) -> bool {
         let has_tokens = !self.client.variables.is_empty() || self.file.keeps_cookies();
         self.renewal == Renewal::Untried
@@ -48,12 +48,12 @@ impl World {
         tables.all().iter().flat_map(|table| &table.columns).any(|column| column.highest_saved_id.is_some())
     }
 
-    /// Polls and deliveries are held between runs, so the work that the requests queue would be left to the run.
+    /// Whether the system has workers, brokers or pollers, so that setup requests may leave work queued.
     pub fn has_background_work(&self) -> bool {
         !self.file.workers.is_empty() || self.has_brokers() || !self.rig.background().rounds.is_empty()
     }
 
-    /// Sets up again, and tries the requests once. Afterwards the renewal is on, or has failed.
+    /// Redoes the setup, and tests whether its requests can be repeated. Sets `renewal` to `On` or `Failed`.
     pub async fn begin_renewal(&mut self, expected: u64) -> Result<(), Failure> {
         self.renewal = Renewal::On { expected };
         let trial = async {
@@ -72,7 +72,7 @@ impl World {
         self.note_renewal(result)
     }
 
-    /// Sets up again, with the requests as part of the saved state.
+    /// Turns token renewal off, and redoes the setup so that the saved state includes its requests again.
     pub async fn give_up_renewal(&mut self) -> Result<(), Failure> {
         self.renewal = Renewal::GivenUp;
         self.set_up_again().await
@@ -102,7 +102,7 @@ impl World {
         self.rig.run_free(Duration::ZERO).await
     }
 
-    /// The user has not asked for a renewal, so its failure is no fault of the test file.
+    /// Marks token renewal as failed if it proved unusable. The user never asked for it, so this is no error.
     fn note_renewal(&mut self, is_usable: Result<bool, Failure>) -> Result<(), Failure> {
         match is_usable {
             Ok(true) => return Ok(()),

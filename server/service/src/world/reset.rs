@@ -1,4 +1,4 @@
-//! Brings the world back to the saved state before a run. Rows are restored under the open connections.
+//! Restores the saved state before a run, without closing the processes' database connections.
 
 use std::time::Duration;
 
@@ -14,14 +14,14 @@ use crate::report::doubt::Reason;
 use crate::transport::redis::Server;
 
 impl World {
-    /// Restores the saved state, with every process ready and every step held.
+    /// Restores the saved state. Afterwards every process is ready and under the scheduler's control.
     pub async fn reset(&mut self) -> Result<(), Failure> {
         if self.rig.brokers.has_lost_a_consumer() {
             self.rig.restarts.request();
         }
         if self.rig.restarts.is_due() || self.rig.fleet.first_exit().is_some() {
             self.rig.kill_processes().await?;
-            // A process may read the tables when it starts, and may write them.
+            // Restore both before and after the start: a starting process may read and write the tables.
             self.rig.database.keep_id_blocks(false);
             self.restore().await?;
             self.rig.database.keep_id_blocks(self.rig.restarts.cause().is_none());
@@ -48,8 +48,8 @@ impl World {
         Ok(())
     }
 
-    /// Restarts each service that stores nothing and calls no other, and so has all its state in memory. One that the
-    /// setup's requests have filled would lose that, and gets a doubt instead.
+    /// Restarts each service that uses no database, broker or other service, to clear its in-memory state. If
+    /// setup requests built that state, the service keeps running and the test becomes inconclusive.
     async fn restart_memory_stores(&mut self) -> Result<(), Failure> {
         let is_store = |process: &usize| {
             let launch = self.cast.launch(&self.file, *process);
@@ -65,7 +65,7 @@ impl World {
             self.doubts
                 .add(Reason::MemoryNotReset { process: self.cast.title(process) }.at(self.line_of(process)));
         }
-        // These restarts call for no warm-up run.
+        // Preserve the restart state, so that these restarts do not trigger a warm-up run.
         let restarts = self.rig.restarts.clone();
         for process in &stores {
             self.rig.kill(*process).await?;
@@ -98,7 +98,7 @@ impl World {
         Ok(())
     }
 
-    /// Lets the requests of a run that was halted come to their end.
+    /// Lets the requests of an aborted run finish, and restarts the processes if they do not.
     pub async fn abandon_run(&mut self) -> Result<(), Failure> {
         self.rig.router.set_mode(Mode::Free);
         let is_answered = |rig: &Rig| !rig.fleet.has_open_request() && rig.brokers.are_consumers_done();
@@ -116,7 +116,7 @@ impl World {
         self.rig.quiesce().await.map(drop)
     }
 
-    /// Restores the saved state with no process running. From then on, every step is held for the sampler.
+    /// Kills all processes and restores the saved state. Every later operation is held for the sampler.
     pub async fn reset_for_sample(&mut self) -> Result<(), Failure> {
         self.rig.kill_processes().await?;
         self.rig.router = Router::new(self.cast.clone());
@@ -127,7 +127,7 @@ impl World {
         Ok(())
     }
 
-    /// Lets old pops time out between two runs, so that no client gives up on its connection during one.
+    /// Times out old blocking Redis pops between runs, so that no client's socket timeout fires during one.
     async fn renew_pops(&mut self) -> Result<(), Failure> {
         let channels = self.rig.fleet.redis().map(Server::time_out_pops).unwrap_or_default();
         let all_pop = |rig: &Rig| {
@@ -145,7 +145,7 @@ impl World {
         self.rig.run_free(Duration::ZERO).await
     }
 
-    /// Lets a heartbeat of each process pass whose row is not known.
+    /// Lets one real heartbeat through for each process whose heartbeat row is not yet known.
     async fn await_first_heartbeats(&mut self) -> Result<(), Failure> {
         for process in self.cast.processes() {
             let Some(interval) = self.rig.router.heartbeat_interval(process) else { continue };
@@ -156,7 +156,7 @@ impl World {
             self.rig.fleet.slot_mut(process).was_awaited_for_heartbeat = true;
             self.rig.restarts.note_use();
             self.rig.router.set_mode(Mode::Free);
-            // The heartbeats of a process that starts pass.
+            // Pretend that the process is starting, since the router lets heartbeats through in that phase.
             self.rig.router.set_phase(process, Phase::Starting);
             let beats = self.rig.router.background.rounds_of(process).filter(|(_, round)| round.is_heartbeat);
             for id in Vec::from_iter(beats.filter_map(|(round, _)| self.rig.router.parked(process, round))) {

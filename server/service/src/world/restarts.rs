@@ -1,27 +1,27 @@
-//! Decides whether the next run needs new processes. No I/O.
+//! Decides whether the processes must be restarted before the next run. No I/O.
 //!
-//! A reset restores rows, keys and messages, but not a process's memory. So the processes are restarted after a run that
-//! has left them in no known state, and before each run once they have been seen to remember.
+//! A reset restores rows, keys and messages, but not process memory. So processes are restarted after a run
+//! that left them in an unknown state, and before every run once they are seen to keep state in memory.
 
 #[derive(Clone, Default)]
 pub struct Restarts {
     is_requested: bool,
     cause: Option<String>,
-    /// Something has run since the state was saved.
+    /// Whether the processes have done any work since the state was saved.
     is_used: bool,
     /// No process has started since the last warm-up run.
     is_warm: bool,
-    /// A run has made a move since all processes were last stopped.
+    /// Whether a run has scheduled any work since all processes were last stopped.
     pub has_had_work: bool,
 }
 
 impl Restarts {
-    /// Asks for new processes for the next run.
+    /// Requests a restart of all processes before the next run.
     pub fn request(&mut self) {
         self.is_requested = true;
     }
 
-    /// With a cause, asks for new processes for every run. Without one, ends that.
+    /// Sets the reason to restart the processes before every run. `None` turns those restarts off.
     pub fn set_cause(&mut self, cause: Option<String>) {
         self.cause = cause;
     }
@@ -35,7 +35,7 @@ impl Restarts {
         self.is_requested || self.cause.is_some() && self.is_used
     }
 
-    /// Whether the state differs from the saved one.
+    /// Whether the processes have run since the state was saved, so that it may need restoring.
     pub(super) fn is_used(&self) -> bool {
         self.is_used
     }
@@ -44,7 +44,7 @@ impl Restarts {
         self.is_used = true;
     }
 
-    /// Says that the present state has just been saved.
+    /// Records that the state was just saved, so that neither a restart nor a restore is due.
     pub(super) fn note_save(&mut self) {
         self.is_requested = false;
         self.is_used = false;
@@ -58,7 +58,7 @@ impl Restarts {
         self.is_warm = is_warm;
     }
 
-    /// Whether the next run would be the first of some process.
+    /// Whether the next run would use a freshly started process that has had no warm-up run.
     pub fn is_cold(&self) -> bool {
         !self.is_warm || self.is_requested
     }

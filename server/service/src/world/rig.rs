@@ -1,7 +1,7 @@
-//! The running system under test, and the event loop that moves its traffic.
+//! The running system under test, and the event loop that handles its traffic.
 //!
-//! Nothing that a process sends is seen until someone pumps. A run gets the rig: it may wait, kill and start processes and
-//! edit rows, but cannot set up, save or reset. Outside `world` the router is read-only, except through its [`Gate`].
+//! Events are handled only while a caller drives the loop, as with [`Rig::pump`]. A run may wait, kill and
+//! start processes and edit rows, but not set up, save or reset. It changes the router only via [`Gate`].
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -36,11 +36,11 @@ use crate::transport::outside::CallLog;
 use crate::transport::postgres::Trial;
 use crate::transport::{ChannelId, Effect, Event, Origin, Stage};
 
-/// Turns of the event loop in which bytes on a socket become an event: accept, read, parse and report.
-const TURNS: usize = 4;
+/// The number of task yields that turn bytes on a socket into an event: accept, read, parse and report.
+const YIELDS_PER_EVENT: usize = 4;
 const SHORT_PAUSES_MAX: u32 = 12;
-/// After this many timeouts in a row, a process is taken to have a thread that never sleeps.
-const TIMEOUTS_MAX: u32 = 2;
+/// After this many consecutive idle timeouts, we assume that a process has a thread that never sleeps.
+const IDLE_TIMEOUTS_MAX: u32 = 2;
 
 /// The invariants' results, and the values that the false ones compared.
 pub type Judgement = (Vec<InvariantResult>, Vec<InvariantValue>);
@@ -60,13 +60,12 @@ pub struct Rig {
     pub(super) router: Router,
     /// The tables that any run has written.
     pub(super) written: BTreeSet<u32>,
-    /// Why the test cannot go on.
+    /// The reason why the search was abandoned, once [`Self::give_up`] has been called.
     pub(super) dead_end: Option<Doubt>,
     pub(super) is_in_setup_request: bool,
     events: Receiver<(Origin, Event)>,
 }
 
-/// The event loop.
 impl Rig {
     pub(super) fn new(
         file: Arc<Parts>,
@@ -114,17 +113,17 @@ impl Rig {
         &mut self.router.heartbeats
     }
 
-    /// Ends the search with this doubt alone.
+    /// Abandons the search as inconclusive because of `doubt`, and returns the error to propagate.
     pub fn give_up(&mut self, doubt: Doubt) -> Failure {
         self.dead_end.get_or_insert(doubt).to_error().into()
     }
 
-    /// Why the test cannot go on, such as a request that a stand-in lacks or a message without a consumer.
+    /// Why the test cannot continue, such as an unsupported broker request or a message without a consumer.
     pub fn obstacle(&self) -> Option<Doubt> {
         self.brokers.refusal().or_else(|| self.dead_end.clone())
     }
 
-    /// Handles what the processes send, and tells whether something came before the deadline.
+    /// Waits for events from the processes and handles them. Returns false once the deadline has passed.
     pub async fn pump(&mut self, deadline: Instant) -> Result<bool, Failure> {
         let (origin, event) = loop {
             let is_watched = self.check_patience()?;
@@ -140,7 +139,7 @@ impl Rig {
         Ok(Instant::now() < deadline)
     }
 
-    /// Pumps until `is_met`, and tells whether that happened within the limit.
+    /// Handles events until `is_met` holds or `limit` elapses. Returns whether the condition was met.
     pub async fn wait_until(
         &mut self,
         limit: Duration,
@@ -151,9 +150,9 @@ impl Rig {
         Ok(is_met(self))
     }
 
-    /// Writes what is queued and reads what has come, without waiting. Tells whether something has.
+    /// Lets the socket tasks run, and handles their events without waiting. Returns whether there were any.
     pub async fn poll_sockets(&mut self) -> Result<bool, Failure> {
-        for _ in 0..TURNS {
+        for _ in 0..YIELDS_PER_EVENT {
             tokio::task::yield_now().await;
         }
         self.drain().await
@@ -193,7 +192,7 @@ impl Rig {
         Ok(())
     }
 
-    /// Lets pass what no actor sent and what cannot matter: a read of tables that no run has written.
+    /// Releases unexpected operations that are harmless: queue housekeeping, and reads of unwritten tables.
     fn sort_out_unexpected(&mut self) {
         for id in self.router.take_unexpected() {
             let Some(surprise) = self.router.surprise_of(id) else { continue };
@@ -215,7 +214,7 @@ impl Rig {
         }
     }
 
-    /// Whether a worker whose poll is known touches only the tables of its queue's library. We stand in for its reaper.
+    /// Whether a statement is housekeeping: from a known poller, and only on a queue library's tables.
     fn is_maintenance(&self, process: usize, tables: &BTreeSet<u32>) -> bool {
         let all = self.database.tables();
         let is_library =
@@ -227,8 +226,8 @@ impl Rig {
 
     /// Waits until a process has sent everything that it will send without a timer.
     ///
-    /// A process is idle when all its threads sleep, none has run between two looks, and nothing of it is in the proxy. This
-    /// rule holds on a busy machine too. Without `/proc`, a quiet time stands in.
+    /// A process is idle when all its threads sleep, none ran between two samples, and the proxy forwards
+    /// nothing for it. This holds under load too. Without `/proc`, we wait for a period of silence.
     pub async fn await_idle(&mut self, process: usize) -> Result<(), Failure> {
         let began = Instant::now();
         let mut quiet_since = began;
@@ -241,7 +240,7 @@ impl Rig {
             let activity = self.fleet.activity(process);
             let slot = self.fleet.slot_mut(process);
             let is_waiting = slot.connecting > 0 || self.router.is_busy(process);
-            let is_visible = slot.is_visible != Some(false) && slot.idle_timeouts < TIMEOUTS_MAX;
+            let is_visible = slot.is_visible != Some(false) && slot.idle_timeouts < IDLE_TIMEOUTS_MAX;
             let activity = activity.filter(|_| is_visible);
             if has_sent || is_waiting {
                 quiet_since = Instant::now();
@@ -274,7 +273,7 @@ impl Rig {
         Ok(())
     }
 
-    /// Lets everything but known polls pass, until the processes are idle and `linger` has gone by.
+    /// Lets the system run unscheduled, except for known polls, for `linger` and then until it is idle.
     pub async fn run_free(&mut self, linger: Duration) -> Result<(), Failure> {
         self.restarts.note_use();
         self.router.set_mode(Mode::Free);
@@ -282,8 +281,8 @@ impl Rig {
         self.await_all_idle().await
     }
 
-    /// Holds all further steps, waits for work that is passing, and drops what is left open. Tells whether a transaction
-    /// that had written was left open.
+    /// Holds all new operations, waits for those in flight, and rolls back open transactions. Returns whether
+    /// a transaction with uncommitted writes was left open.
     pub async fn quiesce(&mut self) -> Result<bool, Failure> {
         self.router.set_mode(Mode::Scheduled);
         self.notice_standbys().await?;
@@ -306,7 +305,7 @@ impl Rig {
         Ok(was_left_open)
     }
 
-    /// Waits until every notification that a commit has sent is held.
+    /// Waits until all committed NOTIFY messages have reached the proxy, which holds them for the scheduler.
     pub async fn fetch_notifications(&mut self) -> Result<(), Failure> {
         let listeners = self.router.lines().filter(|(_, line)| line.channel.borrow().listens());
         let listeners = Vec::from_iter(listeners.map(|(id, line)| (id, line.channel.clone())));
@@ -315,7 +314,7 @@ impl Rig {
         self.wait_until(waits::QUIESCE, have_answered).await.map(drop)
     }
 
-    /// Holds, as a step of its worker, each parked pop that would find something and each message that has come.
+    /// Offers to the scheduler each blocking Redis pop that would now succeed, and each pub/sub message.
     pub fn offer_pops(&mut self) -> Result<(), Failure> {
         let mut channels = Vec::new();
         self.fleet.with_redis(|server| {
@@ -326,7 +325,6 @@ impl Rig {
     }
 }
 
-/// Starts and kills, which concern the fleet, the router, the brokers and the database alike.
 impl Rig {
     fn spawn(&mut self, process: usize) -> Result<(), Failure> {
         let file = self.file.clone();
@@ -340,15 +338,15 @@ impl Rig {
         self.fleet.spawn(process, launch)
     }
 
-    /// Starts a process, and holds its steps from the first one on.
+    /// Starts a process whose operations are held for the scheduler even during its startup.
     pub fn spawn_watched(&mut self, process: usize) -> Result<(), Failure> {
         self.spawn(process)?;
         self.router.set_phase(process, Phase::Ready);
         Ok(())
     }
 
-    /// Starts those of these processes that are stopped, side by side. If copies elect a leader, they start in turn, so
-    /// that it is always the first.
+    /// Starts the stopped ones among `processes` in parallel, and waits until they are ready. If copies elect
+    /// a leader, they start one by one, so that the first always wins.
     pub(super) async fn start(&mut self, processes: impl Iterator<Item = usize>) -> Result<(), Failure> {
         let stopped =
             Vec::from_iter(processes.filter(|process| self.router.phase(*process) == Phase::Stopped));
@@ -377,7 +375,7 @@ impl Rig {
     }
 
     async fn stop(&mut self, process: usize) {
-        // The server may finish a statement whose row changes we then never hear of.
+        // PostgreSQL may still finish a running statement, whose row changes would go unreported.
         if self.router.lines_in(process).any(|line| matches!(line.stage(), Stage::Busy | Stage::Running)) {
             self.database.suspect_all();
             self.router.last_committer = Some(process);
@@ -389,7 +387,7 @@ impl Rig {
         self.router.close(process);
     }
 
-    /// Kills a process and starts it again. If it has a standby, that gets the lock first. Returns the standby.
+    /// Kills and restarts a process. If it has a standby, that becomes the leader first and is returned.
     pub async fn replace(&mut self, process: usize) -> Result<Option<usize>, Failure> {
         let is_its_standby = |other: &usize| {
             *other != process && self.router.standbys.contains(*other) && self.cast.are_twins(*other, process)
@@ -406,14 +404,14 @@ impl Rig {
                 self.router.assign(id, Owner::Unscheduled);
             }
             Readiness::of_standby(self, standby).wait(self).await?;
-            // The next run must have the first leader again.
+            // Restart before the next run, so that the original process is the leader again.
             self.restarts.request();
         }
         self.spawn(process)?;
         Ok(standby)
     }
 
-    /// Finds the workers that wait inside `pg_advisory_lock` for a copy that has finished its start.
+    /// Marks as standbys the workers that are blocked in `pg_advisory_lock` by a process that is ready.
     pub(super) async fn notice_standbys(&mut self) -> Result<(), Failure> {
         let asking = self.router.ids_where(|line| {
             line.stage() == Stage::Running
@@ -438,7 +436,6 @@ impl Rig {
     }
 }
 
-/// Work on the database that needs what the router has seen.
 impl Rig {
     /// Waits until the backends of closed connections are gone, and their locks with them.
     pub async fn end_closed_backends(&mut self) -> Result<(), Failure> {
@@ -468,13 +465,13 @@ impl Rig {
         tables.is_none_or(|tables| !tables.is_disjoint(&self.written))
     }
 
-    /// A read that was ignored, and whose table a run has written since.
+    /// Takes a background read that was ignored as harmless, but whose table a run has since written.
     pub fn take_outdated_read(&mut self) -> Option<Surprise> {
         self.note_written();
         self.router.background.take_outdated(&self.written)
     }
 
-    /// Tries a round out: what it would find if its process sent it now, after these edits. Nothing takes effect.
+    /// Dry-runs a process's polling round after `edits`, to see what it would find. Rolls everything back.
     pub async fn trial(&mut self, process: usize, round: RoundId, edits: &[Edit]) -> Result<Trial, Failure> {
         let round = &self.router.background.rounds[round];
         if round.is_periodic {
@@ -487,7 +484,7 @@ impl Rig {
         self.database.try_out(process, &round.relevant(edits), &probes).await
     }
 
-    /// Writes the heartbeats that we stand in for, if one is due or `is_forced`.
+    /// Updates the workers' heartbeat rows on their behalf, if a heartbeat is due or `is_forced`.
     pub async fn refresh_heartbeats(&mut self, is_forced: bool) -> Result<(), Failure> {
         let intervals = self.cast.processes().filter_map(|process| self.router.heartbeat_interval(process));
         let Some(interval) = intervals.min() else { return Ok(()) };
@@ -501,7 +498,7 @@ impl Rig {
         if has_commit { self.database.take_inserted().await } else { Ok(Vec::new()) }
     }
 
-    /// Publishes the outbox rows that were committed outside the moves of a run.
+    /// Publishes to Kafka the outbox rows that unscheduled statements have committed, as during the setup.
     pub(super) async fn publish_unscheduled_changes(&mut self) -> Result<(), Failure> {
         let Some(process) = self.router.last_committer else { return Ok(()) };
         for row in self.take_outbox_rows().await? {

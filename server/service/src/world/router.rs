@@ -1,13 +1,13 @@
-//! Decides whose each operation is, and holds it or lets it pass.
+//! Attributes each operation to an owner, such as a session or a worker, and holds it or lets it through.
 //!
 //! The first rule that applies decides. `RUST_LOG=service=debug` shows which.
 //!
 //! 1. An open transaction keeps its owner, and so does a call to another service.
-//! 2. A standby's try for its leader's lock is held. A known poll is parked, and the rest of a dismissed poll gets its idle
-//!    answers.
-//! 3. The maintenance of a job queue passes, and so does a metric. So does everything during the setup, and while a process starts.
+//! 2. A standby's request for the leader's lock is held, and so is a known poll. The remaining statements of
+//!    a skipped poll get their recorded "no work" replies.
+//! 3. Job queue housekeeping, metrics queries, and everything during setup or startup run unscheduled.
 //! 4. A notification belongs to the process's worker.
-//! 5. Only one actor is released at a time, so what its process sends then is that actor's.
+//! 5. Only one actor (session or worker) runs at a time, so it owns whatever its process sends meanwhile.
 //! 6. Anything else is unexpected: a timer has fired.
 
 mod gate;
@@ -37,36 +37,36 @@ use crate::transport::{
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Owner {
     Actor(ActorId),
-    /// A poll, which is parked until its worker moves.
+    /// A known polling query, which is held until the scheduler lets its worker run.
     Poll(RoundId),
-    /// A try for a leader's lock, which waits until that leader crashes.
+    /// A standby's attempt to take the leader's lock, which is held until the leader crashes.
     Standby,
-    /// The operation passes.
+    /// The operation goes straight to its server, without waiting for the scheduler.
     Unscheduled,
-    /// The operation is held until we know what it is.
+    /// No request or job explains the operation, so it is held until it has been classified.
     Unexpected,
 }
 
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub enum Mode {
-    /// Everything but known polls passes.
+    /// All operations run unscheduled, except for known polls, which stay held.
     #[default]
     Free,
-    /// Steps are held for their actors.
+    /// Each operation is held until the scheduler releases the session or worker that sent it.
     Scheduled,
-    /// The steps of every process are held, and none counts as unexpected.
+    /// Operations are held for observation or sampling, and none is reported as unexpected.
     Watching,
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Phase {
     Stopped,
-    /// The process takes no work yet, or is the setup's command.
+    /// The process is not yet ready for work. The setup command stays in this phase while it runs.
     Starting,
     Ready,
 }
 
-/// An operation that came while no actor was expected to send one.
+/// An operation that arrived while no session or worker was expected to send one, usually from a timer.
 #[derive(Debug, Clone)]
 pub struct Surprise {
     pub process: usize,
@@ -75,41 +75,41 @@ pub struct Surprise {
     pub text: String,
     /// The actor whose transaction the operation continues, if any.
     pub owner: Option<ActorId>,
-    /// Present if the operation is a read that looks like a metric.
+    /// A replayable copy of the query, if it looks like a metrics query such as a row count.
     pub metric: Option<Probe>,
 }
 
-/// A statement or a command that has passed while its process started.
+/// A SQL statement or Redis command that a process ran during its startup.
 pub struct StartStatement {
-    /// None for a command to Redis.
+    /// The index of the statement's database. `None` for a Redis command.
     pub database: Option<usize>,
     pub shape: u64,
     pub source: Rc<str>,
     /// The statement has returned rows without locking them.
     pub has_read_rows: bool,
-    /// The process was listening for notifications by then.
+    /// Whether the process had already sent LISTEN or SUBSCRIBE when it ran the statement.
     pub was_listening: bool,
 }
 
-/// A channel, and the owner of its present operation.
+/// The router's state for one connection or call, including who owns its current operation.
 pub struct Line {
     pub process: usize,
     pub(super) channel: SharedChannel,
     pub owner: Option<Owner>,
-    /// When the present operation came. `turn` counts the releases until then.
+    /// When the current operation arrived. `turn` is the number of the scheduler's turn at that time.
     pub arrived: Instant,
     pub turn: u64,
-    /// The actor that was awaited in the line's process when the present operation came.
+    /// The session or worker whose turn it was in this process when the current operation arrived.
     came_during: Option<ActorId>,
-    /// The number of the operation that was routed last.
+    /// The sequence number of the channel's last operation that was assigned an owner.
     routed: u64,
-    /// The operation came through the port of `{{outside}}` that all processes share.
+    /// Whether the call came through the shared `{{outside}}` port, which does not identify its sender.
     is_shared: bool,
-    /// The transaction is the maintenance of a job queue, which no report shows.
+    /// Whether the current transaction is a job queue's housekeeping, which reports omit.
     is_maintenance: bool,
-    /// The transaction began with a metric.
+    /// Whether the current transaction began with a known metrics query.
     is_metric: bool,
-    /// The caller of this call was killed. The line then counts as a channel of the callee, which works on.
+    /// Whether this service call's caller was killed. The call then belongs to the callee, which continues.
     pub is_orphan: bool,
     /// The transaction has done nothing but prepare a statement.
     has_only_prepared: bool,
@@ -128,7 +128,7 @@ impl Line {
         self.backend().is_some_and(|backend| backend.is_in_transaction)
     }
 
-    /// Whether the process has hung up on its call.
+    /// Whether the caller closed its HTTP connection before the response.
     pub fn is_abandoned(&self) -> bool {
         self.channel.borrow().is_abandoned()
     }
@@ -141,7 +141,7 @@ impl Line {
         self.channel.borrow().call()
     }
 
-    /// The process that goes on after its present operation.
+    /// The process that resumes when the current operation finishes, such as the recipient of a call.
     pub fn receiver(&self) -> usize {
         self.call().filter(|_| !self.is_orphan).map_or(self.process, Ends::receiver)
     }
@@ -150,7 +150,7 @@ impl Line {
         matches!(self.owner, Some(Owner::Poll(_))) && self.is_waiting()
     }
 
-    /// Whose transaction is open. A poll that was only prepared or was dismissed has not made it anyone's.
+    /// The owner of the open transaction or call. A poll that was only prepared or skipped gives it no owner.
     fn transaction_owner(&self) -> Option<Owner> {
         if self.call().is_some_and(|call| call.is_sent) {
             return self.owner;
@@ -163,8 +163,7 @@ impl Line {
         }
     }
 
-    /// Whether its owner's operation is held, also while our own query goes before it. One that has only just come has no
-    /// owner yet.
+    /// Whether the channel holds an operation that already has an owner, even if a proxy query runs first.
     pub fn is_waiting(&self) -> bool {
         let channel = self.channel.borrow();
         channel.is_holding() && channel.operation().is_some_and(|operation| operation.number == self.routed)
@@ -177,37 +176,37 @@ pub struct Router {
     pub(super) registrations: Registrations,
     pub heartbeats: Heartbeats,
     pub standbys: Standbys,
-    /// Known polls go to the database.
+    /// Whether known polls are forwarded to the database instead of being held.
     frees_polls: bool,
     pub surprise: Option<Surprise>,
-    /// The actor that was released last, with its process, while we wait for what it sends.
+    /// The session or worker whose turn it is, and the process from which its next operation is expected.
     pub(super) awaited: Option<(ActorId, usize)>,
-    /// The other processes in which that actor's present work has been. They may go on after their answers.
+    /// The other processes that the current request or job has called, which may still be working on it.
     visited: BTreeSet<usize>,
-    /// While a round is studied: the key with which it began.
+    /// The key of the first operation of the polling round under observation, to detect when it repeats.
     pub(super) followed: Option<u64>,
-    /// The writes and calls that have passed, with their process, since this was last cleared.
+    /// The writes and calls that ran without being scheduled, each with its process.
     pub(super) unscheduled: Vec<(usize, StepBody)>,
     start_statements: Vec<StartStatement>,
     /// The process of the latest commit that change data capture has not looked at.
     pub(super) last_committer: Option<usize>,
-    /// The keys and answers of what passed before the state was saved; none afterwards.
+    /// The (operation key, result hash) pairs seen during the setup. `None` once the state is saved.
     pub(super) setup_answers: Option<HashSet<(u64, u64)>>,
     cast: Cast,
     mode: Mode,
     lines: BTreeMap<ChannelId, Line>,
     phases: Vec<Phase>,
-    /// For each process: the answers to the rest of its dismissed polls.
+    /// Per process and round, the recorded "no work" replies for the remaining statements of a skipped poll.
     dismissals: Vec<BTreeMap<RoundId, VecDeque<(u64, Recording)>>>,
-    /// For each actor: how many operations have been held for it.
+    /// The number of operations that were attributed to each session or worker, indexed by actor.
     arrivals: Vec<u64>,
-    /// For each actor: how many operations from its turns have got an idle answer of ours.
+    /// The number of recorded "no work" replies given to polls from each actor's turns, indexed by actor.
     made_up_replies: Vec<u64>,
-    /// For each actor: it has ended, so a transaction that it left open may have gone back to a pool.
+    /// Whether each actor's request was answered. A transaction that it left open may be back in a pool.
     has_ended: Vec<bool>,
     turn: u64,
     unexpected: Vec<ChannelId>,
-    /// Backends whose connection has closed.
+    /// The PIDs of PostgreSQL backends whose client connection has closed.
     closed: Vec<i32>,
 }
 
@@ -245,7 +244,7 @@ impl Router {
         self.lines.get(&id)?.channel.borrow().operation()
     }
 
-    /// A channel's present operation as a step.
+    /// Describes a channel's current operation as a step for the transcript.
     pub fn step(&self, id: ChannelId) -> Option<StepBody> {
         self.lines.get(&id)?.channel.borrow().step()
     }
@@ -263,7 +262,7 @@ impl Router {
         self.lines_of(actor).any(Line::is_in_transaction)
     }
 
-    /// Whether a write or a call of this process has passed without being a move.
+    /// Whether this process has made a write or a call that the scheduler did not control.
     pub fn has_acted_unscheduled(&self, process: usize) -> bool {
         self.unscheduled.iter().any(|(writer, _)| *writer == process)
     }
@@ -276,13 +275,13 @@ impl Router {
         self.lines.values().any(|line| line.process == process)
     }
 
-    /// The rounds that a process or a copy of it sends.
+    /// The polling rounds seen from this process or from another copy of the same program.
     pub fn rounds_of_copies(&self, process: usize) -> impl Iterator<Item = (RoundId, &Round)> {
         let is_copy = move |sender: &usize| self.cast.are_twins(*sender, process);
         self.background.rounds.iter().enumerate().filter(move |(_, round)| round.senders.keys().any(is_copy))
     }
 
-    /// Whether a process gets work without asking for it.
+    /// Whether a process waits for pushed work, through LISTEN, SUBSCRIBE or a blocking pop.
     pub fn listens(&self, process: usize) -> bool {
         self.lines_in(process).any(|line| line.channel.borrow().listens())
     }
@@ -297,17 +296,17 @@ impl Router {
         beats.map(|(_, round)| round.interval).min()
     }
 
-    /// The processes that owe an actor an answer.
+    /// The processes that are handling unanswered service calls of this actor.
     pub fn callees_of(&self, actor: ActorId) -> impl Iterator<Item = usize> {
         self.open_calls(Some(Owner::Actor(actor))).map(|call| call.callee)
     }
 
-    /// The processes that wait for those answers.
+    /// The processes that are waiting for responses to this actor's service calls.
     pub fn callers_of(&self, actor: ActorId) -> impl Iterator<Item = usize> {
         self.open_calls(Some(Owner::Actor(actor))).map(|call| call.caller)
     }
 
-    /// The calls of this owner on which a callee is at work.
+    /// The service calls of this owner that were delivered but not yet answered.
     pub fn open_calls(&self, owner: Option<Owner>) -> impl Iterator<Item = Ends> {
         let own = self.lines.values().filter(move |line| line.owner == owner);
         own.filter_map(Line::call).filter(|call| call.is_open())
@@ -343,14 +342,14 @@ impl Router {
         running.filter_map(Line::backend).any(|backend| backend.pid == pid)
     }
 
-    /// Whether a process waits for an answer that will come without a move.
+    /// Whether a process is waiting for a server reply that will arrive without the scheduler's help.
     pub fn is_busy(&self, process: usize) -> bool {
         let is_passing =
             |line: &Line| line.stage() == Stage::Running && line.owner == Some(Owner::Unscheduled);
         self.lines_in(process).any(|line| line.stage() == Stage::Busy || is_passing(line))
     }
 
-    /// Looks again at what is held as unexpected, after a round has been learned.
+    /// Classifies the held unexpected operations again, since they may match a newly learned poll.
     pub fn admit_again(&mut self) {
         for id in Vec::from_iter(self.held(Owner::Unexpected).map(|(id, _)| id)) {
             self.lines.entry(id).and_modify(|line| line.routed = 0);
@@ -422,7 +421,7 @@ impl Router {
 
     fn remove(&mut self, id: ChannelId) {
         let backend = self.lines.remove(&id).and_then(|line| line.backend());
-        // So many close only while nothing is scheduled, and the oldest have ended long ago.
+        // Bound the list. Only unscheduled traffic fills it, and its oldest backends exited long ago.
         self.closed.drain(..self.closed.len().saturating_sub(CACHED_MAX));
         self.closed.extend(backend.map(|backend| backend.pid));
     }
@@ -461,7 +460,7 @@ impl Router {
         }
     }
 
-    /// Before the state is saved, a statement does not show what it has changed. A procedure may commit at any time.
+    /// Flags any commit or procedure call for change data capture, as row changes are unknown during setup.
     fn note_commit(&mut self, process: usize, step: &StepBody) {
         if let StepBody::Statement(statement) = step
             && (statement.end == Some(TransactionEnd::Committed) || statement.role == Role::Procedure)
@@ -470,7 +469,7 @@ impl Router {
         }
     }
 
-    /// Answers a parked poll as if there were no work, so that it frees its connection and comes again.
+    /// Skips a held poll by replaying its recorded "no work" reply, which frees the poller's connection.
     fn dismiss(&mut self, id: ChannelId) {
         let Some(Line { process, owner: Some(Owner::Poll(round)), channel, came_during, .. }) =
             self.lines.get(&id)
@@ -485,7 +484,7 @@ impl Router {
         self.route(id);
     }
 
-    /// Lets a channel go on until it waits for its server, its process or the scheduler.
+    /// Advances a channel's state machine until it must wait for its server, its process or the scheduler.
     pub fn route(&mut self, id: ChannelId) {
         while let Some(line) = self.lines.get(&id) {
             let channel = SharedChannel::clone(&line.channel);
@@ -513,7 +512,7 @@ impl Router {
         }
     }
 
-    /// Takes in a step outside a run, which may show that a worker is a standby, or is none any more.
+    /// Updates a worker's standby status: failing to get the leader's lock sets it, and real work clears it.
     pub fn note_election(&mut self, process: usize, operation: Operation, step: &StepBody) {
         let round = self.background.round_with_entry(operation.key);
         let is_heartbeat = round.is_some_and(|round| self.background.rounds[round].is_heartbeat);
@@ -561,7 +560,7 @@ impl Router {
         }
     }
 
-    /// Finds the owner of an operation that has just come.
+    /// Assigns an owner to a newly arrived operation, or answers it at once if it continues a skipped poll.
     fn admit(&mut self, id: ChannelId, operation: Operation) {
         let Some(line) = self.lines.get(&id) else { return };
         let process = line.process;
@@ -616,7 +615,7 @@ impl Router {
         }
     }
 
-    /// Tells whether an operation is a known metric.
+    /// Whether an operation is a known metrics query that fits its timer. Also records the arrival.
     fn note_metric(&mut self, process: usize, operation: Operation) -> bool {
         let metrics = &mut self.background.metrics;
         if !metrics.is_known(operation.key) {
@@ -704,7 +703,7 @@ impl Router {
         replies.pop_front().map(|(_, reply)| reply)
     }
 
-    /// A poll on a timer comes again while the last is parked. Only the newest stays, or they would use up the pool.
+    /// Holds a poll, and skips the process's previous one, so that held polls cannot exhaust its pool.
     fn park(&mut self, id: ChannelId, process: usize, round: RoundId) {
         self.dismissals[process].remove(&round);
         let probe = self.channel(id).and_then(|channel| channel.borrow().probe());

@@ -1,7 +1,7 @@
-//! The facts about the saved state that the database's snapshot lacks: its timed rows, and the work that it has queued.
+//! Facts about the saved state: its rows with recent timestamps, and the jobs that the setup queued.
 //!
-//! The processes start before the state is saved, so a worker may take a job that was meant for the runs. Such a loss is
-//! noticed here, and the caller then sets up again.
+//! The processes start before the state is saved, so a worker may take a job that was meant for the runs.
+//! This module detects that, and the caller then repeats the setup.
 
 use std::collections::{BTreeMap, HashSet};
 use std::rc::Rc;
@@ -17,10 +17,10 @@ use crate::step::rows::{Row, TableInfo};
 use crate::step::times;
 use crate::transport::redis::Server;
 
-/// The most rows of the setup that get older in a run, over all tables. A table that does not fit is left out.
+/// The most saved rows whose timestamps are aged to simulate passing time. A table over the limit is skipped.
 const TIMED_ROWS_MAX: usize = 100;
 
-/// The saved rows with a time near the present.
+/// The saved rows that have a timestamp close to now, which a run ages to simulate passing time.
 #[derive(Default)]
 pub struct TimedRows {
     pub rows: Vec<(Rc<TableInfo>, Row)>,
@@ -42,7 +42,7 @@ impl TimedRows {
 
 #[derive(Default)]
 pub struct QueuedWork {
-    /// The keys and answers of the statements before the state was saved.
+    /// The (operation key, result hash) pairs of the statements that ran during the setup.
     answers: HashSet<(u64, u64)>,
     /// The lists and sorted sets that the setup's command has left in Redis, with their lengths.
     queues: Vec<(Key, u64)>,
@@ -53,12 +53,12 @@ impl QueuedWork {
         Self { answers, queues }
     }
 
-    /// Says that the known polls were parked during the setup, so none has taken work.
+    /// Forgets the results seen during a repeated setup, in which polls were held and so took no jobs.
     pub fn forget_answers(&mut self) {
         self.answers.clear();
     }
 
-    /// Whether a statement of this round has got another answer than its idle one.
+    /// Whether this poller took a job during the setup: one of its results differed from the idle result.
     pub fn was_taken_by(&self, round: &Round) -> bool {
         let differs = |(key, idle): &(u64, u64)| {
             self.answers.iter().any(|(seen, answer)| seen == key && answer != idle)
@@ -66,7 +66,7 @@ impl QueuedWork {
         !round.is_periodic && round.has_steady_rows && round.answers.iter().any(differs)
     }
 
-    /// The queues in Redis from which something was taken.
+    /// The Redis queues that are shorter than the setup left them, because a worker took jobs.
     pub fn shortened_queues(&self, redis: Option<&Server>) -> Vec<Key> {
         let now = BTreeMap::from_iter(redis.map(Server::queues).unwrap_or_default());
         let is_shorter = |(key, length): &&(Key, u64)| now.get(key).is_none_or(|left| left < length);

@@ -1,6 +1,6 @@
-//! Fills the empty databases from the setup's command and SQL, or from the cache of an earlier setup.
+//! Seeds the empty databases with the setup's command and SQL, or from a cached earlier setup.
 //!
-//! The processes are started only if the SQL needs tables that they create. Saving the state is left to the caller.
+//! The processes are started only if the SQL needs tables that they create. The caller saves the state.
 
 use std::time::{Duration, SystemTime};
 
@@ -16,17 +16,17 @@ use crate::limits::{SETUP_TIMEOUT, waits};
 use crate::report::secrets::Secrets;
 use crate::transport::redis::Server;
 
-/// Characters of a response, or of a line of output, in a message.
+/// The longest excerpt of an HTTP response or an output line in a message to the user.
 pub const RESPONSE_CHARACTERS_MAX: usize = 300;
 
-/// The messages that all setups of a test have for its report.
+/// The notes and warnings for the report, collected over all repetitions of the setup.
 #[derive(Default)]
 pub struct Remarks {
     pub notes: Vec<String>,
     pub warnings: Vec<String>,
 }
 
-/// The parts of the world that one setup uses.
+/// Runs the setup's commands and SQL to fill the scratch databases.
 pub struct Seeder<'w> {
     pub rig: &'w mut Rig,
     pub options: &'w Options,
@@ -35,14 +35,14 @@ pub struct Seeder<'w> {
 }
 
 impl Seeder<'_> {
-    /// The build runs only before the first setup.
+    /// Seeds each database, from the cache if possible. If `is_first`, runs the build command beforehand.
     pub async fn fill_databases(&mut self, is_first: bool) -> Result<(), Failure> {
         let file = self.rig.file.clone();
         if is_first {
             self.run_setup(0, &file.build).await?;
         }
         for (place, (database, setup)) in file.setups().enumerate() {
-            // Beside a `[[database]]`, `[setup]` finds tables, and a cached state needs an empty database.
+            // The cache needs an empty database, which a `[setup]` after a `[[database]]` does not have.
             let is_empty = place == database && self.rig.router.phase(0) == Phase::Stopped;
             let key = is_empty.then(|| setup_key(&file, database, setup)).transpose()?;
             if let Some(key) = &key {
@@ -87,7 +87,7 @@ impl Seeder<'_> {
         Ok(())
     }
 
-    /// The command has the variables of the first process of its database.
+    /// Runs the setup's command to completion, with the `env` of the first process that uses this database.
     async fn run_command(&mut self, database: usize, setup: &Setup) -> Result<(), Failure> {
         let Some(command) = &setup.command else { return Ok(()) };
         let (file, process) = (self.rig.file.clone(), self.rig.cast.setup_process());
@@ -114,7 +114,7 @@ impl Seeder<'_> {
         }
         let cause = match self.rig.fleet.exit_of(process) {
             Some(status) if status.success() => {
-                // The command's last publish may have needed no answer.
+                // Drain the sockets first: the command may have exited right after an unconfirmed publish.
                 self.rig.poll_sockets().await?;
                 return self.rig.kill(process).await;
             }
@@ -124,7 +124,7 @@ impl Seeder<'_> {
         Err(failure_at(command.line, self.rig.fleet.explain(process, &cause)))
     }
 
-    /// `place` gives the line of the file and the name of the SQL, for a fault after so many of its lines.
+    /// Runs setup SQL. `place` maps an error's line offset to the test file's line and a name for the SQL.
     async fn run_sql(
         &mut self,
         database: usize,
@@ -156,7 +156,7 @@ impl Seeder<'_> {
 
     fn can_cache(&self, setup: &Setup) -> bool {
         let has_started = self.rig.router.phase(0) != Phase::Stopped;
-        // The cache holds no keys, messages, queues or schemas.
+        // The cache holds only PostgreSQL's state, not Redis keys, broker state or registered schemas.
         let has_other_state = self.rig.fleet.redis().is_some_and(Server::has_keys)
             || self.rig.brokers.ask(|broker| broker.has_served(self.rig.cast.setup_process()))
             || setup.command.is_some() && self.rig.file.names("schema_registry");
@@ -183,8 +183,8 @@ fn setup_key(file: &Parts, database: usize, setup: &Setup) -> Result<SetupKey, F
     SetupKey::new(&setup.folder, &parts, &patterns).map_err(|cause| failure_at(line, cause))
 }
 
-/// Starts all processes. Those that create the schema of one database may get in each other's way. So without tables, one
-/// of each kind starts first, one after another for each database. After an exit, all those start one after another.
+/// Starts all processes without letting their migrations race. If tables are missing, one copy of each
+/// program starts first, one at a time per database. If a process exits, retries with one program at a time.
 pub async fn start_first_time(rig: &mut Rig) -> Result<(), Failure> {
     let cast = rig.cast.clone();
     let mut has_schema = true;
@@ -206,7 +206,7 @@ pub async fn start_first_time(rig: &mut Rig) -> Result<(), Failure> {
     start_in_waves(rig, firsts.into_iter().map(|first| vec![first]).collect()).await
 }
 
-/// Starts the processes of each wave side by side, and then all others.
+/// Starts the groups in `waves` one after another, each in parallel, and then all remaining processes.
 async fn start_in_waves(rig: &mut Rig, waves: Vec<Vec<usize>>) -> Result<(), Failure> {
     for wave in waves {
         rig.start(wave.into_iter()).await?;
@@ -214,7 +214,7 @@ async fn start_in_waves(rig: &mut Rig, waves: Vec<Vec<usize>>) -> Result<(), Fai
     rig.start(rig.cast.processes()).await
 }
 
-/// Divides processes into waves, in none of which two have one database.
+/// Splits processes into groups that can start in parallel, because no two in a group share a database.
 fn one_for_each_database(rig: &Rig, processes: &[usize]) -> Vec<Vec<usize>> {
     let database_of = |process: &usize| {
         let launch = rig.cast.launch(&rig.file, *process);
@@ -233,7 +233,7 @@ fn one_for_each_database(rig: &Rig, processes: &[usize]) -> Vec<Vec<usize>> {
     waves
 }
 
-/// Fails if there are no tables, and the setup's command has not used the proxy: it may have migrated another database.
+/// Fails if the setup command bypassed the proxy and left no tables: it may have migrated a real database.
 pub async fn check_for_bypass(rig: &mut Rig) -> Result<(), Failure> {
     let (file, process) = (rig.file.clone(), rig.cast.setup_process());
     for (database, setup) in file.setups() {

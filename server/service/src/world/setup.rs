@@ -1,7 +1,7 @@
 //! Runs `[setup]`, starts the processes, and saves the state.
 //!
-//! The setup is repeated if a worker took its jobs, or if a client was told that a queue or a topic is missing and did not
-//! create it: one client creates what is missing, and another relies on what was created elsewhere.
+//! The setup is repeated if a worker took its jobs, or if a client found a queue or topic missing and did not
+//! create it. Such a client relies on provisioning elsewhere, so the broker then assumes that it exists.
 
 use std::collections::HashSet;
 
@@ -23,7 +23,7 @@ use crate::report::doubt::Reason;
 use crate::transport::http::Outgoing;
 use crate::transport::redis::Server;
 
-/// How often the setup is repeated because a client asked for a queue or a topic, and did not create it.
+/// The most times that the setup is repeated because a client needs a queue or topic that it does not create.
 const SETUPS_FOR_MISSING_MAX: u32 = 2;
 
 impl World {
@@ -64,7 +64,7 @@ impl World {
         if !self.file.workers.is_empty() || self.has_brokers() || !patience.is_zero() {
             let mut study = Study::new(&mut self.rig, self.ready_since).lasting(patience);
             study.watch(None, waits::TIMER.max(patience)).await?;
-            // A worker that was still starting when the state was saved may have written what it needs.
+            // A one-off write may be a slow worker's initialization, which the saved state must include.
             let has_written = study.has_seen_single_write();
             self.hidden_queues = self.queued.shortened_queues(self.rig.fleet.redis());
             if has_written || !self.hidden_queues.is_empty() || self.rig.router.standbys.has_had_one() {
@@ -79,7 +79,7 @@ impl World {
         self.await_consumers().await
     }
 
-    /// If a poller has taken work that the setup queued, sets up again with its polls parked from the start.
+    /// Repeats the setup, with polls held from the start, if a poller took a job that the setup queued.
     pub async fn keep_queued_work(&mut self) -> Result<(), Failure> {
         let was_taken = self.rig.background().rounds.iter().any(|round| self.queued.was_taken_by(round));
         if was_taken { self.set_up_again().await } else { Ok(()) }
@@ -107,7 +107,7 @@ impl World {
         let is_first = !std::mem::replace(&mut self.was_filled, true);
         let Self { rig, options, secrets, remarks, .. } = self;
         Seeder { rig, options, secrets, remarks }.fill_databases(is_first).await?;
-        // The setup's requests may take from a queue on purpose.
+        // Track the queue lengths only without setup requests, which may consume jobs on purpose.
         let queues = self.rig.fleet.redis().filter(|_| file.setup.requests.is_empty()).map(Server::queues);
         let hidden =
             self.rig.fleet.redis().map(|server| server.take_out(&self.hidden_queues)).unwrap_or_default();
@@ -150,7 +150,7 @@ impl World {
         self.timed_rows = TimedRows::read(&mut *self.rig.database, self.file.reach()).await?;
         self.ready_since = Instant::now();
         self.rig.restarts.note_save();
-        // An invariant that is no valid query shows before the first run.
+        // Run the invariants once, so that invalid SQL is reported before the first run.
         self.rig.invariants().await.map(drop)
     }
 
@@ -170,7 +170,7 @@ impl World {
         }
         let cause = match pending.get() {
             Some(Ok(response)) if response.status < 400 || request.statuses.contains(&response.status) => {
-                // A mail that holds a link may be sent just after the response.
+                // Wait before capturing: the service may call out, say to email a link, after it responds.
                 self.rig.await_idle(process).await?;
                 client.cookies.store(&uri, &response);
                 self.secrets.learn_cookies(&response);
@@ -193,11 +193,11 @@ impl World {
         Err(failure_at(request.line, self.rig.fleet.explain(process, &cause)))
     }
 
-    /// The setup's captures and cookies, and the names that every request has.
+    /// Creates a session's state: the setup's captures and cookies, plus `client_id` and `outside`.
     pub fn new_client(&self, client_id: usize) -> Client {
         let mut client = self.client.clone();
         client.variables.insert("client_id".into(), client_id.to_string().into());
-        // A URL in a request may be stored and called by any process, so it has the port that all share.
+        // Use the shared stub port, because any process may later call a URL that a request contains.
         let shared = self.rig.fleet.driver().addresses(self.cast.setup_process());
         client.variables.insert("outside".into(), shared.outside.into());
         client
@@ -242,7 +242,7 @@ impl World {
         Ok(())
     }
 
-    /// Repeats the setup. If `starts_first`, the processes start before the state is saved, and may create their tables.
+    /// Repeats the setup for sampling. With `starts_first`, processes may create tables before the save.
     pub async fn set_up_for_sampling(&mut self, starts_first: bool) -> Result<(), Failure> {
         self.forget_search(Patience::Unlimited).await?;
         self.saves_before_start = !starts_first;

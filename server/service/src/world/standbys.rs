@@ -1,7 +1,7 @@
-//! Copies of a worker that wait for their leader's advisory lock.
+//! Tracks standbys: copies of a worker that wait for the leader's advisory lock.
 //!
-//! A standby is a worker whose start has not ended. It has no moves. When its leader crashes, the first standby finishes
-//! its start, and the crashed process comes back as a standby.
+//! A standby is stuck in its startup, and is never scheduled. When the leader crashes, the first standby
+//! takes over, and the crashed process comes back as a standby.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -11,7 +11,7 @@ use crate::transport::Operation;
 
 #[derive(Default)]
 pub struct Standbys {
-    /// By process: the shape of the statement with which it asks for the lock.
+    /// Maps each standby process to the hash of the statement with which it requests the leader's lock.
     waiting: BTreeMap<usize, u64>,
     /// The processes that have polled for work since they started.
     at_work: BTreeSet<usize>,
@@ -24,7 +24,7 @@ fn only_calls(statement: &Statement, function: &str) -> bool {
     words.contains(function) && !words.contains("from")
 }
 
-/// Whether a step has tried to take a session's advisory lock, and has not got it.
+/// Whether a step is a `pg_try_advisory_lock` that returned false, as when losing a leader election.
 pub fn has_lost_election(step: &StepBody) -> bool {
     let StepBody::Statement(statement) = step else { return false };
     let is_false =
@@ -32,7 +32,7 @@ pub fn has_lost_election(step: &StepBody) -> bool {
     statement.rows.first().is_some_and(is_false) && only_calls(statement, "pg_try_advisory_lock")
 }
 
-/// Whether a step asks for a session's advisory lock, and would wait for it.
+/// Whether a step is a blocking `pg_advisory_lock`, as a standby sends while it waits to become the leader.
 pub fn awaits_election(step: &StepBody) -> bool {
     matches!(step, StepBody::Statement(statement) if only_calls(statement, "pg_advisory_lock"))
 }
@@ -46,7 +46,7 @@ impl Standbys {
         self.has_had_one
     }
 
-    /// Whether this is how a standby asks for the lock.
+    /// Whether `operation` is a standby process's request for the leader's lock.
     pub fn is_election(&self, process: usize, operation: Operation) -> bool {
         self.waiting.get(&process) == Some(&operation.shape)
     }

@@ -1,7 +1,7 @@
-//! Watches the idle processes, one round at a time, and learns the rounds that repeat.
+//! Observes the idle processes to learn their polling loops and timers.
 //!
-//! A round is what a process sends from one wake-up until it is idle again. Its writes take effect, and the caller
-//! restores the rows. A study changes the router's mode, background and heartbeats, and may end the search.
+//! A round is what a process sends from one wake-up until it is idle again. Its writes take effect, so the
+//! caller must restore the rows. A study changes the router's state, and may end the search.
 
 use std::collections::{BTreeSet, HashMap};
 use std::time::Duration;
@@ -23,14 +23,14 @@ use crate::step::rows::{Row, RowChange};
 use crate::step::{Statement, StepBody, hash, times};
 use crate::transport::{ChannelId, Finished, Operation, OperationKind, Probe, Stage};
 
-/// Rounds with the same statements, each of which writes, after which they count as periodic whatever they read.
+/// A background write that repeats this often counts as periodic, even if its rows differ each time.
 const PERIODIC_AFTER: u32 = 200;
 
 /// The steps that a process sent from one wake-up until it was idle again.
 struct Observed {
     began: Instant,
     steps: Vec<(Operation, Option<Probe>, Finished)>,
-    /// How often a round with these statements has come in a row.
+    /// How many times the process has woken up with this same first statement.
     count: u32,
     /// When the first of the consecutive repeats of this round began.
     first_began: Instant,
@@ -49,7 +49,7 @@ impl Observed {
         self.steps.iter().any(|(.., finished)| finished.has_effect)
     }
 
-    /// A hash of the rows that the round read, updated and deleted, which differs between the jobs of a backlog.
+    /// Hashes the rows that were read, updated or deleted, to tell a backlog of jobs from a repeated write.
     fn subject(&self) -> u64 {
         let mut rows: Vec<Row> = Vec::new();
         for statement in self.statements() {
@@ -64,7 +64,7 @@ impl Observed {
         hash(rows)
     }
 
-    /// If the round both writes and looks for work: the keys of the statements that wrote.
+    /// The operation keys of the writes in a round that both polls and writes a heartbeat. Otherwise empty.
     fn heartbeats_beside_a_poll(&self) -> Vec<u64> {
         let (mut heartbeats, mut has_poll) = (Vec::new(), false);
         for (operation, probe, finished) in &self.steps {
@@ -88,8 +88,8 @@ impl Observed {
         })
     }
 
-    /// Whether the round does nothing but renew the times in rows.
-    fn only_beats(&self) -> bool {
+    /// Whether the observed statements only update timestamps, as a heartbeat does.
+    fn only_updates_timestamps(&self) -> bool {
         self.has_effect() && self.statements().count() == self.steps.len() && self.changes().all(is_beat)
     }
 
@@ -103,36 +103,35 @@ impl Observed {
 
 pub struct Study<'r> {
     rig: &'r mut Rig,
-    /// When the processes became ready.
     ready_since: Instant,
-    /// The first keys of the observed rounds that had an effect.
+    /// The key of the first operation of each observed wake-up that wrote or called out.
     writes: BTreeSet<u64>,
-    /// The study lasts this long even if nothing comes.
-    least: Duration,
+    /// The minimum time to observe the processes, even if they send nothing.
+    min_duration: Duration,
 }
 
 impl<'r> Study<'r> {
     pub fn new(rig: &'r mut Rig, ready_since: Instant) -> Self {
-        Self { rig, ready_since, writes: BTreeSet::new(), least: Duration::ZERO }
+        Self { rig, ready_since, writes: BTreeSet::new(), min_duration: Duration::ZERO }
     }
 
-    pub fn lasting(self, least: Duration) -> Self {
-        Self { least, ..self }
+    pub fn lasting(self, min_duration: Duration) -> Self {
+        Self { min_duration, ..self }
     }
 
-    /// Whether a write was seen that belongs to no round.
+    /// Whether a one-off write was observed, which is not part of any repeating background work.
     pub fn has_seen_single_write(&self) -> bool {
         self.writes.iter().any(|key| !self.rig.background().is_in_a_round(*key))
     }
 
-    /// Fails for a process that cannot be scheduled, and may give the search up for sampling. `cause` follows its name.
+    /// Builds the error for an unschedulable process from its name and `cause`. May fall back to sampling.
     fn refuse(&mut self, process: usize, cause: &str) -> Failure {
         let error = self.rig.fleet.failure_of(process, &format!("{} {cause}", self.rig.cast.title(process)));
         self.rig.cannot_schedule(process, error)
     }
 
-    /// Watches until `suspect` and everything else that comes has repeated, or has not for `window`. Tells whether a
-    /// round was learned. The database is left as the background work leaves it.
+    /// Observes background operations, including the key `suspect`, until each repeats or is absent for
+    /// `window`. Returns whether a new polling round was learned. Background writes are not undone.
     pub async fn watch(&mut self, suspect: Option<u64>, window: Duration) -> Result<bool, Failure> {
         let (known, began) = (self.rig.background().rounds.len(), Instant::now());
         let mut seen: HashMap<(usize, u64), Observed> = HashMap::new();
@@ -143,7 +142,7 @@ impl<'r> Study<'r> {
         loop {
             open.retain(|key, until| !self.rig.background().is_in_a_round(*key) && Instant::now() < *until);
             self.rig.fleet.check_exits("while it was idle")?;
-            if open.is_empty() && began.elapsed() >= self.least && !self.lacks_a_poll(began)? {
+            if open.is_empty() && began.elapsed() >= self.min_duration && !self.lacks_a_poll(began)? {
                 break;
             }
             let Some(id) = self.next_wake_up().await? else { continue };
@@ -184,7 +183,7 @@ impl<'r> Study<'r> {
         Ok(self.rig.background().rounds.len() > known)
     }
 
-    /// Whether a declared worker has not shown yet how it gets work.
+    /// Whether a `[[worker]]` has yet to poll, listen or subscribe. Fails after its start timeout.
     fn lacks_a_poll(&mut self, began: Instant) -> Result<bool, Failure> {
         for process in self.rig.cast.service_processes..self.rig.cast.setup_process() {
             let has_poll = self
@@ -192,7 +191,7 @@ impl<'r> Study<'r> {
                 .router
                 .rounds_of_copies(process)
                 .any(|(_, round)| !round.is_periodic || round.is_tick);
-            // The libraries that we know all poll, also those that listen.
+            // Wait longer for known job queue libraries: they all poll, even those that also LISTEN.
             let window =
                 if self.rig.has_job_library() { waits::LIBRARY_STUDY } else { waits::LISTENER_STUDY };
             let has_waited = self.ready_since.elapsed() > window;
@@ -226,18 +225,18 @@ impl<'r> Study<'r> {
             rig.router.held(Owner::Unexpected).min_by_key(|(_, line)| line.arrived).map(|(id, _)| id)
         };
         if !self.rig.wait_until(waits::STUDY_LOOK, |rig| oldest(rig).is_some()).await? {
-            // A parked poll may keep the next one from its connection.
+            // Answer the held polls, since one may occupy the connection that another poll needs.
             self.rig.cast.processes().for_each(|process| self.rig.gate().dismiss_polls(process));
         }
         Ok(oldest(self.rig))
     }
 
-    /// Lets one operation pass, and everything that it leads to.
+    /// Runs the operation on channel `first` and all that follow from it, and records them as one round.
     async fn follow(&mut self, first: ChannelId, process: usize) -> Result<Observed, Failure> {
         let began = self.rig.router.line(first).map_or_else(Instant::now, |line| line.arrived);
         let mut observed = Observed { began, steps: Vec::new(), count: 1, first_began: began };
         let worker = self.rig.cast.worker_in(process);
-        // Whatever else the same tick sends begins a round of its own.
+        // Wait before the turn begins, so that parallel operations of this timer tick count separately.
         self.rig.await_idle(process).await?;
         self.rig.router.assign(first, Owner::Actor(worker));
         self.rig.gate().begin_turn(worker, process, BTreeSet::new());
@@ -272,7 +271,7 @@ impl<'r> Study<'r> {
         Ok(observed)
     }
 
-    /// Fails if the server refuses the only poll of a declared worker.
+    /// Fails if a worker's poll has a SQL error, and the worker has no other way to get work.
     fn check_for_sql_error(&mut self, process: usize, observed: &Observed) -> Result<(), Failure> {
         let has_other_work = !self.rig.cast.is_declared(process)
             || self.rig.router.listens(process)
@@ -295,7 +294,7 @@ impl<'r> Study<'r> {
         if self.rig.background().round_with_entry(entry.key).is_some() {
             return Ok(());
         }
-        let is_heartbeat = is_periodic && observed.only_beats();
+        let is_heartbeat = is_periodic && observed.only_updates_timestamps();
         if is_heartbeat {
             observed.changes().for_each(|beat| self.rig.router.heartbeats.learn(beat));
         }
@@ -336,12 +335,12 @@ impl<'r> Study<'r> {
         let statements = round.replies.len();
         info!(process, ?interval, is_periodic, statements, poll = round.text, "round learned");
         self.rig.router.background.add(round);
-        // The round's other instances, which are held as unexpected, are polls too.
+        // Reclassify the held operations, since some may be instances of the poll just learned.
         self.rig.router.admit_again();
         Ok(())
     }
 
-    /// Gives the other copies one interval to send the new polls, which only a leader may do.
+    /// Waits one interval to see whether all copies of a program send the new polls, or only a leader.
     async fn await_other_senders(&mut self, first_new: usize) -> Result<(), Failure> {
         self.rig.router.set_mode(Mode::Free);
         let rounds = &self.rig.router.background.rounds[first_new..];

@@ -11,8 +11,7 @@ use tokio::process::Command;
 use super::{Database, value};
 use crate::limits::{DUMP_BYTES_MAX, OUTPUT_BYTES_MAX, TEXT_CHARACTERS_MAX};
 
-/// Where packages put each version, outside PATH. They are those of Debian, Homebrew (three), Red Hat, Alpine and
-/// Postgres.app.
+/// The folders outside PATH where Debian, Homebrew, Red Hat, Alpine and Postgres.app install `pg_dump`.
 const VERSIONED: [&str; 7] = [
     "/usr/lib/postgresql/*/bin",
     "/opt/homebrew/opt/postgresql@*/bin",
@@ -22,10 +21,10 @@ const VERSIONED: [&str; 7] = [
     "/usr/libexec/postgresql*",
     "/Applications/Postgres.app/Contents/Versions/*/bin",
 ];
-/// With `--create`, a dump has the database's settings and privileges.
+/// The arguments of `pg_dump`. `--create` makes it include the database's settings and privileges.
 const ARGUMENTS: [&str; 4] = ["--create", "--encoding=UTF8", "--no-password", "--lock-wait-timeout=5s"];
 
-/// Loading a dump refreshes every materialized view. The exception undoes the refreshes of this check.
+/// SQL that fails if a materialized view is stale, since loading a dump would refresh it. Changes nothing.
 const CHECK_VIEWS: &str = "do $$ declare name regclass; query text; saved numeric; fresh numeric; begin
     for name in select oid from pg_class where relkind = 'm' and relispopulated order by oid loop
         query := format('select sum(hashtextextended(concat(row(v.*)) collate \"C\", 0)) from %s v', name);
@@ -40,8 +39,8 @@ const CHECK_VIEWS: &str = "do $$ declare name regclass; query text; saved numeri
 exception when division_by_zero then null;
 end $$";
 
-/// The statements that give the planner the knowledge it has now. A dump has no statistics, and it measures each table
-/// that gets an index, which only a superuser can undo.
+/// A query that generates SQL to restore the planner's statistics. A dump has none, and loading it updates
+/// the size estimates of indexed tables, which only a superuser can undo.
 const PLANNER: &str = "
 select string_agg(case
     when exists (select from pg_stats where schemaname = nspname and tablename = relname)
@@ -54,13 +53,13 @@ from pg_class c join pg_namespace n on n.oid = relnamespace
 where c.oid >= 16384 and relkind in ('r', 'm') and relpersistence <> 't'";
 
 pub(super) struct Dump {
-    /// The name of the scratch database, which the service's role has too.
+    /// The name of the dumped scratch database, which is also the name of the service's role.
     pub database: String,
     pub sql: String,
 }
 
 impl Dump {
-    /// `old_roles` is an array of the roles that existed before the setup. The error is a cause.
+    /// Dumps the database, or says why a dump would be incomplete. `old_roles` has the pre-setup role OIDs.
     pub async fn take(database: &mut Database, old_roles: &str) -> Result<Self, String> {
         if database.external.has_created_roles() {
             return Err("it creates a role, which is no part of the database".into());
@@ -81,7 +80,7 @@ impl Dump {
     }
 }
 
-/// A query for something that a dump would lose.
+/// Builds a query for state that a dump would lose, such as a new role or a prepared transaction.
 fn obstacles(old_roles: &str) -> String {
     format!(
         "with this as (select oid from pg_database where datname = current_database())
@@ -98,8 +97,8 @@ fn obstacles(old_roles: &str) -> String {
     )
 }
 
-/// Tries `PG_BIN` alone if it is set; otherwise the packages' folders, `pg_config` and `PATH`. An older `pg_dump` than
-/// the server refuses it, and a newer one may write what it does not know.
+/// Finds `pg_dump` in `PG_BIN` if set, or else in package folders, `pg_config` and `PATH`. Prefers the
+/// server's major version: an older one refuses to dump, and a newer one may write unsupported SQL.
 async fn find_program(server_version: &str) -> Result<PathBuf, String> {
     let folders = match env::var_os("PG_BIN").filter(|given| !given.is_empty()) {
         Some(given) => vec![PathBuf::from(given)],
@@ -141,7 +140,7 @@ async fn output(program: &Path, argument: &str) -> Option<String> {
 async fn run(program: &Path, environment: Vec<(&str, String)>) -> Result<String, String> {
     let failed = |error: std::io::Error| format!("{} failed: {error}", program.display());
     let mut command = Command::new(program);
-    // PGSERVICE or PGHOSTADDR would lead to another server.
+    // Remove libpq's variables, since PGSERVICE or PGHOSTADDR could point `pg_dump` at another server.
     for (name, _) in env::vars_os().filter(|(name, _)| name.as_encoded_bytes().starts_with(b"PG")) {
         command.env_remove(name);
     }
@@ -161,7 +160,7 @@ async fn run(program: &Path, environment: Vec<(&str, String)>) -> Result<String,
     String::from_utf8(sql).map_err(|_| "its dump is not UTF-8".into())
 }
 
-/// Closes the pipe at the limit, which ends the program.
+/// Reads at most `bytes_max` from a child's pipe and closes it, which ends a child that keeps writing.
 async fn read(pipe: Option<impl AsyncRead + Unpin>, bytes_max: usize) -> std::io::Result<Vec<u8>> {
     let mut bytes = Vec::new();
     if let Some(pipe) = pipe {

@@ -37,7 +37,7 @@ impl Folder {
         self.path.join(format!("{name}{EXTENSION}"))
     }
 
-    /// The error says how the file is damaged.
+    /// Reads the cached dump called `name`, if there is one. The error says why the file is unusable.
     pub fn read(&self, name: &str) -> Result<Option<Dump>, String> {
         let path = self.file(name);
         if !path.is_file() {
@@ -50,7 +50,7 @@ impl Folder {
     pub fn write(&self, name: &str, dump: &Dump) -> Result<(), String> {
         let write = || -> io::Result<()> {
             DirBuilder::new().recursive(true).mode(0o700).create(&self.path)?;
-            // Only its owner can read a temporary file. One that a crash leaves behind is evicted like any other.
+            // A temporary file is private. With this suffix, one left by a crash is evicted like any dump.
             let mut file = tempfile::Builder::new().suffix(EXTENSION).tempfile_in(&self.path)?;
             write!(file, "{FORMAT}\n{}\n{}\n{}", checksum(name, dump), dump.database, dump.sql)?;
             file.persist(self.file(name))?;
@@ -59,7 +59,7 @@ impl Folder {
         write().map_err(|error| format!("{} cannot be written: {error}", self.path.display()))
     }
 
-    /// Leaves an empty file, which says that a setup must not be cached.
+    /// Writes an empty marker file, which records that the setup called `name` must not be cached.
     pub fn mark(&self, name: &str) -> Result<(), String> {
         let folder = DirBuilder::new().recursive(true).mode(0o700).create(&self.path);
         let marked = folder.and_then(|()| fs::write(self.path.join(name).with_extension(MARK_EXTENSION), ""));
@@ -71,11 +71,11 @@ impl Folder {
     }
 
     pub fn remove(&self, name: &str) {
-        // A file that stays is refused again.
+        // Ignore errors: a damaged file that remains is rejected again next time.
         fs::remove_file(self.file(name)).ok();
     }
 
-    /// Keeps the files that were used last.
+    /// Deletes the least recently used dumps until the folder is within its size limit.
     fn evict(&self) -> io::Result<()> {
         let entries = fs::read_dir(&self.path)?.flatten();
         let dumps = entries.filter(|entry| entry.file_name().to_string_lossy().ends_with(EXTENSION));
@@ -86,7 +86,7 @@ impl Folder {
         for (path, metadata) in dumps {
             bytes += metadata.len();
             if bytes > self.bytes_max {
-                // Another command may have removed it.
+                // Ignore errors: a concurrent invocation may have removed the file already.
                 fs::remove_file(path).ok();
             }
         }
@@ -95,7 +95,7 @@ impl Folder {
 }
 
 fn read(file: &File, name: &str) -> io::Result<Dump> {
-    // Its SQL runs under the login of the server's URL.
+    // Trust only a file that no other user can change, because its SQL runs under our database login.
     let metadata = file.metadata()?;
     if metadata.uid() != rustix::process::geteuid().as_raw() || metadata.mode() & WRITABLE_BY_OTHERS != 0 {
         return Err(io::Error::other("other users can change it"));
@@ -109,12 +109,12 @@ fn read(file: &File, name: &str) -> io::Result<Dump> {
     if checksum(name, &dump) != saved_checksum {
         return Err(io::Error::other("its checksum is wrong"));
     }
-    // The time only decides what is evicted first.
+    // Mark the file as recently used. A failure only affects the eviction order.
     file.set_modified(SystemTime::now()).ok();
     Ok(dump)
 }
 
-/// It covers the name, so that the file of another key is refused.
+/// Hashes a dump together with its entry's name, so that a file copied from another entry is rejected.
 fn checksum(name: &str, dump: &Dump) -> String {
     hash([name, &dump.database, &dump.sql].map(str::as_bytes))
 }

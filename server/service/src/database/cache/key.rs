@@ -1,4 +1,4 @@
-//! What a cached setup depends on: its folder, its texts, and the files that `[setup] cache` names.
+//! The cache key of a setup: its folder, its commands and SQL, and the files that `[setup] cache` names.
 
 use std::collections::BTreeSet;
 use std::io::Read;
@@ -10,9 +10,9 @@ use sha2::{Digest, Sha256};
 
 use crate::limits::CACHE_KEY_FILES_MAX;
 
-/// Python writes it while it runs the migrations.
+/// A folder left out of the cache key, because Python writes to it while it runs migrations.
 const GENERATED_FOLDER: &str = "__pycache__";
-/// It changes when a setup that was cached no longer may be.
+/// Increase this to invalidate existing entries when the rules for what may be cached become stricter.
 const RULES_VERSION: &str = "2";
 const READ_BYTES_MAX: usize = 64 * 1024;
 
@@ -26,10 +26,10 @@ pub struct SetupKey {
 }
 
 impl SetupKey {
-    /// `parts` are the setup's texts and environment. The patterns start in `folder`, and a folder that matches stands
-    /// for all its files.
+    /// Computes the key from `parts` (the setup's text and environment) and the files that match `patterns`.
+    /// Patterns are relative to `folder`, and a matching folder includes all its files.
     pub fn new(folder: &Path, parts: &[&str], patterns: &[String]) -> Result<Self, String> {
-        // The parent of a bare file name is empty.
+        // Join with "." because `folder` is empty if the test file was given by a bare file name.
         let folder =
             Path::new(".").join(folder).canonicalize().map_err(|error| unreadable(folder, &error))?;
         let files = matching_files(&folder, patterns)?;
@@ -42,7 +42,7 @@ impl SetupKey {
         })
     }
 
-    /// What the key covers, as the end of a sentence.
+    /// Lists the inputs of the cache key, as a phrase for the report.
     pub fn describe(&self) -> String {
         let patterns =
             Vec::from_iter(self.patterns.iter().map(|pattern| format!("{:?}", clip(pattern)))).join(", ");
@@ -54,18 +54,18 @@ impl SetupKey {
         }
     }
 
-    /// Without patterns, nothing tells a later command that the migrations have changed.
+    /// Whether the setup may be cached on disk. Only file patterns can reveal later changes to migrations.
     pub fn outlives_command(&self) -> bool {
         !self.patterns.is_empty()
     }
 
-    /// The name of its entry for this server.
+    /// The cache entry's name: a hash of this key, our version and the description of the server.
     pub(super) fn entry_name(&self, server: &str) -> String {
         let texts = [env!("CARGO_PKG_VERSION"), RULES_VERSION, server, &self.texts_hash, &self.files_hash];
         hash(texts.map(str::as_bytes).into_iter().chain([self.folder.as_os_str().as_encoded_bytes()]))
     }
 
-    /// A name that does not change with the files or the server.
+    /// A hash that identifies the setup by its text and folder alone, whatever its files or the server.
     pub(super) fn setup_name(&self) -> String {
         hash([self.texts_hash.as_bytes(), self.folder.as_os_str().as_encoded_bytes()])
     }
@@ -128,7 +128,7 @@ fn unreadable(path: &Path, error: &std::io::Error) -> String {
     format!("{} cannot be read: {error}", path.display())
 }
 
-/// Of their names and contents.
+/// Hashes the paths and contents of `files` with SHA-256.
 fn hash_files(files: &BTreeSet<PathBuf>) -> Result<String, String> {
     let mut all = Sha256::new();
     let mut buffer = vec![0; READ_BYTES_MAX];
@@ -146,7 +146,7 @@ fn hash_files(files: &BTreeSet<PathBuf>) -> Result<String, String> {
     Ok(hex(all))
 }
 
-/// The lengths count too, so that no text can move from one part to the next.
+/// Hashes `parts` with SHA-256. Length prefixes keep `["a", "b"]` distinct from `["ab", ""]`.
 pub(super) fn hash<'a>(parts: impl IntoIterator<Item = &'a [u8]>) -> String {
     let mut hasher = Sha256::new();
     for part in parts {

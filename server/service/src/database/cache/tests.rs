@@ -1,4 +1,4 @@
-//! The setup's cache: its key, its files, and the state that it brings back.
+//! Tests the setup cache: its key, its files, and the state that it restores.
 
 use std::fs;
 use std::os::unix::fs::PermissionsExt;
@@ -40,7 +40,7 @@ fn key(project: &Path, pattern: &str) -> Result<SetupKey, String> {
     SetupKey::new(project, &["migrate"], &[pattern.to_owned()])
 }
 
-/// Runs a setup that counts as slow, and stores it.
+/// Runs `sql` as a setup, backdates its start so that it is slow enough to cache, and stores it.
 async fn store(cache: &SetupCache, key: &SetupKey, database: &mut Database, sql: &str) -> Option<String> {
     set_up(database, sql).await;
     database.before_setup.as_mut().unwrap().time -= CACHED_SETUP_MIN;

@@ -1,4 +1,4 @@
-//! Finds a file that the setup's command has written in the project. A dump would not bring that file back.
+//! Finds project files that the setup command wrote, which a cached database dump would not recreate.
 
 use std::os::unix::fs::MetadataExt;
 use std::path::Path;
@@ -10,9 +10,9 @@ use walkdir::{DirEntry, WalkDir};
 use crate::limits::PROJECT_FILES_MAX;
 use crate::process::environment::dotenv::project_of;
 
-/// The times of files come from a clock that lags by up to one tick of the kernel.
+/// The tolerance for file timestamps, whose clock lags by up to one kernel tick.
 const CLOCK_LAG: Duration = Duration::from_millis(10);
-/// What programs write beside their work, and no service runs.
+/// Folders of version control, editors and caches, whose changes do not count as build output.
 const IGNORED_NAMES: [&str; 7] = [".git", ".hg", ".jj", ".idea", ".cache", "__pycache__", "bootsnap"];
 const IGNORED_EXTENSIONS: [&str; 3] = ["log", "pid", "swp"];
 
@@ -22,7 +22,7 @@ fn is_ignored(entry: &DirEntry) -> bool {
     entry.depth() > 0 && (is_named || IGNORED_EXTENSIONS.iter().any(has_extension))
 }
 
-/// A copy may keep the time at which its original was modified, but not the time of its last change.
+/// Whether a file changed at or after the Unix time `since`. Uses ctime, because a copy may preserve mtime.
 fn has_changed(entry: &DirEntry, since: Duration) -> bool {
     let changed = |metadata: std::fs::Metadata| {
         Duration::new(metadata.ctime().try_into().unwrap_or_default(), metadata.ctime_nsec() as u32)
@@ -30,7 +30,7 @@ fn has_changed(entry: &DirEntry, since: Duration) -> bool {
     !entry.file_type().is_dir() && entry.metadata().is_ok_and(|metadata| changed(metadata) >= since)
 }
 
-/// Its path from the project around `folder`. The error says why that cannot be told.
+/// Finds a file changed after `since` in the project that contains `folder`. Fails on too many files.
 pub fn written_file(folder: &Path, since: SystemTime) -> Result<Option<String>, String> {
     let project = project_of(folder);
     let since = since.duration_since(UNIX_EPOCH).unwrap_or_default().saturating_sub(CLOCK_LAG);

@@ -1,6 +1,6 @@
 //! Finds PostgreSQL URLs and connection strings in a value, and rewrites them for the scratch database.
 //!
-//! People write passwords without escaping them, and list several hosts, so a strict URL parser would miss some.
+//! Parsing is lenient, because real URLs have unescaped passwords and lists of hosts.
 
 use std::ops::Range;
 
@@ -9,7 +9,7 @@ use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, percent_decode_str, utf8_perc
 use super::Scratch;
 use super::server::{Server, split_port};
 
-/// What stands before `://`, apart from `jdbc:` and a `+driver`.
+/// The URL schemes that mean PostgreSQL, without any `jdbc:` prefix or `+driver` suffix.
 const SCHEMES: [&str; 8] = ["postgres", "postgresql", "postgis", "pgsql", "psql", "pg", "timescale", "ecto"];
 /// Parameters that say where to connect and as whom, in lower case and without `_`, `-` and spaces.
 const ADDRESS_KEYS: [&str; 18] = [
@@ -32,15 +32,15 @@ const ADDRESS_KEYS: [&str; 18] = [
     "passfile",
     "cloudsqlinstance",
 ];
-/// Parameters that demand what the proxy does not offer, besides those that contain `ssl` or `tls`.
+/// Connection parameters to remove because the proxy cannot satisfy them, besides those with `ssl` or `tls`.
 const TLS_KEYS: [&str; 5] =
     ["channelbinding", "gssencmode", "requireauth", "trustservercertificate", "targetsessionattrs"];
-/// Between the URLs of a list.
+/// The characters that may separate several URLs in one variable.
 const SEPARATORS: [char; 4] = [',', ';', ' ', '\n'];
 const RESERVED: &AsciiSet = &NON_ALPHANUMERIC.remove(b'_').remove(b'-').remove(b'.');
 
 struct Url<'a> {
-    /// Its place in the value, after the scheme's colon.
+    /// The URL's byte range in the variable's value, starting after the scheme's colon.
     span: Range<usize>,
     is_jdbc: bool,
     hosts: &'a str,
@@ -48,7 +48,7 @@ struct Url<'a> {
     parameters: Vec<(&'a str, &'a str)>,
 }
 
-/// `host=a dbname=b` as libpq has it, `pgsql:host=a;dbname=b` of PHP, or `Host=a;Database=b` of .NET.
+/// A key-value connection string: libpq's `host=a dbname=b`, PHP's `pgsql:host=a;…` or .NET's `Host=a;…`.
 struct Keywords<'a> {
     dialect: Dialect,
     pairs: Vec<(&'a str, &'a str)>,
@@ -61,7 +61,7 @@ enum Dialect {
     Npgsql,
 }
 
-/// The servers that a value names. None if it has no address of PostgreSQL.
+/// The servers in a variable's PostgreSQL URLs or connection string. `None` if it contains neither.
 pub fn servers(value: &str) -> Option<Vec<Server>> {
     let urls = urls(value);
     if urls.is_empty() {
@@ -85,7 +85,7 @@ pub fn redirect(value: &str, scratch: &Scratch) -> String {
     redirected
 }
 
-/// The name of the database in the first address.
+/// The database name in the first PostgreSQL URL or connection string of `value`.
 pub fn database(value: &str) -> Option<String> {
     let name = urls(value).first().map(|url| url.database);
     name.or_else(|| Keywords::parse(value).map(|keywords| keywords.database())).map(str::to_owned)
@@ -122,10 +122,10 @@ fn servers_of(hosts: &str, parameters: &[(&str, &str)]) -> Vec<Server> {
     addresses.iter().enumerate().map(server).collect()
 }
 
-/// A value may hold several, or hold one among other text, as `JAVA_OPTS` does.
+/// Finds all PostgreSQL URLs in a value, even amid other text, as in `JAVA_OPTS`.
 fn urls(value: &str) -> Vec<Url<'_>> {
     let is_scheme_letter = |letter: char| letter.is_ascii_alphanumeric() || "+:_".contains(letter);
-    // The start of each scheme, and of what follows its colon.
+    // Two offsets per URL: the start of its scheme, and the byte after the scheme's colon.
     let mut starts: Vec<(usize, usize)> = Vec::new();
     for (at, _) in value.match_indices("://") {
         let start = value[..at].trim_end_matches(is_scheme_letter).len();
@@ -176,7 +176,7 @@ impl<'a> Url<'a> {
         } else {
             login = format!("{user}:{password}@");
         }
-        // Without it, Go's lib/pq demands TLS.
+        // Preserve `sslmode=disable`, without which Go's lib/pq demands TLS.
         let disables_tls = self.parameters.contains(&("sslmode", "disable"));
         parameters.extend(disables_tls.then(|| "sslmode=disable".to_owned()));
         let query = if parameters.is_empty() { String::new() } else { format!("?{}", parameters.join("&")) };
@@ -195,7 +195,7 @@ impl<'a> Keywords<'a> {
             return Some(Self { dialect: Dialect::Pdo, pairs: separated(rest)? });
         }
         if let Some(pairs) = separated(value).filter(|pairs| has(pairs, "database")) {
-            // SQL Server and MySQL say `Server`, which Npgsql also accepts.
+            // `Server=` could also be SQL Server or MySQL, so require port 5432 or Npgsql's own keys.
             let has_port = pairs.iter().any(|(key, value)| plain(key) == "port" && *value == "5432");
             let is_npgsql = has_port || has(&pairs, "host") && has(&pairs, "username");
             return is_npgsql.then_some(Self { dialect: Dialect::Npgsql, pairs });
@@ -227,7 +227,7 @@ impl<'a> Keywords<'a> {
     }
 }
 
-/// A value keeps its quotes.
+/// Splits a libpq connection string into keys and values. Quoted values keep their quotes.
 fn libpq_pairs(text: &str) -> Option<Vec<(&str, &str)>> {
     let mut pairs = Vec::new();
     let mut rest = text.trim();

@@ -1,6 +1,6 @@
-//! Collects the variables that a command may see: from the test file, from our environment and from `.env*` files.
+//! Collects the variables that a command may see: from the test file, our environment and `.env*` files.
 //!
-//! Each language loads these files by rules of its own. This reader takes whatever one of them would, and skips the rest.
+//! Dotenv libraries differ in syntax. This parser accepts what any of them would, and skips the rest.
 
 use std::fmt;
 use std::fs::{self, File};
@@ -11,16 +11,16 @@ use script::text::{clip, one_line};
 
 use crate::limits::{ENV_FILE_BYTES_MAX, ENV_FILES_MAX, ENV_SETTINGS_MAX, ENV_VALUE_BYTES_MAX};
 
-/// How many folders above a command's are searched.
+/// How many parent folders of a command's working directory are searched for `.env*` files.
 const LEVELS_MAX: usize = 6;
-/// How many references are followed for one value.
+/// The most `${NAME}` references expanded in one value, which also stops cycles.
 const REFERENCES_MAX: usize = 64;
 const REPOSITORY_MARKERS: [&str; 3] = [".git", ".hg", ".jj"];
 
 #[derive(Debug, Clone)]
 pub struct Setting {
     pub name: String,
-    /// With `${NAME}` replaced.
+    /// The variable's value, with `${NAME}` references expanded if it comes from a `.env*` file.
     pub value: String,
     pub written: String,
     pub origin: Origin,
@@ -30,7 +30,7 @@ pub struct Setting {
 pub enum Origin {
     TestFile,
     Environment,
-    /// Its path from the command's folder.
+    /// A `.env*` file, with its path relative to the command's working directory.
     File(String),
 }
 
@@ -45,13 +45,13 @@ impl fmt::Display for Origin {
 }
 
 impl Setting {
-    /// Its name and origin, for a message.
+    /// The variable's name and source for a message, such as "DB_URL in .env".
     pub fn label(&self) -> String {
         format!("{} in {}", clip(&self.name), self.origin)
     }
 }
 
-/// Our own environment.
+/// The environment variables of this program, which the processes under test inherit.
 pub fn inherited() -> Vec<(String, String)> {
     let variables = std::env::vars_os();
     variables
@@ -59,7 +59,7 @@ pub fn inherited() -> Vec<(String, String)> {
         .collect()
 }
 
-/// In the order of their precedence. A name may occur several times.
+/// All variables from the test file, the environment and `.env*` files, by precedence. Names may repeat.
 pub fn settings(
     folders: &[&Path],
     own_env: &[(String, String)],
@@ -67,7 +67,7 @@ pub fn settings(
 ) -> Vec<Setting> {
     let mut sources = vec![(Origin::TestFile, own_env.to_vec()), (Origin::Environment, inherited)];
     for (path, shown) in files(folders) {
-        // The last line for a name wins.
+        // Reverse the lines, because a file's last assignment to a name takes precedence.
         let pairs = read(&path).map(|text| parse(&text).into_iter().rev().collect());
         sources.push((Origin::File(shown), pairs.unwrap_or_default()));
     }
@@ -93,7 +93,7 @@ pub fn settings(
     settings
 }
 
-/// The files in the folders, in their `prisma` folders, and above them up to the repository's root; the nearest first.
+/// Finds the `.env*` files in `folders`, their parents and `prisma/`, nearest first, as (path, display name).
 fn files(folders: &[&Path]) -> Vec<(PathBuf, String)> {
     let mut files: Vec<(PathBuf, String)> = Vec::new();
     for start in folders.iter().filter_map(|folder| folder.canonicalize().ok()) {
@@ -111,7 +111,7 @@ fn files(folders: &[&Path]) -> Vec<(PathBuf, String)> {
     files
 }
 
-/// Without a repository, the project ends below the home folder and below folders that everybody shares.
+/// `start` and its parents up to the repository root, or else up to below the home or a top-level folder.
 fn project_folders(start: &Path) -> Vec<&Path> {
     let home = std::env::home_dir().and_then(|home| home.canonicalize().ok());
     let is_outside = |folder: &Path| Some(folder) == home.as_deref() || folder.components().count() <= 2;
@@ -129,7 +129,7 @@ pub fn project_of(folder: &Path) -> &Path {
     project_folders(folder).into_iter().find(|folder| is_project(folder)).unwrap_or(folder)
 }
 
-/// A project may lie in a folder such as `/app`.
+/// Whether a folder has a build manifest, which makes even a top-level folder such as `/app` a project.
 fn is_project(folder: &Path) -> bool {
     let manifests = [
         "package.json",
@@ -151,7 +151,7 @@ fn is_project(folder: &Path) -> bool {
 fn env_file_names(folder: &Path) -> Vec<String> {
     let entries = fs::read_dir(folder).into_iter().flatten().flatten();
     let names = entries.filter_map(|entry| entry.file_name().into_string().ok());
-    // A virtual environment may have such a name, and opening a pipe would wait for its writer.
+    // Accept only regular files: `.env` may be a Python virtualenv, or a named pipe that would block.
     let mut names =
         Vec::from_iter(names.filter(|name| name.starts_with(".env") && folder.join(name).is_file()));
     names.sort();
@@ -176,7 +176,7 @@ fn is_name_letter(letter: char) -> bool {
     letter.is_ascii_alphanumeric() || letter == '_'
 }
 
-/// Every line is read by itself too, so that a quote that is never closed hides nothing.
+/// Parses a `.env` file. Tries every line as an assignment, so that an unclosed quote hides no later one.
 fn parse(text: &str) -> Vec<(String, String)> {
     let mut pairs = Vec::new();
     let mut rest = text;
@@ -187,7 +187,7 @@ fn parse(text: &str) -> Vec<(String, String)> {
     pairs
 }
 
-/// The assignment on the first line of a text.
+/// Parses the `NAME=value` that starts on the first line of `text`. A quoted value may span lines.
 fn assignment(text: &str) -> Option<(String, String)> {
     let blank = [' ', '\t', '\u{a0}'];
     let text = text.trim_start_matches(blank);
@@ -237,7 +237,7 @@ fn expand<'a>(text: &str, lookup: &impl Fn(&str) -> Option<&'a str>, references_
         let mut value = None;
         if *references_left > 0 && expanded.len() < ENV_VALUE_BYTES_MAX {
             *references_left -= 1;
-            // `A=${A:-default}` refers to itself.
+            // Use the default for a self-reference such as `A=${A:-default}`.
             value = lookup(name).filter(|value| *value != text && !value.is_empty()).or(default);
         }
         match value {
@@ -249,7 +249,7 @@ fn expand<'a>(text: &str, lookup: &impl Fn(&str) -> Option<&'a str>, references_
     expanded + rest
 }
 
-/// What comes before the brace that closes an open one, and what comes after it.
+/// Splits the text after a `{` at the matching `}`, into the content and the remainder.
 fn braced(text: &str) -> Option<(&str, &str)> {
     let mut depth = 1;
     let end = text.find(|letter| {

@@ -1,4 +1,4 @@
-//! Finds the settings that name the user's own Redis, RabbitMQ, Kafka and SQS, and leads them to ours.
+//! Finds the variables that name the user's real Redis, RabbitMQ, Kafka and SQS, and points them at ours.
 
 use std::collections::BTreeMap;
 use std::ops::Range;
@@ -13,7 +13,7 @@ use crate::file::template;
 use crate::process::Peer;
 
 const HOST: &str = "127.0.0.1";
-/// Servers of one setting that are recognised.
+/// The most server addresses that are read from one variable.
 const SERVERS_MAX: usize = 16;
 /// Variables that give every service of AWS another endpoint, and so SQS too.
 const AWS_ENDPOINTS: [&str; 4] =
@@ -25,9 +25,9 @@ static SCHEME: LazyLock<Regex> = LazyLock::new(|| {
 
 #[derive(Default)]
 pub struct OtherServers {
-    /// In the order of their precedence.
+    /// The variables that name a Redis server or a broker, highest precedence first.
     found: Vec<Found>,
-    /// A setting suggests that the project uses AWS.
+    /// Whether a variable's name or `{{sqs_url}}` suggests that the project uses AWS.
     pub may_use_aws: bool,
 }
 
@@ -43,26 +43,26 @@ enum Form {
     Urls,
     /// `host:port`, or a list of those.
     Addresses,
-    /// A host alone, with the name of the variable that has its port.
+    /// A host without a port, as in `REDIS_HOST`. Holds the name of the matching port variable.
     Host(String),
     Port,
     /// The URL of an endpoint or a queue of SQS.
     Http,
-    /// The path of a Unix socket, which we cannot stand in for.
+    /// The path of a Unix socket, which cannot be redirected to the test's server.
     Socket(String),
 }
 
-/// A URL of Redis or a broker in a text.
+/// A Redis or broker URL found inside a variable's value.
 struct Url<'a> {
     kind: ServerKind,
-    /// From its scheme to the end of its hosts.
+    /// The URL's byte range in the value, from its scheme to the end of its hosts.
     span: Range<usize>,
     scheme: &'a str,
     hosts: &'a str,
 }
 
 impl OtherServers {
-    /// `uses_sqs` says that the test file names `{{sqs_url}}`.
+    /// Finds the Redis and broker addresses in `settings`. `uses_sqs` is whether the file has `{{sqs_url}}`.
     pub fn among(settings: &[Setting], uses_sqs: bool) -> Self {
         let is_address = |setting: &&Setting| !setting.name.starts_with("INTERLEAVE_");
         let found = settings.iter().filter(is_address).filter_map(|setting| {
@@ -76,27 +76,27 @@ impl OtherServers {
         Self { found: found.collect(), may_use_aws }
     }
 
-    /// Whether a setting outside the test file names such a server.
+    /// Whether the environment or a `.env*` file names a server of this kind that must be redirected.
     pub fn has(&self, kind: ServerKind) -> bool {
         self.redirected().any(|found| found.kind == kind)
     }
 
-    /// Whether the test file itself has the address of such a server.
+    /// Whether the test file itself names a real server of this kind, which the user thus chose to use.
     pub fn is_kind_chosen(&self, kind: ServerKind) -> bool {
         self.chosen().any(|found| found.kind == kind)
     }
 
-    /// Whether it has this address.
+    /// Whether the test file itself names the address of `peer`, which the user thus chose to use.
     pub fn is_chosen(&self, peer: &Peer) -> bool {
         self.chosen().any(|found| found.is(peer))
     }
 
-    /// What a setting takes the peer for, and the setting as a message names it.
+    /// If a variable names `peer`, returns the kind of server and a label such as "REDIS_URL in .env".
     pub fn server_of(&self, peer: &Peer) -> Option<(ServerKind, String)> {
         self.found.iter().find(|found| found.is(peer)).map(|found| (found.kind, found.setting.label()))
     }
 
-    /// The servers that the test file names, each with its setting.
+    /// Describes each real server that the test file names, as in "Redis of CACHE in the test file".
     pub fn chosen_labels(&self) -> Vec<String> {
         self.chosen().map(|found| format!("{} of {}", found.kind.name(), found.setting.label())).collect()
     }
@@ -116,7 +116,7 @@ impl OtherServers {
         })
     }
 
-    /// The variables, pointed at our `ports`. Those of `env`, which is that of one command, stay.
+    /// The overrides that point Redis and broker variables at `ports`, except those in the command's `env`.
     pub fn redirect_for(
         &self,
         ports: &BTreeMap<ServerKind, u16>,
@@ -145,7 +145,7 @@ impl OtherServers {
         variables.into_iter().filter(|(name, _)| env.iter().all(|(own, _)| own != name)).collect()
     }
 
-    /// The sentence that tells the user which variables were redirected. It contains no value.
+    /// A message that names the redirected variables. Omits their values, which may be secret.
     pub fn notice(&self) -> Option<String> {
         redirect_notice("the test's Redis and stand-ins", self.redirected().map(|found| &found.setting))
     }
@@ -217,7 +217,7 @@ fn redirect_urls(text: &str, ports: &BTreeMap<ServerKind, u16>) -> String {
     redirected
 }
 
-/// The host with its port, and the path.
+/// Splits an HTTP or HTTPS URL into its `host:port` and its path.
 fn http_parts(url: &str) -> Option<(&str, &str)> {
     let rest = url.strip_prefix("http://").or_else(|| url.strip_prefix("https://"))?;
     Some(rest.split_at(rest.find('/').unwrap_or(rest.len())))
@@ -245,7 +245,7 @@ fn by_value(
     is_sqs.then(|| (ServerKind::Sqs, Form::Http, servers_at(host, port)))
 }
 
-/// As in `REDIS_HOST` or `SPRING_KAFKA_BOOTSTRAP_SERVERS`, but not `RABBITMQ_MANAGEMENT_PORT`.
+/// Recognizes a server variable by its name: `REDIS_HOST` matches, but `RABBITMQ_MANAGEMENT_PORT` does not.
 fn by_name(setting: &Setting, all: &[Setting]) -> Option<(ServerKind, Form, Vec<Server>)> {
     let (prefix, last) = setting.name.rsplit_once('_')?;
     let kind = match prefix.trim_end_matches("_BROKER").rsplit('_').next()? {
@@ -269,7 +269,7 @@ fn by_name(setting: &Setting, all: &[Setting]) -> Option<(ServerKind, Form, Vec<
     let values_of = |word: &str| {
         let name = format!("{prefix}_{word}");
         let values = all.iter().filter(|other| other.name == name).take(SERVERS_MAX);
-        // What the test file sets hides the other values.
+        // If the test file sets both host and port, ignore their values from other sources.
         let own =
             values.clone().find(|other| other.origin == Origin::TestFile && other.origin == setting.origin);
         own.map_or_else(|| Vec::from_iter(values.map(|other| other.value.as_str())), |own| vec![&own.value])

@@ -10,7 +10,7 @@ use crate::process::Peer;
 
 pub const DEFAULT_PORT: u16 = 5432;
 const RESOLVE_TIMEOUT: Duration = Duration::from_millis(500);
-/// Where clients look for a socket if no host is given.
+/// The folders in which PostgreSQL clients look for a Unix socket if no host is given.
 const SOCKET_FOLDERS: [&str; 4] = ["/var/run/postgresql", "/run/postgresql", "/tmp", "/private/tmp"];
 
 #[derive(PartialEq, Eq)]
@@ -31,7 +31,7 @@ enum Host {
 }
 
 impl Server {
-    /// An empty host, and a port that is no number, stand for the defaults.
+    /// Parses a host and a port. An empty host means this machine, and an invalid port means 5432.
     pub fn new(host: &str, port: &str) -> Self {
         let host = host.trim().trim_start_matches('[').trim_end_matches(']');
         let is_local =
@@ -44,7 +44,7 @@ impl Server {
         Self { host, port: port.trim().parse().unwrap_or(DEFAULT_PORT) }
     }
 
-    /// From `host`, `host:port` or `[address]:port`.
+    /// Parses an address of the form `host`, `host:port` or `[address]:port`.
     pub fn at(address: &str, default_port: &str) -> Self {
         let (host, port) = split_port(address);
         Self::new(host, port.unwrap_or(default_port))
@@ -91,7 +91,7 @@ fn is_local(ip: IpAddr) -> bool {
     ip.to_canonical().is_loopback() || ip.is_unspecified()
 }
 
-/// The system's resolver has no timeout, so it gets a thread.
+/// Resolves a host name with a timeout. Uses a thread, because the system's resolver call has no timeout.
 fn resolve(name: &str) -> Vec<IpAddr> {
     let (sender, receiver) = mpsc::channel();
     let name = name.to_owned();

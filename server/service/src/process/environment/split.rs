@@ -9,17 +9,17 @@ use crate::file::template;
 
 const POSTGRES_WORDS: [&str; 5] = ["POSTGRES", "POSTGRESQL", "PG", "PGSQL", "POSTGIS"];
 const DATABASE_WORDS: [&str; 5] = ["DB", "DATABASE", "DATASOURCE", "SQL", "TYPEORM"];
-/// The last words of variables that name a driver.
+/// The suffixes of variables that name a database driver, as in `DB_CONNECTION`.
 const DRIVER_WORDS: [&str; 8] =
     ["CONNECTION", "DRIVER", "DIALECT", "ENGINE", "TYPE", "CLIENT", "ADAPTER", "VENDOR"];
 const OTHER_DRIVERS: [&str; 7] = ["mysql", "maria", "sqlite", "mssql", "sqlsrv", "oracle", "mongo"];
-/// Of PostgreSQL and PgBouncer.
+/// The default ports of PostgreSQL and PgBouncer.
 const PORTS: [&str; 2] = ["5432", "6432"];
-/// Of a second server, and of Supabase. They count only in a database's settings.
+/// Ports typical of a second PostgreSQL or of Supabase. Only evidence in a database variable like `DB_PORT`.
 const LIKELY_PORTS: [&str; 5] = ["5433", "5434", "6543", "15432", "54322"];
 /// The prefix of libpq's variables, which has no `_`.
 const LIBPQ: &str = "PG";
-/// Hosts and ports of one group that are combined.
+/// The most values considered for one field, such as the host, when several sources define it.
 const ALTERNATIVES_MAX: usize = 16;
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -64,17 +64,17 @@ impl Field {
     }
 }
 
-/// The variables that share a prefix.
+/// The variables that share a prefix and together configure one database, such as `DB_HOST` and `DB_PORT`.
 pub struct Group<'a> {
-    /// With the `_` at its end.
+    /// The common prefix of the variables' names, such as `DB_` or `PG`.
     prefix: String,
-    /// Without those that the test file points at the scratch database.
+    /// Each variable and the field it sets, except those that the test file points at the scratch database.
     pub members: Vec<(&'a Setting, Field)>,
-    /// Otherwise it is some database, whose server is watched but whose variables stay.
+    /// Whether the database is clearly PostgreSQL. If not, we guard its server but keep its variables.
     pub is_postgres: bool,
 }
 
-/// The groups that may name PostgreSQL.
+/// Groups variables by prefix, and returns the groups that may configure a PostgreSQL connection.
 pub fn groups<'a>(settings: &[&'a Setting]) -> Vec<Group<'a>> {
     let mut by_prefix = BTreeMap::<String, Vec<(&Setting, String)>>::new();
     for setting in settings {
@@ -88,7 +88,7 @@ pub fn groups<'a>(settings: &[&'a Setting]) -> Vec<Group<'a>> {
 }
 
 impl<'a> Group<'a> {
-    /// Each setting comes with the last word of its name.
+    /// Builds a group from variables and their suffixes, like `HOST`. `None` if it cannot be PostgreSQL.
     fn new(prefix: String, settings: &[(&'a Setting, String)]) -> Option<Self> {
         let is_set_by_file = settings.iter().any(|(setting, _)| names_scratch(setting));
         let is_ours = |setting: &Setting| {
@@ -136,7 +136,7 @@ impl<'a> Group<'a> {
         self.having(field).map(|setting| setting.value.as_str())
     }
 
-    /// Files override each other, so any host may go with any port.
+    /// Every combination of the group's hosts and ports, with a label, since any file may override another.
     pub fn servers(&self) -> Vec<(Server, String)> {
         let mut hosts =
             Vec::from_iter(self.having(Field::Host).map(|host| (host.value.as_str(), host.label())));
@@ -156,7 +156,7 @@ impl<'a> Group<'a> {
         servers
     }
 
-    /// The usual names of the parts that it lacks. A group without a host or a port only adds a login to a URL.
+    /// The conventional variables for the fields that the group lacks. Empty if it has no host, port or name.
     pub fn missing(&self) -> Vec<(String, Field)> {
         let name_word = match self.prefix.as_str() {
             LIBPQ => "DATABASE",

@@ -10,7 +10,7 @@ fn pairs(pairs: &[(&str, &str)]) -> Vec<(String, String)> {
     pairs.iter().map(|(name, value)| ((*name).into(), (*value).into())).collect()
 }
 
-/// Looks from the folder `tests` of a repository with these files.
+/// Creates a repository with `files`, and searches it for database variables from its folder `tests`.
 fn find(files: &[(&str, &[u8])], own_env: &[(&str, &str)], inherited: &[(&str, &str)]) -> OtherDatabases {
     let outer = tempfile::tempdir().unwrap();
     let root = outer.path().join("project");
@@ -37,7 +37,7 @@ fn scratch() -> Scratch {
     }
 }
 
-/// Without the mark in the password of the first address.
+/// The rewritten variables as `NAME=value` text, without the suffix that the first address's password gets.
 fn redirected(others: &OtherDatabases) -> String {
     Vec::from_iter(others.redirect_for(&scratch(), &[]).iter().map(|(name, value)| format!("{name}={value}")))
         .join(" ")

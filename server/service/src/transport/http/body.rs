@@ -5,14 +5,14 @@ use serde_json::Value as Json;
 use crate::file::template::{Variables, fill, fill_json};
 use crate::file::{Body, Content, Part};
 
-/// Fixed, so that every run sends the same bytes.
+/// The multipart boundary. A constant, so that every run sends the same bytes.
 const BOUNDARY: &str = "interleave-7d1c40e9b35a4f68";
 
 #[derive(Default)]
 pub struct Encoded {
     pub content_type: Option<String>,
     pub bytes: Vec<u8>,
-    /// What a transcript shows in place of the bytes.
+    /// A short text that transcripts show instead of a multipart body.
     pub summary: Option<String>,
 }
 
@@ -36,7 +36,7 @@ pub fn encode(body: &Body, variables: &Variables) -> Encoded {
 }
 
 fn multipart(parts: &[Part], variables: &Variables) -> Encoded {
-    // As browsers do it.
+    // Escape quotes and line breaks in field and file names, as browsers do.
     let quoted = |text: &str| {
         let text = fill(text, variables).replace('"', "%22").replace('\r', "%0D").replace('\n', "%0A");
         format!("\"{text}\"")

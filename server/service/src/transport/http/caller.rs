@@ -1,10 +1,10 @@
-//! Tells whether a client has hung up. hyper stops looking once it has read a request with `Connection: close`.
+//! Detects that an HTTP client has disconnected, which hyper misses after a `Connection: close` request.
 
 use std::io::ErrorKind;
 use std::net::TcpStream;
 use std::rc::{Rc, Weak};
 
-/// A second handle of a connection. Drop it with the first, since it keeps the connection open.
+/// A duplicate of a socket, for detecting a disconnect. Drop it with the original, or the socket stays open.
 pub struct Watch(Option<Rc<TcpStream>>);
 
 #[derive(Clone)]

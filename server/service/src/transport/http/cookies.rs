@@ -12,8 +12,8 @@ use crate::limits::COOKIES_MAX;
 const MONTHS: [&str; 12] =
     ["jan", "feb", "mar", "apr", "may", "jun", "jul", "aug", "sep", "oct", "nov", "dec"];
 
-/// `Secure` and `Domain` are ignored, since the service is reached by plain HTTP on this machine. Expiry is judged when a
-/// cookie arrives: every run must start with the same cookies of the setup, however long the search has taken.
+/// A session's cookie jar. Ignores `Secure` and `Domain`, since the service is local and uses plain HTTP.
+/// Expiry is checked only on arrival, so that every run starts with the same cookies from the setup.
 #[derive(Debug, Clone, Default)]
 pub struct Jar(Vec<Cookie>);
 
@@ -25,7 +25,7 @@ struct Cookie {
 }
 
 impl Jar {
-    /// Takes the cookies that the response to a request for `uri` sets or deletes.
+    /// Applies the `Set-Cookie` headers of the response to a request for `uri`.
     pub fn store(&mut self, uri: &Uri, response: &Response) {
         for line in response.headers.get_all(header::SET_COOKIE) {
             self.store_line(uri.path(), &String::from_utf8_lossy(line.as_bytes()));
@@ -56,7 +56,7 @@ impl Jar {
         }
     }
 
-    /// The names and values for a request, those with the longest path first.
+    /// The names and values of the cookies to send with a request for `path`, longest cookie path first.
     pub(super) fn for_path(&self, path: &str) -> Vec<(&str, &str)> {
         let mut cookies = Vec::from_iter(self.0.iter().filter(|cookie| cookie.applies_to(path)));
         cookies.sort_by_key(|cookie| Reverse(cookie.path.len()));
@@ -84,7 +84,7 @@ fn default_path(request_path: &str) -> &str {
     request_path.rsplit_once('/').map(|(folder, _)| folder).filter(|folder| !folder.is_empty()).unwrap_or("/")
 }
 
-/// Servers write more forms than HTTP's own dates have, such as `01-Jan-1970`, `UTC` and the year 1.
+/// Parses a cookie's `Expires` date leniently, since servers also write `01-Jan-1970`, `UTC` or the year 1.
 fn date(text: &str) -> Option<OffsetDateTime> {
     let words = Vec::from_iter(text.split([' ', ',', '-']).map(str::to_lowercase));
     let month = words.iter().find_map(|word| MONTHS.iter().position(|month| word.starts_with(month)))?;

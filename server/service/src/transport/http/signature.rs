@@ -10,13 +10,13 @@ use sha2::Sha256;
 
 use crate::file::{Scheme, Sign};
 
-/// Signs with the present time. All deliveries of a message have its `number` in their id, unless the file gives one.
+/// Adds webhook signature headers. The default `webhook-id` comes from `number`, so redeliveries share it.
 pub fn add(request: &mut hyper::Request<Bytes>, sign: &Sign, number: usize) {
     let time = SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default().as_secs();
     let digest = |prefix: String| {
         let mac = Hmac::<Sha256>::new_from_slice(&sign.key)
             .map(|mac| mac.chain_update(prefix).chain_update(request.body()));
-        // HMAC takes a key of any length.
+        // The error case cannot occur, because HMAC accepts a key of any length.
         mac.map(|mac| mac.finalize().into_bytes().to_vec()).unwrap_or_default()
     };
     let headers = match sign.scheme {

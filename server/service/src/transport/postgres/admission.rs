@@ -9,10 +9,10 @@ use crate::limits::CACHED_MAX;
 use crate::step::hash;
 
 const INSUFFICIENT_PRIVILEGE: &str = "42501";
-/// Tools that create their database first take this code for "it exists".
+/// The SQLSTATE with which CREATE DATABASE is rejected. Tools read it as "already exists" and continue.
 const DUPLICATE_DATABASE: &str = "42P04";
 
-/// The frame that goes to the server in place of this one.
+/// Returns `frame` unchanged if its SQL is allowed, or else a statement that raises an explanatory error.
 pub async fn admit(frame: Frame, connector: &Connector, proxy: &Proxy) -> Frame {
     let mut fields = frame.fields();
     let name = match frame.request() {
@@ -28,7 +28,7 @@ pub async fn admit(frame: Frame, connector: &Connector, proxy: &Proxy) -> Frame 
         Ok(Some(refusal)) => refusal.message,
         Err(failure) => failure.to_string(),
         Ok(None) => {
-            // During the setup, roles and routines still change what a statement may do.
+            // Cache only after the setup, since new roles and functions can change what a statement does.
             let mut admitted = proxy.admitted.borrow_mut();
             if !proxy.tables.borrow().all().is_empty() && admitted.len() < CACHED_MAX {
                 admitted.insert(hash(&sql));

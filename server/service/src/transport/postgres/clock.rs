@@ -1,7 +1,7 @@
-//! Finds the readings of a process's clock in a statement, and moves them ahead.
+//! Finds current timestamps that a client has put into a statement, and moves them forward.
 //!
-//! A poll such as `where run_at <= $1` is out of date once it has been parked. Its trial uses the values that the process
-//! would send now.
+//! A poll such as `where run_at <= $1` goes stale while the proxy holds it. Its dry run must use the values
+//! that the process would send now.
 
 use std::sync::LazyLock;
 use std::time::Duration;
@@ -9,9 +9,9 @@ use std::time::Duration;
 use regex::{Captures, Regex};
 use time::{Date, Month, OffsetDateTime, PrimitiveDateTime, Time};
 
-/// A time further from the present is a constant.
+/// A timestamp this close to now is assumed to come from the client's clock. Any other is a constant.
 const NEAR: time::Duration = time::Duration::days(2);
-/// Seconds from 1970 to 2000, where PostgreSQL's times begin.
+/// PostgreSQL's epoch, 2000-01-01, in Unix seconds.
 const POSTGRES_EPOCH: i128 = 946_684_800;
 const NANOSECONDS: i128 = 1_000_000_000;
 
@@ -21,7 +21,7 @@ static TIMES: LazyLock<Option<Regex>> = LazyLock::new(|| {
     Regex::new(&format!(r"{date_and_time}|\b([0-9]{{13}}|[0-9]{{10}})\b")).ok()
 });
 
-/// The text with its times later by `by`; none if it has none.
+/// Adds `by` to each timestamp in `text` that is close to now. `None` if there is no such timestamp.
 pub fn shift_text(text: &str, by: Duration) -> Option<String> {
     let mut has_time = false;
     let shifted = TIMES.as_ref()?.replace_all(text, |found: &Captures<'_>| {
@@ -32,7 +32,7 @@ pub fn shift_text(text: &str, by: Duration) -> Option<String> {
     has_time.then(|| shifted.into_owned())
 }
 
-/// The nanoseconds that a count since 1970 is in: seconds or milliseconds.
+/// The unit of a Unix timestamp, in nanoseconds: 10 digits mean seconds, and 13 mean milliseconds.
 fn unit_of(digits: &str) -> i128 {
     if digits.len() == 10 { NANOSECONDS } else { 1_000_000 }
 }
@@ -46,7 +46,7 @@ fn date_and_time(found: &Captures<'_>) -> Option<PrimitiveDateTime> {
     Some(PrimitiveDateTime::new(date.ok()?, time.ok()?))
 }
 
-/// Shifts a parameter in binary format: a timestamp, or milliseconds since 1970.
+/// Adds `by` to a binary parameter, if it is a timestamp or Unix milliseconds close to now.
 pub fn shift_binary(bytes: &[u8], by: Duration) -> Option<Vec<u8>> {
     let number = i128::from(i64::from_be_bytes(bytes.try_into().ok()?));
     let microseconds = POSTGRES_EPOCH * 1_000_000;
@@ -55,7 +55,7 @@ pub fn shift_binary(bytes: &[u8], by: Duration) -> Option<Vec<u8>> {
     Some(i64::try_from(shifted).ok()?.to_be_bytes().to_vec())
 }
 
-/// `count` is in units of `unit` nanoseconds since 1970. The result is rounded up.
+/// Adds `by`, rounded up, to a Unix time in units of `unit` nanoseconds. `None` unless it is close to now.
 fn shift_count(count: i128, unit: i128, by: Duration) -> Option<i128> {
     let time = OffsetDateTime::from_unix_timestamp_nanos(count * unit).ok()?;
     is_near(time).then(|| count + by.as_nanos() as i128 / unit + 1)

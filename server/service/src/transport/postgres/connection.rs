@@ -1,16 +1,18 @@
-//! One connection through the proxy. It sends one unit of work at a time, and can hold both the unit and its replies.
+//! One proxied PostgreSQL connection. Sends one unit of work at a time, and can hold it and its replies.
 //!
-//! A unit is a query, the frames of the extended protocol up to an Execute, or a Sync. So a write outside a transaction
-//! is two units, the statement and its commit, and another actor can run between them.
+//! A *unit* is a simple query, the extended protocol's frames up to an Execute, or a Sync. A *step* is a unit
+//! that the scheduler controls. An autocommit write is two steps, so another session can run before its
+//! commit.
 //!
-//! Each of these rules keeps some driver from giving a wrong result:
-//! - A simple query gets a BEGIN and a COMMIT, because an implicit commit must be a step of its own.
-//! - A step begins at Parse, and `SELECT 1` is a step if it would take a snapshot. Under REPEATABLE READ, either takes it.
-//! - Of an actor's parallel statements with one text, the Parse runs at once unless it would take a snapshot. Only their
-//!   parameters give them the same order in each run.
-//! - BEGIN, SET, pings and queries of the catalog are no steps, because drivers and pools send them at times of their own.
-//!   The catalog says which tables are the user's, since one may be named `pg_…`.
-//! - `FETCH`, large objects and `SET CONSTRAINTS IMMEDIATE` are steps. A cursor, for example, locks while it is fetched.
+//! Each of these rules prevents a wrong result with some driver:
+//! - A simple query is wrapped in BEGIN and COMMIT, so that its implicit commit is a separate step.
+//! - A step begins at Parse, and `SELECT 1` can be a step: under REPEATABLE READ, either takes the snapshot.
+//! - When a session sends the same SQL in parallel, each Parse runs at once unless it would take a snapshot,
+//!   because only the parameters can order those statements the same way in each run.
+//! - BEGIN, SET, pings and catalog queries are not steps, because drivers and pools send them unpredictably.
+//!   The catalog decides which tables are the user's, since one may be named `pg_…`.
+//! - `FETCH`, large objects and `SET CONSTRAINTS IMMEDIATE` are steps: a cursor, for one, locks as it
+//!   fetches.
 
 mod channel;
 mod inbox;
@@ -33,14 +35,14 @@ use crate::limits::{BACKLOG_BYTES_MAX, PREPARED_MAX};
 use crate::transport::queue::SendQueue;
 use crate::transport::{ChannelId, Operation};
 
-/// Settings of a connection that a trial repeats.
+/// The most earlier SET statements that a connection remembers, to replay them before a poll's dry run.
 const SETTINGS_MAX: usize = 20;
 
-/// Both sides of an open connection. Dropping it closes them.
+/// The client and server sides of a proxied connection. Dropping it closes both sockets.
 pub struct Link {
     pub id: ChannelId,
     pub pid: i32,
-    /// Those that the client logged in with.
+    /// The parameters of the client's startup message, such as `user` and `options`.
     pub parameters: Rc<[(String, String)]>,
     pub asked_database: u64,
     pub to_client: SendQueue,
@@ -51,7 +53,7 @@ enum State {
     Free,
     Held(Unit),
     Running(Unit),
-    /// The server has answered a step, and the client has not been told.
+    /// The server has replied, and the reply is held until the scheduler delivers it to the client.
     Done(Unit),
     Closed,
 }
@@ -62,25 +64,25 @@ pub struct Connection {
     pub notifications: Weak<RefCell<Notifications>>,
     state: State,
     inbox: Inbox,
-    /// Units that come before the inbox.
+    /// Units of work to send before any new client frames, such as the rest of a split query.
     queue: VecDeque<Unit>,
     statements: Statements,
     replies: Replies,
     transaction: Transaction,
-    /// The last step, and when it came.
+    /// The most recent operation that was held for the scheduler, and its arrival time.
     operation: Option<(Operation, Instant)>,
     settings: Settings,
-    /// The server has answered a Sync or a query, and has got nothing since.
+    /// Whether the server has sent ReadyForQuery, and has received nothing since.
     is_synced: bool,
-    /// After an error, the extended protocol ignores everything up to a Sync.
+    /// Whether client frames are discarded until the next Sync, as the extended protocol does after an error.
     skips_to_sync: bool,
 }
 
-/// What a client has set for its connection.
+/// The session state that a client has set up, through startup parameters, SET and LISTEN.
 #[derive(Default)]
 struct Settings {
     statements: Vec<String>,
-    /// Its transactions are above READ COMMITTED without saying so.
+    /// Whether the session's default isolation level is REPEATABLE READ or SERIALIZABLE.
     takes_snapshots: bool,
     listens: bool,
     has_lock_timeout: bool,
@@ -135,7 +137,7 @@ impl Connection {
         }
     }
 
-    /// Whether the client's socket should not be read for now.
+    /// Whether so much client input is buffered that reading must pause, as backpressure.
     pub fn is_full(&self) -> bool {
         self.inbox.bytes() > BACKLOG_BYTES_MAX && self.unit().is_some()
     }
@@ -170,7 +172,7 @@ impl Connection {
         self.advance();
     }
 
-    /// The server has closed the connection. Its last words go to the client.
+    /// Handles a disconnect by the server, and forwards any held replies, such as a fatal error.
     pub fn close(&mut self) {
         self.replies.flush(&self.link.to_client);
         self.state = State::Closed;
@@ -183,7 +185,7 @@ impl Connection {
         }
     }
 
-    /// During COPY FROM STDIN the server ignores Sync and Flush, and the driver sends another Sync afterwards.
+    /// Forwards the data of COPY FROM STDIN. Drops Sync and Flush, which the server ignores during a COPY.
     fn forward_copy_data(&mut self) {
         while self.replies.is_copying
             && let Some(frame) = self.inbox.pop()
@@ -198,12 +200,12 @@ impl Connection {
         }
     }
 
-    /// Takes up the next unit if the connection is free. A step is held, and anything else is sent.
+    /// Takes the next unit of work if the connection is free, and holds it for the scheduler or forwards it.
     fn advance(&mut self) {
         if !matches!(self.state, State::Free) {
             return;
         }
-        let Some(mut unit) = self.queue.pop_front().or_else(|| self.cut()) else { return };
+        let Some(mut unit) = self.queue.pop_front().or_else(|| self.take_unit()) else { return };
         if self.is_step(&unit) {
             self.queue.extend(unit.split(self.transaction.is_in_block));
         }
@@ -217,8 +219,8 @@ impl Connection {
         self.state = State::Held(unit);
     }
 
-    /// The next unit, if it has arrived whole.
-    fn cut(&mut self) -> Option<Unit> {
+    /// Takes the next unit of work from the client's buffered frames. `None` until it has fully arrived.
+    fn take_unit(&mut self) -> Option<Unit> {
         let mut analyses = self.proxy.analyses.borrow_mut();
         self.settings.takes_snapshots |= analyses.takes_snapshots();
         loop {
@@ -233,7 +235,7 @@ impl Connection {
                         self.replies.flush(&self.link.to_client);
                     }
                 }
-                // The rest of a COPY that has failed.
+                // Discard the remaining data of a failed COPY.
                 ClientMessage::CopyData | ClientMessage::CopyDone | ClientMessage::CopyFail => {
                     drop(self.inbox.pop())
                 }
@@ -250,7 +252,7 @@ impl Connection {
         self.settings.takes_snapshots || self.transaction.has_snapshot
     }
 
-    /// Whether another connection could notice when the unit runs.
+    /// Whether a unit of work must be scheduled, because its order relative to other connections matters.
     fn is_step(&self, unit: &Unit) -> bool {
         let transaction = &self.transaction;
         let is_step = |facts: &StatementFacts| match facts.role {
@@ -278,7 +280,7 @@ impl Connection {
         self.state = if unit.kind == Kind::Close { State::Closed } else { State::Running(unit) };
     }
 
-    /// Sends queries of our own before the held unit, if there is one. The client sees none of their replies.
+    /// Runs the proxy's own queries ahead of any held statement, unseen by the client. False if not possible.
     fn interpose(&mut self, queries: &[&str]) -> bool {
         if !self.is_synced || !matches!(self.state, State::Free | State::Held(_)) {
             return false;
@@ -290,7 +292,7 @@ impl Connection {
         true
     }
 
-    /// Takes in a unit that the server has answered. The client gets the replies if it is waiting for them.
+    /// Updates the session and transaction state after the server's reply, and forwards it if due.
     fn complete(&mut self, unit: &Unit) -> (Outcome, Option<Ended>) {
         let outcome = self.replies.take_outcome();
         let has_failed = outcome.error.is_some();
@@ -313,7 +315,7 @@ impl Connection {
         }
         let ended = self.transaction.record(unit, &outcome);
         if unit.is_part && has_failed {
-            // The rest of the query string does not run, as on the server.
+            // Skip the remaining statements of a split query after an error, as PostgreSQL would.
             match std::mem::take(&mut self.queue).pop_back().map(|last| last.kind) {
                 Some(Kind::Commit) => {
                     self.queue.push_back(Unit::bare(Kind::Rollback, Frame::query("rollback")))

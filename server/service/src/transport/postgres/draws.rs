@@ -1,4 +1,4 @@
-//! Recognises a statement that does nothing but draw from a sequence.
+//! Recognises a statement that only calls `nextval` on a sequence.
 
 use sqlparser::dialect::PostgreSqlDialect;
 use sqlparser::tokenizer::{Token, Tokenizer};

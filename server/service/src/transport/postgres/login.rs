@@ -12,9 +12,9 @@ const TLS_REQUEST: u32 = 80_877_103;
 const GSS_REQUEST: u32 = 80_877_104;
 const VERSION_3: u32 = 3 << 16;
 const CLEARTEXT_PASSWORD: u32 = 3;
-/// As on the server.
+/// The largest startup packet accepted, which is also PostgreSQL's limit.
 const STARTUP_BYTES_MAX: usize = 10_000;
-/// A driver may ask for GSS and for TLS first.
+/// The most packets in a login: a GSS request, a TLS request and the startup message.
 const STARTUP_PACKETS_MAX: usize = 3;
 
 const NEEDS_TLS: &str = "The service requires TLS, which the proxy on loopback does not offer; switch it off for the \
@@ -32,11 +32,11 @@ pub enum Startup {
         pid: i32,
         secret: u32,
     },
-    /// With what follows the test's password, which tells the user's settings apart.
+    /// A login's startup parameters, and the password suffix that shows which variable configured the client.
     Login(Parameters, String),
 }
 
-/// Without a `password`, none is asked for.
+/// Handles a client's startup packets and checks its password. With `None`, any client is accepted.
 pub async fn log_in(client: &mut TcpStream, password: Option<&str>) -> Result<Startup, Refusal> {
     let mut refusal = None;
     for _ in 0..STARTUP_PACKETS_MAX {
@@ -48,7 +48,7 @@ pub async fn log_in(client: &mut TcpStream, password: Option<&str>) -> Result<St
                 return Ok(Startup::Cancel { pid, secret: fields.u32().ok_or(None)? });
             }
             code @ (TLS_REQUEST | GSS_REQUEST) => {
-                // A client that hangs up after our "no" has insisted on it.
+                // If the client disconnects after we decline TLS, report that it requires TLS.
                 refusal = (code == TLS_REQUEST).then(|| NEEDS_TLS.to_owned());
                 client.write_all(b"N").await.map_err(|_| None)?;
             }

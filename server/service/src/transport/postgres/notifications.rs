@@ -12,7 +12,7 @@ use crate::transport::{
     Channel, ChannelId, Effect, Finished, Operation, OperationKind, Recording, Stage, is_steady,
 };
 
-/// The channel closes when it is empty.
+/// The NOTIFY messages held for one connection, as a scheduler channel that closes when it is empty.
 pub struct Notifications {
     pub id: ChannelId,
     connection: Weak<RefCell<Connection>>,
@@ -31,7 +31,7 @@ impl Notifications {
         self.frames.extend(frames.into_iter().take(room));
     }
 
-    /// The channel and the payload of the next one.
+    /// The channel name and the payload of the oldest held notification.
     fn next(&self) -> Option<(String, String)> {
         let mut fields = self.frames.front()?.fields();
         let _sender = fields.u32()?;

@@ -1,4 +1,4 @@
-//! Collects the server's replies to a unit, and holds them until the client may have them.
+//! Collects PostgreSQL's replies to a unit of work, and buffers them until the scheduler releases them.
 
 use bytes::Bytes;
 use script::StepError;
@@ -12,14 +12,14 @@ use crate::step::rows::{Row, RowChange};
 use crate::transport::Recording;
 use crate::transport::queue::SendQueue;
 
-/// Frames of a result that are kept, so that a poll can get the same answer again.
+/// The most row frames recorded per result, for replaying an idle poll's reply later.
 const RECORDED_FRAMES_MAX: usize = 1_000;
 
-/// What a unit did.
+/// The result of one unit of work, parsed from the server's replies.
 #[derive(Debug, Default)]
 pub struct Outcome {
     pub columns: Vec<String>,
-    /// The first rows.
+    /// The first rows of the result, up to `ROWS_KEPT`.
     pub rows: Vec<Row>,
     pub row_count: Option<u64>,
     pub error: Option<StepError>,
@@ -27,7 +27,7 @@ pub struct Outcome {
     /// A hash of all rows and of the command's tag.
     pub answer: u64,
     pub recording: Recording,
-    /// Present if the server has sent ReadyForQuery.
+    /// The transaction status from ReadyForQuery. `None` if the server has not sent one.
     pub status: Option<Status>,
 }
 
@@ -47,9 +47,9 @@ pub struct Replies {
     last_completion: Option<usize>,
     /// The server waits for the data of a COPY.
     pub is_copying: bool,
-    /// Replies that end a message of the extended protocol, or else ReadyForQuery frames, that are still to come.
+    /// The number of final replies still expected: one per extended-protocol message, or per ReadyForQuery.
     missing: usize,
-    /// The Describe frames of the unit that have been answered.
+    /// The number of Describe messages in the running unit that the server has answered.
     descriptions: usize,
     columns: Vec<Column>,
     outcome: Outcome,
@@ -63,7 +63,7 @@ impl Replies {
             unit.prepared.as_ref().map(|prepared| prepared.borrow().columns.clone()).unwrap_or_default();
     }
 
-    /// Tells whether the frame is the last one for the running unit.
+    /// Parses and buffers a frame from the server. Returns whether the reply to `unit` is now complete.
     pub fn receive(&mut self, frame: Frame, unit: &Unit, proxy: &Proxy, to_client: &SendQueue) -> bool {
         let message = frame.reply();
         if let Some(changes) = proxy.read_changes(&frame) {
@@ -103,7 +103,7 @@ impl Replies {
             _ => false,
         };
         if let Some(substitute) = unit.substitute.as_ref().filter(|_| is_placeholder) {
-            // In the extended protocol, it answers Describe and not Execute. A driver may send one poll in both ways.
+            // Replay RowDescription only for a simple query. In the extended protocol it answers Describe.
             let is_description =
                 |bytes: &Bytes| bytes.first() == Some(&(ServerMessage::RowDescription as u8));
             let frames =
@@ -113,7 +113,7 @@ impl Replies {
         }
         match frame.reply() {
             ServerMessage::CommandComplete => self.last_completion = Some(self.held.len()),
-            // Without our BEGIN, the server would have committed before it reported the statement as complete.
+            // Our added COMMIT failed. Withdraw CommandComplete, which a real autocommit would not have sent.
             ServerMessage::ErrorResponse if unit.kind == Kind::Commit => {
                 self.last_completion.take().map(|index| self.held.remove(index));
             }
@@ -198,7 +198,7 @@ impl Replies {
         self.outcome.rows.push(cells.into_iter().enumerate().map(show).collect());
     }
 
-    /// The outcome of the unit that is done.
+    /// Takes the parsed result of the completed unit of work, and resets it for the next.
     pub fn take_outcome(&mut self) -> Outcome {
         std::mem::take(&mut self.outcome)
     }

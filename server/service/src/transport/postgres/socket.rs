@@ -23,17 +23,17 @@ use crate::transport::{ChannelId, Event, Reporter, server_at};
 const LOGIN_TIMEOUT: Duration = Duration::from_secs(40);
 const LOGGED_IN: [u8; 4] = [0; 4];
 
-/// Where a connection leads.
+/// The scratch database to which a client's connection is forwarded.
 pub struct Route {
     pub connector: Connector,
     pub proxy: Rc<Proxy>,
-    /// The file says that the client means this database.
+    /// Whether the test file assigns this database to the client, rather than it being the default.
     pub is_declared: bool,
 }
 
-/// Serves one connection until it closes. One that had `asked` for another address is known to come from a process of
-/// the test, and needs no password. `first` is the proxy of any database, and `route` gets the name that the client asks
-/// for.
+/// Proxies one connection until it closes. `route` picks the scratch database for the requested name, and
+/// `first` supplies the password and cancel keys. `asked` is the original destination of a connection that
+/// the guard redirected, which needs no password.
 pub async fn serve(
     mut client: TcpStream,
     reporter: Reporter,
@@ -134,7 +134,7 @@ async fn relay(client: TcpStream, server: Upstream, parameters: Parameters, cont
         );
         std::future::pending().await
     };
-    // Writing comes first: with TLS it may take in bytes, about which the reader would get no notice.
+    // Poll the writer first: a TLS write may buffer incoming bytes without waking the reader.
     tokio::select! {
         biased;
         _ = writing => {}
@@ -190,7 +190,7 @@ impl Reader {
         self.update(Connection::close).await;
     }
 
-    /// Notifications are a channel of their own, since their connection may also hold a statement.
+    /// Holds NOTIFY messages in a separate channel, since the connection may also be holding a statement.
     async fn hold_notifications(&self, frames: Vec<Frame>) {
         let Some(connection) = self.connection.upgrade() else { return };
         let known = connection.borrow().notifications.upgrade();

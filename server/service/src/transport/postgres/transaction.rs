@@ -7,26 +7,26 @@ use super::replies::{Outcome, Status};
 use super::unit::{Kind, Unit};
 use crate::step::TransactionEnd;
 
-/// Characters of a BEGIN and its settings in a transcript.
+/// The longest text of BEGIN and SET TRANSACTION that a transcript shows.
 const BEGIN_CHARACTERS_MAX: usize = 200;
 
 #[derive(Default)]
 pub struct Transaction {
-    /// Given at its first step.
+    /// The transaction's id within the test, assigned at its first scheduled statement.
     pub number: Option<usize>,
-    /// BEGIN has opened it.
+    /// Whether this is a transaction block opened by BEGIN, rather than an implicit transaction.
     pub is_in_block: bool,
     pub has_steps: bool,
-    /// It has run more than BEGIN and SET TRANSACTION.
+    /// Whether the transaction has run anything besides BEGIN and SET TRANSACTION.
     pub has_statements: bool,
-    /// It is REPEATABLE READ or SERIALIZABLE.
+    /// Whether the isolation level is REPEATABLE READ or SERIALIZABLE.
     pub has_snapshot: bool,
-    /// It may hold locks or writes.
+    /// Whether the transaction may hold locks or uncommitted writes.
     pub locks: bool,
-    /// The server has reported changed rows.
+    /// Whether our triggers have reported row changes in this transaction.
     pub has_changes: bool,
     pub has_failed: bool,
-    /// Its BEGIN, which is no step, until the first step has shown it.
+    /// The text of BEGIN, kept so that the transcript can show it before the first scheduled statement.
     pub unshown_begin: String,
 }
 
@@ -37,7 +37,7 @@ pub struct Ended {
 }
 
 impl Transaction {
-    /// Takes in a unit that is done.
+    /// Updates the state after a completed unit of work. Returns how the transaction ended, if it did.
     pub fn record(&mut self, unit: &Unit, outcome: &Outcome) -> Option<Ended> {
         let has_failed = outcome.error.is_some();
         let mut ended = None;
@@ -54,7 +54,7 @@ impl Transaction {
                 let begin = format!("{}{}; ", self.unshown_begin, facts.sql);
                 self.unshown_begin = clip_to(&begin, BEGIN_CHARACTERS_MAX);
             }
-            // In a query of several statements, an error may have come before this one.
+            // If a multi-statement query failed, this statement may never have run.
             let has_run = !has_failed || unit.statements().len() == 1;
             match facts.role {
                 Role::Begin if !has_failed => self.is_in_block = true,

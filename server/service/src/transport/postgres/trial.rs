@@ -1,4 +1,4 @@
-//! Tries a poll out on a connection of ours, in a transaction that is rolled back, to see whether it would find work.
+//! Dry-runs a worker's poll in a transaction that is rolled back, to see whether it would find work.
 
 use std::rc::Rc;
 use std::time::{Duration, Instant};
@@ -15,20 +15,20 @@ use crate::step::hash;
 use crate::step::rows::RowChange;
 use crate::transport::queue::Duplex;
 
-/// A trial never waits for a paused actor.
+/// Timeouts that keep our own statements from blocking on the locks of a paused transaction.
 const TIMEOUTS: &str = "set local lock_timeout = '1ms'; set local statement_timeout = '5s'";
 const ROLLBACK: &str = "rollback; select pg_catalog.pg_advisory_unlock_all()";
 const REPLY_TIMEOUT: Duration = Duration::from_secs(30);
 const LOCK_TIMEOUT: &str = "55P03";
 const NULL_LENGTH: i32 = -1;
 
-/// A statement as a process sent it.
+/// A process's statement with its parameters and session settings, captured for dry runs.
 pub struct SqlProbe {
     pub database: usize,
     pub source: Rc<str>,
     pub(super) parameter_types: Vec<u32>,
     pub(super) bind: Option<Frame>,
-    /// The SET statements of its connection.
+    /// The SET statements that the client had run on the original connection.
     pub(super) settings: Vec<String>,
     pub login: Rc<[(String, String)]>,
     pub(super) sent: Instant,
@@ -49,7 +49,7 @@ impl SqlProbe {
         }
     }
 
-    /// Whether the process has put its clock into it.
+    /// Whether the SQL or a parameter contains a timestamp close to now, presumably from the client's clock.
     pub(super) fn has_clock(&self) -> bool {
         let has_time = |bind: Bind<'_>| {
             (0..bind.parameters.len()).any(|index| shifted_parameter(&bind, index, Duration::ZERO).is_some())
@@ -66,7 +66,7 @@ impl SqlProbe {
         values(self) != values(other) && !self.has_clock()
     }
 
-    /// The frames that run it as if it were sent now. The server answers them with one ReadyForQuery.
+    /// The frames that replay the statement with up-to-date timestamps. The reply has one ReadyForQuery.
     fn frames(&self) -> Vec<Frame> {
         let age = self.sent.elapsed();
         let sql = shift_text(&self.source, age).unwrap_or_else(|| self.source.to_string());
@@ -85,7 +85,7 @@ impl SqlProbe {
             values.put_i32(value.map_or(NULL_LENGTH, |value| value.len() as i32));
             values.put_slice(value.unwrap_or_default());
         }
-        // All columns as text.
+        // Zero result format codes request all columns as text.
         values.put_u16(0);
         vec![
             ClientMessage::Parse.frame(&parse),
@@ -104,12 +104,12 @@ fn shifted_parameter(bind: &Bind<'_>, index: usize, by: Duration) -> Option<Vec<
     shift_text(str::from_utf8(value).ok()?, by).map(String::into_bytes)
 }
 
-/// What statements found.
+/// The result of a poll's dry run, as hashes to compare with its result when there is no work.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub struct Trial {
-    /// A hash of how many rows each returned and changed, and of its error.
+    /// A hash of each statement's returned and changed row counts, and of its error code.
     pub counts: u64,
-    /// A hash of the rows too.
+    /// A hash of the returned rows' contents, combined with `counts`.
     pub rows: u64,
 }
 
@@ -119,7 +119,7 @@ pub struct Refusal {
     pub is_lock_timeout: bool,
 }
 
-/// A connection with the role and the settings of a process.
+/// Our own connection for dry runs and row edits, with the role and login parameters of a process.
 pub struct TrialConnection {
     socket: Duplex,
     buffer: BytesMut,
@@ -139,7 +139,7 @@ impl TrialConnection {
     /// Runs the statements of `prelude` and then the probes, and rolls all of it back.
     pub async fn try_out(&mut self, prelude: &[String], probes: &[Rc<SqlProbe>]) -> Result<Trial, Failure> {
         let settings = probes.first().map_or(&[][..], |probe| &probe.settings);
-        // The settings are undone with the rest.
+        // Apply the client's settings inside the transaction, so that the rollback undoes them too.
         let before = [settings, &[TIMEOUTS.to_owned()], prelude].concat().join(";\n");
         let mut frames = vec![Frame::query(&format!("begin; {before}"))];
         frames.extend(probes.iter().flat_map(|probe| probe.frames()));
@@ -158,13 +158,13 @@ impl TrialConnection {
             }
         }
         trial.rows = hash((trial.rows, trial.counts));
-        // Dead rows change where later rows are stored, which the reset must know.
+        // Count the prelude's rolled-back writes for the reset: dead tuples affect where new rows go.
         replies[0].iter().for_each(|frame| drop(self.changes(frame)));
         Ok(trial)
     }
 
-    /// Runs statements of ours in one transaction, and returns what they changed. If that is more than `changes_max`
-    /// rows, they are rolled back.
+    /// Commits `statements` in one transaction, and returns the changed rows. Rolls back instead, and returns
+    /// no rows, if more than `changes_max` changed.
     pub async fn commit(
         &mut self,
         statements: &[String],
@@ -189,7 +189,7 @@ impl TrialConnection {
         self.proxy.read_changes(frame).unwrap_or_default()
     }
 
-    /// Returns the replies before each of `count` ReadyForQuery frames.
+    /// Sends `frames`, and returns the replies in `count` groups, one per ReadyForQuery.
     async fn exchange(&mut self, frames: &[Frame], count: usize) -> Result<Vec<Vec<Frame>>, Failure> {
         let exchange = async {
             self.socket.write(&Vec::from_iter(frames.iter().map(Frame::bytes)).concat()).await.ok()?;

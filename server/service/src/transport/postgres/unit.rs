@@ -14,19 +14,19 @@ use crate::limits::{CACHED_MAX, PARAMETERS_KEPT, PREPARED_MAX, TEXT_CHARACTERS_M
 use crate::step::hash;
 use crate::transport::{Recording, is_steady};
 
-/// Describe and Close name a prepared statement with this, and else a portal.
+/// The tag by which Describe and Close refer to a prepared statement, as opposed to a portal.
 const STATEMENT: &[u8] = b"S";
-/// Longer statements are analysed each time.
+/// The longest SQL string whose analysis is cached.
 const CACHED_BYTES_MAX: usize = 8 * 1024;
 
-/// The analysis of each query string that was seen.
+/// Analyses SQL strings, and caches the results.
 #[derive(Default)]
 pub struct Analyses {
     analyzer: Analyzer,
     known: HashMap<Rc<str>, Rc<[StatementFacts]>>,
-    /// The sequences from which a draw is no step.
+    /// The block-allocating sequences, whose `nextval` calls bypass the scheduler.
     unscheduled: Vec<String>,
-    /// Those of them from which a process has drawn.
+    /// The block-allocating sequences on which a process has called `nextval`.
     pub(super) drawn: BTreeSet<String>,
 }
 
@@ -73,9 +73,9 @@ pub enum Kind {
     Query,
     /// Parse, Bind, Describe and Close frames, and at most one Execute at their end.
     Extended,
-    /// Outside a transaction block it commits.
+    /// A Sync message, which commits the implicit transaction unless BEGIN has opened a block.
     Sync,
-    /// The end of the transaction that the proxy put around a query.
+    /// The COMMIT that the proxy adds after an autocommit query, so that the commit is scheduled separately.
     Commit,
     Rollback,
     /// Queries of the proxy. The service sees none of their replies.
@@ -89,7 +89,7 @@ pub struct Prepared {
     sql: Rc<str>,
     pub parameter_types: Vec<u32>,
     pub columns: Vec<Column>,
-    /// The RowDescription that named them.
+    /// The server's RowDescription frame for the statement's result columns.
     pub description: Option<Frame>,
 }
 
@@ -104,27 +104,27 @@ pub struct Unit {
     pub kind: Kind,
     pub frames: Vec<Frame>,
     pub sql: Option<Rc<str>>,
-    /// The statements of `sql`, and those that this unit runs.
+    /// The analysis of every statement in `sql`. This unit runs only those in the range `part`.
     facts: Rc<[StatementFacts]>,
     part: Range<usize>,
     text: OnceCell<String>,
     pub prepared: Option<Rc<RefCell<Prepared>>>,
-    /// What each of its Describe frames asks about. A driver may prepare a whole batch at once.
+    /// The prepared statement that each Describe frame refers to. A driver may prepare several at once.
     pub described: Vec<Option<Rc<RefCell<Prepared>>>>,
     pub bind: Option<Frame>,
-    /// It does more than prepare.
+    /// Whether the unit executes something, rather than only preparing or describing a statement.
     pub executes: bool,
-    /// It fetches more rows of a statement that has started.
+    /// Whether the unit fetches more rows from a portal that was already executed.
     pub continues_portal: bool,
-    /// The proxy sends BEGIN before it.
+    /// Whether the proxy sends BEGIN first, to turn an autocommit query into an explicit transaction.
     pub begins: bool,
-    /// It comes from splitting a query.
+    /// Whether the unit is one statement of a simple query that the proxy has split.
     pub is_part: bool,
-    /// The service gets all replies after it.
+    /// Whether the buffered replies and ReadyForQuery go to the client when this unit completes.
     pub ends_exchange: bool,
-    /// It was a step when it was sent.
+    /// Whether the scheduler controls this unit, rather than the proxy forwarding it at once.
     pub is_step: bool,
-    /// The client gets this in place of the result, and the statement does not run.
+    /// A recorded reply that the client gets instead of the statement being executed.
     pub substitute: Option<Recording>,
 }
 
@@ -154,8 +154,8 @@ impl Unit {
         Self::new(kind, vec![frame])
     }
 
-    /// Statements of ours, under a name of their own. A simple query would destroy the client's unnamed statement and
-    /// portal, which a driver may prepare in one round trip and use in the next.
+    /// Builds the proxy's own queries as a named statement. A simple query would destroy the client's unnamed
+    /// statement and portal, which a driver may prepare in one round trip and use in the next.
     pub fn own(queries: &[&str]) -> Self {
         const NAME: &str = "interleave_own\0";
         let frames = |sql: &&str| {
@@ -174,7 +174,7 @@ impl Unit {
         )
     }
 
-    /// A Query, or another frame that the server answers with ReadyForQuery.
+    /// Builds a unit from a simple Query, or from another frame that the server answers with ReadyForQuery.
     pub fn query(frame: Frame, analyses: &mut Analyses) -> Self {
         let sql = frame.fields().string().filter(|_| frame.request() == ClientMessage::Query);
         let mut unit = Self::bare(Kind::Query, frame);
@@ -192,7 +192,7 @@ impl Unit {
         &self.facts[self.part.clone()]
     }
 
-    /// The statement that says most about the unit.
+    /// The analysis of the unit's main statement: the first that accesses data, or else the last.
     pub fn facts(&self) -> Option<&StatementFacts> {
         let statements = self.statements();
         statements
@@ -205,7 +205,7 @@ impl Unit {
         self.bind.as_ref().and_then(Bind::read).map(|bind| bind.result_formats).unwrap_or_default()
     }
 
-    /// Its statements as the client wrote them.
+    /// The unit's SQL as the client wrote it, without the parameter values.
     pub fn source(&self) -> Rc<str> {
         match &self.sql {
             Some(sql) if self.part.len() == self.facts.len() => Rc::clone(sql),
@@ -236,7 +236,7 @@ impl Unit {
         self.show_parameters(|value, type_oid, is_binary| Some(values::text(value?, type_oid, is_binary)))
     }
 
-    /// Its statements, with their parameters filled in.
+    /// The unit's SQL with the parameter values filled in, shortened for a transcript.
     pub fn text(&self) -> &str {
         self.text.get_or_init(|| {
             let literals = self.show_parameters(values::literal);
@@ -244,7 +244,7 @@ impl Unit {
         })
     }
 
-    /// A hash of the parameters and quoted texts that a poll would send each time, such as the name of its queue.
+    /// Hashes the parameters and string literals that stay the same between polls, such as a queue's name.
     pub fn steady_values(&self) -> u64 {
         let parameters = self.parameters();
         let quoted = self.statements().iter().flat_map(|facts| facts.sql.split('\'').skip(1).step_by(2));
@@ -252,7 +252,7 @@ impl Unit {
         hash(Vec::from_iter(values.filter(|value| is_steady(value))))
     }
 
-    /// Makes the server skip the statement, with a reply that `reply` will replace.
+    /// Replaces the statement with a no-op, and arranges for the client to get `reply` as its result.
     pub fn replace_result(&mut self, reply: Recording) {
         let placeholder = match self.kind {
             Kind::Query => Frame::query(""),
@@ -264,7 +264,7 @@ impl Unit {
         self.substitute = Some(reply);
     }
 
-    /// Becomes the first part of its query, and returns the others. A query stays whole if parts would behave differently.
+    /// Splits a simple query into statements and a commit, if safe. Becomes the first part; returns the rest.
     pub fn split(&mut self, is_in_block: bool) -> Vec<Self> {
         let all = Rc::clone(&self.facts);
         let is_whole_query = self.kind == Kind::Query && !self.is_part;
@@ -312,7 +312,7 @@ impl Statements {
     pub fn extended(&mut self, frames: Vec<Frame>, analyses: &mut Analyses) -> Unit {
         let mut unit = Unit::new(Kind::Extended, Vec::new());
         for frame in frames {
-            // The server answers a frame that cannot be read with an error.
+            // Forward a malformed frame anyway, and let the server report the error.
             let _ = self.read(&frame, &mut unit);
             unit.described
                 .extend((frame.request() == ClientMessage::Describe).then(|| unit.prepared.clone()));
@@ -322,7 +322,7 @@ impl Statements {
             |frame: &Frame| matches!(frame.request(), ClientMessage::Describe | ClientMessage::Close);
         let has_work = !unit.frames.iter().all(only_asks);
         let sql = unit.prepared.as_ref().map(|prepared| Rc::clone(&prepared.borrow().sql));
-        // A statement that SQL's PREPARE or DECLARE made is not known here, and may do anything.
+        // We do not track statements from SQL's PREPARE or DECLARE, so assume that they may do anything.
         if let Some(sql) = sql.or(unit.executes.then(|| "execute unknown".into())).filter(|_| has_work) {
             unit.analyze(sql, analyses);
         }

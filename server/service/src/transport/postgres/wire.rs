@@ -1,4 +1,4 @@
-//! Splits PostgreSQL's protocol into frames, which the proxy forwards unchanged, and reads the fields that it needs.
+//! Splits PostgreSQL's wire protocol into frames, and parses the fields that the proxy needs.
 
 mod messages;
 pub mod values;
@@ -8,10 +8,10 @@ pub use messages::{ClientMessage, ServerMessage};
 
 use crate::limits::FRAME_BYTES_MAX;
 
-/// The tag and the length.
+/// The size of a frame's header: a one-byte tag and a four-byte length.
 const HEADER_BYTES: usize = 5;
 
-/// One message with its header.
+/// One message of PostgreSQL's wire protocol, including its header.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Frame(Bytes);
 
@@ -52,12 +52,12 @@ impl Frame {
         std::iter::from_fn(|| Self::take(buffer).transpose()).collect()
     }
 
-    /// What it means if a client sent it.
+    /// The message type of a frame that a client sent.
     pub fn request(&self) -> ClientMessage {
         ClientMessage::of(self.0[0])
     }
 
-    /// What it means if the server sent it.
+    /// The message type of a frame that the server sent.
     pub fn reply(&self) -> ServerMessage {
         ServerMessage::of(self.0[0])
     }
@@ -92,7 +92,7 @@ impl From<Frame> for Bytes {
     }
 }
 
-/// Reads a frame's body from the front. A body that is too short gives `None`; the server then answers it with an error.
+/// A cursor over a frame's body. Each method returns `None` if too few bytes remain.
 pub struct Fields<'a>(pub &'a [u8]);
 
 impl<'a> Fields<'a> {
@@ -115,12 +115,12 @@ impl<'a> Fields<'a> {
         Some(String::from_utf8_lossy(&bytes[..bytes.len() - 1]).into_owned())
     }
 
-    /// A count, and that many items.
+    /// Reads a 16-bit count, and then that many items.
     pub fn list<T>(&mut self, mut item: impl FnMut(&mut Self) -> Option<T>) -> Option<Vec<T>> {
         (0..self.u16()?).map(|_| item(self)).collect()
     }
 
-    /// A parameter or a cell. The inner `None` is NULL.
+    /// Reads a length-prefixed parameter or column value. The inner `None` is SQL NULL.
     pub fn value(&mut self) -> Option<Option<&'a [u8]>> {
         match self.u32()? {
             u32::MAX => Some(None),
@@ -146,7 +146,7 @@ pub fn columns(description: &Frame) -> Vec<Column> {
     description.fields().list(column).unwrap_or_default()
 }
 
-/// The fields of a Bind.
+/// A parsed Bind message, which supplies the parameters of a prepared statement.
 pub struct Bind<'a> {
     pub portal: String,
     pub statement: String,

@@ -1,4 +1,4 @@
-//! Makes the times in keys older: in a string, in the values of a hash, and in the scores of a sorted set.
+//! Simulates passing time in Redis by moving back timestamps in strings, hash values and sorted set scores.
 
 use std::io;
 use std::time::Duration;
@@ -26,12 +26,12 @@ impl Server {
         changes.unwrap_or_default()
     }
 
-    /// Takes some time off a key's time to live, and tells whether none is left.
+    /// Reduces a key's simulated TTL by `by`. Returns whether it has reached zero.
     pub fn shorten(&self, key: &Key, by: Duration) -> bool {
         self.keyspace.borrow_mut().shorten(key, by)
     }
 
-    /// Takes in a write of ours.
+    /// Updates the tracked state of a key that we changed ourselves, and returns the changes.
     pub(super) fn survey(&self, key: &Key) -> io::Result<Vec<KeyChange>> {
         let keys = std::slice::from_ref(key);
         let found = self.ask(key.database, survey(keys))?;

@@ -1,4 +1,4 @@
-//! One connection to Redis: passes what is no step, and holds the next step for the scheduler.
+//! One proxied Redis connection: forwards handshakes, and holds each data command for the scheduler.
 
 use std::collections::VecDeque;
 use std::io;
@@ -19,12 +19,12 @@ use crate::step::commands::{Key, KeyChange, Reach};
 use crate::step::{StepBody, hash};
 use crate::transport::{Channel, ChannelId, Effect, Finished, Operation, OperationKind, Recording, Stage};
 
-/// Between two runs, a pop with a timeout gets its empty answer once it has been parked for this long.
+/// Between runs, a blocking pop with a timeout gets its nil reply after waiting at most this long.
 const PARKED_MAX: Duration = Duration::from_secs(1);
-/// A PING with this text ends what the server has to say to a subscriber.
+/// The payload of a PING used as a barrier: its echo shows that all earlier pub/sub messages have arrived.
 const FENCE: &str = "interleave-fence";
 
-/// What kind of process has opened a connection.
+/// The kind of process that opened a connection.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Role {
     Service,
@@ -35,11 +35,11 @@ pub enum Role {
 enum State {
     Free,
     Held(Request),
-    /// A pop or a wait, and when it came.
+    /// A blocking command that is waiting in the proxy, and its arrival time.
     Parked(Request, Instant),
-    /// A parked pop that would find something.
+    /// A blocking pop whose key now exists, so that the scheduler may release it.
     Offered(Request, Instant),
-    /// The first of the messages is offered.
+    /// The oldest pending pub/sub message is waiting for the scheduler to deliver it.
     Message,
     Done(Operation, Finished),
     Closed,
@@ -54,18 +54,18 @@ pub struct Connection {
     to_client: Sender<Bytes>,
     inbox: VecDeque<Words>,
     state: State,
-    /// It counts the operations.
+    /// The sequence number of the connection's current operation.
     number: u64,
     database: u32,
     is_logged_in: bool,
-    /// Whether the client needs no password. Finding out takes milliseconds.
+    /// Checks whether the client may skip the password. Lazy, because the check takes milliseconds.
     is_trusted: Box<dyn Fn() -> bool>,
     has_departed: bool,
-    /// Present from MULTI on.
+    /// The commands queued since MULTI. `None` outside a transaction.
     queued: Option<Vec<Request>>,
     watched: Vec<Key>,
     has_subscribed: bool,
-    /// It has subscribed to more than a library's noise.
+    /// Whether the client has subscribed to any channel other than Celery's control and event channels.
     awaits_messages: bool,
     messages: VecDeque<Value>,
 }
@@ -116,14 +116,14 @@ impl Connection {
         self.advance();
     }
 
-    /// The client has closed its side.
+    /// Handles the client's disconnect. Commands that it has already sent are still processed.
     pub fn note_departure(&mut self) {
         self.has_departed = true;
         self.receive(Vec::new());
     }
 
     pub fn watches(&self, keys: &[Key]) -> bool {
-        // An EXEC that is held has taken over the watched keys.
+        // A held EXEC now owns the list of watched keys, so check its keys too.
         let executed = match &self.state {
             State::Held(request) if request.is_watching => &request.command.keys[..],
             _ => &[],
@@ -135,7 +135,7 @@ impl Connection {
         matches!(&self.state, State::Parked(request, _) | State::Offered(request, _) if !libraries::is_noise(request))
     }
 
-    /// Offers the parked pop if it would find something, or else the next message.
+    /// Offers the scheduler the blocked pop if its key exists, or else the next pub/sub message.
     pub fn offer(&mut self) -> ChannelId {
         self.attempt(Self::fetch_messages);
         let has_work = |request: &Request| {
@@ -158,7 +158,7 @@ impl Connection {
         self.id
     }
 
-    /// Returns the channel if its pop has timed out.
+    /// Answers a blocking pop with nil if it has waited long enough, and then returns the channel's id.
     pub fn time_out(&mut self) -> Option<ChannelId> {
         let State::Parked(request, since) = &self.state else { return None };
         if request.class != Class::Pop || since.elapsed() < request.timeout()?.min(PARKED_MAX) {
@@ -166,7 +166,7 @@ impl Connection {
         }
         self.state = State::Free;
         self.attempt(|connection| {
-            // Such a pop finds nothing, in the form that this connection's protocol has for that.
+            // Pop a key that does not exist, to get a nil reply in this connection's RESP version.
             let nothing = connection.without_waiting(words(&["BLPOP", FENCE, "1"]))?;
             connection.reply(nothing.encode())
         });
@@ -174,7 +174,7 @@ impl Connection {
         Some(self.id)
     }
 
-    /// A library's own pop gets nothing from a run, so it times out by the clock.
+    /// Times out a pop on a queue library's control keys in real time, since no run will ever serve it.
     pub fn time_out_noise(&mut self) -> Option<ChannelId> {
         let is_noise = matches!(&self.state, State::Parked(request, _) if libraries::is_noise(request));
         if is_noise { self.time_out() } else { None }
@@ -201,7 +201,7 @@ impl Connection {
         Err(io::Error::other(cause))
     }
 
-    /// Goes on until a step is held or nothing is left.
+    /// Processes buffered commands until one must wait for the scheduler, or none is left.
     fn advance(&mut self) {
         while matches!(self.state, State::Free)
             && let Some(words) = self.inbox.pop_front()
@@ -225,7 +225,7 @@ impl Connection {
         }
         self.replace_login(&name, &mut words);
         let mut request = Request::read(words, self.database, self.id, &self.server)?;
-        // We run BullMQ's sweep ourselves when a lock expires, and at other times it finds nothing.
+        // BullMQ's stalled-job check needs no scheduling: we run it ourselves when we expire a lock.
         let is_noise = libraries::is_noise(&request) || self.server.knows_sweep(&request);
         self.server.note_request(&request);
         self.note_doubts(&request);
@@ -234,7 +234,7 @@ impl Connection {
         }
         if name == "EXEC" {
             request.absorb(&self.queued.take().unwrap_or_default(), std::mem::take(&mut self.watched));
-            // To thaw its keys would fail it.
+            // Restoring the real TTLs would modify the watched keys, and so abort this EXEC.
             if request.is_watching && std::mem::take(&mut request.reads_lifetimes) {
                 self.server.doubt("a MULTI after WATCH reads a time to live, and got a wrong one".into());
             }
@@ -257,7 +257,7 @@ impl Connection {
         }
     }
 
-    /// Tells whether the client may go on: its command has the password, or it needs none.
+    /// Authenticates the client if `command` has the password or the client is trusted. Returns success.
     fn log_in(&mut self, command: &[Bytes]) -> io::Result<bool> {
         if command.iter().any(|word| *word == self.server.password) || (self.is_trusted)() {
             self.link.require(words(&["AUTH", &self.server.password]))?;
@@ -266,7 +266,7 @@ impl Connection {
         Ok(self.is_logged_in)
     }
 
-    /// The client may give the login of another server.
+    /// Puts our credentials into AUTH or HELLO, since a redirected client sends those of its real server.
     fn replace_login(&self, name: &str, command: &mut Words) {
         let is_auth = |word: &Bytes| word.eq_ignore_ascii_case(b"AUTH");
         if let ("AUTH" | "HELLO", Some(at)) = (name, command.iter().position(is_auth)) {
@@ -314,7 +314,7 @@ impl Connection {
     fn pass(&mut self, name: &str, words: Words) -> io::Result<()> {
         self.fetch_messages()?;
         let reply = match name {
-            // Which scripts are loaded is no part of the saved state.
+            // Only pretend to flush, because a reset could not restore the loaded scripts.
             "SCRIPT FLUSH" => Value::ok(),
             "WAIT" => Value::integer(0),
             _ => self.link.call(words.clone())?,
@@ -340,7 +340,7 @@ impl Connection {
         Ok(())
     }
 
-    /// Sends the commands of a subscriber, keeps the messages that have come, and returns the other values.
+    /// Sends `commands` and a barrier PING. Queues the pub/sub messages received, and returns other replies.
     fn until_fence(&mut self, mut commands: Vec<Words>) -> io::Result<Vec<Value>> {
         commands.push(words(&["PING", FENCE]));
         self.link.send(&commands)?;
@@ -361,7 +361,7 @@ impl Connection {
         Ok(values)
     }
 
-    /// Inside MULTI, a blocking command answers at once.
+    /// Runs a blocking command without blocking, by wrapping it in MULTI and EXEC.
     fn without_waiting(&mut self, command: Words) -> io::Result<Value> {
         self.link.send(&[words(&["MULTI"]), command, words(&["EXEC"])])?;
         self.link.reply()?;
@@ -407,7 +407,7 @@ impl Connection {
         let left =
             command.keys.first().and_then(|key| keyspace.time_to_live(key)).map(|left| left.as_millis());
         match (command.name.as_str(), left) {
-            // To thaw the key would fail the transactions that watch it.
+            // Answer from the tracked TTL. Restoring it in Redis would abort transactions that WATCH the key.
             ("TTL", Some(left)) => return Ok((Value::integer((left + 500) / 1_000), Vec::new())),
             ("PTTL", Some(left)) => return Ok((Value::integer(left), Vec::new())),
             ("FLUSHALL", _) => {
@@ -433,12 +433,12 @@ impl Connection {
         let (reply, found) = if matches!(request.class, Class::Pop | Class::Wait) {
             (self.without_waiting(request.words.clone())?, self.link.call(survey(surveyed))?)
         } else {
-            // This connection may be inside MULTI.
+            // Restore the TTLs on the control connection, since this one may be inside MULTI.
             server.run_in(self.database, thaws)?;
             self.link.send(&[request.words.clone(), survey(surveyed)])?;
             (self.link.reply()?, self.link.reply()?)
         };
-        // A subscriber of RESP2 may send neither.
+        // In RESP2's subscriber mode, Redis rejects both the command and our key-tracking script.
         if reply.is_error() && found.is_error() && self.has_subscribed {
             return Ok((reply, Vec::new()));
         }

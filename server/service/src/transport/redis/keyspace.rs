@@ -1,7 +1,7 @@
-//! Follows the keys of the server, keeps them from expiring, and saves and restores them.
+//! Tracks the keys in Redis, keeps them from expiring, and saves and restores them.
 //!
-//! A script of ours follows each write in the same packet. It reports the keys, and adds a century to each new time to
-//! live. The time that the process asked for is kept here, and does not count down.
+//! A Lua script, the *survey*, is pipelined after each write. It reports the keys, and adds a century to each
+//! new TTL. The TTL that the process asked for is tracked here, and does not count down.
 
 use std::collections::BTreeMap;
 use std::io;
@@ -15,7 +15,7 @@ use crate::limits::{DUMP_BYTES_MAX, REDIS_KEYS_MAX};
 use crate::step::commands::{Key, KeyChange, Lifetime};
 
 pub const CENTURY: Duration = Duration::from_secs(100 * 365 * 24 * 60 * 60);
-/// For each of its keys, or else for all: the name, a digest, and the milliseconds to live that it found.
+/// A Lua script that returns the name, digest and TTL of the given keys (or all), and extends each new TTL.
 const SURVEY: &str = "
 local century, limit, found = tonumber(ARGV[1]), tonumber(ARGV[2]), {}
 if redis.call('dbsize') > limit then
@@ -40,7 +40,7 @@ struct Entry {
 #[derive(Default)]
 pub struct Keyspace {
     entries: BTreeMap<Key, Entry>,
-    /// With what DUMP gave.
+    /// The saved state: each key's digest and TTL, and its value as serialized by DUMP.
     saved: BTreeMap<Key, (Entry, Bytes)>,
     /// A write has run since the last restore.
     is_written: bool,
@@ -54,7 +54,7 @@ pub fn select(database: u32) -> Words {
     words(&["SELECT", &database.to_string()])
 }
 
-/// The command that must follow a write of these keys. Without keys, it looks at the whole database.
+/// Builds the EVAL that reports these keys after a write and freezes their TTLs. Empty `keys` means all.
 pub fn survey(keys: &[Key]) -> Words {
     let mut survey = words(&["EVAL", SURVEY, &keys.len().to_string()]);
     survey.extend(keys.iter().map(|key| key.name.clone()));
@@ -75,7 +75,7 @@ impl Keyspace {
         self.entries.get(key)?.time_to_live
     }
 
-    /// Takes some time off a key's time to live, and tells whether none is left.
+    /// Reduces a key's simulated TTL by `by`. Returns whether it has reached zero.
     pub fn shorten(&mut self, key: &Key, by: Duration) -> bool {
         let Some(left) = self.entries.get_mut(key).and_then(|entry| entry.time_to_live.as_mut()) else {
             return false;
@@ -85,7 +85,7 @@ impl Keyspace {
         left.is_zero()
     }
 
-    /// A key whose value is not the saved one.
+    /// Finds a key that was added, changed or deleted since the state was saved.
     pub fn first_difference(&self) -> Option<&Key> {
         let differs = |key: &&Key| {
             let saved = self.saved.get(key).map(|(entry, _)| &entry.digest);
@@ -94,14 +94,14 @@ impl Keyspace {
         self.entries.keys().chain(self.saved.keys()).find(differs)
     }
 
-    /// The commands that give keys their true times to live, for a command that reads them.
+    /// The PEXPIRE commands that undo our TTL extension, to run before a command that reads these keys' TTLs.
     pub fn thaw(&self, keys: &[Key]) -> Vec<Words> {
         let thaw =
             |key: &Key| Some(vec!["PEXPIRE".into(), key.name.clone(), milliseconds(self.time_to_live(key)?)]);
         keys.iter().filter_map(thaw).collect()
     }
 
-    /// Takes in the reply to a [`survey`] of `keys`, and returns what has changed.
+    /// Updates the tracked keys from the reply to the [`survey`] script, and returns the changes.
     pub fn update(&mut self, database: u32, keys: &[Key], thawed: &[Key], reply: &Value) -> Vec<KeyChange> {
         self.is_written = true;
         let is_surveyed = |key: &Key| key.database == database && (keys.is_empty() || keys.contains(key));
@@ -133,7 +133,7 @@ impl Keyspace {
         changes
     }
 
-    /// Takes in a FLUSHALL.
+    /// Forgets all tracked keys after a FLUSHALL, and returns them as deletions.
     pub fn clear(&mut self) -> Vec<KeyChange> {
         self.is_written = true;
         let keys = std::mem::take(&mut self.entries).into_keys();
@@ -177,7 +177,7 @@ impl Keyspace {
     }
 }
 
-/// Whether a thawed key has only lost the moment that its command took.
+/// Whether the TTL `left` equals the tracked one, allowing for the time that a command takes.
 fn is_unchanged(known: Option<Duration>, left: Duration) -> bool {
     const MOMENT: Duration = Duration::from_millis(100);
     known.is_some_and(|known| known.abs_diff(left) <= MOMENT)

@@ -1,13 +1,13 @@
-//! What we know of BullMQ and Celery, by the names of their keys.
+//! Recognizes the Redis traffic of BullMQ and Celery by the names of their keys.
 
 use bytes::Bytes;
 
 use super::request::{Class, Request};
 use crate::step::commands::Key;
 
-/// The keys of a BullMQ queue that hold jobs which have not ended.
+/// The suffixes of the keys in which a BullMQ queue keeps unfinished jobs.
 const BULLMQ_OPEN_JOBS: [&str; 4] = ["wait", "active", "delayed", "prioritized"];
-/// Celery keeps a task here until it is acknowledged.
+/// The Redis key in which Celery keeps tasks until they are acknowledged.
 const CELERY_UNACKED: &[u8] = b"unacked";
 
 /// Whether a key or a channel carries only Celery's bindings, remote control or events.
@@ -17,13 +17,13 @@ pub fn is_celery_noise(name: &[u8]) -> bool {
     name.starts_with("_kombu.") || name == "unacked_mutex" || name.split(['.', '/', '\u{6}']).any(is_control)
 }
 
-/// Whether a command has nothing to do with any job.
+/// Whether a command is Celery's housekeeping, which concerns no job and needs no scheduling.
 pub fn is_noise(request: &Request) -> bool {
     let keys = &request.command.keys;
     let channels = &request.words[1..];
     match request.command.name.as_str() {
         "PUBLISH" => channels.first().is_some_and(|channel| is_celery_noise(channel)),
-        // The look for tasks whose visibility timeout has run out.
+        // Celery's periodic scan for tasks whose visibility timeout has expired.
         "ZREVRANGEBYSCORE" if keys.iter().any(|key| key.name == "unacked_index") => true,
         _ if request.class == Class::Subscription => {
             !channels.is_empty() && channels.iter().all(|channel| is_celery_noise(channel))
@@ -36,14 +36,14 @@ pub fn is_celery(request: &Request) -> bool {
     request.command.keys.iter().any(|key| key.name.starts_with(b"_kombu."))
 }
 
-/// If this is BullMQ's script that frees stalled jobs: the key with which it keeps itself from running too often.
+/// Returns the key that throttles BullMQ's stalled-job check, if `request` runs that script.
 pub fn stalled_check(request: &Request) -> Option<&Key> {
     let keys = &request.command.keys;
     let is_sweep = request.command.name == "EVAL" && keys.first()?.name.ends_with(b":stalled");
     keys.iter().find(|key| is_sweep && key.name.ends_with(b":stalled-check"))
 }
 
-/// The keys that hold open jobs of the queue from which a worker pops with this key.
+/// The BullMQ and Celery keys that hold unfinished jobs of the queue whose worker blocks on `popped`.
 pub fn open_jobs(popped: &Key) -> Vec<Key> {
     let key = |name: Bytes| Key { database: popped.database, name };
     let of_bullmq =

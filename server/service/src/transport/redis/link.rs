@@ -8,7 +8,7 @@ use bytes::BytesMut;
 
 use super::wire::{Decoder, Value, Words};
 
-/// Only a script that loops takes this long.
+/// How long to wait for a reply from Redis. Only a script stuck in a loop should take this long.
 const REPLY_TIMEOUT: Duration = Duration::from_secs(10);
 const READ_BYTES: usize = 16 * 1024;
 
@@ -16,7 +16,7 @@ pub struct Link {
     socket: TcpStream,
     buffer: BytesMut,
     decoder: Decoder,
-    /// What the server has pushed between replies.
+    /// The RESP3 push messages that arrived while we were waiting for a reply.
     pub pushed: Vec<Value>,
 }
 
@@ -56,7 +56,7 @@ impl Link {
         }
     }
 
-    /// Reads the next value that is no push.
+    /// Reads the next command reply, and sets aside any push messages before it.
     pub fn reply(&mut self) -> io::Result<Value> {
         loop {
             match self.read()? {
@@ -71,7 +71,7 @@ impl Link {
         self.reply()
     }
 
-    /// Calls with a command of ours, which must succeed.
+    /// Runs a command, and turns an error reply from Redis into an `Err`.
     pub fn require(&mut self, words: Words) -> io::Result<Value> {
         succeeded(self.call(words)?)
     }

@@ -1,4 +1,4 @@
-//! Hides what the setup has queued from the workers while they start, so that every run has it.
+//! Hides the setup's Redis queues while the workers start, so that their jobs remain for the runs.
 
 use bytes::Bytes;
 
@@ -6,11 +6,11 @@ use super::Server;
 use super::wire::number;
 use crate::step::commands::Key;
 
-/// Keys with what DUMP gave.
+/// Keys that were temporarily removed from Redis, each with its value as serialized by DUMP.
 pub type Hidden = Vec<(Key, Bytes)>;
 
 impl Server {
-    /// The lists and sorted sets, with their lengths.
+    /// The keys that may be job queues (all lists and sorted sets), with their lengths.
     pub fn queues(&self) -> Vec<(Key, u64)> {
         let length = |key: &Key| {
             let ask = |name: &'static str| {

@@ -1,4 +1,4 @@
-//! Decides what a command is: a step, a blocking pop, something that passes, or something that we cannot schedule.
+//! Parses a Redis command, and classifies it as scheduled, blocking, forwarded at once or unsupported.
 
 use std::io;
 use std::time::Duration;
@@ -37,18 +37,18 @@ pub const UNFORESEEABLE: [&str; 13] = [
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Class {
-    /// It uses no key.
+    /// A command that touches no key, such as PING, and is forwarded without scheduling.
     Passes,
     Step,
-    /// A step that changes which messages its connection gets.
+    /// A command that subscribes to pub/sub channels or unsubscribes from them.
     Subscription,
-    /// It waits until one of its keys exists.
+    /// A blocking pop such as BLPOP, which waits until one of its keys exists.
     Pop,
-    /// It waits for something that we cannot foresee, so it is never answered.
+    /// A blocking command whose wake-up we cannot predict, such as XREAD BLOCK. The client gets no reply.
     Wait,
-    /// It runs, but the server chooses its result, or does not know it.
+    /// A command that is unknown, random or time-dependent, such as SPOP, so runs with it may not replay.
     Unforeseeable,
-    /// It would take the server out of our hands.
+    /// A command that the proxy rejects because it would break scheduling or resets, such as CONFIG SET.
     Refused,
 }
 
@@ -57,16 +57,16 @@ pub enum Class {
 pub struct Request {
     pub words: Words,
     pub class: Class,
-    /// As a step, without its result.
+    /// The command as a step for the transcript, without its reply.
     pub command: Command,
     pub shape: u64,
-    /// It may look at how long its keys live.
+    /// Whether the command may read its keys' TTLs, so that the real TTLs must be restored first.
     pub reads_lifetimes: bool,
-    /// What cannot be scheduled in its script.
+    /// A message for the user if the command's Lua script does something that cannot be scheduled.
     pub doubt: Option<String>,
-    /// It is an EXEC after WATCH.
+    /// Whether the command is an EXEC that follows a WATCH.
     pub is_watching: bool,
-    /// For an EXEC: the commands since MULTI.
+    /// The commands queued since MULTI, if this is an EXEC.
     queued: Vec<Words>,
 }
 
@@ -75,7 +75,7 @@ fn capitals(word: Option<&Bytes>) -> String {
     clip_to(&one_line(&word), NAME_CHARACTERS_MAX)
 }
 
-/// The name, with the subcommand if the command has those.
+/// A command's name in upper case, including any subcommand, as in `SCRIPT LOAD`.
 pub fn name_of(words: &[Bytes]) -> String {
     let name = capitals(words.first());
     match name.as_str() {
@@ -86,7 +86,7 @@ pub fn name_of(words: &[Bytes]) -> String {
     }
 }
 
-/// None if the server's flags decide.
+/// Classifies the commands that we know by name. `None` leaves the decision to the flags of COMMAND INFO.
 fn class_by_name(name: &str, words: &[Bytes]) -> Option<Class> {
     let has_option = |option: &str| words.iter().any(|word| word.eq_ignore_ascii_case(option.as_bytes()));
     Some(match name {
@@ -144,7 +144,7 @@ impl Request {
             |word: &Bytes| word.eq_ignore_ascii_case(b"GT") || word.eq_ignore_ascii_case(b"LT");
         let reads_lifetimes = match command.name.as_str() {
             "EXPIRE" | "PEXPIRE" | "EXPIREAT" | "PEXPIREAT" => words.iter().skip(3).any(is_comparison),
-            // The last three carry a time to live to another key. We answer TTL and PTTL ourselves.
+            // RENAME and COPY carry a TTL to another key. The proxy answers TTL and PTTL itself.
             name => matches!(name, "EXPIRETIME" | "PEXPIRETIME" | "RENAME" | "RENAMENX" | "COPY"),
         };
         let mut request = Self {
@@ -161,7 +161,7 @@ impl Request {
         Ok(request)
     }
 
-    /// A client sends a script's source or its digest, depending on what it has sent before. Both are the same step.
+    /// Analyses a script call. EVAL and EVALSHA become the same step, since clients switch between them.
     fn read_script(&mut self, server: &Server) -> io::Result<()> {
         let Some(script) = self.words.get(1) else { return Ok(()) };
         let digest = match self.command.name.as_str() {
@@ -177,7 +177,7 @@ impl Request {
         };
         match server.script(&digest) {
             Some(script) => (self.reads_lifetimes, self.doubt) = (script.reads_lifetimes, script.doubt),
-            // The server answers NOSCRIPT, or that it does not compile.
+            // Nothing will run: Redis answers with NOSCRIPT or a compile error.
             None => self.class = Class::Passes,
         }
         let short = digest.slice(..digest.len().min(DIGEST_CHARACTERS));
@@ -188,7 +188,7 @@ impl Request {
         Ok(())
     }
 
-    /// Makes an EXEC stand for what MULTI has queued, and for the keys that were watched.
+    /// Merges a transaction's queued commands and watched keys into its EXEC, which is scheduled as one step.
     pub fn absorb(&mut self, queued: &[Self], watched: Vec<Key>) {
         self.is_watching = !watched.is_empty();
         self.queued = queued.iter().map(|request| request.words.clone()).collect();
@@ -207,7 +207,7 @@ impl Request {
         self.shape = hash(Vec::from_iter(queued.iter().map(|request| request.shape)));
     }
 
-    /// Puts the true times to live into the reply to an EXEC. One that its transaction has set is true already.
+    /// Replaces our artificially extended TTLs with the real ones in the TTL and PTTL results of an EXEC.
     pub fn correct_lifetimes(&self, reply: &mut Value, time_to_live: impl Fn(&Bytes) -> Option<Duration>) {
         let Value::List(_, replies) = reply else { return };
         for (words, reply) in self.queued.iter().zip(replies) {
@@ -224,13 +224,13 @@ impl Request {
         }
     }
 
-    /// The values in its reply, each with its key or field.
+    /// Pairs each value in `reply` with its key or hash field, so that reports can mask secrets.
     pub fn values_in(&self, reply: &Value) -> Vec<(Bytes, Bytes)> {
         let commands = self.queued.iter().zip(reply.items()).chain([(&self.words, reply)]);
         commands.flat_map(|(words, reply)| values::in_reply(words, reply)).collect()
     }
 
-    /// A hash of the shape, and of the parts of its keys that are no ids.
+    /// Hashes the command and its key names without their id-like parts, to recognize it when it repeats.
     pub fn key(&self) -> u64 {
         let parts = self.command.keys.iter().flat_map(|key| key.name.split(|byte| *byte == b':'));
         let steady = parts.filter(|part| str::from_utf8(part).is_ok_and(is_steady));
@@ -245,7 +245,7 @@ impl Request {
         }
     }
 
-    /// None if a pop waits for ever.
+    /// The timeout argument of a blocking pop. `None` if the pop waits forever.
     pub fn timeout(&self) -> Option<Duration> {
         let is_first = matches!(self.command.name.as_str(), "BLMPOP" | "BZMPOP");
         let seconds = number(if is_first { self.words.get(1)? } else { self.words.last()? })?;

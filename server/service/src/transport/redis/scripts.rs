@@ -1,11 +1,11 @@
-//! Reads which commands a Lua script names, to know what it needs and what cannot be scheduled in it.
+//! Scans a Lua script's source for Redis commands that read TTLs or are nondeterministic.
 
 use super::request::{LIFETIME_READS, UNFORESEEABLE};
 
-/// What the source of a script shows.
+/// The result of scanning a Lua script's source for commands that need special handling.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Script {
-    /// Its keys need their true times to live while it runs.
+    /// Whether the script may read its keys' TTLs, so that the real TTLs must be restored first.
     pub reads_lifetimes: bool,
     pub doubt: Option<String>,
 }
@@ -13,7 +13,7 @@ pub struct Script {
 impl Script {
     pub fn read(source: &[u8]) -> Self {
         let source = String::from_utf8_lossy(source).to_ascii_uppercase().replace('\'', "\"");
-        // The arguments of each call of a command.
+        // Returns the argument text of each call of the Redis command `name` in the script.
         let calls = |name: &str| {
             let quoted = format!("\"{name}\"");
             let rests =

@@ -1,4 +1,4 @@
-//! Starts the throw-away server, and keeps what all connections to it share.
+//! Starts the test's temporary Redis server, and holds the state that its proxied connections share.
 
 use std::cell::{Cell, RefCell};
 use std::collections::{BTreeMap, BTreeSet, HashMap};
@@ -21,7 +21,7 @@ use crate::process::{Log, Process};
 use crate::step::commands::{Key, KeyChange};
 use crate::transport::ChannelId;
 
-/// The settings come through a pipe, so that no file is left and no list of processes shows the password.
+/// Starts Redis or Valkey. The configuration is piped in, so the password is in no file or command line.
 const COMMAND: &str = r#"program=$(command -v redis-server || command -v valkey-server) || exit 127
 printf '%s\n' "$INTERLEAVE_REDIS_SETTINGS" | "$program" -"#;
 const NOT_FOUND: i32 = 127;
@@ -36,28 +36,28 @@ pub struct Server {
     pub(super) control: RefCell<Link>,
     pub(super) keyspace: RefCell<Keyspace>,
     connections: RefCell<Vec<Weak<RefCell<Connection>>>>,
-    /// By command; none if the server does not know it.
+    /// Caches each command's flags from COMMAND INFO. `None` for a command that Redis does not know.
     flags: RefCell<HashMap<Bytes, Option<Vec<Bytes>>>>,
-    /// By digest.
+    /// The analysis of each loaded Lua script, keyed by its SHA-1 digest.
     scripts: RefCell<HashMap<Bytes, Script>>,
-    /// The names of the steps, by the keys of their operations.
+    /// The name of each scheduled command, by operation key, for messages to the user.
     names: RefCell<HashMap<u64, String>>,
     /// The processes that get work by a blocking pop.
     poppers: RefCell<BTreeSet<usize>>,
-    /// Keys that exist only while a job has not ended.
+    /// The Redis keys whose existence shows that a queue has unfinished jobs.
     open_jobs: RefCell<BTreeSet<Key>>,
-    /// BullMQ's scripts that free stalled jobs, each by the key that keeps it from running.
+    /// BullMQ's commands that requeue stalled jobs, each under the Redis key that throttles it.
     sweeps: RefCell<BTreeMap<Key, Words>>,
     has_celery: Cell<bool>,
     doubts: RefCell<BTreeSet<String>>,
-    /// Why the server is of no more use.
+    /// The first error in talking to Redis. Once it is set, no further command is attempted.
     failure: RefCell<Option<String>>,
 }
 
 impl Server {
-    /// The error is a sentence for the user.
+    /// Starts Redis on `port`, and waits until it accepts our login. The error is a message for the user.
     pub async fn start(port: u16, password: String, folder: &Path) -> Result<Self, String> {
-        // It would load a file of the usual name that it finds in the folder.
+        // Use a random `dbfilename`, or Redis would load any `dump.rdb` in the user's folder.
         let settings = format!(
             "bind 127.0.0.1\nport {port}\nrequirepass {password}\nsave \"\"\nappendonly no\nloglevel warning\n\
              dbfilename interleave-{}.rdb",
@@ -68,7 +68,7 @@ impl Server {
             .map_err(|error| format!("redis-server cannot be started: {error}."))?;
         let began = Instant::now();
         let control = loop {
-            // Another program may have taken the port, and must not be spoken to.
+            // Connect only once our own Redis listens, since another program may have taken the port.
             let is_ours = process.listens_on(port) || !cfg!(target_os = "linux");
             if is_ours
                 && let Ok(mut link) = Link::open(port)
@@ -129,7 +129,7 @@ impl Server {
         self.connections.borrow().iter().filter_map(Weak::upgrade).collect()
     }
 
-    /// Does something with the server, unless it has failed. An error is kept as its [`Self::failure`].
+    /// Runs `work` unless Redis has already failed. Stores an error for [`Self::failure`] and returns `None`.
     pub(super) fn attempt<T>(&self, work: impl FnOnce() -> io::Result<T>) -> Option<T> {
         if self.failure.borrow().is_some() {
             return None;
@@ -148,7 +148,7 @@ impl Server {
         }
     }
 
-    /// What the processes have sent that cannot be scheduled.
+    /// Messages about Redis commands that could not be scheduled, which make the test inconclusive.
     pub fn doubts(&self) -> Vec<String> {
         self.doubts.borrow().iter().cloned().collect()
     }
@@ -166,7 +166,7 @@ impl Server {
         Ok(flags)
     }
 
-    /// Empty if the command has no keys, or is not valid.
+    /// Asks Redis which keys a command uses. Empty if it has none or is invalid.
     pub(super) fn keys_of(&self, command: &[Bytes]) -> io::Result<Vec<Bytes>> {
         let keys = self.control.borrow_mut().call([&words(&["COMMAND", "GETKEYS"]), command].concat())?;
         Ok(keys.items().iter().map(Value::bytes).collect())
@@ -180,7 +180,7 @@ impl Server {
             .try_for_each(|command| self.control.borrow_mut().require(command).map(drop))
     }
 
-    /// Returns its digest, which is empty if it does not compile.
+    /// Loads and analyses a Lua script. Returns its SHA-1 digest, or empty bytes if it does not compile.
     pub(super) fn load_script(&self, source: &Bytes) -> io::Result<Bytes> {
         let digest = self.control.borrow_mut().call(vec!["SCRIPT".into(), "LOAD".into(), source.clone()])?;
         if digest.is_error() {
@@ -192,12 +192,11 @@ impl Server {
         Ok(digest.bytes())
     }
 
-    /// None if the script is unknown.
     pub(super) fn script(&self, digest: &Bytes) -> Option<Script> {
         self.scripts.borrow().get(digest).cloned()
     }
 
-    /// Learns what a command tells about the library that sent it.
+    /// Detects Celery from a command, and remembers BullMQ's stalled-job check so that we can run it later.
     pub(super) fn note_request(&self, request: &Request) {
         self.has_celery.update(|has_celery| has_celery || libraries::is_celery(request));
         let mut sweeps = self.sweeps.borrow_mut();
@@ -206,9 +205,9 @@ impl Server {
         }
     }
 
-    /// Whether a connection other than this one watches one of the keys.
+    /// Whether a connection other than the calling one has a WATCH on any of `keys`.
     pub(super) fn is_watched(&self, keys: &[Key]) -> bool {
-        // The connection that asks is in use.
+        // The calling connection is already borrowed, so `try_borrow` skips it.
         let watches =
             |other: &Rc<RefCell<Connection>>| other.try_borrow().is_ok_and(|other| other.watches(keys));
         self.connections().iter().any(watches)
@@ -234,7 +233,7 @@ impl Server {
         }
     }
 
-    /// The name of the command, if an operation with this key was one.
+    /// The name of the Redis command with this operation key. `None` if no Redis command had that key.
     pub fn name_of(&self, key: u64) -> Option<String> {
         self.names.borrow().get(&key).cloned()
     }
@@ -243,7 +242,7 @@ impl Server {
         self.has_celery.get()
     }
 
-    /// A key that holds a job which a worker has put aside, or has not finished.
+    /// Finds a Redis key that still holds a waiting, delayed or unfinished job.
     pub fn open_job(&self) -> Option<Key> {
         self.open_jobs.borrow().iter().find(|key| self.keyspace.borrow().has(key)).cloned()
     }
@@ -260,7 +259,7 @@ impl Server {
         self.keyspace.borrow().keys().next().is_some()
     }
 
-    /// Whether a process that gets work by a blocking pop has none parked.
+    /// Whether a worker that gets jobs by a blocking pop has yet to send its next pop.
     pub fn owes_a_pop(&self, process: usize) -> bool {
         let is_parked = |connection: &Rc<RefCell<Connection>>| {
             let connection = connection.borrow();
@@ -269,7 +268,7 @@ impl Server {
         self.poppers.borrow().contains(&process) && !self.connections().iter().any(is_parked)
     }
 
-    /// Offers the pops and messages that these processes can get, and withdraws the others. Returns their channels.
+    /// Updates which pops and pub/sub messages the ready processes can receive. Returns their channels.
     pub fn offer(&self, is_ready: impl Fn(usize) -> bool) -> Vec<ChannelId> {
         let offer = |connection: &Rc<RefCell<Connection>>| {
             let mut connection = connection.borrow_mut();
@@ -278,17 +277,17 @@ impl Server {
         self.connections().iter().filter_map(offer).collect()
     }
 
-    /// Lets the pops time out whose clients may soon give up on their connections. Returns their channels.
+    /// Times out long-waiting pops before their clients' socket timeouts fire. Returns their channels.
     pub fn time_out_pops(&self) -> Vec<ChannelId> {
         self.connections().iter().filter_map(|connection| connection.borrow_mut().time_out()).collect()
     }
 
-    /// Deletes keys as if their time had run out, and lets BullMQ free the jobs whose locks they were.
+    /// Deletes keys as if their TTL had expired, and has BullMQ requeue the jobs that lost their locks.
     pub fn expire(&self, keys: &[Key]) -> Vec<KeyChange> {
         let delete = |key: &Key| vec!["DEL".into(), key.name.clone()];
         let mut commands = Vec::from_iter(keys.iter().map(|key| (key.database, delete(key))));
         for (check, sweep) in self.sweeps.borrow().iter() {
-            // The first sweep marks the active jobs, and the second frees those that have no lock.
+            // Run BullMQ's check twice: it first marks the active jobs, and then requeues the unlocked ones.
             let both = [delete(check), sweep.clone(), delete(check), sweep.clone()];
             commands.extend(both.map(|command| (check.database, command)));
         }
@@ -320,7 +319,7 @@ impl Server {
         self.attempt(|| self.keyspace.borrow_mut().restore(&mut self.control.borrow_mut()));
     }
 
-    /// Whether a key has expired by the clock, in the moment before its time to live was made longer.
+    /// Whether any key really expired, in the short gap between its write and our extension of its TTL.
     pub fn has_lost_a_key(&self) -> bool {
         let stats = self.attempt(|| self.control.borrow_mut().require(words(&["INFO", "stats"])));
         let stats = stats.map(|stats| stats.to_string()).unwrap_or_default();

@@ -1,4 +1,4 @@
-//! Pairs each value in a command or a reply with the key or the field that names it, so that a report can mask secrets.
+//! Pairs each value in a Redis command or reply with its key or field, so that reports can mask secrets.
 
 use bytes::Bytes;
 
@@ -24,7 +24,7 @@ pub fn in_command(words: &[Bytes]) -> Pairs {
         "LPUSH" | "RPUSH" | "SADD" | "SREM" | "SISMEMBER" | "PUBLISH" => zip(std::iter::repeat(key), rest),
         "MSET" | "MSETNX" => alternating(&words[1..]),
         "HSET" | "HMSET" | "HSETNX" => alternating(rest),
-        // Any of their arguments may name the next.
+        // These commands have no fixed layout, so treat each argument as a possible name for the next.
         "XADD" | "EVAL" | "EVALSHA" | "FCALL" => zip(rest, rest.iter().skip(1)),
         _ => Vec::new(),
     }

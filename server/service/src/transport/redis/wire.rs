@@ -28,12 +28,12 @@ const NO_LENGTH: &[u8] = b"-1";
 /// A command's name and its arguments. It is never empty.
 pub type Words = Vec<Bytes>;
 
-/// It keeps its tag, so that it is written as it was read.
+/// A RESP value. Each variant keeps its type byte, so that the value is encoded exactly as it was read.
 #[derive(Debug, Clone, PartialEq, Eq, Hash)]
 pub enum Value {
     Line(u8, Bytes),
     Blob(u8, Bytes),
-    /// A map has its keys and values in turn.
+    /// An array, set, push or map. A map's keys and values alternate.
     List(u8, Vec<Value>),
 }
 
@@ -66,7 +66,7 @@ impl Value {
         matches!(self, Self::Line(NULL | BULK | ARRAY, _))
     }
 
-    /// Empty for a list or a null.
+    /// The payload of a string, number or error. Empty for a list or a null.
     pub fn bytes(&self) -> Bytes {
         match self {
             Self::Line(_, bytes) | Self::Blob(_, bytes) if !self.is_null() => bytes.clone(),
@@ -74,7 +74,7 @@ impl Value {
         }
     }
 
-    /// Empty unless it is a list.
+    /// The elements of an array, set, push or map. Empty for any other value.
     pub fn items(&self) -> &[Self] {
         match self {
             Self::List(_, items) => items,
@@ -122,7 +122,7 @@ impl fmt::Display for Value {
     }
 }
 
-/// Text as it is, and the size of anything else.
+/// Formats bytes for display: printable text as it is, and binary data as its size.
 pub fn shown(bytes: &[u8]) -> String {
     match str::from_utf8(bytes) {
         Ok("") => "\"\"".into(),
@@ -145,17 +145,23 @@ fn invalid(cause: &str) -> io::Error {
     io::Error::new(io::ErrorKind::InvalidData, cause)
 }
 
-/// Takes values from a stream that arrives in pieces.
+/// An incremental RESP parser, for input that arrives in arbitrary chunks.
 #[derive(Default)]
 pub struct Decoder {
-    /// The lists that have begun, the innermost last: the tag, the length and the items so far.
-    open: Vec<(u8, usize, Vec<Value>)>,
-    /// The bytes of the value that has begun.
+    /// The stack of lists whose items have not all arrived, innermost last.
+    open: Vec<OpenList>,
+    /// The number of bytes consumed for the incomplete value, to enforce the size limit.
     taken: usize,
 }
 
+struct OpenList {
+    tag: u8,
+    length: usize,
+    items: Vec<Value>,
+}
+
 impl Decoder {
-    /// None until a whole value has come.
+    /// Consumes the next RESP value from `buffer`. `None` until all of it has arrived.
     pub fn take(&mut self, buffer: &mut BytesMut) -> io::Result<Option<Value>> {
         loop {
             let before = buffer.len();
@@ -184,7 +190,7 @@ impl Decoder {
         Ok(commands)
     }
 
-    /// None if more must come, or if it took the start of a list.
+    /// Consumes one scalar or list header. `None` if input is missing, or if a non-empty list was opened.
     fn take_item(&mut self, buffer: &mut BytesMut) -> io::Result<Option<Value>> {
         let Some(end) = buffer.windows(END.len()).position(|pair| pair == END) else { return Ok(None) };
         let (&tag, text) = buffer[..end].split_first().ok_or_else(|| invalid("a line is empty"))?;
@@ -210,7 +216,8 @@ impl Decoder {
                 if length == 0 {
                     return Ok(Some(Value::List(tag, Vec::new())));
                 }
-                self.open.push((tag, if tag == MAP { 2 * length } else { length }, Vec::new()));
+                let length = if tag == MAP { 2 * length } else { length };
+                self.open.push(OpenList { tag, length, items: Vec::new() });
                 Ok(None)
             }
             _ => Err(invalid("a type is unknown, or nested too deeply")),
@@ -219,10 +226,10 @@ impl Decoder {
 
     /// Adds an item to the open lists, and returns the outermost value if that is whole.
     fn close_lists(&mut self, mut item: Value) -> Option<Value> {
-        while let Some((tag, length, mut items)) = self.open.pop() {
+        while let Some(OpenList { tag, length, mut items }) = self.open.pop() {
             items.push(item);
             if items.len() < length {
-                self.open.push((tag, length, items));
+                self.open.push(OpenList { tag, length, items });
                 return None;
             }
             item = Value::List(tag, items);

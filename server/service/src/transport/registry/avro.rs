@@ -1,13 +1,13 @@
-//! Gives the spellings of one Avro schema the same form, as a registry does when it parses them.
+//! Normalizes equivalent notations of an Avro schema, as a real schema registry does.
 
 use serde_json::Value as Json;
 
 const PRIMITIVES: [&str; 8] = ["null", "boolean", "int", "long", "float", "double", "bytes", "string"];
 const NAMED_TYPES: [&str; 4] = ["record", "error", "enum", "fixed"];
 
-/// Writes each name in full, and `{"type": "int"}` as `"int"`. Defaults, docs and logical types still tell schemas apart.
+/// Qualifies each name, and shortens `{"type": "int"}` to `"int"`. Keeps defaults, docs and logical types.
 ///
-/// The parser of JSON limits how deeply a schema nests.
+/// The JSON parser's nesting limit bounds the recursion.
 pub fn normalize(schema: &mut Json, namespace: &str) {
     match schema {
         Json::String(name) if !PRIMITIVES.contains(&name.as_str()) => *name = full_name(name, namespace),

@@ -1,13 +1,13 @@
-//! The environment of a process that is given `{{sqs_url}}`: it has keys that open nothing, and cannot find the user's own.
+//! Gives a process that uses `{{sqs_url}}` dummy AWS credentials, and hides the user's real ones.
 
-/// Every variable with this start is removed, such as a profile, a token or the address of a container's credentials.
-const START: &str = "AWS_";
+/// Inherited variables with this prefix are removed, because they may lead to real AWS credentials.
+const VARIABLE_PREFIX: &str = "AWS_";
 const REGION: &str = "us-east-1";
 const NO_FILE: &str = "/dev/null";
 
 pub fn inherited() -> Vec<String> {
     let names = std::env::vars_os().filter_map(|(name, _)| name.into_string().ok());
-    names.filter(|name| name.starts_with(START)).collect()
+    names.filter(|name| name.starts_with(VARIABLE_PREFIX)).collect()
 }
 
 pub fn variables(sqs_url: &str) -> impl Iterator<Item = (String, String)> {

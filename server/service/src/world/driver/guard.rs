@@ -1,8 +1,8 @@
-//! Keeps the processes from the user's own servers, and notes their other connections.
+//! The connection guard: keeps the processes away from the user's real servers, and records other traffic.
 //!
-//! Where the system allows it, each connection is decided before it is made: see [`redirect`]. Elsewhere the variables
-//! that name such servers are changed, and the sockets of the processes are watched. Without `/proc` not even that is
-//! possible, which the first notice and the verdict say.
+//! Where the OS allows it, each `connect` is intercepted: see [`redirect`]. Elsewhere the guard rewrites the
+//! environment variables that name such servers, and monitors the processes' sockets. Without `/proc` it
+//! cannot monitor either, and both the first notice and the verdict say so.
 
 mod hints;
 mod redirect;
@@ -21,16 +21,16 @@ use crate::process::environment::{OtherDatabases, OtherServers, Server, ServerKi
 use crate::process::{Members, Peer, SideEffect, can_watch_sockets, connects};
 use crate::transport::server_at;
 
-/// Other connections that a report names, and redirected ones.
+/// The most external connections that a report lists.
 const PEERS_MAX: usize = 5;
 const REDIRECTS_MAX: usize = 10;
 
-/// Why connections are only watched. None if they are decided.
+/// Why the guard cannot intercept connections and only monitors them. `None` if it can intercept.
 pub fn obstacle(is_wanted: bool) -> Option<String> {
     if is_wanted { connects::support().err() } else { Some("the guard is switched off".into()) }
 }
 
-/// Tells the user what keeps the processes from their servers.
+/// The startup message that says how well the user's real servers are protected from the test.
 pub fn notice(is_wanted: bool) -> String {
     notice_for(obstacle(is_wanted), can_watch_sockets())
 }
@@ -49,22 +49,22 @@ Some(cause) => format!(
     }
 }
 
-/// Connections that the test neither schedules nor resets.
+/// Connections to external servers, whose traffic the test does not schedule and whose state it cannot reset.
 pub struct OtherConnections {
-    /// The first process that has one.
+    /// The first process that connected to an external server.
     pub process: usize,
-    /// Which process connects to where.
+    /// Text for the report, of the form "PROCESS connects to ADDRESS".
     pub clause: String,
-    /// The value of `ignore_connections` that excuses them, with the addresses that the file has already.
+    /// The suggested value of `ignore_connections`: its current entries, plus the new addresses.
     pub addresses: Vec<String>,
 }
 
 pub struct Guard {
     pub databases: OtherDatabases,
     pub servers: OtherServers,
-    /// Each connection is decided before it is made.
+    /// Whether the guard intercepts each `connect`, rather than only monitoring open sockets.
     pub decides: bool,
-    /// The file lets the processes reach the user's Redis and brokers.
+    /// Whether the test file lets the processes reach the user's real Redis and brokers.
     allows_others: bool,
     /// The addresses of `ignore_connections`, as written and as parsed.
     ignored: Vec<(String, Server)>,
@@ -74,24 +74,24 @@ pub struct Guard {
 
 #[derive(Default)]
 struct Seen {
-    /// For each process: the ports on which we listen for it and its own, and the members of its latest start.
+    /// Each process's ports (its own and its proxies'), and the OS processes of its latest start.
     starts: BTreeMap<usize, (Vec<u16>, Members)>,
-    /// Where a process of the test listens, and the Unix sockets of other programs than PostgreSQL and Redis.
+    /// Peers known to be safe: ports of processes under test, and Unix sockets that need no guarding.
     passing: BTreeSet<Peer>,
-    /// Where no process of the test listens. Finding that out takes milliseconds.
+    /// Local addresses on which no process under test listens. Cached, because the lookup takes milliseconds.
     foreign: BTreeSet<SocketAddr>,
-    /// Where a client has waited for the server to speak first.
+    /// Destinations whose clients sent nothing at first, as in protocols where the server speaks first.
     silent: BTreeSet<SocketAddr>,
-    /// The processes with a connection to another server.
+    /// The connections to external servers, as pairs of process and peer.
     others: BTreeSet<(usize, Peer)>,
-    /// Those whose connection was silent at first. If it was then redirected, its client was only slow.
+    /// Connections whose client sent nothing at first. Each counts as external unless later redirected.
     unclear: BTreeSet<(usize, SocketAddr)>,
     redirects: BTreeSet<(ServerKind, SocketAddr)>,
-    /// Each with its process.
+    /// The ways in which intercepting `connect` has disturbed a process, each with that process's index.
     side_effects: BTreeSet<(usize, SideEffect)>,
-    /// The addresses under which the processes have reached the test's Redis; none for one that we gave them.
+    /// The addresses that processes dialled to reach the test's Redis. `None` is an address that we supplied.
     redis_addresses: BTreeSet<Option<SocketAddr>>,
-    /// The process that has ended the test, and what follows its name in the message.
+    /// The process that made the guard abort the test, and the error text to print after its name.
     stop: Option<(usize, String)>,
 }
 
@@ -107,7 +107,7 @@ impl Guard {
         let mut databases = OtherDatabases::find(&folders, &env);
         databases.add_server(postgres, "--engine");
         let mut settings = dotenv::settings(&folders, &env, dotenv::inherited());
-        // A URL in a command is the file's own choice too.
+        // A URL in a command line counts as configured by the test file, like one in `env`.
         settings.extend(file.commands().map(|command| Setting {
             name: "command".into(),
             value: command.text.clone(),
@@ -156,7 +156,7 @@ impl Guard {
         Some(format!("Not guarded: this test reaches {reached}. Data there may change."))
     }
 
-    /// Whether the variables that name a Redis or a broker are changed.
+    /// Whether Redis and broker variables are rewritten, as a fallback where `connect` is not intercepted.
     pub fn changes_variables(&self) -> bool {
         !self.decides && !self.allows_others
     }
@@ -165,7 +165,7 @@ impl Guard {
         self.seen.borrow_mut().starts.insert(process, (ports, members));
     }
 
-    /// Ends the test. `cause` follows the name of the process.
+    /// Aborts the test because of `process`. The error message is the process's name followed by `cause`.
     pub fn stop(&self, process: usize, cause: String) {
         self.seen.borrow_mut().stop.get_or_insert((process, cause));
     }
@@ -175,7 +175,7 @@ impl Guard {
         matches!(peer, Peer::Tcp(address) if is_local(*address) && has_port(address.port()))
     }
 
-    /// What a setting takes the peer for, and that setting.
+    /// If the user's configuration names `peer`, returns the kind of server and the variable's label.
     fn server_of(&self, peer: &Peer) -> Option<(ServerKind, String)> {
         let database = self.databases.server_of(peer).map(|label| (ServerKind::Postgres, label));
         database.or_else(|| self.servers.server_of(peer))
@@ -183,7 +183,7 @@ impl Guard {
 
     /// Whether the file lets the processes reach this server of the user's.
     fn allows(&self, kind: ServerKind, peer: &Peer) -> bool {
-        // The first broker of Kafka names the others.
+        // A Kafka bootstrap server advertises other brokers, so allowing one must allow them all.
         let is_chosen =
             self.servers.is_chosen(peer) || kind == ServerKind::Kafka && self.servers.is_kind_chosen(kind);
         kind != ServerKind::Postgres && (self.allows_others || is_chosen)
@@ -233,7 +233,7 @@ impl Guard {
         }
     }
 
-    /// Looks at a connection that a process has already made.
+    /// Checks an established connection, and aborts the test if it reaches one of the user's real servers.
     pub fn watch(&self, process: usize, peer: &Peer) {
         let cause = match self.server_of(peer).filter(|(kind, _)| !self.allows(*kind, peer)) {
             _ if self.is_ours(peer) => return,
@@ -258,19 +258,18 @@ fn is_local(address: SocketAddr) -> bool {
     address.ip().is_loopback() || address.ip().is_unspecified()
 }
 
-/// What the guard has seen.
 impl Guard {
-    /// Present if it has ended the test: the process, and what follows its name in the message.
+    /// If the guard aborted the test, returns the offending process and the error text to follow its name.
     pub fn stopped(&self) -> Option<(usize, String)> {
         self.seen.borrow().stop.clone()
     }
 
-    /// Whether connections are neither decided nor watched.
+    /// Whether the guard can neither intercept nor monitor connections, as on a system without `/proc`.
     pub fn is_blind(&self) -> bool {
         !self.decides && !can_watch_sockets()
     }
 
-    /// A hint for the message about a process that has failed with this output, if the test may be the cause.
+    /// A hint to append to a process's failure if its output suggests that the test harness caused it.
     pub fn failure_hint(&self, output: &str) -> String {
         match self.side_effect_behind(output) {
             Some((_, clause)) => format!(" Note that {clause}."),
@@ -278,7 +277,7 @@ impl Guard {
         }
     }
 
-    /// A side effect of the guard that may explain a failure with this output: its process, and a clause with the remedy.
+    /// Finds a side effect of the guard that may explain this error output. Returns the process and advice.
     pub fn side_effect_behind(&self, output: &str) -> Option<(usize, String)> {
         let seen = self.seen.borrow();
         let &(process, effect) =
@@ -290,7 +289,7 @@ impl Guard {
         format!("{} {}", self.cast.title(process), hints::of_side_effect(effect))
     }
 
-    /// Leaves out the addresses of `ignore_connections`.
+    /// The connections to external servers that were seen, except those in `ignore_connections`.
     pub fn other_connections(&self) -> Option<OtherConnections> {
         let seen = self.seen.borrow();
         let mut all = seen.others.clone();
@@ -311,7 +310,7 @@ impl Guard {
         })
     }
 
-    /// The addresses of several Redis servers, if they were all led to the test's one.
+    /// Lists the addresses of distinct Redis servers, if several were redirected to the test's single one.
     pub fn merged_redis_servers(&self) -> Option<String> {
         let seen = self.seen.borrow();
         let mut servers = BTreeMap::new();
@@ -322,7 +321,7 @@ impl Guard {
         (servers.len() > 1).then(|| Vec::from_iter(servers.into_values()).join(" and "))
     }
 
-    /// What the report says about the user's servers.
+    /// The report's notes on which connections were redirected, ignored or left unguarded.
     pub fn notes(&self) -> Vec<String> {
         let name = |(kind, address): &(ServerKind, SocketAddr)| format!("{} at {address}", kind.name());
         let redirects = Vec::from_iter(self.seen.borrow().redirects.iter().map(name)).join(", ");

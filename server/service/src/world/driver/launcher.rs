@@ -1,4 +1,4 @@
-//! The real processes.
+//! Implements [`Processes`] with real OS processes.
 
 use std::io;
 use std::process::ExitStatus;

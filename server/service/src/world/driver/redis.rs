@@ -22,7 +22,7 @@ pub fn is_named(file: &Parts) -> bool {
 }
 
 impl Redis {
-    /// Starts the server at once if the file names it.
+    /// Generates the Redis password, and starts the server now if the test file uses a Redis placeholder.
     pub async fn of(file: &Parts) -> Result<Self, Failure> {
         let password = uuid::Uuid::new_v4().simple().to_string();
         let redis = Self { password, folder: file.setup.folder.clone(), server: OnceCell::new() };
@@ -37,7 +37,7 @@ impl Redis {
         self.server.get()
     }
 
-    /// The error is a sentence for the user.
+    /// Starts the Redis server unless it is running. The error is a message for the user.
     pub async fn start(&self) -> Result<(), String> {
         let start = async || {
             let port = free_port().map_err(|error| format!("the test's Redis cannot listen: {error}."))?;

@@ -1,7 +1,7 @@
-//! Decides to which scratch database a connection leads.
+//! Routes each PostgreSQL connection to one of the scratch databases.
 //!
-//! Each database has its own proxy, whose index is part of a statement's shape: two services may poll an `outbox` with the
-//! same SQL.
+//! Each database has its own proxy, whose index goes into a statement's shape (its identifying hash), because
+//! two services may poll their own `outbox` with the same SQL.
 
 use std::cell::RefCell;
 use std::collections::BTreeMap;
@@ -14,38 +14,37 @@ use crate::file::Launch;
 use crate::transport::postgres::{Proxy, Route};
 use crate::transport::redis::Role;
 
-/// Tools connect to these in order to create their own database.
+/// The database names that migration tools connect to in order to run CREATE DATABASE.
 const MAINTENANCE_DATABASES: [&str; 3] = ["", "postgres", "template1"];
-const DECLARE: &str = "Give each its own: add a [[database]] with its name and its command or sql_file, and write \
+const DECLARE_ADVICE: &str = "Give each its own: add a [[database]] with its name and its command or sql_file, and write \
                        database = \"NAME\" in each [[service]] and [[worker]].";
 
-/// The setup's command logs in with more privileges than the service.
+/// The two logins to a scratch database: the service's, and a more privileged one for the setup command.
 struct Connectors {
     service: Connector,
     setup: Connector,
-    /// The name of the scratch database.
     database: String,
 }
 
-/// A name under which a process has connected, and that the file does not declare.
-struct Asked {
-    /// None for the name that we gave it.
+/// A database name that a process requested at login, and that the test file does not declare.
+struct RequestedName {
+    /// The requested database name. `None` if it is the scratch database's own name.
     name: Option<String>,
     process: usize,
-    /// Its command or its variables in the test file contain the name.
+    /// Whether the process's command or `env` in the test file contains the database name.
     is_in_file: bool,
 }
 
 pub struct Routes {
-    /// By database, as are the next two.
+    /// The proxy of each scratch database, in the order of the test file.
     pub proxies: Vec<Rc<Proxy>>,
-    /// Empty if the file declares none.
+    /// The names of the test file's `[[database]]` entries. Empty if it declares none.
     names: Vec<String>,
     connectors: RefCell<BTreeMap<usize, Connectors>>,
-    /// By process: how it was started last.
+    /// The command and environment with which each process was last started.
     launches: RefCell<BTreeMap<usize, Launch>>,
-    /// By database: the first of our name, and the first of another.
-    asked: RefCell<BTreeMap<(usize, bool), Asked>>,
+    /// The first requested name, keyed by database index and by whether it is the scratch database's own.
+    asked: RefCell<BTreeMap<(usize, bool), RequestedName>>,
     /// The databases to which a setup's command has connected.
     pub used_by_setup: RefCell<Vec<usize>>,
 }
@@ -75,13 +74,13 @@ impl Routes {
         if role == Role::Setup { own.setup.clone() } else { own.service.clone() }
     }
 
-    /// Returns the name of the process's scratch database.
+    /// Records how a process is launched, and returns the name of its scratch database.
     pub fn note_start(&self, process: usize, launch: &Launch) -> String {
         self.launches.borrow_mut().insert(process, launch.clone());
         self.connectors.borrow()[&launch.database.unwrap_or(0)].database.clone()
     }
 
-    /// The second value says why the test cannot go on. It follows the name of the process.
+    /// Picks the scratch database for a login to `name`. Also returns an error text if the test must abort.
     pub fn route(&self, process: usize, role: Role, name: &str) -> (Route, Option<String>) {
         let launches = self.launches.borrow();
         let launch = launches.get(&process);
@@ -104,7 +103,8 @@ impl Routes {
             )),
             _ => {
                 let is_in_file = launch.is_some_and(|launch| contains(launch, name));
-                let asked = Asked { name: given.is_none().then(|| name.to_owned()), process, is_in_file };
+                let asked =
+                    RequestedName { name: given.is_none().then(|| name.to_owned()), process, is_in_file };
                 self.note_name(database, asked, own.is_some())
             }
         };
@@ -112,11 +112,11 @@ impl Routes {
         (Route { connector, proxy, is_declared: !self.names.is_empty() && named.or(own).is_some() }, obstacle)
     }
 
-    /// Fails if two names mean different databases. A name from a process's own configuration stands for the same database
-    /// as ours, and so does any name of a process to which the file gives its database.
-    fn note_name(&self, database: usize, asked: Asked, is_assigned: bool) -> Option<String> {
+    /// Records a requested name, and returns an error text if two distinct databases would be merged. A name
+    /// from the process's own configuration is an alias, as is any if the file assigns the database.
+    fn note_name(&self, database: usize, asked: RequestedName, is_assigned: bool) -> Option<String> {
         let mut known = self.asked.borrow_mut();
-        let is_other = |earlier: &&Asked| match (&earlier.name, &asked.name) {
+        let is_other = |earlier: &&RequestedName| match (&earlier.name, &asked.name) {
             (Some(one), Some(other)) => one != other && (!is_assigned || earlier.process == asked.process),
             (None, None) => false,
             (Some(_), None) => earlier.is_in_file,
@@ -124,13 +124,13 @@ impl Routes {
         };
         let earlier =
             [true, false].into_iter().filter_map(|is_ours| known.get(&(database, is_ours))).find(is_other);
-        let title = |asked: &Asked| match &asked.name {
+        let title = |asked: &RequestedName| match &asked.name {
             Some(name) => format!("the database {:?}", clip(name)),
             None => "the database of DATABASE_URL".to_owned(),
         };
         let obstacle = earlier.map(|earlier| {
             format!(
-                "connects to {}, but the test also uses {}, and both would be one. {DECLARE} If they are one, give them \
+                "connects to {}, but the test also uses {}, and both would be one. {DECLARE_ADVICE} If they are one, give them \
                  the same name.",
                 title(&asked),
                 title(earlier)

@@ -1,4 +1,4 @@
-//! The real databases, with the connections on which polls are tried.
+//! Implements [`Store`] with real PostgreSQL scratch databases.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::rc::Rc;
@@ -28,13 +28,13 @@ pub struct Scratch {
     pub routes: Rc<Routes>,
     file: Arc<Parts>,
     postgres: String,
-    /// In the order of the file. There is at least one.
+    /// The scratch databases, in the order of the test file. Never empty.
     databases: Vec<Database>,
     mirror: Mirror,
-    /// Those of all databases. A server gives each table an oid of its own.
+    /// The tables of all scratch databases. `save` checks that their OIDs are distinct.
     tables: Tables,
     cache: SetupCache,
-    /// By database, and by the process whose polls it tries. The one without a process commits edits.
+    /// Connections for dry runs of polls, by database and process. The one without a process commits edits.
     connections: BTreeMap<(usize, Option<usize>), TrialConnection>,
 }
 
@@ -101,7 +101,7 @@ async fn remove(databases: Vec<Database>) -> Option<String> {
     (!warnings.is_empty()).then(|| warnings.join(" "))
 }
 
-/// A row that is locked, or whose constraints refuse an older time, stays as it is, and the trial goes on.
+/// An edit's SQL for a dry run. Updates ignore lock and constraint errors, so that the dry run continues.
 fn without_errors(edit: &Edit) -> String {
     match edit {
         Edit::Replace(_) | Edit::Overwrite(_) | Edit::Free(..) => {
@@ -139,7 +139,7 @@ impl Store for Scratch {
 
     async fn store_setup(&mut self, database: usize, key: &SetupKey, traces: &Traces) -> Option<String> {
         let used = self.routes.used_by_setup.take();
-        // A command that does not touch its database, such as a build, has its effect elsewhere.
+        // Cache a command only if it used just this database. A dump would miss any other effect.
         if traces.command_began.is_some() && used != [database] {
             return None;
         }
@@ -307,7 +307,7 @@ impl Store for Scratch {
         Ok(rows.ok().filter(|rows| rows.len() <= limit).unwrap_or_default())
     }
 
-    /// The server knows the waits of all its databases. Each database is asked, since that also checks its size.
+    /// Reads the server-wide lock waits. Queries every database, because that also checks its size limit.
     async fn waits(&mut self, backends: Vec<(ChannelId, i32)>) -> Result<Waits, Failure> {
         for database in &mut self.databases[1..] {
             database.external().waits([]).await?;

@@ -1,7 +1,7 @@
-//! A system for the scheduler's tests: its processes are async functions, and its database is in memory.
+//! A fake system for the scheduler's tests: processes are async functions, and the database is in memory.
 //!
-//! Under tokio's paused clock, every wait takes no real time. A seed adds the delays of a busy machine. Each statement is a
-//! transaction of its own, and only an advisory lock makes one wait. SQS and Redis are reached through the real transports.
+//! Waits take no real time under tokio's paused clock, and a seed adds the delays of a busy machine. Each
+//! statement autocommits, and only an advisory lock can block. SQS and Redis use the real transports.
 
 mod channel;
 mod database;
@@ -26,21 +26,21 @@ type Program = Rc<dyn Fn(Process) -> Pin<Box<dyn Future<Output = u16>>>>;
 
 #[derive(Default)]
 pub struct System {
-    /// By a command, or by the path of a request.
+    /// The async functions that act as programs, keyed by command or by request path.
     programs: BTreeMap<String, Program>,
     load: Rc<Load>,
     redis: Option<Rc<Server>>,
 }
 
-/// The time that a process or the database must wait for a core.
+/// Simulated CPU contention, which delays the fake processes and the fake database.
 #[derive(Default)]
 struct Load {
-    /// None on an idle machine.
+    /// The state of the random generator for delays. `None` simulates an idle machine.
     seed: Cell<Option<u64>>,
 }
 
 impl Load {
-    /// Mostly short, and sometimes longer than a poll's interval or the scheduler's pauses.
+    /// Draws a random delay: mostly short, but sometimes longer than a poll interval or a scheduler wait.
     fn delay(&self) -> Duration {
         self.seed.set(self.seed.get().map(hash));
         let Some(drawn) = self.seed.get() else { return Duration::ZERO };
@@ -62,7 +62,7 @@ impl Load {
 }
 
 impl System {
-    /// `handle` returns the status.
+    /// Registers the handler for HTTP requests to `path`. `handle` returns the status code.
     pub fn route(mut self, path: &str, handle: impl AsyncFn(Process) -> u16 + Clone + 'static) -> Self {
         let program = move |process| {
             let handle = handle.clone();
@@ -72,7 +72,7 @@ impl System {
         self
     }
 
-    /// What a command does besides serving the routes.
+    /// Registers the main function that a process runs when it is started with the command `name`.
     pub fn command(self, name: &str, main: impl AsyncFn(Process) + Clone + 'static) -> Self {
         self.route(name, async move |process| {
             main(process).await;
@@ -80,7 +80,7 @@ impl System {
         })
     }
 
-    /// A command that sleeps between two rounds.
+    /// Registers a command that runs `round` in a loop, with a pause of 50 ms between iterations.
     pub fn poller(self, name: &str, round: impl AsyncFn(Process) + Clone + 'static) -> Self {
         self.command(name, async move |process: Process| process.every(50, &round).await)
     }

@@ -19,7 +19,7 @@ pub struct Servers {
 }
 
 impl Servers {
-    /// `asked` is the address that the process had asked for, if the guard has brought it here. Any login is then right.
+    /// Serves a connection. `asked` is its original destination if it was redirected; any login then works.
     pub async fn serve(
         self,
         kind: ServerKind,
@@ -47,12 +47,12 @@ impl Servers {
 
     async fn serve_redis(&self, stream: TcpStream, reporter: Reporter, asked: Option<SocketAddr>) {
         let Shared { redis, guard, .. } = &self.shared;
-        // The setup's command may have the placeholder where the others have an address of their own.
+        // The setup command's use of `{{redis_url}}` is no sign of a second Redis server, so skip it.
         if asked.is_some() || self.role != Role::Setup {
             guard.note_redis_address(asked);
         }
         if redis.get().is_none() {
-            // The process does not count as idle while the server starts.
+            // Report a pending login, so that the process does not count as idle while Redis starts.
             reporter.send(Event::Connecting).await;
             if let Err(cause) = redis.start().await {
                 let place = asked.map(|address| format!(" at {address}")).unwrap_or_default();

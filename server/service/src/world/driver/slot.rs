@@ -1,4 +1,4 @@
-//! The place of one process: its ports, its environment and its output.
+//! The resources of one process that outlive its restarts: proxy ports, environment and output log.
 
 use std::cell::{Cell, RefCell};
 use std::collections::BTreeMap;
@@ -28,20 +28,20 @@ use crate::transport::redis::Role;
 use crate::transport::registry::{self, Registry};
 use crate::transport::{Event, Ports};
 
-/// Below the ports that the kernel gives to outgoing connections, one of which could take ours before the service does.
+/// The ports given to services. Below the ephemeral range, so that no outgoing connection takes one first.
 const PORTS: Range<u16> = 10_240..32_000;
 const PORT_ATTEMPTS_MAX: usize = 100;
 const PROBE_TIMEOUT: Duration = Duration::from_secs(1);
-/// The proxy takes any name.
+/// The database user name given to processes. The proxy accepts any name.
 const USER: &str = "interleave";
 const HOST: &str = "127.0.0.1";
 
-/// What the listeners of all slots share.
+/// The servers and settings that the listeners of all processes share.
 #[derive(Clone)]
 pub struct Shared {
     pub file: Arc<Parts>,
     pub routes: Rc<Routes>,
-    /// By process: where it listens.
+    /// The address on which each process serves HTTP, indexed by process.
     pub addresses: Vec<Rc<Cell<SocketAddr>>>,
     pub registry: Rc<RefCell<Registry>>,
     pub calls: CallLog,
@@ -51,7 +51,7 @@ pub struct Shared {
 }
 
 impl Shared {
-    /// Whether a placeholder or a changed variable gives the processes an address of this server.
+    /// Whether this kind of server needs a port, because a placeholder or a rewritten variable points to it.
     fn needs_port(&self, kind: ServerKind) -> bool {
         let is_named = match kind {
             ServerKind::Postgres => true,
@@ -62,16 +62,23 @@ impl Shared {
     }
 }
 
+/// A port for outgoing HTTP calls. `placeholder` expands to `prefix` followed by the port number.
+struct HttpPort {
+    placeholder: String,
+    port: u16,
+    prefix: &'static str,
+}
+
 pub struct Slot {
     ports: Ports,
     outside_port: u16,
-    /// It has that of PostgreSQL in every test.
+    /// The port of each proxy or simulated broker for this process. Always includes PostgreSQL.
     server_ports: BTreeMap<ServerKind, u16>,
-    /// Those for calls to services and to the schema registry, each with its placeholder and what precedes it there.
-    http_ports: Vec<(String, u16, &'static str)>,
-    /// None if connections are only watched.
+    /// The ports on which the process reaches other services and the schema registry.
+    http_ports: Vec<HttpPort>,
+    /// Intercepts the process's connections. `None` where the guard can only monitor them.
     redirector: Option<Rc<Redirector>>,
-    /// Where the process listens.
+    /// The address on which the process serves HTTP.
     address: Rc<Cell<SocketAddr>>,
     pub process: Option<Process>,
     pub log: Log,
@@ -122,11 +129,11 @@ impl Slot {
         format!("http://{HOST}:{}", self.outside_port)
     }
 
-    /// The ports on which we listen for it, and its own.
+    /// The process's own port, and the ports of all proxies and stubs that serve it.
     pub fn port_numbers(&self) -> Vec<u16> {
         let redirected = self.redirector.iter().map(|redirector| redirector.port());
         let ports = self.server_ports.values().copied().chain(redirected);
-        let ports = ports.chain(self.http_ports.iter().map(|(_, port, _)| *port));
+        let ports = ports.chain(self.http_ports.iter().map(|http| http.port));
         ports.chain([self.outside_port, self.address().port()]).collect()
     }
 
@@ -146,13 +153,14 @@ impl Slot {
                 host_and_port_of(kind.placeholder()).into_iter().zip([HOST.into(), port.to_string().into()]),
             );
         }
-        for (placeholder, port, start) in &self.http_ports {
-            variables.insert(placeholder.clone(), format!("{start}{port}").into());
+        for HttpPort { placeholder, port, prefix } in &self.http_ports {
+            variables.insert(placeholder.clone(), format!("{prefix}{port}").into());
         }
         variables
     }
 
-    /// Only the guard can move a fixed port. Without the guard, one process may keep its port if no other program has it.
+    /// Picks a free port for the process to listen on. Only the guard can remap a fixed port, so without the
+    /// guard this returns the fixed port, or fails if it is taken.
     fn port_for(&self, launch: &Launch, file: &Parts) -> io::Result<u16> {
         let Some(port) = launch.fixed_port.filter(|_| self.redirector.is_none()) else { return free_port() };
         let cast = Cast::of(file);
@@ -201,7 +209,7 @@ impl Slot {
             password: password.into(),
             kept_names: [shared.file.database_names(), shared.guard.databases.different_names()].concat(),
         };
-        // A later entry wins.
+        // Order matters: a later variable overrides an earlier one of the same name.
         let mut env = Vec::from_iter(given.into_iter().map(|(_, name, value)| (name.to_owned(), value)));
         env.push(("PGSSLMODE".into(), "disable".into()));
         env.push(("PYTHONUNBUFFERED".into(), "1".into()));
@@ -228,7 +236,7 @@ impl Slot {
         Ok(())
     }
 
-    /// Whether the process accepts connections. One that listens on `localhost` may do so only with IPv6.
+    /// Whether the process accepts connections, on IPv4 or IPv6 loopback. Remembers the address that worked.
     pub async fn accepts(&mut self) -> bool {
         for address in loopback(self.address().port()) {
             if TcpStream::connect(address).await.is_ok() {
@@ -240,12 +248,8 @@ impl Slot {
     }
 }
 
-/// Opens the ports of [`Slot::http_ports`] that the file names.
-async fn listen_for_calls(
-    ports: &Ports,
-    cast: &Cast,
-    shared: &Shared,
-) -> io::Result<Vec<(String, u16, &'static str)>> {
+/// Opens a proxy port for each service that is called, and a port for the schema registry if it is used.
+async fn listen_for_calls(ports: &Ports, cast: &Cast, shared: &Shared) -> io::Result<Vec<HttpPort>> {
     const URL_START: &str = "http://127.0.0.1:";
     let (file, mut opened) = (&shared.file, Vec::new());
     for (index, service) in file.services.iter().enumerate().filter(|(index, _)| file.is_called(*index)) {
@@ -255,7 +259,8 @@ async fn listen_for_calls(
         let port =
             ports.listen(move |stream, reporter| calls::serve(stream, reporter, callee.clone())).await?;
         let [url, number] = addresses_of(&service.name);
-        opened.extend([(url, port, URL_START), (number, port, "")]);
+        opened.push(HttpPort { placeholder: url, port, prefix: URL_START });
+        opened.push(HttpPort { placeholder: number, port, prefix: "" });
     }
     if file.names("schema_registry") {
         let registry = Rc::clone(&shared.registry);
@@ -266,7 +271,7 @@ async fn listen_for_calls(
                 registry::serve(stream, reporter, Rc::clone(&registry), stop.clone())
             })
             .await?;
-        opened.push(("schema_registry".into(), port, URL_START));
+        opened.push(HttpPort { placeholder: "schema_registry".into(), port, prefix: URL_START });
     }
     Ok(opened)
 }

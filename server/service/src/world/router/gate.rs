@@ -1,4 +1,4 @@
-//! Everything that a run may change in the router: whose turn it is, and what becomes of a held operation.
+//! A run's restricted write access to the router: it sets whose turn it is, and releases held operations.
 //!
 //! Channels, phases and the rules of ownership cannot be changed from here.
 
@@ -15,7 +15,7 @@ impl Gate<'_> {
         self.0.set_mode(mode);
     }
 
-    /// Says that what `process` and the `visited` processes send next is this actor's. Returns the number of the turn.
+    /// Attributes the next operations of `process` and of `visited` to `actor`. Returns the turn's number.
     pub fn begin_turn(self, actor: ActorId, process: usize, visited: BTreeSet<usize>) -> u64 {
         self.0.awaited = Some((actor, process));
         self.0.visited = visited;
@@ -23,18 +23,18 @@ impl Gate<'_> {
         self.0.turn
     }
 
-    /// From now on, a new operation is unexpected.
+    /// Ends the current actor's turn, so that new operations count as unexpected.
     pub fn end_turn(self) {
         self.0.awaited = None;
         self.0.followed = None;
     }
 
-    /// Says whether a client has its response. A transaction that it leaves open may then go back to a pool.
+    /// Records whether a session has its response. A transaction left open may then be reused from a pool.
     pub fn set_answered(self, actor: ActorId, is_answered: bool) {
         self.0.has_ended[actor] = is_answered;
     }
 
-    /// Makes a parked poll an operation of its worker.
+    /// Assigns a held polling query to `worker`, so that it can be scheduled like any other operation.
     pub fn unpark(self, id: ChannelId, worker: ActorId) {
         self.0.assign(id, Owner::Actor(worker));
     }
@@ -45,7 +45,7 @@ impl Gate<'_> {
         self.0.route(id);
     }
 
-    /// Gives the process the result.
+    /// Delivers a completed operation's result to the waiting process, and returns that result.
     pub fn finish(self, id: ChannelId) -> Option<Finished> {
         let line = self.0.lines.get(&id)?;
         let (process, receiver, owner) = (line.process, line.receiver(), line.owner);
@@ -68,7 +68,7 @@ impl Gate<'_> {
         self.0.route(id);
     }
 
-    /// Fails a held call or publish without effect. Unless the outage `is_brief`, a broker also drops the connection.
+    /// Fails a held call or publish without applying it. Unless `is_brief`, a broker also disconnects.
     pub fn fail(self, id: ChannelId, error: CallError, is_brief: bool) -> Option<Outage> {
         let channel = self.0.channel(id)?;
         let outage =
@@ -77,7 +77,7 @@ impl Gate<'_> {
         outage
     }
 
-    /// Gives a parked poll the present time, or else dismisses it so that its process sends a new one.
+    /// Updates the `now()` of a long-held poll. If that fails, answers "no work", so the process polls again.
     pub fn refresh_poll(self, id: ChannelId) {
         if self.0.channel(id).is_some_and(|channel| !channel.borrow_mut().refresh()) {
             self.0.dismiss(id);
@@ -91,7 +91,7 @@ impl Gate<'_> {
         self.0.ids_where(is_its_poll).into_iter().for_each(|id| self.0.dismiss(id));
     }
 
-    /// Lets known polls go to the database, until the mode is set again.
+    /// Stops holding known polls and forwards them to the database, until the next `set_mode`.
     pub fn free_polls(self) {
         self.0.frees_polls = true;
         self.0.ids_where(Line::is_parked).into_iter().for_each(|id| self.0.assign(id, Owner::Unscheduled));

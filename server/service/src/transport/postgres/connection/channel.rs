@@ -1,4 +1,4 @@
-//! A connection as the scheduler sees it.
+//! Implements [`Channel`] for a PostgreSQL connection, so that the scheduler can control it.
 
 use std::rc::Rc;
 
@@ -105,7 +105,7 @@ impl Connection {
     }
 }
 
-/// The text of a unit that the client has not spelt out.
+/// The SQL to show for an implicit commit or rollback, such as a Sync or a disconnect.
 fn implicit_text(unit: &Unit) -> Option<&'static str> {
     match unit.kind {
         Kind::Sync | Kind::Commit => Some("commit"),
@@ -153,7 +153,7 @@ impl Channel for Connection {
         let mut statement = self.statement(unit);
         let State::Done(unit) = std::mem::replace(&mut self.state, State::Free) else { return None };
         let (outcome, ended) = self.complete(&unit);
-        // Outside a block, the Sync after a read or an error is no step, so the transaction ends here.
+        // In autocommit, the Sync after a read or an error is not scheduled, so report the end here.
         let is_over =
             !self.transaction.is_in_block && (!self.transaction.locks || self.transaction.has_failed);
         let implicit_end = match outcome.error {
@@ -187,7 +187,7 @@ impl Channel for Connection {
         self.sql_probe().map(|probe| Probe::Sql(Rc::new(probe)))
     }
 
-    /// `now()` is the time of BEGIN, so a transaction that is still empty begins again.
+    /// Restarts a still empty transaction to update `now()`. Returns false if the poll must be resent.
     fn refresh(&mut self) -> bool {
         if self.sql_probe().is_some_and(|probe| probe.has_clock()) {
             return false;
@@ -218,7 +218,7 @@ impl Channel for Connection {
         self.settings.listens
     }
 
-    /// The server sends them before it is ready for the next query.
+    /// Sends an empty query, because PostgreSQL delivers pending notifications before its ReadyForQuery.
     fn fetch_notifications(&mut self) {
         if self.settings.listens && !self.transaction.is_in_block {
             self.interpose(&[""]);

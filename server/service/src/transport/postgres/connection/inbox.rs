@@ -1,4 +1,4 @@
-//! The frames of a client that are in no unit yet.
+//! Buffers a client's protocol frames until they form a complete unit of work.
 
 use std::collections::VecDeque;
 
@@ -30,7 +30,7 @@ impl Inbox {
         Some(frame)
     }
 
-    /// The frames of the extended protocol up to an Execute, or up to whatever else ends them. None until that has come.
+    /// Takes the Parse, Bind, Describe and Close frames and their Execute, if any. `None` while incomplete.
     pub fn pop_to_execute(&mut self) -> Option<Vec<Frame>> {
         use ClientMessage::{Bind, Close, Describe, Execute, Parse};
         let end = self

@@ -9,7 +9,7 @@ macro_rules! messages {
         #[repr(u8)]
         pub enum $name {
             $($message = $tag,)*
-            /// One that the proxy passes on without a look.
+            /// Any message type that the proxy forwards without parsing.
             Other = 0,
         }
 
@@ -29,7 +29,7 @@ macro_rules! messages {
 }
 
 messages! {
-    /// What a client sends.
+    /// The types of the messages that a client sends to PostgreSQL.
     ClientMessage {
         Bind = b'B',
         Close = b'C',
@@ -47,7 +47,7 @@ messages! {
 }
 
 messages! {
-    /// What the server sends.
+    /// The types of the messages that PostgreSQL sends to a client.
     ServerMessage {
         Authentication = b'R',
         BackendKeyData = b'K',
@@ -72,7 +72,7 @@ messages! {
 }
 
 impl ServerMessage {
-    /// Whether it is the last reply to one message of the extended protocol.
+    /// Whether this reply is the server's last one to a Parse, Bind, Describe, Execute or Close.
     pub fn ends_message(self) -> bool {
         matches!(
             self,

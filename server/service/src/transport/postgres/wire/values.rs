@@ -12,20 +12,20 @@ use crate::limits::TEXT_CHARACTERS_MAX;
 
 const BOOL: u32 = 16;
 const BYTEA: u32 = 17;
-/// `int8`, `int2`, `int4`, `oid`, `float4`, `float8` and `numeric`.
+/// The type OIDs of `int8`, `int2`, `int4`, `oid`, `float4`, `float8` and `numeric`.
 const NUMBERS: [u32; 7] = [20, 21, 23, 26, 700, 701, 1700];
-/// The arrays of the types that [`scalar`] knows, and of texts.
+/// The OIDs of the array types that can be decoded: arrays of text, and of the types that [`scalar`] knows.
 const ARRAYS: [u32; 21] = [
     199, 1000, 1001, 1003, 1005, 1007, 1009, 1014, 1015, 1016, 1021, 1022, 1028, 1041, 1115, 1182, 1185,
     1187, 1231, 2951, 3807,
 ];
-/// The built-in ranges, each with the type of its bounds.
+/// The OID of each built-in range type, with the OID of its element type.
 const RANGES: [(u32, u32); 6] =
     [(3904, 23), (3906, 1700), (3908, 1114), (3910, 1184), (3912, 1082), (3926, 20)];
-/// Seconds from 1970 to 2000, where PostgreSQL's times begin.
+/// PostgreSQL's epoch, 2000-01-01, in Unix seconds.
 const EPOCH: i64 = 946_684_800;
 
-/// `type_oid` is 0 if the type is not known.
+/// Formats a parameter or column value for display. `type_oid` is 0 if the type is unknown.
 pub fn text(bytes: &[u8], type_oid: u32, is_binary: bool) -> String {
     let decoded = match type_oid {
         BOOL if !is_binary => Some(matches!(bytes.first(), Some(b't' | b'T' | b'1')).to_string()),
@@ -42,7 +42,7 @@ pub fn text(bytes: &[u8], type_oid: u32, is_binary: bool) -> String {
     )
 }
 
-/// A parameter as it would be written into the statement.
+/// Formats a parameter as a SQL literal, quoted unless it is a number, a boolean or NULL.
 pub fn literal(bytes: Option<&[u8]>, type_oid: u32, is_binary: bool) -> String {
     let Some(text) = bytes.map(|bytes| text(bytes, type_oid, is_binary)) else { return "NULL".into() };
     let is_number = (type_oid == 0 || NUMBERS.contains(&type_oid))
@@ -52,7 +52,7 @@ pub fn literal(bytes: Option<&[u8]>, type_oid: u32, is_binary: bool) -> String {
     if is_number || type_oid == BOOL { text } else { format!("'{}'", text.replace('\'', "''")) }
 }
 
-/// The binary format of texts and enums is their text.
+/// Formats a binary value of unknown type: as text if printable, which covers enums, and otherwise as hex.
 fn unknown(bytes: &[u8]) -> String {
     let text = str::from_utf8(bytes)
         .ok()
@@ -86,7 +86,7 @@ fn scalar(bytes: &[u8], type_oid: u32) -> Option<String> {
         1186 => interval(bytes)?,
         1700 => numeric(bytes)?,
         2950 => uuid::Uuid::from_bytes(types::uuid_from_sql(bytes).ok()?).to_string(),
-        // A version comes before the text of `jsonb`.
+        // Binary `jsonb` is a version byte followed by the JSON text.
         3802 => String::from_utf8_lossy(bytes.get(1..)?).into_owned(),
         _ => range(bytes, RANGES.iter().find(|(range, _)| *range == type_oid)?.1)?,
     })
@@ -144,7 +144,7 @@ fn interval(bytes: &[u8]) -> Option<String> {
     Some(format!("{}{}{time}", part(months, "mons"), part(days, "days")))
 }
 
-/// The digits are in base 10,000, and the weight is the power of the first.
+/// Decodes a binary `numeric`. The digits are in base 10,000, and the weight is the first digit's exponent.
 fn numeric(bytes: &[u8]) -> Option<String> {
     let mut fields = Fields(bytes);
     let (count, weight, sign, scale) =

@@ -15,7 +15,7 @@ fn has_any(output: &str, errors: &[&str]) -> bool {
     errors.iter().any(|error| output.contains(error))
 }
 
-/// The sentence for a process that has failed with this output.
+/// Returns advice if a failed process's output shows an error that the test harness is known to cause.
 pub fn of_output(output: &str, is_guarded: bool) -> Option<&'static str> {
     if is_guarded && has_any(output, &PRIVILEGE_ERRORS) {
         Some("A guarded command cannot gain privileges; do that work before the test.")
@@ -32,7 +32,7 @@ pub fn of_output(output: &str, is_guarded: bool) -> Option<&'static str> {
     }
 }
 
-/// The sentence after the name of the process, with the remedy.
+/// Describes a side effect of the guard and its fix, as text to follow the process's name.
 pub fn of_side_effect(effect: SideEffect) -> &'static str {
     match effect {
         SideEffect::InterruptedCall => {
@@ -46,7 +46,7 @@ pub fn of_side_effect(effect: SideEffect) -> &'static str {
     }
 }
 
-/// Whether a side effect may be why a process with this output failed. Most clients repeat an interrupted call.
+/// Whether `effect` may explain this error output. Most clients survive an interrupted `connect` by retrying.
 pub fn may_explain(effect: SideEffect, output: &str) -> bool {
     effect == SideEffect::LostRegistration || has_any(output, &UNCONNECTED_ERRORS)
 }

@@ -1,4 +1,4 @@
-//! Decides each connection of one process before it is made.
+//! Allows, refuses or redirects each outgoing connection of one process before it is made.
 //!
 //! | a connection to | gets |
 //! |---|---|
@@ -33,24 +33,24 @@ use crate::world::driver::servers::Servers;
 
 const DNS_PORT: u16 = 53;
 const WEB_PORTS: [u16; 2] = [80, 443];
-/// After this much silence, the client may be waiting for the server, as with MySQL or SMTP.
+/// A client that sends nothing for this long may be waiting for a server greeting, as with MySQL or SMTP.
 const SILENCE: Duration = Duration::from_millis(100);
-/// How long a silent client may still begin if nothing listens at its destination.
+/// How long to wait for a client's first bytes when nothing listens at its real destination.
 const LONG_SILENCE: Duration = Duration::from_secs(2);
 const CONNECT_TIMEOUT: Duration = Duration::from_secs(10);
 
 pub struct Redirector {
     servers: Servers,
     ports: Ports,
-    /// Where redirected connections come in.
+    /// The loopback port that accepts redirected connections.
     port: Cell<u16>,
-    /// The destination of each that has not been accepted yet, by its source.
+    /// The original destinations of redirected connections not yet accepted, keyed by source address.
     destinations: RefCell<HashMap<(IpAddr, u16), SocketAddr>>,
-    /// Each relayed connection holds a clone.
+    /// Counts the open relayed connections: each holds a clone of this `Rc`.
     relays: Rc<()>,
-    /// Ends the supervision of the latest start.
+    /// Cancels the task that intercepts the `connect` calls of the process's current instance.
     supervision: RefCell<CancellationToken>,
-    /// See [`Policy::moved_port`].
+    /// The fixed port that the process tries to bind, and the free port that it gets instead.
     pub moved_port: Cell<Option<(u16, u16)>>,
 }
 
@@ -100,7 +100,7 @@ impl Redirector {
         tokio::task::spawn_local(async move { reporter.send(Event::Woken).await });
     }
 
-    /// `way` is how the process has tried to reach a server of the user's.
+    /// Aborts the test for a connection that cannot be redirected. `way` says why, such as "with TLS".
     fn refuse(&self, kind: ServerKind, peer: &Peer, way: &str) {
         let setting = self.guard().server_of(peer).map(|(_, setting)| setting);
         let setting = setting.unwrap_or_else(|| "the setting that has this address".into());
@@ -113,7 +113,7 @@ impl Redirector {
         ));
     }
 
-    /// Whether a process of the test listens there.
+    /// Whether a process under test listens on `address`.
     fn is_own(&self, address: SocketAddr) -> bool {
         let (guard, peer) = (self.guard(), Peer::Tcp(address));
         if !is_local(address) || guard.seen.borrow().foreign.contains(&address) {
@@ -129,7 +129,8 @@ impl Redirector {
         is_own
     }
 
-    /// Its bytes cannot be looked at: a relay would lose the descriptors and credentials that such sockets carry.
+    /// Identifies PostgreSQL or Redis behind a Unix socket, by its path or its process. We cannot sniff the
+    /// protocol, because a relay would lose the file descriptors and credentials that such sockets carry.
     fn server_at_socket(&self, path: &Path, peer: &Peer) -> Option<ServerKind> {
         let is_abstract = path.as_os_str().as_encoded_bytes().starts_with(b"@");
         let real = if is_abstract { path.to_owned() } else { path.canonicalize().ok()? };
@@ -142,7 +143,7 @@ impl Redirector {
                 self.guard().seen.borrow().starts.values().any(|(_, members)| members.contain(process));
             return (!is_own).then_some(ServerKind::Redis);
         }
-        // It may run in a container, or under another name.
+        // Fall back to the socket's path, since Redis may run in a container or under another name.
         let is_named = |word: &&str| {
             names.iter().any(|name| name.contains(word))
                 || real.parent().is_some_and(|folder| folder.ends_with(word))
@@ -152,7 +153,8 @@ impl Redirector {
         is_redis.then_some(ServerKind::Redis)
     }
 
-    /// The ports of the web pass unseen, unless a request for SQS or a known server may be behind them.
+    /// Whether a TCP connection may go ahead without protocol detection. Ports 80 and 443 may, unless SQS or
+    /// one of the user's known servers could be behind them.
     fn passes(&self, address: SocketAddr, peer: &Peer) -> bool {
         let guard = self.guard();
         let may_be_sqs = guard.servers.may_use_aws
@@ -160,7 +162,7 @@ impl Redirector {
             && !guard.servers.is_kind_chosen(ServerKind::Sqs);
         match address.port() {
             0 | DNS_PORT => true,
-            // Kafka's stand-in tells its clients to come here, and we must know who comes.
+            // The simulated Kafka advertises this port, which accepts only connections that we redirected.
             port if port == self.port() => false,
             _ if guard.is_ours(peer) || guard.seen.borrow().passing.contains(peer) => true,
             _ if guard.servers.is_chosen(peer) => guard.databases.server_of(peer).is_none(),
@@ -169,7 +171,7 @@ impl Redirector {
     }
 
     async fn serve(self: Rc<Self>, client: TcpStream, reporter: Reporter) {
-        // Any login is accepted here, so another program's connection is dropped.
+        // This port accepts any credentials, so drop connections that we did not redirect ourselves.
         let source = client.peer_addr().map(key_of);
         let Some(destination) = source.ok().and_then(|source| self.destinations.borrow_mut().remove(&source))
         else {
@@ -192,7 +194,7 @@ impl Redirector {
             None => return,
             Some(Opening::Plain(kind)) => (Some(kind), false),
             Some(Opening::Tls(kind)) => (kind.or(expected), true),
-            // Redis also takes commands as lines of text.
+            // Unrecognized bytes may still be for Redis, which also accepts inline text commands.
             Some(Opening::Other) => (expected.filter(|kind| *kind == ServerKind::Redis), false),
         };
         match kind.filter(is_guarded) {
@@ -208,8 +210,8 @@ impl Redirector {
         }
     }
 
-    /// Once the client has been silent for a while, connects to its destination without sending anything, and waits until
-    /// that speaks. A client that is only slow thus still gets our server. None if the connection should be closed.
+    /// Handles protocols in which the server speaks first: after a pause, connects to the real destination
+    /// and waits for its greeting, sending nothing. Returns `None` if the connection should be closed.
     async fn await_greeting(
         &self,
         destination: SocketAddr,
@@ -239,7 +241,7 @@ impl Redirector {
         has_spoken.then_some(Opening::Other)
     }
 
-    /// The client believes that it is connected, so it will not try the other address of `localhost` itself.
+    /// Connects to the real destination. Tries both IPv4 and IPv6 for loopback, as the client no longer can.
     async fn connect(&self, destination: SocketAddr) -> Option<TcpStream> {
         let loopback = [IpAddr::from(Ipv4Addr::LOCALHOST), Ipv6Addr::LOCALHOST.into()];
         let others =
@@ -267,14 +269,14 @@ impl Redirector {
             if self.is_foreign(destination) {
                 self.guard().note_other(self.servers.process, &Peer::Tcp(destination));
             }
-            // A connection that fails is the client's matter.
+            // Ignore I/O errors: the client sees its connection close.
             drop(tokio::io::copy_bidirectional(&mut client, &mut server).await);
         }
     }
 }
 
 impl Policy for Redirector {
-    /// What is left of the last start must not pass for the new one.
+    /// Stops serving the previous instance, so that its leftover children cannot connect as the new one.
     fn begin(&self) -> CancellationToken {
         self.supervision.take().cancel();
         self.supervision.borrow().clone()
@@ -291,7 +293,7 @@ impl Policy for Redirector {
                     Decision::Refuse
                 }
                 _ => {
-                    // A socket that is missing may still become a server's.
+                    // Cache the decision only if the socket exists: a server may still create it.
                     if path.exists() {
                         self.guard().let_pass(peer.clone());
                     }

@@ -1,4 +1,4 @@
-//! A test double for one statement or call of a scripted process. Changes the in-memory rows, lock and call log.
+//! A fake channel that runs one statement or call of a scripted process against the in-memory state.
 
 use std::rc::Rc;
 
@@ -20,11 +20,11 @@ use crate::transport::{
 pub struct Exchange {
     pub id: ChannelId,
     pub process: usize,
-    /// SQL, or the path of a call.
+    /// The SQL of a statement, or the URL path of an HTTP call.
     pub text: Rc<str>,
     pub stage: Stage,
     pub outcome: Outcome,
-    /// Dropped if the operation fails.
+    /// Sends the result rows to the waiting process. Dropped to signal a failure.
     pub answer: Option<oneshot::Sender<Vec<Row>>>,
     pub memory: Rc<Memory>,
     pub calls: CallLog,
@@ -46,7 +46,7 @@ impl Channel for Exchange {
     fn stage(&self) -> Stage {
         match (self.stage, self.memory.lock.place_of(self.id)) {
             (Stage::Done, Some(1..)) => Stage::Running,
-            // The holder's connection stays open, so that a waiter can name its blocker.
+            // Keep the lock holder's connection open, so that it can appear as a waiter's blocker.
             (Stage::Closed, Some(_)) => Stage::Idle,
             (stage, _) => stage,
         }

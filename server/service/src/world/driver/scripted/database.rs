@@ -1,4 +1,4 @@
-//! The database of a scripted system: SQLite, in which `now()` counts seconds and every column is `bigint` or `text`.
+//! The in-memory SQLite database of a scripted system. `now()` is Unix time; columns are `bigint` or `text`.
 
 use std::cell::{Cell, RefCell};
 use std::collections::BTreeSet;
@@ -30,7 +30,7 @@ const TEXT: u32 = 25;
 
 pub struct Memory {
     connection: RefCell<Connection>,
-    /// Empty until the state is saved. The first column of each is its key.
+    /// The tables, whose first column counts as the primary key. Empty until the state is saved.
     tables: RefCell<Tables>,
     saved: RefCell<Vec<Vec<Row>>>,
     written: RefCell<BTreeSet<u32>>,
@@ -158,7 +158,7 @@ impl Memory {
     }
 }
 
-/// The rows that PostgreSQL's catalog would give.
+/// Fakes the entries that the schema query would return from PostgreSQL's catalog for this table.
 fn catalog_entries(table: &TableInfo) -> [Json; 2] {
     let column = |column: &ColumnInfo| json!({ "name": column.name, "kind": if column.type_oid == BIGINT { "integer" } else { "text" }, "is_required": false });
     let columns = Vec::from_iter(table.columns.iter().map(column));

@@ -8,7 +8,7 @@ use crate::world::driver::Waits;
 pub const LOCK: &str = "select pg_advisory_lock(2)";
 pub const UNLOCK: &str = "select pg_advisory_unlock(2)";
 
-/// The holder, and then the waiters in their order of arrival.
+/// The queue of a fake advisory lock: the holder first, then the waiters in order of arrival.
 #[derive(Default)]
 pub struct Lock(RefCell<Vec<Request>>);
 

@@ -1,4 +1,4 @@
-//! The processes of a scripted system. Their threads are tasks.
+//! Fake processes for the scheduler's tests, with tokio tasks in place of threads.
 
 use std::cell::{Cell, RefCell};
 use std::io;
@@ -29,17 +29,17 @@ use crate::transport::redis::scripted::call_redis;
 use crate::transport::{Event, Ports, Reporter, Stage};
 use crate::world::driver::{Addresses, Links, Processes, Sending};
 
-/// One start of a process, as its program sees it.
+/// The handle through which a fake process's program sends SQL, makes calls and sleeps.
 #[derive(Clone)]
 pub struct Process(Rc<Start>);
 
 struct Start {
     process: usize,
-    /// No other start has the same.
+    /// A fake PID, which is unique across restarts.
     id: usize,
     reporter: Reporter,
     killed: CancellationToken,
-    /// Its threads that wait for a core, and how often one has run.
+    /// The number of simulated threads that are waiting for a CPU.
     runnable: Cell<usize>,
     progress: Cell<u64>,
     memory: Rc<Memory>,
@@ -54,7 +54,7 @@ impl Process {
         self.0.id
     }
 
-    /// The first cell of the result, if it is a number.
+    /// Runs a statement, and returns the first cell of its result if that is a number.
     pub async fn sql(&self, sql: &str) -> Option<i64> {
         self.send(sql).await?.first()?.first()?.as_ref()?.parse().ok()
     }
@@ -115,7 +115,7 @@ impl Process {
         });
     }
 
-    /// The thread is runnable from this call on.
+    /// Spawns a simulated thread. The process counts as busy at once, before the task is first polled.
     fn spawn<T: 'static>(
         &self,
         work: impl Future<Output = T> + 'static,
@@ -129,7 +129,7 @@ impl Process {
         }))
     }
 
-    /// Waits for a core.
+    /// Simulates a thread that waits for a CPU and then runs, which the scheduler sees as activity.
     async fn run(&self) {
         self.0.runnable.update(|count| count + 1);
         self.0.load.wait().await;
@@ -240,7 +240,7 @@ impl Processes for Scripted {
         true
     }
 
-    /// A redirect leads to the login.
+    /// Runs the handler of the request's path. `Location` always names a login page, to test redirects.
     fn send(&self, process: usize, request: Outgoing) -> Sending {
         let running = self.running[process].clone().unwrap();
         let handled = running.spawn(self.system.programs[request.uri().path()](running.clone()));
