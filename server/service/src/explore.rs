@@ -66,10 +66,10 @@ use crate::run::{Halt, Variation};
 use crate::step::Step;
 use crate::world::World;
 
-/// How often the search begins again with what a run has taught.
+/// The maximum number of search restarts caused by newly discovered timers and pollers.
 const RESTARTS_MAX: usize = 40;
 
-/// Decides which runs are made next: those of the search, bursts, samples, a replay, or those that a user asks for.
+/// Drives a test: the search, stress runs, sampled runs, replays and interactive runs.
 pub struct Explorer<'w> {
     player: Player<'w>,
     options: &'w Options,
@@ -77,13 +77,13 @@ pub struct Explorer<'w> {
     has_begun: bool,
     attempt: Attempt,
     announcer: Announcer,
-    /// The user's requests, in a live system.
+    /// The handler for interactive requests. Set only in a live system.
     desk: Option<Desk>,
-    /// The state of sampling, once the search has been given up for sampling.
+    /// The sampling state, set once the test has fallen back from searching to sampling.
     sampled: Option<Sampled>,
 }
 
-/// The results since the search last began.
+/// The results collected since the search last restarted.
 #[derive(Default)]
 struct Attempt {
     activity: Activity,
@@ -91,19 +91,19 @@ struct Attempt {
     search: Option<Search>,
     findings: Findings,
     doubts: Doubts,
-    /// A finding in a serial order was dropped, whose worker did nothing with a row that its poll returned.
+    /// Whether a discarded serial finding had a worker that ignored a polled row, and so may be stuck.
     has_ignored_row: bool,
     /// A request fails even in a serial order, and leaves the workers without work.
     has_failing_request: bool,
     lease_trials: long_leases::Trials,
     listener_trials: listeners::Trials,
     metric_trials: metrics::Trials,
-    /// The title of the step at which a replay last left its path.
+    /// A summary of the step at which a run last diverged from its planned schedule.
     divergence: Option<String>,
     replayed: Option<Replayed>,
-    /// The triggers of a live system fit the moves that runs offer.
+    /// Whether the live system's triggers have been computed since the search last restarted.
     is_surveyed: bool,
-    /// Everything was done that the verdict needs.
+    /// Whether all runs and checks needed for the verdict have completed.
     is_over: bool,
     /// The search was ended in the middle of a run, long after the time limit.
     was_cut_off: bool,
@@ -130,16 +130,16 @@ impl Attempt {
         self.doubts.iter().any(|doubt| doubt.reason.is_late_work())
     }
 
-    /// Keeps a finding, and its excuses as doubts. A replay and samples have no search that could go on.
+    /// Stores a finding, and reports any reasons to distrust it as doubts.
     fn keep(&mut self, finding: Finding) {
         self.doubts.extend(finding.violation.doubts().cloned());
         self.findings.add(finding, self.search.is_some());
     }
 
-    /// Adds the doubts that only all the runs together show.
+    /// Adds the doubts that depend on all runs together, such as a worker that never got work.
     fn add_last_doubts(&mut self, player: &Player<'_>) {
         let (world, activity) = (player.world(), &self.activity);
-        // Neither says anything about the code under test.
+        // If all requests were rejected or no work was done, a serial violation does not show a bug.
         if activity.is_all_turned_away(&world.file)
             || !activity.idle_workers(world).is_empty() && !activity.has_changed
         {
@@ -162,7 +162,7 @@ impl Attempt {
             }
             return;
         }
-        // Late work is done outside the runs, which then seem to have tested nothing.
+        // Skip the coverage checks if work stalled or ran late, since the runs then only seem empty.
         if !self.has_stalled() && !self.has_late_work() {
             self.doubts.extend(activity.doubts(world));
         }
@@ -173,8 +173,8 @@ impl Attempt {
     }
 }
 
-/// Calls `work` on a thread of its own with the world set up, and with the time at which that began. It must end soon after
-/// the options are cancelled. Also returns the warnings.
+/// Sets up the system under test on a dedicated thread, calls `work`, and tears the system down. Returns the
+/// result and any warnings. `work` gets the setup's start time, and must honour cancellation.
 pub async fn with_world<T: Send + 'static>(
     file: &TestFile,
     options: &Options,
@@ -195,13 +195,13 @@ pub async fn with_world<T: Send + 'static>(
             let warnings = world.close().await;
             result.map(|value| (value, warnings))
         };
-        // Dropping the set ends every task, and so closes every socket.
+        // Dropping the `LocalSet` cancels every task, which closes every socket.
         LocalSet::new().run_until(test).await
     })
     .await
 }
 
-/// `started` is when the setup began.
+/// Searches until done, out of time or cancelled, and returns the report. `started` is when setup began.
 pub async fn explore(
     world: &mut World,
     options: &Options,
@@ -243,7 +243,7 @@ impl<'w> Explorer<'w> {
         }
     }
 
-    /// Shows the user a text at once, without its secrets.
+    /// Sends the user an immediate notice, with secrets masked.
     fn notify(&self, text: &str) {
         let Some(notify) = &self.options.on_notice else { return };
         let mut text = text.to_owned();
@@ -251,12 +251,12 @@ impl<'w> Explorer<'w> {
         notify(&text);
     }
 
-    /// Notes a doubt that belongs to no process in particular.
+    /// Records why the verdict is inconclusive, without blaming a particular process.
     fn doubt(&mut self, reason: Reason) {
         self.attempt.doubts.add(reason.at(self.player.runner.world.cast.line_of_system()));
     }
 
-    /// A search that fails in a world that cannot be tested is undecided, and no fault of the user's.
+    /// Turns an error into an undecided verdict if a known obstacle makes the system untestable.
     fn excuse_by_obstacle(&mut self, result: Result<(), Failure>) -> Result<(), Failure> {
         let Some(obstacle) = self.player.runner.world.rig.obstacle().filter(|_| result.is_err()) else {
             return result;
@@ -307,7 +307,7 @@ impl<'w> Explorer<'w> {
         Ok(())
     }
 
-    /// Begins an attempt.
+    /// Discards earlier results and establishes the serial baseline, before the search starts or restarts.
     async fn prepare(&mut self) -> Result<(), Halt> {
         if let Some(obstacle) = self.player.runner.world.rig.obstacle() {
             return Err(Failure::from(obstacle.to_error()).into());
@@ -356,7 +356,7 @@ impl<'w> Explorer<'w> {
             progress(self.budget.progress(search.pending()));
             self.serve_requests().await?;
         }
-        // A burst would only show again what is in doubt in a serial order.
+        // Skip stress runs after an unconfirmed serial violation, which they would only reproduce.
         let is_in_doubt =
             self.attempt.findings.shown().is_some_and(|finding| finding.judged.record.is_serial());
         let has_finding = self.attempt.findings.confirmed().is_some();
@@ -364,7 +364,7 @@ impl<'w> Explorer<'w> {
             self.player.runner.await_suspected_metrics().await?;
         }
         if !has_finding && self.attempt.has_diverged() && self.player.runner.world.renews_tokens() {
-            // A cache that expires in the middle of some runs does not in new processes.
+            // An expiring in-memory cache may cause the divergence, so switch to fresh processes.
             return Err(self.player.runner.give_up_renewal().await);
         }
         if !has_finding && !is_in_doubt && !self.is_stop_asked() {
@@ -432,7 +432,7 @@ impl<'w> Explorer<'w> {
         Ok(outcome)
     }
 
-    /// Takes in what a run of the search shows besides its verdict. Call it right after the run.
+    /// Collects a run's coverage data and candidates for follow-up checks. Call right after the run.
     async fn note(&mut self, record: &Record) -> Result<(), Halt> {
         let (player, attempt) = (&mut self.player, &mut self.attempt);
         attempt.activity.add(player.world(), record);
@@ -443,7 +443,7 @@ impl<'w> Explorer<'w> {
         attempt.metric_trials.add(&mut player.runner, record).await
     }
 
-    /// Tries to confirm what a run of the search has newly broken, and keeps the finding.
+    /// Tries to confirm any new violation in a run, and stores it as a finding.
     async fn consider(&mut self, judged: Judged) -> Result<(), Halt> {
         self.attempt.doubts.extend(judged.record.doubts().to_vec());
         let broken = self.attempt.findings.newly_broken(&judged);
@@ -458,7 +458,7 @@ impl<'w> Explorer<'w> {
         result
     }
 
-    /// Checks the pending finding, which breaks these invariants.
+    /// Replays the pending finding to confirm its violation of the `broken` invariants.
     async fn confirm(&mut self, broken: Vec<String>) -> Result<(), Halt> {
         let Self { player, attempt, announcer, .. } = self;
         let has_unconfirmed = attempt.findings.has_unconfirmed();
@@ -492,7 +492,7 @@ impl<'w> Explorer<'w> {
         search.establish(&mut self.player).await
     }
 
-    /// The checks between the last run of the search and the verdict.
+    /// Runs the final checks between the search's last run and the verdict.
     async fn conclude(&mut self) -> Result<(), Halt> {
         let (player, attempt) = (&mut self.player, &mut self.attempt);
         if attempt.end() == Some(End::Exhausted) && attempt.findings.confirmed().is_none() {

@@ -24,10 +24,10 @@ pub use multipart::{Content, Part};
 pub use request::{Body, Request, Scheme, Sign};
 use script::{Failure, ScriptError};
 
-/// The size of a test file.
+/// The maximum size of a test file.
 pub const FILE_BYTES_MAX: usize = 1024 * 1024;
 
-/// Loads a file that a test file names, or says why it cannot.
+/// A callback that loads a file referenced by a test file, or returns an error message.
 type Read<'a> = &'a dyn Fn(&Path) -> Result<String, String>;
 
 /// A parsed test file. Cloning it is cheap.
@@ -35,10 +35,10 @@ type Read<'a> = &'a dyn Fn(&Path) -> Result<String, String>;
 pub struct TestFile(pub(crate) Arc<Parts>);
 
 impl TestFile {
-    /// Reads a test file that lies in `folder`. `read` loads a text file that it names, or says why it cannot.
+    /// Parses a test file located in `folder`. `read` loads the text files that it references.
     ///
     /// # Errors
-    /// The first fault, with its line.
+    /// Returns the first syntax or validation error, with its line.
     pub fn parse(
         text: &str,
         folder: &Path,
@@ -50,43 +50,43 @@ impl TestFile {
 }
 
 pub struct Parts {
-    /// The folder of the test file itself. Its bases may lie elsewhere.
+    /// The folder of the test file itself. Files that it extends may be elsewhere.
     pub folder: PathBuf,
-    /// The line of `extends`, which is also the line of everything that is inherited.
+    /// The line of the `extends` key, where errors in inherited values are reported.
     pub extends_line: Option<usize>,
-    /// A hash of what the file and its bases mean for a run. Comments, layout, invariants and `preemptions` do not count.
+    /// A hash of the settings that affect a run. Ignores formatting, invariants and `preemptions`.
     pub fingerprint: String,
-    /// The same for the state after the setup: of the service, the workers, the setup and the stubs.
+    /// A hash of the settings that determine the state after setup, for the setup cache.
     pub setup_fingerprint: String,
-    /// Each once, in the order of [`FaultKind::ALL`].
+    /// The faults to inject, deduplicated and ordered as in [`FaultKind::ALL`].
     pub faults: Vec<FaultKind>,
     pub preemptions: Option<usize>,
-    /// Each once, in the order of [`Assumption::ALL`].
+    /// The user's assumptions, deduplicated and ordered as in [`Assumption::ALL`].
     pub assume: Vec<Assumption>,
-    /// Tables and columns that are not compared.
+    /// Tables and columns excluded when final rows are compared with those of serial runs.
     pub ignore: Vec<Located>,
-    /// The addresses of servers that cannot change the result. The guard treats them like any other.
+    /// Server addresses that the user declares irrelevant to the verdict. The guard still checks them.
     pub ignored_connections: Vec<String>,
     pub allowed_statuses: Vec<u16>,
-    /// How long background work must be quiet; by default it follows from what was observed.
+    /// `settle_ms`: how long to wait for background work. By default, derived from observed behaviour.
     pub settle: Option<Duration>,
-    /// How much time may pass in a run, if the file says so.
+    /// `horizon_seconds`: the limit on simulated time per run, if set.
     pub horizon: Option<Duration>,
-    /// The longest that a request may be silent.
+    /// `timeout_ms`: how long a request may go without any activity.
     pub timeout: Duration,
-    /// At least one if the file has a request.
+    /// The HTTP services under test. Never empty if the file contains a request.
     pub services: Vec<Service>,
-    /// Without any, the test has one database without a name.
+    /// The `[[database]]` tables. If empty, the test uses a single unnamed database.
     pub databases: Vec<DeclaredDatabase>,
     pub cdc: Vec<Cdc>,
     pub workers: Vec<Worker>,
-    /// It has only a command, which runs before everything else.
+    /// The `build` command, which runs before everything else. Only `command` and `folder` are set.
     pub build: Setup,
     pub setup: Setup,
     pub programs: Vec<Program>,
     pub sessions: Vec<Session>,
     pub topics: Vec<Topic>,
-    /// Those for a broker. One that is delivered over HTTP is a program.
+    /// The messages to publish to a broker. Messages delivered over HTTP are in `programs`.
     pub messages: Vec<Message>,
     pub after: Vec<Request>,
     pub stubs: Vec<Stub>,
@@ -102,7 +102,7 @@ impl Parts {
         self.horizon.unwrap_or(Duration::from_secs(crate::limits::HORIZON_SECONDS as u64))
     }
 
-    /// A time that is further from the present is a constant, and never gets older.
+    /// How far from now a timestamp may be and still be shifted when simulated time passes.
     pub fn reach(&self) -> Duration {
         crate::step::times::NEAR + self.horizon()
     }
@@ -116,18 +116,18 @@ impl Parts {
         self.setup.requests.iter().chain(of_sessions).chain(&self.after)
     }
 
-    /// The services, and then the workers.
+    /// Returns the launch settings of all services, followed by those of all workers.
     pub fn launches(&self) -> impl Iterator<Item = &Launch> {
         let of_workers = self.workers.iter().map(|worker| &worker.launch);
         self.services.iter().map(|service| &service.launch).chain(of_workers)
     }
 
-    /// Those of the databases, and then `[setup]`, each with the database that it fills.
+    /// Returns each `[[database]]` setup and then `[setup]`, with the index of the target database.
     pub fn setups(&self) -> impl Iterator<Item = (usize, &Setup)> {
         self.databases.iter().map(|database| &database.setup).enumerate().chain([(0, &self.setup)])
     }
 
-    /// Those of the processes and of the setups.
+    /// Returns the shell commands of all services, workers and setups.
     pub fn commands(&self) -> impl Iterator<Item = &Located> {
         let of_setups = self.setups().filter_map(|(_, setup)| setup.command.as_ref());
         self.launches().map(|launch| &launch.command).chain(of_setups)
@@ -137,7 +137,7 @@ impl Parts {
         self.databases.iter().map(|database| database.name.clone()).collect()
     }
 
-    /// Whether a process is given the address of this service.
+    /// Whether any command or environment variable contains a placeholder for this service's address.
     pub fn is_called(&self, service: usize) -> bool {
         template::addresses_of(&self.services[service].name).iter().any(|placeholder| self.names(placeholder))
     }
@@ -150,7 +150,7 @@ impl Parts {
         texts.flat_map(|text| template::names(text)).any(|name| name == placeholder)
     }
 
-    /// Whether a broker is named by the placeholder for its address, such as `amqp_url`, or by that for its port.
+    /// Whether the file uses a broker's address placeholder, such as `amqp_url`, or its port placeholder.
     pub fn names_broker(&self, placeholder: &str) -> bool {
         self.names(placeholder) || self.names(&template::host_and_port_of(placeholder)[1])
     }
@@ -160,7 +160,7 @@ impl Parts {
         self.programs.iter().any(|program| program.keeps_cookies)
     }
 
-    /// The line of this file for a place in a text of several lines.
+    /// Maps a line offset within a multi-line value to a line of the test file.
     pub fn line_within(&self, text: &Located, lines_before: usize) -> usize {
         if self.extends_line == Some(text.line) { text.line } else { text.line + lines_before }
     }
@@ -178,7 +178,7 @@ impl Parts {
     }
 }
 
-/// A text with the line on which it starts.
+/// A string value from the test file, with the line on which it starts.
 #[derive(Debug, Clone, Default)]
 pub struct Located {
     pub text: String,
@@ -198,7 +198,7 @@ pub enum FaultKind {
 impl FaultKind {
     pub const ALL: [Self; 5] = [Self::Crash, Self::LostResponse, Self::LostCall, Self::Expire, Self::Outage];
 
-    /// As the key `faults` spells it.
+    /// The fault's name in the test file's `faults` list.
     pub fn name(self) -> &'static str {
         match self {
             Self::Crash => "crash",
@@ -210,7 +210,7 @@ impl FaultKind {
     }
 }
 
-/// A doubt that the user takes on themselves.
+/// A property that the user vouches for in `assume`, so that it cannot leave the verdict undecided.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum Assumption {
     NoTimeouts,
@@ -229,7 +229,7 @@ impl Assumption {
         Self::NoFailedEntries,
     ];
 
-    /// As the key `assume` spells it.
+    /// The assumption's name in the test file's `assume` list.
     pub fn name(self) -> &'static str {
         match self {
             Self::NoTimeouts => "no-timeouts",
@@ -246,44 +246,44 @@ impl Assumption {
 pub struct Launch {
     pub command: Located,
     pub env: Vec<(String, String)>,
-    /// The command runs here.
+    /// The command's working directory.
     pub folder: PathBuf,
     pub start_timeout: Duration,
-    /// The `[[database]]` that the file gives it. Otherwise it gets the first.
+    /// The index of the process's `[[database]]`. `None` selects the first.
     pub database: Option<usize>,
-    /// The file says that it uses none.
+    /// Whether the test file sets `database = false` for this process.
     pub has_no_database: bool,
-    /// The port that its code listens on, if it does not take ours.
+    /// The hard-coded port of a process that ignores the port assigned to it.
     pub fixed_port: Option<u16>,
-    /// SQL that frees the expired jobs of its queue.
+    /// SQL that releases expired jobs in the process's queue.
     pub reaper: Option<Located>,
 }
 
 impl Launch {
-    /// Those in its command and its variables.
+    /// Returns the placeholder names used in the command and its environment variables.
     pub fn placeholders(&self) -> impl Iterator<Item = String> {
         let texts = self.env.iter().map(|(_, value)| value).chain([&self.command.text]);
         texts.flat_map(|text| template::names(text))
     }
 }
 
-/// A `[[database]]`.
+/// A `[[database]]` table of the test file.
 pub struct DeclaredDatabase {
     pub name: String,
-    /// It has no requests.
+    /// The command and SQL that initialize the database. `requests` is always empty.
     pub setup: Setup,
 }
 
-/// The `[service]`, or a `[[service]]`.
+/// An HTTP service under test, declared by `[service]` or `[[service]]`.
 pub struct Service {
     pub name: String,
     pub launch: Launch,
     pub ready: Option<String>,
-    /// At least one.
+    /// The number of instances to start, at least one.
     pub processes: usize,
 }
 
-/// A `[[worker]]`.
+/// A background process under test, declared by `[[worker]]`.
 pub struct Worker {
     pub name: String,
     pub launch: Launch,
@@ -291,7 +291,7 @@ pub struct Worker {
 }
 
 impl Worker {
-    /// The name of a copy, which is counted from 0.
+    /// The display name of the worker instance with the zero-based index `copy`.
     pub fn name_of(&self, copy: usize) -> String {
         name_of_copy(&self.name, copy, self.copies)
     }
@@ -303,9 +303,9 @@ fn name_of_copy(name: &str, copy: usize, copies: usize) -> String {
 
 #[derive(Default)]
 pub struct Setup {
-    /// The command runs here, and the patterns of `cache` start here.
+    /// The command's working directory, and the base folder of the `cache` patterns.
     pub folder: PathBuf,
-    /// The files on which the state after the setup depends.
+    /// Glob patterns for the files that make up the setup's cache key.
     pub cache: Vec<Located>,
     pub command: Option<Located>,
     /// The name of `sql_file`, and its text.
@@ -314,11 +314,11 @@ pub struct Setup {
     pub requests: Vec<Request>,
 }
 
-/// A `[[session]]` or a `[[message]]`.
+/// The request sequence of a `[[session]]`, or of a `[[message]]` delivered over HTTP.
 pub struct Program {
     pub requests: Vec<Request>,
     pub is_message: bool,
-    /// Its copies send the same requests.
+    /// Whether all copies send identical requests, which makes them interchangeable.
     pub is_symmetric: bool,
     pub keeps_cookies: bool,
 }
@@ -330,7 +330,7 @@ pub struct Session {
     pub client_id: usize,
 }
 
-/// An answer of `{{outside}}`.
+/// A canned response of `{{outside}}`, the stub server that replaces external APIs.
 pub struct Stub {
     pub path: String,
     pub method: Option<String>,
@@ -341,7 +341,7 @@ pub struct Stub {
 pub struct Invariant {
     pub name: String,
     pub sql: Located,
-    /// The database of the tables that it names without one.
+    /// The index of the database in which the query's unqualified table names are resolved.
     pub database: usize,
 }
 
@@ -353,7 +353,7 @@ impl Invariant {
     }
 }
 
-/// A fault of the file or of the service, at a line of the file.
+/// Creates a user-facing error that points at a line of the test file.
 pub fn error_at(line: usize, message: impl Into<String>) -> ScriptError {
     ScriptError { line: line.max(1), column: 1, message: message.into() }
 }

@@ -54,35 +54,36 @@ use world::World;
 pub struct Options {
     /// The URL of a PostgreSQL login that may create databases.
     pub postgres: String,
-    /// The most preemptions in a run.
+    /// The maximum number of preemptions (switches away from an actor that could continue) per run.
     pub preemptions: usize,
-    /// [`Self::preemptions`] applies even if the file has a bound of its own.
+    /// Whether [`Self::preemptions`] takes precedence over the test file's `preemptions` key.
     pub overrides_file: bool,
-    /// The most runs.
+    /// The maximum number of runs that the search makes.
     pub max_runs: u64,
-    /// The search makes no new run this long after its first. Half of it later, or 10 s if that is more, it is ended.
+    /// The search's time limit, counted from its first run. A run in progress may exceed the limit by half,
+    /// or by 10 s if that is more.
     pub max_time: Duration,
-    /// How long work that may only be late gets before it counts as lost, in a file without `settle_ms`.
+    /// How long to wait for late background work before reporting it as lost, unless `settle_ms` is set.
     pub grace: Duration,
-    /// Skip runs that are equivalent to one that was made.
+    /// Whether to skip interleavings equivalent to an earlier one (partial-order reduction).
     pub reduce: bool,
-    /// The text of a saved run, which is made again in place of a search.
+    /// The contents of a `--save` file. If set, that run is replayed instead of searching.
     pub replay: Option<String>,
-    /// Tests that have clones of this run an equal setup only once.
+    /// A cache to share between tests, so that identical setups run only once.
     pub setups: Option<Setups>,
-    /// Decide each connection of the processes before it is made, where the system allows that.
+    /// Whether to intercept and check each connection of the tested processes, if the OS supports it.
     pub guard: bool,
-    /// Gets what the user should see before the report, such as the output of a slow setup.
+    /// A callback for messages to show before the report, such as the output of a slow setup.
     pub on_notice: Option<Notify>,
-    /// Stops the work.
+    /// Cancels the test.
     pub cancel: CancellationToken,
-    /// Runs are sampled if the search cannot schedule a worker.
+    /// Whether to fall back to real-time sampled runs if the search cannot schedule a worker.
     may_sample: bool,
 }
 
 type Notify = Arc<dyn Fn(&str) + Send + Sync + RefUnwindSafe>;
 
-/// The states that setups have left.
+/// A shared cache of the database states that test setups produce.
 #[derive(Clone, Default)]
 #[non_exhaustive]
 pub struct Setups(database::SetupCache);
@@ -93,7 +94,7 @@ impl Options {
     /// The default of [`Self::max_time`], in seconds.
     pub const MAX_SECONDS: u64 = 300;
 
-    /// The defaults.
+    /// Creates options with the default limits. `postgres` is the server's URL.
     pub fn new(postgres: String, cancel: CancellationToken) -> Self {
         let (max_runs, max_time) = (script::limits::RUNS_DEFAULT, Duration::from_secs(Self::MAX_SECONDS));
         Self {
@@ -113,13 +114,13 @@ impl Options {
         }
     }
 
-    /// Tells the user whether the connections of a test will be guarded, or only watched.
+    /// Returns a message saying whether the service's connections will be intercepted or only observed.
     pub fn guard_notice(&self) -> String {
         world::driver::guard_notice(self.guard)
     }
 }
 
-/// Whether this system lets a test decide the connections of its processes, and move the ports on which they listen.
+/// Whether the OS lets a test intercept its processes' connections and remap their listening ports.
 pub fn can_guard() -> bool {
     world::driver::guard_obstacle(true).is_none()
 }

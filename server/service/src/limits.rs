@@ -4,122 +4,122 @@ pub mod waits;
 
 use std::time::Duration;
 
-/// Sessions of one test, with their copies and the deliveries of messages.
+/// The maximum number of session copies, HTTP message deliveries and worker copies in a test, combined.
 pub const SESSIONS_MAX: usize = 12;
-/// The `[[database]]`s, the `[[service]]`s and the `[[cdc]]`s of one test.
+/// The maximum number of `[[database]]` tables in a test file.
 pub const DATABASES_MAX: usize = 8;
 pub const SERVICES_MAX: usize = 8;
 pub const CAPTURED_TABLES_MAX: usize = 8;
-/// Processes of all services together.
+/// The maximum number of processes across all services.
 pub const SERVICE_PROCESSES_MAX: usize = 24;
-/// Calls between services that may be open at once while they form a cycle.
+/// The maximum number of in-flight calls between services that call each other in a cycle.
 pub const CYCLIC_CALLS_MAX: usize = 12;
-/// Versions of all subjects in the schema registry.
+/// The maximum number of schema versions in the schema registry, across all subjects.
 pub const SCHEMAS_MAX: usize = 1_000;
-/// Steps of one run.
+/// The maximum number of steps in one run.
 pub const STEPS_MAX: usize = 50_000;
-/// Jobs of one worker in one run.
+/// The maximum number of jobs that one worker may start in one run.
 pub const JOBS_MAX: u32 = 40;
-/// Pairs of messages that are offered to a consumer as its next batch. Ten messages have that many.
+/// The maximum number of message pairs tried as a consumer's next batch. Ten messages form 45 pairs.
 pub const BATCH_PAIRS_MAX: usize = 45;
-/// The default of `horizon_seconds`. A day would end most retention periods.
+/// The default limit on simulated time per run. A full day would exceed most retention periods.
 pub const HORIZON_SECONDS: usize = 5 * 60 * 60;
 pub const HORIZON_SECONDS_MAX: usize = 366 * 24 * 60 * 60;
-/// How often one delivery is sent.
+/// The maximum number of attempts to deliver an HTTP message that the service rejects.
 pub const ATTEMPTS_MAX: u32 = 8;
-/// The size of one frame of PostgreSQL's protocol.
+/// The maximum size of one PostgreSQL protocol message.
 pub const FRAME_BYTES_MAX: usize = 256 * 1024 * 1024;
-/// Bytes that wait in the proxy for one side of a connection before it stops reading, or holding, more.
+/// The maximum bytes that the proxy buffers per side of a connection before it stops reading or holding.
 pub const BACKLOG_BYTES_MAX: usize = 4 * 1024 * 1024;
-/// Connections of all processes through the proxy.
+/// The maximum number of connections through the proxy, across all processes.
 pub const CONNECTIONS_MAX: usize = 500;
-/// Prepared statements, and portals, of one connection that the proxy remembers.
+/// The maximum number of prepared statements, and of portals, that the proxy tracks per connection.
 pub const PREPARED_MAX: usize = 10_000;
-/// Entries of each cache.
+/// The maximum number of entries in each in-memory cache.
 pub const CACHED_MAX: usize = 200_000;
-/// Events that wait for the scheduler.
+/// The capacity of the scheduler's event queue.
 pub const EVENTS_MAX: usize = 256;
-/// The size of a response, and of a call to `{{outside}}`.
+/// The maximum body size of an HTTP response, or of a call to the `{{outside}}` stub server.
 pub const BODY_BYTES_MAX: usize = 4 * 1024 * 1024;
-/// Calls to `{{outside}}` in one run, and steps of background work in its transcript.
+/// The maximum number of `{{outside}}` calls, and of background steps, recorded per run.
 pub const CALLS_MAX: usize = 1_000;
-/// Parameters of a statement that a step keeps.
+/// The maximum number of bind parameters recorded per statement.
 pub const PARAMETERS_KEPT: usize = 2_000;
-/// Rows of a result that a transcript keeps.
+/// The maximum number of result rows recorded per statement.
 pub const ROWS_KEPT: usize = 20;
-/// Characters of a statement, a body or a value that a transcript keeps.
+/// The length to which a transcript truncates a statement, a body or a value.
 pub const TEXT_CHARACTERS_MAX: usize = 2_000;
-/// The end of a process's output that is kept.
+/// How many trailing bytes of a process's output are kept.
 pub const OUTPUT_BYTES_MAX: usize = 16 * 1024;
 /// The longest that `setup.command` or `setup.sql` may take.
 pub const SETUP_TIMEOUT: Duration = Duration::from_secs(600);
-/// Files that one test file extends, directly or not.
+/// The maximum length of a test file's `extends` chain.
 pub const BASES_MAX: usize = 8;
-/// The compiled size of a capture's regular expression.
+/// The maximum compiled size of a capture's regular expression.
 pub const REGEX_BYTES_MAX: usize = 8 * 1024 * 1024;
-/// Cookies of one session.
+/// The maximum number of cookies stored per session.
 pub const COOKIES_MAX: usize = 200;
-/// Threads of one command whose two files in `/proc` stay open. Those of the others are opened for each sample.
+/// How many threads per command keep their `/proc` files open. The others reopen them for each sample.
 pub const THREADS_KEPT_OPEN: usize = 32;
-/// New process ids that are examined one by one. Beyond that, listing all processes is quicker.
+/// The maximum number of new PIDs to inspect one by one. Beyond that, listing all processes is faster.
 pub const NEW_IDS_MAX: i32 = 2_000;
-/// `.env*` files that are read.
+/// The maximum number of `.env*` files to read.
 pub const ENV_FILES_MAX: usize = 100;
-/// The start of such a file that is read.
+/// How many bytes are read from the start of each `.env*` file.
 pub const ENV_FILE_BYTES_MAX: u64 = 1024 * 1024;
-/// Variables of one such file.
+/// The maximum number of variables read from one `.env*` file.
 pub const ENV_SETTINGS_MAX: usize = 5_000;
-/// The size of a value in it.
+/// The maximum size of one value in a `.env*` file.
 pub const ENV_VALUE_BYTES_MAX: usize = 16 * 1024;
-/// Changed rows that one transaction reports. After them it only names each table that it writes.
+/// The maximum number of row changes captured per transaction. Beyond that, only tables are recorded.
 pub const TRANSACTION_CHANGES_MAX: usize = 1_000;
-/// Characters of a changed row's cell. A longer one becomes its beginning and a hash.
+/// The maximum length of a captured column value. A longer value is replaced by a prefix and a hash.
 pub const CELL_CHARACTERS_MAX: usize = 8_000;
-/// The length of that beginning.
+/// The length of the prefix kept from a value that exceeds [`CELL_CHARACTERS_MAX`].
 pub const CELL_CHARACTERS_KEPT: usize = 200;
-/// Rows of one table that are listed as different from the saved state.
+/// The maximum number of rows per table in a diff against the database state saved after setup.
 pub const DIFFERENCE_ROWS_MAX: usize = 20_000;
-/// The size of such rows, for all tables.
+/// The maximum size of a diff against the database state saved after setup, across all tables.
 pub const DIFFERENCE_BYTES_MAX: usize = 12 * 1024 * 1024;
-/// The size of a table that a reset copies back. In a larger one it undoes the changes.
+/// The largest table that a reset restores from a copy. In larger tables, each change is undone instead.
 pub const COPIED_TABLE_BYTES_MAX: usize = 128 * 1024;
-/// The same for the long values that PostgreSQL stores beside a table.
+/// The maximum TOAST (out-of-line value) size of a table that a reset restores from a copy.
 pub const COPIED_TOAST_BYTES_MAX: usize = 1024 * 1024;
 /// The size of the log of row changes at which a reset frees its dead rows.
 pub const LOG_BYTES_MAX: usize = 128 * 1024;
-/// A setup that is faster than this runs again, because a dump would not be faster.
+/// Setups faster than this are not cached, because restoring a dump would save no time.
 pub const CACHED_SETUP_MIN: Duration = Duration::from_millis(300);
-/// The size of one dump in the setup's cache, and of all that one command holds in memory.
+/// The maximum size of one cached setup dump, and of all dumps held in memory.
 pub const DUMP_BYTES_MAX: usize = 256 * 1024 * 1024;
-/// The size of the cache's folder. Beyond it, the dumps that were unused for the longest time are removed.
+/// The maximum size of the setup cache on disk. Least recently used dumps are evicted beyond it.
 pub const CACHE_FOLDER_BYTES_MAX: u64 = 1024 * 1024 * 1024;
-/// Files and folders that the patterns of `[setup] cache` may match.
+/// The maximum number of paths that the `[setup] cache` patterns may match.
 pub const CACHE_KEY_FILES_MAX: usize = 100_000;
-/// Files and folders of a project that are searched for one that the setup has written.
+/// The maximum number of project paths scanned to detect files that the setup wrote.
 pub const PROJECT_FILES_MAX: usize = 1_000_000;
-/// Tokens of a statement that is parsed. A longer one is taken to read every row of the tables that it names.
+/// The longest statement to parse, in tokens. A longer one is assumed to read every row of its tables.
 pub const PARSED_TOKENS_MAX: usize = 20_000;
-/// Levels of parentheses and subqueries in a statement that is parsed.
+/// The maximum nesting depth of parentheses and subqueries when parsing SQL.
 pub const PARSED_NESTING_MAX: usize = 40;
-/// Levels of operators in an expression that is analysed.
+/// The maximum depth of a SQL expression tree that is analysed.
 pub const EXPRESSION_DEPTH_MAX: usize = 200;
-/// Join equalities that are followed from one column in search of its values.
+/// The maximum number of join equalities followed to infer a column's possible values.
 pub const JOIN_STEPS_MAX: usize = 200;
-/// Bytes of the statements whose analysis is cached.
+/// The maximum total size of the statements whose analysis is cached.
 pub const ANALYSED_BYTES_MAX: usize = 32 * 1024 * 1024;
-/// Times whose class the comparison of final rows remembers.
+/// The maximum number of timestamps remembered for matching final rows across runs.
 pub const TIMES_KEPT_MAX: usize = 1_000_000;
-/// The longest chain of references between new rows that the comparison follows.
+/// The longest chain of references between new rows that is followed when comparing two runs.
 pub const REFERENCE_DEPTH_MAX: usize = 64;
-/// Rows of one table that are paired to show how they differ.
+/// The maximum number of rows per table that are matched between two runs to show a diff.
 pub const PAIRED_ROWS_MAX: usize = 200;
-/// Secrets that are taken from rows and bodies. Further ones are masked only by their shape, their name or their column.
+/// The maximum number of secrets learned from rows and bodies. Others are masked by format or name only.
 pub const SECRETS_LEARNED_MAX: usize = 20_000;
-/// The size of one command or reply of Redis.
+/// The maximum size of one Redis command or reply.
 pub const REDIS_VALUE_BYTES_MAX: usize = 64 * 1024 * 1024;
-/// Levels of lists in it.
+/// The maximum nesting depth of arrays in a Redis command or reply.
 pub const REDIS_NESTING_MAX: usize = 64;
-/// Commands, replies or messages that wait on one connection to Redis.
+/// The maximum number of commands, replies or messages queued on one Redis connection.
 pub const REDIS_BACKLOG_MAX: usize = 100_000;
-/// Keys in one database of Redis.
+/// The maximum number of keys in one Redis database.
 pub const REDIS_KEYS_MAX: usize = 20_000;

@@ -1,10 +1,24 @@
-//! One run: the steps of clients and workers, released one at a time in the order that the caller chooses.
+//! Executes one run, releasing the steps of clients and workers one at a time in the caller's order.
 //!
-//! [`Run::follow`] is the loop: [`Run::offer`] lists what can happen next, and [`Run::take`] makes one of those moves and
-//! waits until every actor is held again. [`Run::finish`] reads what the run has left.
+//! [`Run::follow`] is the loop: [`Run::offer`] lists the possible moves, and [`Run::take`] makes one and
+//! waits until every actor is paused again. [`Run::finish`] reads the final state.
 //!
-//! Each concern keeps its state in a type of its own, which works on the [`Scene`] and changes no other. A move that
-//! concerns several of them is a method of `Run`, in `steps`, `faults`, `outages` or `deadlocks`.
+//! Each concern has a type of its own, which changes only itself and the shared [`Scene`]. Moves that span
+//! several concerns are methods of `Run`, in `steps`, `faults`, `outages` or `deadlocks`.
+//!
+//! | term | meaning |
+//! |---|---|
+//! | actor | a client session, a worker, or a service's background work |
+//! | held operation | a statement, command or call that a proxy has paused until the scheduler releases it |
+//! | move | one scheduling decision: an actor's next step, or a fault |
+//! | shape | a hash that identifies an operation across runs, ignoring its values |
+//! | round | the operations that a worker sends in one iteration of its polling loop |
+//! | parked poll | a poll that the proxy holds until it would find work |
+//! | trial | a dry run of a poll, in a transaction that is rolled back |
+//! | aging | simulating elapsed time by moving stored timestamps into the past |
+//! | horizon | the limit on simulated time in a run |
+//! | surprise | an operation that the scheduler did not expect, usually from a timer |
+//! | doubt, excuse | a reason not to trust a passing run (doubt) or a failing run (excuse) |
 
 mod after;
 mod backoff;
@@ -91,9 +105,9 @@ pub type RequestId = (ActorId, usize);
 #[derive(Debug)]
 pub enum Halt {
     Failed(Failure),
-    /// Something came that no actor was expected to send. Call [`Runner::recover`].
+    /// An unexpected operation arrived, usually from a timer. Call [`Runner::recover`].
     Surprised(Surprise),
-    /// The run has taught us something that changes which moves are offered, so earlier runs cannot be replayed.
+    /// Newly discovered behaviour changes the possible moves, so the search must restart.
     Learned,
 }
 
@@ -103,29 +117,29 @@ impl From<Failure> for Halt {
     }
 }
 
-/// A world, and what its runs have shown.
+/// Starts runs against the system under test, and keeps what is learned across runs.
 pub struct Runner<'w> {
     pub world: &'w mut World,
     pub timing: Timing,
     pub horizon: Horizon,
-    /// The columns that never get older, since the processes use their times as values.
+    /// Timestamp columns that simulated time must not shift, because they are data and not deadlines.
     pub fixed_columns: BTreeSet<ColumnId>,
 }
 
-/// How a run differs from the file.
+/// Per-run overrides of the behaviour that the test file specifies.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Hash)]
 pub struct Variation {
-    /// Requests that are left out.
+    /// The requests that this run does not send.
     pub skipped: BTreeSet<RequestId>,
-    /// All sessions go to the first process.
+    /// Whether all sessions use the first process of each service.
     pub shares_one_process: bool,
-    /// A consumer at work is offered every message that its prefetch or its polls have room for.
+    /// Whether a busy consumer receives as many messages as its prefetch limit or polls allow.
     pub floods_consumers: bool,
-    /// Crashes, lost responses and the expiry of workers are offered even if the file does not list them.
+    /// Whether to offer crashes, lost responses and lease expiry even if the test file omits them.
     pub offers_other_faults: bool,
-    /// Every sequence starts further ahead.
+    /// Whether to advance all database sequences first, so that generated ids differ from other runs.
     pub advances_sequences: bool,
-    /// The fault `expire` makes a request's rows older than any lease is long.
+    /// Whether `expire` backdates a request's rows by years, to end even the longest lease.
     pub expires_beyond_horizon: bool,
     /// An outage fails only one operation, as in the runs that earlier releases saved.
     pub has_brief_outage: bool,
@@ -147,11 +161,11 @@ pub struct Run<'r> {
     downtime: Option<Downtime>,
     backoff: Backoff,
     repeated_calls: RepeatedCalls,
-    /// The actor that moved last, without counting steps that no other can notice.
+    /// The actor that moved last, ignoring forced moves such as receiving a response.
     last: Option<ActorId>,
-    /// The deadline behind the move [`Action::PassTime`] of the latest offer.
+    /// The deadline to advance to if the currently offered [`Action::PassTime`] is chosen.
     offered_deadline: Option<(Deadline, Aging)>,
-    /// How long it is until a poll finds work, and at which of the [`Workers::changes`] that was measured.
+    /// The simulated time until a poll finds work. Valid while `measured_at` equals [`Workers::changes`].
     time_until_work: Option<Duration>,
     measured_at: Option<u64>,
 }
@@ -302,7 +316,7 @@ impl<'r> Run<'r> {
     pub async fn offer(&mut self) -> Result<(Vec<Choice>, Offer), Halt> {
         let (mut choices, scene) = (self.await_choices().await?, &self.scene);
         choices.iter_mut().for_each(|choice| choice.offered.class = scene.class_of(choice.actor()));
-        // Only this actor can go on without a preemption. Between two requests or jobs there is none.
+        // Switching away from the last actor is a preemption only if it can continue its request or job.
         let can_go_on = |actor: ActorId| scene.has_response(actor) || !scene.held_work(actor).is_empty();
         let current = self.last.filter(|last| !self.moves().is_looping(*last) && can_go_on(*last));
         let offer = Offer::new(choices.iter().map(|choice| choice.offered).collect(), current);
@@ -337,7 +351,7 @@ impl<'r> Run<'r> {
         Ok(Vec::new())
     }
 
-    /// Finds out which workers have work now, or would have after a pause.
+    /// Determines which workers have work now, or would have after simulated time passes.
     async fn look_for_work(&mut self) -> Result<(), Failure> {
         self.workers.wake_listeners(self.scene.rig).await?;
         if self.clock.may_end_short_delay()
@@ -374,7 +388,7 @@ impl<'r> Run<'r> {
         self.follow(|_, offer| plan.choose(offer)).await
     }
 
-    /// Runs on to the end, and reads what the run has left.
+    /// Completes the run serially, then evaluates the invariants and returns the record.
     pub async fn finish(mut self, reading: Reading) -> Result<Record, Halt> {
         self.complete().await?;
         let is_starting =
@@ -392,7 +406,7 @@ impl<'r> Run<'r> {
             self.scene.rig.restarts.request();
         }
         if self.scene.record.has_server_error() {
-            // The last lines about the error may still be on their way.
+            // Wait for the service to finish logging the error.
             self.scene.rig.await_all_idle().await?;
         }
         Ok(ending::read(self.scene, self.leases, &self.cdc, &self.clock, reading).await?)
@@ -427,12 +441,12 @@ impl<'r> Run<'r> {
         self.scene.record.note_output(self.scene.rig.fleet.output());
     }
 
-    /// Makes each takeover of a partition call the rebalance listeners, which costs a heartbeat or two.
+    /// Forces a real Kafka rebalance on each partition takeover, so that rebalance listeners run.
     pub fn rebalance_at_takeovers(&mut self) {
         self.scene.rig.brokers.change(Broker::rebalance_at_takeovers);
     }
 
-    /// The step that a request, a response, a held operation or a single delivery would be, for a user to choose.
+    /// Returns the step that an action would record, without executing it, for manual stepping.
     pub fn preview(&self, actor: ActorId, action: Action) -> Option<StepBody> {
         match action {
             Action::Send => self.clients.next_request(&self.scene, actor).ok().map(|(_, step)| step),
@@ -442,7 +456,7 @@ impl<'r> Run<'r> {
         }
     }
 
-    /// The text of a round's poll, for a user to choose.
+    /// Returns the text of a polling query with secrets masked, for manual stepping.
     pub fn poll_text(&self, round: RoundId) -> String {
         let mut text = self.scene.round(round).text.clone();
         self.scene.record.secrets().mask(&mut text);

@@ -1,8 +1,8 @@
-//! Finds out whether a violation comes from the way in which time passes here.
+//! Detects false violations caused by backdating timestamps to simulate time.
 //!
-//! Time may matter only where a stored time is compared with a clock. But a process may also use one as a value: in a key,
-//! in a payload, or beside another stored time. So the run is made again without making a column older. If it then takes
-//! the same steps, or first differs in a statement without a clock, that column is no deadline.
+//! Backdating is sound only for timestamps that are compared with a clock, not for those used as data, as in
+//! a key or payload. So the run is repeated with a column left unchanged. If it takes the same steps, or
+//! first differs in a statement that reads no clock, the column is not a deadline.
 
 use std::collections::BTreeMap;
 use std::mem::discriminant;
@@ -18,24 +18,24 @@ use crate::step::rows::{ColumnId, TableInfo};
 use crate::step::times::{self, Found};
 use crate::step::{Fault, Statement, Step, StepBody, outline_of};
 
-/// Columns that are tried for one violation.
+/// The maximum number of backdated columns tested per violation.
 const COLUMNS_MAX: usize = 8;
-/// The longest cell that is compared. A longer one may be an id that differs in each run.
+/// The longest value compared between two runs. Longer values may be ids that differ in every run.
 const STEADY_CHARACTERS_MAX: usize = 9;
 
-/// A statement without any of these leaves its work to a function, which may read the clock.
+/// A statement with none of these keywords is assumed to call a function, which may read the clock.
 const CLAUSES: [&str; 4] = ["where", "order", "insert", "update"];
 
-/// The way in which a run has used a column that got older.
+/// How the service uses a backdated timestamp column.
 #[derive(PartialEq, Eq)]
 enum Use {
     AsValue,
     AsDeadline,
-    /// A consumer has compared the column with a time that may be its clock's or its message's.
+    /// A consumer compared the column with a time that may come from either its clock or a message.
     Unknown,
 }
 
-/// The columns that got older, each with its table and its new times.
+/// The columns that the run backdated, each with its table and the backdated values.
 fn aged_columns(record: &Record) -> BTreeMap<ColumnId, (Rc<TableInfo>, Vec<Found>)> {
     let mut columns = BTreeMap::<_, (_, Vec<_>)>::new();
     for step in record.steps() {
@@ -60,13 +60,13 @@ fn is_work(step: &&Step) -> bool {
     !matches!(step.body, StepBody::Fault(_))
 }
 
-/// The result of a statement, without times and ids.
+/// A statement's row count, error flag and short values, which omits most timestamps and random ids.
 fn result_of(statement: &Statement) -> (Option<u64>, bool, Vec<&String>) {
     let cells = statement.rows.iter().flatten().flatten().filter(|cell| cell.len() <= STEADY_CHARACTERS_MAX);
     (statement.row_count, statement.error.is_some(), cells.collect())
 }
 
-/// The texts of a step in which a process may have put a time.
+/// The strings in a step that may contain a timestamp: SQL, URL, body and idempotency key.
 fn texts_of(step: &Step) -> Vec<&str> {
     match &step.body {
         StepBody::Statement(statement) => vec![&statement.sql],
@@ -85,7 +85,7 @@ fn is_among(found: &Found, all: &[Found], precision: time::Duration) -> bool {
     all.iter().any(|other| (other.time - found.time).abs() < precision)
 }
 
-/// `control` is `record` without that aging.
+/// Classifies a column by comparing `record` with `control`, the same run without backdating the column.
 fn use_of_column(record: &Record, control: &Record) -> Use {
     let mut others = control.steps().iter().filter(is_work);
     for step in record.steps().iter().filter(is_work) {
@@ -108,7 +108,7 @@ fn shape_of(statement: &Statement) -> String {
     outline_of(&statement.source).replace(|letter: char| letter.is_ascii_digit(), "")
 }
 
-/// A time in the statement is a reading of the process's clock, unless the run has had it before anything got older.
+/// Classifies a column by whether the statement uses the current time, or only timestamps seen earlier.
 fn use_in_statement(record: &Record, step: &Step, statement: &Statement) -> Use {
     let before = &record.steps()[..record.first_aging().unwrap_or_default()];
     let known = Vec::from_iter(before.iter().flat_map(texts_of).flat_map(times::find));
@@ -128,8 +128,8 @@ fn use_in_statement(record: &Record, step: &Step, statement: &Statement) -> Use 
     }
 }
 
-/// Halts the search if the run is right once some columns stay as they are, which they then always do. Returns a doubt
-/// if a deadline is also used as a value.
+/// Checks whether backdating data columns caused the violation. If so, exempts them and restarts the search.
+/// Returns a doubt if a column is both a deadline and data.
 pub async fn check(
     player: &mut Player<'_>,
     record: &Record,

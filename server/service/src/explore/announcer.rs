@@ -19,7 +19,7 @@ impl Announcer {
         Self { notify: options.on_notice.clone(), last: Vec::new() }
     }
 
-    /// `grace` is the time that the finding's work gets, if that may only be late.
+    /// Announces a new, unconfirmed violation. `grace` is how long the test will wait for late work.
     pub fn announce(&mut self, judged: &Judged, serial: Option<&Record>, grace: Option<Duration>) {
         let is_new = std::mem::replace(&mut self.last, judged.ending.broken()) != self.last;
         let Some(notify) = self.notify.as_ref().filter(|_| is_new) else { return };

@@ -1,6 +1,6 @@
-//! Looks for a row that blocks a worker's queue, where the search has met signs of one.
+//! Looks for a poison row that blocks a worker's queue, if the search has seen symptoms of one.
 //!
-//! The search takes such a worker for one without work, or for one that works for ever. Only a sample shows what it does.
+//! To the search, such a worker seems either idle or endlessly busy. Only a real-time run can tell.
 
 use script::Failure;
 
@@ -30,7 +30,7 @@ impl Explorer<'_> {
             && self.options.may_sample
     }
 
-    /// Makes one sample, and tells whether it has explained the signs. If not, the search's results stay as they were.
+    /// Runs once in real time and returns whether a stuck row was found. If not, keeps the search results.
     pub(super) async fn look_for_blocked_queue(&mut self) -> Result<bool, Failure> {
         self.notify("A worker may be stuck on a row, so it now runs free for a while.");
         let world = &mut *self.player.runner.world;
@@ -55,7 +55,7 @@ impl Explorer<'_> {
         Ok(false)
     }
 
-    /// Makes the experiments on the rows that a sample's worker keeps taking. An interrupted test shows that sample.
+    /// Tests the rows that a worker keeps refetching. A violation stays reportable if this is interrupted.
     pub(super) async fn examine_suspects(
         &mut self,
         record: Record,
@@ -77,7 +77,7 @@ impl Explorer<'_> {
         result.map(|()| record)
     }
 
-    /// Tells whether a sample's worker gave its row up in the end. That is then the test's only doubt.
+    /// Returns whether the worker eventually moved past its stuck row, and makes that the only doubt.
     pub(super) fn keep_late_row(&mut self, record: &Record) -> bool {
         let Some(doubt) = record.excuses().iter().find(|doubt| doubt.reason.is_late_work()) else {
             return false;
@@ -87,12 +87,12 @@ impl Explorer<'_> {
         true
     }
 
-    /// Makes a sample with a blocker the test's finding. Its experiments have confirmed it, and have named its cause.
+    /// Stores a sampled run with a confirmed queue-blocking row as the test's finding.
     pub(super) async fn keep_blocked_queue(&mut self, mut record: Record) -> Result<(), Halt> {
         self.replace_attempt(Attempt { is_over: true, ..Attempt::default() });
         self.player.forget_baseline();
         self.sampled.get_or_insert_default();
-        // Like a burst, it has no choices that could be saved.
+        // A sampled run has no schedule that could be saved for replay.
         record.note_unscheduled();
         let waited = Some(self.player.world().rig.grace.length);
         let violation =

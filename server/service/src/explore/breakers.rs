@@ -1,7 +1,7 @@
-//! Finds out whether a process only refuses work for a while after a fault, as a circuit breaker does.
+//! Detects a process that only temporarily rejects work after a fault, as a circuit breaker does.
 //!
-//! Our clients and brokers try again at once, and a process keeps such a pause in its memory, where no time can be made to
-//! pass. So the run is repeated with a real pause after its fault. A short pause that helps is made in all later runs.
+//! Our clients and brokers retry at once, and simulated time does not affect in-memory state. So the run is
+//! repeated with a real delay after its fault. If a short delay helps, all later runs use it.
 
 use std::collections::BTreeMap;
 
@@ -18,7 +18,7 @@ use crate::run::clock::DeadlineKind;
 use crate::run::record::Record;
 use crate::step::{Fault, Reply, Step, StepBody};
 
-/// A request or a message that comes this often after a fault has been refused in between.
+/// The number of rejections or deliveries after a fault that suggests an open circuit breaker.
 const TRIES_MIN: usize = 2;
 
 fn has_failed_call(record: &Record) -> bool {
@@ -26,7 +26,7 @@ fn has_failed_call(record: &Record) -> bool {
     faults.any(|fault| matches!(fault, FaultKind::Outage | FaultKind::LostCall))
 }
 
-/// Whether work was refused again and again after the run's fault, in less real time than its retries would have taken.
+/// Whether work was repeatedly rejected after the fault, with retries faster than in production.
 pub fn keeps_refusing(record: &Record) -> bool {
     let is_fault = |step: &&Step| matches!(&step.body, StepBody::Fault(fault) if fault.is_injected());
     let (mut by_client, mut by_message, mut delays) = (BTreeMap::new(), BTreeMap::new(), 0);
@@ -44,7 +44,7 @@ pub fn keeps_refusing(record: &Record) -> bool {
             StepBody::Broker(sent) if sent.is_delivery() => {
                 *by_message.entry((step.line, sent.messages.first())).or_insert(0) += 1;
             }
-            // A real broker also redelivers at once, so a consumer that then gives up would do so in production.
+            // Ignore settled messages: real brokers also redeliver at once, so giving up is realistic.
             StepBody::Broker(sent) if matches!(sent.act, Act::Ack | Act::Reject | Act::Commit) => {
                 by_message.remove(&(step.line, sent.messages.first()));
             }
@@ -62,7 +62,7 @@ pub fn has_spun(record: &Record) -> bool {
     has_failed_call(record) && record.stall().is_some_and(is_endless)
 }
 
-/// Halts the search if a short pause repairs the run. Returns a doubt if only a long one does.
+/// Replays with delays after the fault. Adopts a short one that helps, or returns a doubt for a long one.
 pub async fn check(
     player: &mut Player<'_>,
     record: &Record,

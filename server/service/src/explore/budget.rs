@@ -16,9 +16,9 @@ pub struct Budget {
     max_runs: u64,
     max_time: Duration,
     started: Instant,
-    /// The start of the search's first run. Everything before it counts as setup, and not for the time limit.
+    /// When the first search run started. Earlier time is setup, and is exempt from the time limit.
     first_run: watch::Sender<Option<Instant>>,
-    /// The time in grace periods, which does not count either.
+    /// The time spent waiting in grace periods, which is exempt from the time limit.
     grace: Rc<Cell<Duration>>,
     run_time: Duration,
     runs: u64,
@@ -26,14 +26,14 @@ pub struct Budget {
 }
 
 impl Budget {
-    /// `started` is when the setup began.
+    /// Creates a budget from the limits in `options`. `started` is when the setup began.
     pub fn new(options: &Options, started: Instant, grace: Rc<Cell<Duration>>) -> Self {
         let Options { max_runs, max_time, .. } = *options;
         let first_run = watch::Sender::new(None);
         Self { max_runs, max_time, started, first_run, grace, run_time: Duration::ZERO, runs: 0, bursts: 0 }
     }
 
-    /// Starts the clock of the time limit, unless it runs.
+    /// Starts counting towards the time limit. Later calls have no effect.
     pub fn start_clock(&self) {
         self.first_run.send_modify(|began| _ = began.get_or_insert_with(Instant::now));
     }
@@ -42,7 +42,7 @@ impl Budget {
         self.first_run.borrow().is_some()
     }
 
-    /// The time that counts for the limit.
+    /// The time charged against the limit, which excludes setup and grace periods.
     pub fn time_used(&self) -> Duration {
         self.first_run
             .borrow()
@@ -79,7 +79,7 @@ impl Budget {
         self.run_time += time;
     }
 
-    /// Replaces the counts, when the report will not be about all the runs that were made.
+    /// Overwrites the run counts, to exclude runs that the report does not cover.
     pub fn recount(&mut self, runs: u64, bursts: u64) {
         (self.runs, self.bursts) = (runs, bursts);
     }
@@ -115,7 +115,7 @@ impl Budget {
         format!("the limit of {} runs was reached; raise it with --max-runs", self.max_runs)
     }
 
-    /// Names the time limit, and the time that the pending runs would take.
+    /// Returns the "time limit reached" message, with an estimate for the `pending` runs.
     pub fn advice_on_time(&self, pending: usize) -> String {
         let needed = self.time_for(pending).filter(|needed| needed.as_secs() > 0);
         let more = needed.map(|needed| format!(". The search needs at least {} more", span(needed)));

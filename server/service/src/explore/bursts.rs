@@ -1,6 +1,6 @@
-//! Makes some runs without the scheduler before `holds`, also with all sessions in one process.
+//! Makes unscheduled stress runs (bursts) before reporting `holds`, also with all sessions in one process.
 //!
-//! Nothing announces work that follows a response, so such a run ends only after the longest delay that this work has had.
+//! Work may follow a response without warning, so each burst waits for the longest such delay seen so far.
 
 use tokio::time::Instant;
 
@@ -15,12 +15,12 @@ use crate::report::doubt::Reason;
 use crate::run::record::Record;
 use crate::run::{Halt, Reading, Variation};
 
-/// Bursts of each kind: usually, and where a statement hides several steps or a violation must happen again.
+/// The usual number of stress runs per kind. `MANY_BURSTS` is for multi-step statements and reproduction.
 const BURSTS: usize = 3;
 const MANY_BURSTS: usize = 60;
 
 impl Explorer<'_> {
-    /// The burst of the consumers. It is scheduled, so a finding can be replayed like any other.
+    /// Stress-tests consumers with many messages at once. The run is scheduled, so it can be replayed.
     async fn flood(&mut self) -> Result<(), Halt> {
         self.player.warm_up().await?;
         let reading = self.player.reading();
@@ -49,7 +49,7 @@ impl Explorer<'_> {
             let variation = Variation { shares_one_process: *shares_one_process, ..Variation::default() };
             let Some(seen) = self.burst_until_broken(&variation, count).await? else { continue };
             let broken = seen.ending.broken();
-            // Another run would take what this one has put off for its own.
+            // Wait for deferred work now, or it would be attributed to the next run.
             let mut violation = bring_to_rest(&mut self.player, &seen, &broken).await?;
             if *shares_one_process && is_due_to_placement(&mut self.player, &variation, &broken).await? {
                 continue;
@@ -93,7 +93,7 @@ impl Explorer<'_> {
     }
 }
 
-/// In one process we cannot tell which session has called, and an invariant may ask.
+/// Whether an invariant may need to know which session made a call, when shared processes hide that.
 fn cannot_attribute_calls(file: &Parts, record: &Record) -> bool {
     let is_shared =
         record.variation().shares_one_process || file.shares_processes() || file.services.len() > 1;
@@ -104,7 +104,7 @@ fn cannot_attribute_calls(file: &Parts, record: &Record) -> bool {
     is_shared && record.calls() > 0 && file.invariants.iter().any(|invariant| asks(&invariant.sql.text))
 }
 
-/// Whether one process breaks the same even with one request at a time, as when it remembers earlier requests.
+/// Whether the violation also occurs serially in a single process, and so is not a race.
 async fn is_due_to_placement(
     player: &mut Player<'_>,
     variation: &Variation,

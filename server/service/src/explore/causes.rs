@@ -1,4 +1,4 @@
-//! Shrinks a finding, and confirms its cause by a run in which that one thing is different.
+//! Shrinks a counterexample, and confirms its cause with control runs that change one thing.
 
 use super::findings::Finding;
 use super::player::Player;
@@ -7,7 +7,7 @@ use crate::analysis::explain::{CauseTest, causes};
 use crate::file::FaultKind;
 use crate::run::{Halt, Reading};
 
-/// The experiments on one finding. Each result goes into the finding at once, so an interrupted search keeps it.
+/// Shrinks and explains one finding. Updates it in place, so that an interruption loses no results.
 pub struct CauseSearch<'f> {
     finding: &'f mut Finding,
     /// The invariants whose violation is explained.
@@ -19,7 +19,7 @@ impl<'f> CauseSearch<'f> {
         Self { finding, broken }
     }
 
-    /// Drops the fault and the sessions without which the same is still broken.
+    /// Removes the fault and any sessions that are not needed to reproduce the violation.
     pub async fn shrink(&mut self, player: &mut Player<'_>) -> Result<(), Halt> {
         let (file, record) = (player.world().file.clone(), &self.finding.judged.record);
         let (mut schedule, mut is_smaller) = (Schedule::of(record), false);
@@ -45,7 +45,7 @@ impl<'f> CauseSearch<'f> {
             if !self.still_breaks(player, &smaller).await? {
                 continue;
             }
-            // An invariant may count the sessions, and then fails without one whatever the order.
+            // Run a serial control: an invariant that counts sessions fails in any order without one.
             let control = Schedule { variation: smaller.variation.clone(), entries: Vec::new() };
             if record.is_serial() || !self.still_breaks(player, &control).await? {
                 schedule = smaller;
@@ -66,7 +66,7 @@ impl<'f> CauseSearch<'f> {
         Ok(player.play(schedule).await?.breaks_any(&self.broken))
     }
 
-    /// Gives the finding the first of its possible causes that passes its test.
+    /// Sets the finding's cause to the first candidate that control runs confirm.
     pub async fn establish(self, player: &mut Player<'_>) -> Result<(), Halt> {
         self.finding.find_conflicts(player.runner.world);
         let candidates = causes(&self.finding.evidence(player.serial_run()));
@@ -79,14 +79,14 @@ impl<'f> CauseSearch<'f> {
         Ok(())
     }
 
-    /// Whether the runs that differ from the finding's in one thing end as a cause predicts.
+    /// Runs the control experiments for a candidate cause. Returns whether all end as predicted.
     async fn passes(&self, player: &mut Player<'_>, test: CauseTest) -> Result<bool, Halt> {
         let record = &self.finding.judged.record;
         let delayed = |step: usize, until: usize| {
             Schedule::of(record).with_delay(record.move_of_step()[step], record.move_of_step()[until])
         };
         let file = &player.world().file;
-        // A crash that the file does not expect may erase a login.
+        // Avoid crashes that the test file does not list if they could erase an in-memory login.
         let may_crash = file.setup.requests.is_empty() || file.faults.contains(&FaultKind::Crash);
         let predictions = match test {
             CauseTest::Delay { step, until } => vec![(delayed(step, until), true)],

@@ -1,6 +1,6 @@
-//! Decides whether a violation counts: it must happen again, last while the processes run free, and have no excuse.
+//! Confirms a violation: it must reproduce, persist, and not be caused by the tester itself.
 //!
-//! A double effect or a lost update gets a short look for timers. Anything else may only be late, and gets the grace period.
+//! Duplicates and lost updates get a short wait for timers. Other violations get the full grace period.
 
 use std::time::Duration;
 
@@ -23,20 +23,20 @@ use crate::report::{EXIT_INVARIANT, STATUS_INVARIANT, STUCK_INVARIANT};
 use crate::run::record::Record;
 use crate::run::{Halt, Reading};
 
-/// Replays in which a violation must happen again once.
+/// The maximum number of replays made to reproduce a violation.
 const REPLAYS_MAX: usize = 4;
 
-/// The checks on a violation that has been seen once.
+/// The process of confirming a violation that has been seen once.
 pub struct Confirmation<'f> {
     seen: &'f mut Finding,
-    /// The invariants of which a replay must break one.
+    /// The violated invariants. A replay reproduces the finding if it breaks any of them.
     broken: Vec<String>,
 }
 
 impl<'f> Confirmation<'f> {
     pub fn new(player: &Player<'_>, seen: &'f mut Finding, broken: Vec<String>) -> Self {
         seen.violation = violation_of(player, &seen.judged.record, &broken);
-        // After so much late work the verdict is undecided, and more waiting is unlikely to change that.
+        // Once late repairs have used a third of the grace period, assume that this work is late too.
         let late_work = player.runner.timing.rests.late_work_beyond(player.world().rig.grace.length / 3);
         let would_wait =
             || may_be_late(player, &seen.judged, &broken) || breakers::keeps_refusing(&seen.judged.record);
@@ -52,33 +52,32 @@ impl<'f> Confirmation<'f> {
         self.seen.violation.doubts().next().is_some()
     }
 
-    /// Adds an excuse, or halts the search, if the violation comes from the way in which time passes here.
+    /// Discounts the violation, or restarts the search, if backdated timestamps caused it.
     pub async fn check_aged_values(&mut self, player: &mut Player<'_>) -> Result<(), Halt> {
         let excuse = aged_values::check(player, &self.seen.judged.record, &self.broken).await?;
         self.seen.violation.excuses.extend(excuse);
         Ok(())
     }
 
-    /// Whether a replay could be without an excuse. A replay may do without a reply that we have made up.
+    /// Whether a replay could confirm the violation: its only doubt, if any, is a faked poll reply.
     pub fn may_succeed(&self) -> bool {
         self.seen.violation.doubts().all(|doubt| doubt.reason == Reason::MadeUpReply)
     }
 
-    /// Replaces the finding by the first replay that proves the violation, if one does. `doubts` gets those of each replay
-    /// at once, so that an interrupted search reports them too.
+    /// Replaces the finding with the first replay that confirms it, if any. Each replay's doubts are added to
+    /// `doubts` immediately, so that an interrupted search reports them too.
     pub async fn replay(self, player: &mut Player<'_>, doubts: &mut Doubts) -> Result<(), Halt> {
         let Self { seen, broken } = self;
         if let Some(excuse) = breakers::check(player, &seen.judged.record, &broken).await? {
             seen.violation.excuses.add(excuse);
             return Ok(());
         }
-        // Work that keeps being refused has just had its grace period.
+        // The circuit breaker check above has already waited a grace period for rejected work.
         let has_waited =
             breakers::keeps_refusing(&seen.judged.record) && !seen.judged.record.has_work_in_sight();
         let is_late = !has_waited && may_be_late(player, &seen.judged, &broken);
-        // Only new processes get offsets from 0 and the first ids, and a service that only some orders call may remember
-        // earlier runs, as a circuit breaker remembers outages. What the setup's requests left in memory would not
-        // survive a restart.
+        // Replay on fresh processes if state may carry over between runs: Kafka offsets, cached id blocks or
+        // circuit breakers. The restart is only a preference, since it would erase in-memory setup state.
         let world = &mut *player.runner.world;
         let may_remember = world.file.services.len() > 1 || world.file.faults.contains(&FaultKind::Outage);
         if world.rig.brokers.has_kafka() || world.has_id_blocks() || may_remember {
@@ -88,7 +87,7 @@ impl<'f> Confirmation<'f> {
         for _ in 0..REPLAYS_MAX {
             player.warm_up().await?;
             let (record, _) = schedule.play_with_rebalances(&mut player.runner, Reading::Tables).await?;
-            // Without an invariant, only the judge knows what is broken, and it makes runs of its own.
+            // Without invariants, judging makes other runs, so wait for repairs before the result is known.
             let may_be_broken = record.breaks_an_invariant() || player.serial_orders().is_some();
             let violation = rest(player, &record, &broken, is_late && may_be_broken).await?;
             let again = player.judge(record).await?;
@@ -100,7 +99,7 @@ impl<'f> Confirmation<'f> {
             } else if again.breaks_any(&broken) {
                 excused = Some(Finding::new(again, violation, seen.run));
             } else {
-                // A rebalance listener may have prevented it.
+                // The replay used real rebalances, so a rebalance listener may have prevented the violation.
                 activate_listeners(
                     &mut player.runner,
                     seen.judged.record.silent_takeovers().keys().copied(),
@@ -118,12 +117,12 @@ impl<'f> Confirmation<'f> {
     }
 }
 
-/// Whether nothing that comes later can repair this invariant.
+/// Whether this is a built-in invariant that later work cannot repair: a 5xx, an exit or being stuck.
 fn is_final(name: &str) -> bool {
     [STATUS_INVARIANT, EXIT_INVARIANT, STUCK_INVARIANT].contains(&name)
 }
 
-/// The violation of a run that has only just broken these invariants.
+/// Creates the unconfirmed violation for a run that has just broken these invariants.
 fn violation_of(player: &Player<'_>, record: &Record, broken: &[String]) -> Violation {
     let ending = if broken.iter().any(|name| is_final(name)) { Ending::Final } else { Ending::InMotion };
     Violation { is_repeatable: false, ending, excuses: excuses(player, record), waited: None }
@@ -137,7 +136,7 @@ pub fn may_be_late(player: &Player<'_>, judged: &Judged, broken: &[String]) -> b
         && (judged.record.has_unfinished_row() || explain::may_be_late(&judged.evidence(serial)))
 }
 
-/// Lets the processes run free after a run that has just ended, and that repeats a violation of these invariants.
+/// Gives background work time to repair a run that has just failed, and returns the resulting violation.
 pub async fn bring_to_rest(
     player: &mut Player<'_>,
     judged: &Judged,
@@ -162,7 +161,7 @@ async fn rest(
     Ok(Violation { waited, ..rested_violation(player, record, broken, missed_work) })
 }
 
-/// The violation of a run that has had its rest, in which a poll may have found `missed_work`.
+/// Creates the violation for a run that has waited for repairs. `missed_work` makes it inconclusive.
 pub fn rested_violation(
     player: &Player<'_>,
     record: &Record,

@@ -6,7 +6,7 @@ use crate::run::record::Record;
 use crate::step::{ActorKind, Fault, Step, StepBody, TransactionEnd};
 use crate::world::World;
 
-/// Pairs of indexes into the run's moves.
+/// Returns the index pairs of the run's moves that conflict, meaning that their order may matter.
 pub fn between_moves(world: &mut World, record: &Record) -> Vec<(usize, usize)> {
     let mut steps = world.rig.analysis.races(record.steps());
     steps.extend(with_expiry(world, record));
@@ -17,7 +17,7 @@ pub fn between_moves(world: &mut World, record: &Record) -> Vec<(usize, usize)> 
     BTreeSet::from_iter(moves.filter(|(one, other)| one != other)).into_iter().collect()
 }
 
-/// An expiry matters to every step that names a table whose rows it made older, also to those of its own actor.
+/// Pairs each lease expiry with every statement, of any actor, that may read a backdated table.
 fn with_expiry(world: &mut World, record: &Record) -> Vec<(usize, usize)> {
     let mut pairs = Vec::new();
     for (fault, step) in record.steps().iter().enumerate() {
@@ -35,7 +35,7 @@ fn with_expiry(world: &mut World, record: &Record) -> Vec<(usize, usize)> {
     pairs
 }
 
-/// A crash matters to the steps of every other actor of its process.
+/// Pairs a crash with each earlier step of the other actors in the crashed process.
 fn with_crash(record: &Record) -> Vec<(usize, usize)> {
     let is_crash = |step: &Step| matches!(step.body, StepBody::Fault(Fault::Crash { .. }));
     let Some(crash) = record.steps().iter().position(is_crash) else { return Vec::new() };
@@ -44,8 +44,8 @@ fn with_crash(record: &Record) -> Vec<(usize, usize)> {
     (0..crash).filter(|index| is_struck(&record.steps()[*index])).map(|index| (index, crash)).collect()
 }
 
-/// Requests in one process may share its memory, so none of their steps commute. Nor do those of a consumer inside a
-/// service's only process.
+/// Pairs all steps of different requests or consumers that share a service process, because they may conflict
+/// through its memory.
 fn within_a_process(world: &World, record: &Record) -> Vec<(usize, usize)> {
     let (file, cast) = (&world.file, &world.cast);
     let has_consumer = |process: usize| !cast.has_twin(process) && world.rig.brokers.consumes(process);
@@ -75,7 +75,7 @@ fn within_a_process(world: &World, record: &Record) -> Vec<(usize, usize)> {
     pairs.filter(share_a_process).collect()
 }
 
-/// Pairs of a statement, and another actor's write that it may have read had that been committed in time.
+/// Finds stale reads: (read, write) step pairs in which the write committed too late for the read to see.
 pub fn missed_writes(
     world: &mut World,
     record: &Record,
@@ -97,7 +97,7 @@ pub fn missed_writes(
         let snapshot =
             (0..reader).find(is_in(read.transaction)).filter(|_| read.has_snapshot).unwrap_or(reader);
         let is_committed = commit.end == Some(TransactionEnd::Committed);
-        // Two jobs of one consumer may overlap.
+        // Overlapping jobs of one consumer can miss each other's writes, like separate actors.
         let (one, other) = (&record.steps()[reader], &record.steps()[end]);
         let is_overlap = one.attempt != other.attempt && record.actors()[one.actor].kind == ActorKind::Worker;
         if !is_committed || end < snapshot || one.actor == other.actor && !is_overlap {
@@ -105,7 +105,7 @@ pub fn missed_writes(
         }
         for writer in (0..=end).filter(is_in(commit.transaction)) {
             let changes = record.steps()[writer].statement().map_or(&[][..], |write| &write.changes);
-            // The step that takes a snapshot has the conflicts of all reads from it.
+            // Conflicts are attributed to the step that took the snapshot, so check all reads from it.
             let last = if read.has_snapshot { record.steps().len() - 1 } else { reader };
             for reader in (reader..=last).filter(is_in(read.transaction)) {
                 let Some(read) = record.steps()[reader].statement() else { continue };

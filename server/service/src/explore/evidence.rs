@@ -1,4 +1,4 @@
-//! Gathers what speaks against a verdict: the excuses of a violation, and the doubts about runs without one.
+//! Collects the reasons to distrust a result: excuses for failing runs, and doubts for passing ones.
 
 use script::SERIAL_INVARIANT;
 
@@ -12,7 +12,7 @@ use crate::run::record::Record;
 use crate::step::{ActorKind, Reply, Step, StepBody};
 use crate::world::World;
 
-/// Whether requests overlapped, and everything was done by one that had not been answered yet.
+/// Whether the run is a race between requests only, with no fault and no background work.
 fn is_plain_race(record: &Record) -> bool {
     let is_answered_later = |(index, step): (usize, &Step)| {
         let is_end = |later: &Step| later.actor == step.actor && matches!(later.body, StepBody::Response(_));
@@ -23,7 +23,7 @@ fn is_plain_race(record: &Record) -> bool {
         && (record.is_burst() || record.steps().iter().enumerate().all(is_answered_later))
 }
 
-/// The reasons why a run's violation may be our doing, or may yet be repaired.
+/// The reasons why a run's violation may be caused by the tester, or may still be repaired.
 pub fn excuses(player: &Player<'_>, record: &Record) -> Doubts {
     let (world, mut excuses) = (player.world(), record.excuses().clone());
     excuses.extend(merged_servers(world));
@@ -39,19 +39,19 @@ pub fn excuses(player: &Player<'_>, record: &Record) -> Doubts {
     excuses
 }
 
-/// A retry that a fault has put off beyond the default horizon was not tested.
+/// Returns a doubt if a fault delayed a retry beyond the default simulated time limit.
 pub fn untested_retry(player: &Player<'_>, record: &Record) -> Option<Doubt> {
     let file = &player.world().file;
     let is_default = file.horizon.is_none() && player.runner.horizon.limit == file.horizon();
     postponed_repair(player, record).filter(|_| record.has_fault() && is_default)
 }
 
-/// Work that waits beyond the horizon repairs nothing if it also waits after a serial run that is right.
+/// Returns a doubt if work due after the time limit may be a repair, as a passing serial run lacks it.
 fn postponed_repair(player: &Player<'_>, record: &Record) -> Option<Doubt> {
     let postponed = record.postponed()?;
     let baseline = player.baseline().filter(|baseline| !baseline.is_broken());
     let usual = baseline.and_then(|baseline| baseline.record.postponed());
-    // A race may leave more of the usual work. After a fault, more of it may be a retry.
+    // Extra delayed jobs of a known kind are normal after a race, but may be retries after a fault.
     let count = |all: &Postponed, origin: &u64| all.origins.iter().filter(|other| *other == origin).count();
     let is_unusual = |usual: &Postponed, origin: &u64| match count(usual, origin) {
         0 => true,
@@ -66,12 +66,12 @@ fn postponed_repair(player: &Player<'_>, record: &Record) -> Option<Doubt> {
         .then(|| reason.at(postponed.line))
 }
 
-/// A serial run in which all work belongs to a request shows a plain bug, whatever else the service talks to.
+/// Whether unmonitored connections could explain a violation. False for a serial, request-only run.
 fn may_get_work_elsewhere(runner: &Runner<'_>, record: &Record) -> bool {
     !record.is_serial() || runner.world.has_background_work() || runner.timing.has_seen_late_work()
 }
 
-/// A request may have failed because the guard disturbed one of its connections.
+/// Returns a doubt if a request may have failed because we intercepted one of its connections.
 fn failure_by_guard(world: &World, record: &Record) -> Option<Doubt> {
     let is_failure = |step: &&Step| matches!(&step.body, StepBody::Response(reply) if !matches!(reply, Reply::Answered { status: ..500, .. }));
     record.steps().iter().find(is_failure)?;
@@ -80,13 +80,13 @@ fn failure_by_guard(world: &World, record: &Record) -> Option<Doubt> {
     Some(Reason::DisturbedByGuard(clause).at(world.line_of(process)))
 }
 
-/// A finding may come from keys that would never meet on the user's servers.
+/// Returns a doubt if several Redis servers were redirected to one, where their keys could collide.
 fn merged_servers(world: &World) -> Option<Doubt> {
     let reason = Reason::MergedRedisServers { addresses: world.guard.merged_redis_servers()? };
     Some(reason.at(world.cast.line_of_system()))
 }
 
-/// The traffic of other connections is neither scheduled nor reset.
+/// Returns a doubt if the processes connect to servers whose traffic is neither scheduled nor reset.
 fn other_connections(world: &World) -> Option<Doubt> {
     let others = world
         .guard
@@ -98,19 +98,19 @@ fn other_connections(world: &World) -> Option<Doubt> {
     )
 }
 
-/// The doubts that apply to any run of this world.
+/// The reasons to distrust any passing run of this system, whatever its schedule.
 pub fn doubts_about_world(player: &Player<'_>) -> Vec<Doubt> {
     let world = player.world();
     let mut doubts = Vec::from_iter(player.baseline().and_then(|baseline| baseline.doubt.clone()));
     doubts.extend(player.serial_orders().and_then(|orders| orders.doubt(&player.runner)));
-    // Work may come from such a connection, or be lost in it.
+    // Unmonitored connections matter only if background work or faults could involve them.
     doubts
         .extend(other_connections(world).filter(|_| world.has_background_work() || world.file.has_faults()));
     doubts.extend(merged_servers(world));
     doubts
 }
 
-/// The doubts about a single run that breaks these invariants.
+/// The reasons to distrust the verdict of one interactive run. `broken` lists its violated invariants.
 pub fn doubts_about_run(
     player: &Player<'_>,
     record: &Record,
@@ -124,7 +124,7 @@ pub fn doubts_about_run(
     }
     let mut activity = Activity::default();
     activity.add(world, record);
-    // Only a run without a fault shows which answers are usual.
+    // Include the fault-free baseline run, which shows what the normal responses are.
     let mut with_baseline = Activity::default();
     player.serial_run().into_iter().for_each(|serial| with_baseline.add(world, serial));
     with_baseline.add(world, record);

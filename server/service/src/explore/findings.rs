@@ -14,17 +14,17 @@ use crate::run::record::Record;
 use crate::step::rows::TableDifference;
 use crate::world::World;
 
-/// Runs in which the search looks for a race after a finding in a serial order.
+/// How many more runs the search spends looking for a race after a violation in a serial run.
 const RUNS_AFTER_SERIAL_FINDING: u64 = 300;
 
 pub struct Finding {
     pub judged: Judged,
     pub violation: Violation,
-    /// The number of the run that first showed the violation, and the time.
+    /// The number of the run that first showed the violation.
     pub run: u64,
     found: Instant,
     pub cause: Option<Cause>,
-    /// Pairs of steps that do not commute, and of statements with the writes that they missed.
+    /// The index pairs of conflicting steps. `missed` pairs stale reads with the writes they missed.
     conflicts: Vec<(usize, usize)>,
     missed: Vec<(usize, usize)>,
 }
@@ -35,23 +35,23 @@ impl Finding {
         Self { judged, violation, run, found, cause: None, conflicts: Vec::new(), missed: Vec::new() }
     }
 
-    /// Notes the run's conflicts, which its causes and its summary need.
+    /// Computes the run's conflicting steps and stale reads, which are needed to explain it.
     pub fn find_conflicts(&mut self, world: &mut World) {
         self.conflicts = world.rig.analysis.conflicts(self.judged.record.steps());
         self.missed = missed_writes(world, &self.judged.record, &self.conflicts);
     }
 
-    /// `serial` is a serial run without faults.
+    /// Collects the data needed to explain the finding. `serial` is a fault-free run to compare with.
     pub fn evidence<'a>(&'a self, serial: Option<&'a Record>) -> Evidence<'a> {
         Evidence { conflicts: &self.conflicts, missed: &self.missed, ..self.judged.evidence(serial) }
     }
 }
 
 impl Judged {
-    /// The evidence before the run's conflicts are known.
+    /// Collects the data needed to explain the run, without conflict analysis.
     pub(super) fn evidence<'a>(&'a self, serial: Option<&'a Record>) -> Evidence<'a> {
         let record = &self.record;
-        // The serial run tells nothing about a run with fewer sessions.
+        // The serial run is comparable only if it skipped the same requests.
         let serial = serial.filter(|serial| serial.variation().skipped == record.variation().skipped);
         Evidence {
             actors: record.actors(),
@@ -79,14 +79,14 @@ pub struct Findings {
     main: Option<Finding>,
     /// A proven finding that needs no race and no fault, after which the search goes on.
     serial: Option<Finding>,
-    /// The first violation that was seen, and cannot be claimed.
+    /// The first violation that could not be confirmed.
     unconfirmed: Option<Finding>,
-    /// The violation that is being checked, which an interrupted test shows.
+    /// The violation being confirmed, kept here so that an interrupted test can report it.
     pub pending: Option<Finding>,
 }
 
 impl Findings {
-    /// `may_go_on` says that a search could still look for a race.
+    /// Stores a finding. If `may_go_on`, a first serial finding does not end the search for races.
     pub fn add(&mut self, finding: Finding, may_go_on: bool) {
         if !finding.violation.is_proven() {
             self.unconfirmed.get_or_insert(finding);
@@ -121,7 +121,7 @@ impl Findings {
         self.main.as_ref().or(self.serial())
     }
 
-    /// The finding of the report, which is an unconfirmed one only if there is no other.
+    /// The finding to report: a confirmed one if possible, otherwise an unconfirmed one.
     pub fn shown(&self) -> Option<&Finding> {
         self.confirmed().or(self.pending.as_ref()).or(self.unconfirmed.as_ref())
     }
@@ -132,7 +132,7 @@ impl Findings {
         judged.ending.broken().into_iter().filter(|name| !known.contains(name)).collect()
     }
 
-    /// Whether a search with this many runs has found all that it should look for.
+    /// Whether the findings so far justify ending the search after `runs` runs.
     pub fn are_enough(&self, file: &Parts, runs: u64) -> bool {
         let is_last = |serial: &Finding| {
             runs >= serial.run + RUNS_AFTER_SERIAL_FINDING

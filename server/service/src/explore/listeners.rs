@@ -1,8 +1,8 @@
-//! Looks for a rebalance listener of Kafka that changes only memory, such as one that clears a cache or drops a buffer.
+//! Detects Kafka rebalance listeners that change only in-memory state, such as a cache or a buffer.
 //!
-//! The search hands partitions over without a rebalance, because one takes seconds. Before `holds`, each kind of job that
-//! followed a takeover is run again with real rebalances. If a step or a value then differs, the listener matters, and the
-//! search begins again with a real rebalance for every assignment. Each replay is a full run, which resets the world.
+//! The search reassigns partitions without a rebalance, because one takes seconds. Before `holds`, each kind
+//! of job that followed a takeover is replayed with real rebalances. If a step or value differs, the search
+//! restarts with a real rebalance for every assignment.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -16,7 +16,7 @@ use crate::run::record::Record;
 use crate::run::{Halt, Reading, Runner};
 use crate::step::{ActorId, Step, StepBody, hash};
 
-/// Runs of the search with the cases that they show. Each has a case that no earlier one has.
+/// The runs to repeat with real Kafka rebalances. Each covers a case that no earlier run does.
 #[derive(Default)]
 pub struct Trials(Vec<Trial>);
 
@@ -26,12 +26,12 @@ struct Trial {
     cases: BTreeSet<Case>,
 }
 
-/// A situation in which a listener may matter. `line` is that of the consumer in the test file, which its copies share.
+/// A situation that a rebalance listener could affect. `line` identifies the consumer in the test file.
 #[derive(PartialEq, Eq, PartialOrd, Ord)]
 enum Case {
-    /// A consumer lost its partitions, and lived on.
+    /// A consumer lost its partitions but kept running.
     Loss { line: usize },
-    /// A job after a takeover, with hashes of its steps.
+    /// A job that ran after a partition takeover, identified by the hashes of its steps.
     Job { line: usize, had_worked_before: bool, steps: BTreeSet<u64> },
 }
 
@@ -79,7 +79,7 @@ fn steps_with(record: &Record, act: Act) -> impl Iterator<Item = &Step> {
     record.steps().iter().filter(move |step| step.broker().is_some_and(|own| own.act == act))
 }
 
-/// The consumers whose assignments are steps of the run.
+/// The consumers for which the run recorded a Kafka partition assignment.
 pub fn assigned_consumers(record: &Record) -> BTreeSet<ActorId> {
     steps_with(record, Act::Assign).map(|step| step.actor).collect()
 }
@@ -127,7 +127,7 @@ fn texts_of(record: &Record) -> Vec<String> {
     record.steps().iter().map(text).collect()
 }
 
-/// Whether `text` has another word where the two controls agree. Where they do not, the word is a time or random.
+/// Whether `text` differs from two control runs in a word on which they agree, ignoring random values.
 fn has_other_value(controls: [&str; 2], text: &str) -> bool {
     const SEPARATORS: [char; 7] = [' ', '\n', ',', '\'', '"', '(', ')'];
     let [first, second] = controls.map(|control| control.split(SEPARATORS));
@@ -151,7 +151,7 @@ fn differs(controls: [&Record; 2], rebalanced: &Record) -> bool {
     texts.any(|((first, second), text)| has_other_value([first, second], &text))
 }
 
-/// Makes each assignment in these consumers' groups a move. If that is new, forgets the learned timing and halts.
+/// Enables real rebalances for these consumers' groups, and restarts the search if that is a change.
 pub fn activate_listeners(
     runner: &mut Runner<'_>,
     consumers: impl IntoIterator<Item = ActorId>,

@@ -1,10 +1,10 @@
-//! Keeps a system running while it is searched and afterwards, and makes the runs that a user asks for.
+//! Keeps the system under test running during and after its search, and executes runs on request.
 //!
-//! A run is made at full speed from the saved state, also between two runs of the search. So nothing is held while the
-//! user watches or thinks, and no timeout of the service expires.
+//! Each run starts from the saved state and executes at full speed, if necessary between two search runs.
+//! Nothing is paused while the user watches, so none of the service's timeouts expire.
 //!
-//! The search and the user share one world, because two would run the setup's command twice in one folder. A world is
-//! searched only once, so that its verdict is that of the command line.
+//! The search and the user share one system, because two would run the setup command twice in one folder. The
+//! system is searched only once, so that its verdict matches the command line's.
 
 mod desk;
 mod runs;
@@ -25,11 +25,11 @@ use crate::file::TestFile;
 use crate::report::{Flow, Stepped, Tested};
 use crate::world::World;
 
-/// Requests that wait for their turn, and updates that wait to be read.
+/// The capacity of the queue of user requests.
 const REQUESTS_MAX: usize = 4;
 const UPDATES_MAX: usize = 16;
 
-/// A running system. Dropping it ends the processes too, but does not wait for that.
+/// A handle to a running system under test. Dropping it stops the processes without waiting for them.
 pub struct Live {
     requests: mpsc::Sender<Request>,
     updates: mpsc::Receiver<Update>,
@@ -38,49 +38,49 @@ pub struct Live {
     _cancel_on_drop: DropGuard,
 }
 
-/// What a user asks of a live system.
+/// A command from the user to a [`Live`] system.
 #[derive(Debug, Clone)]
 #[non_exhaustive]
 pub enum Request {
     /// Makes a whole run. [`Update::Steps`] may precede its [`Update::Ran`].
     Run(RunPlan),
-    /// Makes these moves from the saved state, each the `choice` of a [`crate::Move`]. [`Update::Ran`] answers it.
+    /// Resets the system and plays these [`crate::Move`] choices. The reply is [`Update::Ran`].
     Play(Vec<usize>),
     /// Ends the search after its present run.
     StopSearch,
 }
 
-/// What a live system tells.
+/// An event that a [`Live`] system sends to its user.
 #[derive(Debug)]
 #[non_exhaustive]
 pub enum Update {
-    /// The system runs, has these parts, and offers these triggers. It comes again when more is known.
+    /// The system has started, with this topology and these triggers. Sent again when more is learned.
     Ready(Flow, Vec<Trigger>),
     /// The search has made a run.
     Progress(Progress),
     /// The search has ended, perhaps with a counterexample.
     Searched(Box<Tested>, Option<Box<Watched>>),
-    /// The steps so far of the run that was asked for.
+    /// The steps completed so far in the requested run.
     Steps(Box<Watched>),
-    /// The run or the moves that were asked for.
+    /// The result of a [`Request::Run`] or [`Request::Play`].
     Ran(Result<Box<Watched>, Failure>),
-    /// The processes have ended, for this reason. Nothing follows.
+    /// The system has shut down for this reason. This is the last update.
     Ended(Failure),
 }
 
-/// A run that can be asked for.
+/// A predefined scenario that the user can run, such as a crash at a particular step.
 #[derive(Debug, Clone)]
 #[non_exhaustive]
 pub struct Trigger {
-    /// What it does in general.
+    /// The category of fault or reordering that the trigger causes.
     pub kind: TriggerKind,
-    /// What it does here. Code stands between backticks.
+    /// A description of the scenario in this system, with code in backticks.
     pub title: String,
-    /// Pass it to [`Request::Run`].
+    /// The plan to pass to [`Request::Run`] to run this trigger.
     pub plan: RunPlan,
 }
 
-/// Describes a run, so that it can be made, also by a system that was started after an edit.
+/// An opaque description of a run, which can also be used after the service is edited and restarted.
 #[derive(Debug, Clone)]
 #[non_exhaustive]
 pub struct RunPlan(Plan);
@@ -101,32 +101,32 @@ impl Trigger {
     }
 }
 
-/// A run of a live system, or its first steps.
+/// A complete or partial run of a [`Live`] system, prepared for display.
 #[derive(Debug, Clone)]
 #[non_exhaustive]
 pub struct Watched {
-    /// Its steps, its verdict if it has ended, and in a manual run the next moves.
+    /// The run's steps, its verdict once it has ended, and the next moves in manual mode.
     pub stepped: Stepped,
-    /// Its flow.
+    /// The run as a data flow between the system's components.
     pub flow: Flow,
-    /// The trigger that made it, once it has ended.
+    /// The trigger that started the run, if any. Set only once the run has ended.
     pub trigger: Option<Trigger>,
-    /// Why it cannot be judged.
+    /// The reasons why the run's result is inconclusive.
     pub doubts: Vec<String>,
-    /// Says which message or work its crash has lost, whatever the invariants say. Code stands between backticks.
+    /// Describes any message or work lost in a crash, even if the invariants hold. Code is in backticks.
     pub loss: Option<String>,
-    /// The name of its fault, if the test file does not list that, so that no search tries it.
+    /// The name of the injected fault if the test file does not list it, so the search never tries it.
     pub unlisted_fault: Option<&'static str>,
-    /// It repeats this run; none before the end, and for a burst without the scheduler.
+    /// A plan that replays this run. `None` for an unfinished run or an unscheduled stress run.
     pub plan: Option<RunPlan>,
 }
 
-/// What a live system is started for.
+/// The mode in which a live system runs.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(super) enum Purpose {
-    /// It is searched, and offers triggers and every fault.
+    /// Runs the search, and offers triggers and faults beyond those in the test file.
     Dashboard,
-    /// It only plays moves, with the faults of the file.
+    /// Supports only manual stepping, with the test file's faults.
     Stepping,
 }
 
@@ -151,9 +151,9 @@ impl Live {
         Self { requests, updates, worker: Some(worker), _cancel_on_drop: cancel.clone().drop_guard(), cancel }
     }
 
-    /// Tells whether the request was taken. It is not if too many wait, or the system has ended.
+    /// Queues a request. Returns false if the queue is full or the system has shut down.
     pub fn ask(&self, request: Request) -> bool {
-        // However often a stop is asked for, there is room for a run.
+        // Keep the last queue slot free, so that repeated stop requests cannot block a run request.
         let is_surplus = matches!(request, Request::StopSearch) && self.requests.capacity() <= 1;
         !is_surplus && self.requests.try_send(request).is_ok()
     }
@@ -172,7 +172,7 @@ impl Live {
         self.join().await;
     }
 
-    /// Why the worker has ended.
+    /// Waits for the background task to finish, and returns the reason why it stopped.
     async fn join(&mut self) -> Failure {
         let Some(worker) = &mut self.worker else { return Failure::Cancelled };
         let result = worker.await;

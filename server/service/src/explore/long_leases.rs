@@ -1,7 +1,7 @@
-//! Looks for a request's lease that outlasts the fault `expire`, and whose length is in a query or in the code.
+//! Detects request leases that outlast the `expire` fault, and whose length is not stored in the row.
 //!
-//! A run in which the expiry let no other request take over is made again, with the rows years older. That run is not judged, since
-//! that also ends retention periods.
+//! Runs with an expiry are repeated with the rows backdated by years, to see whether another request then
+//! takes over. Their invariants are ignored, because such a jump also ends retention periods.
 
 use std::collections::BTreeMap;
 
@@ -14,26 +14,26 @@ use crate::run::{Halt, Reading};
 use crate::step::rows::RowChange;
 use crate::step::{ActorKind, Fault, Step, StepBody, hash};
 
-/// Runs that are made again.
+/// The maximum number of runs repeated to detect long leases.
 const TRIALS_MAX: usize = 16;
 
-/// The runs to repeat, by a hash of what the holder had done, and of what the others then did.
+/// The runs to repeat with a longer pause, deduplicated by a hash of the steps around the expiry.
 #[derive(Default)]
 pub struct Trials(BTreeMap<u64, Trial>);
 
 struct Trial {
     schedule: Schedule,
     table: String,
-    /// The number of effects of the other actors, while the holder was paused.
+    /// The number of writes and calls by other actors while the lease holder was paused.
     effects: usize,
 }
 
-/// The steps of a run around the expiry of a request's rows.
+/// A run's steps, split around the `expire` fault that paused a request.
 struct Pause<'a> {
     before: &'a [Step],
     expiry: &'a Step,
     aged: &'a [RowChange],
-    /// The steps of others until the holder goes on.
+    /// The steps between the expiry and the lease holder's next statement.
     during: &'a [Step],
     after: &'a [Step],
 }
@@ -52,7 +52,7 @@ impl<'a> Pause<'a> {
         is_request.then_some(Self { before: &record.steps()[..index], expiry, aged, during, after })
     }
 
-    /// The name of an aged table whose row the holder writes again, as one finishes or releases a lease.
+    /// The likely lease table: a backdated table that the request updates or deletes from on resuming.
     fn lease_table(&self) -> Option<&'a str> {
         let own = self.after.iter().filter(|step| step.actor == self.expiry.actor);
         let is_aged = |change: &&RowChange| self.aged.iter().any(|aged| aged.table.oid == change.table.oid);

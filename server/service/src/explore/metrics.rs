@@ -1,6 +1,6 @@
-//! Checks before `holds` that the processes only read their metrics, since a job may begin with a count.
+//! Verifies before `holds` that presumed metrics queries trigger no work, as a job may start with a count.
 //!
-//! The metrics get to see each distinct result that a run has left for them. If an operation follows, the search begins again.
+//! Each distinct query result is recreated by a replay. If an operation follows, the search restarts.
 
 use super::player::Player;
 use super::schedule::Schedule;
@@ -8,15 +8,15 @@ use crate::report::doubt::Doubts;
 use crate::run::record::Record;
 use crate::run::{Halt, Runner};
 
-/// Distinct results that are shown. Each costs an interval of the timer, and an age is another result in each run.
+/// The maximum number of distinct metrics results to test. Each costs one interval of the metrics timer.
 const RESULTS_MAX: usize = 4;
 
-/// The first run that has left each result.
+/// Each distinct hash of the metrics queries' results, with the first schedule that produced it.
 #[derive(Default)]
 pub struct Trials(Vec<(u64, Schedule)>);
 
 impl Trials {
-    /// Notes the result of the run that has just ended.
+    /// Remembers the run that has just ended if it gives the metrics queries a new result.
     pub async fn add(&mut self, runner: &mut Runner<'_>, record: &Record) -> Result<(), Halt> {
         if self.0.len() < RESULTS_MAX
             && !record.is_aborted()
@@ -28,7 +28,7 @@ impl Trials {
         Ok(())
     }
 
-    /// Shows the metrics each result, and adds a doubt for a metric that did not come.
+    /// Replays each remembered run and waits for the metrics queries. Adds a doubt if one never arrives.
     pub async fn run(&mut self, player: &mut Player<'_>, doubts: &mut Doubts) -> Result<(), Halt> {
         for (_, schedule) in std::mem::take(&mut self.0) {
             player.play(&schedule).await?;

@@ -14,11 +14,11 @@ use crate::report::doubt::span;
 use crate::run::Timing;
 use crate::world::World;
 
-/// The notes of a search, whose secrets are not masked yet.
+/// Builds the report's notes for a search. The caller must mask secrets in them.
 pub(super) fn of_search(player: &Player<'_>, attempt: &Attempt, verdict: Verdict) -> Vec<String> {
     let world = player.world();
     let finding = attempt.findings.confirmed().map(|finding| &finding.judged.record);
-    // Otherwise it is the first doubt.
+    // An undecided verdict already lists the SQL error among its doubts.
     let sql_error = world.rig.fleet.sql_error().into_iter().filter(|_| verdict != Verdict::Undecided);
     let mut notes = Vec::from_iter(sql_error.map(|(_, error)| error.to_string()));
     notes.extend([world.notes(), world.system_notes(), time_notes(player, &attempt.observations)].concat());

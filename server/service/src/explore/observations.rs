@@ -1,4 +1,4 @@
-//! Sums up what the runs of a search show besides their verdicts: stalls, errors, claims and the faults that struck.
+//! Aggregates statistics over a search's runs: stalls, SQL errors, job claims and injected faults.
 
 use std::collections::BTreeSet;
 
@@ -13,25 +13,25 @@ use crate::run::record::Record;
 use crate::step::hash;
 use crate::world::World;
 
-/// Kinds of error that are counted.
+/// The maximum number of distinct SQL error codes, and of distinct stalls, that are counted.
 const ERRORS_MAX: usize = 20;
 
 #[derive(Default)]
 pub struct Observations {
-    /// The doubts of the runs that did not end, each with the number of such runs.
+    /// Each reason for which runs stalled, with the number of such runs.
     stalls: Vec<(Doubt, usize)>,
     takeovers: Takeovers,
     postponed: Option<String>,
     errors: Vec<ErrorCount>,
     has_hidden_steps: bool,
-    /// A job committed a write, and then did more.
+    /// Whether any job had further effects after a commit, which suggests that it held a lease.
     has_claim: bool,
-    /// Hashes of the names of the faults that have struck.
+    /// Hashes of the names of the faults injected so far.
     struck: BTreeSet<u64>,
 }
 
 impl Observations {
-    /// Takes in a run, and adds a doubt for each statement that hides several steps.
+    /// Adds a run to the statistics, and a doubt for each statement with steps that cannot be interleaved.
     pub fn add(&mut self, world: &mut World, record: &Record, doubts: &mut Doubts) {
         self.takeovers.add(record);
         if let Some(postponed) = record.postponed() {
@@ -58,7 +58,7 @@ impl Observations {
                 self.has_hidden_steps = true;
                 let statement = clip_to(&one_line(&statement.source), 80);
                 let doubt = Reason::StepsInsideStatement { statement, clause }.at(step.line);
-                // A statement with its values in it is another one in each run.
+                // Deduplicate by line, because inlined values change the statement's text in every run.
                 let is_known = |known: &Doubt| {
                     known.line == step.line && matches!(known.reason, Reason::StepsInsideStatement { .. })
                 };
@@ -82,7 +82,7 @@ impl Observations {
         self.stalls.iter().rev().max_by_key(|(_, count)| *count).map(|(stall, _)| stall)
     }
 
-    /// The work that a run has left for after the horizon.
+    /// A description of delayed work that some run left pending at the simulated time limit.
     pub fn postponed(&self) -> Option<&str> {
         self.postponed.as_deref()
     }
@@ -100,8 +100,8 @@ impl Observations {
         self.struck.contains(&hash(fault.name()))
     }
 
-    /// The doubts that an exhausted search leaves about leases. A job that commits before it ends may hold one that we
-    /// cannot recognise.
+    /// Returns doubts about leases that a complete search did not test: jobs that seem to hold a lease which
+    /// `expire` never recognized, and interrupted jobs that no worker took over.
     pub fn doubts_about_leases(&self, runner: &Runner<'_>) -> Vec<Doubt> {
         let may_expire = runner.world.file.faults.contains(&FaultKind::Expire);
         let is_blind = may_expire && !self.has_struck(FaultKind::Expire) && self.has_claim;

@@ -1,4 +1,4 @@
-//! Makes and judges single runs, against the serial run that it has taken as the baseline.
+//! Executes single runs, and judges them against a serial baseline run.
 
 use script::Failure;
 
@@ -12,14 +12,14 @@ use crate::run::record::Record;
 use crate::run::{Halt, Reading, Runner, Variation};
 use crate::world::World;
 
-/// A runner with its baseline and its judge. A player knows nothing of the search or of its findings.
+/// Executes and judges individual runs, independently of the search and its findings.
 pub struct Player<'w> {
     pub runner: Runner<'w>,
     baseline: Option<Baseline>,
-    /// The number of pollers' rounds that were known when the baseline was taken.
+    /// The number of polling loops known when the baseline was recorded. A change invalidates it.
     baseline_rounds: usize,
     judge: Option<Judge>,
-    /// A run has paused the consumers of Kafka for long enough to see their timers.
+    /// Whether the run that detects Kafka auto-commit has been made.
     knows_auto_commits: bool,
 }
 
@@ -47,12 +47,12 @@ impl<'w> Player<'w> {
         self.judge.as_ref()?.serial.as_ref()
     }
 
-    /// Takes the baseline unless it still holds, and finds the generated values.
+    /// Records the serial baseline run unless it is still valid, and creates the judge for later runs.
     pub async fn prepare(&mut self, is_retaken: bool, activity: &mut Activity) -> Result<(), Halt> {
         let rounds = self.runner.world.rig.background().rounds.len();
         if self.baseline.is_none() || rounds != self.baseline_rounds || !self.runner.timing.is_warm {
             self.baseline = None;
-            // The first run must meet new processes. What the setup's requests left in memory would not survive that.
+            // A baseline needs fresh processes, unless a restart would erase in-memory setup state.
             if is_retaken && self.runner.world.rig.restarts.has_had_work {
                 self.runner.world.prefer_restart();
             }
@@ -77,7 +77,7 @@ impl<'w> Player<'w> {
         self.baseline = None;
     }
 
-    /// Tells whether the runs so far can no longer be replayed.
+    /// Recovers from a halted run. Returns whether the search must restart.
     pub async fn recover(&mut self, halt: Halt) -> Result<bool, Failure> {
         match halt {
             Halt::Failed(failure) => Err(failure),
@@ -86,8 +86,8 @@ impl<'w> Player<'w> {
         }
     }
 
-    /// Finds out whether a timer commits a record while its handler works. That takes seconds, so for a consumer that
-    /// commits by itself it is put off until all else holds.
+    /// Checks once whether a Kafka consumer auto-commits offsets while its handler is still running. The
+    /// check takes seconds, so callers defer it for consumers that commit explicitly.
     pub async fn watch_for_auto_commits(&mut self) -> Result<(), Halt> {
         let world = &self.runner.world;
         if !self.knows_auto_commits
@@ -131,7 +131,7 @@ impl<'w> Player<'w> {
         self.judge(record).await
     }
 
-    /// Halts if a run shows that the processes must not keep their blocks of ids.
+    /// Halts the search if a run shows that preallocated id blocks cannot be reused across runs.
     pub fn check_ids(&mut self, record: &Record) -> Result<(), Halt> {
         self.baseline.as_mut().map_or(Ok(()), |baseline| baseline.check_ids(&mut self.runner, record))
     }

@@ -16,7 +16,7 @@ use crate::report::{Bound, Method, Tested};
 use crate::run::Runner;
 use crate::world::World;
 
-/// The verdict on an attempt, with its reasons. A report makes no run, and changes nothing.
+/// The verdict of a search and its reasons, from which the final report is written.
 pub(super) struct Report<'a> {
     attempt: &'a Attempt,
     budget: &'a Budget,
@@ -53,7 +53,7 @@ impl<'a> Report<'a> {
         (self.verdict, self.doubts)
     }
 
-    /// `sampled` is present if the attempt's runs were samples.
+    /// Builds the final report. `sampled` is set if the results come from sampling instead of a search.
     pub fn write(&self, player: &Player<'_>, sampled: Option<&Sampled>, preemptions: usize) -> Tested {
         let (world, findings) = (player.world(), &self.attempt.findings);
         let (mut checked, finding) = (self.outline(player, sampled), findings.shown());
@@ -137,7 +137,7 @@ impl<'a> Report<'a> {
             journal: None,
         });
         let covered = attempt.search.as_ref().and_then(Search::covered).filter(|_| doubts.is_empty());
-        // With faults, a bound of 0 includes runs of cost 1.
+        // A fault costs 1, so covering only cost 0 completes no preemption bound if faults are enabled.
         let covered = covered.filter(|cost| *cost > 0 || world.file.faults.is_empty());
         let limit = self.limit.clone().filter(|_| verdict == Verdict::Undecided);
         checked.unfinished = limit.map(|reason| Unfinished::new(reason, covered));
@@ -150,7 +150,7 @@ impl<'a> Report<'a> {
 
 /// The reason why a search is incomplete.
 enum Stop {
-    /// The user can let the search go further.
+    /// The search hit a limit or was interrupted. The text tells the user which.
     Limit(String),
     Doubt(Doubt),
 }

@@ -1,13 +1,13 @@
-//! Samples runs where the search cannot schedule a worker.
+//! Falls back to sampled real-time runs when the search cannot schedule a worker.
 //!
-//! - The search comes first. It is given up when it has waited too long for a run, or has ended with such a doubt.
-//! - A first run, with one job at a time, must be right. Each further run holds one of its steps, or has one fault.
-//! - A violation counts if the same plan breaks it again, that run comes to rest, and nothing excuses or repairs it.
-//! - Sampling never says `holds`. So if it finds nothing, a search that was only cut short begins again.
+//! - Sampling starts if the search waits too long for a run, or ends with a scheduling doubt.
+//! - A first, serial run must pass. Each further run delays one of its steps or injects one fault.
+//! - A violation counts if the same plan reproduces it, and nothing excuses or repairs it.
+//! - Sampling never reports `holds`. If it finds nothing, a search that was cut short restarts.
 //!
-//! A 5xx or an exit is only a doubt, because a held step may have caused it. The state is saved before the workers start,
-//! unless they create tables, because they would take the setup's jobs. Further copies start after the fault, because
-//! libraries look for abandoned jobs as they start, and rarely afterwards.
+//! A 5xx or an exit is only a doubt, because a delayed step may have caused it. The database is saved before
+//! workers can consume the setup's jobs, unless they create tables at startup. Further instances start after
+//! the fault, because libraries mostly recover abandoned jobs at startup.
 
 use std::time::Duration;
 
@@ -27,20 +27,19 @@ use crate::run::sampling::{Guide, Plan, Sample, find_repair};
 use crate::run::{Halt, Timing};
 use crate::world::{Rig, World};
 
-/// Runs in which a violation must happen again once.
+/// The maximum number of reruns made to reproduce a sampled violation.
 const REPEATS_MAX: usize = 2;
 
-/// Plans that are tried before the search begins again, however slow the machine is.
+/// How many top-ranked plans are sampled before the search resumes, even on a slow machine.
 const LIKELIEST_PLANS: usize = 4;
 
-/// The results of sampling.
 #[derive(Default)]
 pub(super) struct Sampled {
     /// The reasons why the search has no verdict.
     reasons: Doubts,
-    /// The first run, if it was right.
+    /// The first, serial sampled run, if it passed.
     serial: Option<Record>,
-    /// The attempt of the samples and their number, while the search has begun again.
+    /// The sampling results and run count, saved while the search is retried.
     put_aside: Option<(Attempt, u64)>,
 }
 
@@ -49,7 +48,7 @@ impl Sampled {
         self.serial.as_ref()
     }
 
-    /// A timer on the subject that the search has met, and that has not fired in this run. It may be a repair.
+    /// Returns a doubt if a known timer on the invariants' tables did not fire, as it might be a repair.
     fn missed_timer(&self, rig: &Rig, guide: &Guide, record: &Record) -> Option<Doubt> {
         self.reasons.iter().find_map(|doubt| {
             let (Reason::SlowTimer { statement } | Reason::NotScheduled { statement: Some(statement), .. }) =
@@ -63,7 +62,7 @@ impl Sampled {
         })
     }
 
-    /// The notes that a report of samples has in place of the search's.
+    /// Builds the report's notes for a result that comes from sampling.
     pub fn notes(&self, world: &World, findings: &Findings, verdict: Verdict) -> Vec<String> {
         let mut notes = world.notes();
         let is_blocked = findings.has_blocked_queue();
@@ -87,7 +86,7 @@ fn calls_for_sampling(doubt: &Doubt) -> bool {
     doubt.reason.calls_for_sampling()
 }
 
-/// No sampled run is surprised, or learns.
+/// Converts a sampled run's halt into a failure. Only `Halt::Failed` is expected during sampling.
 pub(super) fn failure_of(halt: Halt) -> Failure {
     match halt {
         Halt::Failed(failure) => failure,
@@ -133,9 +132,9 @@ impl Explorer<'_> {
             self.announce_failed_sample();
         }
         match (result, error) {
-            // The search's error has the worker's output, and may well be the cause of both.
+            // Prefer the search's error, which includes the worker's output and may explain both failures.
             (Ok(false) | Err(Failure::Script(_)), Some(error)) => Err(error),
-            // The search may not meet what has failed here, such as a second start.
+            // Retry the search, which may avoid what made sampling fail, such as restarting a process.
             (Ok(_) | Err(Failure::Script(_)), _)
                 if was_cut_short && !self.attempt.findings.has_main() && Instant::now() < end =>
             {
@@ -157,7 +156,7 @@ impl Explorer<'_> {
         }
     }
 
-    /// Drops what the search has learned, and goes on with an attempt that has this many samples.
+    /// Discards the search's state, and makes `attempt` with its `runs` sampled runs the current result.
     fn switch_to_samples(&mut self, attempt: Attempt, runs: u64) {
         self.replace_attempt(attempt);
         self.budget.recount(runs, 0);
@@ -202,7 +201,7 @@ impl Explorer<'_> {
         Ok(())
     }
 
-    /// Chooses what the report shows if the search has begun again: the search if it got somewhere, and else the samples.
+    /// After a retried search, reports its results if it made progress, and those of sampling otherwise.
     pub(super) fn choose_method(&mut self) {
         let Some((attempt, runs)) = self.sampled.as_mut().and_then(|sampled| sampled.put_aside.take()) else {
             return;
@@ -218,7 +217,7 @@ impl Explorer<'_> {
         }
     }
 
-    /// Begins no plan after `end`, and only the likeliest after `until`. Tells whether the first run was right.
+    /// Samples until `until`, or `end` for the likeliest plans. Returns whether the serial run passed.
     async fn sample(
         &mut self,
         until: Instant,
@@ -258,7 +257,7 @@ impl Explorer<'_> {
         Ok(true)
     }
 
-    /// The processes may create tables as they start, which must then be part of the saved state.
+    /// Makes the serial sampled run. On failure, retries with tables created at startup in the snapshot.
     pub(super) async fn first_sample(&mut self) -> Result<Sample, Halt> {
         let attempt = async {
             self.player.runner.world.set_up_for_sampling(false).await?;
@@ -289,7 +288,7 @@ impl Explorer<'_> {
         Ok(sample)
     }
 
-    /// The file's invariants that a run breaks. A 5xx or an exit may come from our holding a step, so it is only a doubt.
+    /// Returns the user's invariants that a run violates. A 5xx or an exit only adds a doubt.
     fn broken_by(&mut self, record: &Record) -> Vec<String> {
         let broken = record.invariants().iter().filter(|result| !result.holds());
         let is_own = |name: &str| {
@@ -325,7 +324,7 @@ impl Explorer<'_> {
             self.attempt.doubts.extend(seen.excuses().iter().filter(is_unfinished).cloned());
             return Ok(());
         }
-        // A busy machine may have let a lease run out once.
+        // Rerun despite an unplanned lease expiry, which may be a one-off on a busy machine.
         let may_repeat = excuses.iter().all(|doubt| matches!(doubt.reason, Reason::LeaseRanOut { .. }));
         let mut is_repeated = excuses.is_empty();
         let seen = self.player.judge(seen).await?;
@@ -368,7 +367,7 @@ impl Explorer<'_> {
         Ok(())
     }
 
-    /// With `settle_ms`, the user has named the slowest timer, and the run has rested for that long.
+    /// Checks whether a timer or restart repairs the violation. `settle_ms`, if set, has already elapsed.
     async fn possible_repair(&mut self, record: &Record) -> Result<Option<Reason>, Failure> {
         if self.player.runner.world.file.settle.is_some() {
             return find_repair(&mut self.player.runner.world.rig, record, Duration::ZERO).await;
@@ -381,14 +380,14 @@ impl Explorer<'_> {
         find_repair(&mut self.player.runner.world.rig, record, grace).await
     }
 
-    /// The first run, which has no held step and no fault, is the test of the cause.
+    /// Stores a sampled violation as a finding, and infers its cause by comparison with the serial run.
     fn keep_sampled(&mut self, mut judged: Judged, violation: Violation) {
-        // Like a burst, a sample has no choices that could be saved.
+        // A sampled run has no schedule that could be saved for replay.
         judged.record.note_unscheduled();
         let mut finding = Finding::new(judged, violation, self.budget.runs());
         if finding.violation.is_proven() {
             finding.find_conflicts(self.player.runner.world);
-            // No rerun tells a library's keys from a cache, so a cause in the database comes first.
+            // Prefer a database cause: without control runs, a queue's Redis keys look like a cache.
             let is_command = |step: &usize| finding.judged.record.steps()[*step].command().is_some();
             let serial = self.sampled.as_ref().and_then(Sampled::serial_run);
             let found = causes(&finding.evidence(serial)).into_iter().map(|found| found.cause);

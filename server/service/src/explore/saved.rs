@@ -27,16 +27,16 @@ const FORMAT: u32 = 1;
 #[derive(Serialize, Deserialize)]
 struct File {
     interleave_run: u32,
-    /// A hash of what the test file means for a run.
+    /// The test file's fingerprint, used to reject a replay against a changed file.
     test_file: String,
-    /// Requests that the finding does not need: the session, and the index of its request.
+    /// The requests removed by shrinking, as (session name, request index).
     skipped: Vec<(String, usize)>,
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     floods_consumers: bool,
-    /// The run's outage lasts through retries. In the files of earlier releases, it fails one operation.
+    /// Whether an outage also fails retries. False in older files, where it fails only one operation.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     outage_lasts: bool,
-    /// The consumers of Kafka whose assignments are among the choices.
+    /// The Kafka consumers whose partition assignments appear in `choices`.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     assigned: Vec<String>,
     choices: Vec<Choice>,
@@ -45,15 +45,15 @@ struct File {
 #[derive(Serialize, Deserialize)]
 struct Choice {
     actor: String,
-    /// The step's shape, in hexadecimal.
+    /// The hash that identifies the step across runs, in hexadecimal.
     shape: String,
     rank: usize,
-    /// The step's text, for a reader.
+    /// A human-readable summary of the step, which replay ignores.
     #[serde(default)]
     step: String,
 }
 
-/// The version of a saved run alone, since the rest of a newer file may look different.
+/// Only the format version of a saved run, parsed first because newer formats may differ elsewhere.
 #[derive(Deserialize)]
 struct Header {
     interleave_run: u32,
@@ -87,8 +87,7 @@ impl SavedRun {
         serde_json::to_string_pretty(&saved).unwrap_or_default() + "\n"
     }
 
-    /// # Errors
-    /// [`Failure::Choice`] with the reason why the text cannot be replayed with this file.
+    /// Parses a saved run, or returns [`Failure::Choice`] if it is invalid or belongs to another file.
     pub fn read(text: &str, file: &Parts) -> Result<Self, Failure> {
         let refuse = |reason: String| Failure::Choice(format!("The saved run cannot be replayed: {reason}."));
         let damaged = |error: serde_json::Error| refuse(format!("it is no file of --save ({error})"));
@@ -143,7 +142,7 @@ impl Explorer<'_> {
         self.attempt.replayed = Some(Replayed { followed, choices: schedule.entries.len() });
         self.attempt.activity.add(self.player.runner.world, &record);
         self.attempt.doubts.extend(record.doubts().iter().chain(record.stall()).cloned());
-        // Without an invariant, only the judge knows what is broken, and it makes runs of its own.
+        // Without invariants, judging makes other runs, so wait for repairs before the result is known.
         let settle = self.player.world().file.settle.unwrap_or(waits::SETTLE);
         let is_broken = record.breaks_an_invariant() && self.player.serial_orders().is_none();
         let missed_work = if is_broken { None } else { self.player.runner.rest(&record, settle).await? };

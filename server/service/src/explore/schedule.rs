@@ -1,4 +1,4 @@
-//! The choices of a run by name, so that it can be made again, also with changes or after the code has changed.
+//! A run's sequence of moves, which can be edited and replayed, even after the service's code changes.
 
 use std::collections::VecDeque;
 
@@ -7,14 +7,14 @@ use crate::run::record::Record;
 use crate::run::{Action, Choice, Halt, Reading, Run, Runner, Variation};
 use crate::step::{ActorId, hash};
 
-/// Steps that a replay takes although its schedule does not have them.
+/// The maximum number of steps that a replay inserts because its schedule does not list them.
 const NEW_STEPS_MAX: usize = 10_000;
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Entry {
     pub actor: ActorId,
     pub shape: u64,
-    /// The step's place among its actor's steps, which tells apart equal ones that are held at once.
+    /// The step's index among its actor's available steps, to distinguish identical concurrent ones.
     pub rank: usize,
 }
 
@@ -55,14 +55,14 @@ impl Schedule {
         schedule
     }
 
-    /// This schedule without a session that has this many requests.
+    /// Removes a session from the schedule. `requests` is the number of requests in that session.
     pub fn without_session(mut self, session: ActorId, requests: usize) -> Self {
         self.variation.skipped.extend((0..requests).map(|request| (session, request)));
         self.entries.retain(|entry| entry.actor != session);
         self
     }
 
-    /// This schedule with the actor of the move `held` paused there until the move `until` has been made.
+    /// Postpones the move at index `held`, and its actor's later moves, until after the move at `until`.
     pub fn with_delay(mut self, held: usize, until: usize) -> Self {
         if let Some(between) = self.entries.get_mut(held..=until)
             && let Some(first) = between.first()
@@ -77,7 +77,7 @@ impl Schedule {
         Follower { entries: self.entries.iter().copied().collect(), followed: 0, new_steps: 0 }
     }
 
-    /// Follows the schedule as far as possible, and runs on to the end. Also returns how many entries were followed.
+    /// Replays the schedule and completes the run. Returns the record and how many entries were followed.
     pub async fn play(&self, runner: &mut Runner<'_>, reading: Reading) -> Result<(Record, usize), Halt> {
         self.play_in(runner.begin(&self.variation).await?, reading).await
     }
@@ -111,13 +111,13 @@ pub struct Follower {
 }
 
 impl Follower {
-    /// A step that the schedule does not have is taken in its actor's turn. An entry that is not offered is dropped.
+    /// Picks the next scheduled move. Inserts steps that the schedule lacks, and skips impossible entries.
     pub fn choose(&mut self, choices: &[Choice]) -> Option<usize> {
         while let Some(entry) = self.entries.front().copied() {
-            let is_it =
+            let is_match =
                 |choice: &Choice| choice.actor() == entry.actor && choice.offered.shape == entry.shape;
-            let exact = choices.iter().position(|choice| is_it(choice) && choice.rank == entry.rank);
-            if let Some(index) = exact.or_else(|| choices.iter().position(is_it)) {
+            let exact = choices.iter().position(|choice| is_match(choice) && choice.rank == entry.rank);
+            if let Some(index) = exact.or_else(|| choices.iter().position(is_match)) {
                 self.entries.pop_front();
                 self.followed += 1;
                 return Some(index);

@@ -14,7 +14,7 @@ use crate::run::record::Record;
 use crate::run::{Action, Choice};
 use crate::step::{ActorKind, CallError};
 
-/// The number of a choice is its actor, plus this times its place among the actor's steps or the code of its fault.
+/// Choices are encoded as `actor + ACTION_FACTOR * action`, where `action` is a step rank or fault code.
 const ACTION_FACTOR: usize = 100;
 const FAULT_CODES: Range<usize> = OUTAGE_WITHOUT_ANSWER..LOSE_RESPONSE + 1;
 const OUTAGE_WITHOUT_ANSWER: usize = 91;
@@ -37,7 +37,7 @@ pub struct Shown {
     pub details: Details,
 }
 
-/// A choice as the released JSON and [`crate::Stepper`] number it.
+/// Encodes a choice as the stable number used in JSON reports and by [`crate::Stepper`].
 pub fn number_of(choice: &Choice) -> usize {
     let action = match choice.action {
         Action::Outage(_, CallError::Disconnected) => OUTAGE_WITHOUT_ANSWER,
@@ -63,7 +63,7 @@ pub fn secrets_of(record: &Record) -> Secrets {
 }
 
 impl Shown {
-    /// `serial` is a serial run without faults.
+    /// Prepares a finding for display, with secrets masked. `serial` is a fault-free run to compare with.
     pub fn of(finding: &Finding, serial: Option<&Record>) -> Self {
         let (record, mut ending) = (&finding.judged.record, finding.judged.ending.clone());
         let mut secrets = secrets_of(record);
@@ -95,7 +95,7 @@ impl Shown {
         Self { ending, ..shown }
     }
 
-    /// The steps of a run, without an ending.
+    /// Prepares a run's steps so far for display, without a final state or explanation.
     pub fn so_far(record: &Record, secrets: &Secrets) -> Self {
         let (mut steps, step_kinds) = transcript(record.actors(), record.steps());
         steps.iter_mut().for_each(|step| secrets.mask_step(step));

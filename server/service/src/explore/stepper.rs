@@ -9,7 +9,7 @@ use crate::Options;
 use crate::file::TestFile;
 use crate::report::Stepped;
 
-/// A running service. Dropping it ends the service too, but does not wait for that.
+/// A running service to step through manually. Dropping it stops the service without waiting.
 pub struct Stepper {
     turn: Mutex<Turn>,
     cancel: CancellationToken,
@@ -17,7 +17,7 @@ pub struct Stepper {
 
 struct Turn {
     live: Live,
-    /// A play was asked for, and its answer has not been read. Its caller may have gone.
+    /// Whether the reply to a `play` call is still unread, as happens if that call was cancelled.
     is_answer_due: bool,
 }
 
@@ -35,10 +35,10 @@ impl Stepper {
         }
     }
 
-    /// Makes these moves from the saved state. Each is the `choice` of a [`crate::Move`].
+    /// Resets the service and plays these moves, each the `choice` of a [`crate::Move`].
     ///
     /// # Errors
-    /// [`Failure::Choice`] if one is not possible; otherwise as [`crate::test()`].
+    /// [`Failure::Choice`] if a move is not possible; otherwise as [`crate::test()`].
     pub async fn play(&self, choices: &[usize]) -> Result<Stepped, Failure> {
         let mut turn = self.turn.lock().await;
         if turn.is_answer_due {

@@ -1,4 +1,4 @@
-//! Whole searches against scripted systems, in virtual time.
+//! Tests complete searches against scripted systems, in virtual time.
 
 mod brokers;
 mod load;
@@ -27,14 +27,14 @@ use crate::world::driver::scripted::System;
 use crate::world::fixture::in_virtual_time;
 use crate::world::{World, start_brokers};
 
-/// A test file in parts, and the system that it runs.
+/// A builder for a test file and the scripted system that it tests.
 #[derive(Default)]
 struct Case {
-    /// The keys before the first table.
+    /// The test file's top-level TOML keys.
     keys: String,
     tables: String,
     system: System,
-    /// The search may be given up for sampling.
+    /// Whether the search may fall back to sampling.
     may_sample: bool,
     has_redis: bool,
 }
@@ -147,7 +147,7 @@ impl Case {
         outcome
     }
 
-    /// Returns the first reason.
+    /// Asserts that the verdict is undecided, and returns the first reason.
     #[track_caller]
     fn undecided(self) -> Reason {
         self.assert(Verdict::Undecided).reasons.remove(0)

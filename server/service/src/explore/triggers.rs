@@ -1,7 +1,7 @@
-//! Finds the triggers that a system offers, in one serial run, and makes the choices of a trigger's run.
+//! Derives triggers, the fault and reordering scenarios that a user can run, from one serial run.
 //!
-//! A trigger is named by its kind, its worker and its number. After a fix the steps differ, but the relay's first crash
-//! point is still the one that matters.
+//! A trigger is identified by kind, worker and ordinal rather than by its steps, so that "the relay's first
+//! crash point" can be run again after a fix.
 
 mod order;
 mod wording;
@@ -18,15 +18,15 @@ use crate::run::record::Record;
 use crate::run::{Action, Choice};
 use crate::step::{ActorId, Step, StepBody, TransactionEnd};
 
-/// Triggers of one kind: in all, and for one worker or the service.
+/// The maximum number of triggers of one kind. `OF_A_ROLE_MAX` is the limit per worker or service.
 const OF_A_KIND_MAX: usize = 16;
 const OF_A_ROLE_MAX: usize = 6;
 
-/// The effect of a trigger on its run.
+/// The kind of fault or reordering that a trigger causes.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum TriggerKind {
-    /// All actors take one step in turn.
+    /// All actors run concurrently, taking steps round-robin.
     Burst,
     /// A message, a job or a request comes twice.
     Duplicate,
@@ -38,7 +38,7 @@ pub enum TriggerKind {
     Crash,
 }
 
-/// Names a trigger also after the code has changed. If none has its title, the first crash of the relay stays its first.
+/// Identifies a trigger across code changes: by title, or else by its ordinal within its kind and role.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(super) struct TriggerName {
     pub kind: TriggerKind,
@@ -59,27 +59,27 @@ impl TriggerName {
 #[derive(Clone)]
 pub(super) struct Recipe {
     pub name: TriggerName,
-    /// The moves up to the fault, and the order of the rest.
+    /// The moves up to and including the fault. `order` decides the remaining moves.
     pub schedule: Schedule,
     pub order: Order,
     pub has_fault: bool,
 }
 
-/// A serial run in which every fault was offered.
+/// A serial run with the faults that were possible at each move, from which triggers are derived.
 pub(super) struct Survey<'a> {
     pub record: &'a Record,
     /// The choices that were offered before each move.
     pub offers: &'a [Vec<Choice>],
-    /// The role of each actor.
+    /// The service or worker that each actor belongs to, indexed by actor.
     pub roles: &'a [Role],
 }
 
-/// The moment before a move.
+/// A candidate fault injection point, just before the move at index `at`.
 #[derive(Clone, Copy)]
 struct Point {
     at: usize,
     actor: ActorId,
-    /// The indexes of the move's first step, and of its actor's step before it in the same request or job.
+    /// The index of the move's first step. `previous` is the prior step of the same request or job.
     next: usize,
     previous: Option<usize>,
 }
@@ -194,7 +194,7 @@ impl Survey<'_> {
         }
     }
 
-    /// Adds nothing if the fault cannot strike there.
+    /// Adds a trigger that injects `action` at `point`, if that fault is possible there.
     fn add_fault(
         &self,
         recipes: &mut Vec<Recipe>,
@@ -204,13 +204,13 @@ impl Survey<'_> {
         title: String,
         order: Order,
     ) {
-        let is_it = |choice: &&Choice| choice.actor() == point.actor && choice.action == action;
-        if let Some(fault) = self.offers[point.at].iter().find(is_it) {
+        let is_match = |choice: &&Choice| choice.actor() == point.actor && choice.action == action;
+        if let Some(fault) = self.offers[point.at].iter().find(is_match) {
             self.add(recipes, kind, Some(point), title, Some(fault), order);
         }
     }
 
-    /// Adds nothing if a trigger has that title already.
+    /// Adds a trigger, unless its title is a duplicate or the limit for its kind is reached.
     fn add(
         &self,
         recipes: &mut Vec<Recipe>,
@@ -247,14 +247,14 @@ impl Survey<'_> {
         &self.record.steps()[point.next]
     }
 
-    /// The earlier steps of the point's job, or of its session's requests.
+    /// The steps before `point` that belong to the same actor and job or attempt.
     fn own_steps(&self, point: Point) -> impl DoubleEndedIterator<Item = &Step> {
         let attempt = self.next(point).attempt;
         let earlier = self.record.steps()[..point.next].iter();
         earlier.filter(move |step| step.actor == point.actor && step.attempt == attempt)
     }
 
-    /// In each job or request, the first write before which a lease can expire.
+    /// Returns the first write of each job or request before which a lease can expire.
     fn first_writes(&self, points: &[Point]) -> Vec<Point> {
         let can_expire = |point: &Point| {
             self.offers[point.at]
@@ -270,7 +270,7 @@ impl Survey<'_> {
         writes(self.next(point)) && !self.own_steps(point).any(writes)
     }
 
-    /// Whether the next step is the last commit of a job that no message began, and that has done something before.
+    /// Whether `point` precedes the final commit of a polled job that already had a durable effect.
     fn ends_polled_job(&self, point: Point) -> bool {
         let next = self.next(point);
         let is_same_job = |step: &Step| step.actor == point.actor && step.attempt == next.attempt;
@@ -288,7 +288,7 @@ impl Survey<'_> {
             && !job.any(|index| is_delivery(&self.record.steps()[index]))
     }
 
-    /// Whether a crash after this step leaves something else than a crash before it.
+    /// Whether the step's effect survives a crash.
     fn has_lasting_effect(&self, index: usize) -> bool {
         let step = &self.record.steps()[index];
         match &step.body {

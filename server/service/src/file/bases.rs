@@ -1,4 +1,4 @@
-//! Follows `extends`, and looks a top-level key up in a test file and then in its bases.
+//! Loads the files inherited through `extends`, and resolves top-level keys across them.
 
 use std::path::{Component, Path, PathBuf};
 
@@ -24,7 +24,7 @@ const TABLES: [&str; 11] = [
     "cdc",
 ];
 
-/// The top levels of a test file and of its bases, the nearest first.
+/// The top-level tables of a test file and of the files that it extends, in order of precedence.
 pub struct Top<'a> {
     own: Table<'a>,
     bases: Vec<Table<'a>>,
@@ -35,7 +35,7 @@ impl<'a> Top<'a> {
         Self { own, bases }
     }
 
-    /// The top level that gives a key its value.
+    /// Returns the first top-level table that defines `key`, or the test file's own if none does.
     pub fn having(&self, key: &'a str) -> &Table<'a> {
         let mut all = std::iter::once(&self.own).chain(&self.bases);
         all.find(|table| table.get(key).is_some()).unwrap_or(&self.own)
@@ -45,12 +45,12 @@ impl<'a> Top<'a> {
         self.having(key).get(key)
     }
 
-    /// The items of a list, of which there are none if the key is missing.
+    /// Returns the elements of the array at `key`, or an empty list if the key is missing.
     pub fn items(&self, key: &'a str) -> Result<Vec<Value<'a>>, ScriptError> {
         self.having(key).items(key)
     }
 
-    /// The tables of `[[key]]`.
+    /// Returns the `[[key]]` tables, and rejects any of their keys that is not in `keys`.
     pub fn list(&self, key: &'a str, title: &'a str, keys: &[&str]) -> Result<Vec<Table<'a>>, ScriptError> {
         self.having(key).list(key, title, keys)
     }
@@ -76,7 +76,7 @@ pub fn top_level<'a>(document: &'a Document, entries: &'a DeTable<'a>) -> Result
     Table::new(document, entries, 0..0, "the file", &Vec::from_iter(keys()))
 }
 
-/// The file that `own` extends, the file that this one extends, and so on.
+/// Loads the chain of files that `own` extends, nearest first.
 pub fn load(own: &Document, read: Read<'_>) -> Result<Vec<Document>, ScriptError> {
     let mut bases: Vec<Document> = Vec::new();
     while let Some(base) = next(bases.last().unwrap_or(own), &bases, read)? {

@@ -1,4 +1,4 @@
-//! Reads a request's captures: where each finds its value, and which part of it is kept.
+//! Parses a request's `capture` table, which extracts values for use in later requests.
 
 use regex::RegexBuilder;
 use script::ScriptError;
@@ -25,12 +25,12 @@ pub enum Source {
     Cookie(String),
     /// A query, which may contain `{{name}}`; see [`template::fill_sql`].
     Sql(String),
-    /// A JSON pointer into the body of the last call to `{{outside}}`. The empty one is the whole body.
+    /// A JSON pointer into the body of the last `{{outside}}` call. An empty pointer selects all of it.
     Call(String),
 }
 
 impl Capture {
-    /// `known` holds the names that a query may use.
+    /// Parses one capture. `known` lists the placeholders that its SQL query may use.
     pub(super) fn parse(value: &Value<'_>, known: &[&str]) -> Result<Self, ScriptError> {
         if !template::is_name(value.key) || REQUEST_NAMES.contains(&value.key) {
             let name = clip(value.key);
@@ -50,8 +50,8 @@ impl Capture {
         })
     }
 
-    /// The part of the source's value that is captured: the first group of the regular expression that took part in the
-    /// match, or else the whole match. None if it does not match.
+    /// Applies the capture's regex, if any. Returns its first matched group, else the whole match, or `None`
+    /// if the value does not match.
     pub fn extract(&self, value: Json) -> Option<Json> {
         let Some(regex) = &self.regex else { return Some(value) };
         let text = template::text_of(&value);
@@ -81,7 +81,7 @@ fn source(value: &Value<'_>, known: &[&str]) -> Result<Source, ScriptError> {
 
 fn regex(value: &Value<'_>) -> Result<regex::Regex, ScriptError> {
     RegexBuilder::new(&value.located()?.text).size_limit(REGEX_BYTES_MAX).build().map_err(|error| {
-        // The lines before the last repeat the expression.
+        // Keep only the error's last line. The lines before it just quote the pattern.
         let message = error.to_string();
         let cause = message.lines().last().unwrap_or_default().trim_start_matches("error: ");
         value.error(format!("this is no regular expression: {cause}"))

@@ -1,7 +1,7 @@
-//! Numbers the processes and the actors of a test.
+//! Assigns indexes to the processes and actors of a test.
 //!
-//! The processes are those of the services, the copies of the workers, and last the setup's command. The actors are the
-//! sessions, a worker for each process, and last `[[after]]`.
+//! Processes are ordered: service instances, worker instances, the setup command. Actors are ordered:
+//! sessions, one background worker per process, `[[after]]`.
 
 use std::ops::Range;
 use std::rc::Rc;
@@ -13,13 +13,13 @@ use crate::step::{AFTER, Actor, ActorId, ActorKind, BACKGROUND};
 pub struct Cast {
     pub actors: Rc<[Actor]>,
     pub sessions: usize,
-    /// Of all services together.
+    /// The total number of processes across all services.
     pub service_processes: usize,
-    /// For each process: the index of its service, or else of its `[[worker]]`.
+    /// Maps each process to the index of its service or `[[worker]]`.
     programs: Rc<[usize]>,
-    /// By service, if there are several.
+    /// The service names, by service index. Empty unless there are several services.
     service_names: Rc<[String]>,
-    /// For each process: the line of its command in the file.
+    /// The test file line of each process's command.
     lines: Rc<[usize]>,
 }
 
@@ -54,7 +54,7 @@ impl Cast {
         cast
     }
 
-    /// The processes of the services and the workers.
+    /// The indexes of all service and worker processes, excluding the setup command.
     pub fn processes(&self) -> Range<usize> {
         0..self.setup_process()
     }
@@ -84,7 +84,7 @@ impl Cast {
         self.processes().filter(calls).collect()
     }
 
-    /// The process of a service that gets the calls of another process. The callers are spread over them.
+    /// The instance of `service` that handles calls from the process `caller`, assigned round-robin.
     pub fn callee_for(&self, file: &Parts, caller: usize, service: usize) -> usize {
         let place = self.callers_of(file, service).iter().position(|process| *process == caller).unwrap_or(0);
         let processes = self.processes_of(service);
@@ -100,12 +100,12 @@ impl Cast {
         self.sessions..self.after()
     }
 
-    /// The line of a process's command.
+    /// The test file line that defines a process's command.
     pub fn line_of(&self, process: usize) -> usize {
         self.lines[process]
     }
 
-    /// The line for a message about no process in particular. Among several programs it names none, but the file's top.
+    /// The test file line for errors not tied to one process: the only command's line, or else 1.
     pub fn line_of_system(&self) -> usize {
         if self.lines.iter().all(|line| *line == self.lines[0]) { self.lines[0] } else { 1 }
     }
@@ -119,23 +119,23 @@ impl Cast {
         (self.service_processes..self.setup_process()).contains(&process)
     }
 
-    /// None for a process of a service.
+    /// Returns the `[[worker]]` that a process runs, or `None` if it is not a worker process.
     pub fn declared_worker<'a>(&self, file: &'a Parts, process: usize) -> Option<&'a Worker> {
         self.is_declared(process).then(|| &file.workers[self.programs[process]])
     }
 
-    /// None for a worker.
+    /// Returns the service that a process runs, or `None` if it is not a service process.
     pub fn service<'a>(&self, file: &'a Parts, process: usize) -> Option<&'a Service> {
         (process < self.service_processes).then(|| &file.services[self.programs[process]])
     }
 
-    /// The name of a process's service, if there are several.
+    /// The name of a process's service, or `None` unless the test has several services.
     pub fn service_name(&self, process: usize) -> Option<&str> {
         let service = self.programs[..self.service_processes].get(process)?;
         self.service_names.get(*service).map(String::as_str)
     }
 
-    /// The first process that runs the same command.
+    /// Returns the first instance of the service or worker that `process` runs.
     pub fn first_twin(&self, process: usize) -> usize {
         let is_twin = |other: &usize| {
             self.is_declared(*other) == self.is_declared(process)
@@ -153,7 +153,7 @@ impl Cast {
         self.processes().any(|other| other != process && self.are_twins(other, process))
     }
 
-    /// The change to the test file that gives a process a twin. Only a worker has the key `copies`.
+    /// Returns advice on how to edit the test file to run a second instance of this process.
     pub fn way_to_a_twin(&self, file: &Parts, process: usize) -> &'static str {
         let Some(&service) = self.programs[..self.service_processes].get(process) else {
             return "set copies = 2 in its [[worker]]";
@@ -172,12 +172,12 @@ impl Cast {
         match (self.declared_worker(file, process), self.service(file, process)) {
             (Some(worker), _) => &worker.launch,
             (None, Some(service)) => &service.launch,
-            // A file has a service or a worker.
+            // The recursion ends, because process 0 is always a service or a worker.
             (None, None) => self.launch(file, 0),
         }
     }
 
-    /// The name of a process in a message.
+    /// Describes a process for error messages, such as "the worker billing".
     pub fn title(&self, process: usize) -> String {
         if let Some(name) = self.service_name(process) {
             format!("the service {name}")
@@ -191,7 +191,7 @@ impl Cast {
     }
 }
 
-/// The actors for the background work of a service's processes. Among several services, they have its name.
+/// Names the background actor of each process of a service, after the service if there are several.
 fn background_names(file: &Parts, service: &Service) -> Vec<String> {
     let copies = 0..service.processes;
     if file.services.len() == 1 {

@@ -1,4 +1,4 @@
-//! Reads the `[[cdc]]`s, whose defaults are those of Debezium's outbox event router.
+//! Parses the `[[cdc]]` (change data capture) tables. Defaults follow Debezium's outbox event router.
 
 use postgres_protocol::escape::escape_identifier;
 use script::ScriptError;
@@ -27,7 +27,7 @@ const KEYS: [&str; 12] = [
     "keep_nulls",
 ];
 const CONVERTERS: [&str; 3] = ["string", "json", "json-with-schema"];
-/// In a topic, it stands for the column of `type_column`.
+/// The default of `type_column`. As a placeholder in `topic`, this name refers to the configured column.
 const TYPE_COLUMN: &str = "aggregatetype";
 
 /// A table whose inserted rows are published to Kafka.
@@ -35,17 +35,17 @@ const TYPE_COLUMN: &str = "aggregatetype";
 pub struct Cdc {
     pub line: usize,
     pub database: usize,
-    /// As SQL would name it.
+    /// The outbox table's name in SQL syntax.
     pub table: String,
-    /// Its placeholders are columns.
+    /// The topic name, in which each `{{column}}` is replaced with the row's value.
     pub topic: String,
     pub key_column: String,
     pub payload_column: String,
-    /// Each with its column. The first is `id`.
+    /// The Kafka headers as (header name, source column). The first is `id`.
     pub headers: Vec<(String, String)>,
     pub converter: Converter,
     pub key_converter: Converter,
-    /// A converter for JSON writes the payload as a value, and not as a string.
+    /// Whether a JSON converter embeds the payload as JSON instead of as an escaped string.
     pub expands_json: bool,
     /// An expanded payload keeps its null fields, as with `table.json.payload.null.behavior=optional_bytes`.
     pub keeps_nulls: bool,
@@ -54,28 +54,28 @@ pub struct Cdc {
 /// How Kafka Connect would write the payload.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Converter {
-    /// As it is.
+    /// The payload is written unchanged.
     String,
     Json,
-    /// In an object with `schema` and `payload`.
+    /// The payload is wrapped in a JSON envelope with `schema` and `payload` fields.
     JsonWithSchema,
 }
 
 impl Cdc {
-    /// Whether a table, or a partition of it, may be the one that it means.
+    /// Whether `table` could be the captured table or one of its partitions, judging by its columns.
     pub fn may_name(&self, table: &TableInfo) -> bool {
         let has_column = |name: &String| table.columns.iter().any(|column| column.name == *name);
         table.database == self.database && self.columns().iter().all(has_column)
     }
 
-    /// A query that sees as much of the order of ids and times as a consumer can.
+    /// Returns a `SELECT` that models what consumers can observe: the published columns and their order.
     pub fn as_query(&self) -> String {
         let columns =
             Vec::from_iter(self.columns().iter().map(|column| escape_identifier(column))).join(", ");
         format!("select {columns} from {} order by {columns}", self.table)
     }
 
-    /// Those that the table must have.
+    /// The columns that the captured table must have.
     pub fn columns(&self) -> Vec<String> {
         let of_headers = self.headers.iter().map(|(_, column)| column);
         let named = of_headers.chain([&self.key_column, &self.payload_column]).cloned();

@@ -1,4 +1,4 @@
-//! Hashes what a test file means, so that a saved run or a kept setup can be matched to it.
+//! Hashes a test file's parsed contents, to match saved runs and cached setups to the file.
 
 use script::ScriptError;
 use sha2::{Digest, Sha256};
@@ -6,16 +6,16 @@ use sha2::{Digest, Sha256};
 use super::bases::{self, Top};
 use super::{Body, Content, Parts, Request};
 
-/// Of the digest. It tells versions of a file apart, and guards against nobody.
+/// How many bytes of the SHA-256 digest to keep. Fingerprints detect edits and are not a security measure.
 const BYTES_KEPT: usize = 16;
 
-/// Of everything that decides how a run goes.
+/// Hashes all settings that affect how a run executes.
 pub fn of_runs(top: &Top<'_>, file: &Parts) -> Result<String, ScriptError> {
     let keys = bases::keys().filter(|key| !["extends", "invariant", "preemptions"].contains(key));
     hash(top, keys, file, file.requests())
 }
 
-/// Of everything that decides the state after the setup.
+/// Hashes all settings that affect the state after setup.
 pub fn of_setup(top: &Top<'_>, file: &Parts) -> Result<String, ScriptError> {
     hash(
         top,
@@ -40,7 +40,7 @@ fn hash<'a>(
         let mut json = value.json()?;
         json.sort_all_objects();
         add(value.key.as_bytes());
-        // Git changes the line ends of a checkout.
+        // Normalize line endings, which Git may convert on checkout.
         add(json.to_string().replace(r"\r\n", r"\n").as_bytes());
     }
     for (_, sql) in file.setups().filter_map(|(_, setup)| setup.sql_file.as_ref()) {

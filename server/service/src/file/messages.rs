@@ -21,7 +21,7 @@ pub struct Topic {
     pub max_message_bytes: Option<usize>,
 }
 
-/// Its texts may contain the captures of the setup.
+/// A `[[message]]` to publish to a broker. Key, headers and body may use values captured during setup.
 pub struct Message {
     pub line: usize,
     pub name: String,
@@ -36,7 +36,7 @@ pub enum Destination {
         name: String,
         partition: Option<usize>,
     },
-    /// Of AMQP or SQS.
+    /// The name of an AMQP or SQS queue.
     Queue(String),
     Exchange {
         name: String,
@@ -59,7 +59,7 @@ pub fn topic(table: &Table<'_>) -> Result<Topic, ScriptError> {
 }
 
 fn name(value: &Value<'_>) -> Result<String, ScriptError> {
-    /// What all three brokers allow.
+    /// Kafka's limit on the length of a topic name, applied to queues and exchanges too.
     const BYTES_MAX: usize = 249;
     template::check(value, &[])?;
     match value.string()? {
@@ -70,7 +70,7 @@ fn name(value: &Value<'_>) -> Result<String, ScriptError> {
     }
 }
 
-/// `captured` has the names that the setup captures.
+/// Parses a broker `[[message]]`. `captured` lists the setup's captures, which it may use as placeholders.
 pub fn message(table: &Table<'_>, name: String, captured: &[String]) -> Result<Message, ScriptError> {
     if let Some(value) = HTTP_KEYS.iter().find_map(|key| table.get(key)) {
         let advice =
@@ -120,7 +120,7 @@ fn destination(table: &Table<'_>) -> Result<Destination, ScriptError> {
     })
 }
 
-/// Fails if the topics and the messages do not fit together.
+/// Rejects duplicate topics, too many messages, and messages sent to a partition that does not exist.
 pub fn check(file: &Parts) -> Result<(), ScriptError> {
     for (index, topic) in file.topics.iter().enumerate() {
         if file.topics[..index].iter().any(|earlier| earlier.name == topic.name) {

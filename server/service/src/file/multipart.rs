@@ -11,7 +11,7 @@ use script::text::clip;
 use super::table::{Table, Value};
 use crate::limits::BODY_BYTES_MAX;
 
-/// Upload handlers often check the type, which a browser takes from the name's ending.
+/// MIME types by file extension, as a browser would send them. Upload handlers often validate the type.
 const TYPES: [(&str, &str); 12] = [
     ("csv", "text/csv"),
     ("gif", "image/gif"),
@@ -29,19 +29,19 @@ const TYPES: [(&str, &str); 12] = [
 
 pub struct Part {
     pub name: String,
-    /// Present if it is a file. It may contain `{{name}}`.
+    /// The file name if this part is a file upload. May contain `{{name}}` placeholders.
     pub filename: Option<String>,
     pub content_type: Option<String>,
     pub content: Content,
 }
 
 pub enum Content {
-    /// It may contain `{{name}}`.
+    /// Inline text, which may contain `{{name}}` placeholders.
     Text(String),
     Bytes(Bytes),
 }
 
-/// A list repeats its field.
+/// Parses a request's `multipart` table. An array value produces one part per element.
 pub fn parse(request: &Table<'_>) -> Result<Vec<Part>, ScriptError> {
     let fields = request.pairs("multipart")?;
     fields.iter().flat_map(Value::one_or_more).map(|value| part(&value)).collect()
@@ -86,7 +86,7 @@ fn type_of(filename: &str) -> &'static str {
 }
 
 fn read(path: &Path) -> io::Result<Bytes> {
-    // Opening a pipe would wait for its writer.
+    // Check the file type first, because opening a named pipe blocks until it has a writer.
     if !path.metadata()?.is_file() {
         return Err(io::Error::other("it is not a regular file"));
     }

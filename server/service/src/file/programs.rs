@@ -16,10 +16,10 @@ const START_SECONDS: usize = 30;
 const SERVICE_KEYS: [&str; 9] =
     ["name", "command", "env", "port", "ready", "processes", "reaper", "start_seconds", "database"];
 const DATABASE_KEYS: [&str; 5] = ["name", "command", "sql_file", "sql", "cache"];
-/// That of a `[service]` without one.
+/// The default name of a `[service]`.
 const SERVICE_NAME: &str = "service";
 
-/// The names to which other tables of the file may refer.
+/// The declared service and database names, for resolving references in other tables.
 pub struct Declared {
     services: Vec<String>,
     databases: Vec<String>,
@@ -33,7 +33,7 @@ impl Declared {
         };
         let tables = database_tables(top)?;
         let databases = names(&tables, "database", DATABASES_MAX)?;
-        // An invariant names a database as if it were a schema.
+        // Invariants refer to a database as a schema, so reserved schema names are not allowed.
         let is_reserved = |name: &str| name == "interleave" || name.starts_with("pg_");
         if let Some(index) = databases.iter().position(|name| is_reserved(&name.to_lowercase())) {
             return Err(
@@ -71,7 +71,7 @@ impl Declared {
         value.located()
     }
 
-    /// Without the key `database`, a program gets the database of its own name.
+    /// Parses how to start a service or worker. `database` defaults to the database called `name`.
     fn launch(&self, table: &Table<'_>, name: &str) -> Result<Launch, ScriptError> {
         let variable = |value: &Value<'_>| {
             self.check_placeholders(value)?;
@@ -106,7 +106,7 @@ fn database_tables<'a>(top: &Top<'a>) -> Result<Vec<Table<'a>>, ScriptError> {
     top.list("database", "[[database]]", &DATABASE_KEYS)
 }
 
-/// `kind` is what a message calls one of the tables.
+/// Returns the validated, unique `name` of each table. `kind`, such as "service", is for error messages.
 fn names(tables: &[Table<'_>], kind: &str, limit: usize) -> Result<Vec<String>, ScriptError> {
     if let Some(table) = tables.get(limit) {
         let cause = format!("there are more than the limit of {limit} {kind}s; test a part of the system");
@@ -151,7 +151,7 @@ pub fn databases(
     Ok(databases)
 }
 
-/// Call [`count_processes`] once the sessions are known.
+/// Parses the services. [`count_processes`] fills in their process counts once the sessions are known.
 pub fn services(top: &Top<'_>, declared: &Declared) -> Result<Vec<Service>, ScriptError> {
     let mut services = Vec::new();
     for (table, name) in service_tables(top)?.iter().zip(&declared.services) {
@@ -166,7 +166,7 @@ pub fn services(top: &Top<'_>, declared: &Declared) -> Result<Vec<Service>, Scri
     Ok(services)
 }
 
-/// By default each session has a process of its own. Only a service that others call has use for more.
+/// Sets each service's process count: one per session by default, and no more unless processes call it.
 pub fn count_processes(file: &mut Parts) -> Result<(), ScriptError> {
     let mut total = 0;
     for index in 0..file.services.len() {

@@ -1,4 +1,4 @@
-//! Reads a request or a message.
+//! Parses the HTTP requests of a test file, including messages delivered over HTTP.
 
 use base64::Engine;
 use base64::engine::{DecodePaddingMode, GeneralPurpose, GeneralPurposeConfig};
@@ -29,7 +29,7 @@ pub const REQUEST_KEYS: [&str; 11] = [
 ];
 const BODY_KEYS: [&str; 4] = ["json", "form", "multipart", "body"];
 const SCHEMES: [&str; 2] = ["stripe", "standard-webhooks"];
-/// Secrets come with and without padding.
+/// A lenient Base64 decoder, because webhook secrets come both with and without padding.
 const BASE64: GeneralPurpose = GeneralPurpose::new(
     &base64::alphabet::STANDARD,
     GeneralPurposeConfig::new()
@@ -37,11 +37,11 @@ const BASE64: GeneralPurpose = GeneralPurpose::new(
         .with_decode_allow_trailing_bits(true),
 );
 
-/// Its texts may contain `{{name}}`.
+/// An HTTP request from the test file. Path, headers and body may contain `{{name}}` placeholders.
 pub struct Request {
-    /// Inherited requests share their line, and so do those of one inline list.
+    /// The request's line in the test file. Not unique: inherited or inline requests can share a line.
     pub line: usize,
-    /// Its place among the requests of the file, from 1.
+    /// The request's one-based position among all requests in the file.
     pub number: usize,
     /// An index into the file's services.
     pub service: usize,
@@ -50,9 +50,9 @@ pub struct Request {
     pub headers: Vec<(HeaderName, String)>,
     pub body: Body,
     pub sign: Option<Sign>,
-    /// Statuses that are expected.
+    /// The HTTP status codes that the test file declares as expected.
     pub statuses: Vec<u16>,
-    /// In the order of the file; a query may use those before it.
+    /// The values to capture, in file order. A SQL capture may use the captures before it.
     pub captures: Vec<Capture>,
     pub uses_client_id: bool,
 }
@@ -78,7 +78,7 @@ pub enum Scheme {
 }
 
 impl Request {
-    /// `captured` holds the names of earlier captures, and gets this request's.
+    /// Parses a request that may use the names in `captured`, and appends the names of its own captures.
     pub fn parse(
         table: &Table<'_>,
         declared: &Declared,
@@ -131,7 +131,7 @@ impl Request {
         self.headers.iter().any(|(_, value)| value.contains(COOKIE_START))
     }
 
-    /// Its method and path, for a message.
+    /// The request's method and path, for error messages.
     pub fn title(&self) -> String {
         format!("{} {}", self.method, clip(&self.path))
     }

@@ -1,4 +1,4 @@
-//! Reads the tables of a test file.
+//! Parses and validates the sections of a test file into [`Parts`].
 
 use std::path::Path;
 use std::time::Duration;
@@ -18,7 +18,7 @@ use super::{
 };
 use crate::limits::{HORIZON_SECONDS_MAX, SESSIONS_MAX, STEPS_MAX};
 
-/// The transcript's columns for work outside the sessions.
+/// Names that sessions and workers cannot use, because transcripts use them for built-in actors.
 const RESERVED: [&str; 2] = ["after", "background"];
 const TIMEOUT_MS: usize = 10_000;
 const MILLISECONDS_MAX: usize = 600_000;
@@ -119,7 +119,7 @@ pub(super) fn each<T, U>(
     items.iter().map(parse).collect()
 }
 
-/// Those of `all` that the items name. `kind` is what a message calls one of them.
+/// Parses a list of names into the matching values of `all`. `kind` labels them in error messages.
 fn chosen<T: Copy>(
     items: &[Value<'_>],
     kind: &str,
@@ -134,7 +134,7 @@ fn chosen<T: Copy>(
     Ok(all.iter().copied().filter(|one| given.contains(&name_of(*one))).collect())
 }
 
-/// A host with its port, or the path of a Unix socket.
+/// Parses a `host:port` address or the path of a Unix socket.
 fn address(value: &Value<'_>) -> Result<String, ScriptError> {
     let text = value.string()?;
     let is_host = |host: &str| match host.strip_prefix('[').and_then(|rest| rest.strip_suffix(']')) {
@@ -193,7 +193,7 @@ fn setup(
     Ok(Setup { requests: each(&requests, |table| Request::parse(table, declared, captured))?, ..setup })
 }
 
-/// The keys that `[setup]` and `[[database]]` share.
+/// Parses the setup keys that `[setup]` and `[[database]]` have in common.
 pub(super) fn setup_of(table: &Table<'_>, declared: &Declared, read: Read<'_>) -> Result<Setup, ScriptError> {
     let folder = table.folder().to_owned();
     let sql_file = |value: Value<'_>| {
@@ -261,7 +261,7 @@ fn sessions(
         let requests = vec![Request::parse(table, declared, &mut captured.to_vec())?];
         let deliveries = table.number("deliveries", 1..=SESSIONS_MAX)?.unwrap_or(2);
         let name = names.claim(table, format!("message{}", programs.len() + 1), deliveries)?;
-        // The deliveries of a message are alike.
+        // All deliveries of a message share one client id, so that they are exact duplicates.
         let client_id = sessions.len();
         for copy in 0..deliveries {
             let name = name_of_copy(&name, copy, deliveries);
@@ -281,12 +281,12 @@ fn name_of(table: &Table<'_>, default: String) -> Result<String, ScriptError> {
     Ok(name)
 }
 
-/// The names of all copies of sessions, messages and workers.
+/// The actor names already taken by copies of sessions, messages and workers.
 #[derive(Default)]
 pub(super) struct Names(Vec<String>);
 
 impl Names {
-    /// Takes the names of a table's copies, and returns the table's own.
+    /// Reserves a unique name for each copy of a session, message or worker, and returns the base name.
     pub(super) fn claim(
         &mut self,
         table: &Table<'_>,

@@ -34,26 +34,26 @@ pub struct Document {
     pub base: Option<Base>,
 }
 
-/// How a document is inherited.
+/// The origin of a file inherited through `extends`.
 pub struct Base {
-    /// Its path from the test file's folder.
+    /// The inherited file's path, relative to the test file's folder.
     pub name: String,
     pub path: PathBuf,
     /// The line of `extends` in the test file.
     pub extends_line: usize,
 }
 
-/// A table whose keys have been checked.
+/// A TOML table that has been checked for unknown keys.
 #[derive(Clone, Copy)]
 pub struct Table<'a> {
     document: &'a Document,
     entries: &'a DeTable<'a>,
     start: usize,
-    /// As a message names it, such as `[service]`.
+    /// The table's name in error messages, such as `[service]`.
     title: &'a str,
 }
 
-/// A key's value.
+/// A TOML value with its key and source position, for error messages.
 #[derive(Clone, Copy)]
 pub struct Value<'a> {
     document: &'a Document,
@@ -62,7 +62,7 @@ pub struct Value<'a> {
 }
 
 impl Document {
-    /// Accepts two things that TOML refuses: CR as a line end, and no-break spaces outside strings.
+    /// Creates a document, normalizing what TOML rejects: CR line endings and unquoted no-break spaces.
     pub fn new(text: &str, folder: PathBuf, base: Option<Base>) -> Self {
         let text = text.replace("\r\n", "\n").replace('\r', "\n");
         let Ok(text) = plain_spaces_outside::<Infallible>(&text, |plain| {
@@ -81,7 +81,7 @@ impl Document {
         self.before(offset).matches('\n').count() + 1
     }
 
-    /// The line of the test file that answers for a place.
+    /// Maps a byte offset to a line of the test file. Inherited files map to the `extends` line.
     fn line(&self, offset: usize) -> usize {
         self.base.as_ref().map_or_else(|| self.own_line(offset), |base| base.extends_line)
     }
@@ -100,7 +100,7 @@ impl Document {
     }
 }
 
-/// The sentence that names the likely word, or else all of them.
+/// Returns a "did you mean" hint for a misspelled word, or lists all known words if none is close.
 pub fn suggest(word: &str, known: &[&str]) -> String {
     let distance = |known: &&&str| strsim::damerau_levenshtein(&word.to_lowercase(), known);
     match known.iter().min_by_key(distance).filter(|nearest| distance(nearest) <= 2.min(word.len() / 2)) {
@@ -139,7 +139,7 @@ impl<'a> Table<'a> {
         self.error(String::new()).line
     }
 
-    /// The folder from which its paths start.
+    /// The folder against which relative paths in this table are resolved.
     pub fn folder(&self) -> &'a Path {
         &self.document.folder
     }
@@ -160,18 +160,18 @@ impl<'a> Table<'a> {
         self.get(key).map(|value| value.number(range)).transpose()
     }
 
-    /// A missing key is false.
+    /// Reads a boolean that defaults to false.
     pub fn flag(&self, key: &'a str) -> Result<bool, ScriptError> {
         let Some(value) = self.get(key) else { return Ok(false) };
         value.value.get_ref().as_bool().ok_or_else(|| value.expected("true or false"))
     }
 
-    /// The items of a list, of which there are none if the key is missing.
+    /// Returns the elements of the array at `key`, or an empty list if the key is missing.
     pub fn items(&self, key: &'a str) -> Result<Vec<Value<'a>>, ScriptError> {
         self.get(key).map_or(Ok(Vec::new()), |list| list.items())
     }
 
-    /// The keys and values of an inner table with free keys, in the order of the file.
+    /// Returns the entries of a nested table with arbitrary keys, such as `env`, in file order.
     pub fn pairs(&self, key: &'a str) -> Result<Vec<Value<'a>>, ScriptError> {
         let Some(outer) = self.get(key) else { return Ok(Vec::new()) };
         let entries = outer
@@ -188,7 +188,7 @@ impl<'a> Table<'a> {
         Ok(pairs)
     }
 
-    /// The tables of `[[key]]`.
+    /// Returns the `[[key]]` tables, and rejects any of their keys that is not in `keys`.
     pub fn list(&self, key: &'a str, title: &'a str, keys: &[&str]) -> Result<Vec<Self>, ScriptError> {
         let Some(list) = self.get(key) else { return Ok(Vec::new()) };
         let items = list.items().map_err(|_| list.expected(&format!("a list of tables; write {title}")))?;
@@ -244,7 +244,7 @@ impl<'a> Value<'a> {
         self.value.get_ref().as_str().ok_or_else(|| self.expected("a text in quotes"))
     }
 
-    /// A text that is not blank, with the line of its first character.
+    /// Reads a non-blank string, together with the line on which it starts.
     pub fn located(&self) -> Result<Located, ScriptError> {
         let text = self.string()?;
         if text.trim().is_empty() || text.contains('\0') {
@@ -253,7 +253,7 @@ impl<'a> Value<'a> {
         Ok(Located { text: text.to_owned(), line: self.document.line(self.text_start()) })
     }
 
-    /// Where a text starts, for people: "line 3", or "line 3 of base.toml".
+    /// Describes the value's position for messages: "line 3" or "line 3 of base.toml".
     pub fn place(&self) -> String {
         let line = self.document.own_line(self.text_start());
         match &self.document.base {
@@ -262,7 +262,7 @@ impl<'a> Value<'a> {
         }
     }
 
-    /// TOML drops a line break that directly follows the opening quotes.
+    /// The byte offset at which a string starts, skipping the newline that TOML drops after `"""`.
     fn text_start(&self) -> usize {
         let span = self.value.span();
         let after_quotes =
@@ -271,7 +271,7 @@ impl<'a> Value<'a> {
         after_break.map_or(span.start, |rest| span.end - rest.len())
     }
 
-    /// A text, or a number or boolean as text.
+    /// Reads a string, number or boolean as a string.
     pub fn scalar(&self) -> Result<String, ScriptError> {
         match self.json()? {
             Json::String(text) => Ok(text),
@@ -286,7 +286,7 @@ impl<'a> Value<'a> {
         number.filter(|number| range.contains(number)).ok_or_else(expected)
     }
 
-    /// The parser limits how deeply values nest.
+    /// Converts the value to JSON. The TOML parser's nesting limit bounds the recursion.
     pub fn json(&self) -> Result<Json, ScriptError> {
         let inner = |value| Self { value, ..*self }.json();
         let unfit = || self.error(format!("a number in {} does not fit into JSON", clip(self.key)));

@@ -1,4 +1,4 @@
-//! Finds and fills the `{{name}}` in a text.
+//! Finds and substitutes `{{name}}` placeholders.
 
 use std::collections::BTreeMap;
 
@@ -8,7 +8,7 @@ use serde_json::Value as Json;
 
 use super::table::{Value, suggest};
 
-/// The names that `command` and `env` may use.
+/// The placeholders available in `command` and `env`.
 pub const PROCESS_NAMES: [&str; 19] = [
     "database_url",
     "port",
@@ -30,7 +30,7 @@ pub const PROCESS_NAMES: [&str; 19] = [
     "sqs_url",
     "schema_registry",
 ];
-/// The names that any request may use, besides captures.
+/// The placeholders available in every request, in addition to captured values.
 pub const REQUEST_NAMES: [&str; 2] = ["client_id", "outside"];
 
 /// Starts the name of a cookie in a header, as in `{{cookie:csrftoken}}`.
@@ -42,7 +42,7 @@ pub fn is_name(text: &str) -> bool {
     !text.is_empty() && text.chars().all(|letter| letter.is_ascii_alphanumeric() || "_-".contains(letter))
 }
 
-/// The placeholders for the parts of a server's address, from that for the whole.
+/// Derives the host and port placeholders from an address placeholder, as `amqp_host` from `amqp_url`.
 pub fn host_and_port_of(placeholder: &str) -> [String; 2] {
     let server = placeholder.split('_').next().unwrap_or_default();
     [format!("{server}_host"), format!("{server}_port")]
@@ -60,7 +60,7 @@ fn is_placeholder(text: &str) -> bool {
     }
 }
 
-/// Calls `replace` for each name, and keeps other braces.
+/// Substitutes each `{{name}}` with `replace(name)`, and leaves other braces unchanged.
 fn expand(text: &str, mut replace: impl FnMut(&str) -> String) -> String {
     let (mut expanded, mut rest) = (String::new(), text);
     while let Some(start) = rest.find("{{") {
@@ -85,7 +85,7 @@ pub fn names(text: &str) -> Vec<String> {
     names
 }
 
-/// Returns the names that a value uses, all of which must be known.
+/// Returns the placeholders in a value, or an error if one is not in `known`.
 pub fn check(value: &Value<'_>, known: &[&str]) -> Result<Vec<String>, ScriptError> {
     let used = names(&value.json()?.to_string());
     match used.iter().find(|name| !known.contains(&name.as_str())) {
@@ -104,7 +104,7 @@ pub fn fill(text: &str, variables: &Variables) -> String {
     expand(text, |name| variables.get(name).map(text_of).unwrap_or_default())
 }
 
-/// Doubles the quotes in the values, so that `'{{name}}'` stays one string.
+/// Substitutes placeholders in SQL, escaping single quotes so that `'{{name}}'` stays one literal.
 pub fn fill_sql(text: &str, variables: &Variables) -> String {
     expand(text, |name| variables.get(name).map(text_of).unwrap_or_default().replace('\'', "''"))
 }
@@ -122,7 +122,7 @@ pub fn fill_cookies(text: &str, value_of: impl Fn(&str) -> String) -> String {
     filled
 }
 
-/// A string that is exactly one name becomes that variable's value, with its type.
+/// Substitutes placeholders in JSON. A string that is exactly one placeholder takes the value's type.
 pub fn fill_json(json: &Json, variables: &Variables) -> Json {
     match json {
         Json::String(text) => {

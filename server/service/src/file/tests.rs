@@ -114,7 +114,7 @@ reaper = "update job set owner = null"
 command = "node relay.js"
 "#;
 
-/// Reads `tests/own.toml` among other files.
+/// Parses `text` as a test file in the folder `tests`, with `files` as a fake file system.
 fn parse_among(text: &str, files: &[(&str, &str)]) -> Result<Arc<Parts>, ScriptError> {
     let read = |path: &Path| {
         let found = files.iter().find(|(name, _)| path.ends_with(name));

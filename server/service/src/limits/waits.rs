@@ -1,13 +1,13 @@
-//! Every wait of the scheduler in real time, with its reason. The time of a run is in `run::clock`.
+//! The scheduler's wall-clock timeouts and polling intervals. Simulated time is in `run::clock`.
 //!
-//! A wait that is too short makes a run begin again, or a verdict undecided. Only those under "Timers" decide what a test
-//! can see, and `settle_ms` replaces them.
+//! A wait that is too short only causes a retry or an undecided verdict. The exceptions are under "Timers":
+//! they limit which background work a test can observe, and `settle_ms` overrides them.
 
 use std::time::Duration;
 
 use tokio::time::Instant;
 
-/// A point in time, which is the present by default.
+/// An `Instant` that defaults to now, so that structs containing it can derive `Default`.
 pub struct Moment(pub Instant);
 
 impl Default for Moment {
@@ -22,125 +22,125 @@ const fn ms(milliseconds: u64) -> Duration {
 
 // Timers
 
-/// How long a timer that nothing has announced is awaited, as after the setup's requests.
+/// How long to wait for a timer that the service may have set, for example during the setup's requests.
 pub const TIMER: Duration = ms(1_100);
-/// Before a verdict, timers and pollers get this long to show themselves.
+/// How long to watch for unknown timers and pollers before giving a verdict.
 pub const SETTLE: Duration = ms(2_200);
-/// The same if even the first run is broken, since a slow relay is then likely.
+/// The wait for timers before a verdict if even the serial run fails, which suggests a slow relay.
 pub const SETTLE_IF_ALWAYS_BROKEN: Duration = ms(5_500);
-/// The same if runs fill an outbox or a job table, and nothing has taken it up.
+/// The wait for timers before a verdict if runs fill an outbox or job table that no worker has read.
 pub const SETTLE_WITH_BACKLOG: Duration = ms(10_500);
-/// The wait before a verdict after an irregular count, since a timer that repairs may have sent it.
+/// The wait for timers before a verdict after a stray count query, which may be a repair job's.
 pub const SETTLE_AFTER_STRAY_COUNT: Duration = ms(10_500);
-/// How long the processes run free before work that may only be late counts as lost.
+/// The grace period: how long processes run unscheduled before missing work is reported as lost.
 pub const GRACE: Duration = ms(60_000);
-/// Between two looks at whether that work has been done.
+/// How often to check during the grace period whether the missing work has been done.
 pub const GRACE_LOOK: Duration = ms(250);
 
-// An outage
+// Injected outages
 
-/// The longest outage. Most retry loops give up sooner.
+/// The maximum length of an injected outage. Most retry loops give up sooner.
 pub const OUTAGE: Duration = ms(20_000);
-/// How long a retry takes to fail, so that a loop without a pause does not use up the ports.
+/// The delay before failing a retry, so that a tight retry loop does not exhaust the ephemeral ports.
 pub const FAILED_RETRY: Duration = ms(2);
 
-// An actor that was released
+// Waiting for an actor's next operation
 
-/// The wait for a short timer at the end of a new path.
+/// How long to wait for a short timer after a request or job first completes a given code path.
 pub const AFTER_NEW_PATH: Duration = ms(15);
-/// The same with Kafka, whose producers collect records before they send them.
+/// The wait after a new code path when Kafka is used, whose producers linger to batch records.
 pub const PRODUCER_BATCH: Duration = ms(200);
-/// After this much silence, a parked poll may be what keeps a process from its connection.
+/// How long a process may be silent before its parked polls are answered, to free their connections.
 pub const DISMISS_PAUSE: Duration = ms(50);
-/// While a job is silent, that pause doubles up to this.
+/// The upper bound on [`DISMISS_PAUSE`], which doubles while a job stays silent.
 pub const DISMISS_PAUSE_MAX: Duration = ms(1_000);
-/// What comes this soon after an actor seemed quiet is taken to be that actor's.
+/// An operation that arrives this soon after an actor seemed idle is attributed to that actor.
 pub const JUST_MISSED: Duration = ms(100);
-/// How long a process gets to end after it has dropped a request.
+/// How long to wait for a process to exit after it closed a request without responding.
 pub const EXIT: Duration = ms(500);
-/// The last lines of a process's output may still be on their way.
+/// How long to wait for the last lines of a process's output.
 pub const OUTPUT: Duration = ms(50);
-/// How long a worker gets to go on after the server has refused its SQL as wrong.
+/// How long a worker has to continue after the database rejected its SQL as invalid.
 pub const AFTER_SQL_ERROR: Duration = ms(4_000);
-/// How long a loop may run beside a paused actor.
+/// How long a retry loop may run while another actor is paused, before it counts as endless.
 pub const LOOP: Duration = ms(12_000);
-/// How long a command of Redis may be repeated without effect. It outlasts such a loop.
+/// How long a Redis command may repeat without effect before the run is aborted. Longer than [`LOOP`].
 pub const KEY_LOOP: Duration = ms(15_000);
 
-/// How long to wait for something that came after `delay` in the same state before.
+/// The timeout for an operation that took `delay` to arrive at the same point of an earlier run.
 pub fn for_expected(delay: Duration) -> Duration {
     (3 * delay).max(ms(400))
 }
 
-/// The longest that a request may be silent once the service is warm: a part of the file's `timeout`.
+/// The timeout for a silent request after warm-up: between 30% and 100% of the test file's `timeout`.
 pub fn for_silence(longest_silence: Duration, timeout: Duration) -> Duration {
     (5 * longest_silence).clamp(timeout * 3 / 10, timeout)
 }
 
-// A statement
+// Running SQL statements
 
-/// How long a statement gets before the lock watch is asked about it.
+/// How long a statement may run before the first check for a lock wait.
 pub const LOCK_LOOK: Duration = ms(1);
-/// The pause between two looks doubles up to this.
+/// The upper bound on the interval between lock-wait checks, which doubles after each check.
 pub const LOCK_LOOK_MAX: Duration = ms(10);
 /// How long a driver may take from preparing a statement to executing it.
 pub const EXECUTE_PREPARED: Duration = ms(1_000);
-/// How long a wave of a burst may run before the next starts beside it, as when a statement waits for a lock.
+/// How long a stress run waits for one wave of concurrent statements before starting the next.
 pub const WAVE: Duration = ms(3);
 
-// A consumer
+// Broker consumers
 
-/// Longer than the 5 s after which the clients of Kafka commit by default.
+/// How long to wait for a Kafka auto-commit. The clients' default interval is 5 s.
 pub const AUTO_COMMIT: Duration = ms(7_000);
-/// A commit that comes this long after its process fell idle is a timer's.
+/// An offset commit that arrives this long after its process went idle is treated as an auto-commit.
 pub const LATE_COMMIT: Duration = ms(250);
-/// A consumer may sleep between two polls, and learns of a rebalance only from its next heartbeat.
+/// Extra timeout for consumers, which may sleep between polls and notice a rebalance only on a heartbeat.
 pub const POLL_ALLOWANCE: Duration = ms(10_000);
-/// A handler in a thread of its own gets this long to go on, before its message counts as failed.
+/// How long an SQS handler has to continue or delete its message before it counts as failed.
 pub const DELETE: Duration = ms(3_000);
-/// While a consumer is silent, the pause before its fetches are answered doubles up to this.
+/// The upper bound on the doubling delay before a silent consumer's pending fetches are answered.
 pub const FETCH_PAUSE_MAX: Duration = ms(400);
 
-// An idle process
+// Detecting idle processes
 
 /// Without `/proc`, a process that is quiet for this long counts as idle.
 pub const QUIET: Duration = ms(25);
 /// A process that never sleeps, such as one with a busy thread, counts as idle after this time.
 pub const IDLE: Duration = ms(2_000);
-/// Between two looks at its threads.
+/// How often to check whether all threads of a process are asleep.
 pub const IDLE_LOOK: Duration = ms(1);
-/// A timer takes over a millisecond, so the first pauses block the thread.
+/// The interval of the first idle checks, which block the thread because tokio's timers take over 1 ms.
 pub const SHORT_IDLE_LOOK: Duration = Duration::from_micros(40);
 
-// Learning a poller
+// Discovering pollers
 
-/// Between two looks at whether the study is over.
+/// How often to check whether poller discovery has finished.
 pub const STUDY_LOOK: Duration = ms(20);
 /// A statement is a poll only if it is repeated for this long. A few equal reads in a row are not.
 pub const POLL_SPAN: Duration = ms(300);
-/// How long work that was queued may take to end, before a process counts as working for ever.
+/// How long a process has to drain its queued work before it is considered permanently busy.
 pub const DRAIN: Duration = ms(20_000);
 /// How long a worker that listens for notifications is watched for a poll as well.
 pub const LISTENER_STUDY: Duration = ms(2_500);
-/// The same if the database has the tables of a library that we know.
+/// How long to watch a listening worker for polls if the database has a known job library's tables.
 pub const LIBRARY_STUDY: Duration = ms(25_000);
 
-/// The longest timer that is learned.
+/// The longest timer interval that the scheduler tries to discover.
 pub fn longest_timer(settle: Option<Duration>) -> Duration {
     (2 * settle.unwrap_or_default()).max(ms(6_000))
 }
 
-/// A timer that has fired once, at most `age` after it was set, gets a quarter more than that to fire again.
+/// How long to wait for a timer to fire again, given that it first fired within `age` of being set.
 pub fn for_repeat(age: Duration, longest: Duration) -> Duration {
     (age * 5 / 4).clamp(ms(1_300), longest)
 }
 
-/// How long a metric is awaited whose interval is at most this. The limit outlasts a timer of one minute.
+/// How long to wait for a metrics query that repeats within `interval`. Covers one-minute timers.
 pub fn for_metric(interval: Duration) -> Duration {
     for_repeat(interval, ms(65_000))
 }
 
-/// The wait at the end of each new path, after a timer came too late for the last such wait.
+/// The increased wait for timers after each new code path, once `last_wait` has proved too short.
 pub fn for_missed_timer(last_wait: Duration, since_new_path: Duration) -> Duration {
     (3 * last_wait).max(since_new_path * 5 / 4 + ms(250))
 }
@@ -150,50 +150,50 @@ pub fn for_handover(interval: Duration) -> Duration {
     (interval * 5 / 4 + ms(50)).min(ms(2_600))
 }
 
-/// How long a process gets to send something that it sends at this interval.
+/// The timeout for the next occurrence of an operation that repeats every `interval`.
 pub fn for_next_round(interval: Duration) -> Duration {
     2 * interval + ms(1_000)
 }
 
-// Starts, the setup and the reset
+// Process startup, setup and reset
 
-/// Between two attempts to reach a process that starts.
+/// The interval between readiness probes of a starting process.
 pub const READY_LOOK: Duration = ms(3);
-/// Between two looks at what a starting process waits for, and where it connects.
+/// How often to check what a starting process is blocked on and where it connects.
 pub const START_LOOK: Duration = ms(100);
-/// Once some consumer has subscribed, the others get this long.
+/// How long to wait for the remaining consumers after the first one has subscribed.
 pub const SUBSCRIBE: Duration = ms(5_000);
 /// A client that was told that a queue or a topic is missing gets this long to create it.
 pub const DECLARE: Duration = ms(2_000);
-/// A `ready` path that is unknown for this long will stay so.
+/// How long the `ready` path may return "not found" before it is assumed not to exist.
 pub const NOT_FOUND: Duration = ms(3_000);
-/// Between two looks at where the setup's command connects.
+/// How often to check the setup command's connections.
 pub const SETUP_LOOK: Duration = ms(10);
-/// When the user is first told that the command still runs. Each later notice comes after twice the time.
+/// The delay before the first notice that the setup is still running. The delay doubles each time.
 pub const SLOW_SETUP: Duration = ms(5_000);
-/// How long a request that runs free may wait for a job before parked polls are answered.
+/// How long an unscheduled request waits before parked polls are answered, in case it needs a job.
 pub const FREE_DISMISS_PAUSE: Duration = ms(200);
-/// The longest that work which passes may keep a statement or a transaction open when a run ends.
+/// How long to wait at the end of a run for unscheduled statements and transactions to finish.
 pub const QUIESCE: Duration = ms(3_000);
-/// How long a worker gets to pop again after its pop has timed out.
+/// How long a worker has to reissue a blocking Redis pop that timed out.
 pub const NEXT_POP: Duration = ms(3_000);
 
-/// How long idle processes are watched for pollers before the first run. A poller that is learned later costs a restart, so
-/// this is worth a part of a slow start.
+/// How long to watch for pollers before the first run, given the processes' startup time. Discovering a
+/// poller later forces a restart, so a slow startup justifies a longer watch.
 pub fn before_first_run(start: Duration) -> Duration {
     if start < ms(6_000) { Duration::ZERO } else { (start / 4).min(ms(5_500)) }
 }
 
 // The search
 
-/// Some clocks count whole seconds.
+/// A delay long enough for timestamps with one-second resolution to differ between two runs.
 pub const CLOCK_TICK: Duration = ms(1_050);
-/// After this long, each kind of burst is made only once.
+/// The time budget for repeating one kind of stress run. Each kind runs at least once.
 pub const BURSTS: Duration = ms(10_000);
-/// How long the search goes on for a race after a finding in a serial order.
+/// How long the search keeps looking for a race after finding a violation in a serial run.
 pub const AFTER_SERIAL_FINDING: Duration = ms(30_000);
 
-/// When a search is ended in the middle of a run. Until then, it may finish its run and confirm a finding.
+/// The search's hard time limit: `max_time` plus an allowance to finish a run and confirm a finding.
 pub fn longest_search(max_time: Duration) -> Duration {
     max_time.saturating_add((max_time / 2).max(ms(10_000)))
 }
@@ -201,34 +201,34 @@ pub fn longest_search(max_time: Duration) -> Duration {
 /// How long a call waits for a service that does not listen yet.
 pub const CALLEE_START: Duration = Duration::from_secs(60);
 
-/// The waits of sampling. Unless one says otherwise, it counts only time in which the processes sleep.
+/// Timeouts for sampled runs. Unless noted, they count idle time, during which all processes sleep.
 pub mod sampling {
     use super::{Duration, ms};
 
-    /// Between two looks at whether they do, in real time.
+    /// How often to check whether the processes are asleep, in wall-clock time.
     pub const LOOK: Duration = ms(50);
-    /// How long the search may go without a completed run after a sign of trouble, and without one.
+    /// How long a search with scheduling trouble may go without a completed run before sampling starts.
     pub const ATTEMPT: Duration = ms(8_000);
     pub const LONG_ATTEMPT: Duration = ms(45_000);
-    /// A study that takes longer, in real time, is a sign of trouble. It learns a poll of 5 s sooner.
+    /// Poller discovery that exceeds this wall-clock time counts as scheduling trouble.
     pub const STUDY: Duration = ms(12_000);
-    /// So is a poll that comes this much too late after a start.
+    /// A first poll that is this much overdue after process startup counts as scheduling trouble.
     pub const LATE_POLL: Duration = ms(3_000);
-    /// If the search may yet come to a verdict, sampling tries only its likeliest plans after this much real time.
+    /// After this wall-clock time, only the likeliest plans are sampled if the search can still resume.
     pub const INTERLUDE: Duration = ms(90_000);
 
-    /// A job that has been silent for this long after an effect has probably ended.
+    /// A job that is silent for this long after a write or call has probably finished.
     pub const GAP: Duration = ms(300);
-    /// How long a step is held for a conflicting one. It outlasts a poll of 2 s.
+    /// How long a step is held while waiting for a conflicting step. Covers a 2 s polling interval.
     pub const HOLD: Duration = ms(3_200);
-    /// The silence after which a run that has done its work ends.
+    /// The idle period that ends a run once all expected work is done.
     pub const QUIET: Duration = ms(1_000);
-    /// The same for the first run, whose work is not known, and after a fault.
+    /// The idle period that ends a run whose expected work is unknown: the first, or one with a fault.
     pub const LONG_QUIET: Duration = ms(3_200);
-    /// The silence after which work that is missing or unfinished is given up. It outlasts two timers of 5 s.
+    /// How long to wait for missing or unfinished work. Covers two consecutive 5 s timers.
     pub const PATIENCE: Duration = ms(12_000);
-    /// How long the processes run free before a violation counts.
+    /// How long the processes have to repair a violation before it counts.
     pub const REST: Duration = ms(5_500);
-    /// A claim that is rewritten sooner, in real time, was raced for and has not expired.
+    /// The shortest plausible lease, in wall-clock time. A claim overwritten sooner has lost a race.
     pub const SHORTEST_LEASE: Duration = ms(500);
 }

@@ -1,6 +1,6 @@
-//! Sends the requests of `[[after]]` again at the end of a grace period, since a cache may have answered them before.
+//! Resends the `[[after]]` requests after the grace period, in case a stale cache answered them before.
 //!
-//! Those that only read go first and alone, because a second write could hide that their answers have become right.
+//! Read-only requests go first, because a repeated write could hide that their responses are now correct.
 
 use std::collections::BTreeSet;
 use std::time::Duration;
@@ -17,16 +17,16 @@ use crate::step::commands::commands;
 use crate::transport::http::{Outgoing, Response, json_of};
 use crate::world::Rig;
 
-/// A request of `[[after]]` that has had its last response in a run.
+/// A completed `[[after]]` request, kept so that it can be resent.
 pub struct AfterRequest {
     pub id: RequestId,
     pub outgoing: Outgoing,
     pub process: usize,
-    /// The index of its row in `interleave.responses`.
+    /// The index of the response's row in `interleave.responses`.
     pub row: usize,
 }
 
-/// Repeats the requests while the processes run free. Returns why the violation of these invariants does not count.
+/// Resends the `[[after]]` requests. Returns a reason to discount the violation of `broken`, if any.
 pub async fn repeat(rig: &mut Rig, record: &Record, broken: &[String]) -> Result<Option<Reason>, Failure> {
     let file = rig.file.clone();
     let only_reads = |request: &&AfterRequest| {
@@ -75,11 +75,11 @@ async fn send_and_judge(
     Ok(may_be_right.then_some(if_right))
 }
 
-/// Deletes the run's keys that a Redis with a real clock would have dropped within the grace period.
+/// Deletes the run's Redis keys whose TTL would have elapsed during the grace period.
 fn expire_keys(rig: &Rig, record: &Record) {
     let Some(server) = rig.fleet.redis() else { return };
     let used = BTreeSet::from_iter(commands(record.steps()).flat_map(|(_, command)| command.keys.clone()));
-    // A time to live is read just after it was set, so 60 s may show as 59.99 s.
+    // Round up: the TTL is read just after it was set, so 60 s may show as 59.99 s.
     let is_over = |left: Duration| left.as_secs_f64().ceil() < rig.grace.length.as_secs_f64();
     let due = used.into_iter().filter(|key| server.time_to_live(key).is_some_and(is_over));
     server.expire(&Vec::from_iter(due));

@@ -1,4 +1,4 @@
-//! Holds new requests and jobs back after a fault, in real time, since a process may keep a pause in its memory.
+//! Delays new requests and jobs after a fault, so that in-memory backoffs and circuit breakers can reset.
 
 use script::Failure;
 use tokio::time::Instant;
@@ -9,14 +9,14 @@ use crate::step::ActorId;
 
 #[derive(Default)]
 pub struct Backoff {
-    /// The actor that the fault has struck, until it begins new work.
+    /// The actor hit by the fault, until it starts another request or job.
     struck: Option<ActorId>,
-    /// The end of the latest move of the struck work.
+    /// When the request or job hit by the fault last made a move. The delay counts from then.
     since: Option<Instant>,
 }
 
 impl Backoff {
-    /// Waits for the pause that earlier runs have taught, if this move begins new work.
+    /// Waits out the rest of the post-fault delay if `choice` starts a new request or job.
     pub async fn before(&mut self, scene: &mut Scene<'_>, choice: &Choice) -> Result<(), Failure> {
         let begins_work = matches!(
             choice.action,
@@ -30,7 +30,7 @@ impl Backoff {
         self.struck.take_if(|struck| *struck == choice.actor());
         let pause = scene.timing.pause_after_fault;
         let left = pause.saturating_sub(since.elapsed());
-        // A longer pause is the grace period of one finding, and no part of the search.
+        // Long delays occur only while confirming a finding, and do not count against the time limit.
         match pause > waits::longest_timer(None) {
             true => scene.rig.wait_in_grace(left, |_| false).await.map(drop),
             false => scene.rig.wait_patiently(left, |_| false).await.map(drop),

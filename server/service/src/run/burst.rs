@@ -1,7 +1,7 @@
-//! A burst: all sessions at once, with their statements really running side by side.
+//! A burst (stress run) executes all sessions at once, with truly concurrent statements.
 //!
-//! Bursts are the net under the scheduler, which never switches inside a statement and never lets requests share a connection.
-//! The statements go in waves, so that they overlap in the server as much as possible.
+//! Bursts catch races that the scheduler cannot produce: inside one statement, or between requests that share
+//! a connection. Statements are released in waves to maximize their overlap in the database.
 
 use std::collections::BTreeMap;
 
@@ -23,8 +23,8 @@ impl Run<'_> {
         self.scene.record.note_overlap();
         self.scene.rig.gate().set_mode(Mode::Watching);
         let sessions = 0..self.scene.rig.cast.sessions;
-        let (mut last_progress, mut lanes) = (Instant::now(), Lanes::default());
-        // No key of Redis expires in a burst, so loops that wait for each other's locks would ask for ever.
+        let (mut last_progress, mut lanes) = (Instant::now(), ConnectionActors::default());
+        // Redis keys never expire in a burst, so deadlocked lock-retry loops need their own timeout.
         let mut last_other_step = Instant::now();
         while !self.scene.record.is_aborted() && !self.scene.notice_exit() {
             let steps = self.scene.record.steps().len();
@@ -37,9 +37,9 @@ impl Run<'_> {
                     self.clients.send(&mut self.scene, actor)?;
                 }
             }
-            // A timer that is due by now has woken its process, which is then not idle before it has sent its work.
+            // Check before waiting for idleness, so that any timer due by now has sent its work afterwards.
             let are_timers_due = last_progress.elapsed() >= self.scene.timing.longest_delay();
-            // A worker that listens takes part too.
+            // Wait for all processes, because a notification may have woken a worker.
             self.scene.rig.await_all_idle().await?;
             let has_open_work = self.run_wave(&mut lanes).await?;
             let is_waiting = sessions.clone().any(|actor| self.scene.is_in_flight(actor));
@@ -66,8 +66,8 @@ impl Run<'_> {
         Ok(())
     }
 
-    /// Starts everything that is held, and passes on the results that come soon. Tells whether work is left.
-    async fn run_wave(&mut self, lanes: &mut Lanes) -> Result<bool, Halt> {
+    /// Releases all held operations at once and forwards quick results. Returns whether any work remains.
+    async fn run_wave(&mut self, lanes: &mut ConnectionActors) -> Result<bool, Halt> {
         let scene = &mut self.scene;
         let is_unowned = |line: &Line| line.owner == Some(Owner::Unexpected);
         let is_held = |line: &Line| is_unowned(line) && line.is_waiting() && line.stage() == Stage::Held;
@@ -114,12 +114,12 @@ fn give_up(scene: &mut Scene) {
     scene.record.note_abort(Abort::Stall { doubt, process: 0 });
 }
 
-/// The lanes of connections that several sessions may use.
+/// Maps each database connection that sessions may share to a synthetic actor for the transcript.
 #[derive(Default)]
-struct Lanes(BTreeMap<usize, ActorId>);
+struct ConnectionActors(BTreeMap<usize, ActorId>);
 
-impl Lanes {
-    /// The only session of the channel's process, or else a lane for the channel's connection.
+impl ConnectionActors {
+    /// Picks the actor for a channel's step: its process's only session, or else one per connection.
     fn lane_of(&mut self, scene: &mut Scene, id: ChannelId) -> Option<ActorId> {
         let process = scene.router().line(id)?.process;
         let sessions =

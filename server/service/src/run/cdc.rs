@@ -1,6 +1,6 @@
-//! Change data capture in a run. The messages are steps of the actor that has committed, in the same move.
+//! Simulates a change data capture connector, which publishes outbox rows as soon as they commit.
 //!
-//! Only publishes: the rows come from the database, and the scheduler decides when a consumer gets them.
+//! Each publish is recorded as a step of the committing actor. The scheduler decides when it is delivered.
 
 use std::collections::BTreeMap;
 
@@ -17,7 +17,7 @@ use crate::world::cdc::publish;
 #[derive(Default)]
 pub struct Connector {
     will_crash: bool,
-    /// By step: the line of the `[[cdc]]` that has published it.
+    /// Maps the index of each publish step to the test file line of its `[[cdc]]`.
     lines: BTreeMap<usize, usize>,
     repeated: usize,
 }
@@ -28,7 +28,7 @@ impl Connector {
         self.will_crash = true;
     }
 
-    /// How many messages the crash has repeated.
+    /// The number of messages published twice because of the connector's crash.
     pub fn repeated(&self) -> usize {
         self.repeated
     }
@@ -53,7 +53,8 @@ impl Connector {
         Ok(())
     }
 
-    /// A late delivery stands for a connector's lag only if nothing else publishes to its partitions.
+    /// Marks the run inconclusive if the connector shares a partition with another publisher. Connector lag
+    /// could then reorder messages, which late delivery does not simulate.
     pub fn doubt_shared_partitions(&self, record: &mut Record) {
         for (index, line) in &self.lines {
             let publish_at =
@@ -67,7 +68,7 @@ impl Connector {
     }
 }
 
-/// Whether a held operation commits rows that are then published.
+/// Whether a held operation commits inserts into a table that change data capture publishes.
 pub fn commits_changes(scene: &Scene, channel: ChannelId) -> bool {
     let is_commit = scene.router().operation(channel).is_some_and(|held| held.effect == Effect::Durable);
     let cdc = &scene.rig.file.cdc;

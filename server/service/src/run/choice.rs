@@ -1,4 +1,4 @@
-//! A move of a run, as we make it and as the search sees it.
+//! The scheduler's possible actions, each paired with the abstract move that the search sees.
 
 use std::hash::Hash;
 
@@ -13,23 +13,23 @@ use crate::world::background::RoundId;
 pub enum Action {
     /// The client sends its next request.
     Send,
-    /// The client takes the response that has come.
+    /// The client receives its pending response.
     Respond,
     /// A held statement, call or notification goes through.
     Release(ChannelId),
-    /// A held statement goes through, and then all its repeats until one has another result.
+    /// Runs a retry loop: releases a held statement and its repeats until the result changes.
     Repeat(ChannelId),
-    /// The worker polls, and finds something.
+    /// The worker runs a poll that is known to find work.
     Poll(RoundId),
-    /// The worker gets the message with this index among those that it could get.
+    /// Delivers the message at this index of the worker's inbox.
     Deliver(usize),
     /// The worker gets two messages at once, in this order.
     DeliverBatch(usize, usize),
-    /// The worker gets this message, and at once the next of its partition or group.
+    /// Delivers this message in one batch with the next one of its partition or FIFO group.
     DeliverWithNext(usize),
     /// The consumer's timer commits the offsets of what it has handled.
     AutoCommit,
-    /// Nothing else can happen until a lease or a delay has run out.
+    /// Advances simulated time to the next deadline, because no actor can move.
     PassTime,
     Crash,
     /// The consumer's timer commits offsets, and then the consumer crashes.
@@ -65,7 +65,7 @@ impl Action {
 pub struct Choice {
     pub action: Action,
     pub offered: Move,
-    /// The move's place among its actor's steps.
+    /// The move's index among the steps currently available to its actor.
     pub rank: usize,
 }
 
@@ -74,14 +74,14 @@ impl Choice {
         Self { action, offered: Move::step(actor, shape), rank: 0 }
     }
 
-    /// A step that a crash does not undo.
+    /// Creates a choice for a step whose effect survives a crash.
     pub(super) fn durable(actor: ActorId, action: Action, shape: u64) -> Self {
         let mut choice = Self::step(actor, action, shape);
         choice.offered.is_durable = true;
         choice
     }
 
-    /// Saved runs name a fault by the hash of `name`.
+    /// Creates a choice that injects a fault. `name` must stay stable, because saved runs store its hash.
     pub(super) fn fault(actor: ActorId, action: Action, name: impl Hash) -> Self {
         let mut offered = Move::fault(actor, hash(name));
         offered.kind = Kind::Fault { frees_switch: action == Action::Expire };

@@ -1,7 +1,7 @@
-//! Sessions, messages over HTTP and `[[after]]`: when each sends a request, and what it makes of the response.
+//! Simulates the HTTP clients of a run: sessions, webhook deliveries and `[[after]]` requests.
 //!
-//! A client sends its requests in order, and one again after a fault or a refused delivery. Clients write their steps and
-//! answers into the record, and never release a held operation.
+//! A client sends its requests in order, and retries after a fault or a rejected delivery. Clients record
+//! their requests and responses, but never release a held operation.
 
 use std::time::Duration;
 
@@ -18,9 +18,9 @@ use crate::step::{ActorId, ActorKind, Fault, Http, Reply, StepBody, hash};
 use crate::transport::http::{Outgoing, Response, SendError, json_of, shown_body};
 use crate::world::{Client, Phase};
 
-/// How often a client sends a request again that fails after a fault.
+/// The maximum number of retries of a request that fails after an injected fault.
 const RETRIES_AFTER_FAULT: u32 = 3;
-/// With these a service says that the same request may succeed later.
+/// HTTP status codes which indicate that a later retry may succeed.
 const TRY_LATER: [u16; 4] = [409, 423, 429, 503];
 
 #[derive(Default)]
@@ -33,9 +33,9 @@ struct Session {
     repeats: u32,
     /// The value of [`Clients::accepted`] when the request was sent.
     accepted_before: usize,
-    /// The request is a delivery that was refused.
+    /// Whether the service rejected the last attempt to deliver this message.
     is_refused: bool,
-    /// The time of the run at which a retry was told to come back later.
+    /// The simulated time at which the client got a "try later" status and began to wait.
     waits_since: Option<Duration>,
     /// The real time before which `Retry-After` forbids the next try.
     retries_at: Option<Instant>,
@@ -45,11 +45,11 @@ struct Session {
 pub struct Clients {
     /// The state of each session, indexed by actor.
     sessions: Vec<Session>,
-    /// Responses with 2xx so far.
+    /// The number of successful responses so far, across all clients.
     accepted: usize,
 }
 
-/// The response that has come for an actor and was not taken yet.
+/// Returns the response that has arrived for an actor, without consuming it.
 pub fn reply_to(scene: &Scene, actor: ActorId) -> Option<Reply> {
     Some(match scene.lane(actor).pending.as_ref()?.get()? {
         Ok(response) => Reply::Answered { status: response.status, body: shown_body(&response.body) },
@@ -65,7 +65,7 @@ pub fn response_choice(scene: &Scene, actor: ActorId) -> Option<Choice> {
 }
 
 impl Clients {
-    /// `clients` has the cookies and variables with which each actor begins.
+    /// Creates each actor's session state. `clients` holds the initial cookies and variables.
     pub fn new(scene: &mut Scene, clients: Vec<Client>) -> Self {
         let sessions = clients.into_iter().map(|client| Session { client, ..Session::default() });
         let mut clients = Self { sessions: sessions.collect(), accepted: 0 };
@@ -76,7 +76,7 @@ impl Clients {
         clients
     }
 
-    /// Makes this request the next one, or the first after it that the run does not skip.
+    /// Advances the client to the request at index `request`, or to the next one that is not skipped.
     fn go_to(&mut self, scene: &Scene, actor: ActorId, mut request: usize) {
         while scene.record.variation().skipped.contains(&(actor, request)) {
             request += 1;
@@ -87,7 +87,7 @@ impl Clients {
 
     fn has_request_left(&self, scene: &Scene, actor: ActorId) -> bool {
         let own = &self.sessions[actor];
-        // A delivery that is refused twice with nothing accepted in between will be refused for ever.
+        // Stop redelivering after two rejections if no request has succeeded in between.
         let is_hopeless = own.repeats > 1 && own.is_refused && own.accepted_before == self.accepted;
         own.request < scene.requests(actor).len() && !is_hopeless && own.waits_since.is_none()
     }
@@ -98,7 +98,7 @@ impl Clients {
         (0..scene.rig.cast.sessions).any(|actor| scene.is_under_way(actor) || has_request(actor))
     }
 
-    /// A refused delivery comes again when the other sessions have ended, and in turn with other refused ones.
+    /// Whether the client may send now. Rejected deliveries wait for other sessions, then take turns.
     fn is_due(&self, scene: &Scene, actor: ActorId) -> bool {
         let turn = |of: ActorId| if self.sessions[of].is_refused { self.sessions[of].repeats } else { 0 };
         let lets_it_go = |other: ActorId| match scene.is_under_way(other) {
@@ -125,7 +125,7 @@ impl Clients {
         may_send.then(|| Choice::step(actor, Action::Send, hash(("request", self.sessions[actor].request))))
     }
 
-    /// Whether neither of two copies of a session has begun, and it makes no difference which does.
+    /// Whether two copies of a session are both unstarted and interchangeable (symmetry reduction).
     pub fn are_alike(&self, scene: &Scene, one: ActorId, other: ActorId) -> bool {
         let (file, cast) = (&scene.rig.file, &scene.rig.cast);
         let is_new = |id: ActorId| self.sessions[id].sent.is_none() && self.has_request_left(scene, id);
@@ -169,7 +169,8 @@ impl Clients {
         Ok(())
     }
 
-    /// Takes the response that has come. `struck_at` is the time of the run, if a fault has left a lease of this client.
+    /// Records the actor's response, extracts its captures, and decides whether to retry. `struck_at` is the
+    /// current simulated time if a fault has left this client's lease behind.
     pub async fn receive(
         &mut self,
         scene: &mut Scene<'_>,
@@ -185,7 +186,7 @@ impl Clients {
         let step = scene.add_step(actor, StepBody::Response(reply));
         scene.rig.gate().set_answered(actor, true);
         scene.set_last_step_undone(actor, false);
-        // Without their captures, the later requests are not sent.
+        // Skip the session's remaining requests unless this request's captures succeed.
         let (mut status, mut next) = (Status::default(), usize::MAX);
         match (&response, &mut self.sessions[actor]) {
             (Err(SendError::TooLarge), _) => {
@@ -217,7 +218,7 @@ impl Clients {
                 }
             }
             _ => {
-                // A process that has dropped a request may be about to end.
+                // A missing response may mean that the process is crashing, so wait briefly for its exit.
                 let process = scene.process_of(actor);
                 scene.rig.wait_until(waits::EXIT, |rig| rig.fleet.exit_of(process).is_some()).await?;
                 scene.notice_exit();
@@ -255,7 +256,7 @@ impl Clients {
         Ok(())
     }
 
-    /// Puts the client's next try off. A client that waits for its own lease lets the run's time pass instead.
+    /// Delays the next retry as `Retry-After` asks, unless the client already waits in simulated time.
     fn honour_retry_after(&mut self, scene: &mut Scene, actor: ActorId, pause: Duration) {
         let (own, limit) = (&mut self.sessions[actor], scene.rig.grace.length.max(waits::GRACE));
         if own.waits_since.is_none() && pause > limit {
@@ -277,7 +278,7 @@ impl Clients {
         }
     }
 
-    /// The client gets no response, and sends its request again.
+    /// Discards the pending response, so that the client retries its request.
     pub fn drop_response(&mut self, scene: &mut Scene, actor: ActorId) {
         if scene.replace_pending(actor, None).is_some() {
             let own = &mut self.sessions[actor];
@@ -287,7 +288,7 @@ impl Clients {
         }
     }
 
-    /// The first client that was told to come back later, and the time of the run at which it was.
+    /// The first client that is waiting to retry, and the simulated time at which its wait began.
     pub fn first_waiting(&self) -> Option<(ActorId, Duration)> {
         self.sessions.iter().enumerate().find_map(|(actor, session)| Some((actor, session.waits_since?)))
     }
@@ -298,7 +299,8 @@ impl Clients {
 }
 
 impl Session {
-    /// Tells whether the request is sent again after this status. `may_retry` says that it has failed after a fault.
+    /// Schedules a retry if `code` calls for one, and returns whether it did. `may_retry` is true if the
+    /// request failed after an injected fault.
     fn plan_retry(
         &mut self,
         kind: ActorKind,

@@ -1,7 +1,7 @@
-//! The one logical time of a run. No I/O.
+//! The simulated clock of a run. No I/O.
 //!
-//! Only a move advances the clock, and rows, keys and messages then get older together; with a faster real clock, replays
-//! would diverge. When nothing else can move, time goes to the next deadline, as far as the horizon.
+//! Only moves advance the clock, and rows, keys and messages then age together; a sped-up real clock would
+//! make replays diverge. When no actor can move, time jumps to the next deadline, up to the horizon.
 
 use std::time::Duration;
 
@@ -9,25 +9,25 @@ use crate::file::Parts;
 use crate::limits::waits::Moment;
 use crate::step::ActorId;
 
-/// After this many deadlines in one run, each step of time is at least [`GROWTH`] times the last. So a job that
-/// reschedules itself for ever reaches the horizon.
+/// The number of time jumps per run that go just to their deadline. Later jumps grow by a factor of
+/// [`GROWTH`], so that a job that keeps rescheduling itself reaches the simulated time limit.
 pub const EXACT_PASSAGES: usize = 6;
 const GROWTH: u32 = 4;
-/// Time goes this much beyond a deadline, so that equal delays end together whichever was set first.
+/// How far a time jump overshoots its deadline, so that equal delays set moments apart end together.
 const SLACK: Duration = Duration::from_secs(2);
 
-/// A job that is delayed by no more than this is due at once, since ordinary lag can exceed such a delay.
+/// Jobs delayed by at most this long are treated as due at once, since ordinary lag can exceed it.
 pub const SHORT_DELAY: Duration = Duration::from_secs(5);
-/// Short delays that one run ends early. Others end by the clock, so a job that reschedules itself reaches the horizon.
+/// The maximum number of short job delays skipped per run, so that self-rescheduling jobs terminate.
 const SHORT_DELAYS_MAX: usize = 4;
 
-/// How far time may go in each run.
+/// The limits on simulated time in each run.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Horizon {
     pub limit: Duration,
-    /// The invariants are also read before time passes this, since the work of a deadline there could hide a violation.
+    /// A time before which invariants are also checked, because work due then could hide a violation.
     pub checkpoint: Option<Duration>,
-    /// Time passes on trial for a poll that leaves it to its process to compare times.
+    /// Whether to advance time speculatively for workers that compare timestamps in application code.
     pub has_guesses: bool,
 }
 
@@ -37,45 +37,45 @@ impl Horizon {
     }
 }
 
-/// Something that happens once enough time has passed.
+/// A future event that only needs simulated time to pass, such as a lease expiry or a delayed job.
 #[derive(Debug, Clone)]
 pub struct Deadline {
-    /// The time from the present.
+    /// The time remaining until the deadline.
     pub after: Duration,
     /// The actor that can move at the deadline.
     pub actor: ActorId,
     pub kind: DeadlineKind,
-    /// The waiting work, as a report names it.
+    /// A description of the waiting work, for reports.
     pub subject: String,
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum DeadlineKind {
-    /// A client tries again after the lease that it left behind.
+    /// A client retries once the lease left by its failed attempt has expired.
     Retry,
-    /// A lease that a fault left behind ends.
+    /// A lease abandoned because of a fault expires.
     Lease,
     /// A broker's message expires or arrives.
     Message,
     /// A poll finds a job that was delayed by up to two minutes.
     ShortDelay,
-    /// A poll finds work for another reason, which may be a deadline of the business.
+    /// A poll finds other time-dependent work, such as an order whose payment period has ended.
     Poll,
-    /// A poll returns rows with times, which its process may be waiting for.
+    /// A guessed deadline, for a worker that may compare timestamps in application code.
     Guess,
 }
 
-/// A deadline that a run has passed.
+/// A recorded jump of simulated time to a deadline.
 #[derive(Debug, Clone)]
 pub struct Passage {
     pub deadline: Deadline,
-    /// The time of the deadline since the run began.
+    /// When the deadline fell due, measured from the start of the run.
     pub due: Duration,
-    /// The step in which time passed.
+    /// The index of the step that records the jump.
     pub step: usize,
 }
 
-/// Work that was still waiting for time when a run ended.
+/// Delayed work that was not yet due when the run reached its simulated time limit.
 #[derive(Debug, Clone)]
 pub struct Postponed {
     pub subject: String,
@@ -90,7 +90,7 @@ pub struct Clock {
     began: Moment,
     now: Duration,
     last_step: Duration,
-    /// A request or a job has ended since short delays were last looked for.
+    /// Whether a request or job has finished since the last check for briefly delayed jobs.
     has_ended_work: bool,
     short_delays: usize,
 }
@@ -113,7 +113,7 @@ impl Clock {
         self.now
     }
 
-    /// The rows have also aged by the real time of the run, which a busy machine makes longer.
+    /// Simulated time plus elapsed wall-clock time, since stored timestamps age by both.
     fn age_of_run(&self) -> Duration {
         self.now + self.began.0.elapsed()
     }
@@ -122,14 +122,14 @@ impl Clock {
         self.horizon.limit.saturating_sub(self.age_of_run())
     }
 
-    /// The step that reaches a deadline within the horizon, if `passages` have been made.
+    /// How far to advance the clock for a deadline that is `after` away, given `passages` earlier jumps.
     pub fn step_to(&self, after: Duration, passages: usize) -> Duration {
         let least = if passages < EXACT_PASSAGES { Duration::ZERO } else { GROWTH * self.last_step };
         let step = (after + SLACK + self.began.0.elapsed()).max(least).min(self.remaining()).max(after);
         Duration::from_secs(step.as_secs_f64().ceil() as u64)
     }
 
-    /// The horizon's checkpoint, if a step of this length would pass it.
+    /// Returns the time of the extra invariant check, if advancing the clock by `by` would cross it.
     pub fn checkpoint_within(&self, by: Duration) -> Option<Duration> {
         self.horizon.checkpoint.filter(|checkpoint| (self.now..self.age_of_run() + by).contains(checkpoint))
     }
@@ -138,7 +138,7 @@ impl Clock {
         self.has_ended_work = true;
     }
 
-    /// Tells, once after each request or job, that a short delay should be looked for.
+    /// Whether to check for briefly delayed jobs now. True at most once per finished request or job.
     pub fn may_end_short_delay(&mut self) -> bool {
         std::mem::take(&mut self.has_ended_work) && self.short_delays < SHORT_DELAYS_MAX
     }

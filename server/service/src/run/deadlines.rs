@@ -1,7 +1,7 @@
-//! Finds the next moment at which time alone lets something happen.
+//! Finds the next point in simulated time at which a lease, delay or timeout ends.
 //!
-//! Brokers and Redis know their deadlines. The deadline of a row may be only in a poll's SQL, so it is the least age at which
-//! the poll's trial finds work. Trials are rolled back: nothing here changes a row or the clock, only the record's doubts.
+//! Brokers and Redis know their deadlines. A row's deadline may exist only in a polling query, so it is found
+//! by backdating rows until a dry run of the poll returns work. Dry runs are rolled back.
 
 use std::collections::BTreeSet;
 use std::time::Duration;
@@ -20,23 +20,23 @@ use crate::step::{ActorId, hash};
 use crate::transport::postgres::Trial;
 use crate::world::background::RoundId;
 
-/// The ages that are tried first, before the horizon itself.
+/// The time jumps to try first when probing for a deadline: just over 2 and 15 minutes.
 const USUAL_AGES: [Duration; 2] = [Duration::from_secs(125), Duration::from_secs(16 * 60)];
-/// The longest delay that counts as short. A longer one may be a deadline of the business.
+/// The longest wait classified as a job's delay. A longer one may be a business deadline.
 const SHORT_DELAY_MAX: Duration = Duration::from_secs(120);
 const SECOND: Duration = Duration::from_secs(1);
 
-/// A worker's poll, and what it finds now.
+/// A worker's polling query and its current dry-run result.
 struct Poller {
     actor: ActorId,
     process: usize,
     round: RoundId,
     now: Trial,
-    /// The answer has the times of rows in it, so only the number of its rows tells whether it finds more.
+    /// Whether the result includes timestamps, so that only its row count is comparable after backdating.
     shows_times: bool,
 }
 
-/// The usual ages below `longest`, and then `longest` itself.
+/// The time jumps to probe: each of [`USUAL_AGES`] below `longest`, then `longest` itself.
 pub fn ages_up_to(longest: Duration) -> Vec<Duration> {
     let longest = Duration::from_secs(longest.as_secs());
     let shorter = USUAL_AGES.into_iter().filter(|age| *age < longest);
@@ -47,7 +47,7 @@ fn shared(by: Duration) -> Aging {
     Aging { by, holder: Holder::AnyStruck, is_shared: true }
 }
 
-/// The parts of a run that tell what waits for time.
+/// A view of the run state that is needed to find the next deadline.
 pub struct Deadlines<'a, 'r> {
     pub scene: &'a mut Scene<'r>,
     pub clock: &'a Clock,
@@ -58,7 +58,7 @@ pub struct Deadlines<'a, 'r> {
 }
 
 impl Deadlines<'_, '_> {
-    /// The next deadline, and the step of time that reaches it. For a run in which no actor can move.
+    /// Returns the next deadline and the time jump that reaches it. Called when no actor can move.
     pub async fn next(&mut self) -> Result<Option<(Deadline, Aging)>, Failure> {
         let Some(deadline) = self.next_deadline().await? else { return self.lease_beyond_the_clock().await };
         let by = self.clock.step_to(deadline.after, self.scene.record.passages().len());
@@ -67,7 +67,7 @@ impl Deadlines<'_, '_> {
         Ok(Some((deadline, Aging { by, holder, is_shared: true })))
     }
 
-    /// The earliest deadline within the horizon. Without one, notes what lies beyond it.
+    /// Returns the earliest deadline within the time limit. If there is none, records any work due later.
     async fn next_deadline(&mut self) -> Result<Option<Deadline>, Failure> {
         self.scene.record.note_postponed(None);
         let remaining = self.clock.remaining();
@@ -89,7 +89,7 @@ impl Deadlines<'_, '_> {
         Ok(None)
     }
 
-    /// A lease that a fault has left behind ends even if the clock cannot go that far. Only its rows then get older.
+    /// Plans the expiry of an abandoned lease that the clock cannot reach, by backdating only its rows.
     async fn lease_beyond_the_clock(&mut self) -> Result<Option<(Deadline, Aging)>, Failure> {
         let alone = |by, holder| Aging { by, holder, is_shared: false };
         if let Some(retry) = self.retry_deadline() {
@@ -120,7 +120,7 @@ impl Deadlines<'_, '_> {
             || self.keys.has_any(self.scene, Holder::AnyStruck)
     }
 
-    /// The least of the ages at which a worker finds something new in the holder's rows, and that worker.
+    /// Returns the first of `ages` at which the holder's rows give a worker new work, and that worker.
     pub async fn age_that_wakes(
         &mut self,
         holder: Holder,
@@ -137,7 +137,7 @@ impl Deadlines<'_, '_> {
         Ok(None)
     }
 
-    /// A worker for which finished work has left a job with a short delay, if that job could race with other work.
+    /// Finds a worker with a briefly delayed job that could race with the remaining work.
     pub async fn worker_after_short_delay(&mut self) -> Result<Option<ActorId>, Failure> {
         let (scene, rounds) = (&*self.scene, &self.scene.rig.background().rounds);
         let is_polled = |table| rounds.iter().any(|round| round.may_read_clock && round.may_touch(table));
@@ -163,14 +163,14 @@ impl Deadlines<'_, '_> {
         Ok(ages.into_iter().min())
     }
 
-    /// The edits that make rows older. While a request may follow, the setup's rows that no worker polls stay as they are,
-    /// since they may be its login.
+    /// Returns the edits that backdate rows. While requests remain, setup rows in unpolled tables are left
+    /// alone, so that logins do not expire.
     pub fn row_edits(&self, aging: Aging) -> Vec<Edit> {
         let has_requests = !self.scene.rig.file.after.is_empty() || self.clients.have_more_to_do(self.scene);
         self.leases.edits(aging, |table| !has_requests || self.scene.rig.background().is_polled(table.oid))
     }
 
-    /// All edits of a step of time: older rows, fresh heartbeats, and the reapers.
+    /// Returns the edits for a dry-run time jump: backdate rows, refresh heartbeats and run reapers.
     fn trial_edits(&mut self, aging: Aging) -> Vec<Edit> {
         let mut edits = self.row_edits(aging);
         if !edits.is_empty() {
@@ -180,7 +180,7 @@ impl Deadlines<'_, '_> {
         edits
     }
 
-    /// A trigger or a constraint may keep a row from getting older, and then no trial finds its deadline.
+    /// Marks the run inconclusive if a trigger or constraint prevents backdating a polled row.
     async fn doubt_refused_aging(&mut self, pollers: &[Poller]) -> Result<(), Failure> {
         for poller in pollers {
             let round = self.scene.round(poller.round);
@@ -203,7 +203,7 @@ impl Deadlines<'_, '_> {
         Ok(())
     }
 
-    /// A worker that was slow once seems to ignore what its poll found, and then time no longer passes for that job.
+    /// Discounts violations if delayed work was skipped because its worker once seemed to ignore it.
     async fn excuse_ignored_work(&mut self, pollers: &[Poller], remaining: Duration) -> Result<(), Failure> {
         for poller in pollers {
             if self.scene.round(poller.round).quiet_answers.len() < 2 {
@@ -220,7 +220,7 @@ impl Deadlines<'_, '_> {
         Ok(())
     }
 
-    /// Whether a poll would lose sight of work. A cursor in a process's memory does not get older with the rows.
+    /// Whether backdating would hide work from a poll, as by moving rows behind an in-memory cursor.
     pub async fn hides_work(&mut self, aging: Aging) -> Result<bool, Failure> {
         let edits = self.trial_edits(aging);
         for Poller { actor, process, round, now, .. } in self.pollers(false).await? {
@@ -246,7 +246,7 @@ impl Deadlines<'_, '_> {
         Some(Deadline { after, actor: cast.worker_in(consumer), kind: DeadlineKind::Message, subject })
     }
 
-    /// Each distinct poll with its first sender. With `needs_timed_rows`, only those whose tables have rows that get older.
+    /// Dry-runs each distinct poll. `needs_timed_rows` skips polls of tables with no rows to backdate.
     async fn pollers(&mut self, needs_timed_rows: bool) -> Result<Vec<Poller>, Failure> {
         let mut pollers: Vec<Poller> = Vec::new();
         for actor in self.scene.rig.cast.workers() {
@@ -304,7 +304,7 @@ impl Deadlines<'_, '_> {
             Some(after) => Some((after, DeadlineKind::Poll)),
             None => None,
         };
-        // A trial tells nothing about a round that compares times in its process, or that writes each time.
+        // A dry run reveals no deadline if the worker compares times in code or writes on every poll.
         let is_opaque = poller.shows_times || self.scene.round(poller.round).is_periodic;
         let explicit = written.first().filter(|_| is_opaque).map(|ahead| {
             (*ahead, if *ahead <= SHORT_DELAY_MAX { DeadlineKind::ShortDelay } else { DeadlineKind::Poll })
@@ -316,7 +316,7 @@ impl Deadlines<'_, '_> {
         Ok(earliest.map(|(after, kind)| Deadline { after, actor, kind, subject }))
     }
 
-    /// Each of the usual ages is tried once, and the horizon last.
+    /// The next speculative time jump: each of [`USUAL_AGES`] once, then all the remaining time.
     fn next_guess(&self, remaining: Duration) -> Option<Duration> {
         let made = self.scene.record.count_passages(DeadlineKind::Guess);
         let age = (made <= USUAL_AGES.len())
@@ -324,7 +324,7 @@ impl Deadlines<'_, '_> {
         age.filter(|_| self.clock.allows_guesses())
     }
 
-    /// The least age at which a poll finds more, to within a second and a hundredth.
+    /// Binary-searches for the smallest time jump that gives a poll new work, to within 1 s plus 1%.
     async fn least_age(&mut self, poller: &Poller, longest: Duration) -> Result<Option<Duration>, Failure> {
         let mut too_young = Duration::ZERO;
         for mut old_enough in ages_up_to(longest) {
@@ -350,7 +350,7 @@ impl Deadlines<'_, '_> {
         format!("a job of {}{place}", self.scene.rig.cast.title(poller.process))
     }
 
-    /// The work that waits for a time beyond the horizon.
+    /// Describes the delayed work that falls due only after the simulated time limit, if any.
     async fn postponed_work(&mut self, pollers: &[Poller]) -> Result<Option<Postponed>, Failure> {
         if let Some(Deadline { actor, subject, .. }) = self.message_deadline() {
             let (line, origins) = (self.scene.line_of(actor), vec![hash(&subject)]);

@@ -1,7 +1,7 @@
-//! Actors that wait for each other's locks, of which one is a key of Redis.
+//! Handles deadlocks that involve a Redis lock, which no server detects.
 //!
-//! No server resolves such a deadlock. Each actor's loop is a move, and runs until it gives up or has outlasted our wait.
-//! If none gives up, the first lock to expire within that wait does so. Without such a lock, the run is broken.
+//! Each actor's retry loop runs as one move, until it gives up or exceeds our timeout. If none gives up, the
+//! lock with the shortest TTL expires, provided that is within the timeout. Otherwise the run fails.
 
 use std::collections::BTreeSet;
 use std::time::Duration;
@@ -18,13 +18,13 @@ use crate::step::commands::{Command, Key};
 use crate::step::{ActorId, Fault, StepBody, hash};
 use crate::transport::ChannelId;
 
-/// After this many tries, a loop without a pause of its own gets one, so that it does not fill the run with steps.
+/// The number of lock retries after which a loop is throttled, to limit the recorded steps.
 const QUICK_TRIES: usize = 100;
 const TRY_PAUSE: Duration = Duration::from_millis(20);
-/// Meanwhile the other loops get a try this often, or their clients would time out on the command that we hold.
+/// How often the other deadlocked actors may retry, so that their Redis clients do not time out.
 const OTHERS_PAUSE: Duration = Duration::from_secs(2);
 
-/// The steps that began the waits of this run which have outlasted ours.
+/// The lock waits in this run that exceeded our timeout, each identified by its first step.
 #[derive(Default)]
 pub struct Deadlocks(BTreeSet<usize>);
 
@@ -35,7 +35,7 @@ impl Deadlocks {
     }
 }
 
-/// The held command with which an actor asks for its key again.
+/// Returns the channel of the held Redis command with which a waiting actor retries its lock.
 fn next_try(scene: &Scene, wait: &Wait) -> Option<ChannelId> {
     let (key, _) = wait.key.as_ref()?;
     let [(channel, _)] = scene.held_work(wait.actor)[..] else { return None };
@@ -43,7 +43,7 @@ fn next_try(scene: &Scene, wait: &Wait) -> Option<ChannelId> {
     (is_try && !scene.has_response(wait.actor)).then_some(channel)
 }
 
-/// The deadlock in which the actor is, beginning with its own wait.
+/// Returns the wait-for cycle that contains the actor, starting with the actor's own wait.
 pub fn cycle_of(scene: &Scene, actor: ActorId) -> Option<Vec<Wait>> {
     scene.rig.fleet.redis()?;
     let goes_on = |wait: &Wait| wait.key.is_none() || next_try(scene, wait).is_some();
@@ -59,7 +59,7 @@ fn first_to_expire(scene: &Scene, waits: &[Wait]) -> Option<(Duration, Key)> {
 }
 
 impl Run<'_> {
-    /// Lets the actor's loop run. `cycle` begins with its wait.
+    /// Runs a deadlocked actor's retry loop until it gives up or times out. `cycle[0]` is its own wait.
     pub(super) async fn wait_in_deadlock(&mut self, actor: ActorId, cycle: &[Wait]) -> Result<(), Halt> {
         let expiry = first_to_expire(&self.scene, cycle);
         let limit = expiry.as_ref().map_or(waits::LOOP, |(time, _)| waits::LOOP.min(*time));
@@ -94,7 +94,7 @@ impl Run<'_> {
         Ok(())
     }
 
-    /// Lets each of these actors ask for its key once more. Tells whether the deadlock is still there.
+    /// Lets each waiting actor retry its Redis lock once. Returns whether the deadlock persists.
     async fn try_again(&mut self, waits: &[Wait]) -> Result<bool, Halt> {
         for wait in waits.iter().filter(|wait| wait.key.is_some()) {
             let Some(channel) = next_try(&self.scene, wait) else { return Ok(false) };
@@ -110,7 +110,7 @@ impl Run<'_> {
     }
 }
 
-/// Lets a short lock expire, or else ends the run.
+/// Breaks a deadlock by expiring a lock with a short TTL, or aborts the run if there is none.
 fn end_deadlock(scene: &mut Scene, cycle: &[Wait], expiry: Option<(Duration, Key)>) {
     if let Some((time, key)) = expiry.filter(|(time, _)| *time <= waits::LOOP) {
         let changes = scene.rig.fleet.redis().map(|server| server.expire(std::slice::from_ref(&key)));

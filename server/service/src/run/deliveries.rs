@@ -1,11 +1,11 @@
-//! The jobs that a broker's messages begin: hands the messages over, and waits for the end of their handling.
+//! Delivers broker messages to consumers, and detects when they have been handled.
 //!
-//! - A delivery is a move, and begins a job. The job lasts until the consumer owes the broker nothing.
-//! - A consumer may get further messages during a job, except those that it has been seen to leave waiting.
-//! - A consumer of Kafka that does not commit at the end of its job has a timer, whose commits then become moves.
-//! - A rebalance waits for a heartbeat, which takes seconds. So it is a job of its own only if its listener matters.
+//! - A delivery is a move that starts a job. The job lasts until no ack, commit or delete is outstanding.
+//! - A busy consumer may get more messages, unless it has been seen to leave them waiting.
+//! - A Kafka consumer that does not commit after a job uses auto-commit, whose commits become moves.
+//! - A rebalance takes seconds, so it is a separate job only if the rebalance listener has an effect.
 //!
-//! Deliveries change the broker's model and dismiss parked polls, and never touch the database.
+//! Deliveries change the broker model and answer parked polls, but never touch the database.
 
 use std::collections::BTreeMap;
 
@@ -27,11 +27,11 @@ use crate::world::router::Owner;
 
 #[derive(Default)]
 pub struct Deliveries {
-    /// By consumer: how many deliveries its present job has got.
+    /// The number of deliveries in each consumer's current job.
     open: BTreeMap<ActorId, u32>,
-    /// By consumer: the source of the message with which its job began.
+    /// A hash of the source of the message that started each consumer's current job.
     busy_with: BTreeMap<ActorId, u64>,
-    /// By turn of the router: the job that sent what came then. A consumer's jobs may overlap.
+    /// Maps each scheduler turn to the job that ran in it, since a consumer's jobs may overlap.
     job_of_turn: BTreeMap<u64, u32>,
 }
 
@@ -41,18 +41,18 @@ impl Deliveries {
         self.open.contains_key(&actor)
     }
 
-    /// Counts a delivery or a rebalance, and gives the consumer its turn.
+    /// Registers a delivery or rebalance in progress, and makes the consumer the running actor.
     pub fn open(&mut self, scene: &mut Scene, actor: ActorId) {
         *self.open.entry(actor).or_default() += 1;
         self.begin_turn(scene, actor, scene.lane(actor).jobs);
     }
 
-    /// Tells whether the actor had a job from a broker.
+    /// Ends the actor's message handling, and returns whether any was in progress.
     pub fn close(&mut self, actor: ActorId) -> bool {
         self.open.remove(&actor).is_some()
     }
 
-    /// Gives any actor its turn, and for a consumer remembers which job that is for.
+    /// Makes `actor` the running actor. If it is a consumer, attributes its next operations to `job`.
     pub fn begin_turn(&mut self, scene: &mut Scene, actor: ActorId, job: u32) {
         let turn = scene.begin_turn(actor);
         self.job_of_turn.extend(self.is_open(actor).then_some((turn, job)));
@@ -64,7 +64,7 @@ impl Deliveries {
 
     pub fn choices(&self, scene: &Scene, actor: ActorId) -> Vec<Choice> {
         let (inbox, brokers) = (Inbox::of(scene, actor), &scene.rig.brokers);
-        // Whatever the next handler sends to the broker would wait behind such a step.
+        // A held broker operation would block anything that a second handler sends to the broker.
         let has_broker_step = || scene.held(actor).iter().any(|(_, held)| held.kind == OperationKind::Broker);
         if !scene.is_under_way(actor) {
             return inbox.singles_and_batches();
@@ -79,7 +79,7 @@ impl Deliveries {
         })
     }
 
-    /// Takes in how an idle consumer has reacted to a message.
+    /// Records the message that started an idle consumer's job, and how fast the consumer reacted.
     pub fn note_first(&mut self, scene: &mut Scene, watch: &Watch, message: &Delivery) {
         self.busy_with.insert(watch.actor(), shape_of(&message.step));
         let held = scene.router().held(Owner::Actor(watch.actor()));
@@ -87,14 +87,14 @@ impl Deliveries {
         scene.timing.longest_reaction = scene.timing.longest_reaction.max(reaction);
     }
 
-    /// Learns that a consumer at work has left a further message waiting.
+    /// Records that a busy consumer does not handle this kind of message concurrently.
     pub fn note_left_waiting(&self, scene: &mut Scene, actor: ActorId, message: &Delivery) {
         let (process, busy_with) = (scene.process_of(actor), *self.busy_with.get(&actor).unwrap_or(&0));
         scene.rig.brokers.note_left_waiting(process, busy_with, message);
     }
 
-    /// Waits until a consumer that has nothing held pays what it owes or goes on, since it may only be sleeping in its
-    /// handler. The next poll of a queue is awaited only in a state that `is_new`.
+    /// Waits until a silent consumer acknowledges its messages or sends another operation, since its handler
+    /// may just be sleeping. In a state not seen before (`is_new`), also waits for its next poll.
     pub async fn await_end(&self, scene: &mut Scene<'_>, watch: &Watch, is_new: bool) -> Result<(), Halt> {
         let (actor, process) = (watch.actor(), scene.process_of(watch.actor()));
         let has_ended = |rig: &Rig| {
@@ -103,7 +103,7 @@ impl Deliveries {
             has_polled && is_paid && !rig.router().has_open_transaction(actor)
         };
         if self.open.get(&actor) > Some(&1) {
-            // One handler may have acknowledged the message of another, which then owes nothing.
+            // One handler may have acknowledged another's message, so also wait for the process to idle.
             scene.rig.await_idle(process).await?;
         }
         scene.rig.brokers.change(|broker| broker.expect_fetch(process));
@@ -133,7 +133,7 @@ impl Deliveries {
     }
 }
 
-/// The first runs are never replayed, so they go on. Beginning them again would need new processes.
+/// Records that a consumer uses auto-commit, and restarts the search unless this is a warm-up run.
 fn learn_timer(scene: &mut Scene, process: usize) -> Result<(), Halt> {
     let (is_first_run, had_news) = (!scene.timing.is_warm, scene.rig.brokers.ask(Broker::has_news));
     scene.rig.brokers.change(|broker| broker.learn_timer(process));
@@ -145,7 +145,7 @@ fn learn_timer(scene: &mut Scene, process: usize) -> Result<(), Halt> {
     Err(Halt::Learned)
 }
 
-/// Waits until the consumer polls where the messages are. One that is at work may not poll at all.
+/// Waits until the consumer polls for `batch`. Gives up early on a busy consumer, which may not poll.
 pub async fn await_receiver(scene: &mut Scene<'_>, actor: ActorId, batch: &[Delivery]) -> Result<(), Halt> {
     let (process, since) = (scene.process_of(actor), Instant::now());
     let is_overlap = scene.is_under_way(actor);
@@ -166,7 +166,7 @@ pub async fn await_receiver(scene: &mut Scene<'_>, actor: ActorId, batch: &[Deli
     Ok(())
 }
 
-/// Sends a batch, and returns its steps. In a flood, all further messages that the consumer has room for follow at once.
+/// Delivers a batch and returns its steps. In flood mode, also fills the consumer's remaining capacity.
 pub fn hand_over(scene: &mut Scene, actor: ActorId, batch: &[Delivery]) -> Vec<Step> {
     let deliver = |batch: &[Delivery]| scene.rig.brokers.change(|broker| broker.deliver(batch));
     let mut steps = deliver(batch);
@@ -198,7 +198,7 @@ pub async fn await_rejoin(scene: &mut Scene<'_>, watch: &Watch) -> Result<bool, 
     Ok(false)
 }
 
-/// Halts the run if a rebalance listener has sent an operation, or has sought past the message of a takeover.
+/// Restarts the search if a rebalance listener sent an operation or skipped the `taken_over` message.
 pub fn check_listener(scene: &mut Scene, watch: &Watch, taken_over: Option<&Delivery>) -> Result<(), Halt> {
     let (process, has_acted) = (scene.process_of(watch.actor()), watch.has_progress(scene.rig));
     scene.rig.brokers.change(|broker| broker.learn_listener(process, has_acted));
@@ -212,7 +212,7 @@ pub fn check_listener(scene: &mut Scene, watch: &Watch, taken_over: Option<&Deli
     Ok(())
 }
 
-/// Commits offsets in place of a consumer's timer, whose own commits come at no fixed point of a run.
+/// Simulates a Kafka auto-commit, because the client's real timer is not deterministic.
 pub fn auto_commit(scene: &mut Scene, actor: ActorId, commit: fn(&mut Broker, usize) -> Option<Step>) {
     if let Some(step) = scene.rig.brokers.change(|broker| commit(broker, scene.process_of(actor))) {
         scene.add_step(actor, step);

@@ -1,6 +1,6 @@
-//! Looks over a run for reasons why it proves nothing. Adds only to the record.
+//! Checks a run for conditions that make its result inconclusive, and adds them to its record.
 //!
-//! A *doubt* keeps a right run from counting towards `holds`. An *excuse* keeps a wrong one from counting as `broken`.
+//! A *doubt* means that a pass cannot be trusted. An *excuse* means that a violation cannot be trusted.
 
 use std::collections::BTreeSet;
 use std::time::Duration;
@@ -18,8 +18,8 @@ use crate::step::{Fault, Step, StepBody, outline_of};
 use crate::transport::redis::Server;
 use crate::world::router::StartStatement;
 
-/// A crash may leave a row in a state that runs without a fault only pass through. A sweeper that is too slow for us
-/// to have seen may then finish the work, unless too much was done already.
+/// Discounts a violation if a fault left a row in an intermediate state, which a slow sweeper might still
+/// finish. Does not apply if the run has already made extra calls, which nothing can undo.
 pub fn check_unfinished_work(scene: &mut Scene, leases: &Leases) {
     let is_unfinished = |row: &&Written| scene.timing.passing_states.contains(row.table.oid, row.shape);
     let unfinished = Vec::from_iter(leases.of(Holder::AnyStruck).filter(is_unfinished));
@@ -44,7 +44,7 @@ pub fn check_unfinished_work(scene: &mut Scene, leases: &Leases) {
     }
 }
 
-/// The line of the program that last wrote a table.
+/// The test file line of the service or worker that last wrote to `table`.
 fn line_of_writer(scene: &Scene, table: &TableInfo) -> usize {
     let writes = |step: &&Step| {
         step.statement().is_some_and(|own| own.changes.iter().any(|change| change.table.oid == table.oid))
@@ -55,11 +55,12 @@ fn line_of_writer(scene: &Scene, table: &TableInfo) -> usize {
     }
 }
 
-/// No actor moves while a process starts. If it looks for work and only then listens, a job could commit in between.
+/// Flags a process that checks for work at startup before it subscribes to notifications. A job committed in
+/// between would be missed, and the scheduler does not explore that race.
 pub fn check_late_listener(scene: &mut Scene, process: usize, sent: &[StartStatement]) {
     let (rig, job_shapes) = (&mut *scene.rig, &scene.timing.job_shapes);
     let has_poll = rig.router().rounds_of_copies(process).any(|(_, round)| !round.is_periodic);
-    // The poll of a queue library finds each job, whichever tables its start reads.
+    // A queue library's polling eventually finds every job, so a missed notification is harmless.
     if !rig.router().gets_notifications(process) || has_poll && rig.has_job_library() {
         return;
     }
@@ -91,7 +92,7 @@ pub fn check_late_listener(scene: &mut Scene, process: usize, sent: &[StartState
     }
 }
 
-/// Notes a lease that the fault `expire` could not end within the horizon.
+/// Marks the run inconclusive if a lease is too long for `expire` to end within the simulated time limit.
 pub fn check_long_lease(scene: &mut Scene, leases: &Leases) {
     let file = &scene.rig.file;
     let has_expired = scene.record.moves().iter().any(|choice| choice.action == Action::Expire);
@@ -104,7 +105,7 @@ pub fn check_long_lease(scene: &mut Scene, leases: &Leases) {
     }
 }
 
-/// Notes what the run could not schedule or compare in Redis.
+/// Marks the run inconclusive if it used Redis in a way that cannot be scheduled or compared.
 pub fn check_redis(scene: &mut Scene) {
     let Some(server) = scene.rig.fleet.redis() else { return };
     let (file, line) = (&scene.rig.file, scene.rig.cast.line_of_system());
@@ -136,7 +137,7 @@ fn unscheduled_in_redis(scene: &Scene, server: &Server) -> Vec<Reason> {
     reasons
 }
 
-/// Notes where the stand-ins may have differed from real brokers.
+/// Marks the run inconclusive where the simulated brokers may have behaved unlike real ones.
 pub fn check_brokers(scene: &mut Scene) {
     let line = scene.rig.cast.line_of_system();
     let silent = scene.rig.brokers.ask(|broker| broker.group_without_commits().map(str::to_owned));
@@ -150,7 +151,7 @@ pub fn check_brokers(scene: &mut Scene) {
     if scene.rig.background().rounds.iter().any(|round| round.is_tick) {
         doubts.retain(|doubt| doubt.reason != Reason::PublishOnTimer);
     }
-    // Without a race or a fault, a wrong result is likely to come from what the stand-in lacks.
+    // A violation without a race or fault is probably caused by a gap in the simulated broker.
     if scene.record.is_serial() {
         scene.record.add_excuses(doubts.clone());
     }
@@ -167,8 +168,8 @@ pub fn check_brokers(scene: &mut Scene) {
     }
 }
 
-/// Excuses a run in which time has passed while a message carried a timestamp. The consumer's own clock has not moved, so
-/// it misjudges a deadline that has passed, or any time if the message has waited.
+/// Discounts a violation if simulated time passed while a message contained a timestamp. Neither the message
+/// nor the consumer's clock is shifted, so the consumer may misjudge the elapsed time.
 pub fn check_message_timestamps(scene: &mut Scene, passed: Duration) {
     let has_waited = scene.record.count_passages(DeadlineKind::Message) > 0;
     let is_misjudged = |time: Found| {
@@ -187,10 +188,10 @@ pub fn check_message_timestamps(scene: &mut Scene, passed: Duration) {
     }
 }
 
-/// Excuses a run in which a caller has hung up, since it may only have waited for us while other actors moved.
+/// Discounts a violation if a caller disconnected, since the scheduler may have caused its timeout.
 pub fn check_abandoned_calls(scene: &mut Scene) {
     for (_, line) in scene.rig.router().lines().filter(|(_, line)| !line.is_orphan && line.is_abandoned()) {
-        // A call to the outside that was never held back is one whose answer its caller does not want.
+        // In a serial run, an external call is never delayed, so an abandoned one is fire-and-forget.
         if line.call().is_some() || scene.record.is_concurrent() {
             let reason = Reason::CallTimedOut { caller: scene.rig.cast.title(line.process) };
             scene.record.add_excuses([reason.at(scene.rig.cast.line_of(line.process))]);

@@ -1,6 +1,6 @@
-//! Collects the invariants' results, the final rows and the messages of a finished run.
+//! Collects the invariant results, final rows and messages of a finished run.
 //!
-//! The only rows that change here are those that time has made older, which get their true times back.
+//! The only writes made here restore timestamps that were backdated to simulate time.
 
 use broker::Act;
 use script::Failure;
@@ -14,7 +14,7 @@ use crate::step::BACKGROUND;
 use crate::transport::http::json_of;
 use crate::world::{Judgement, Rig};
 
-/// How much is read at the end of a run. If an invariant is false, everything is.
+/// How much final state to read after a run. A violated invariant always causes a full read.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Reading {
     Invariants,
@@ -24,7 +24,7 @@ pub enum Reading {
     Tables,
 }
 
-/// Completes the record. After an aborted run, kills the processes.
+/// Reads the run's final state into its record. Kills the processes if the run was aborted.
 pub async fn read(
     mut scene: Scene<'_>,
     leases: Leases,
@@ -61,7 +61,7 @@ pub async fn read(
         timing.usual_calls = timing.usual_calls.max(record.calls());
     }
     if is_usual {
-        // A fault may have taken the consumers away.
+        // Only fault-free runs count, because a fault may have disconnected the consumers.
         rig.brokers.note_unread_messages();
     }
     doubts::check_unfinished_work(&mut scene, &leases);
@@ -73,13 +73,13 @@ pub async fn read(
     Ok(scene.record.with_claims(leases.into_claims()))
 }
 
-/// Puts the times back that were made older, and reads the invariants. A process may have copied an older time, and an
-/// invariant may compare a time with the present, so a violation counts only if it shows both before and after that.
+/// Evaluates the invariants before and after restoring backdated timestamps. A violation counts only if it
+/// shows both times: a process may have copied a backdated value, or an invariant may use `now()`.
 async fn judge(scene: &mut Scene<'_>, leases: &Leases, clock: &Clock) -> Result<(), Failure> {
     let Scene { rig, record, .. } = scene;
     let while_older = if leases.has_aged() { invariants(rig, record).await?.0 } else { Vec::new() };
-    // A constraint may refuse the old time, and then the row keeps the new one.
-    rig.database.edit_each(leases.rejuvenating_edits()).await?;
+    // If a constraint rejects the original timestamp, the row keeps the backdated one.
+    rig.database.edit_each(leases.undo_aging_edits()).await?;
     let (mut results, values) = invariants(rig, record).await?;
     for (result, earlier) in results.iter_mut().zip(while_older) {
         if earlier.holds() {
@@ -111,7 +111,7 @@ pub async fn invariants_with(
     rig.invariants().await
 }
 
-/// The rows of `interleave.published`.
+/// Builds the rows of `interleave.published`, through which invariants see published messages.
 fn published(rig: &Rig, record: &Record) -> Vec<Json> {
     let publisher = |number: usize| {
         let publishes = |step: &broker::Step| step.act == Act::Publish && step.messages.contains(&number);
@@ -131,7 +131,7 @@ fn published(rig: &Rig, record: &Record) -> Vec<Json> {
     rig.brokers.ask(|broker| broker.published().iter().map(row).collect())
 }
 
-/// Adds a 5xx, an exit or a deadlock to the invariants.
+/// Records a 5xx response, a process exit or a deadlock as a violation of a built-in invariant.
 fn add_failures(scene: &mut Scene) {
     let (name, failure) = match scene.record.abort().cloned() {
         Some(Abort::Exit(exit)) if scene.record.has_fault() => {

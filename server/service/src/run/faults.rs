@@ -1,6 +1,6 @@
-//! The moves that no actor makes: crashes, lost answers, expiry, and the passing of time.
+//! Injects crashes, lost responses and lease expiry, and advances simulated time.
 //!
-//! Each records its step, and may change any part of the [`Run`], kill processes, or age rows, Redis keys and messages.
+//! Each fault records a step, and may change any run state, kill processes, or age rows, keys and messages.
 
 use std::collections::BTreeSet;
 use std::time::Duration;
@@ -22,7 +22,7 @@ use crate::world::router::StartStatement;
 use crate::world::{Phase, Readiness, Rig};
 
 impl Run<'_> {
-    /// Kills the process that has sent the actor's next step. If that is the answer to a call, it is lost.
+    /// Crashes the process that sent the actor's next operation. A pending response to a call is lost.
     pub(super) async fn crash_before_next_step(&mut self, actor: ActorId) -> Result<(), Halt> {
         let next = self.moves().steps_of(actor).first().and_then(|next| match next.action {
             Action::Release(id) => Some((id, self.scene.router().line(id)?)),
@@ -72,7 +72,7 @@ impl Run<'_> {
             self.doubt_recovery(standby);
             self.add_unscheduled_steps();
         }
-        // The calls to the process fail. Each of their callers is told in a step of its own.
+        // Wait for in-flight calls to the killed process to fail. Each failure becomes a separate step.
         let have_failed = |rig: &Rig| !callers.iter().any(|caller| is_calling(rig, *caller));
         self.scene.rig.wait_until(self.scene.rig.file.timeout, have_failed).await.map(drop)
     }
@@ -89,8 +89,8 @@ impl Run<'_> {
         Ok(())
     }
 
-    /// The start of a process is one block. If the process reads rows of the run without a lock and then acts, another
-    /// process could have come in between.
+    /// Marks the run inconclusive if a restarted process read this run's rows without a lock and then acted.
+    /// Startup is not interleaved, so races with that recovery code are untested.
     fn doubt_recovery(&mut self, process: usize) {
         let scene = &mut self.scene;
         let reads = scene.rig.gate().take_start_statements();
@@ -140,7 +140,7 @@ impl Run<'_> {
         self.end_without_answer(actor, id).await
     }
 
-    /// The call takes effect, and its caller's connection closes.
+    /// Lets a call take effect, then closes the caller's connection without a response.
     async fn end_without_answer(&mut self, actor: ActorId, id: ChannelId) -> Result<(), Halt> {
         let scene = &mut self.scene;
         let Some(line) = scene.router().line(id) else { return Ok(()) };
@@ -168,16 +168,16 @@ impl Run<'_> {
             || self.leases.of(holder).any(|row| any_row_will_do || row.can_expire())
     }
 
-    /// How long a request without a lease may pause, so that a worker gets work meanwhile.
+    /// How long `expire` must pause a request that holds no lease for a worker's poll to find work.
     pub(super) fn pause_of(&self, actor: ActorId) -> Option<Duration> {
         let pause = self.time_until_work.filter(|_| self.measured_at == Some(self.workers.changes()));
         pause.filter(|_| self.scene.is_in_flight(actor) && !self.holds_a_lease(actor))
     }
 
-    /// Pauses the actor for so long that its leases end.
+    /// Injects `expire`: simulates a process pause long enough for the actor's leases to run out.
     ///
-    /// Everything gets older if a poll shows how long that is. Otherwise only the actor's own rows do, since the whole
-    /// horizon would also end logins and retention periods.
+    /// If a poll reveals the lease's length, all data ages by that much. Otherwise only the actor's rows age,
+    /// because a maximal jump would also end logins and retention periods.
     pub(super) async fn expire(&mut self, actor: ActorId) -> Result<(), Halt> {
         let (holder, horizon) = (Holder::AtWork(actor), self.scene.rig.file.horizon());
         let process = self.scene.process_of(actor);
@@ -216,7 +216,7 @@ impl Run<'_> {
         self.await_actor(actor).await
     }
 
-    /// Stops the heartbeat of a process after a last beat. The rows of that heartbeat become leases of its worker's job.
+    /// Suspends a process's heartbeat after one last beat, and tracks the heartbeat rows as leases.
     async fn pause_heartbeat(&mut self, process: usize) -> Result<(), Failure> {
         let rig = &mut *self.scene.rig;
         rig.refresh_heartbeats(true).await?;
@@ -224,14 +224,14 @@ impl Run<'_> {
         Ok(())
     }
 
-    /// Notes that a fault struck a job in a table, which another worker must take over. A broker redelivers by itself.
+    /// Records that a fault hit a database-backed job, which another worker must now take over.
     fn note_struck_job(&mut self, actor: ActorId, fault: FaultKind, is_found: bool) {
         if self.scene.is_worker(actor) && !self.deliveries.is_open(actor) {
             self.leases.strike(actor, self.scene.lane(actor).jobs, fault, is_found);
         }
     }
 
-    /// Goes to the deadline that was offered.
+    /// Advances simulated time to the deadline of the offered [`Action::PassTime`].
     pub(super) async fn pass_time(&mut self, actor: ActorId) -> Result<(), Failure> {
         let Some((deadline, aging)) = self.offered_deadline.take() else { return Ok(()) };
         let scene = &mut self.scene;
@@ -250,7 +250,7 @@ impl Run<'_> {
         let (due, step) = (self.clock.now() + deadline.after, scene.record.steps().len());
         scene.record.add_passage(Passage { deadline, due, step });
         let changed = self.age(actor, aging).await?;
-        // A job that we have freed may stay stuck for ever in production, unless the file gives its reaper.
+        // We released this job ourselves. Without a configured reaper, it may stay stuck in production.
         let is_freed = |row: &Written| has_optional_reaper(&row.table) && changed.contains(&row.table.oid);
         let has_reaper = !Reaper::all(&self.scene, &self.leases, Holder::AnyStruck).is_empty();
         if !has_reaper && self.leases.of(Holder::AnyStruck).any(is_freed) {
@@ -259,7 +259,7 @@ impl Run<'_> {
         Ok(())
     }
 
-    /// Makes a step of time, and returns the tables that it changed. A row that a paused actor has locked stays as it is.
+    /// Ages rows, keys and messages, skipping locked rows. Returns the OIDs of the changed tables.
     pub(super) async fn age(&mut self, actor: ActorId, aging: Aging) -> Result<BTreeSet<u32>, Failure> {
         let edits = self.deadlines().row_edits(aging);
         let scene = &mut self.scene;

@@ -1,4 +1,4 @@
-//! A run in a scripted world, for the unit tests of its parts.
+//! Test helpers that start a run against scripted, in-memory processes.
 
 use serde_json::json;
 
@@ -22,7 +22,7 @@ pub async fn play(run: &mut Run<'_>, actors: &[ActorId]) {
     }
 }
 
-/// A request publishes a message, and a worker receives and deletes messages.
+/// A test system in which each request publishes an SQS message that a worker receives and deletes.
 pub fn message_queue() -> System {
     let system = System::default().route("/", async |process: Process| {
         process.sqs("SendMessage", json!({ "QueueUrl": "jobs", "MessageBody": "paid" })).await;

@@ -1,7 +1,7 @@
-//! The messages that one consumer could get now, and the moves that deliver them. Only reads the broker's model.
+//! Lists the messages that one consumer could receive now, and the moves that deliver them. Read-only.
 //!
-//! A consumer may commit a whole batch after its first message, and some clients run their handlers side by side only
-//! within one batch. So each two messages that can share a batch are offered too, in both orders.
+//! A consumer may commit a whole batch after its first message, and some clients run handlers concurrently
+//! only within a batch. So each pair of messages that can share a batch is offered too, in both orders.
 
 use broker::Delivery;
 
@@ -29,7 +29,7 @@ impl<'s> Inbox<'s> {
         &self.messages
     }
 
-    /// The moves that deliver one message.
+    /// Returns a single-message delivery move for each message that passes `is_offered`.
     pub fn singles(&self, is_offered: impl Fn(&Delivery) -> bool) -> Vec<Choice> {
         let choice = |(index, message): (usize, &Delivery)| {
             let shape = hash((shape_of(&message.step), &message.name));
@@ -47,7 +47,7 @@ impl<'s> Inbox<'s> {
             self.successor(index).map(|_| Choice::durable(self.actor, Action::DeliverWithNext(index), shape))
         });
         let unordered = self.pairs().take(BATCH_PAIRS_MAX).flat_map(|pair| self.in_both_orders(pair));
-        // Saved runs count on the ranks of the first batch of each kind.
+        // Keep this order: saved runs identify the first batch of each kind by its position.
         singles.iter().copied().chain(ordered.next()).chain(unordered).chain(ordered).collect()
     }
 
@@ -56,7 +56,7 @@ impl<'s> Inbox<'s> {
         self.scene.rig.brokers.ask(|broker| broker.successor(self.messages.get(index)?))
     }
 
-    /// The indexes of each two messages that can share a batch, and between which the broker promises no order.
+    /// Returns the index pairs of messages that can share a batch and have no ordering guarantee.
     fn pairs(&self) -> impl Iterator<Item = [usize; 2]> {
         let (all, brokers) = (&self.messages, &self.scene.rig.brokers);
         let can_share = move |one: usize, other: usize| {
@@ -73,7 +73,7 @@ impl<'s> Inbox<'s> {
         })
     }
 
-    /// The batch with ascending partitions comes first.
+    /// Returns the moves that deliver a pair as a batch in each order, ascending partitions first.
     fn in_both_orders(&self, mut pair: [usize; 2]) -> [Choice; 2] {
         let shape = hash(("batch", &self.messages[pair[0]].name));
         pair.sort_by_key(|index| &self.messages[*index].step.places);
@@ -85,8 +85,8 @@ impl<'s> Inbox<'s> {
         !self.scene.record.variation().floods_consumers && self.pairs().nth(BATCH_PAIRS_MAX).is_some()
     }
 
-    /// Whether no copy of the consumer could get the message, which would show most races of an overlap in one process. A
-    /// copy that has not worked does not count, so that every run with fewer copies is also a run with more.
+    /// Whether no other active instance of the consumer can receive the message. Instances that have not run
+    /// a job are ignored, so that adding instances never removes an interleaving from the search.
     pub fn is_only_taker(&self, message: &Delivery) -> bool {
         let is_same = |other: &Delivery| {
             other.step.messages == message.step.messages && other.step.places == message.step.places
@@ -108,7 +108,7 @@ impl<'s> Inbox<'s> {
     }
 }
 
-/// A message that keeps failing comes again only when nothing else can happen, or it would keep the others waiting.
+/// Returns a move that redelivers a repeatedly failing message. Offered last, to avoid starving others.
 pub fn deferred_delivery(scene: &Scene) -> Option<Choice> {
     let deferred = |actor| Inbox::of(scene, actor).singles(|message| message.is_deferred);
     scene.rig.cast.workers().flat_map(deferred).next()

@@ -1,4 +1,4 @@
-//! Follows the steps of one job of a worker, to tell work from an idle round. No I/O.
+//! Tracks the steps of one worker job, to distinguish real work from an empty poll. No I/O.
 
 use script::external::Role;
 
@@ -6,18 +6,18 @@ use crate::step::{Statement, TransactionEnd};
 use crate::transport::{Effect, Operation, OperationKind};
 use crate::world::background::{Background, Round, RoundId};
 
-/// When a worker polls again for an answer on which it has done nothing.
+/// When to let a worker poll again after it did nothing with the poll's result.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Retry {
-    /// The job looked at nothing else.
+    /// Never for the same result, because the job read nothing else.
     Never,
-    /// The job read other rows, which a commit or time may change.
+    /// After a commit or a time jump, which may change other rows that the job read.
     AfterChange,
-    /// Besides, another actor was paused, and may have held a lock.
+    /// Also after another actor may have released a lock, because one was paused during the job.
     AfterRelease,
 }
 
-/// A job that ended without effect, on this answer of its poll.
+/// A job that ended without any effect. `answer` is the hash of the poll result that started it.
 pub struct Fruitless {
     pub answer: u64,
     pub retry: Retry,
@@ -27,13 +27,13 @@ pub struct Fruitless {
 #[derive(Default)]
 pub struct Job {
     round: Option<RoundId>,
-    /// The answer of the trial, or the key of the notification.
+    /// A hash of the poll result, message or notification that started the job.
     cause: u64,
     has_effect: bool,
     has_commit: bool,
-    /// The job has changed other rows than those of its heartbeat.
+    /// Whether the job has changed any rows besides its heartbeat.
     has_changes: bool,
-    /// The job has sent more than an idle round does.
+    /// Whether the job has sent operations that an empty poll does not send.
     has_done_more: bool,
     was_interrupted: bool,
     /// The job began while another of the same worker was under way.
@@ -46,7 +46,7 @@ impl Job {
         Self { round, cause, is_second, was_interrupted: is_second, ..Self::default() }
     }
 
-    /// The round that began the job. None if a message or a notification did.
+    /// The polling loop that started the job, or `None` if a message or notification did.
     pub fn round(&self) -> Option<RoundId> {
         self.round
     }
@@ -59,7 +59,7 @@ impl Job {
         self.was_interrupted = true;
     }
 
-    /// Whether this round may begin a second job now.
+    /// Whether the polling loop `round` may start a second job while this one is running.
     pub fn allows_second(&self, round: &Round) -> bool {
         !self.is_second && (round.overlaps || self.has_commit || self.has_done_more)
     }
@@ -68,7 +68,7 @@ impl Job {
         !self.has_effect && !self.has_done_more && !round.is_periodic && round.heartbeats.is_empty()
     }
 
-    /// Takes in a finished step, and tells whether it has an effect beyond the round's heartbeat.
+    /// Records a completed step of the job. Returns whether it had an effect other than a heartbeat.
     pub fn note_step(
         &mut self,
         round: Option<&Round>,
@@ -97,7 +97,7 @@ impl Job {
         has_effect
     }
 
-    /// Ends the job of a notification. Tells whether that only woke a poller, which is then learned.
+    /// Ends a job started by a notification. Records and returns whether it merely woke a polling loop.
     pub fn end_of_notification(self, background: &mut Background, process: usize) -> bool {
         let only_wakes = !self.has_done_more && background.rounds_of(process).next().is_some();
         if only_wakes {
@@ -106,7 +106,7 @@ impl Job {
         only_wakes
     }
 
-    /// Ends the job of a poll. `has_rival` says that another actor is paused.
+    /// Ends a polled job, returning `Some` if it did nothing. `has_rival` means another actor is paused.
     pub fn end_of_poll(self, round: &mut Round, has_rival: bool) -> Option<Fruitless> {
         round.has_worked |= self.has_effect;
         let retry = match (self.has_done_more || self.failure.is_some(), has_rival) {

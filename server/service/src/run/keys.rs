@@ -1,7 +1,7 @@
-//! The keys of Redis in a run: which are leases, and how they get older. Changes only keys that the run has used.
+//! Tracks which Redis keys of a run are leases, and ages them. Changes only keys that the run has used.
 //!
-//! A lease is a key to which the actor's present request or job has given a time to live, or in which it has written a
-//! time. A lease ends by the fault `expire`, or after its holder has crashed. `expire` also drops a key between two reads.
+//! A lease is a key that the current request or job gave a TTL or a timestamp. A lease ends through the
+//! `expire` fault or after its holder crashes. `expire` can also drop a key between two reads.
 
 use std::collections::{BTreeSet, HashMap};
 
@@ -18,11 +18,11 @@ use crate::step::{ActorId, Fault, Step, StepBody, hash};
 
 #[derive(Default)]
 pub struct KeyLeases {
-    /// The keys in which a step has written a time near the present, each with that step.
+    /// The keys that contain a timestamp close to now, each with the index of the step that wrote it.
     with_times: Vec<(Key, usize)>,
-    /// The steps that took leases which a crash has left behind.
+    /// The indexes of the steps that acquired leases whose holder has since crashed.
     abandoned: BTreeSet<usize>,
-    /// Since the last change of a key: how often each command was sent, and since when.
+    /// Each command's repeat count and first send time since a key last changed, to detect spin loops.
     tries: HashMap<u64, (usize, Instant)>,
 }
 
@@ -37,7 +37,7 @@ impl KeyLeases {
         }
     }
 
-    /// The holder's keys with a time to live, each with the step that gave it.
+    /// The holder's keys that have a TTL, each with the index of the step that set the TTL.
     fn leased(&self, scene: &Scene, holder: Holder) -> Vec<(Key, usize)> {
         let all = leases(scene.record.steps()).into_iter();
         let leases = all.filter(|(_, taken)| self.is_step_of(scene, *taken, holder));
@@ -67,7 +67,7 @@ impl KeyLeases {
         self.abandoned.extend(held.into_iter().map(|(_, taken)| taken));
     }
 
-    /// When the first lease ends that a worker's crash has left behind.
+    /// The earliest expiry among the Redis leases of crashed workers.
     pub fn deadline(&self, scene: &Scene) -> Option<Deadline> {
         let server = scene.rig.fleet.redis()?;
         let deadline = |(key, taken): (Key, usize)| {
@@ -104,12 +104,12 @@ impl KeyLeases {
         }
     }
 
-    /// Says that the caller watches the present loops itself.
+    /// Resets spin-loop detection, for callers that enforce their own timeout.
     pub fn forget_tries(&mut self) {
         self.tries.clear();
     }
 
-    /// Takes in a step that has finished. Time passes if it keeps asking for the lease of a process that has crashed.
+    /// Records a completed Redis command. If it spins on a crashed process's lease, expires that lease.
     pub fn note_command(&mut self, scene: &mut Scene, actor: ActorId, step: usize, shape: u64) {
         let Some(command) = scene.record.steps()[step].command() else { return };
         let Some(server) = scene.rig.fleet.redis() else { return };

@@ -1,7 +1,7 @@
-//! Follows the rows that a run has committed, to know which may be leases and how to make them older.
+//! Tracks the rows that a run commits, to identify leases and to simulate their expiry.
 //!
-//! No clock is ever changed. Time passes because the times that the run wrote are moved into the past, and they are moved
-//! back before the run is judged.
+//! No system clock is changed. Time is simulated by moving stored timestamps into the past, and the original
+//! values are restored before the run is judged.
 
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::rc::Rc;
@@ -15,59 +15,59 @@ use crate::step::rows::{ColumnId, ColumnInfo, ColumnKind, Row, RowChange, TableI
 use crate::step::times::{self, Found};
 use crate::step::{ActorId, Step, TransactionEnd};
 
-/// Rows that are followed in one run.
+/// The maximum number of rows tracked per run.
 const ROWS_MAX: usize = 2_000;
-/// A timestamp that is further from the present means "never".
+/// Timestamps more than this far from now are treated as "never".
 pub const FAR: Duration = Duration::from_secs(2 * 366 * 24 * 60 * 60);
-/// A client's lease lasts at least this long, or until a time in its row that is at most the second duration ahead.
+/// The minimum simulated time that a client waits for the lease of its failed request to expire.
 const CLIENT_LEASE: Duration = Duration::from_secs(16 * 60);
 const CLIENT_LEASE_MAX: Duration = Duration::from_secs(2 * 60 * 60);
 /// The offset of every time zone is a multiple of this.
 const ZONE_STEP_SECONDS: f64 = 15.0 * 60.0;
 
-/// Rows by who wrote them last.
+/// Selects rows and keys by the request or job that last wrote them.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Holder {
-    /// The actor's present work.
+    /// The actor's current request or job.
     AtWork(ActorId),
-    /// Work of this actor that a fault has ended.
+    /// A request or job of this actor that a fault interrupted.
     Struck(ActorId),
-    /// Work of any actor that a fault has ended.
+    /// Any request or job that a fault interrupted.
     AnyStruck,
-    /// Any request or job that has come to its end.
+    /// Any request or job that finished normally.
     Finished,
 }
 
-/// One step of time.
+/// A jump in simulated time, applied by moving stored timestamps into the past.
 #[derive(Debug, Clone, Copy)]
 pub struct Aging {
     pub by: Duration,
     /// The holder whose leases end: reapers free its jobs, and its keys expire.
     pub holder: Holder,
-    /// Everything gets older. Otherwise only the holder's rows do.
+    /// Whether all data ages, rather than only the holder's rows and keys.
     pub is_shared: bool,
 }
 
-/// A row as the run last committed it.
+/// The last committed version of a tracked row, with its writer and its timestamp columns.
 #[derive(Default)]
 pub struct Written {
     pub table: Rc<TableInfo>,
     row: Row,
     /// The columns in which the run has written a time near the present.
     times: BTreeSet<usize>,
-    /// The columns in which the run has written a timestamp that is further ahead.
+    /// The columns in which the run has written a timestamp in the distant future.
     far_times: BTreeSet<usize>,
     /// The columns in which the setup has written a time near the present.
     seeded_times: BTreeSet<usize>,
     /// The actor that wrote the row last. None if only the setup has written the row.
     actor: Option<ActorId>,
-    /// The shape of the statement that wrote the row.
+    /// A hash of the statement that wrote the row, ignoring its values.
     pub shape: u64,
-    /// The actor's present request or job wrote the row.
+    /// Whether the request or job that wrote the row is still the actor's current one.
     is_held: bool,
-    /// The last write has set a deadline, so nothing has finished or released the row since.
+    /// Whether the last write set a future timestamp, which suggests a lease that is still held.
     has_new_deadline: bool,
-    /// The columns in which the last write has set a deadline beyond the horizon.
+    /// The columns that the last write set to a time beyond the simulated time limit.
     long_deadlines: Vec<usize>,
     is_finished: bool,
     /// A fault ended the request or job that wrote the row.
@@ -76,51 +76,51 @@ pub struct Written {
     pub was_retried: bool,
 }
 
-/// A row that a job had committed when a fault struck that job.
+/// A row committed by a job that a fault then interrupted, tracked to see if another job takes over.
 #[derive(Clone)]
 pub struct Claim {
     pub table: Rc<TableInfo>,
-    /// The shape of the statement that wrote the row.
+    /// A hash of the statement that wrote the row, ignoring its values.
     pub shape: u64,
     pub fault: FaultKind,
     pub worker: ActorId,
     /// Another job has written the row since, or a poll would find it.
     pub is_taken_over: bool,
     identity: Row,
-    /// The job, unless it has crashed.
+    /// The owning worker and job number, whose own writes are not takeovers. `None` after a crash.
     job: Option<(ActorId, u32)>,
 }
 
 #[derive(Default)]
 pub struct Leases {
     horizon: Duration,
-    /// How far from the present a time may be.
+    /// How far from now a value may be and still count as a timestamp to backdate.
     reach: Duration,
-    /// The columns that never get older.
+    /// The columns that must never be backdated.
     fixed: BTreeSet<ColumnId>,
-    /// How much older the setup's rows have got in real time. The clock catches up with that first.
+    /// The wall-clock age of the setup's rows, which is subtracted from the first time jumps.
     head_start: Duration,
-    /// By transaction: the changes that are not committed yet, each with the shape of its statement.
+    /// Each open transaction's uncommitted changes, with the hash of the statement that made them.
     open: HashMap<usize, Vec<(RowChange, u64)>>,
-    /// The written rows, by table and identity.
+    /// The tracked rows, keyed by table OID and row key.
     rows: BTreeMap<(u32, Row), Written>,
-    /// By table and shape: a row that such a statement wrote was written again.
+    /// The (table OID, statement hash) of each write that was later overwritten or deleted.
     rewritten: BTreeSet<(u32, u64)>,
-    /// A table in which one request or job has set a deadline beyond the horizon and then removed it, as with a lease.
+    /// A table that seems to hold a lease longer than the simulated time limit.
     long_lease: Option<Rc<TableInfo>>,
     claims: Vec<Claim>,
-    /// Clients for whom time has passed already.
+    /// The clients that have already waited for their abandoned lease to expire.
     have_waited: BTreeSet<ActorId>,
-    /// The changes that made rows older, the latest last.
+    /// The undo log of backdated rows, oldest change first.
     aged: Vec<RowChange>,
 }
 
-/// By table and shape: whether each row that such a statement wrote in a run without a fault was written again later.
+/// Identifies transient row states: writes, by table and statement, that fault-free runs always overwrite.
 #[derive(Default)]
 pub struct PassingStates(HashMap<(u32, u64), bool>);
 
 impl PassingStates {
-    /// Takes in a run without a fault. Returns false if there is no room for it.
+    /// Learns transient states from a fault-free run. Returns false if the cache is full.
     pub fn learn(&mut self, run: &Leases) -> bool {
         if self.0.len() >= CACHED_MAX {
             return false;
@@ -130,7 +130,7 @@ impl PassingStates {
         true
     }
 
-    /// Whether rows only pass through the state that this statement writes, as with a pending job.
+    /// Whether this statement leaves rows in a transient state, such as a pending job.
     pub fn contains(&self, table: u32, shape: u64) -> bool {
         self.0.get(&(table, shape)) == Some(&true)
     }
@@ -153,7 +153,7 @@ impl Written {
         self.has_times() || !self.far_times.is_empty() || !self.seeded_times.is_empty()
     }
 
-    /// How far ahead the row's future times are. A time without a zone may be in any, so it counts twice.
+    /// The time until each future timestamp in the row. One without a time zone may add a second guess.
     pub fn deadlines(&self) -> Vec<Duration> {
         let mut deadlines = Vec::new();
         for column in &self.times {
@@ -185,7 +185,7 @@ impl Leases {
         Self { horizon, reach, fixed, ..Self::default() }
     }
 
-    /// Follows rows of the saved state, which were read `age` ago.
+    /// Starts tracking rows created by the setup, which were read `age` ago.
     pub fn seed(&mut self, rows: &[(Rc<TableInfo>, Row)], age: Duration) {
         self.head_start = Duration::from_secs(age.as_secs());
         for (table, row) in rows {
@@ -201,7 +201,7 @@ impl Leases {
         }
     }
 
-    /// Takes in a step that has finished, and returns the tables that it has changed for everyone.
+    /// Tracks a completed step's row changes. If it commits, returns the OIDs of the changed tables.
     pub fn record(&mut self, step: &Step, shape: u64) -> BTreeSet<u32> {
         let Some(statement) = step.statement() else { return BTreeSet::new() };
         let open = self.open.entry(statement.transaction).or_default();
@@ -216,7 +216,7 @@ impl Leases {
         changes.iter().map(|(change, _)| change.table.oid).collect()
     }
 
-    /// Follows rows that an actor wrote outside the run as if its present work had.
+    /// Tracks rows written outside the schedule, such as heartbeats, as part of the actor's current job.
     pub fn adopt(&mut self, rows: &[RowChange], actor: ActorId) {
         rows.iter().for_each(|change| self.apply(change, actor, 0));
     }
@@ -267,7 +267,7 @@ impl Leases {
         self.rows.insert((table.oid, table.identity(row)), written);
     }
 
-    /// Only a timestamp is trusted to be a time far from the present.
+    /// Whether a column holds a time beyond the simulated limit. Distant times need a timestamp type.
     fn is_long_deadline(&self, table: &TableInfo, row: &Row, column: usize) -> bool {
         let is_timestamp = table.columns[column].kind() == ColumnKind::Timestamp;
         let is_long = |time: &Found| {
@@ -281,12 +281,12 @@ impl Leases {
         self.rows.values().filter(|row| row.actor.is_some())
     }
 
-    /// The rows that can get older, with those of the setup.
+    /// The rows with timestamps that can be backdated, including rows created by the setup.
     pub fn timed_rows(&self) -> impl Iterator<Item = &Written> {
         self.rows.values().filter(|row| row.can_get_older())
     }
 
-    /// Says that the actor's request or job has come to its end.
+    /// Marks the actor's rows as written by a request or job that has finished.
     pub fn finish(&mut self, actor: ActorId) {
         self.rows.values_mut().filter(|row| row.actor == Some(actor)).for_each(|row| row.is_finished = true);
     }
@@ -299,14 +299,14 @@ impl Leases {
         self.of(holder).filter_map(|row| row.actor).collect()
     }
 
-    /// The actor polls again, so what it wrote before is no lease any more. But a job that has just set a deadline may
-    /// only be repeating its poll, to look again under its lock.
+    /// Stops treating the worker's earlier writes as leases when it polls again. Rows with a fresh deadline
+    /// remain leases, because the worker may just be rechecking under its lock.
     pub fn begin_job(&mut self, actor: ActorId) {
         let own = self.rows.values_mut().filter(|row| row.actor == Some(actor));
         own.for_each(|row| row.is_held &= row.has_new_deadline);
     }
 
-    /// A row of a client's earlier request, such as a login, is no lease of its next.
+    /// Stops treating rows from the client's earlier requests, such as a login, as leases.
     pub fn begin_request(&mut self, actor: ActorId) {
         self.rows.values_mut().filter(|row| row.actor == Some(actor)).for_each(|row| row.is_held = false);
     }
@@ -318,7 +318,7 @@ impl Leases {
         }
     }
 
-    /// Notes that a fault strikes a worker's job. `is_found` says that a poll would now find work.
+    /// Records an interrupted job's rows as claims. `is_found` means that a poll would now pick it up.
     pub fn strike(&mut self, actor: ActorId, job: u32, fault: FaultKind, is_found: bool) {
         let claim = |held: &Written| Claim {
             table: Rc::clone(&held.table),
@@ -336,8 +336,8 @@ impl Leases {
         self.claims
     }
 
-    /// Notes a row of the actor in a polled table that may be a lease beyond the horizon. The length of such a lease is in
-    /// the row, or in a poll that finds work only later (`ends_later`).
+    /// Records whether the actor holds a lease in a polled table that outlasts the simulated time limit.
+    /// `ends_later` means that a poll finds work only after that limit.
     pub fn note_long_lease(&mut self, actor: ActorId, ends_later: bool, is_polled: impl Fn(u32) -> bool) {
         let is_long = |row: &&Written| row.has_long_deadline() || ends_later && row.has_times();
         let long = self.of(Holder::AtWork(actor)).filter(is_long).find(|row| is_polled(row.table.oid));
@@ -365,14 +365,14 @@ impl Leases {
         self.have_waited.insert(actor);
     }
 
-    /// How long a client waits for the lease that it has left behind.
+    /// How much simulated time must pass for a client's abandoned lease to expire.
     pub fn client_lease(&self, actor: ActorId) -> Duration {
         let deadlines = self.rows().filter(|row| row.actor == Some(actor)).flat_map(Written::deadlines);
         let longest = deadlines.filter(|ahead| *ahead < CLIENT_LEASE_MAX).max().unwrap_or_default();
         CLIENT_LEASE.max(longest + Duration::from_secs(60))
     }
 
-    /// The edits of a step of time. The setup's times get older only in the tables for which `ages_setup`.
+    /// Returns the row edits for a time jump. `ages_setup` selects the tables whose setup rows age too.
     pub fn edits(&self, aging: Aging, ages_setup: impl Fn(&TableInfo) -> bool) -> Vec<Edit> {
         let mut edits = Vec::new();
         for written in self.rows.values() {
@@ -381,7 +381,7 @@ impl Leases {
             let reaper = reaper_of(&table).filter(|_| is_holders && aging.holder != Holder::Finished);
             let mut values = Vec::new();
             if aging.is_shared || is_holders && reaper.is_none() {
-                // Only trials go beyond the horizon.
+                // Distant timestamps shift only in probing jumps that exceed the simulated time limit.
                 let far = written.far_times.iter().filter(|_| aging.by > self.horizon);
                 values = self.older_cells(written, written.times.iter().chain(far), aging.by);
             }
@@ -390,7 +390,7 @@ impl Leases {
                 let columns = written.seeded_times.iter().filter(|_| !by.is_zero());
                 values.extend(self.older_cells(written, columns, by));
             }
-            // An actor that is at work may know the row by its key.
+            // Leave key columns unchanged while a running actor may still look the row up by its key.
             let is_idle = aging.is_shared && !matches!(aging.holder, Holder::AtWork(_));
             values.retain(|(column, _)| is_idle || !table.key.contains(column));
             edits.extend(reaper.map(|reaper| Edit::Free(Rc::clone(&table), row.clone(), reaper)));
@@ -434,18 +434,18 @@ impl Leases {
         !self.aged.is_empty()
     }
 
-    /// Edits that put back the times that were made older and were not written since.
-    pub fn rejuvenating_edits(&self) -> Vec<Edit> {
+    /// Returns the edits that restore backdated timestamps, unless they have been overwritten since.
+    pub fn undo_aging_edits(&self) -> Vec<Edit> {
         let mut edits = Vec::new();
         for change in self.aged.iter().rev() {
             let RowChange { table, old: Some(old), new: Some(new) } = change else { continue };
             let has_time = |column: &usize| !table.times_in(new, *column).is_empty();
             let mut columns = Vec::from_iter(change.changed_columns().filter(has_time));
-            // The key comes last, since the row is found by it.
+            // Restore key columns last, because each edit finds the row by its key.
             columns.sort_by_key(|column| table.key.contains(column));
             let values =
                 Vec::from_iter(columns.into_iter().filter_map(|column| Some((column, old[column].clone()?))));
-            // A constraint between two columns accepts them only together, and a later write leaves only some.
+            // Try all columns at once for multi-column constraints, then singly in case some changed.
             let singly = values.iter().map(|value| vec![value.clone()]);
             for values in (values.len() > 1).then(|| values.clone()).into_iter().chain(singly) {
                 let (table, row) = (Rc::clone(table), new.clone());

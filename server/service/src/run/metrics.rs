@@ -1,6 +1,6 @@
-//! Learns which reads are metrics, and checks before a verdict that the processes do not act on them.
+//! Recognizes periodic metrics queries, and verifies before a verdict that they trigger no work.
 //!
-//! All of this happens between runs, and only waits. `world::metrics` has the rules.
+//! These checks happen between runs. The classification rules are in `world::metrics`.
 
 use std::time::Duration;
 
@@ -18,7 +18,7 @@ use crate::world::metrics::Metric;
 use crate::world::router::Surprise;
 
 impl Runner<'_> {
-    /// Takes a read that has come by itself for a metric, and tells whether it may be one. No timer is older than `age`.
+    /// Registers an unexpected read as a metrics query, if it qualifies. `age` bounds its interval.
     pub(super) fn learn_metric(&mut self, surprise: &Surprise, age: Duration) -> bool {
         let Some(probe @ Probe::Sql(read)) = self.metric_in(surprise) else { return false };
         let (rig, text) = (&mut self.world.rig, surprise.text.clone());
@@ -35,8 +35,8 @@ impl Runner<'_> {
         surprise.metric.as_ref().filter(|_| may_be_one && surprise.owner.is_none())
     }
 
-    /// A metric that comes during a job is taken for a step of that job, and replays then differ. So this waits for the
-    /// reads that look like one, and halts if one comes by itself.
+    /// Waits to see whether suspected metrics queries recur on a timer, and halts the search if one does.
+    /// Such a query would otherwise be mistaken for a job's step and make replays diverge.
     pub async fn await_suspected_metrics(&mut self) -> Result<(), Halt> {
         let (keys, longest) = self.world.rig.background_mut().metrics.take_suspects();
         if keys.is_empty() {
@@ -52,7 +52,7 @@ impl Runner<'_> {
         self.await_surprise(Instant::now()).await
     }
 
-    /// A hash of what the metrics would read now. None without metrics.
+    /// Hashes the current results of all known metrics queries. Returns `None` if there are none.
     pub async fn read_metrics(&mut self) -> Result<Option<u64>, Failure> {
         let (rig, mut results) = (&mut self.world.rig, None);
         let known = rig.background().metrics.known();
@@ -63,8 +63,8 @@ impl Runner<'_> {
         Ok(results)
     }
 
-    /// Lets each metric read the rows that a run has left, since a job may begin with a count. Halts if something follows.
-    /// Returns a doubt about a metric that does not come.
+    /// Waits for each metrics query to see the run's final rows, and halts if that triggers work, since a job
+    /// may start with a count. Returns a doubt if a query never arrives.
     pub async fn await_metrics(&mut self) -> Result<Option<Doubt>, Halt> {
         let since = Instant::now();
         let is_missing = |rig: &Rig, metric: &Metric| {
@@ -84,7 +84,7 @@ impl Runner<'_> {
         }))
     }
 
-    /// Waits until `is_met` or a surprise. The search is not given up for sampling meanwhile.
+    /// Waits for `is_met` or an unexpected operation, without triggering the fallback to sampling.
     async fn await_slow_timer(
         &mut self,
         limit: Duration,
@@ -94,7 +94,7 @@ impl Runner<'_> {
         let has_ended = |rig: &Rig| is_met(rig) || rig.router().surprise.is_some();
         while Instant::now() < deadline && !rig.wait_until(TIMER, has_ended).await? {
             rig.fallback.note_progress();
-            // A parked poll may keep the timer from its connection.
+            // Answer parked polls, which may occupy the connection that the timer needs.
             rig.cast.processes().for_each(|process| rig.gate().dismiss_polls(process));
         }
         Ok(())

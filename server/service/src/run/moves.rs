@@ -1,6 +1,6 @@
-//! Lists the moves that are possible at a point of a run: each actor's steps, and the faults before them. Only reads.
+//! Lists the moves possible at a point in a run: each actor's steps, and the faults before them.
 //!
-//! The order and the shapes must be the same in every run and every release, since plans and saved runs name moves by them.
+//! The moves' order and hashes must be stable across runs and releases, since saved runs refer to them.
 
 use broker::Act;
 
@@ -14,15 +14,15 @@ use crate::file::FaultKind;
 use crate::step::{ActorId, ActorKind, StepBody, hash};
 use crate::transport::{ChannelId, Effect, Operation, OperationKind};
 
-/// Operations of one actor that are offered at once.
+/// The maximum number of one actor's concurrent operations that are offered as moves.
 const PARALLEL_MAX: usize = 80;
 
-/// Most races need a switch just before a write, and few one before the first statement.
+/// The top priority for a preemption, because most races need a context switch just before a write.
 const BEFORE_A_WRITE: u8 = 0;
 const BEFORE_A_READ: u8 = 1;
 const AT_THE_START: u8 = 2;
 
-/// The parts of a run that offer steps.
+/// A read-only view of the run state that is needed to list the possible moves.
 pub struct Moves<'a> {
     pub scene: &'a Scene<'a>,
     pub clients: &'a Clients,
@@ -33,7 +33,7 @@ pub struct Moves<'a> {
 }
 
 impl Moves<'_> {
-    /// All possible moves. `can_expire` tells whether an actor's long pause would end a lease or give a worker a job.
+    /// Lists all possible moves. `can_expire` says whether the `expire` fault would affect an actor.
     pub fn all(&self, can_expire: &dyn Fn(ActorId) -> bool) -> Vec<Choice> {
         // The requests of `[[after]]` run alone.
         let after = self.scene.rig.cast.after();
@@ -52,7 +52,7 @@ impl Moves<'_> {
                 _ => choices.extend(steps.iter().chain(&faults_before(self.scene, next, can_expire))),
             }
         }
-        // A run in which the peer keeps the partitions is shorter, so it comes first.
+        // Try consumer group rejoins last, because runs without a rebalance are shorter.
         choices.sort_by_cached_key(|choice| is_rejoin(self.scene, choice));
         let has_other_moves = !choices.is_empty();
         let has_one_given_up = loops.iter().any(|(actor, _)| self.has_given_up(*actor));
@@ -63,22 +63,22 @@ impl Moves<'_> {
         choices
     }
 
-    /// Whether the next step of an actor that has looped is no repeat. It may release what the other loops wait for.
+    /// Whether the actor has left its retry loop, and so may release a lock that others wait for.
     fn has_given_up(&self, actor: ActorId) -> bool {
         self.loops.next_repeat(self.scene, actor).is_none() && cycle_of(self.scene, actor).is_none()
     }
 
-    /// Whether the actor only repeats itself until another actor moves, or until it gives up.
+    /// Whether the actor is in a retry loop, waiting for another actor.
     pub fn is_looping(&self, actor: ActorId) -> bool {
         self.loops.is_looping(actor) || cycle_of(self.scene, actor).is_some()
     }
 
-    /// The actor's possible steps. An answered client may send its next request while the service works on the last.
+    /// Lists the actor's possible steps. A client's next request may overlap work left from its last.
     pub fn steps_of(&self, actor: ActorId) -> Vec<Choice> {
         let mut steps = Vec::from_iter(response_choice(self.scene, actor));
         let is_under_way = self.scene.is_under_way(actor);
         for (channel, operation) in self.scene.held(actor).into_iter().take(PARALLEL_MAX) {
-            // A worker takes one thing at a time.
+            // Notifications are delivered only to an idle worker.
             if operation.kind != OperationKind::Notification || !is_under_way {
                 steps.push(self.release_choice(actor, channel, operation));
             }
@@ -110,7 +110,7 @@ impl Moves<'_> {
         choice
     }
 
-    /// The moves that are left when every actor has ended and nothing waits for time. `[[after]]` comes last.
+    /// The moves left once all actors are idle and no deadline is pending. `[[after]]` comes last.
     pub fn last(&self) -> Vec<Choice> {
         let tick = self.workers.tick_choice(self.scene);
         match tick.or_else(|| deferred_delivery(self.scene)).or_else(|| last_commit(self.scene)) {
@@ -124,13 +124,13 @@ impl Moves<'_> {
         [self.workers.poll_choices(self.scene, worker), self.deliveries.choices(self.scene, worker)].concat()
     }
 
-    /// The shapes of everything that a worker could do next.
+    /// The identifying hashes of all steps that a worker could take next.
     pub fn shapes_of(&self, worker: ActorId) -> Vec<u64> {
         let held = self.scene.held(worker).into_iter().map(|(_, operation)| operation.shape);
         held.chain(self.jobs_for(worker).iter().map(|choice| choice.offered.shape)).collect()
     }
 
-    /// Whether an equal actor with a lower index has not begun either, and could begin in its place.
+    /// Whether an interchangeable, unstarted actor has a lower index, making this one's moves redundant.
     fn has_earlier_twin(&self, actor: ActorId) -> bool {
         let scene = self.scene;
         let mut twins = (0..actor).filter(|other| scene.class_of(*other) == scene.class_of(actor));
@@ -154,7 +154,7 @@ fn is_rejoin(scene: &Scene, choice: &Choice) -> bool {
     Inbox::of(scene, choice.actor()).messages().get(index).is_some_and(|next| next.step.act == Act::Rejoin)
 }
 
-/// When all is done, a timer may still have offsets to commit. The commit is a step only so that a fault can precede it.
+/// Returns a final Kafka auto-commit as a move, only so that a fault can be injected before it.
 fn last_commit(scene: &Scene) -> Option<Choice> {
     let awaits_timer = |process: &usize| scene.rig.brokers.ask(|broker| broker.awaits_timer(*process));
     let actor = scene.rig.cast.worker_in(scene.rig.cast.processes().find(awaits_timer)?);
@@ -163,7 +163,7 @@ fn last_commit(scene: &Scene) -> Option<Choice> {
     matters.then(|| Choice::durable(actor, Action::AutoCommit, hash("auto-commit")))
 }
 
-/// The faults that can strike an actor before this step of its own.
+/// Lists the faults that can be injected just before the step `next`.
 fn faults_before(scene: &Scene, next: &Choice, can_expire: &dyn Fn(ActorId) -> bool) -> Vec<Choice> {
     let (actor, step, mut faults) = (next.actor(), next.action, Vec::new());
     let has_begun = scene.is_under_way(actor) && step != Action::Send || step == Action::AutoCommit;
@@ -195,7 +195,7 @@ fn faults_before(scene: &Scene, next: &Choice, can_expire: &dyn Fn(ActorId) -> b
         faults.push(Choice::fault(actor, action, kind.name()));
     }
     let Some(crash) = faults.iter_mut().find(|fault| fault.action == Action::Crash) else { return faults };
-    // A crash right after a read or an uncommitted write leaves what a crash before it does.
+    // Crashing right after a read or an uncommitted write is equivalent to crashing before it.
     let has_just_moved = scene.record.moves().last().is_some_and(|last| last.actor() == actor);
     crash.offered.is_redundant = has_just_moved && scene.lane(actor).is_last_step_undone;
     if scene.is_worker(actor) && brokers.ask(|broker| broker.can_commit_before_crash(process)) {
@@ -217,7 +217,7 @@ fn faults_before(scene: &Scene, next: &Choice, can_expire: &dyn Fn(ActorId) -> b
     faults
 }
 
-/// The file's faults come first. Unless the file says so, a request's row with a recent time is not taken for a lease.
+/// The fault kinds to offer for an actor: the test file's, then any extras enabled for this run.
 fn fault_kinds(scene: &Scene, actor: ActorId) -> Vec<FaultKind> {
     let mut kinds = scene.rig.file.faults.clone();
     if scene.record.variation().offers_other_faults {

@@ -1,12 +1,12 @@
-//! The fault `outage`: a server is down for one actor, whose calls or publishes to it fail without effect.
+//! The `outage` fault: one actor's calls or publishes to a server fail without taking effect.
 //!
-//! The outage lasts through the actor's own retries, which are all one move. It ends with the actor's next statement,
-//! acknowledgement, response or exit, or after [`OUTAGE`]. Only the first run to reach a place in the code waits that long.
+//! The outage covers the actor's retries, all in one move, and ends with its next statement, ack, response or
+//! exit, or after [`OUTAGE`]. Only the first run to reach a call site waits that long.
 //!
-//! The process that has met an outage may do what no other run shows. So until the run ends:
+//! The affected process may behave unusually, so for the rest of the run:
 //!
-//! - Its pauses get the file's timeout and the length of an outage, since it may sleep before a retry.
-//! - Its idle jobs teach nothing about its poll, since it may wait for a new connection.
+//! - Timeouts are extended by the length of an outage, since the process may sleep before a retry.
+//! - Nothing is learned from its idle jobs, since it may be waiting to reconnect.
 //! - A worker that exits is restarted, as a supervisor would do.
 
 use std::collections::{BTreeSet, HashMap};
@@ -29,13 +29,13 @@ use crate::world::Rig;
 use crate::world::background::RoundId;
 use crate::world::router::Owner;
 
-/// How often an outage strikes an actor that turns to other servers between its retries.
+/// The maximum number of failures injected into an actor that contacts other servers between retries.
 const STRIKES_MAX: u32 = 12;
 
 /// The receiver of a call or a publish.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Server {
-    /// `{{outside}}` stands for any number of servers, so each shape of call has its own.
+    /// An external API behind `{{outside}}`. Each kind of call, by hash, counts as a separate server.
     Outside(u64),
     Service(usize),
     Broker(Protocol),
@@ -52,7 +52,7 @@ impl Server {
         }
     }
 
-    /// The setting that decides how long a client retries.
+    /// Names the client setting that limits retries to this server, for advice in the report.
     fn setting(self) -> &'static str {
         match self {
             Self::Broker(Protocol::Kafka) => {
@@ -65,18 +65,18 @@ impl Server {
     }
 }
 
-/// The behaviour of one place in the code while its server is down.
+/// How the code at one call site reacts to an outage.
 #[derive(Clone, Copy)]
 enum Reaction {
-    /// The actor goes on with something else.
+    /// The actor stops retrying and continues.
     GoesOn,
     /// The actor tries until the server is back, so a short outage ends like a long one.
     Outlasts,
-    /// Nothing comes after this time.
+    /// The actor sends nothing more after this much time.
     FallsSilent(Duration),
 }
 
-/// The reactions that all runs so far have shown.
+/// The reaction to an outage observed at each call site, cached across runs.
 #[derive(Default)]
 pub struct KnownOutages {
     by_place: HashMap<u64, Reaction>,
@@ -90,26 +90,26 @@ impl KnownOutages {
     }
 }
 
-/// The outage of a run.
+/// The state of the outage injected into the current run.
 pub struct Downtime {
     actor: ActorId,
-    /// The request or job that was struck.
+    /// The number of the request or job that the outage hit.
     work: usize,
     process: usize,
     server: Server,
     error: CallError,
-    /// How often the outage may still strike. The server is back at 0.
+    /// How many more failures may be injected. Zero means that the server is back.
     strikes_left: u32,
     /// The process has reached the server again.
     has_recovered: bool,
 }
 
 impl Downtime {
-    /// Takes in a move, and returns its action, which fails if it goes to the server that is down.
+    /// Returns the action to execute for `choice`, replaced by a failure if its target server is down.
     pub fn apply_to(&mut self, scene: &Scene, choice: &Choice) -> Action {
         let channel = if let Action::Release(channel) = choice.action { Some(channel) } else { None };
         let (server, is_own) = (channel.and_then(|id| Server::of(scene, id)), choice.actor() == self.actor);
-        // A retry may count its tries in Redis. An acknowledgement there is followed by another job.
+        // Redis commands do not end the outage, because a retry loop may count its attempts there.
         let is_command = matches!(channel.and_then(|id| scene.router().step(id)), Some(StepBody::Command(_)));
         if scene.lane(self.actor).work() != self.work {
             self.strikes_left = 0;
@@ -133,12 +133,17 @@ impl Downtime {
             && Server::of(scene, channel) == Some(self.server)
     }
 
-    /// Keeps the server down for as long as this place in the code needs. Returns the number of failed retries.
-    async fn last(&mut self, scene: &mut Scene<'_>, place: u64, ending: &Ending) -> Result<u32, Failure> {
+    /// Keeps the server down until the call site's reaction is clear. Returns the failed retry count.
+    async fn sustain(
+        &mut self,
+        scene: &mut Scene<'_>,
+        place: u64,
+        ending: &RetryEnd,
+    ) -> Result<u32, Failure> {
         let known = scene.timing.outages.by_place.get(&place).copied();
         let length = match known {
             None => OUTAGE,
-            // Neither random pauses nor a busy machine may change the reaction.
+            // Allow extra time, so that jitter or a busy machine cannot change the known reaction.
             Some(Reaction::GoesOn) => 2 * OUTAGE,
             Some(Reaction::Outlasts) => Duration::ZERO,
             Some(Reaction::FallsSilent(after)) => after,
@@ -149,7 +154,7 @@ impl Downtime {
             Reaction::GoesOn
         } else {
             self.strikes_left = 0;
-            // The tries to connect to a broker are not seen. The pauses of other retries grow with their time.
+            // Broker reconnects are invisible here, so wait in full. Otherwise assume a growing backoff.
             let is_unseen = matches!(self.server, Server::Broker(Protocol::Amqp | Protocol::Kafka));
             let next_retry = if is_unseen { OUTAGE } else { (waits::TIMER + 3 * last_retry).min(OUTAGE) };
             let limit = match known {
@@ -178,12 +183,12 @@ impl Downtime {
         scene.held_work(self.actor).into_iter().map(|(id, _)| id).find(|id| self.concerns(scene, *id))
     }
 
-    /// Fails each retry until the actor goes on or `length` is over. Returns their number, and the time of the last.
+    /// Fails retries until the actor moves on or `length` elapses. Returns their count and the last's time.
     async fn fail_retries(
         &self,
         scene: &mut Scene<'_>,
         length: Duration,
-        ending: &Ending,
+        ending: &RetryEnd,
     ) -> Result<(u32, Duration), Failure> {
         let (began, mut retries, mut last_retry) = (Instant::now(), 0, Duration::ZERO);
         while !length.is_zero() {
@@ -196,7 +201,7 @@ impl Downtime {
             } else if ending.has_come(scene.rig) {
                 break;
             } else if !scene.rig.wait_patiently(waits::GRACE_LOOK, |rig| ending.has_come(rig)).await? {
-                // A parked poll may keep the actor from its connection.
+                // Answer parked polls, which may occupy the connection that the actor needs.
                 scene.rig.gate().dismiss_polls(self.process);
             } else {
                 continue;
@@ -210,16 +215,16 @@ impl Downtime {
 }
 
 /// Watches for the next operation, response, poll or exit of an actor whose call or publish has failed.
-struct Ending {
+struct RetryEnd {
     watch: Watch,
     process: usize,
     /// The operations that the actor had sent before the failure.
     earlier: Vec<ChannelId>,
-    /// The round whose next poll shows that the job is over.
+    /// The polling loop whose next poll signals that the job has ended.
     round: Option<RoundId>,
 }
 
-impl Ending {
+impl RetryEnd {
     fn has_come(&self, rig: &Rig) -> bool {
         self.watch.has_new_response()
             || rig.fleet.exit_of(self.process).is_some()
@@ -228,7 +233,7 @@ impl Ending {
     }
 }
 
-/// The outages that can strike a held operation.
+/// Lists the outage faults that can be injected into a held call or publish.
 pub fn choices(scene: &Scene, actor: ActorId, channel: ChannelId) -> Vec<Choice> {
     let usual =
         Choice::fault(actor, Action::Outage(channel, CallError::Unavailable), FaultKind::Outage.name());
@@ -274,7 +279,7 @@ impl Run<'_> {
         scene.set_last_step_undone(actor, false);
         scene.process_in_outage = Some(process);
         if scene.rig.file.invariants.is_empty() {
-            // No serial order has a failed call, and calls are not compared.
+            // Without an invariant, runs are compared with serial runs, in which no call ever fails.
             scene.doubt_run(Reason::OutageWithoutInvariant);
             scene.excuse_run(Reason::OutageWithoutInvariant);
         }
@@ -288,14 +293,14 @@ impl Run<'_> {
     async fn strike(&mut self, mut downtime: Downtime, id: ChannelId) -> Result<Option<Outage>, Failure> {
         let (scene, Downtime { actor, process, error, .. }) = (&mut self.scene, &downtime);
         let (actor, process, began) = (*actor, *process, Instant::now());
-        // Each job may have its own limit on tries, while Kafka's client has one for all.
+        // Cache reactions per job, since retry limits may differ. A Kafka producer has only one limit.
         let work = (downtime.server != Server::Broker(Protocol::Kafka)).then_some(downtime.work);
         let place = hash((place_in_code(scene, actor, id), work, error));
         let ends_job = |round: &RoundId| {
             !scene.round(*round).races_with_itself() && scene.router().parked(process, *round).is_none()
         };
         let held = scene.held(actor).into_iter().map(|(other, _)| other);
-        let ending = Ending {
+        let ending = RetryEnd {
             watch: Watch::of(scene, actor),
             process,
             earlier: held.filter(|other| !downtime.concerns(scene, *other)).collect(),
@@ -306,15 +311,15 @@ impl Run<'_> {
         let Some(mut outage) = scene.rig.gate().fail(id, *error, is_brief) else { return Ok(None) };
         match &mut outage {
             _ if is_brief => downtime.strikes_left = 0,
-            // A publisher that asks for no result has nothing to retry.
+            // A fire-and-forget publisher never sees the error, so it does not retry.
             Outage::Publish(_, error) if !error.is_reported() => downtime.strikes_left = 0,
-            Outage::Publish(..) => _ = downtime.last(scene, place, &ending).await?,
-            Outage::Call(.., tries) => *tries += downtime.last(scene, place, &ending).await?,
+            Outage::Publish(..) => _ = downtime.sustain(scene, place, &ending).await?,
+            Outage::Call(.., tries) => *tries += downtime.sustain(scene, place, &ending).await?,
         }
         paused.excuse_timeouts(scene);
         let is_unnoticed = matches!(outage, Outage::Publish(_, PublishError::ConnectionClosed));
         if is_unnoticed || began.elapsed() > waits::SETTLE && scene.rig.file.setup.requests.is_empty() {
-            // A closed connection, or a client's long backoff, may show only in the next run.
+            // Restart, so that a closed connection or a long backoff does not leak into the next run.
             scene.rig.restarts.request();
         }
         self.downtime = Some(downtime);
@@ -322,7 +327,7 @@ impl Run<'_> {
     }
 }
 
-/// A hash of a held operation and of the one before it, which tells two calls of one shape apart.
+/// Identifies a call site by hashing the held operation together with the actor's previous one.
 fn place_in_code(scene: &Scene, actor: ActorId, id: ChannelId) -> u64 {
     let before = scene.record.moves().iter().rfind(|choice| choice.actor() == actor && !choice.is_fault());
     let before = before.filter(|choice| matches!(choice.action, Action::Release(_) | Action::Poll(_)));
@@ -334,7 +339,7 @@ fn consumes_again(rig: &Rig, process: usize) -> bool {
     rig.brokers.debt(process) != Some(Debt::Rejoin) && rig.brokers.is_subscribed(process)
 }
 
-/// Waits until a process whose connection was closed consumes its queues again, once the actor has nothing held.
+/// Waits for a consumer to resubscribe after an outage, unless the actor still has held operations.
 pub async fn await_consumers(scene: &mut Scene<'_>, actor: ActorId) -> Result<(), Failure> {
     let process = scene.place_of(actor);
     let is_back = |rig: &Rig| consumes_again(rig, process);

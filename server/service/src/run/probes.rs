@@ -1,4 +1,4 @@
-//! Runs in a fixed order of their own, each of which checks an assumption of the search. They only make ordinary moves.
+//! Special runs with fixed schedules, each of which validates an assumption of the search.
 
 use super::sampling::taken_rows;
 use super::workers::rounds_of;
@@ -10,7 +10,7 @@ use crate::transport::brokers::commit_key;
 use crate::world::Rig;
 
 impl Run<'_> {
-    /// Lets every worker poll although its trial finds nothing, and doubts the trials if one then works.
+    /// Forces each worker to poll, and marks the run inconclusive if one finds work that dry runs missed.
     pub async fn check_trials(&mut self) -> Result<(), Halt> {
         for actor in self.scene.rig.cast.workers() {
             for round in rounds_of(&self.scene, actor) {
@@ -43,8 +43,8 @@ impl Run<'_> {
         Ok(())
     }
 
-    /// Makes a serial run in which the first handler of each consumer is paused until a timer has had its time. If one
-    /// commits the paused record, that comes as a surprise or as news.
+    /// Detects Kafka auto-commit: runs serially, pausing each consumer's first handler for a full commit
+    /// interval to see whether the unfinished record's offset is committed.
     pub async fn watch_for_auto_commits(&mut self) -> Result<(), Halt> {
         let (mut plan, mut watched) = (search::Plan::serial(), Vec::new());
         loop {
@@ -66,9 +66,9 @@ impl Run<'_> {
         }
     }
 
-    /// Runs to the end as a *flood*: one process gets all the messages that it can take, as from the real broker, and its
-    /// handlers take turns. The search gives each message a process of its own where it can, and so misses what handlers
-    /// share, such as a connection or a variable. The run's variation must flood its consumers.
+    /// Completes the run as a *flood*: one process gets all the messages it can take, and its handlers
+    /// alternate. This exposes state shared between handlers, which the search misses because it spreads
+    /// messages over processes. Requires `Variation::floods_consumers`.
     pub async fn flood(&mut self) -> Result<(), Halt> {
         let processes = Vec::from_iter(self.scene.record.actors().iter().map(|actor| actor.process));
         let mut last = None;
@@ -81,7 +81,7 @@ impl Run<'_> {
     }
 }
 
-/// Work begins wherever it can in the process of the last move, and then the step that has waited longest goes on.
+/// Picks a move that maximizes overlap in one process: start new work first, else resume the oldest step.
 fn next_in_turn(choices: &[Choice], last: Option<ActorId>, processes: &[usize]) -> Option<usize> {
     let steps = || (0..choices.len()).filter(|index| !choices[*index].is_fault());
     let is_near =

@@ -1,4 +1,4 @@
-//! The `reaper` of a worker or a service: SQL that frees abandoned jobs, which we run in place of a slow timer.
+//! Runs a `reaper`: user-supplied SQL that releases abandoned jobs, in place of a slow cleanup timer.
 
 use script::Failure;
 
@@ -32,7 +32,7 @@ impl Reaper {
         Edit::Sql(self.database, self.sql.text.clone())
     }
 
-    /// Returns the changed rows, which are none if a paused actor holds a lock on one.
+    /// Runs the reaper's SQL and returns the changed rows, or none if it times out on a lock.
     pub async fn run(&self, rig: &mut Rig) -> Result<Vec<RowChange>, Failure> {
         match rig.database.edit(&[self.edit()]).await? {
             Ok(changes) => Ok(changes),

@@ -1,4 +1,4 @@
-//! The record of a run: the events with which it is judged, shown and repeated.
+//! The record of a run: its steps and results, used to judge, report and replay it.
 
 use std::collections::BTreeMap;
 use std::hash::Hash;
@@ -21,12 +21,12 @@ use crate::step::rows::TableDifference;
 use crate::step::{Actor, ActorId, Statement, Step, StepBody, hash, times};
 use crate::world::World;
 
-/// Why a run did not come to its end.
+/// The reason why a run was aborted.
 #[derive(Debug, Clone)]
 pub enum Abort {
     /// An actor was silent, or waited, for too long.
     Stall { doubt: Doubt, process: usize },
-    /// A process ended by itself.
+    /// A process exited unexpectedly.
     Exit(String),
     /// Actors wait for each other's locks, and none gives up. The text says who waits for what.
     Deadlock(String),
@@ -60,7 +60,7 @@ pub struct Record {
     invariants: Vec<InvariantResult>,
     values: Vec<InvariantValue>,
     ended: Option<Ended>,
-    /// The tables that changed, if something is broken.
+    /// The final contents of the changed tables, read only on request or after a violation.
     tables: Vec<Table>,
     calls: usize,
     output: Vec<Output>,
@@ -68,7 +68,7 @@ pub struct Record {
     doubts: Doubts,
     excuses: Doubts,
     abort: Option<Abort>,
-    /// A capture found nothing in a response with 2xx.
+    /// The error from the first capture that found no value in a successful response.
     failed_capture: Option<Failure>,
     passages: Vec<Passage>,
     first_aging: Option<usize>,
@@ -88,15 +88,15 @@ pub struct Record {
     was_contended: bool,
     was_unusual: bool,
     began: Option<SystemTime>,
-    /// The doubt about an invariant that was false at the horizon's checkpoint.
+    /// A violation seen before a time jump, reported as a doubt if the final state hides it.
     wrong_before_deadline: Option<Doubt>,
     responses: Vec<Json>,
     after_requests: Vec<AfterRequest>,
-    /// The first 5xx that is not allowed, or request without a response.
+    /// A description of the first unexpected 5xx status or missing response.
     server_error: Option<String>,
 }
 
-/// The events that a run records.
+/// Methods that update the record during a run.
 impl Record {
     pub(super) fn new(world: &World, variation: &Variation) -> Self {
         let mut actors = world.cast.actors.to_vec();
@@ -109,7 +109,7 @@ impl Record {
         Self { variation, actors, secrets, began: Some(times::now()), ..Self::default() }
     }
 
-    /// Returns the step's index.
+    /// Appends a step and returns its index.
     pub(super) fn add(&mut self, step: Step) -> usize {
         self.has_fault |= matches!(&step.body, StepBody::Fault(fault) if fault.is_injected());
         self.steps.push(step);
@@ -147,7 +147,7 @@ impl Record {
         self.actors[actor].process = process;
     }
 
-    /// Replaces the body of a step whose values or result have come.
+    /// Replaces a step's body once its bind parameters or result are known.
     pub(super) fn update_step(&mut self, step: usize, body: StepBody) {
         self.steps[step].body = body;
     }
@@ -160,7 +160,7 @@ impl Record {
         self.steps[step].process = process;
     }
 
-    /// Gives a fault to the actor and the job of the step that it has struck.
+    /// Attributes the step at index `fault` to the same actor and job as the step at index `struck`.
     pub(super) fn assign_like(&mut self, fault: usize, struck: usize) {
         let Step { actor, line, attempt, .. } = self.steps[struck];
         self.steps[fault] = Step { actor, line, attempt, ..self.steps[fault].clone() };
@@ -187,13 +187,13 @@ impl Record {
         self.responses.push(row);
     }
 
-    /// Notes a request of `[[after]]`, in place of its earlier tries.
+    /// Records an `[[after]]` request, replacing any earlier attempt.
     pub(super) fn note_after_request(&mut self, request: AfterRequest) {
         self.after_requests.retain(|earlier| earlier.id != request.id);
         self.after_requests.push(request);
     }
 
-    /// Notes a commit of changed rows, or a call. A worker has no request.
+    /// Counts a committed write or an outgoing call. `request` is `None` for a worker.
     pub(super) fn note_effect(&mut self, request: Option<RequestId>) {
         self.has_effect = true;
         if let Some(request) = request {
@@ -225,17 +225,17 @@ impl Record {
         self.is_concurrent = true;
     }
 
-    /// Notes whether a sample was meant as a race. Its steps do not tell, since its workers run free.
+    /// Records whether a sampled run was planned as a race, which its steps alone do not show.
     pub(super) fn note_sampled_plan(&mut self, is_race: bool) {
         self.is_concurrent = is_race;
     }
 
-    /// Marks a burst or a sample, which has no choices that could be replayed.
+    /// Marks this as a stress run or sampled run, which has no schedule to replay.
     pub fn note_unscheduled(&mut self) {
         self.is_burst = true;
     }
 
-    /// Notes a fault whose step comes later.
+    /// Marks the run as having a fault before the fault's step is recorded.
     pub(super) fn note_fault(&mut self) {
         self.has_fault = true;
     }
@@ -268,7 +268,7 @@ impl Record {
         self.lease_tables = lease_tables;
     }
 
-    /// Notes that rows get older in the next step.
+    /// Records that the next step backdates rows, if it is the first to do so.
     pub(super) fn note_aging(&mut self) {
         self.first_aging.get_or_insert(self.steps.len());
     }
@@ -325,7 +325,7 @@ impl Record {
         self.has_done_too_much = true;
     }
 
-    /// Notes the final results. If they all hold, one that was false before a deadline becomes a doubt.
+    /// Stores the final invariant results. If all hold, a violation before a time jump becomes a doubt.
     pub(super) fn note_invariants(&mut self, results: Vec<InvariantResult>, values: Vec<InvariantValue>) {
         (self.invariants, self.values) = (results, values);
         if !self.breaks_an_invariant() {
@@ -338,7 +338,7 @@ impl Record {
         self.invariants.push(InvariantResult { name: name.into(), returned });
     }
 
-    /// Notes a row that blocks a queue, and keeps the steps only up to its second take.
+    /// Records a row that blocks a queue, and drops the steps after the worker's second attempt at it.
     pub(super) fn note_blocker(&mut self, blocker: Blocker, keeps_invariants: bool) {
         if !keeps_invariants {
             self.invariants.clear();
@@ -355,7 +355,7 @@ impl Record {
         self.tables = tables;
     }
 
-    /// Keeps the changed rows only of the tables whose oid `matters`.
+    /// Discards the row diffs of tables whose OID does not satisfy `matters`.
     pub(super) fn keep_differences(&mut self, matters: impl Fn(u32) -> bool) {
         if let Some(ended) = &mut self.ended {
             ended.differences.retain(|difference| matters(difference.table.oid));
@@ -371,7 +371,7 @@ impl Record {
     }
 }
 
-/// The questions about a run.
+/// Read-only accessors.
 impl Record {
     pub fn variation(&self) -> &Variation {
         &self.variation
@@ -385,7 +385,7 @@ impl Record {
         &self.steps
     }
 
-    /// For each step: the index of the move that made it.
+    /// Maps each step's index to the index of the move that produced it.
     pub fn move_of_step(&self) -> &[usize] {
         &self.move_of_step
     }
@@ -394,12 +394,12 @@ impl Record {
         &self.moves
     }
 
-    /// The tables of the leases that expired, also if a lock kept a row from getting older.
+    /// The OIDs of the tables that `expire` targeted, even if a lock prevented backdating a row.
     pub fn lease_tables(&self) -> &[u32] {
         &self.lease_tables
     }
 
-    /// A hash of the shapes of the run's steps.
+    /// A hash of the run's sequence of operations, ignoring their values.
     pub fn shapes(&self) -> u64 {
         self.shapes
     }
@@ -416,7 +416,7 @@ impl Record {
         &self.values
     }
 
-    /// The changed rows, if they were wanted or something is broken.
+    /// The run's final row diffs, available if they were requested or an invariant is violated.
     pub fn ended(&self) -> Option<&Ended> {
         self.ended.as_ref()
     }
@@ -434,12 +434,12 @@ impl Record {
         &self.secrets
     }
 
-    /// Why the run proves nothing if it is right.
+    /// The reasons why a pass of this run would be inconclusive.
     pub fn doubts(&self) -> &[Doubt] {
         &self.doubts
     }
 
-    /// Why the run proves nothing if it is wrong.
+    /// The reasons why a violation in this run might be a false positive.
     pub fn excuses(&self) -> &Doubts {
         &self.excuses
     }
@@ -452,7 +452,7 @@ impl Record {
         &self.passages
     }
 
-    /// The step in which rows first got older.
+    /// The index of the first step that backdated rows to simulate time.
     pub fn first_aging(&self) -> Option<usize> {
         self.first_aging
     }
@@ -480,7 +480,7 @@ impl Record {
         self.has_work_in_sight || self.has_ignored_row
     }
 
-    /// The consumers of Kafka that took a partition over without a step for the assignment, each with its next step.
+    /// The Kafka consumers that took over a partition without a rebalance step, and at which step index.
     pub fn silent_takeovers(&self) -> &BTreeMap<ActorId, usize> {
         &self.silent_takeovers
     }
@@ -494,12 +494,12 @@ impl Record {
         self.has_fault
     }
 
-    /// Whether the run committed changed rows, or called out.
+    /// Whether the run committed a write or made an outgoing call.
     pub fn has_effect(&self) -> bool {
         self.has_effect
     }
 
-    /// Whether a job committed a write, and then did more.
+    /// Whether a job had further effects after a commit, which suggests that the commit claimed the job.
     pub fn has_claim(&self) -> bool {
         self.has_claim
     }
@@ -514,17 +514,17 @@ impl Record {
         self.is_burst
     }
 
-    /// Whether the server chose among several waiters, or the victim of a deadlock.
+    /// Whether the database had to choose among several lock waiters, or pick a deadlock victim.
     pub fn was_contended(&self) -> bool {
         self.was_contended
     }
 
-    /// Whether the server woke a waiter before one that had waited longer, or chose a victim that had not closed the cycle.
+    /// Whether the database woke lock waiters out of order, or picked an unexpected deadlock victim.
     pub fn was_unusual(&self) -> bool {
         self.was_unusual
     }
 
-    /// The rows of `interleave.responses`.
+    /// The rows of `interleave.responses`, through which invariants see HTTP responses.
     pub fn responses(&self) -> &[Json] {
         &self.responses
     }
@@ -553,7 +553,7 @@ impl Record {
         self.passages.iter().filter(|passage| passage.deadline.kind == kind).count()
     }
 
-    /// The doubt about an actor that made no progress.
+    /// The reason for the abort, if the run was aborted because an actor made no progress.
     pub fn stall(&self) -> Option<&Doubt> {
         match &self.abort {
             Some(Abort::Stall { doubt, .. }) => Some(doubt),
@@ -561,7 +561,7 @@ impl Record {
         }
     }
 
-    /// The shapes of an actor's moves.
+    /// The identifying hashes of the moves that an actor has made.
     pub(super) fn shapes_of(&self, actor: ActorId) -> impl Iterator<Item = u64> {
         self.moves.iter().filter(move |choice| choice.actor() == actor).map(|choice| choice.offered.shape)
     }
@@ -579,7 +579,7 @@ impl Record {
         self.moves.iter().any(|choice| matches!(choice.action, Action::Release(_)) && choice.rank > 0)
     }
 
-    /// Whether the run needs neither overlapping work nor a fault.
+    /// Whether the run had neither concurrency nor a fault.
     pub fn is_serial(&self) -> bool {
         !self.is_concurrent && !self.has_fault
     }

@@ -1,6 +1,6 @@
-//! Learns from an unexpected operation, which is a poll or work that a request or a job has put off.
+//! Classifies an unexpected operation as a poll or as deferred work, so that later runs expect it.
 //!
-//! `/proc` shows no timers, so they are known only once they fire. Recovery ends the run, and may repeat the setup.
+//! A process's timers are invisible until they fire. Recovery ends the run, and may repeat the setup.
 
 use std::time::Duration;
 
@@ -16,18 +16,18 @@ use crate::transport::brokers::commit_key;
 use crate::world::Study;
 use crate::world::router::Surprise;
 
-/// After this many surprises by one operation, it passes unscheduled.
+/// How often an operation may arrive unexpectedly before the scheduler stops trying to control it.
 const SURPRISES_MAX: u32 = 5;
 
 impl Runner<'_> {
-    /// Waits until every timer has had `settle` to fire since the processes became ready and since each path was new.
+    /// Watches for unknown timers until `settle` after startup or the last new code path, if later.
     pub async fn await_timers(&mut self, settle: Duration) -> Result<(), Halt> {
         self.await_surprise(self.timing.last_new_path.0.max(self.world.ready_since) + settle).await
     }
 
     pub(super) async fn await_surprise(&mut self, deadline: Instant) -> Result<(), Halt> {
         self.world.rig.wait_until(deadline - Instant::now(), |rig| rig.router().surprise.is_some()).await?;
-        // On a busy machine, a timer may have fired in a process that has had no core since.
+        // On a busy machine, a process whose timer has fired may still be waiting for CPU time.
         self.world.rig.await_all_idle().await?;
         if std::mem::take(&mut self.world.rig.background_mut().has_news) {
             return Err(Halt::Learned);
@@ -36,9 +36,9 @@ impl Runner<'_> {
         surprise.map_or(Ok(()), |surprise| Err(Halt::Surprised(surprise)))
     }
 
-    /// Ends the run that was halted. Tells whether the moves that runs offer may have changed.
+    /// Cleans up a halted run and learns from its cause. Returns whether the search must restart.
     pub async fn recover(&mut self, mut surprise: Option<Surprise>) -> Result<bool, Failure> {
-        // One timer may send several metrics.
+        // Other work after a metrics query shows that it began a job. A further metrics query does not.
         if let Some(surprise) = surprise.as_ref().filter(|surprise| self.metric_in(surprise).is_none()) {
             self.world.rig.background_mut().metrics.refute_recent(surprise.process);
             let (rig, process) = (&mut self.world.rig, surprise.process);
@@ -49,7 +49,7 @@ impl Runner<'_> {
         let since_new_path = self.timing.last_new_path.0.elapsed();
         let since_last_timer = since_new_path.min(self.timing.rests.since_last());
         let since_ready = self.world.ready_since.elapsed();
-        // No timer of a process can have been running for longer.
+        // The longest process uptime is an upper bound on the interval of any timer that has fired.
         let uptimes = self.world.cast.processes().map(|process| self.world.rig.fleet.uptime(process));
         let age = uptimes.fold(since_ready, Duration::max);
         if let Some(commit) = surprise.as_ref().filter(|surprise| surprise.key == commit_key()) {
@@ -69,7 +69,7 @@ impl Runner<'_> {
         info!(surprise.text, surprise.process, count, "an operation came unexpectedly");
         let longest = waits::longest_timer(self.world.file.settle);
         if self.metric_in(&surprise).is_some() {
-            // A fast timer is learned as a poll.
+            // If the query repeats quickly, treat it as a poll rather than as a metric.
             self.world.restore().await?;
             let mut study = Study::new(&mut self.world.rig, self.world.ready_since);
             if study.watch(Some(surprise.key), self.world.file.settle.unwrap_or(waits::SETTLE)).await? {
@@ -81,7 +81,7 @@ impl Runner<'_> {
             }
         }
         if count == 1 && surprise.owner.is_none() {
-            // Each run so far may have set the same timer. Firing one after another, they would look like a poller.
+            // Drain one-shot timers from earlier runs first. In sequence they would look like a poller.
             self.world.rig.run_free(since_ready.min(longest)).await?;
             self.world.rig.quiesce().await?;
             self.world.restore().await?;
@@ -92,7 +92,7 @@ impl Runner<'_> {
                 return Ok(true);
             }
         }
-        // A timer that a path had set would have fired sooner after that path was first taken.
+        // Deferred work would have arrived soon after the code path that scheduled it first ran.
         let may_be_put_off = since_last_timer < longest || surprise.owner.is_some();
         if count > SURPRISES_MAX || !may_be_put_off {
             self.give_up_on(&surprise);
@@ -103,7 +103,7 @@ impl Runner<'_> {
             self.timing.wait_for_timers(patience.min(longest));
         }
         self.world.rig.run_free(self.timing.patience).await?;
-        // The first runs may have ended before their work had.
+        // Repeat the warm-up runs, which may have ended before their deferred work ran.
         self.timing.is_warm &= surprise.owner.is_some();
         self.timing.passing_states = Default::default();
         Ok(true)
@@ -111,7 +111,7 @@ impl Runner<'_> {
 
     fn give_up_on(&mut self, surprise: &Surprise) {
         self.world.rig.background_mut().give_up_on(surprise.key);
-        // With settle_ms the user has said how long to wait, which excuses a read.
+        // If the user has limited the wait with `settle_ms`, a read from a slower timer is ignored.
         if surprise.effect == Effect::Reads && self.world.file.settle.is_some() {
             return;
         }

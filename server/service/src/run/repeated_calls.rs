@@ -9,7 +9,7 @@ use crate::limits::waits;
 use crate::report::doubt::Stall;
 use crate::step::{ActorId, StepBody, hash};
 
-/// How often the same call may be made once it has been tried for as long as an outage lasts.
+/// A call counts as endless once it exceeds this many attempts and has also outlasted an outage.
 const REPEATS_MAX: u32 = 20;
 
 /// The time of each call's first try, and the number of tries. The limit on steps bounds the entries.
@@ -17,7 +17,7 @@ const REPEATS_MAX: u32 = 20;
 pub struct RepeatedCalls(HashMap<u64, (Instant, u32)>);
 
 impl RepeatedCalls {
-    /// Takes in an action before it is taken. Returns a stall if the action repeats a call too often.
+    /// Counts the call that `action` is about to release. Returns a stall if it has repeated too often.
     pub fn check(&mut self, scene: &Scene, actor: ActorId, action: Action) -> Option<Stall> {
         let Action::Release(channel) = action else { return None };
         let step = scene.router().step(channel)?;

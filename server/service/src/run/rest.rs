@@ -1,7 +1,7 @@
-//! Lets every process run free after a run that seems broken, to see whether anything still repairs it.
+//! Lets all processes run unscheduled after a violation, to see whether background work repairs it.
 //!
-//! Every such run gets a short look for timers. If its work may only be late, it gets the whole grace period, without a
-//! fault and without a restart.
+//! Every violation gets a short wait for timers. If the missing work could just be late, the wait lasts for
+//! the whole grace period, without faults or restarts.
 
 use std::collections::{BTreeSet, HashSet};
 use std::time::Duration;
@@ -23,44 +23,44 @@ use crate::world::Rig;
 use crate::world::background::Round;
 use crate::world::router::Mode;
 
-/// The broken runs that have had their rest. The timers of other runs prove nothing, since their work may have been taken
-/// for that of a later request. So the wait is saved only after a run with the same steps.
+/// Remembers which failing runs have already waited for a repair. Only a run with identical steps may skip
+/// the wait, because other runs may set different timers.
 #[derive(Default)]
 pub struct Rests {
     settled: HashSet<u64>,
     last: Moment,
-    /// The runs that have stayed broken for the whole grace period.
+    /// Hashes of the runs whose violation persisted for the whole grace period.
     outlasted: HashSet<u64>,
-    /// The time that was spent on runs whose work was only late, and the latest of their doubts.
+    /// The total time spent waiting on violations that were repaired late, and the latest such doubt.
     late_work: Option<(Duration, Doubt)>,
 }
 
 impl Rests {
-    /// Keeps only what is true whichever timers are known.
+    /// Clears the results that a newly discovered timer would invalidate.
     pub(super) fn without_timers(self) -> Self {
         Self { settled: HashSet::new(), last: Moment::default(), ..self }
     }
 
-    /// Notes that the work of a broken run was done after this time.
+    /// Records that late work repaired a violation after `waited`.
     pub fn note_late_work(&mut self, waited: Duration, doubt: Doubt) {
         let earlier = self.late_work.as_ref().map_or(Duration::ZERO, |(time, _)| *time);
         self.late_work = Some((earlier + waited, doubt));
     }
 
-    /// The doubt about late work, once the waits for it add up to `limit`.
+    /// Returns the latest late-repair doubt once the total wait for such repairs has reached `limit`.
     pub fn late_work_beyond(&self, limit: Duration) -> Option<Doubt> {
         self.late_work.as_ref().filter(|(time, _)| *time >= limit).map(|(_, doubt)| doubt.clone())
     }
 
-    /// The time since a broken run with new steps last ended.
+    /// The time since the last full wait for a repair began.
     pub fn since_last(&self) -> Duration {
         self.last.0.elapsed()
     }
 }
 
 impl Runner<'_> {
-    /// Lets polls go to the database for `settle`, right after a run. A timer halts the search, which then learns it.
-    /// Returns a doubt if a poll has found work that the run had missed.
+    /// Lets polls reach the database for `settle` after a run, and halts if an unknown timer fires. Returns a
+    /// doubt if a poll finds work that the run missed.
     pub async fn rest(&mut self, record: &Record, settle: Duration) -> Result<Option<Doubt>, Halt> {
         let key = hash((record.shapes(), settle));
         self.world.rig.gate().take_unscheduled();
@@ -85,8 +85,8 @@ impl Runner<'_> {
         Ok(missed.or(unseen_metric))
     }
 
-    /// Lets the processes run free for the grace period, right after a run that breaks these invariants. A timer that is
-    /// fast enough to be learned halts the search. Returns a doubt if the work was only late.
+    /// Runs the processes unscheduled for the grace period after a violation of `broken`. Halts if a new,
+    /// fast timer is discovered. Returns a doubt if the missing work was merely late.
     pub async fn await_late_work(
         &mut self,
         record: &Record,
@@ -101,7 +101,7 @@ impl Runner<'_> {
         rig.note_written();
         rig.gate().take_unscheduled();
         if record.has_work_in_sight() || rig.background().rounds.iter().any(|round| round.is_tick) {
-            // The steps of a job that a free poll begins would be taken for a timer's, so the look comes first.
+            // Watch for timers before releasing polls, whose jobs would be mistaken for timer work.
             let look = waits::SETTLE.min(rig.grace.length);
             self.await_surprise(began + look).await?;
             began = Instant::now();
@@ -118,7 +118,7 @@ impl Runner<'_> {
         let doubt = reason.map(|reason| reason.at(self.world.cast.line_of_system()));
         self.world.abandon_run().await?;
         if doubt.is_some() || record.has_work_in_sight() || began.elapsed() > waits::longest_timer(None) {
-            // Jobs and slow timers have run that the next run does not expect.
+            // Restart, because unscheduled jobs and timers may have changed the processes' state.
             self.world.prefer_restart();
         }
         match &doubt {
@@ -133,8 +133,8 @@ impl Runner<'_> {
     }
 }
 
-/// Lets everything pass until the invariants hold, or the grace period that `began` is over. Returns why the violation
-/// does not count.
+/// Forwards all operations until the `broken` invariants hold or the grace period ends. Returns a reason to
+/// discount the violation, if any.
 async fn run_free(
     rig: &mut Rig,
     record: &Record,
@@ -173,13 +173,12 @@ async fn run_free(
     }
 }
 
-/// The work that passes in a grace period. Its result may not show, since no serial order and not every `[[after]]`
-/// follows it.
+/// Tracks effects during the grace period, which may be repairs that the invariants cannot observe.
 #[derive(Default)]
 struct LateWork {
-    /// The outline of the first step that took effect.
+    /// A summary of the first step that took effect.
     first: Option<String>,
-    /// The transaction and the outline of the latest write that is not committed.
+    /// The transaction id and summary of the latest uncommitted write.
     open: Option<(usize, String)>,
 }
 
@@ -199,7 +198,7 @@ impl LateWork {
                     .map(|(_, write)| write)
             }
             StepBody::Broker(publish) if rounds.iter().any(|round| round.shape == shape_of(publish)) => None,
-            // The invariants see a call, and a key only through `[[after]]`.
+            // Invariants see calls directly, and Redis writes matter only to `[[after]]` requests.
             StepBody::Call(_) => None,
             StepBody::Command(_) if rig.file.after.is_empty() => None,
             _ => Some(step.outline()),
@@ -208,7 +207,7 @@ impl LateWork {
     }
 }
 
-/// Whether a step writes more than its round does when there is no work.
+/// Whether a step writes to an application table that idle polling does not write to.
 fn is_new_work(rounds: &[Round], step: &StepBody) -> bool {
     let StepBody::Statement(statement) = step else { return false };
     let is_usual = |change: &RowChange| {

@@ -1,8 +1,7 @@
-//! Loops that repeat a statement while another actor is paused, as when they poll for a lock.
+//! Detects retry loops that repeat a statement while another actor is paused, as when polling for a lock.
 //!
-//! After a few repeats there are two moves: the paused actor goes on, or the loop runs until it gives up. A loop that
-//! outlasts our wait may still give up later, so it leaves a doubt.
-//! Only results are counted here; the caller releases the statements.
+//! After a few repeats, the search can either resume the paused actor or run the loop until it gives up. A
+//! loop that exceeds our timeout might still give up later, so it makes the verdict inconclusive.
 
 use std::collections::{BTreeMap, HashMap, HashSet};
 use std::time::Duration;
@@ -14,19 +13,19 @@ use crate::report::doubt::{Reason, Stall};
 use crate::step::{ActorId, hash};
 use crate::transport::ChannelId;
 
-/// An actor loops when it has the same result this many times more than it has alone.
+/// How many more identical results than in a serial run mark an actor as being in a retry loop.
 const LOOP_REPEATS: u32 = 3;
-/// How many steps a loop may take.
+/// The number of steps after which a retry loop counts as endless.
 const LOOP_STEPS_MAX: usize = 3_000;
 
-/// The loops that all runs so far have shown.
+/// The retry loop behaviour observed so far, cached across runs.
 #[derive(Default)]
 pub struct KnownLoops {
-    /// By shape: how often a request that ran alone had the same result.
+    /// The most identical results that each statement, by hash, returned without concurrency.
     repeats_alone: HashMap<u64, u32>,
-    /// The shapes of statements that were repeated for longer than we waited.
+    /// Hashes of the statements whose retry loops exceeded our timeout.
     endless: HashSet<u64>,
-    /// The waits that outlasted ours in a deadlock.
+    /// Hashes of the code paths that kept retrying in a deadlock until our timeout.
     pub(super) deadlocked: HashSet<u64>,
 }
 
@@ -49,7 +48,7 @@ impl Loops {
         self.0.remove(&actor);
     }
 
-    /// Counts the result of an operation that has changed nothing.
+    /// Counts the result of an operation that changed nothing, to detect a retry loop.
     pub fn count(&mut self, scene: &mut Scene, actor: ActorId, shape: u64, answer: u64) {
         let (is_alone, repeats) = (scene.rivals(actor).is_empty(), self.0.entry(actor).or_default());
         let count = *repeats.counts.entry(hash((shape, answer))).and_modify(|count| *count += 1).or_insert(1);
@@ -62,7 +61,7 @@ impl Loops {
         repeats.is_looping = !is_alone && count > 1 && (repeats.is_looping || count >= alone + LOOP_REPEATS);
     }
 
-    /// The next operation of the actor's loop, unless that has ended. The step after a loop is a move of its own.
+    /// Returns the held operation that continues the actor's retry loop, or `None` if the loop has ended.
     pub fn next_repeat(&self, scene: &Scene, actor: ActorId) -> Option<ChannelId> {
         let goes_on = self.is_looping(actor) && !scene.record.is_aborted() && !scene.has_response(actor);
         let is_repeat = |shape: u64| goes_on && scene.record.shapes_of(actor).any(|earlier| earlier == shape);
@@ -70,7 +69,7 @@ impl Loops {
     }
 }
 
-/// The operations that are held while a loop runs, each with its process.
+/// A snapshot of other actors' held operations and their processes, used to detect client timeouts.
 pub struct HeldWork(Vec<(ChannelId, usize)>);
 
 impl HeldWork {
@@ -79,7 +78,7 @@ impl HeldWork {
         Self(held.filter_map(|(id, _)| Some((id, scene.router().line(id)?.process))).collect())
     }
 
-    /// A loop takes seconds, after which a client may have given up on the operation that we hold.
+    /// Marks the run inconclusive if a client disconnected while the scheduler held its operation.
     pub fn excuse_timeouts(&self, scene: &mut Scene) {
         for (id, process) in &self.0 {
             if scene.router().line(*id).is_none() {
@@ -92,7 +91,7 @@ impl HeldWork {
     }
 }
 
-/// The move of an actor that loops. None if the actor should wait for the others.
+/// Returns the move that runs an actor's retry loop, or `None` if other actors must move first.
 pub fn loop_choice(scene: &Scene, actor: ActorId, channel: ChannelId, can_yield: bool) -> Option<Choice> {
     let shape = scene.router().operation(channel)?.shape;
     let never_gives_up = scene.timing.loops.endless.contains(&shape)
@@ -105,7 +104,7 @@ pub fn is_endless(elapsed: Duration, steps: usize) -> bool {
     elapsed > waits::LOOP || steps > LOOP_STEPS_MAX
 }
 
-/// Learns that a loop is endless, or ends the run if that was known.
+/// Records a retry loop as endless and restarts the search, or aborts the run if it was already known.
 pub fn give_up_on_loop(scene: &mut Scene, actor: ActorId, shape: u64) -> Result<(), Halt> {
     if !scene.timing.loops.endless.insert(shape) {
         scene.stall(actor, Stall::EndlessLoop);

@@ -1,8 +1,8 @@
-//! A sampled run: new processes run in real time, and one step is held or one fault strikes.
+//! A sampled run: fresh processes run in real time, with one step delayed or one fault injected.
 //!
-//! Sampling knows no polls. Its knowledge comes from the first run, the [`Guide`]: the *effects*, which are the
-//! calls and the writes to what the invariants read, and the states that unfinished work has. A false invariant counts
-//! only if the run has done all that work, so a slow worker is never taken for a wrong one.
+//! Sampling does not model polls. A first, serial run supplies the [`Guide`]: the expected *effects* (calls,
+//! and writes to tables that invariants read) and the row states that mean unfinished work. A violation
+//! counts only once all expected work is done, so a slow worker is not reported as a bug.
 
 mod aging;
 mod blockers;
@@ -42,26 +42,26 @@ use crate::world::fallback::IdleClock;
 use crate::world::router::Owner;
 use crate::world::{Readiness, Rig};
 
-/// How often a transcript shows a read of a process that finds nothing.
+/// How many repeats of a query with an empty result the transcript shows per process.
 const IDLE_READS_SHOWN: usize = 2;
 
-/// The facts of the first run, with which later runs are planned and judged.
+/// Observations from the first, serial sampled run, used to plan and judge later runs.
 #[derive(Default)]
 pub struct Guide {
     subject: Subject,
     usual: Usual,
     seen: Vec<Seen>,
-    /// The first run's effects: all, and those before `[[after]]`.
+    /// How often each call, and each write to a table that invariants read, occurred in the first run.
     effects: Counts,
     effects_before_after: Counts,
 }
 
-/// A run that has ended.
+/// The result of one sampled run.
 pub struct Sample {
     pub record: Record,
-    /// The guide for later runs, if this is a first run.
+    /// Observations for planning later runs. Only those of the first, serial run are used.
     pub guide: Guide,
-    /// The rows that may block a queue. If there are any, the processes live on for [`examine_suspects`].
+    /// Rows that may block a queue. If any exist, the processes keep running for [`examine_suspects`].
     pub suspects: Vec<Suspect>,
 }
 
@@ -77,17 +77,29 @@ enum Start {
 struct Process {
     start: Start,
     starts: u32,
-    /// How often the process has sent each shape since it started.
+    /// How often the process has sent each kind of operation since it started.
     shapes: Counts,
-    /// The tables of the subject that the process has read.
+    /// The OIDs of the tables that both this process and the invariants read.
     read: BTreeSet<u32>,
 }
 
-/// A transaction that has not ended.
+/// A recorded write or call: its operation hash, and its index among the run's steps.
+struct WriteStep {
+    shape: u64,
+    step: usize,
+}
+
+/// The position of an injected crash or lease expiry among the run's steps.
+struct InjectedFault {
+    step: usize,
+    /// The index of a step in the job that the fault hit, once known.
+    victim_step: Option<usize>,
+}
+
+/// The state of an open transaction.
 #[derive(Default)]
-struct Open {
-    /// The writes, each with its shape and its step.
-    writes: Vec<(u64, usize)>,
+struct OpenTransaction {
+    writes: Vec<WriteStep>,
     is_shown: bool,
     touches_subject: bool,
 }
@@ -96,30 +108,29 @@ struct Sampler<'r, 'g> {
     scene: Scene<'r>,
     clients: Clients,
     cdc: Connector,
-    /// The leases, which here track only the rows that were made older.
+    /// Tracks backdated rows, so that their timestamps can be restored.
     leases: Leases,
     plan: Plan,
     guide: &'g Guide,
-    /// A violation is given time to be repaired.
+    /// Whether to wait after a violation, to give background work time to repair it.
     rests: bool,
     subject: Subject,
     trail: Trail,
     processes: Vec<Process>,
-    open: BTreeMap<ChannelId, Open>,
+    open: BTreeMap<ChannelId, OpenTransaction>,
     hold: Hold,
     spacing: Spacing,
     seen: Vec<Seen>,
-    /// The effects, and those of them that changed more than a time.
+    /// Counts of calls and of writes that invariants can see. `changing_effects` excludes heartbeats.
     effects: Counts,
     changing_effects: Counts,
     effects_before_after: Option<Counts>,
     effective_transactions: BTreeSet<usize>,
-    /// By step: the shapes of those that touch the subject.
+    /// The operation hash, by step index, of each call or access to a table that invariants read.
     subject_steps: BTreeMap<usize, u64>,
-    /// The step of the fault, and a step of the job that it struck.
-    fault: Option<(usize, Option<usize>)>,
+    fault: Option<InjectedFault>,
     clock: IdleClock,
-    /// On that clock: when something new last happened, and when the invariants were last read.
+    /// The idle-clock time of the last new activity. `last_reading` is that of the last invariant check.
     last_news: Duration,
     last_reading: Duration,
 }
@@ -141,7 +152,7 @@ impl Guide {
 }
 
 impl Runner<'_> {
-    /// Makes a run. If it `rests`, it waits after a violation, and its processes live on for [`find_repair`].
+    /// Executes one sampled run. `rests` keeps the processes running afterwards, for [`find_repair`].
     pub async fn sample(&mut self, plan: Plan, guide: &Guide, rests: bool) -> Result<Sample, Halt> {
         self.world.reset_for_sample().await?;
         let subject =
@@ -180,7 +191,7 @@ impl Runner<'_> {
     }
 }
 
-/// Finds out whether one of a sample's suspects blocks its queue, notes that in the record, and ends the processes.
+/// Tests whether a suspect row blocks its queue, records the result, and kills the processes.
 pub async fn examine_suspects(
     rig: &mut Rig,
     record: &mut Record,
@@ -192,7 +203,7 @@ pub async fn examine_suspects(
     rig.kill_processes().await
 }
 
-/// A row that blocks others breaks the test by itself, and one that is only never finished is an excuse.
+/// Records a row that blocks its queue as a violation, and any other stuck row as inconclusive.
 fn note_blocker(rig: &Rig, record: &mut Record, finding: Finding) {
     match finding {
         Finding::NeverFinished(blocker) => {
@@ -209,7 +220,7 @@ fn note_blocker(rig: &Rig, record: &mut Record, finding: Finding) {
             record.add_excuses([reason.at(rig.cast.line_of(process))]);
         }
         Finding::Blocks(blocker) => {
-            // A sample delivers no messages, so an invariant on a consumer's work would be false in any case.
+            // Sampled runs deliver no broker messages, so drop invariant results that may depend on them.
             record.note_blocker(blocker, rig.can_be_sampled());
         }
     }
@@ -239,7 +250,7 @@ impl Sampler<'_, '_> {
         Ok(())
     }
 
-    /// The rows that may block a queue, if this is a first run that has not ended well.
+    /// Returns the rows that may block a queue, if the serial run failed or did no work.
     async fn suspects(&mut self) -> Result<Vec<Suspect>, Failure> {
         if self.plan != Plan::Serial || self.scene.record.is_aborted() {
             return Ok(Vec::new());
@@ -262,8 +273,8 @@ impl Sampler<'_, '_> {
         reasons.into_iter().flatten().for_each(|reason| self.excuse(reason));
         let record = &mut self.scene.record;
         jobs::number(record, &self.subject_steps);
-        if let Some((fault, Some(struck))) = self.fault {
-            record.assign_like(fault, struck);
+        if let Some(InjectedFault { step, victim_step: Some(victim) }) = self.fault {
+            record.assign_like(step, victim);
         }
         record.note_sampled_plan(self.plan.is_race());
         let guide = Guide {
@@ -318,7 +329,7 @@ impl Sampler<'_, '_> {
         Ok(())
     }
 
-    /// The sessions run side by side in a race, and otherwise one after another.
+    /// Receives responses and sends requests: concurrently in a race plan, otherwise session by session.
     async fn serve_clients(&mut self) -> Result<(), Halt> {
         let (sessions, after) = (self.scene.rig.cast.sessions, self.scene.rig.cast.after());
         for actor in (0..sessions).chain(self.effects_before_after.as_ref().map(|_| after)) {
@@ -343,7 +354,7 @@ impl Sampler<'_, '_> {
         Ok(())
     }
 
-    /// The only client that waits for the process, or else the process's worker.
+    /// Picks the actor for a process's step: its only waiting client, or else its background worker.
     fn lane_of(&self, process: usize) -> ActorId {
         let waits =
             |actor: &ActorId| self.scene.process_of(*actor) == process && self.scene.is_in_flight(*actor);
@@ -353,7 +364,7 @@ impl Sampler<'_, '_> {
         }
     }
 
-    /// Starts every step that has come, unless the plan holds it.
+    /// Releases all held operations in arrival order, except those that the plan delays.
     fn start_steps(&mut self) {
         let held =
             self.scene.router().held(Owner::Unexpected).filter(|(_, line)| line.stage() == Stage::Held);
@@ -367,7 +378,7 @@ impl Sampler<'_, '_> {
         }
     }
 
-    /// Passes on the results that have come, and tells whether there were any.
+    /// Forwards and records the results of completed operations. Returns whether there were any.
     async fn finish_steps(&mut self) -> Result<bool, Failure> {
         let router = self.scene.router();
         self.open.retain(|id, _| router.line(*id).is_some());
@@ -398,14 +409,8 @@ impl Sampler<'_, '_> {
         Ok(!done.is_empty())
     }
 
-    /// Records a step. Returns the shapes and the steps of the writes that have taken effect with it.
-    fn add(
-        &mut self,
-        id: ChannelId,
-        process: usize,
-        operation: Operation,
-        body: StepBody,
-    ) -> Vec<(u64, usize)> {
+    /// Records a step, and returns the writes that it committed.
+    fn add(&mut self, id: ChannelId, process: usize, operation: Operation, body: StepBody) -> Vec<WriteStep> {
         let touches_subject = self.subject.is_touched(self.scene.rig, operation.shape, &body);
         let sent = self.processes[process].shapes.entry(operation.shape);
         let count = *sent.and_modify(|count| *count += 1).or_insert(1);
@@ -422,7 +427,7 @@ impl Sampler<'_, '_> {
             StepBody::Command(command) => (!command.changes.is_empty(), false, at_once),
             other => (other.is_outgoing() || matches!(other, StepBody::Broker(_)), true, at_once),
         };
-        // A claim that finds nothing would look like a write whose row count was ignored.
+        // Only reads qualify: an empty claim would look like a write whose row count was ignored.
         let is_early_read = count <= IDLE_READS_SHOWN && operation.effect == Effect::Reads;
         open.is_shown |= writes || has_result || touches_subject || is_early_read;
         open.touches_subject |= touches_subject;
@@ -434,9 +439,9 @@ impl Sampler<'_, '_> {
             let step = self.scene.add_step(self.lane_of(process), body);
             self.scene.record.assign_to_process(step, process);
             self.subject_steps.extend(touches_subject.then_some((step, operation.shape)));
-            open.writes.extend(writes.then_some((operation.shape, step)));
-            if let Some((_, struck @ None)) = self.fault.as_mut().filter(|_| self.hold.was_on(id)) {
-                *struck = Some(step);
+            open.writes.extend(writes.then_some(WriteStep { shape: operation.shape, step }));
+            if let Some(fault) = self.fault.as_mut().filter(|_| self.hold.was_on(id)) {
+                fault.victim_step.get_or_insert(step);
             }
         }
         if touches_subject && !writes {
@@ -462,9 +467,9 @@ impl Sampler<'_, '_> {
             || self.changes_of(step).iter().any(|change| self.subject.has(change.table.oid))
     }
 
-    fn commit(&mut self, process: usize, writes: &[(u64, usize)]) {
-        let first_effect = writes.iter().map(|(_, step)| *step).find(|step| self.is_effect(*step));
-        for &(shape, index) in writes {
+    fn commit(&mut self, process: usize, writes: &[WriteStep]) {
+        let first_effect = writes.iter().map(|write| write.step).find(|step| self.is_effect(*step));
+        for &WriteStep { shape, step: index } in writes {
             let (step, write) =
                 (&self.scene.record.steps()[index], Write { shape, writer: self.writer(process) });
             let changes = step.statement().map_or(&[][..], |statement| &statement.changes);
@@ -504,7 +509,7 @@ impl Sampler<'_, '_> {
     fn note_effect(&mut self, process: usize) {
         self.note_news();
         self.spacing.note_effect();
-        // A seeming delay was a lease, if its writer goes on without taking the job again.
+        // If a worker continues without reclaiming a row that we backdated, its "delay" was a lease.
         let mut marks = self.trail.marks.iter();
         let skipped =
             marks.find(|(_, mark)| mark.was_hastened && mark.row.is_some() && mark.writer.process == process);

@@ -1,7 +1,7 @@
-//! The state that all parts of a run share: the rig, the record, and where each actor's work stands.
+//! The state shared by all parts of a run: the test rig, the record, and each actor's progress.
 //!
-//! The scene answers questions about actors, and attributes steps and doubts to them. No move is chosen or awaited here,
-//! and the state of clients, jobs, deliveries and time is out of its reach.
+//! [`Scene`] answers queries about actors, and attributes steps and doubts to them. Choosing moves, waiting,
+//! and the state of clients, jobs, deliveries and time belong to other modules.
 
 use std::cmp::Reverse;
 use std::collections::BTreeSet;
@@ -20,32 +20,32 @@ use crate::world::background::{Round, RoundId};
 use crate::world::router::{Owner, Router};
 use crate::world::{Pending, Rig};
 
-/// One actor's present request or job. Only the scene changes a lane.
+/// The progress of one actor's current request or job. Only [`Scene`] modifies it.
 #[derive(Default)]
 pub struct Lane {
-    /// A hash of the steps since the work began, in any order.
+    /// An order-independent hash of the steps in the current request or job.
     pub history: u64,
-    /// The kinds of the steps since the work began.
+    /// The distinct step hashes of the current request or job, which identify its code path.
     pub path: BTreeSet<u64>,
-    /// The processes that the work has called.
+    /// The processes that the current request or job has called.
     pub callees: BTreeSet<usize>,
     /// How many jobs a worker has begun.
     pub jobs: u32,
     /// The response to the client's request, until the client has taken it.
     pub pending: Option<Pending>,
-    /// An operation was started, and its process has not got the result.
+    /// Whether the actor is waiting for the result of a released operation, as in a lock wait.
     pub is_blocked: bool,
-    /// A crash after the last step leaves what a crash before it does.
+    /// Whether a crash would leave no trace of the last step, as with a read or an uncommitted write.
     pub is_last_step_undone: bool,
-    /// The process in which the work last went on, if a call or an earlier request has taken it elsewhere.
+    /// The process in which the actor last ran, such as a called service. `None` means its own.
     place: Option<usize>,
-    /// The index of a client's latest request, and how often that was sent before.
+    /// The index of the client's latest request. `repeats` counts that request's earlier attempts.
     request: usize,
     repeats: u32,
 }
 
 impl Lane {
-    /// The number of the present request or job, which a client's retry keeps.
+    /// The number of the current request or job. A retried request keeps its number.
     pub fn work(&self) -> usize {
         self.request + self.jobs as usize
     }
@@ -97,7 +97,7 @@ impl<'r> Scene<'r> {
         self.record.actors()[actor].process
     }
 
-    /// The process in which the actor's work goes on.
+    /// The process in which the actor is currently running, which may be a service that it called.
     pub fn place_of(&self, actor: ActorId) -> usize {
         self.lanes[actor].place.unwrap_or_else(|| self.process_of(actor))
     }
@@ -107,7 +107,7 @@ impl<'r> Scene<'r> {
         self.process_in_outage == Some(self.place_of(actor))
     }
 
-    /// The status of a worker that has ended in order to be restarted, as many do after an outage or a refused commit.
+    /// The exit status of a worker that quit to be restarted, after an outage or a rejected commit.
     pub fn expected_exit(&self, actor: ActorId) -> Option<ExitStatus> {
         let process = self.process_of(actor);
         let status = self.rig.fleet.exit_of(process)?;
@@ -119,7 +119,7 @@ impl<'r> Scene<'r> {
         self.lanes[actor].place = place;
     }
 
-    /// Says that the actor's work goes on where this channel's operation leads.
+    /// Records that the actor continues in the process that this channel's operation resumes or calls.
     pub fn move_with(&mut self, actor: ActorId, channel: ChannelId) {
         if let Some(line) = self.rig.router().line(channel) {
             self.lanes[actor].place = Some(line.receiver());
@@ -127,7 +127,7 @@ impl<'r> Scene<'r> {
         }
     }
 
-    /// Actors of one class run the same code.
+    /// The actor's symmetry class: the id of the first actor that runs the same code.
     pub fn class_of(&self, actor: ActorId) -> usize {
         let (file, cast) = (&self.rig.file, &self.rig.cast);
         match self.record.actors()[actor].kind {
@@ -159,7 +159,7 @@ impl<'r> Scene<'r> {
         self.requests(actor).get(self.lanes[actor].request)
     }
 
-    /// The line of the file that the actor's present work belongs to.
+    /// The test file line of the actor's current request, or of its command if it is a worker.
     pub fn line_of(&self, actor: ActorId) -> usize {
         self.request_of(actor).map_or(self.rig.cast.line_of(self.process_of(actor)), |request| request.line)
     }
@@ -172,18 +172,18 @@ impl<'r> Scene<'r> {
         self.lanes[actor].pending.as_ref().is_some_and(Pending::has_come)
     }
 
-    /// The actor's held operations. Their order does not depend on that of arrival.
+    /// The actor's operations that await release, in a deterministic order independent of arrival.
     pub fn held(&self, actor: ActorId) -> Vec<(ChannelId, Operation)> {
         let router = self.rig.router();
         let held = router.held(Owner::Actor(actor)).filter_map(|(id, _)| Some((id, router.operation(id)?)));
         let mut held = Vec::from_iter(held);
         if held.len() > 1 {
-            // The sequel of the last step goes on first, so that only a change to other work is a preemption.
+            // The latest step's follow-up comes first, so only a switch to other work is a preemption.
             held.sort_by_cached_key(|(id, operation)| {
                 let is_notification = operation.kind == OperationKind::Notification;
                 let turn = router.line(*id).map(|line| line.turn);
                 let title = self.router().step(*id).map(|step| step.title());
-                // An ack or a publish need not wait for its answer, so an operation beside it was sent later.
+                // Acks and publishes are asynchronous, so assume they preceded other concurrent operations.
                 let was_sent_later = operation.kind != OperationKind::Broker;
                 (is_notification, Reverse(turn), was_sent_later, operation.shape, title)
             });
@@ -191,7 +191,7 @@ impl<'r> Scene<'r> {
         held
     }
 
-    /// The held operations without notifications, which are no work that has begun.
+    /// The actor's operations that await release, excluding notifications, which only start new work.
     pub fn held_work(&self, actor: ActorId) -> Vec<(ChannelId, Operation)> {
         let mut held = self.held(actor);
         held.retain(|(_, operation)| operation.kind != OperationKind::Notification);
@@ -206,12 +206,12 @@ impl<'r> Scene<'r> {
             || !self.held_work(actor).is_empty()
     }
 
-    /// The other actors that are under way.
+    /// The other actors that are in the middle of a request or job.
     pub fn rivals(&self, actor: ActorId) -> Vec<ActorId> {
         self.actors().filter(|other| *other != actor && self.is_under_way(*other)).collect()
     }
 
-    /// Begins a request or a job. `kind` is a hash of which one it is.
+    /// Resets the actor's progress for a new request or job, which the hash `kind` identifies.
     pub fn begin_work(&mut self, actor: ActorId, kind: u64) {
         self.lanes[actor].jobs += u32::from(self.is_worker(actor));
         let lane = &mut self.lanes[actor];
@@ -221,7 +221,7 @@ impl<'r> Scene<'r> {
         lane.is_last_step_undone = false;
     }
 
-    /// Says to which request a client's next steps belong, and how often that was sent before.
+    /// Sets the request index and retry count to which the client's next steps are attributed.
     pub fn set_request(&mut self, actor: ActorId, request: usize, repeats: u32) {
         self.lanes[actor].request = request;
         self.lanes[actor].repeats = repeats;
@@ -240,14 +240,14 @@ impl<'r> Scene<'r> {
         self.lanes[actor].is_last_step_undone = is_undone;
     }
 
-    /// Says that what the actor's process sends next is the actor's. Returns the number of that turn.
+    /// Attributes the process's next operations to this actor. Returns the new turn's number.
     pub fn begin_turn(&mut self, actor: ActorId) -> u64 {
         let place = self.place_of(actor);
         self.rig.gate().begin_turn(actor, place, self.lanes[actor].callees.clone())
     }
 
-    /// Lets a held operation take effect. A call gets its actor's name in `interleave.calls`, where all background work of
-    /// the service has one name.
+    /// Releases a held operation. An external call is labelled with the actor's name in `interleave.calls`,
+    /// unless it comes from a service's background work.
     pub fn start(&mut self, actor: ActorId, channel: ChannelId) {
         let is_call = self.router().operation(channel).is_some_and(|held| held.kind == OperationKind::Call);
         let is_named = !self.is_worker(actor) || self.process_of(actor) >= self.rig.cast.service_processes;
@@ -257,14 +257,14 @@ impl<'r> Scene<'r> {
         }
     }
 
-    /// Returns the step's index.
+    /// Records a step of the actor's current request or job, and returns its index.
     pub fn add_step(&mut self, actor: ActorId, body: impl Into<StepBody>) -> usize {
         let (lane, line) = (&self.lanes[actor], self.line_of(actor));
         let attempt = if self.is_worker(actor) { lane.jobs.max(1) } else { lane.repeats + 1 };
         self.record.add(Step { actor, line, attempt, process: self.place_of(actor), body: body.into() })
     }
 
-    /// Notes that the actor has committed changed rows, or has called out.
+    /// Records that the actor has committed a write or made an outgoing call.
     pub fn note_effect(&mut self, actor: ActorId) {
         let request = self.request_of(actor).map(|_| (actor, self.lanes[actor].request));
         self.record.note_effect(request);
@@ -272,26 +272,26 @@ impl<'r> Scene<'r> {
         self.rig.brokers.change(|broker| broker.note_effect(consumer));
     }
 
-    /// Adds a step to the actor's history.
+    /// Mixes a step's hash into the hashes that identify the actor's state and code path.
     pub fn extend_history(&mut self, actor: ActorId, step: u64) {
         let lane = &mut self.lanes[actor];
         lane.history = lane.history.wrapping_add(step);
         lane.path.insert(step);
     }
 
-    /// The file's limit on silence. After an outage, a client may also pause for as long as that has lasted.
+    /// The test file's inactivity timeout, extended after an outage to allow for client backoff.
     pub fn timeout(&self) -> Duration {
         self.rig.file.timeout + self.process_in_outage.map_or(Duration::ZERO, |_| waits::OUTAGE)
     }
 
-    /// The longest that an actor may be silent: the file's limit, or a part of it once the service is warm.
+    /// How long an actor may be silent before the run is aborted. Shorter once the service is warm.
     pub fn stall_limit(&self) -> Duration {
         let limit = self.timeout();
         let is_usual = self.timing.is_warm && self.process_in_outage.is_none();
         if is_usual { waits::for_silence(self.timing.longest_silence, limit) } else { limit }
     }
 
-    /// Ends the run if a process has ended by itself, and tells whether one has.
+    /// Aborts the run if a process has exited unexpectedly, and returns whether one has.
     pub fn notice_exit(&mut self) -> bool {
         let Some((process, status)) = self.rig.fleet.first_exit() else { return false };
         if !self.record.is_aborted() {
@@ -323,17 +323,17 @@ impl<'r> Scene<'r> {
         }
     }
 
-    /// Notes why this run proves nothing.
+    /// Records why a pass of this run would be inconclusive, at the actor's line in the test file.
     pub fn doubt(&mut self, actor: ActorId, reason: Reason) {
         self.record.add_doubts([reason.at(self.line_of(actor))]);
     }
 
-    /// Notes a doubt that belongs to no actor.
+    /// Records why a pass of this run would be inconclusive, without blaming a particular actor.
     pub fn doubt_run(&mut self, reason: Reason) {
         self.record.add_doubts([reason.at(self.rig.cast.line_of_system())]);
     }
 
-    /// Notes why a violation in this run may be our doing.
+    /// Records why a violation in this run might be caused by the tester itself.
     pub fn excuse_run(&mut self, reason: Reason) {
         self.record.add_excuses([reason.at(self.rig.cast.line_of_system())]);
     }

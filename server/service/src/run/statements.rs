@@ -1,7 +1,7 @@
-//! The operations that were started and have not returned: watches for lock waits, and passes the results on.
+//! Tracks in-flight operations: detects lock waits, records steps, and forwards results.
 //!
-//! Results are held too, and passed on one at a time: a commit wakes a waiter, and two requests would otherwise run at once.
-//! Each operation gets its step in the record here. The meaning of a result for jobs, leases and loops is the caller's.
+//! Results are forwarded one at a time. Otherwise a commit that wakes a lock waiter would let two requests
+//! run at once. The caller applies each result to jobs, leases and retry loops.
 
 use std::collections::BTreeSet;
 use std::time::Duration;
@@ -23,11 +23,11 @@ use crate::world::driver::Waits;
 use crate::world::metrics::looks_like_metric;
 use crate::world::router::{Line, Owner};
 
-/// How many checks for lock waits run without a pause, if a statement is likely to wait or to have been woken.
+/// How many lock-wait checks run back to back when a statement has probably just blocked or resumed.
 const QUICK_LOOKS: u8 = 3;
 const DEADLOCK: &str = "40P01";
 
-/// An operation that was started.
+/// An operation that was released to its server, and whose result has not been forwarded yet.
 #[derive(Clone, Copy)]
 pub struct Sent {
     pub actor: ActorId,
@@ -37,7 +37,7 @@ pub struct Sent {
     operation: Operation,
 }
 
-/// An operation whose process has got the result.
+/// An operation whose result has been forwarded to the process.
 #[derive(Clone, Copy)]
 pub struct Completed {
     pub actor: ActorId,
@@ -54,7 +54,7 @@ pub struct Statements(Vec<Sent>);
 impl Statements {
     /// Starts a held operation, and returns the index of its step.
     pub async fn start(&mut self, scene: &mut Scene<'_>, actor: ActorId, id: ChannelId) -> Option<usize> {
-        // A waiter looks for a deadlock once, a millisecond into its wait. Later, the victim is the one that closes the cycle.
+        // Let existing waiters pass their one deadlock check, so the statement closing a cycle is the victim.
         if scene.router().operation(id)?.effect == Effect::Tentative && !self.0.is_empty() {
             tokio::time::sleep(2 * LOCK_LOOK).await;
         }
@@ -77,7 +77,7 @@ impl Statements {
         scene.set_blocked(sent.actor, self.0.iter().any(|other| other.actor == sent.actor));
     }
 
-    /// Notes that the statements of a process ended with it.
+    /// Marks the in-flight statements of a killed process as finished.
     pub fn abandon(&mut self, scene: &mut Scene, process: usize) {
         let last = scene.record.steps().len() - 1;
         for sent in self.0.clone() {
@@ -90,7 +90,7 @@ impl Statements {
         }
     }
 
-    /// The next operation that has ended, or none if all wait for a lock. The step `cause`, which was just taken, goes first.
+    /// Waits for an operation to complete, preferring step `cause`. Returns `None` if all are blocked.
     pub async fn next_ended(&self, scene: &mut Scene<'_>, cause: usize) -> Result<Option<Sent>, Failure> {
         if scene.record.is_aborted() {
             return Ok(None);
@@ -100,7 +100,7 @@ impl Statements {
         Ok(ended.min_by_key(|sent| (sent.step != cause, sent.actor, sent.step)).copied())
     }
 
-    /// Gives the process its result. Returns none after a Parse whose Bind goes on as part of the same step.
+    /// Forwards a result to its process. Returns `None` for a Parse whose Bind continues the same step.
     pub async fn finish(
         &mut self,
         scene: &mut Scene<'_>,
@@ -125,7 +125,7 @@ impl Statements {
     /// Waits until every statement has ended or waits for a lock, and the server has resolved any deadlock.
     async fn await_database(&self, scene: &mut Scene<'_>) -> Result<(), Failure> {
         let (started, mut earlier) = (Instant::now(), None);
-        // A timer takes a millisecond or two, so a statement that is likely to wait is looked at without one.
+        // Sleeping costs 1-2 ms, so check at once if the statements are likely to block.
         let mut pause =
             if self.0.iter().all(|sent| sent.may_wait(scene)) { Duration::ZERO } else { LOCK_LOOK };
         let mut quick_looks = if pause.is_zero() { QUICK_LOOKS } else { 0 };
@@ -152,7 +152,7 @@ impl Statements {
                 scene.record.note_contention();
             }
             if waits.len() == running.len() && !is_deadlock && !waits_for_passing_work(scene.rig, &waits) {
-                // A look is not atomic: one waiter may have moved and released another meanwhile.
+                // Reading lock waits is not atomic, so with several waiters require two equal readings.
                 if waits.len() == 1 || earlier.as_ref() == Some(&waits) {
                     self.0.iter().for_each(|sent| sent.note_wait(scene, &waits));
                     return Ok(());
@@ -198,7 +198,7 @@ impl Sent {
         Ok(Some(Self { operation: next, ..self }.start(scene)))
     }
 
-    /// Whether the statement is waiting already, or locks while another transaction holds locks.
+    /// Whether to check at once for a lock wait: the statement has waited, has ended, or may hit a lock.
     fn may_wait(&self, scene: &Scene) -> bool {
         let has_waited = scene.record.steps()[self.step]
             .statement()
@@ -214,7 +214,7 @@ impl Sent {
     /// Records for which actors the statement waits, the first time that it does.
     fn note_wait(&self, scene: &mut Scene, waits: &Waits) {
         let Some((_, blockers)) = waits.iter().find(|(channel, _)| *channel == self.channel) else { return };
-        // A connection keeps its last owner, whose advisory lock may outlive its transactions.
+        // Blame the connection's last owner, since an advisory lock can outlive its transaction.
         let owner = |line: &Line| match line.owner {
             Some(Owner::Actor(actor)) => actor,
             _ => scene.rig.cast.worker_in(line.process),
@@ -232,7 +232,7 @@ impl Sent {
         }
     }
 
-    /// Writes the result to the record, and reports advisory locks to the fleet. `finished` is none after a disconnect.
+    /// Records the operation's result and any advisory lock. `finished` is `None` after a disconnect.
     fn record_result(self, scene: &mut Scene, finished: Option<Finished>, cause: usize) -> Completed {
         let Self { actor, operation, step, channel } = self;
         let waits_for = scene.record.statement_mut(step).and_then(|statement| statement.waits_for.take());
@@ -265,7 +265,7 @@ impl Sent {
                 scene.record.note_unusual_choice();
             }
         }
-        // The sequel of a script in Redis depends on how much the script has found to do.
+        // Include the number of changed keys, because it affects what follows a Redis script.
         let changed_keys = scene.record.steps()[step].command().map(|command| command.changes.len());
         scene.extend_history(actor, hash((operation.shape, has_failed, is_empty, changed_keys)));
         scene.record.add_shape(operation.shape);
@@ -298,8 +298,8 @@ fn waits_for_passing_work(rig: &Rig, waits: &Waits) -> bool {
     waits.iter().any(|(_, blockers)| blockers.iter().all(|id| rig.router().line(*id).is_some_and(is_passing)))
 }
 
-/// The actor's Parses that must run at once: parallel operations with one SQL text are ordered by their parameters, which
-/// only the Bind shows.
+/// Returns the actor's concurrent Parse messages with identical SQL. These must run ahead, because ordering
+/// them deterministically needs the parameters from their Bind messages.
 pub fn ambiguous_parses(scene: &Scene, actor: ActorId) -> Vec<ChannelId> {
     let (held, router) = (scene.held_work(actor), scene.router());
     let turn = |id: ChannelId| router.line(id).map(|line| line.turn);

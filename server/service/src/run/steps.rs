@@ -1,6 +1,6 @@
-//! The moves that actors make: a request, a response, a held operation, a poll and a delivery.
+//! Executes ordinary moves: sending a request, responding, releasing an operation, polling and delivering.
 //!
-//! Each lets one thing take effect, tells the parts of the run about it, and waits until the actor is held again.
+//! Each move lets one event take effect, updates the run state, and waits until the actor is paused again.
 
 use std::time::Duration;
 
@@ -40,7 +40,7 @@ impl Run<'_> {
         Ok(())
     }
 
-    /// Until an actor's work has ended, a time in its rows may be its lease. Afterwards it may be the delay of a job.
+    /// Marks an idle actor's work as finished, so its timestamps count as job delays instead of leases.
     fn note_end_of_work(&mut self, actor: ActorId) {
         if !self.scene.is_under_way(actor) {
             self.leases.finish(actor);
@@ -76,7 +76,7 @@ impl Run<'_> {
         }
     }
 
-    /// Lets an actor's loop run until it has another result.
+    /// Runs an actor's retry loop until the repeated operation returns a different result.
     pub(super) async fn repeat(&mut self, actor: ActorId, channel: ChannelId) -> Result<(), Halt> {
         let (began, first_step) = (Instant::now(), self.scene.record.steps().len());
         let shape = self.scene.router().operation(channel).map_or(0, |operation| operation.shape);
@@ -94,8 +94,8 @@ impl Run<'_> {
         Ok(())
     }
 
-    /// Passes on the result of every operation that has ended, until the others all wait for a lock. `cause` is the index
-    /// of the step that was just taken.
+    /// Forwards the results of completed operations, until all remaining ones wait for a lock. `cause` is the
+    /// index of the step that was just taken.
     pub(super) async fn collect(&mut self, cause: usize) -> Result<(), Halt> {
         while let Some(sent) = self.statements.next_ended(&mut self.scene, cause).await? {
             let Step { process, attempt, .. } = self.scene.record.steps()[sent.step];
@@ -125,8 +125,8 @@ impl Run<'_> {
         self.check_for_sql_error(actor, step).await
     }
 
-    /// Keeps an error in the SQL of the first runs for the report. If a worker neither goes on after it nor asks for new
-    /// work, the test ends at once, since all that it would find follows from that error.
+    /// Records a SQL error from the warm-up runs for the report. Ends the test if the error stops a worker,
+    /// because any further finding would only be a consequence.
     async fn check_for_sql_error(&mut self, actor: ActorId, step: usize) -> Result<(), Failure> {
         let scene = &mut self.scene;
         let (place, process) = (scene.place_of(actor), scene.process_of(actor));
@@ -148,7 +148,7 @@ impl Run<'_> {
         if is_alive { Ok(()) } else { Err(scene.rig.give_up(error)) }
     }
 
-    /// Waits until the actor, whose turn has just begun, has sent what it will.
+    /// Waits until a resumed actor has sent all its next operations, or has finished its work.
     pub(super) async fn await_actor(&mut self, actor: ActorId) -> Result<(), Halt> {
         let released = Instant::now();
         self.await_silence(actor).await?;
@@ -185,7 +185,7 @@ impl Run<'_> {
         Ok(())
     }
 
-    /// A request that stays silent is taken to wait for a worker, if one can move.
+    /// Waits until the actor stops sending. A hung request aborts the run unless a worker can move.
     async fn await_silence(&mut self, actor: ActorId) -> Result<(), Halt> {
         let silent = self.waiter.await_silence(&mut self.scene, actor, &self.workers, &self.deliveries);
         let Some(state) = silent.await? else { return Ok(()) };
@@ -200,7 +200,7 @@ impl Run<'_> {
     pub(super) async fn deliver(&mut self, actor: ActorId, action: Action) -> Result<(), Halt> {
         let (inbox, is_overlap) = (Inbox::of(&self.scene, actor), self.scene.is_under_way(actor));
         let batch = inbox.batch(action);
-        // A search that can afford one batch here could also afford those that were not offered.
+        // The omitted batches are within the search bound too, so coverage is incomplete.
         if batch.len() > 1 && inbox.has_omitted_batches() {
             self.scene.doubt(actor, Reason::TooManyBatches);
         }
@@ -208,7 +208,7 @@ impl Run<'_> {
             return Ok(());
         }
         deliveries::await_receiver(&mut self.scene, actor, &batch).await?;
-        // A message with a short delay is delivered without the clock, so the rows must be as old as it expects.
+        // Short message delays are skipped without advancing the clock, so backdate the rows to match.
         let delay = batch.iter().map(|message| message.delay).max().unwrap_or_default();
         if !delay.is_zero() && self.leases.of(Holder::Finished).any(Written::has_times) {
             let by = Duration::from_secs(delay.as_secs_f64().ceil() as u64);
@@ -218,15 +218,15 @@ impl Run<'_> {
         let watch = Watch::of(&self.scene, actor);
         let steps = deliveries::hand_over(&mut self.scene, actor, &batch);
         if !steps.is_empty() {
-            // The work that is under way is still part of the actor's state.
+            // Include the job that is still running in the new job's state hash.
             let earlier = if is_overlap { self.scene.lane(actor).history } else { 0 };
             let names = Vec::from_iter(batch.iter().map(|message| (shape_of(&message.step), &message.name)));
-            // A flood adds further messages to the batch, whose handlers must be awaited too.
+            // Hash the step count too, because flood mode may have delivered more than the batch.
             self.begin_job(actor, None, hash((names, steps.len(), earlier)));
             steps.into_iter().for_each(|step| _ = self.scene.add_step(actor, step));
             self.deliveries.open(&mut self.scene, actor);
             if is_learning {
-                // Nothing else shows whether the handler has begun with a pause, or has not begun.
+                // Only waiting can distinguish a handler that sleeps first from one that has not started.
                 watch.wait(self.scene.rig, waits::TIMER + 2 * self.scene.timing.longest_reaction).await?;
             }
             self.await_actor(actor).await?;
@@ -243,7 +243,7 @@ impl Run<'_> {
         Ok(())
     }
 
-    /// Lets a consumer of Kafka join its group again if the broker asks for that. Tells whether that was the whole move.
+    /// Runs a Kafka rebalance if the delivery needs one. Returns true if the move ends there.
     async fn rebalance(&mut self, actor: ActorId, batch: &[Delivery]) -> Result<bool, Halt> {
         let brokers = &self.scene.rig.brokers;
         let is_takeover = brokers.ask(|broker| batch.iter().any(|next| broker.is_silent_takeover(next)));
@@ -266,7 +266,7 @@ impl Run<'_> {
         } else if is_a_job {
             return self.await_actor(actor).await.map(|()| true);
         }
-        // Some clients call their listener while they already fetch.
+        // Some clients resume fetching before their rebalance listener has finished.
         self.scene.rig.await_idle(self.scene.process_of(actor)).await?;
         if self.scene.notice_exit() {
             return Ok(true);

@@ -1,4 +1,4 @@
-//! Remembers from run to run when the processes send what, so that only the first visit to a state must wait. No I/O.
+//! Caches the processes' timing across runs, so that only the first visit to a state must wait. No I/O.
 
 use std::collections::{HashMap, HashSet};
 use std::time::Duration;
@@ -11,51 +11,51 @@ use crate::limits::CACHED_MAX;
 use crate::limits::waits::Moment;
 use crate::report::doubt::Doubts;
 
-/// The sequel of an actor's state, after everything that is held there.
+/// The further activity to expect from an actor in a given state, beyond its held operations.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Continuation {
     Nothing,
     /// The request goes on only after a worker has moved.
     AwaitsWorker,
-    /// Another operation, after this long.
+    /// Another operation arrives after this delay.
     More(Duration),
 }
 
 #[derive(Default)]
 pub struct Timing {
     continuations: HashMap<u64, Continuation>,
-    /// By state: how often a request was waiting for what we took for a poll; none if it once was not.
+    /// How often, per state, a request resumed after a faked poll reply. `None` if it ever needed none.
     dismissals: HashMap<u64, Option<u32>>,
-    /// Hashes of the kinds of step that requests and jobs have ended with.
+    /// Hashes of the code paths that requests and jobs have completed.
     paths: HashSet<u64>,
-    /// When `paths` last grew. A timer that the new path set has been running since then.
+    /// When a new code path last completed, and so may have set an unknown timer.
     pub(super) last_new_path: Moment,
     pub rests: Rests,
-    /// How long to wait for a timer at the end of a new path. It grows when one was missed.
+    /// How long to wait for timers after a new code path. Increased whenever a timer is missed.
     pub patience: Duration,
     pub(super) longest_silence: Duration,
-    /// The longest from releasing a request until it had both its response and further work. No timer was longer.
+    /// The longest observed time from resuming a request to the work that follows its response.
     pub(super) longest_follow_up: Duration,
     /// The longest that a consumer took from getting a message to its first step.
     pub(super) longest_reaction: Duration,
-    /// The first runs are over, in which a request may be slow and may do anything.
+    /// Whether the warm-up runs are over, during which requests may be unusually slow.
     pub is_warm: bool,
-    /// The last run has taken a timer's commit for a step, so what it has taught must be forgotten.
+    /// Whether the learned timing must be discarded, because an auto-commit was mistaken for a step.
     pub(super) is_outdated: bool,
-    /// The shapes of the operations in jobs, by which a worker's catching up is recognised.
+    /// Hashes of the operations seen in jobs, used to recognize catch-up work at worker startup.
     pub(super) job_shapes: HashSet<u64>,
     pub(super) loops: KnownLoops,
     pub outages: KnownOutages,
     /// How long new work waits after a fault, so that a circuit breaker can close.
     pub pause_after_fault: Duration,
-    /// By key: how often an operation has come unexpectedly.
+    /// How often each operation, by hash, has arrived unexpectedly.
     pub(super) surprises: HashMap<u64, u32>,
     pub passing_states: PassingStates,
-    /// By table: whether the server lets its rows get older.
+    /// Whether each table, by OID, accepts updates that backdate its rows.
     pub(super) accepts_aging: HashMap<u32, bool>,
-    /// The most calls in a run without a fault.
+    /// The highest number of calls and publishes in any fault-free run.
     pub(super) usual_calls: usize,
-    /// The doubts about timers and loops that could not be waited for.
+    /// Doubts caused by timers and retry loops that were too slow to wait for.
     pub doubts: Doubts,
 }
 
@@ -71,8 +71,8 @@ impl Timing {
         }
     }
 
-    /// Notes whether a request went on as soon as a poll from its turn was answered. Returns how often it has, or 0 if it
-    /// has ever gone on by itself.
+    /// Records whether a request resumed right after a faked reply to a presumed poll. Returns how often that
+    /// has happened in this state, or 0 if the request ever resumed without one.
     pub(super) fn note_dismissal(&mut self, state: u64, was_answered: bool) -> u32 {
         if self.dismissals.len() >= CACHED_MAX {
             self.dismissals.clear();
@@ -82,7 +82,7 @@ impl Timing {
         times.unwrap_or(0)
     }
 
-    /// The longest that work was put off after the end of a path.
+    /// How long to wait for deferred work after a request or job, based on the delays seen so far.
     pub(super) fn longest_delay(&self) -> Duration {
         let delay = |path: &u64| match self.continuation(*path) {
             Some(Continuation::More(delay)) => 2 * delay,
@@ -91,7 +91,7 @@ impl Timing {
         self.paths.iter().map(delay).fold(self.longest_follow_up, Duration::max)
     }
 
-    /// Whether a request has gone on after its response.
+    /// Whether any request handler has continued working after sending its response.
     pub fn has_seen_late_work(&self) -> bool {
         !self.longest_follow_up.is_zero()
     }
@@ -100,7 +100,7 @@ impl Timing {
         !self.surprises.is_empty()
     }
 
-    /// Tells whether a path is new.
+    /// Records a completed code path, and returns whether it is new.
     pub(super) fn note_path(&mut self, path: u64) -> bool {
         let is_new = self.paths.len() < CACHED_MAX && self.paths.insert(path);
         if is_new {
@@ -109,14 +109,14 @@ impl Timing {
         is_new
     }
 
-    /// Makes the next runs look again wherever nothing more seemed to come, and wait this long at the end of each path.
+    /// Makes later runs recheck all states that seemed idle, and wait `patience` after each code path.
     pub fn wait_for_timers(&mut self, patience: Duration) {
         self.patience = self.patience.max(patience);
         self.continuations.retain(|_, continuation| *continuation != Continuation::Nothing);
         self.paths.clear();
     }
 
-    /// Forgets what may have been learned from statements that were a poller's.
+    /// Discards the learned timing, which may have attributed a poller's statements to other actors.
     pub fn forget(&mut self) {
         let Self { surprises, doubts, outages, pause_after_fault, rests, .. } = std::mem::take(self);
         *self = Self {

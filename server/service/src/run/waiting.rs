@@ -1,9 +1,9 @@
-//! Decides when an actor has sent everything that it will send before its next step.
+//! Decides when an actor has sent all the operations that it will send before its next step.
 //!
-//! A request may send several statements at once, or go on after its response, and nothing announces either. So the first
-//! time that an actor is in a state, the run waits until its process is idle, and later runs expect the same. An operation
-//! that comes after all is a surprise, from which [`super::recovery`] learns.
-//! Waiting dismisses parked polls and adds to the [`super::Timing`], but lets no held operation take effect.
+//! A request may send several statements at once, or keep working after its response. So on the first visit
+//! to a state the run waits until the process is idle, and later runs expect the same operations.
+//! [`super::recovery`] handles any that arrive later. Waiting answers parked polls and updates
+//! [`super::Timing`], but never releases a held operation.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -23,7 +23,7 @@ use crate::world::calls::cycle_of;
 use crate::world::router::{Line, Owner};
 use crate::world::{Pending, Rig};
 
-/// How often a request may seem to wait for a poll's answer by chance.
+/// How often a request must resume right after a faked poll reply to rule out coincidence.
 const COINCIDENCES_MAX: u32 = 3;
 
 /// Watches one actor for *progress*: a further operation, or its response.
@@ -32,7 +32,7 @@ pub struct Watch {
     process: usize,
     since: Instant,
     arrivals: u64,
-    /// The response, unless it had come before.
+    /// The awaited response, or `None` if none was outstanding when the watch began.
     pending: Option<Pending>,
 }
 
@@ -59,13 +59,13 @@ impl Watch {
         rig.router().arrivals(self.actor) != self.arrivals || self.has_new_response()
     }
 
-    /// Tells whether the actor made progress within the limit.
+    /// Waits up to `limit` for the actor's next operation or response. Returns whether one arrived.
     pub async fn wait(&self, rig: &mut Rig, limit: Duration) -> Result<bool, Failure> {
         self.wait_or(rig, limit, |_| false).await?;
         Ok(self.has_progress(rig))
     }
 
-    /// Tells whether the actor made progress, its process ended or `is_met` within the limit.
+    /// Waits up to `limit` for progress, a process exit or `is_met`. Returns false on timeout.
     pub async fn wait_or(
         &self,
         rig: &mut Rig,
@@ -77,7 +77,7 @@ impl Watch {
     }
 }
 
-/// The state in which an actor was last taken to have sent everything.
+/// The state and time at which an actor was last assumed to have no more operations to send.
 #[derive(Clone, Copy)]
 struct Quiet {
     state: u64,
@@ -92,7 +92,7 @@ impl Waiter {
         self.0.remove(&actor);
     }
 
-    /// Waits until the actor sends no more. Returns the hash of its state if it owes an answer and has stayed silent.
+    /// Waits until the actor stops sending. Returns its state hash if an expected response never came.
     pub async fn await_silence(
         &mut self,
         scene: &mut Scene<'_>,
@@ -115,8 +115,8 @@ impl Waiter {
                     _ => return Ok(Some(state)),
                 }
             } else {
-                // The state does not tell which of several calls has gone on, which rows a poll has found, or whether
-                // the process is about to exit.
+                // Do not trust a cached "nothing follows" where the state hash omits something relevant:
+                // which call resumed, which rows a poll found, or an imminent exit.
                 let is_ambiguous = works_in_several_calls(scene, actor)
                     || is_at_end && workers.seems_idle(scene, actor)
                     || scene.has_met_outage(actor);
@@ -148,7 +148,7 @@ impl Waiter {
         Ok(None)
     }
 
-    /// Halts the run if something has come unexpectedly, since its choices were then made too early.
+    /// Halts the run if an unexpected operation arrived, since earlier choices did not account for it.
     pub fn check_for_surprise(&self, scene: &mut Scene) -> Result<(), Halt> {
         if std::mem::take(&mut scene.rig.background_mut().has_news) || scene.rig.brokers.take_news() {
             return Err(Halt::Learned);
@@ -173,7 +173,7 @@ impl Waiter {
     }
 }
 
-/// Whether the process in which the actor works owes it an answer, and has sent nothing for it.
+/// Whether the actor is waiting on a called service that has no operation pending for it.
 fn is_waiting_for_callee(scene: &Scene, actor: ActorId) -> bool {
     let place = scene.place_of(actor);
     let is_pending = |line: &Line| {
@@ -183,18 +183,18 @@ fn is_waiting_for_callee(scene: &Scene, actor: ActorId) -> bool {
         && !scene.router().lines_of(actor).any(|line| line.process == place && is_pending(line))
 }
 
-/// A call whose caller was killed runs beside that caller's retry, so it counts twice.
+/// Whether the actor has several service calls in flight. An orphaned call counts twice, for its retry.
 fn works_in_several_calls(scene: &Scene, actor: ActorId) -> bool {
     let calls = scene.router().lines_of(actor).filter(|line| line.call().is_some());
     calls.map(|line| 1 + usize::from(line.is_orphan)).sum::<usize>() > 1
 }
 
-/// Waits in a state that no run has been in. `path` is present if the work seems to have ended.
+/// Waits for further operations in a state not seen before. `path` is set if the work seems finished.
 async fn look_for_more(scene: &mut Scene<'_>, watch: &Watch, path: Option<u64>) -> Result<(), Failure> {
     scene.rig.await_idle(watch.process).await?;
     let Some(path) = path.filter(|_| !watch.has_progress(scene.rig)) else { return Ok(()) };
     let least = if scene.rig.brokers.has_kafka() { waits::PRODUCER_BATCH } else { waits::AFTER_NEW_PATH };
-    // Another way to the same end sets the same timers.
+    // Cache timer delays by code path, since the same steps in any order set the same timers.
     let wait = match scene.timing.continuation(path) {
         _ if scene.timing.note_path(path) => least.max(scene.timing.patience),
         Some(Continuation::More(delay)) => waits::for_expected(delay),
@@ -211,7 +211,7 @@ async fn look_for_more(scene: &mut Scene<'_>, watch: &Watch, path: Option<u64>) 
     Ok(())
 }
 
-/// Waits for a request that has nothing held, so that something must come. Tells whether something did.
+/// Waits for the next operation or response of a request with nothing held. Returns false on timeout.
 async fn await_owed(scene: &mut Scene<'_>, watch: &Watch, state: u64) -> Result<bool, Failure> {
     let Watch { actor, process, since, .. } = *watch;
     let (limit, mut pause) = (scene.stall_limit(), DISMISS_PAUSE);
@@ -239,8 +239,8 @@ async fn await_owed(scene: &mut Scene<'_>, watch: &Watch, state: u64) -> Result<
     cycle.map_or(Ok(false), Err)
 }
 
-/// A poll from a request's turn may be that request's own statement, if the request goes on as soon as the poll has got
-/// an idle answer of ours, and has never gone on from this state without one.
+/// Marks the run inconclusive if a request only ever resumes after a faked empty reply to a poll. The
+/// presumed poll may then be the request's own query.
 fn note_made_up_reply(scene: &mut Scene, actor: ActorId, state: u64, got_made_up_reply: bool) {
     let times = scene.timing.note_dismissal(state, got_made_up_reply);
     if times > 0 {
@@ -251,7 +251,7 @@ fn note_made_up_reply(scene: &mut Scene, actor: ActorId, state: u64, got_made_up
     }
 }
 
-/// Ends the run of a silent request. A mutex, a pool of one and a long pause look alike, so silence proves nothing.
+/// Aborts the run as inconclusive when a request hangs: a mutex, a full pool and a sleep look alike.
 pub fn stall_silent(scene: &mut Scene, actor: ActorId) {
     let paused = Vec::from_iter(scene.rivals(actor).into_iter().map(|other| scene.place_of(other)));
     let silence = match paused.contains(&scene.place_of(actor)) {

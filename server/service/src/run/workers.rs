@@ -1,8 +1,7 @@
-//! Workers, pollers and listeners: when one has work, and when its job has ended.
+//! Determines when each worker has work, and when its job has ended.
 //!
-//! A poll is a move when its trial finds something, so moves follow from the rows and not from timers. The job that a poll
-//! begins lasts until the worker polls again. Workers try polls out, dismiss parked ones and learn about their rounds, but
-//! let no operation take effect.
+//! A poll becomes a move when a dry run of it finds work, so moves depend on the data and not on timers. The
+//! resulting job lasts until the worker polls again. This module never releases an operation.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
@@ -24,24 +23,24 @@ use crate::world::background::RoundId;
 use crate::world::router::Line;
 use crate::world::{Phase, Rig};
 
-/// The answer of a periodic round whose tables were used since it last ran.
+/// The placeholder result hash for a poll without a dry run, such as a periodic task that is due.
 const DUE: u64 = 0;
-/// Ticks in one run. A task that writes at each tick would never end.
+/// The maximum number of timer ticks per run, since a task that writes on every tick would never end.
 const TICKS_MAX: u32 = 6;
 
 #[derive(Default)]
 struct Worker {
     job: Option<Job>,
-    /// The answer of each round that would find work. None if a step may have changed that.
+    /// The cached result hash of each poll that would find work. `None` when the cache is stale.
     findings: Option<BTreeMap<RoundId, u64>>,
-    /// The answers on which the worker has done nothing in this run.
+    /// The poll results that the worker ignored in this run, and when to try each again.
     fruitless: BTreeMap<(RoundId, u64), Retry>,
-    /// The periodic rounds whose tables another actor has used since they last ran.
+    /// The periodic tasks whose tables another actor has used since they last ran.
     due: BTreeSet<RoundId>,
     has_run: BTreeSet<RoundId>,
     /// The error of a job that ended without effect, and that the worker would take again.
     failure: Option<String>,
-    /// An error in the worker's SQL, if it has had no effect since.
+    /// The worker's last SQL error, cleared by its next committed write or call.
     sql_error: Option<Doubt>,
 }
 
@@ -49,14 +48,14 @@ struct Worker {
 pub struct Workers {
     /// The state of each worker, indexed by actor.
     all: Vec<Worker>,
-    /// How often a step may have changed what the polls find, and when one last did.
+    /// The number of events that may have changed poll results. `last_change` is the latest one's time.
     changes: u64,
     last_change: Moment,
-    /// Something has committed since the listeners were last asked.
+    /// Whether a commit may have sent a `NOTIFY` since notifications were last fetched.
     may_have_notified: bool,
-    /// The ticks since which nothing has changed.
+    /// The timer tasks that have run since the last change, and so need not run again yet.
     fresh_ticks: BTreeSet<RoundId>,
-    /// The earlier failure of a worker, while that worker polls although its trial finds nothing.
+    /// Set during a forced poll, to the worker's previous job error, which is restored afterwards.
     forced_poll: Option<Option<String>>,
 }
 
@@ -65,23 +64,23 @@ impl Workers {
         Self { all: (0..actors).map(|_| Worker::default()).collect(), ..Self::default() }
     }
 
-    /// The result of a trial stays true as long as this number stays the same.
+    /// A version counter: dry-run poll results remain valid until it changes.
     pub fn changes(&self) -> u64 {
         self.changes
     }
 
-    /// The round that began a worker's present job.
+    /// The polling loop that started the worker's current job.
     pub fn round_of(&self, actor: ActorId) -> Option<RoundId> {
         self.all[actor].job.as_ref()?.round()
     }
 
-    /// Whether a worker's poll finds work, on which that worker has done nothing.
+    /// Whether any poll returns work that its worker has ignored.
     pub fn have_work_in_sight(&self) -> bool {
-        // A forced poll has no answer of a trial.
+        // Skip forced polls, which have only a placeholder result.
         self.all.iter().flat_map(|worker| worker.fruitless.keys()).any(|(_, answer)| *answer != DUE)
     }
 
-    /// The tick of a ticker, when nothing else can move. A run has one at first, and one after each effect or fault.
+    /// Returns a move that fires a timer task. Each fires once, then again after any effect or fault.
     pub fn tick_choice(&self, scene: &Scene) -> Option<Choice> {
         let mut ticks = scene.rig.background().rounds.iter().enumerate().filter(|(_, round)| round.is_tick);
         let (id, round) = ticks.find(|(id, _)| !self.fresh_ticks.contains(id))?;
@@ -90,14 +89,14 @@ impl Workers {
             .then(|| Choice::durable(ticker, Action::Poll(id), hash(("tick", round.shape))))
     }
 
-    /// Says that what the polls would find may have changed.
+    /// Invalidates the cached dry-run results of all polls.
     pub fn outdate_trials(&mut self) {
         self.all.iter_mut().for_each(|worker| worker.findings = None);
         self.changes += 1;
         self.last_change = Moment::default();
     }
 
-    /// Holds the notifications and pops that have become possible, and keeps the heartbeats fresh.
+    /// Makes pending notifications and blocking Redis pops available as moves, and renews heartbeats.
     pub async fn wake_listeners(&mut self, rig: &mut Rig) -> Result<(), Failure> {
         if std::mem::take(&mut self.may_have_notified) {
             rig.fetch_notifications().await?;
@@ -106,7 +105,7 @@ impl Workers {
         rig.refresh_heartbeats(false).await
     }
 
-    /// Finds out which workers have work.
+    /// Dry-runs the workers' polls to determine which of them have work.
     pub async fn try_polls(&mut self, scene: &mut Scene<'_>) -> Result<(), Failure> {
         for actor in scene.rig.cast.workers() {
             self.watch_for_handover(scene, actor).await?;
@@ -121,8 +120,8 @@ impl Workers {
         Ok(())
     }
 
-    /// A worker that polls again in the middle of a job has handed that job to another thread or task. The first job that
-    /// it has taken waits for one interval to show that.
+    /// Detects a worker that hands jobs to another thread or task, by pausing its first job for one polling
+    /// interval to see whether it polls again.
     async fn watch_for_handover(&self, scene: &mut Scene<'_>, actor: ActorId) -> Result<(), Failure> {
         let job = self.all[actor].job.as_ref().filter(|_| !scene.held_work(actor).is_empty());
         let Some((round, is_taken)) = job.and_then(|job| Some((job.round()?, job.has_commit()))) else {
@@ -142,13 +141,13 @@ impl Workers {
         Ok(())
     }
 
-    /// The answer of a trial, unless the worker is known to do nothing on it.
+    /// Returns the hash of a dry-run poll result, unless the worker is known to ignore that result.
     pub fn work_in(&self, scene: &Scene, actor: ActorId, round: RoundId, trial: Trial) -> Option<u64> {
         let answer = scene.round(round).work_in(trial);
         answer.filter(|answer| !self.all[actor].fruitless.contains_key(&(round, *answer)))
     }
 
-    /// Finds out which of a worker's rounds would find work.
+    /// Dry-runs each of a worker's polls, and caches which would find work.
     async fn try_rounds(&mut self, scene: &mut Scene<'_>, actor: ActorId) -> Result<(), Failure> {
         let (process, mut findings) = (scene.process_of(actor), BTreeMap::new());
         for round in rounds_of(scene, actor) {
@@ -167,7 +166,7 @@ impl Workers {
         Ok(())
     }
 
-    /// A worker takes one job at a time, or two if it races with itself.
+    /// Whether the worker can start a job: it is idle, or can run a second job concurrently.
     fn may_poll(&self, scene: &Scene, actor: ActorId) -> bool {
         let can_add_a_job = |job: &Job| {
             let mut rounds = rounds_of(scene, actor).into_iter();
@@ -177,7 +176,7 @@ impl Workers {
         !scene.is_under_way(actor) || self.all[actor].job.as_ref().is_some_and(can_add_a_job)
     }
 
-    /// The rounds that would give the worker a job, or a second one.
+    /// The polling loops that could start a job for the worker now.
     fn rounds_with_work(&self, scene: &Scene, actor: ActorId) -> Vec<RoundId> {
         let rounds = self.all[actor].findings.iter().flat_map(BTreeMap::keys);
         let is_idle = !scene.is_under_way(actor);
@@ -200,12 +199,12 @@ impl Workers {
         rounds.iter().filter(|round| !waits_for_job(**round)).map(choice).collect()
     }
 
-    /// Begins the job of a poll, or without a round that of a message or a notification whose hash is `cause`.
+    /// Starts a job. `cause` hashes its trigger: the result of the poll `round`, or else a message.
     pub fn begin_job(&mut self, scene: &mut Scene, actor: ActorId, round: Option<RoundId>, cause: u64) {
         let (worker, mut kind) = (&mut self.all[actor], cause);
         if let Some(round) = round {
             let shape = scene.round(round).shape;
-            // A step that the first job has held must not pass for one of the second.
+            // Give an overlapping job a distinct state hash, so the two jobs' steps are not confused.
             kind = if scene.is_under_way(actor) { hash((shape, scene.lane(actor).history)) } else { shape };
             worker.due.remove(&round);
             worker.has_run.insert(round);
@@ -222,7 +221,7 @@ impl Workers {
         }
     }
 
-    /// Waits until the worker's poll is parked, and is as it would be if sent now. Returns its channel and its trial's answer.
+    /// Waits for an up-to-date poll from the worker. Returns its channel and its dry-run result hash.
     pub async fn await_poll(
         &self,
         scene: &mut Scene<'_>,
@@ -237,7 +236,7 @@ impl Workers {
         let mut is_refreshed = false;
         while since.elapsed() < limit && !scene.notice_exit() {
             let is_held = scene.rig.wait_until(DISMISS_PAUSE, is_held).await?;
-            // A BEGIN may have come long before its poll, which then reads an old clock.
+            // `now()` is fixed at BEGIN, so a poll in an already open transaction may see a stale time.
             let has_old_clock = |line: &Line| {
                 scene.round(round).may_read_clock && line.backend().is_some_and(|backend| backend.has_begun)
             };
@@ -261,8 +260,8 @@ impl Workers {
         Ok(None)
     }
 
-    /// Waits until a worker that has nothing held polls again or goes on, since it may only be sleeping in its job. The poll
-    /// is awaited only in a state that `is_new`.
+    /// Waits until a silent worker finishes its job or sends another operation, since it may just be
+    /// sleeping. In a state not seen before (`is_new`), also waits for its next poll.
     pub async fn await_end(&self, scene: &mut Scene<'_>, watch: &Watch, is_new: bool) -> Result<(), Halt> {
         let (actor, process) = (watch.actor(), scene.process_of(watch.actor()));
         let round = self.all[actor].job.as_ref().and_then(|job| job.round());
@@ -285,13 +284,13 @@ impl Workers {
         Ok(())
     }
 
-    /// Whether a worker has done nothing so far on an answer that seemed to be work.
+    /// Whether the worker has so far done nothing with a poll result that looked like work.
     pub fn seems_idle(&self, scene: &Scene, actor: ActorId) -> bool {
         let is_idle = |job: &Job| job.round().is_some_and(|round| job.seems_idle(scene.round(round)));
         self.forced_poll.is_none() && self.all[actor].job.as_ref().is_some_and(is_idle)
     }
 
-    /// Halts the run if the job shows that its cause is no work.
+    /// Ends the worker's job. Restarts the search on learning that the job's trigger causes no work.
     pub fn end_job(&mut self, scene: &mut Scene, actor: ActorId, was_a_delivery: bool) -> Result<(), Halt> {
         let (process, has_rival) = (scene.process_of(actor), !scene.rivals(actor).is_empty());
         let may_learn = self.forced_poll.is_none() && !scene.has_met_outage(actor);
@@ -312,7 +311,7 @@ impl Workers {
         if is_news { Err(Halt::Learned) } else { Ok(()) }
     }
 
-    /// Says that another actor has moved, or a fault has struck, during the worker's job.
+    /// Records that another actor's move or a fault has interrupted the worker's job.
     pub fn note_interruption(&mut self, actor: ActorId) {
         self.fresh_ticks.clear();
         self.all[actor].job.iter_mut().for_each(Job::note_interruption);
@@ -326,7 +325,7 @@ impl Workers {
         }
     }
 
-    /// Takes in a step of any actor. `committed` are the tables that the step has changed for everyone.
+    /// Updates the workers after any actor's step. `committed` lists the tables that it committed to.
     pub fn note_step(&mut self, scene: &mut Scene, done: Completed, committed: &BTreeSet<u32>) {
         let Completed { actor, operation, step, mut has_effect, .. } = done;
         let mut is_periodic = false;
@@ -359,14 +358,14 @@ impl Workers {
         }
     }
 
-    /// Takes in a step of time, which has changed rows of these tables.
+    /// Updates the workers after a simulated time jump has changed rows in `tables`.
     pub fn note_aging(&mut self, rig: &Rig, tables: &BTreeSet<u32>) {
         self.mark_periodic_rounds(rig, tables, &BTreeSet::new());
         self.allow_retries(Retry::AfterChange, None);
         self.may_have_notified = true;
     }
 
-    /// Lets workers try again what waits for this event, or for a lesser one.
+    /// Lets workers retry the ignored poll results whose retry condition is `least` or higher.
     fn allow_retries(&mut self, least: Retry, except: Option<ActorId>) {
         if least == Retry::AfterChange {
             self.fresh_ticks.clear();
@@ -377,7 +376,7 @@ impl Workers {
         }
     }
 
-    /// A periodic round runs after its tables have changed, and once if they were only read.
+    /// Marks periodic tasks as due if their tables changed, or were read before the task first ran.
     fn mark_periodic_rounds(&mut self, rig: &Rig, changed: &BTreeSet<u32>, read: &BTreeSet<u32>) {
         let rounds = rig.background().rounds.iter().enumerate();
         for (id, round) in rounds.filter(|(_, round)| round.is_periodic) {
@@ -392,22 +391,22 @@ impl Workers {
         }
     }
 
-    /// A worker that has work in sight, and has found that it cannot do it yet.
+    /// The first worker whose poll finds a job that it cannot process yet.
     pub fn first_waiting(&self) -> Option<ActorId> {
         self.all.iter().position(|worker| worker.fruitless.values().any(|retry| *retry > Retry::Never))
     }
 
-    /// Tells whether the worker has had the same SQL error before, with no effect in between.
+    /// Records a SQL error. Returns whether it repeats the worker's last one with no progress between.
     pub fn repeats_sql_error(&mut self, actor: ActorId, error: &Doubt) -> bool {
         self.all[actor].sql_error.replace(error.clone()).as_ref() == Some(error)
     }
 
-    /// Says that the worker's next poll is made although its trial finds nothing, so an idle job teaches nothing.
+    /// Marks the next poll as forced despite an empty dry run, so that nothing is learned if it is idle.
     pub fn begin_forced_poll(&mut self, actor: ActorId) {
         self.forced_poll = Some(self.all[actor].failure.clone());
     }
 
-    /// Tells whether the worker had a failing job before the forced poll.
+    /// Ends a forced poll. Returns whether the worker already had a failing job before it.
     pub fn end_forced_poll(&mut self, actor: ActorId) -> bool {
         self.all[actor].failure = self.forced_poll.take().flatten();
         self.all[actor].failure.is_some()
@@ -424,8 +423,8 @@ impl Workers {
     }
 }
 
-/// Whether a worker may send a poll during a job. Copies show the same races, except those within one process. So the
-/// second poll is tried as long as no copy has worked, which gives every run that a single copy would have.
+/// Whether to let a worker poll during its own job. Tried only until another instance has worked: that covers
+/// all single-instance runs, and separate instances expose the remaining races.
 fn races_with_itself(scene: &Scene, actor: ActorId, round: RoundId) -> bool {
     scene.round(round).races_with_itself() && scene.working_copies(actor).next().is_none()
 }
@@ -442,7 +441,7 @@ async fn watch_for_second_poll(scene: &mut Scene<'_>, actor: ActorId, round: Rou
     if is_new {
         let deadline = Instant::now() + waits::for_next_round(known.interval);
         while !scene.rig.wait_until(DISMISS_PAUSE, has_polled).await? && Instant::now() < deadline {
-            // Another parked poll may keep this one from its connection.
+            // Answer other parked polls, which may occupy the connection that this poll needs.
             scene.rig.gate().dismiss_polls(process);
         }
         scene.rig.await_idle(process).await?;
@@ -460,14 +459,14 @@ fn state_of_job(scene: &Scene, actor: ActorId) -> u64 {
     hash((scene.lane(actor).history, held))
 }
 
-/// The rounds that a worker sends. A standby sends none.
+/// The worker's polling loops. Empty for a standby instance that is waiting to become leader.
 pub fn rounds_of(scene: &Scene, actor: ActorId) -> Vec<RoundId> {
     let (router, process) = (scene.router(), scene.process_of(actor));
     let rounds = router.background.rounds_of(process).filter(|_| !router.standbys.contains(process));
     rounds.map(|(id, _)| id).collect()
 }
 
-/// An advisory lock looks like a read of no table.
+/// Whether a read-only statement may take a lock: it mentions advisory locks, or its tables are unknown.
 fn may_take_a_lock(scene: &mut Scene, step: usize) -> bool {
     let has_polls = !scene.rig.background().rounds.is_empty();
     let Some(statement) = scene.record.steps()[step].statement().filter(|_| has_polls) else { return false };

@@ -1,4 +1,4 @@
-//! Takes the requests of a live system's user, between two runs of the search and after it.
+//! Serves a live system's user requests, between search runs and after the search.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -21,9 +21,9 @@ use crate::run::{Halt, Reading, Variation};
 use crate::step::{ActorKind, Statement};
 use crate::world::World;
 
-/// Between two requests, the processes' traffic is handled in pieces of this length.
+/// How long an idle live system handles process traffic before checking for user requests again.
 const IDLE_PAUSE: Duration = Duration::from_millis(10);
-/// How often a run that was asked for begins again with what it has taught.
+/// The maximum number of attempts at a requested run that newly discovered timers keep interrupting.
 const TRIES_MAX: usize = 12;
 const UNREPEATABLE: &str = "Statements keep coming at other times, so no run can be repeated.";
 
@@ -31,7 +31,7 @@ pub struct Desk {
     purpose: Purpose,
     requests: mpsc::Receiver<Request>,
     pub(super) updates: mpsc::Sender<Update>,
-    /// The request whose run was halted, and how often that has happened.
+    /// An interrupted request to retry, and its number of attempts so far.
     halted: Option<(Request, usize)>,
     roles: Vec<Role>,
     pub(super) map: FlowMap,
@@ -39,7 +39,7 @@ pub struct Desk {
     pub stops_search: bool,
     /// A crash may have erased what the setup's requests left in a process's memory.
     pub(super) may_have_lost_setup: bool,
-    /// The judge has learned the serial orders of jobs, from the search's runs without a preemption.
+    /// Whether the search has covered all serial job orders, which runs without invariants are judged by.
     pub(super) knows_job_orders: bool,
 }
 
@@ -73,7 +73,7 @@ impl Desk {
         Variation { offers_other_faults: self.purpose == Purpose::Dashboard, ..Variation::default() }
     }
 
-    /// The flow of a finished run.
+    /// Builds the data flow diagram of a finished run.
     pub(super) fn draw(&mut self, world: &mut World, record: &Record) -> Flow {
         let tables = world.rig.database.tables();
         self.map.learn_polls(record.steps(), |statement: &Statement| {
@@ -109,12 +109,12 @@ impl Desk {
                     return Err(halt);
                 }
             };
-            self.tell(Update::Ran(answer)).await;
+            self.send_update(Update::Ran(answer)).await;
         }
         Ok(())
     }
 
-    /// Makes a serial run, which shows the system's parts and where a fault can strike.
+    /// Runs serially to discover the system's components and fault points, then sends `Update::Ready`.
     async fn survey(&mut self, player: &mut Player<'_>) -> Result<(), Halt> {
         player.warm_up().await?;
         let (mut plan, mut offers) = (search::Plan::serial(), Vec::new());
@@ -128,12 +128,12 @@ impl Desk {
         self.recipes = Survey { record: &record, offers: &offers, roles: &self.roles }.recipes();
         let (flow, triggers) =
             (self.draw(player.runner.world, &record), self.recipes.iter().map(Trigger::of).collect());
-        self.tell(Update::Ready(flow, triggers)).await;
+        self.send_update(Update::Ready(flow, triggers)).await;
         Ok(())
     }
 
-    /// Sends an update. If the user has gone, the system is about to end.
-    async fn tell(&self, update: Update) {
+    /// Sends an update. A closed channel is ignored, because the system is then shutting down.
+    async fn send_update(&self, update: Update) {
         drop(self.updates.send(update).await);
     }
 }
@@ -167,7 +167,7 @@ fn role_of(world: &World, actor: usize) -> Role {
 }
 
 impl Explorer<'_> {
-    /// Returns when the user is gone.
+    /// Runs the initial search, if any, then serves user requests until the update channel closes.
     pub(super) async fn keep_live(&mut self, desk: Desk) -> Result<(), Failure> {
         let (purpose, updates) = (desk.purpose, desk.updates.clone());
         self.desk = Some(desk);
@@ -181,7 +181,7 @@ impl Explorer<'_> {
         }
         while !updates.is_closed() {
             self.until_undisturbed(async |explorer| explorer.serve_requests().await).await?;
-            // Held for long, an unknown poller could use up the service's pool.
+            // Stop holding operations while idle, or an unknown poller could exhaust the connection pool.
             self.player.runner.world.rig.run_free(Duration::ZERO).await?;
             while !updates.is_closed() && self.desk.as_ref().is_some_and(|desk| desk.requests.is_empty()) {
                 self.player.runner.world.rig.pump(Instant::now() + IDLE_PAUSE).await?;
@@ -191,7 +191,7 @@ impl Explorer<'_> {
     }
 
     async fn search_live(&mut self, updates: &mpsc::Sender<Update>) -> Result<(), Failure> {
-        // A user who is slow to read misses only figures that later ones replace.
+        // Drop progress updates if the channel is full, since later ones supersede them.
         let result = self.run(&mut |progress| drop(updates.try_send(Update::Progress(progress)))).await;
         self.excuse_by_obstacle(result)?;
         let (tested, findings) = (self.report(), std::mem::take(&mut self.attempt.findings));
@@ -201,7 +201,7 @@ impl Explorer<'_> {
         self.player.runner.world.rig.obstacle().map_or(Ok(()), |obstacle| Err(obstacle.to_error().into()))
     }
 
-    /// Repeats `work` with what each surprise teaches.
+    /// Retries `work` until no newly discovered timer or poller interrupts it.
     async fn until_undisturbed(
         &mut self,
         mut work: impl AsyncFnMut(&mut Self) -> Result<(), Halt>,
@@ -220,7 +220,7 @@ impl Explorer<'_> {
         Err(Failure::Choice(UNREPEATABLE.into()))
     }
 
-    /// Makes the runs that a user is waiting for, if there is a user.
+    /// Executes the queued user requests. Does nothing outside a live system.
     pub(in crate::explore) async fn serve_requests(&mut self) -> Result<(), Halt> {
         let Some(desk) = &mut self.desk else { return Ok(()) };
         if desk.purpose == Purpose::Dashboard && !self.attempt.is_surveyed {

@@ -1,4 +1,4 @@
-//! Makes and judges the runs of a live system: a trigger's, a repeated one, and one that a user chooses step by step.
+//! Executes and judges a live system's runs: triggers, replays and manual stepping.
 
 use std::time::Duration;
 
@@ -25,7 +25,7 @@ use crate::run::{Action, Choice, Halt, Reading, Run};
 use crate::step::CallError;
 use crate::step::Step;
 
-/// The least time between two reports of a run's steps so far. Each costs as much as the run is long.
+/// The minimum interval between progress updates of a run, each of which renders all steps so far.
 const STEPS_GAP: Duration = Duration::from_millis(150);
 const NO_TRIGGER: &str = "The code takes other steps now, and has no place for that trigger any more.";
 const NO_FAULT: &str = "the code takes other steps now, so the fault of the earlier run did not strike";
@@ -86,7 +86,7 @@ impl Desk {
         Ok(Watched { trigger, plan: Some(plan.clone()), ..watched })
     }
 
-    /// A crash that the file does not expect may erase what the setup's requests left in memory.
+    /// Stops the search after a crash that the test file omits, which may erase in-memory setup state.
     fn stop_search_if_spoilt(&mut self, file: &Parts, record: &Record) {
         let has_requests = !file.setup.requests.is_empty();
         let is_spoilt = has_requests && unlisted_fault(file, record) == Some(FaultKind::Crash);
@@ -114,7 +114,7 @@ impl Desk {
         let record = run.finish(Reading::Tables).await?;
         self.stop_search_if_spoilt(&player.world().file, &record);
         if !moves.is_empty() {
-            // The rest of the run shows what the setup has queued.
+            // Draw from the completed run, because only that reveals the work queued by the setup.
             let mut watched = unjudged(shown, self.draw(player.runner.world, &record));
             let next = &mut watched.stepped.played.interleaving.next;
             next.extend(moves.iter().map(|offered| offered.session));
@@ -129,7 +129,7 @@ impl Desk {
         self.checked(player, &finding).await
     }
 
-    /// Does not blame the code for what an earlier crash has erased.
+    /// Prepares a run for display, as undecided if a crash seems to have erased in-memory setup state.
     async fn checked(&mut self, player: &mut Player<'_>, finding: &Finding) -> Result<Watched, Halt> {
         let mut watched = self.judged(player, finding);
         if self.may_have_lost_setup && !player.is_baseline_repeatable().await? {
@@ -138,10 +138,10 @@ impl Desk {
         Ok(watched)
     }
 
-    /// The run that the search's report shows.
+    /// Prepares the search's confirmed counterexample for display.
     pub(super) fn counterexample(&mut self, player: &mut Player<'_>, finding: &Finding) -> Watched {
         let mut watched = self.judged(player, finding);
-        // The search has confirmed it.
+        // The search has already confirmed the violation, so single-run doubts do not apply.
         watched.stepped.played.verdict = Some(Verdict::Broken);
         watched.doubts.clear();
         watched
@@ -182,7 +182,7 @@ impl Desk {
     }
 }
 
-/// Lets the processes run free if a run seems broken.
+/// Wraps a run in a finding, after giving background work time to repair any violation.
 async fn at_rest(player: &mut Player<'_>, judged: Judged) -> Result<Finding, Halt> {
     let violation = match &judged.ending.broken()[..] {
         [] => Violation::default(),
@@ -191,7 +191,7 @@ async fn at_rest(player: &mut Player<'_>, judged: Judged) -> Result<Finding, Hal
     Ok(Finding::new(judged, violation, 1))
 }
 
-/// Finds the cause if the run is broken, and otherwise lets timers show themselves.
+/// Finds the cause of a failing run. After a passing run, waits for unknown timers instead.
 async fn explain_run(player: &mut Player<'_>, finding: &mut Finding) -> Result<(), Halt> {
     let broken = finding.judged.ending.broken();
     if broken.is_empty() {
@@ -213,7 +213,7 @@ fn unjudged(shown: Shown, flow: Flow) -> Watched {
     Watched { stepped, flow, trigger: None, doubts: Vec::new(), loss: None, unlisted_fault: None, plan: None }
 }
 
-/// Adds the move's actor to the sessions if it has made no step yet.
+/// Converts a choice into a move for manual mode, and adds its actor to `sessions` if missing.
 fn move_of(run: &Run<'_>, choice: &Choice, sessions: &mut Vec<String>) -> Move {
     let name = &run.record().actors()[choice.actor()].name;
     if !sessions.contains(name) {

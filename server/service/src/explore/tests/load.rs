@@ -1,4 +1,4 @@
-//! Generated systems under the random delays of a busy machine, which may slow a verdict and must never flip it.
+//! Tests that the random delays of a busy machine may slow a verdict down, but never flip it.
 
 use script::Verdict;
 
@@ -6,7 +6,7 @@ use super::Case;
 use super::systems::{backoff, counter, heartbeats, leader, leased, undo_window};
 use crate::step::hash;
 
-/// The full tier tries more.
+/// The number of random seeds to test, which is higher in the full test tier.
 fn seeds() -> u64 {
     if test_support::is_full_tier() { 4_000 } else { 32 }
 }

@@ -1,4 +1,4 @@
-//! Statements that wait for a lock.
+//! Tests searches in which statements wait for a lock.
 
 use script::Verdict::{Broken, Holds};
 

@@ -1,4 +1,4 @@
-//! An outage lasts through retries, and work that may only be late gets the grace period.
+//! Tests that outages last through retries, and that late work gets the grace period.
 
 use std::cell::Cell;
 use std::time::Duration;
@@ -15,7 +15,7 @@ const POLL: &str = "select id from job where state = 'new'";
 const MARK: &str = "update job set state = 'done'";
 const CALLED: &str = "select count(distinct path) = 1 from interleave.calls";
 
-/// A relay that marks its row after this many tries, whatever their result.
+/// An outbox relay that marks its row as sent after at most `tries` attempts, even if all failed.
 fn relay_with_tries(tries: u32) -> Case {
     let system = System::default().poller("worker", async move |process: Process| {
         if process.sql(POLL).await.is_none() {
@@ -84,7 +84,7 @@ fn a_service_that_fails_fast_for_a_while_is_not_broken() {
     let failing_for = |seconds: u64| {
         let closes_at = std::rc::Rc::new(Cell::new(None));
         let system = System::default().route("/", async move |process: Process| {
-            // Only a retry finds the job taken, so no run meets the breaker of an earlier one.
+            // Only retries check the breaker, so its state cannot leak from one run into the next.
             let is_first = process.sql(&format!("{MARK} where state = 'new' returning id")).await.is_some();
             if !is_first && closes_at.get() > Some(Instant::now()) {
                 return 503;

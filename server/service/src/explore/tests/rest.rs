@@ -1,4 +1,4 @@
-//! `broken` needs a system at rest, and `holds` needs a test that tested something.
+//! Tests that `broken` waits for background work, and that `holds` requires runs that did real work.
 
 use std::cell::Cell;
 

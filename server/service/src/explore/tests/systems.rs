@@ -21,7 +21,7 @@ pub async fn add(process: &Process, is_fixed: bool) {
     }
 }
 
-/// The fix credits only a job that is not done.
+/// Completes the job and adds a credit. The fixed version is idempotent.
 pub async fn finish(process: &Process, is_fixed: bool) {
     let condition = if is_fixed { " where state <> 'done'" } else { "" };
     process.sql(&format!("update job set state = 'done', credits = credits + 1{condition}")).await;
@@ -40,7 +40,7 @@ pub fn counter(delay: Option<u64>, is_fixed: bool) -> Case {
     Case::new(COUNTER, "select n = 2 from counter", system).clients(2)
 }
 
-/// Two workers take a job with this statement.
+/// A test case in which two workers poll for one job with the statement `take`.
 pub fn queue(take: String, is_fixed: bool) -> Case {
     let system = System::default().poller("worker", async move |process: Process| {
         if process.sql(&take).await.is_some() {
@@ -57,7 +57,7 @@ pub fn leased(seconds: u64, is_fixed: bool) -> Case {
     )
 }
 
-/// A call that fails is made again later. The bug makes it under another key.
+/// A worker that retries a failed charge after `seconds`. The buggy version changes the idempotency key.
 pub fn backoff(seconds: u64, is_fixed: bool) -> Case {
     let system = System::default().poller("worker", async move |process: Process| {
         let Some(tries) = process.sql("select credits from job where state = 'new' and due <= now()").await
@@ -75,7 +75,7 @@ pub fn backoff(seconds: u64, is_fixed: bool) -> Case {
     Case::new(JOB, invariant, system).workers(1).fault("lost-call")
 }
 
-/// A request makes a job that two workers take once it is this old. The bug does not claim it.
+/// Two workers compete for a job once it is `seconds` old. The buggy version can credit it twice.
 pub fn undo_window(seconds: u64, is_fixed: bool) -> Case {
     let system = System::default().route("/", async |process: Process| {
         process.sql("update job set state = 'posted', due = now()").await;
@@ -93,7 +93,7 @@ pub fn undo_window(seconds: u64, is_fixed: bool) -> Case {
     Case::new(JOB, CREDITED_ONCE, system).clients(1).workers(2)
 }
 
-/// A job belongs to a worker for as long as that worker's heartbeat is fresh.
+/// A test case in which a worker owns a job for as long as its heartbeat is fresh.
 pub fn heartbeats(is_fixed: bool) -> Case {
     let system = System::default().command("worker", async move |process: Process| {
         let me = process.id();
@@ -120,7 +120,7 @@ pub fn heartbeats(is_fixed: bool) -> Case {
     .workers(2)
 }
 
-/// One of two relays leads. The bug marks an event before it publishes it.
+/// Two outbox relays with leader election. The buggy version marks an event as sent before publishing.
 pub fn leader(is_fixed: bool) -> Case {
     let system = System::default().command("worker", async move |process: Process| {
         while !process.try_advisory_lock().await {

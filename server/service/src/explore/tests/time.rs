@@ -1,4 +1,4 @@
-//! One clock: delays, deadlines of the business, and the horizon.
+//! Tests simulated time: job delays, business deadlines and `horizon_seconds`.
 
 use script::Verdict::{Broken, Holds};
 

@@ -1,4 +1,4 @@
-//! Leases, takeovers, heartbeats and leaders.
+//! Tests workers that use leases, job takeover, heartbeats and leader election.
 
 use script::Verdict::{Broken, Holds};
 

@@ -7,7 +7,7 @@ use crate::step::ActorId;
 pub(in crate::explore) enum Order {
     /// One request or job after another.
     Serial,
-    /// Each actor takes one step, and then the next actor does.
+    /// The actors take steps round-robin.
     InTurn,
     /// This actor moves only when no other can.
     Holding(ActorId),
@@ -17,19 +17,19 @@ pub(in crate::explore) enum Order {
 }
 
 impl Order {
-    /// The index of the next move; none if the run should go on serially. `current` is the actor that is in the middle of
-    /// its work, and `last` the one that moved last.
+    /// Picks the next move's index, or `None` to continue serially. `current` is the actor in the middle of a
+    /// request or job, and `last` the one that moved last.
     pub fn choose(
         self,
         choices: &[Choice],
         current: Option<ActorId>,
         last: Option<ActorId>,
     ) -> Option<usize> {
-        // A loop ends only once another actor has moved.
+        // Skip retry loops, which cannot succeed until another actor has moved.
         let is_step = |choice: &Choice| !choice.is_fault() && !matches!(choice.action, Action::Repeat(_));
         let steps = Vec::from_iter(choices.iter().enumerate().filter(|(_, choice)| is_step(choice)));
-        let first = |is_it: &dyn Fn(&Choice) -> bool| steps.iter().find(|(_, choice)| is_it(choice));
-        let last_of = |is_it: &dyn Fn(&Choice) -> bool| steps.iter().rfind(|(_, choice)| is_it(choice));
+        let first = |is_match: &dyn Fn(&Choice) -> bool| steps.iter().find(|(_, choice)| is_match(choice));
+        let last_of = |is_match: &dyn Fn(&Choice) -> bool| steps.iter().rfind(|(_, choice)| is_match(choice));
         let goes_on = |choice: &Choice| Some(choice.actor()) == current;
         let chosen = match self {
             Self::Serial => None,

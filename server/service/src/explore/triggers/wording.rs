@@ -1,4 +1,4 @@
-//! Says what a trigger does. Code stands between backticks.
+//! Builds the user-facing titles of triggers, with code in backticks.
 
 use std::collections::BTreeSet;
 
@@ -14,7 +14,7 @@ pub const BURST: &str = "all work runs at once, one step each in turn";
 pub const LAST_MESSAGE_FIRST: &str = "consumers get the last message first, where the broker allows that";
 pub const LAST_REQUEST_FIRST: &str = "the last session sends first";
 
-/// `ack` is the step that the crash prevents.
+/// The title for a redelivery caused by a crash just before the step `ack`.
 pub fn redelivery(name: &str, ack: &Step) -> String {
     format!("{name} gets message {} twice, because it crashes before it {}", ack.attempt, action(ack))
 }
@@ -50,7 +50,7 @@ pub fn expiry(name: &str, next: &Step) -> String {
     format!("{name} stalls in job {} before it {}, and is taken for dead", next.attempt, action(next))
 }
 
-/// The last of the `earlier` steps is the one after which it crashes.
+/// The title for a crash between the last of the `earlier` steps and `next`.
 pub fn crash(name: &str, earlier: &[Step], next: &Step) -> String {
     let tables = Vec::from_iter(tables_of_commit(earlier)).join(", ");
     let done = match earlier.last() {
@@ -72,7 +72,7 @@ pub fn tables_of_commit(steps: &[Step]) -> BTreeSet<&str> {
     own.flat_map(|statement| &statement.changes).map(|change| change.table.name.as_str()).collect()
 }
 
-/// What follows "it".
+/// Describes a step as a verb phrase, such as "commits the offset".
 fn action(step: &Step) -> String {
     match &step.body {
         StepBody::Broker(sent) => match sent.act {

@@ -1,8 +1,7 @@
-//! Lets time pass in a sampled run, for the rows and keys of one process or of one delayed job.
+//! Simulates elapsed time in a sampled run, for the rows and keys of one process or one delayed job.
 //!
-//! The other processes keep their clocks and their heartbeats, so nothing of theirs gets older.
-//!
-//! Rows that were inserted together with an effect keep their times too, because an inbox has a retention period.
+//! Data of other processes is not backdated, because their clocks and heartbeats keep running. Neither are
+//! deduplication (inbox) rows, which would otherwise exceed their retention period.
 
 use std::collections::BTreeSet;
 use std::rc::Rc;
@@ -21,9 +20,9 @@ use crate::step::queues::reaper_of;
 use crate::step::rows::RowChange;
 use crate::step::{Fault, StepBody, times};
 
-/// A finished row whose time is further ahead is a schedule, such as that of an hourly job, and no lease.
+/// The longest heartbeat lease. A finished row with a later deadline is a schedule, such as an hourly job.
 const HEARTBEAT_MAX: Duration = Duration::from_secs(60);
-/// Time goes this much beyond the end of a delay.
+/// How far a time jump overshoots the end of a job's delay.
 const SLACK: Duration = Duration::from_secs(2);
 
 fn older(mark: &Mark, by: Duration) -> Option<Edit> {
@@ -70,7 +69,7 @@ impl Sampler<'_, '_> {
         Ok(changes)
     }
 
-    /// Ends the wait of a job that was put off, such as the backoff before its retry. Tells whether there was one.
+    /// Makes one delayed job due now, such as a retry in backoff. Returns whether there was one.
     pub(super) async fn hasten_delayed_job(&mut self) -> Result<bool, Failure> {
         let file = self.scene.rig.file.clone();
         let is_in_reach = |mark: &Mark| mark.deadline().is_none_or(|ahead| ahead < file.horizon());
@@ -95,7 +94,7 @@ impl Sampler<'_, '_> {
         Ok(true)
     }
 
-    /// A row that is locked stays as it is, as it would for a sweeper.
+    /// Applies backdating edits and returns the changes. Skips locked rows, as a sweeper would.
     async fn age_rows(&mut self, edits: Vec<Edit>, by: Duration) -> Result<Vec<RowChange>, Failure> {
         let changes = self.scene.rig.database.edit_each(edits).await?;
         self.leases.note_aged(Aging { by, holder: Holder::AnyStruck, is_shared: false }, &changes);
@@ -103,7 +102,7 @@ impl Sampler<'_, '_> {
         Ok(changes)
     }
 
-    /// An older time that a process has put into an effect, such as into an idempotency key, is a value of our making.
+    /// Detects a backdated timestamp that leaked into a call or write, such as into an idempotency key.
     pub(super) fn older_time_used(&self) -> Option<Reason> {
         let mut aged = Vec::new();
         for step in self.scene.record.steps() {
@@ -131,7 +130,7 @@ impl Sampler<'_, '_> {
     }
 }
 
-/// The new times of a change in whole seconds, each with its column.
+/// The timestamps that a row change wrote, as (Unix seconds, `table.column`).
 fn seconds_in(change: &RowChange) -> Vec<(i64, String)> {
     let (table, mut all) = (&change.table, Vec::new());
     for (row, column) in

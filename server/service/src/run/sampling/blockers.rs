@@ -1,11 +1,11 @@
-//! Finds a row that blocks a worker's queue for ever, such as an event that is too large for its broker.
+//! Finds a poison row that blocks a worker's queue, such as an event that is too large for its broker.
 //!
-//! A *suspect* is a row that one statement of a worker has returned again and again, until the end of a first sample. That
-//! alone proves nothing: the row may be a setting, or may not be due. So three experiments follow, on the running processes:
+//! A *suspect* is a row that a worker kept fetching until the end of the first sampled run. Such a row may
+//! just be a setting, or not yet due, so three experiments follow on the running processes:
 //!
-//! 1. The worker gets the grace period. If it does something new, it was not stuck.
-//! 2. The same holds if it does so once the row is older, and its counters of attempts have jumped ahead.
-//! 3. The row is deleted. If the worker then does something new, the row was blocking the others.
+//! 1. Wait for the grace period. If the worker makes progress, it was not stuck.
+//! 2. Backdate the row and exhaust its attempt counters. If the worker makes progress, it was not stuck.
+//! 3. Delete the row. If the worker only now makes progress, the row was blocking the others.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::rc::Rc;
@@ -29,38 +29,38 @@ use crate::world::Rig;
 use crate::world::fallback::IdleClock;
 use crate::world::router::Mode;
 
-/// How often a row must be taken in a row.
+/// How many consecutive times a worker must fetch the same row for it to be suspected of blocking.
 const TAKES_MIN: usize = 3;
 const SUSPECTS_MAX: usize = 3;
-/// The first rows of a batch, of which one may be the blocker.
+/// How many leading rows of a fetched batch are tested as possible blockers.
 const ROWS_MAX: usize = 5;
 /// More attempts than any worker allows, and few enough for a `smallint`.
 const MANY_ATTEMPTS: &str = "30000";
-/// The last value of a counter of the attempts that are left.
+/// The value to write to a remaining-attempts counter, so that the next failure exhausts it.
 const LAST_ATTEMPT: &str = "1";
 /// How often an edit is tried while the worker keeps locking its row.
 const EDIT_TRIES_MAX: usize = 40;
 
 pub struct Suspect {
     table: Rc<TableInfo>,
-    /// The rows of the latest result. Only the cells of their keys are filled.
+    /// The rows that the worker last fetched, with only their key columns filled.
     rows: Vec<Row>,
-    /// The steps that have returned the first of those rows.
+    /// The indexes of the steps that fetched `rows[0]`.
     steps: Vec<usize>,
-    /// The idle time between two of those steps.
+    /// The average idle time between two fetches of the row.
     pub interval: Duration,
 }
 
 /// The results of the experiments on a row that may block its queue.
 pub enum Finding {
     Blocks(Blocker),
-    /// The worker went on in the end.
+    /// The worker eventually moved past the row.
     GivenUp(Blocker),
     /// The worker never finishes this row, but no other row was seen to wait for it.
     NeverFinished(Blocker),
 }
 
-/// The table and the keys of the rows that a statement has returned, if its result has a table's whole key.
+/// Returns the table and keys of the rows that a statement fetched, if its result includes a full key.
 pub fn taken_rows(rig: &mut Rig, statement: &Statement) -> Option<(Rc<TableInfo>, Vec<Row>)> {
     statement.rows.first()?;
     let mut used = rig.analysis.tables_read(statement.database, &statement.source).unwrap_or_default();
@@ -69,7 +69,7 @@ pub fn taken_rows(rig: &mut Rig, statement: &Statement) -> Option<(Rc<TableInfo>
     let mut candidates =
         tables.all().iter().filter(|table| used.contains(&table.oid) && !is_library_table(table));
     candidates.find_map(|table| {
-        // An ORM may put the table's name before a column's.
+        // An ORM may alias a column as `table_column`.
         let place_of = |column: &usize| {
             let name = &table.columns[*column].name;
             let exact = statement.columns.iter().position(|returned| returned == name);
@@ -90,7 +90,7 @@ pub fn taken_rows(rig: &mut Rig, statement: &Statement) -> Option<(Rc<TableInfo>
     })
 }
 
-/// The suspects of a sample that has had this much idle time.
+/// Finds rows that a worker fetched repeatedly during a sampled run. `time` is the run's idle time.
 pub fn suspects(rig: &mut Rig, record: &Record, time: Duration) -> Vec<Suspect> {
     let mut by_statement: BTreeMap<u64, Suspect> = BTreeMap::new();
     for (index, step) in record.steps().iter().enumerate() {
@@ -122,7 +122,7 @@ fn without_values(body: &StepBody) -> String {
     outline.replace(|letter: char| letter.is_ascii_digit(), "")
 }
 
-/// The kinds of effect that steps have had. A kind is a statement without its values, with the states that it gives to rows.
+/// The distinct kinds of write and call seen, hashed by operation and by the status values written.
 #[derive(Default)]
 struct Effects {
     committed: BTreeSet<u64>,
@@ -148,18 +148,18 @@ impl Effects {
     }
 }
 
-/// The experiments with one suspect.
+/// Tests on the running processes whether one suspect row blocks its queue.
 struct Experiment<'a> {
     rig: &'a mut Rig,
     record: &'a Record,
     suspect: &'a Suspect,
-    /// The effects that the worker has while it is stuck, and those since.
+    /// The kinds of write and call seen since the worker got stuck. A new kind means progress.
     effects: Effects,
-    /// The idle time in which the worker polls twice.
+    /// How much idle time to wait for progress: enough for two polls.
     window: Duration,
 }
 
-/// Makes the experiments on the processes of a sample that has ended.
+/// Tests each suspect row for blocking its queue, using the processes left running by a sampled run.
 pub async fn examine(
     rig: &mut Rig,
     record: &Record,
@@ -188,7 +188,7 @@ impl Experiment<'_> {
         }
         for key in rows {
             let Some(row) = self.read(&condition(table, key)).await? else { return Ok(None) };
-            let values = self.worn_out(&row);
+            let values = self.exhausted_values(&row);
             let cells = Cells { table: Rc::clone(table), row, values, is_optional: false };
             if !cells.values.is_empty() && !self.edit(Edit::Overwrite(cells)).await? {
                 return Ok(None);
@@ -210,7 +210,7 @@ impl Experiment<'_> {
         Ok(blocker.error.is_some().then_some(Finding::NeverFinished(blocker)))
     }
 
-    /// Whether the stuck worker keeps writing another table, in which it may count. A heartbeat only renews a time.
+    /// Whether the stuck worker keeps writing to another table, where it may be counting attempts.
     fn records_attempts_elsewhere(&self) -> bool {
         let Suspect { table, steps, .. } = self.suspect;
         let process = self.record.steps()[steps[0]].process;
@@ -232,8 +232,8 @@ impl Experiment<'_> {
         Ok(rows.into_iter().find(|row| row.len() == table.columns.len()))
     }
 
-    /// The cells of a row after the whole horizon, and after many attempts.
-    fn worn_out(&self, row: &Row) -> Vec<(usize, String)> {
+    /// Returns column values that make a row look old and out of retry attempts.
+    fn exhausted_values(&self, row: &Row) -> Vec<(usize, String)> {
         let (table, file) = (&self.suspect.table, &self.rig.file);
         let changes =
             self.record.steps().iter().filter_map(|step| step.statement()).flat_map(|own| &own.changes);
@@ -257,7 +257,7 @@ impl Experiment<'_> {
         values
     }
 
-    /// Tells whether the edit could be made.
+    /// Applies an edit, retrying while the worker locks the row. Returns whether it succeeded.
     async fn edit(&mut self, edit: Edit) -> Result<bool, Failure> {
         for _ in 0..EDIT_TRIES_MAX {
             pass_on(self.rig).await?;
@@ -268,7 +268,7 @@ impl Experiment<'_> {
         Ok(false)
     }
 
-    /// Whether the worker does something new within the grace period, unless it has had that already.
+    /// Whether the worker makes progress within the grace period. Does not wait a second time.
     async fn goes_on_in_time(&mut self) -> Result<bool, Failure> {
         let deadline = Instant::now() + self.rig.grace.length;
         while !self.rig.grace.has_outlasted_row && Instant::now() < deadline {
@@ -294,7 +294,7 @@ impl Experiment<'_> {
         Ok(false)
     }
 
-    /// Takes in the worker's steps since the last call, and tells whether one had a new kind of effect.
+    /// Consumes the worker's latest steps, and returns whether any made a new kind of write or call.
     fn has_new_effect(&mut self) -> bool {
         let (known, process) =
             (self.effects.committed.len(), self.record.steps()[self.suspect.steps[0]].process);
@@ -321,7 +321,7 @@ impl Experiment<'_> {
     }
 }
 
-/// The last line that was printed more than once, apart from its numbers. The frames of a stack trace are indented.
+/// Finds a recurring error: the last log line that repeats, ignoring digits and indented stack frames.
 fn repeated_line(output: &str) -> Option<String> {
     let lines =
         Vec::from_iter(output.lines().filter(|line| line.starts_with(|first: char| !first.is_whitespace())));

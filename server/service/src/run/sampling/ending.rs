@@ -1,4 +1,4 @@
-//! Decides when a sampled run is over, and why what it has left may prove nothing.
+//! Decides when a sampled run is over, and whether its result is inconclusive.
 
 use script::Failure;
 
@@ -10,10 +10,10 @@ use crate::report::doubt::Reason;
 use crate::run::ending::invariants;
 use crate::transport::Stage;
 
-/// A run lasts at most this many times its patience. The first one, in which no fault must be overcome, gets less.
+/// The maximum length of a sampled run, as a multiple of the timeout for missing work.
 const PATIENCES_MAX: u32 = 5;
 const FIRST_PATIENCES_MAX: u32 = 3;
-/// After this many steps, a first run that keeps taking one row ends before its patience does.
+/// The step count at which the first run is checked early for a worker that spins on one row.
 const LOOP_STEPS_MAX: usize = 20_000;
 
 impl Sampler<'_, '_> {
@@ -32,7 +32,7 @@ impl Sampler<'_, '_> {
         effects.any(|(shape, count)| self.guide.effects.get(shape).is_some_and(|usual| count > usual))
     }
 
-    /// Whether the run has had the effects of the first one. A race may take the place of one by another.
+    /// Whether all writes and calls in `usual` have occurred. In a race, one may replace another.
     fn has_done(&self, usual: &Counts) -> bool {
         let has_each = usual.iter().all(|(shape, count)| self.effects.get(shape) >= Some(count));
         let has_as_many = self.effects.values().sum::<usize>() >= usual.values().sum();
@@ -42,7 +42,7 @@ impl Sampler<'_, '_> {
         }
     }
 
-    /// Whether a request, a held step or a transaction on the subject is under way.
+    /// Whether a request, a delayed step, or work on a table that invariants read is still in progress.
     fn is_under_way(&self) -> bool {
         let sessions = 0..self.scene.rig.cast.sessions;
         let mut clients =
@@ -54,13 +54,13 @@ impl Sampler<'_, '_> {
             || clients.any(|actor| {
                 self.scene.is_in_flight(actor) || self.clients.send_choice(&self.scene, actor).is_some()
             })
-            || self.open.values().any(|open| open.writes.iter().any(|(_, step)| self.is_effect(*step)))
+            || self.open.values().any(|open| open.writes.iter().any(|write| self.is_effect(write.step)))
             || running.any(|(id, _)| {
                 self.scene.router().operation(id).is_some_and(|step| is_on_subject(step.shape))
             })
     }
 
-    /// A worker that counts or reports its attempts never comes to rest, and one without a pause fills the run with steps.
+    /// Whether a worker refetches one row so often that the run would never become idle.
     fn is_stuck_on_a_row(&mut self) -> bool {
         let (now, steps) = (self.clock.now(), self.scene.record.steps().len());
         let is_due = now > self.patience() && now - self.last_news < QUIET || steps > LOOP_STEPS_MAX;

@@ -1,4 +1,4 @@
-//! Holds the steps of a sampled run, and strikes it with its fault.
+//! Carries out a sampled run's plan by delaying a step or injecting a fault.
 
 use std::collections::BTreeSet;
 use std::time::Duration;
@@ -7,21 +7,21 @@ use script::Failure;
 use tracing::debug;
 
 use super::plan::{Plan, Point};
-use super::{Sampler, Start};
+use super::{InjectedFault, Sampler, Start, WriteStep};
 use crate::limits::waits::sampling::{GAP, HOLD, PATIENCE, QUIET};
 use crate::report::doubt::Reason;
 use crate::step::Fault;
 use crate::transport::{ChannelId, Effect, Operation, OperationKind, Stage};
 
-/// Steps that the first run holds. A loop in one job repeats its steps too, and must not take for ever.
+/// The maximum number of steps delayed to serialize the first run, so that a loop in one job can finish.
 const SPACED_STEPS_MAX: usize = 16;
-/// Held steps that may wait without an effect following, as an idle poll does.
+/// How many steps may be delayed with no write or call in between, as happens with empty polls.
 const IDLE_WAITS_MAX: usize = 1;
 
-/// The one step that a run holds.
+/// The state of the single step that a sampled run delays.
 #[derive(Default)]
 pub struct Hold {
-    /// The steps of the plan's shape that have passed.
+    /// How many operations matching the plan's target have been seen.
     passed: usize,
     held: Option<Held>,
     is_over: bool,
@@ -31,7 +31,7 @@ struct Held {
     channel: ChannelId,
     process: usize,
     operation: Operation,
-    /// Another connection has had an effect since.
+    /// Whether another connection has made a relevant write or call while this step was delayed.
     has_rival: bool,
 }
 
@@ -44,14 +44,14 @@ impl Hold {
         self.held.as_ref().filter(|_| !self.is_over)
     }
 
-    /// Counts a step, and tells whether it is that of the point.
+    /// Counts an operation, and returns whether it is the occurrence that `point` targets.
     fn reaches(&mut self, point: Point, shape: u64) -> bool {
         self.passed += usize::from(shape == point.shape);
         shape == point.shape && self.passed == point.skipped + 1
     }
 }
 
-/// Keeps the jobs of the first run apart: a step on the subject that repeats one of the present job begins another job.
+/// Serializes jobs in the first sampled run. A repeated operation is taken as a new job, and is delayed.
 #[derive(Default)]
 pub struct Spacing {
     shapes: BTreeSet<u64>,
@@ -120,7 +120,7 @@ impl Sampler<'_, '_> {
             Plan::Hold(point) | Plan::Expire(point) => self.hold.reaches(point, operation.shape),
             Plan::HoldCommit(point) if operation.effect == Effect::Durable => {
                 let mut writes = self.open.get(&id).into_iter().flat_map(|open| &open.writes);
-                writes.any(|(shape, _)| self.hold.reaches(point, *shape))
+                writes.any(|write| self.hold.reaches(point, write.shape))
             }
             _ => false,
         };
@@ -141,7 +141,7 @@ impl Sampler<'_, '_> {
             && self.spacing.must_wait(id, operation.shape, self.clock.now(), is_job_open)
     }
 
-    /// Ends the held step's leases if that is the plan, and lets it go once no conflicting step can be expected.
+    /// Expires the delayed step's leases if planned, and releases it once no conflict is expected.
     pub(super) async fn watch_hold(&mut self) -> Result<(), Failure> {
         let Some(&Held { channel, process, has_rival, .. }) = self.hold.present() else { return Ok(()) };
         let (router, quiet) = (self.scene.router(), self.clock.now() - self.last_news);
@@ -157,7 +157,7 @@ impl Sampler<'_, '_> {
             if !is_busy || quiet > GAP {
                 let changes = self.end_leases(process).await?;
                 let step = self.scene.add_step(self.lane_of(process), Fault::Expire(changes));
-                self.fault = Some((step, None));
+                self.fault = Some(InjectedFault { step, victim_step: None });
                 self.start_processes(true)?;
                 self.note_news();
             }
@@ -181,7 +181,7 @@ impl Sampler<'_, '_> {
         self.note_news();
     }
 
-    /// How long work that is missing is awaited.
+    /// The timeout for expected work that has not happened yet.
     pub(super) fn patience(&self) -> Duration {
         PATIENCE.max(self.scene.rig.file.settle.unwrap_or_default())
     }
@@ -190,24 +190,24 @@ impl Sampler<'_, '_> {
         matches!(self.plan, Plan::LoseCall(point) if self.hold.reaches(point, operation.shape))
     }
 
-    /// Takes in the writes that a channel has committed, each with its shape and its step.
+    /// Reacts to committed writes as planned, by releasing the delayed step or crashing the process.
     pub(super) async fn after_commit(
         &mut self,
         id: ChannelId,
         process: usize,
-        writes: &[(u64, usize)],
+        writes: &[WriteStep],
     ) -> Result<(), Failure> {
-        let has_effect = writes.iter().any(|(_, step)| self.is_effect(*step));
+        let has_effect = writes.iter().any(|write| self.is_effect(write.step));
         if let Some(held) = self.hold.held.as_mut().filter(|held| held.channel != id && !self.hold.is_over) {
             held.has_rival |= has_effect;
-            // The rival of an expired lease ends its job first, so that the late step is plain to see.
-            if self.plan.is_race() && writes.iter().any(|(shape, _)| *shape == held.operation.shape) {
+            // Only races release early. After a lease expiry, the new owner finishes its job first.
+            if self.plan.is_race() && writes.iter().any(|write| write.shape == held.operation.shape) {
                 self.release();
             }
         }
         let Plan::Crash(point) = self.plan else { return Ok(()) };
-        match writes.iter().find(|(shape, _)| self.hold.reaches(point, *shape)) {
-            Some((_, struck)) => self.crash(process, *struck).await,
+        match writes.iter().find(|write| self.hold.reaches(point, write.shape)) {
+            Some(write) => self.crash(process, write.step).await,
             None => Ok(()),
         }
     }
@@ -216,7 +216,7 @@ impl Sampler<'_, '_> {
         let actor = self.scene.record.steps()[struck].actor;
         let fault = self.scene.add_step(actor, Fault::Crash { was_answered: false });
         self.scene.record.assign_to_process(fault, process);
-        self.fault = Some((fault, Some(struck)));
+        self.fault = Some(InjectedFault { step: fault, victim_step: Some(struck) });
         self.scene.rig.kill(process).await?;
         for client in self.scene.actors() {
             if self.scene.process_of(client) == process {

@@ -1,7 +1,7 @@
-//! Tells the jobs of a worker apart in the steps of a sampled run, for the explanation. No verdict depends on it.
+//! Groups a worker's steps in a sampled run into jobs, for the explanation. No verdict depends on this.
 //!
-//! Nothing says which job has sent a step. A transaction stays in its job. Otherwise a step continues a job that has not
-//! had one of its shape, if possible that which last used its connection.
+//! The grouping is a heuristic. A transaction stays in one job. Any other step joins a job that has not yet
+//! run the same statement, preferably the job that last used the same connection.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -15,7 +15,7 @@ struct Job {
     shapes: BTreeSet<u64>,
 }
 
-/// Sets the `attempt` of the workers' steps. `shapes` has those of the steps that touch what the invariants read.
+/// Assigns a job number to each worker step. `shapes` maps invariant-related steps to operation hashes.
 pub fn number(record: &mut Record, shapes: &BTreeMap<usize, u64>) {
     let (mut jobs, mut latest) = (Vec::<Job>::new(), BTreeMap::<ActorId, u32>::new());
     let mut of_transaction = BTreeMap::<usize, u32>::new();

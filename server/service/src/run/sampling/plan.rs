@@ -1,4 +1,4 @@
-//! Plans the sampled runs from the steps of the first: which step each holds, or which fault it injects. Has no state.
+//! Derives plans for sampled runs from the first run: which step to delay, or which fault to inject.
 
 use std::collections::BTreeSet;
 
@@ -6,12 +6,12 @@ use super::trail::Counts;
 use crate::file::FaultKind;
 use crate::step::ActorId;
 
-/// Runs that are planned for one test.
+/// The maximum number of sampled runs planned per test.
 const PLANS_MAX: usize = 24;
-/// Writes on each side of an effect that may belong to its job, such as its claim or the entry of an inbox.
+/// How many writes around an invariant-related step are also race candidates, such as a job's claim.
 const NEIGHBOURS: usize = 2;
 
-/// A step by its shape, and by how many of that shape come before it.
+/// Identifies a step by its operation hash and the number of earlier occurrences to skip.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Point {
     pub shape: u64,
@@ -22,9 +22,9 @@ pub struct Point {
 pub enum Plan {
     /// One copy of each worker, and one request or job at a time.
     Serial,
-    /// The step waits until another connection has made a conflicting one.
+    /// Delays the step until another connection has made a conflicting step.
     Hold(Point),
-    /// The commit of the step's transaction waits.
+    /// Delays the commit of the step's transaction.
     HoldCommit(Point),
     /// The process is killed once the step has taken effect.
     Crash(Point),
@@ -41,16 +41,16 @@ pub struct Seen {
     /// The step is a call, or changed what an invariant reads.
     pub is_effect: bool,
     pub is_call: bool,
-    /// The process had read the table that it wrote.
+    /// Whether the process read the table before writing it, which suggests a read-modify-write.
     pub follows_read: bool,
-    /// The step is the first effect of its transaction.
+    /// Whether this is the first step of its transaction with `is_effect` set.
     pub is_first: bool,
     pub is_of_request: bool,
 }
 
 impl Plan {
-    /// Whether all copies start together. Otherwise the others start after the fault, since most libraries look for
-    /// abandoned jobs as they start, and only rarely afterwards.
+    /// Whether the plan provokes a race, for which all worker instances start together. In fault plans, the
+    /// others start after the fault, since most libraries recover abandoned jobs at startup.
     pub fn is_race(self) -> bool {
         matches!(self, Self::Hold(_) | Self::HoldCommit(_))
     }
@@ -70,11 +70,11 @@ pub fn plans(seen: &[Seen], counts: &Counts, faults: &[FaultKind], sessions: usi
         with(FaultKind::Expire, commits.iter().copied().map(Plan::Expire).collect()),
         with(FaultKind::LostCall, calls.map(Plan::LoseCall).collect()),
     ];
-    // A step that is made only once has no rival, unless another copy makes it too.
+    // Try races first only if some write or call repeats, since a single one is unlikely to conflict.
     let has_rivals = counts.values().any(|count| *count > 1);
     let place = if has_rivals { 0 } else { kinds.len() };
     kinds.insert(place, by_risk.into_iter().map(first).map(Plan::Hold).collect());
-    let mut plans = in_turns(kinds);
+    let mut plans = round_robin(kinds);
 
     let is_near = |index: &usize| {
         seen[index.saturating_sub(NEIGHBOURS)..].iter().take(2 * NEIGHBOURS + 1).any(|seen| seen.is_effect)
@@ -85,7 +85,7 @@ pub fn plans(seen: &[Seen], counts: &Counts, faults: &[FaultKind], sessions: usi
         |point: &Point| Point { skipped: counts.get(&point.shape).map_or(0, |count| count - 1), ..*point };
     let of_requests = seen.iter().filter(|seen| seen.is_of_request).map(first);
     let frequent = commits.iter().map(last).filter(|point| point.skipped > 1);
-    plans.extend(in_turns(vec![
+    plans.extend(round_robin(vec![
         others.map(|(_, seen)| Plan::Hold(first(seen))).collect(),
         with(FaultKind::Crash, of_requests.chain(commits.iter().map(last)).map(Plan::Crash).collect()),
         with(FaultKind::LostResponse, (0..sessions).map(Plan::LoseResponse).collect()),
@@ -107,8 +107,8 @@ fn without_repeats(plans: Vec<Plan>) -> Vec<Plan> {
     distinct
 }
 
-/// The first of each kind, then the second of each, and so on.
-fn in_turns(kinds: Vec<Vec<Plan>>) -> Vec<Plan> {
+/// Merges lists of plans round-robin, dropping duplicates within each list.
+fn round_robin(kinds: Vec<Vec<Plan>>) -> Vec<Plan> {
     let ranked = kinds.into_iter().flat_map(|kind| without_repeats(kind).into_iter().enumerate());
     let mut ranked = Vec::from_iter(ranked);
     ranked.sort_by_key(|(rank, _)| *rank);

@@ -1,7 +1,7 @@
-//! Gives the processes the chance to repair what a sampled run has broken, as a reconciliation would.
+//! Checks whether background work, such as reconciliation, repairs a violation from a sampled run.
 //!
-//! A timer cannot be seen before it fires. So they first run free, and are then restarted, since work that is too rare to
-//! wait for usually runs at the start.
+//! The processes first run unscheduled so that timers can fire. They are then restarted, because jobs too
+//! infrequent to wait for usually also run at startup.
 
 use std::time::Duration;
 
@@ -16,7 +16,7 @@ use crate::world::fallback::IdleClock;
 use crate::world::router::Mode;
 use crate::world::{Readiness, Rig};
 
-/// Says how the invariants that the last sample has broken come to hold, if they do. Timers get `wait` to fire.
+/// Returns whether a timer within `wait`, or else a restart, repairs the violation; `None` if neither.
 pub async fn find_repair(rig: &mut Rig, record: &Record, wait: Duration) -> Result<Option<Reason>, Failure> {
     rig.gate().set_mode(Mode::Free);
     let since = Instant::now();
@@ -35,7 +35,7 @@ pub async fn find_repair(rig: &mut Rig, record: &Record, wait: Duration) -> Resu
     Ok(is_repaired(rig, record).await?.then_some(Reason::RepairedByRestart))
 }
 
-/// Starts one copy of each program anew.
+/// Kills all processes, then starts one instance of each service and worker.
 async fn restart(rig: &mut Rig) -> Result<(), Failure> {
     rig.kill_processes().await?;
     let cast = rig.cast.clone();

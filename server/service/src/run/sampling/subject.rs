@@ -11,7 +11,7 @@ use crate::world::Rig;
 #[derive(Clone, Default)]
 pub struct Subject {
     tables: BTreeSet<u32>,
-    /// By shape: the subject's tables that a statement names, or has written through a function or a trigger.
+    /// Maps a statement hash to the invariants' tables that it uses, also through functions or triggers.
     used: HashMap<u64, BTreeSet<u32>>,
 }
 
@@ -52,7 +52,7 @@ impl Subject {
         }
         let named = || &tables_in(rig, statement.database, &statement.source) & &self.tables;
         let used = self.used.entry(shape).or_insert_with(named);
-        // All commits have one shape, and only some fire deferred triggers.
+        // Skip writes at commit: all commits share one hash, but only some fire deferred triggers.
         let written =
             statement.changes.iter().filter(|_| statement.end.is_none()).map(|change| change.table.oid);
         used.extend(written.filter(|table| self.tables.contains(table)));

@@ -1,7 +1,7 @@
-//! Follows what a sampled run commits: its effects, and the state in which it has left each row and key. No I/O.
+//! Tracks the state in which a sampled run leaves each row and Redis key. No I/O.
 //!
-//! A *state* is a table, or a key without its ids, with the statement that wrote it last. One that the first run only
-//! passes through, such as that of a claimed job, is unfinished work. That needs no knowledge of any library.
+//! A *state* is a table or key pattern plus the statement that last wrote it. States that were transient in
+//! the first run, such as a claimed job, indicate unfinished work, whichever queue library is used.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::rc::Rc;
@@ -14,21 +14,21 @@ use crate::step::rows::{Row, RowChange, TableInfo};
 use crate::step::{hash, times};
 use crate::transport::is_steady;
 
-/// Rows and keys that are followed in one run.
+/// The maximum number of rows and keys tracked per run.
 const MARKS_MAX: usize = 5_000;
 
 type State = u64;
-/// How often each shape of a step has taken effect.
+/// Occurrence counts, keyed by operation hash.
 pub type Counts = BTreeMap<u64, usize>;
 
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Place {
-    /// By table and identity.
+    /// A row, identified by table OID and row key.
     Row(u32, Row),
     Key(Key),
 }
 
-/// One start of a process.
+/// One incarnation of a process: its index, and how often it has been started.
 #[derive(Clone, Copy, Default, PartialEq, Eq)]
 pub struct Writer {
     pub process: usize,
@@ -45,21 +45,21 @@ pub struct Mark {
     has_deadline: bool,
     pub writer: Writer,
     at: Moment,
-    /// For a row: its table, its cells, and the columns in which this writer has put a time near the present.
+    /// The table, the row, and the columns that this writer set to about now. `None` for a Redis key.
     pub row: Option<(Rc<TableInfo>, Row, BTreeSet<usize>)>,
     pub has_times: bool,
     is_insert: bool,
-    /// The row was inserted in one transaction with an effect, like the entry of an inbox.
+    /// Whether the row was inserted along with a write that invariants read, like a deduplication record.
     pub is_receipt: bool,
-    /// Unfinished work has gone into a state that the first run did not have, such as that of a retry.
+    /// Whether unfinished work entered a state not seen in the first run, such as awaiting a retry.
     is_detour: bool,
-    /// A detour that waits for a time.
+    /// Whether the work is in an unusual state and scheduled for later, like a retry in backoff.
     pub is_delayed: bool,
-    /// We have ended the wait of a delayed detour.
+    /// Whether we backdated this row or key to make its delayed job due.
     pub was_hastened: bool,
 }
 
-/// The states and transitions of the first run.
+/// The row and key states, and their transitions, seen in the first, fault-free run.
 #[derive(Default)]
 pub struct Usual {
     states: BTreeSet<State>,
@@ -79,15 +79,15 @@ pub struct Write {
 pub struct Trail {
     pub marks: BTreeMap<Place, Mark>,
     seen: Usual,
-    /// Writers that a fault has struck, whose claims are meant to end.
+    /// The processes hit by an injected fault, whose leases are expected to expire.
     pub struck: Vec<Writer>,
-    /// The process of which we have held a step.
+    /// The process whose step the run has delayed.
     pub held: Option<usize>,
-    /// A table or key in which the claim of a living process has ended without a fault.
+    /// The table or key in which a live process's lease expired without an injected fault.
     pub lapsed_lease: Option<String>,
 }
 
-/// Whether a change only moves times forward, and sets no deadline where none was running: a heartbeat.
+/// Whether a row change is a heartbeat: it only advances timestamps, and starts no new lease.
 pub fn is_renewal(change: &RowChange) -> bool {
     let (Some(old), Some(new)) = (&change.old, &change.new) else { return false };
     change.changed_columns().all(|column| {
@@ -116,7 +116,7 @@ impl Mark {
         Self { state, visited: BTreeSet::from([state]), writer, ..Self::default() }
     }
 
-    /// How far ahead the latest time of its row is.
+    /// The time until the row's latest future timestamp.
     pub fn deadline(&self) -> Option<Duration> {
         let (table, row, columns) = self.row.as_ref()?;
         let times = columns.iter().flat_map(|column| table.times_in(row, *column));
@@ -136,7 +136,7 @@ impl Mark {
 }
 
 impl Trail {
-    /// Records the change of a row. `has_effect` says that the writing transaction has an effect.
+    /// Records a row change. `has_effect` means that its transaction wrote a table that invariants read.
     pub fn add_row(&mut self, usual: &Usual, change: &RowChange, write: Write, has_effect: bool) {
         let RowChange { table, old, new } = change;
         let place = |row: &Row| Place::Row(table.oid, table.identity(row));
@@ -169,7 +169,7 @@ impl Trail {
         });
         mark.has_times = !columns.is_empty();
         mark.row = Some((Rc::clone(table), row.clone(), columns));
-        // A job that only this run has queued may be a retry, or a repair.
+        // A delayed job that the first run did not enqueue may be a retry or a repair.
         let is_waiting = mark.deadline().is_some_and(|ahead| ahead > SHORTEST_LEASE);
         mark.is_detour |=
             mark.is_receipt && is_waiting && !usual.states.is_empty() && !usual.states.contains(&mark.state);
@@ -178,7 +178,7 @@ impl Trail {
         self.marks.insert(place(row), mark);
     }
 
-    /// The changes are those of one command. One that only rewrites a key with times of its own writer is a heartbeat.
+    /// Records the key changes of one Redis command, ignoring heartbeat renewals.
     pub fn add_keys(
         &mut self,
         usual: &Usual,
@@ -213,7 +213,7 @@ impl Trail {
         }
     }
 
-    /// Whether the row's deadline has passed since we began to hold its writer.
+    /// Whether the row's lease has expired in real time after we delayed its writer.
     fn has_outlasted(&self, mark: &Mark) -> bool {
         self.held == Some(mark.writer.process)
             && !self.struck.contains(&mark.writer)
@@ -225,7 +225,7 @@ impl Trail {
         self.seen.passing.insert(before.state);
         self.seen.transitions.insert((before.state, state));
         let is_claim = usual.passing.contains(&before.state) && before.has_times;
-        // A key may hold the claims of many jobs, which come and go in any order.
+        // Only rows are checked, because one Redis key may hold many jobs' claims in any order.
         let is_taken_again = before.row.is_some()
             && (before.visited.contains(&state) || before.is_insert || before.has_deadline);
         let has_lapsed = is_claim
@@ -233,20 +233,20 @@ impl Trail {
             && before.at.0.elapsed() > SHORTEST_LEASE
             && !usual.transitions.contains(&(before.state, state))
             && (is_taken_again || !usual.states.contains(&state));
-        // A seeming delay was a lease, if it is taken again in the same way.
+        // If the same statement reclaims a row that we backdated, its "delay" was really a lease.
         if has_lapsed || before.was_hastened && before.state == state {
             self.lapsed_lease.get_or_insert_with(|| before.name(place));
         }
     }
 
-    /// Where work is unfinished. With `only_claims`, rows that were merely inserted, such as those of a log, do not count.
+    /// Names a table or key with unfinished work. `only_claims` ignores plain inserts, such as log rows.
     pub fn unfinished(&self, usual: &Usual, only_claims: bool) -> Option<String> {
         let counts =
             |mark: &Mark| mark.is_unfinished(usual) && !(only_claims && mark.is_insert && !mark.is_detour);
         self.marks.iter().find(|(_, mark)| counts(mark)).map(|(place, mark)| mark.name(place))
     }
 
-    /// Takes in the changes by which we have made rows older.
+    /// Updates the tracked rows after their timestamps were backdated.
     pub fn note_aged(&mut self, changes: &[RowChange]) {
         for (table, new) in changes.iter().filter_map(|change| Some((&change.table, change.new.as_ref()?))) {
             if let Some(Mark { row: Some((_, row, _)), .. }) =
