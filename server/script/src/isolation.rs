@@ -10,7 +10,7 @@ use super::scheduler::Scheduler;
 use super::syntax::spec::{self, Entry};
 use super::value::quote;
 use super::{Database, Failure, Options, ScriptError, syntax, worker};
-use permutation::Player;
+use permutation::PermutationRunner;
 
 /// Pieces of output that wait to be printed.
 const PIECES_MAX: usize = 64;
@@ -84,10 +84,10 @@ async fn play(spec: &Spec, scheduler: &mut Scheduler, sender: &mpsc::Sender<Stri
     }
     let has_timers =
         ["timeout", "pg_cancel_backend", "pg_terminate_backend"].iter().any(|word| text.contains(word));
-    let mut player = Player::new(spec, scheduler, events, has_timers);
+    let mut runner = PermutationRunner::new(spec, scheduler, events, has_timers);
     let mut play_one = async |permutation: &[Entry]| {
-        let result = player.play(permutation).await;
-        send(std::mem::take(&mut player.output)).await.and(result)
+        let result = runner.play(permutation).await;
+        send(std::mem::take(&mut runner.output)).await.and(result)
     };
     for permutation in &spec.permutations {
         play_one(permutation).await?;

@@ -14,6 +14,7 @@ mod bursts;
 mod causes;
 mod confirmation;
 mod conflicts;
+mod evaluator;
 mod evidence;
 mod findings;
 mod listeners;
@@ -22,7 +23,6 @@ mod long_leases;
 mod metrics;
 mod notes;
 mod observations;
-mod player;
 mod report;
 mod sampling;
 pub mod saved;
@@ -39,10 +39,10 @@ use announcer::Announcer;
 use broker::Act;
 use budget::Budget;
 use confirmation::Confirmation;
+use evaluator::RunEvaluator;
 use findings::{Finding, Findings};
 use live::Desk;
 use observations::Observations;
-use player::Player;
 use report::Report;
 use sampling::Sampled;
 use saved::SavedRun;
@@ -71,7 +71,7 @@ const RESTARTS_MAX: usize = 40;
 
 /// Drives a test: the search, stress runs, sampled runs, replays and interactive runs.
 pub struct Explorer<'w> {
-    player: Player<'w>,
+    evaluator: RunEvaluator<'w>,
     options: &'w Options,
     budget: Budget,
     has_begun: bool,
@@ -137,8 +137,8 @@ impl Attempt {
     }
 
     /// Adds the doubts that depend on all runs together, such as a worker that never got work.
-    fn add_last_doubts(&mut self, player: &Player<'_>) {
-        let (world, activity) = (player.world(), &self.activity);
+    fn add_last_doubts(&mut self, evaluator: &RunEvaluator<'_>) {
+        let (world, activity) = (evaluator.world(), &self.activity);
         // If all requests were rejected or no work was done, a serial violation does not show a bug.
         if activity.is_all_turned_away(&world.file)
             || !activity.idle_workers(world).is_empty() && !activity.has_changed
@@ -155,7 +155,7 @@ impl Attempt {
             }
         }
         if self.findings.confirmed().is_some() {
-            self.doubts.extend(player.baseline().and_then(|baseline| baseline.doubt.clone()));
+            self.doubts.extend(evaluator.baseline().and_then(|baseline| baseline.doubt.clone()));
             if !self.findings.has_main() {
                 self.doubts.extend(activity.turned_away(&world.file));
                 self.doubts.extend(activity.idle_workers(world));
@@ -166,9 +166,9 @@ impl Attempt {
         if !self.has_stalled() && !self.has_late_work() {
             self.doubts.extend(activity.doubts(world));
         }
-        self.doubts.extend(evidence::doubts_about_world(player));
+        self.doubts.extend(evidence::doubts_about_world(evaluator));
         if self.end() == Some(End::Exhausted) {
-            self.doubts.extend(self.observations.doubts_about_leases(&player.runner));
+            self.doubts.extend(self.observations.doubts_about_leases(&evaluator.runner));
         }
     }
 }
@@ -233,7 +233,7 @@ impl<'w> Explorer<'w> {
     fn new(world: &'w mut World, options: &'w Options, started: Instant) -> Self {
         Self {
             budget: Budget::new(options, started, world.rig.grace.spent.clone()),
-            player: Player::new(world),
+            evaluator: RunEvaluator::new(world),
             options,
             has_begun: false,
             announcer: Announcer::new(options),
@@ -247,18 +247,18 @@ impl<'w> Explorer<'w> {
     fn notify(&self, text: &str) {
         let Some(notify) = &self.options.on_notice else { return };
         let mut text = text.to_owned();
-        self.player.runner.world.secrets.mask(&mut text);
+        self.evaluator.runner.world.secrets.mask(&mut text);
         notify(&text);
     }
 
     /// Records why the verdict is inconclusive, without blaming a particular process.
     fn doubt(&mut self, reason: Reason) {
-        self.attempt.doubts.add(reason.at(self.player.runner.world.cast.line_of_system()));
+        self.attempt.doubts.add(reason.at(self.evaluator.runner.world.cast.line_of_system()));
     }
 
     /// Turns an error into an undecided verdict if a known obstacle makes the system untestable.
     fn excuse_by_obstacle(&mut self, result: Result<(), Failure>) -> Result<(), Failure> {
-        let Some(obstacle) = self.player.runner.world.rig.obstacle().filter(|_| result.is_err()) else {
+        let Some(obstacle) = self.evaluator.runner.world.rig.obstacle().filter(|_| result.is_err()) else {
             return result;
         };
         self.replace_attempt(Attempt::default());
@@ -267,16 +267,16 @@ impl<'w> Explorer<'w> {
     }
 
     fn replace_attempt(&mut self, attempt: Attempt) -> Attempt {
-        self.player.forget_judge();
+        self.evaluator.forget_judge();
         std::mem::replace(&mut self.attempt, attempt)
     }
 
     fn decide(&self) -> Report<'_> {
-        Report::decide(&self.player.runner, &self.attempt, &self.budget)
+        Report::decide(&self.evaluator.runner, &self.attempt, &self.budget)
     }
 
     fn report(&self) -> Tested {
-        self.decide().write(&self.player, self.sampled.as_ref(), self.preemptions())
+        self.decide().write(&self.evaluator, self.sampled.as_ref(), self.preemptions())
     }
 
     fn is_stop_asked(&self) -> bool {
@@ -284,13 +284,13 @@ impl<'w> Explorer<'w> {
     }
 
     fn preemptions(&self) -> usize {
-        let of_file = self.player.runner.world.file.preemptions.filter(|_| !self.options.overrides_file);
+        let of_file = self.evaluator.runner.world.file.preemptions.filter(|_| !self.options.overrides_file);
         of_file.unwrap_or(self.options.preemptions)
     }
 
     async fn run(&mut self, progress: &mut dyn FnMut(Progress)) -> Result<(), Failure> {
         let replay = self.options.replay.as_deref();
-        let saved = replay.map(|text| SavedRun::read(text, &self.player.runner.world.file)).transpose()?;
+        let saved = replay.map(|text| SavedRun::read(text, &self.evaluator.runner.world.file)).transpose()?;
         for restart in 0..RESTARTS_MAX {
             let result = match &saved {
                 Some(saved) => self.replay(saved).await,
@@ -300,7 +300,7 @@ impl<'w> Explorer<'w> {
                 self.attempt.is_over = true;
                 return Ok(());
             };
-            self.player.recover(halt).await?;
+            self.evaluator.recover(halt).await?;
             info!(restart, "the search begins again");
         }
         self.doubt(Reason::TimersKeptComing { restarts: RESTARTS_MAX });
@@ -309,30 +309,30 @@ impl<'w> Explorer<'w> {
 
     /// Discards earlier results and establishes the serial baseline, before the search starts or restarts.
     async fn prepare(&mut self) -> Result<(), Halt> {
-        if let Some(obstacle) = self.player.runner.world.rig.obstacle() {
+        if let Some(obstacle) = self.evaluator.runner.world.rig.obstacle() {
             return Err(Failure::from(obstacle.to_error()).into());
         }
         let is_retaken = std::mem::replace(&mut self.has_begun, true);
-        if self.player.runner.timing.has_been_surprised() {
-            self.player.runner.await_suspected_metrics().await?;
+        if self.evaluator.runner.timing.has_been_surprised() {
+            self.evaluator.runner.await_suspected_metrics().await?;
         }
         self.replace_attempt(Attempt::default());
-        self.player.prepare(is_retaken, &mut self.attempt.activity).await
+        self.evaluator.prepare(is_retaken, &mut self.attempt.activity).await
     }
 
     async fn search(&mut self, progress: &mut dyn FnMut(Progress)) -> Result<(), Halt> {
         self.prepare().await?;
         if !self.budget.is_clock_running() {
-            self.player.runner.world.announce_sql_error();
+            self.evaluator.runner.world.announce_sql_error();
         }
-        let (file, activity) = (self.player.runner.world.file.clone(), &self.attempt.activity);
+        let (file, activity) = (self.evaluator.runner.world.file.clone(), &self.attempt.activity);
         if activity.is_all_turned_away(&file) && !activity.has_changed && file.programs.len() == 1 {
             self.attempt.doubts.extend(activity.turned_away(&file));
             return Ok(());
         }
         let commits = |step: &Step| step.broker().is_some_and(|step| step.act == Act::Commit);
-        if !self.player.serial_run().is_some_and(|serial| serial.steps().iter().any(commits)) {
-            self.player.watch_for_auto_commits().await?;
+        if !self.evaluator.serial_run().is_some_and(|serial| serial.steps().iter().any(commits)) {
+            self.evaluator.watch_for_auto_commits().await?;
         }
         self.serve_requests().await?;
         self.budget.start_clock();
@@ -342,14 +342,16 @@ impl<'w> Explorer<'w> {
         while let Some(mut plan) = self.next_plan() {
             let outcome = match self.explore(&mut plan).await {
                 Ok(outcome) => outcome,
-                Err(Halt::Surprised(surprise)) => match self.player.runner.recover(Some(surprise)).await? {
-                    true => return Err(Halt::Learned),
-                    false => Outcome::Disturbed,
-                },
+                Err(Halt::Surprised(surprise)) => {
+                    match self.evaluator.runner.recover(Some(surprise)).await? {
+                        true => return Err(Halt::Learned),
+                        false => Outcome::Disturbed,
+                    }
+                }
                 Err(halt) => return Err(halt),
             };
             if plan.has_diverged() {
-                self.player.runner.await_suspected_metrics().await?;
+                self.evaluator.runner.await_suspected_metrics().await?;
             }
             let Some(search) = &mut self.attempt.search else { break };
             search.record(plan, outcome);
@@ -361,11 +363,11 @@ impl<'w> Explorer<'w> {
             self.attempt.findings.shown().is_some_and(|finding| finding.judged.record.is_serial());
         let has_finding = self.attempt.findings.confirmed().is_some();
         if !has_finding && self.attempt.has_diverged() {
-            self.player.runner.await_suspected_metrics().await?;
+            self.evaluator.runner.await_suspected_metrics().await?;
         }
-        if !has_finding && self.attempt.has_diverged() && self.player.runner.world.renews_tokens() {
+        if !has_finding && self.attempt.has_diverged() && self.evaluator.runner.world.renews_tokens() {
             // An expiring in-memory cache may cause the divergence, so switch to fresh processes.
-            return Err(self.player.runner.give_up_renewal().await);
+            return Err(self.evaluator.runner.give_up_renewal().await);
         }
         if !has_finding && !is_in_doubt && !self.is_stop_asked() {
             self.burst().await?;
@@ -375,7 +377,7 @@ impl<'w> Explorer<'w> {
 
     /// The plan of the next run; none when the search is over.
     fn next_plan(&mut self) -> Option<Plan> {
-        let is_found = self.attempt.findings.are_enough(&self.player.world().file, self.budget.runs());
+        let is_found = self.attempt.findings.are_enough(&self.evaluator.world().file, self.budget.runs());
         let is_stop_asked = self.is_stop_asked();
         let search = self.attempt.search.as_mut()?;
         if is_found {
@@ -392,20 +394,20 @@ impl<'w> Explorer<'w> {
 
     /// Makes and judges one run of the search.
     async fn explore(&mut self, plan: &mut Plan) -> Result<Outcome, Halt> {
-        self.player.warm_up().await?;
-        let (began, reading) = (Instant::now(), self.player.reading());
+        self.evaluator.warm_up().await?;
+        let (began, reading) = (Instant::now(), self.evaluator.reading());
         let mut had_choice = false;
-        let mut run = self.player.runner.begin(&Variation::default()).await?;
+        let mut run = self.evaluator.runner.begin(&Variation::default()).await?;
         run.follow(|choices, offer| {
             had_choice |= choices.len() > 1;
             plan.choose(offer)
         })
         .await?;
         let record = run.finish(reading).await?;
-        self.player.check_ids(&record)?;
+        self.evaluator.check_ids(&record)?;
         self.budget.count_run();
         if self.budget.runs().is_power_of_two() {
-            self.player.runner.world.rig.fleet.check_connections()?;
+            self.evaluator.runner.world.rig.fleet.check_connections()?;
         }
         self.budget.add_run_time(began.elapsed());
         debug!(run = self.budget.runs(), cost = plan.cost(), steps = record.steps().len(), diverged = plan.has_diverged(), took = ?began.elapsed(), "run made");
@@ -417,7 +419,7 @@ impl<'w> Explorer<'w> {
         let outcome = match record.stall() {
             Some(stall) => Outcome::Stalled(stall.reason.to_string()),
             None => Outcome::Completed {
-                conflicts: conflicts::between_moves(self.player.runner.world, &record),
+                conflicts: conflicts::between_moves(self.evaluator.runner.world, &record),
                 was_contended: record.was_contended(),
                 was_unusual: record.was_unusual(),
             },
@@ -425,22 +427,22 @@ impl<'w> Explorer<'w> {
         let is_first_stall = self.attempt.observations.most_frequent_stall().is_none();
         self.note(&record).await?;
         if is_first_stall && breakers::has_spun(&record) {
-            breakers::check(&mut self.player, &record, &[]).await?;
+            breakers::check(&mut self.evaluator, &record, &[]).await?;
         }
-        let judged = self.player.judge(record).await?;
+        let judged = self.evaluator.judge(record).await?;
         self.consider(judged).await?;
         Ok(outcome)
     }
 
     /// Collects a run's coverage data and candidates for follow-up checks. Call right after the run.
     async fn note(&mut self, record: &Record) -> Result<(), Halt> {
-        let (player, attempt) = (&mut self.player, &mut self.attempt);
-        attempt.activity.add(player.world(), record);
+        let (evaluator, attempt) = (&mut self.evaluator, &mut self.attempt);
+        attempt.activity.add(evaluator.world(), record);
         attempt.lease_trials.add(record);
         attempt.listener_trials.add(record);
-        attempt.doubts.extend(evidence::untested_retry(player, record));
-        attempt.observations.add(player.runner.world, record, &mut attempt.doubts);
-        attempt.metric_trials.add(&mut player.runner, record).await
+        attempt.doubts.extend(evidence::untested_retry(evaluator, record));
+        attempt.observations.add(evaluator.runner.world, record, &mut attempt.doubts);
+        attempt.metric_trials.add(&mut evaluator.runner, record).await
     }
 
     /// Tries to confirm any new violation in a run, and stores it as a finding.
@@ -460,25 +462,25 @@ impl<'w> Explorer<'w> {
 
     /// Replays the pending finding to confirm its violation of the `broken` invariants.
     async fn confirm(&mut self, broken: Vec<String>) -> Result<(), Halt> {
-        let Self { player, attempt, announcer, .. } = self;
+        let Self { evaluator, attempt, announcer, .. } = self;
         let has_unconfirmed = attempt.findings.has_unconfirmed();
         let Some(seen) = &mut attempt.findings.pending else { return Ok(()) };
-        let mut confirmation = Confirmation::new(player, seen, broken.clone());
+        let mut confirmation = Confirmation::new(evaluator, seen, broken.clone());
         if !has_unconfirmed || !confirmation.has_excuse() {
-            confirmation.check_aged_values(player).await?;
+            confirmation.check_aged_values(evaluator).await?;
         }
         if confirmation.may_succeed() {
             let first = confirmation.first_run();
-            let waits =
-                confirmation::may_be_late(player, first, &broken) || breakers::keeps_refusing(&first.record);
+            let waits = confirmation::may_be_late(evaluator, first, &broken)
+                || breakers::keeps_refusing(&first.record);
             if self.desk.is_none() {
                 announcer.announce(
                     first,
-                    player.serial_run(),
-                    waits.then_some(player.world().rig.grace.length),
+                    evaluator.serial_run(),
+                    waits.then_some(evaluator.world().rig.grace.length),
                 );
             }
-            confirmation.replay(player, &mut attempt.doubts).await?;
+            confirmation.replay(evaluator, &mut attempt.doubts).await?;
         }
         Ok(())
     }
@@ -487,29 +489,29 @@ impl<'w> Explorer<'w> {
     async fn explain_finding(&mut self) -> Result<(), Halt> {
         let Some(mut search) = self.attempt.findings.cause_search() else { return Ok(()) };
         if self.attempt.replayed.is_none() {
-            search.shrink(&mut self.player).await?;
+            search.shrink(&mut self.evaluator).await?;
         }
-        search.establish(&mut self.player).await
+        search.establish(&mut self.evaluator).await
     }
 
     /// Runs the final checks between the search's last run and the verdict.
     async fn conclude(&mut self) -> Result<(), Halt> {
-        let (player, attempt) = (&mut self.player, &mut self.attempt);
+        let (evaluator, attempt) = (&mut self.evaluator, &mut self.attempt);
         if attempt.end() == Some(End::Exhausted) && attempt.findings.confirmed().is_none() {
-            player.watch_for_auto_commits().await?;
-            attempt.doubts.extend(attempt.lease_trials.run(player).await?);
-            attempt.listener_trials.run(player).await?;
-            attempt.metric_trials.run(player, &mut attempt.doubts).await?;
-            let has_backlog = attempt.activity.unattended_queue(player.world()).is_some();
+            evaluator.watch_for_auto_commits().await?;
+            attempt.doubts.extend(attempt.lease_trials.run(evaluator).await?);
+            attempt.listener_trials.run(evaluator).await?;
+            attempt.metric_trials.run(evaluator, &mut attempt.doubts).await?;
+            let has_backlog = attempt.activity.unattended_queue(evaluator.world()).is_some();
             let settle = if has_backlog { waits::SETTLE_WITH_BACKLOG } else { waits::SETTLE };
-            player.runner.await_timers(player.world().file.settle.unwrap_or(settle)).await?;
+            evaluator.runner.await_timers(evaluator.world().file.settle.unwrap_or(settle)).await?;
         }
         if !attempt.has_stalled() {
-            player.repeat_baseline(&mut attempt.activity).await?;
+            evaluator.repeat_baseline(&mut attempt.activity).await?;
         }
-        player.runner.world.rig.fleet.check_connections()?;
+        evaluator.runner.world.rig.fleet.check_connections()?;
         self.explain_finding().await?;
-        self.attempt.add_last_doubts(&self.player);
+        self.attempt.add_last_doubts(&self.evaluator);
         Ok(())
     }
 }

@@ -12,7 +12,7 @@ pub const SERVICES_MAX: usize = 8;
 pub const CAPTURED_TABLES_MAX: usize = 8;
 /// The maximum number of processes across all services.
 pub const SERVICE_PROCESSES_MAX: usize = 24;
-/// The maximum number of in-flight calls between services that call each other in a cycle.
+/// The number of open calls of one request or job at which a cycle among the services fails the test.
 pub const CYCLIC_CALLS_MAX: usize = 12;
 /// The maximum number of schema versions in the schema registry, across all subjects.
 pub const SCHEMAS_MAX: usize = 1_000;
@@ -31,7 +31,7 @@ pub const ATTEMPTS_MAX: u32 = 8;
 pub const FRAME_BYTES_MAX: usize = 256 * 1024 * 1024;
 /// The maximum bytes that the proxy buffers per side of a connection before it stops reading or holding.
 pub const BACKLOG_BYTES_MAX: usize = 4 * 1024 * 1024;
-/// The maximum number of connections through the proxy, across all processes.
+/// The maximum number of connections, counted separately for each proxy and for redirected connections.
 pub const CONNECTIONS_MAX: usize = 500;
 /// The maximum number of prepared statements, and of portals, that the proxy tracks per connection.
 pub const PREPARED_MAX: usize = 10_000;
@@ -39,7 +39,7 @@ pub const PREPARED_MAX: usize = 10_000;
 pub const CACHED_MAX: usize = 200_000;
 /// The capacity of the scheduler's event queue.
 pub const EVENTS_MAX: usize = 256;
-/// The maximum body size of an HTTP response, or of a call to the `{{outside}}` stub server.
+/// The maximum size of an HTTP body that the tester reads, and of a file in a multipart request.
 pub const BODY_BYTES_MAX: usize = 4 * 1024 * 1024;
 /// The maximum number of `{{outside}}` calls, and of background steps, recorded per run.
 pub const CALLS_MAX: usize = 1_000;
@@ -71,7 +71,7 @@ pub const ENV_FILE_BYTES_MAX: u64 = 1024 * 1024;
 pub const ENV_SETTINGS_MAX: usize = 5_000;
 /// The maximum size of one value in a `.env*` file.
 pub const ENV_VALUE_BYTES_MAX: usize = 16 * 1024;
-/// The maximum number of row changes captured per transaction. Beyond that, only tables are recorded.
+/// The maximum number of row changes reported per transaction. Beyond that, only their tables are reported.
 pub const TRANSACTION_CHANGES_MAX: usize = 1_000;
 /// The maximum length of a captured column value. A longer value is replaced by a prefix and a hash.
 pub const CELL_CHARACTERS_MAX: usize = 8_000;
@@ -89,7 +89,7 @@ pub const COPIED_TOAST_BYTES_MAX: usize = 1024 * 1024;
 pub const LOG_BYTES_MAX: usize = 128 * 1024;
 /// Setups faster than this are not cached, because restoring a dump would save no time.
 pub const CACHED_SETUP_MIN: Duration = Duration::from_millis(300);
-/// The maximum size of one cached setup dump, and of all dumps held in memory.
+/// The maximum size of one cached setup dump, of all such dumps in memory, and of a Redis snapshot.
 pub const DUMP_BYTES_MAX: usize = 256 * 1024 * 1024;
 /// The maximum size of the setup cache on disk. Least recently used dumps are evicted beyond it.
 pub const CACHE_FOLDER_BYTES_MAX: u64 = 1024 * 1024 * 1024;

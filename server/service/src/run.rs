@@ -3,7 +3,7 @@
 //! [`Run::follow`] is the loop: [`Run::offer`] lists the possible moves, and [`Run::take`] makes one and
 //! waits until every actor is paused again. [`Run::finish`] reads the final state.
 //!
-//! Each concern has a type of its own, which changes only itself and the shared [`Scene`]. Moves that span
+//! Each concern has a type of its own, which changes only itself and the shared [`RunState`]. Moves that span
 //! several concerns are methods of `Run`, in `steps`, `faults`, `outages` or `deadlocks`.
 //!
 //! | term | meaning |
@@ -50,7 +50,7 @@ mod repeated_calls;
 mod rest;
 mod retries;
 pub mod sampling;
-mod scene;
+mod state;
 mod statements;
 mod steps;
 mod timing;
@@ -79,9 +79,9 @@ use outages::Downtime;
 use record::Record;
 use repeated_calls::RepeatedCalls;
 use retries::Loops;
-use scene::Scene;
 use script::Failure;
 use search::Offer;
+use state::RunState;
 use statements::Statements;
 pub use timing::Timing;
 use tokio::time::Instant;
@@ -146,7 +146,7 @@ pub struct Variation {
 }
 
 pub struct Run<'r> {
-    scene: Scene<'r>,
+    state: RunState<'r>,
     clients: Clients,
     workers: Workers,
     deliveries: Deliveries,
@@ -207,10 +207,10 @@ impl<'w> Runner<'w> {
         let id_of = |actor: ActorId| world.file.sessions.get(actor).map_or(0, |session| session.client_id);
         let clients = (0..actors).map(|actor| world.new_client(id_of(actor))).collect();
         let record = Record::new(world, variation);
-        let mut scene = Scene::new(&mut self.world.rig, &mut self.timing, record);
+        let mut state = RunState::new(&mut self.world.rig, &mut self.timing, record);
         Run {
-            clients: Clients::new(&mut scene, clients),
-            scene,
+            clients: Clients::new(&mut state, clients),
+            state,
             workers: Workers::new(actors),
             deliveries: Deliveries::default(),
             statements: Statements::default(),
@@ -248,29 +248,29 @@ impl<'r> Run<'r> {
 
     /// Makes a move, and waits until every actor is held, waits for a lock or has ended.
     pub async fn take(&mut self, choice: Choice) -> Result<(), Halt> {
-        let (actor, cause) = (choice.actor(), self.scene.record.steps().len());
+        let (actor, cause) = (choice.actor(), self.state.record.steps().len());
         if !choice.offered.is_forced && self.last.replace(actor) != Some(actor) {
-            for paused in self.scene.rivals(actor) {
-                self.scene.record.note_overlap();
+            for paused in self.state.rivals(actor) {
+                self.state.record.note_overlap();
                 self.workers.note_interruption(paused);
             }
             self.loops = Loops::default();
         }
-        self.scene.record.add_move(choice);
-        self.scene.rig.restarts.has_had_work = true;
-        self.scene.rig.end_closed_backends().await?;
-        self.scene.set_place(actor, None);
-        self.backoff.before(&mut self.scene, &choice).await?;
-        let action = self.downtime.as_mut().map_or(choice.action, |down| down.apply_to(&self.scene, &choice));
-        let endless_call = self.repeated_calls.check(&self.scene, actor, action);
+        self.state.record.add_move(choice);
+        self.state.rig.restarts.has_had_work = true;
+        self.state.rig.end_closed_backends().await?;
+        self.state.set_place(actor, None);
+        self.backoff.before(&mut self.state, &choice).await?;
+        let action = self.downtime.as_mut().map_or(choice.action, |down| down.apply_to(&self.state, &choice));
+        let endless_call = self.repeated_calls.check(&self.state, actor, action);
         self.act(actor, action).await?;
         self.collect(cause).await?;
         self.backoff.after(&choice);
         self.restart_crashed().await?;
         if let Some(stall) = endless_call {
-            self.scene.stall(actor, stall);
-        } else if self.scene.record.steps().len() >= STEPS_MAX {
-            self.scene.stall(actor, Stall::TooManySteps);
+            self.state.stall(actor, stall);
+        } else if self.state.record.steps().len() >= STEPS_MAX {
+            self.state.stall(actor, Stall::TooManySteps);
         }
         Ok(())
     }
@@ -280,7 +280,7 @@ impl<'r> Run<'r> {
             Action::Send => self.send(actor).await?,
             Action::Respond => self.respond(actor).await?,
             Action::Release(channel) => self.start(actor, channel).await,
-            Action::Repeat(channel) => match deadlocks::cycle_of(&self.scene, actor) {
+            Action::Repeat(channel) => match deadlocks::cycle_of(&self.state, actor) {
                 Some(cycle) => self.wait_in_deadlock(actor, &cycle).await?,
                 None => self.repeat(actor, channel).await?,
             },
@@ -288,23 +288,23 @@ impl<'r> Run<'r> {
             Action::Deliver(_) | Action::DeliverBatch(..) | Action::DeliverWithNext(_) => {
                 self.deliver(actor, action).await?
             }
-            Action::AutoCommit => deliveries::auto_commit(&mut self.scene, actor, Broker::run_timer),
+            Action::AutoCommit => deliveries::auto_commit(&mut self.state, actor, Broker::run_timer),
             Action::AutoCommitAndCrash => {
-                deliveries::auto_commit(&mut self.scene, actor, Broker::commit_before_crash);
+                deliveries::auto_commit(&mut self.state, actor, Broker::commit_before_crash);
                 self.crash(actor).await?;
             }
             Action::PassTime => self.pass_time(actor).await?,
             Action::Crash => self.crash_before_next_step(actor).await?,
             Action::CrashCaller(process) => {
-                self.scene.set_place(actor, Some(process));
+                self.state.set_place(actor, Some(process));
                 self.crash(actor).await?;
             }
             Action::CrashCdc(channel) => {
                 self.cdc.plan_crash();
-                self.scene.record.note_fault();
+                self.state.record.note_fault();
                 self.start(actor, channel).await;
             }
-            Action::LoseResponse => self.clients.lose_response(&mut self.scene, actor),
+            Action::LoseResponse => self.clients.lose_response(&mut self.state, actor),
             Action::LoseCall(channel) => self.lose_call(actor, channel).await?,
             Action::Expire => self.expire(actor).await?,
             Action::Outage(channel, error) => self.inject_outage(actor, channel, error).await?,
@@ -314,46 +314,46 @@ impl<'r> Run<'r> {
 
     /// The moves that are possible now. There are none once the run has ended.
     pub async fn offer(&mut self) -> Result<(Vec<Choice>, Offer), Halt> {
-        let (mut choices, scene) = (self.await_choices().await?, &self.scene);
-        choices.iter_mut().for_each(|choice| choice.offered.class = scene.class_of(choice.actor()));
+        let (mut choices, state) = (self.await_choices().await?, &self.state);
+        choices.iter_mut().for_each(|choice| choice.offered.class = state.class_of(choice.actor()));
         // Switching away from the last actor is a preemption only if it can continue its request or job.
-        let can_go_on = |actor: ActorId| scene.has_response(actor) || !scene.held_work(actor).is_empty();
+        let can_go_on = |actor: ActorId| state.has_response(actor) || !state.held_work(actor).is_empty();
         let current = self.last.filter(|last| !self.moves().is_looping(*last) && can_go_on(*last));
         let offer = Offer::new(choices.iter().map(|choice| choice.offered).collect(), current);
         Ok((choices, offer))
     }
 
     async fn await_choices(&mut self) -> Result<Vec<Choice>, Halt> {
-        let deadline = Instant::now() + self.scene.stall_limit();
-        while !self.scene.record.is_aborted() {
-            self.waiter.check_for_surprise(&mut self.scene)?;
-            doubts::check_abandoned_calls(&mut self.scene);
+        let deadline = Instant::now() + self.state.stall_limit();
+        while !self.state.record.is_aborted() {
+            self.waiter.check_for_surprise(&mut self.state)?;
+            doubts::check_abandoned_calls(&mut self.state);
             self.look_for_work().await?;
-            self.waiter.check_for_surprise(&mut self.scene)?;
+            self.waiter.check_for_surprise(&mut self.state)?;
             let choices =
                 self.moves().all(&|actor| self.holds_a_lease(actor) || self.pause_of(actor).is_some());
             if !choices.is_empty() {
                 return Ok(choices);
             }
-            let Some(stuck) = self.scene.actors().find(|actor| self.scene.is_under_way(*actor)) else {
+            let Some(stuck) = self.state.actors().find(|actor| self.state.is_under_way(*actor)) else {
                 self.offered_deadline = self.deadlines().next().await?;
                 let Some((next, _)) = &self.offered_deadline else { return Ok(self.moves().last()) };
                 return Ok(vec![Choice::step(next.actor, Action::PassTime, hash("time passes"))]);
             };
             // A timeout of the server or the process may still free the actor.
-            if !self.scene.rig.pump(deadline).await? {
-                let is_blocked = self.scene.lane(stuck).is_blocked;
-                self.scene
+            if !self.state.rig.pump(deadline).await? {
+                let is_blocked = self.state.lane(stuck).is_blocked;
+                self.state
                     .stall(stuck, if is_blocked { Stall::LockNeverReleased } else { Stall::NoWorkerLeft });
             }
-            self.collect(self.scene.record.steps().len().saturating_sub(1)).await?;
+            self.collect(self.state.record.steps().len().saturating_sub(1)).await?;
         }
         Ok(Vec::new())
     }
 
     /// Determines which workers have work now, or would have after simulated time passes.
     async fn look_for_work(&mut self) -> Result<(), Failure> {
-        self.workers.wake_listeners(self.scene.rig).await?;
+        self.workers.wake_listeners(self.state.rig).await?;
         if self.clock.may_end_short_delay()
             && let Some(worker) = self.deadlines().worker_after_short_delay().await?
         {
@@ -361,25 +361,25 @@ impl<'r> Run<'r> {
             self.age(worker, Aging { by: SHORT_DELAY, holder: Holder::Finished, is_shared: false }).await?;
         }
         // In a file with `horizon_seconds`, the fault `expire` may pause a request until a poll finds work.
-        let (scene, changes) = (&self.scene, self.workers.changes());
-        let can_pause = scene.rig.file.horizon.is_some()
-            && scene.rig.file.faults.contains(&FaultKind::Expire)
-            && !scene.record.has_fault()
-            && (0..scene.rig.cast.sessions).any(|actor| scene.is_in_flight(actor));
+        let (state, changes) = (&self.state, self.workers.changes());
+        let can_pause = state.rig.file.horizon.is_some()
+            && state.rig.file.faults.contains(&FaultKind::Expire)
+            && !state.record.has_fault()
+            && (0..state.rig.cast.sessions).any(|actor| state.is_in_flight(actor));
         if can_pause && self.measured_at.replace(changes) != Some(changes) {
             self.time_until_work = self.deadlines().time_until_work().await?;
         }
-        self.workers.try_polls(&mut self.scene).await
+        self.workers.try_polls(&mut self.state).await
     }
 
     fn moves(&self) -> Moves<'_> {
-        let Self { scene, clients, workers, deliveries, loops, deadlocks, .. } = self;
-        Moves { scene, clients, workers, deliveries, loops, deadlocks }
+        let Self { state, clients, workers, deliveries, loops, deadlocks, .. } = self;
+        Moves { state, clients, workers, deliveries, loops, deadlocks }
     }
 
     fn deadlines(&mut self) -> Deadlines<'_, 'r> {
-        let Self { scene, clock, leases, keys, clients, workers, .. } = self;
-        Deadlines { scene, clock, leases, keys, clients, workers }
+        let Self { state, clock, leases, keys, clients, workers, .. } = self;
+        Deadlines { state, clock, leases, keys, clients, workers }
     }
 
     /// Runs on to the end without a preemption or a fault.
@@ -393,73 +393,73 @@ impl<'r> Run<'r> {
         self.complete().await?;
         let is_starting =
             |rig: &Rig| rig.cast.processes().any(|id| rig.router().phase(id) == Phase::Starting);
-        while !self.scene.record.is_aborted() && is_starting(self.scene.rig) {
+        while !self.state.record.is_aborted() && is_starting(self.state.rig) {
             self.restart_crashed().await?;
         }
-        if !self.scene.record.is_aborted() {
+        if !self.state.record.is_aborted() {
             self.come_to_rest().await?;
-            self.scene.rig.fallback.note_run();
+            self.state.rig.fallback.note_run();
         }
         if self.downtime.as_ref().is_some_and(Downtime::may_be_remembered)
-            && self.scene.rig.file.setup.requests.is_empty()
+            && self.state.rig.file.setup.requests.is_empty()
         {
-            self.scene.rig.restarts.request();
+            self.state.rig.restarts.request();
         }
-        if self.scene.record.has_server_error() {
+        if self.state.record.has_server_error() {
             // Wait for the service to finish logging the error.
-            self.scene.rig.await_all_idle().await?;
+            self.state.rig.await_all_idle().await?;
         }
-        Ok(ending::read(self.scene, self.leases, &self.cdc, &self.clock, reading).await?)
+        Ok(ending::read(self.state, self.leases, &self.cdc, &self.clock, reading).await?)
     }
 
     async fn come_to_rest(&mut self) -> Result<(), Halt> {
-        if self.scene.rig.quiesce().await? {
-            self.scene.doubt_run(Reason::TransactionLeftOpen);
+        if self.state.rig.quiesce().await? {
+            self.state.doubt_run(Reason::TransactionLeftOpen);
         }
-        self.waiter.check_for_surprise(&mut self.scene)?;
-        if let Some(read) = self.scene.rig.take_outdated_read() {
+        self.waiter.check_for_surprise(&mut self.state)?;
+        if let Some(read) = self.state.rig.take_outdated_read() {
             return Err(Halt::Surprised(read));
         }
-        if self.scene.rig.calls.borrow().len() >= CALLS_MAX {
-            self.scene.doubt_run(Reason::TooManyCalls);
+        if self.state.rig.calls.borrow().len() >= CALLS_MAX {
+            self.state.doubt_run(Reason::TooManyCalls);
         }
-        self.workers.doubt_failing_jobs(&mut self.scene);
+        self.workers.doubt_failing_jobs(&mut self.state);
         if self.workers.have_work_in_sight() {
-            self.scene.record.note_work_in_sight();
+            self.state.record.note_work_in_sight();
         }
         self.add_unscheduled_steps();
-        self.scene.notice_exit();
+        self.state.notice_exit();
         Ok(())
     }
 
     pub fn record(&self) -> &Record {
-        &self.scene.record
+        &self.state.record
     }
 
     /// Adds the output of the processes so far to the record.
     pub fn read_output(&mut self) {
-        self.scene.record.note_output(self.scene.rig.fleet.output());
+        self.state.record.note_output(self.state.rig.fleet.output());
     }
 
     /// Forces a real Kafka rebalance on each partition takeover, so that rebalance listeners run.
     pub fn rebalance_at_takeovers(&mut self) {
-        self.scene.rig.brokers.change(Broker::rebalance_at_takeovers);
+        self.state.rig.brokers.change(Broker::rebalance_at_takeovers);
     }
 
     /// Returns the step that an action would record, without executing it, for manual stepping.
     pub fn preview(&self, actor: ActorId, action: Action) -> Option<StepBody> {
         match action {
-            Action::Send => self.clients.next_request(&self.scene, actor).ok().map(|(_, step)| step),
-            Action::Respond => clients::reply_to(&self.scene, actor).map(StepBody::Response),
-            Action::Release(channel) | Action::Repeat(channel) => self.scene.router().step(channel),
-            _ => Inbox::of(&self.scene, actor).batch(action).pop().map(|message| message.step.into()),
+            Action::Send => self.clients.next_request(&self.state, actor).ok().map(|(_, step)| step),
+            Action::Respond => clients::reply_to(&self.state, actor).map(StepBody::Response),
+            Action::Release(channel) | Action::Repeat(channel) => self.state.router().step(channel),
+            _ => Inbox::of(&self.state, actor).batch(action).pop().map(|message| message.step.into()),
         }
     }
 
     /// Returns the text of a polling query with secrets masked, for manual stepping.
     pub fn poll_text(&self, round: RoundId) -> String {
-        let mut text = self.scene.round(round).text.clone();
-        self.scene.record.secrets().mask(&mut text);
+        let mut text = self.state.round(round).text.clone();
+        self.state.record.secrets().mask(&mut text);
         text
     }
 }

@@ -23,7 +23,7 @@ struct Active {
     markers: Vec<Marker>,
 }
 
-pub struct Player<'a> {
+pub struct PermutationRunner<'a> {
     pub output: String,
     spec: &'a Spec,
     scheduler: &'a mut Scheduler,
@@ -36,7 +36,7 @@ pub struct Player<'a> {
     has_timers: bool,
 }
 
-impl<'a> Player<'a> {
+impl<'a> PermutationRunner<'a> {
     pub fn new(spec: &'a Spec, scheduler: &'a mut Scheduler, events: Vec<Events>, has_timers: bool) -> Self {
         let notices = vec![0; spec.sessions.len()];
         Self { output: String::new(), spec, scheduler, events, notices, active: Vec::new(), has_timers }

@@ -46,7 +46,7 @@ pub use transcript::{crashed_service, transcript};
 use crate::step::rows::TableDifference;
 use crate::step::{Actor, Step};
 
-/// The most candidate causes for one run. Testing each costs a rerun.
+/// The maximum number of possible causes proposed for one run's violation. Testing each costs a rerun.
 const CANDIDATES_MAX: usize = 4;
 
 /// Replaces the secrets in a text.

@@ -31,7 +31,7 @@ pub struct Role {
     /// The name of the service or worker that does the actor's work.
     pub name: String,
     pub copies: usize,
-    /// The node name and the number of the clients that send the actor's requests; none for a worker.
+    /// The diagram node that sends the actor's requests, as (label, number of senders). `None` for a worker.
     pub clients: Option<(&'static str, usize)>,
 }
 

@@ -8,7 +8,7 @@ use std::collections::BTreeMap;
 use std::mem::discriminant;
 use std::rc::Rc;
 
-use super::player::Player;
+use super::evaluator::RunEvaluator;
 use super::schedule::Schedule;
 use crate::analysis::access::{names_the_clock, words};
 use crate::report::doubt::{Doubt, Reason};
@@ -131,28 +131,29 @@ fn use_in_statement(record: &Record, step: &Step, statement: &Statement) -> Use 
 /// Checks whether backdating data columns caused the violation. If so, exempts them and restarts the search.
 /// Returns a doubt if a column is both a deadline and data.
 pub async fn check(
-    player: &mut Player<'_>,
+    evaluator: &mut RunEvaluator<'_>,
     record: &Record,
     broken: &[String],
 ) -> Result<Option<Doubt>, Halt> {
-    let known = player.runner.fixed_columns.clone();
-    let result = try_fixed_columns(player, record, broken).await;
+    let known = evaluator.runner.fixed_columns.clone();
+    let result = try_fixed_columns(evaluator, record, broken).await;
     match result {
         Ok(Trial::Repaired) => {
-            player.forget_baseline();
+            evaluator.forget_baseline();
             Err(Halt::Learned)
         }
         _ => {
-            player.runner.fixed_columns = known;
+            evaluator.runner.fixed_columns = known;
             let Trial::StillBroken { suspect } = result? else { return Ok(None) };
-            Ok(suspect
-                .map(|column| Reason::OlderTimeUsed { column }.at(player.runner.world.cast.line_of_system())))
+            Ok(suspect.map(|column| {
+                Reason::OlderTimeUsed { column }.at(evaluator.runner.world.cast.line_of_system())
+            }))
         }
     }
 }
 
 async fn try_fixed_columns(
-    player: &mut Player<'_>,
+    evaluator: &mut RunEvaluator<'_>,
     record: &Record,
     broken: &[String],
 ) -> Result<Trial, Halt> {
@@ -160,14 +161,14 @@ async fn try_fixed_columns(
     let outgoing = record.steps().iter().filter(|step| step.body.is_outgoing());
     let sent = Vec::from_iter(outgoing.flat_map(texts_of).flat_map(times::find));
     for (column, (table, times)) in aged_columns(record).into_iter().take(COLUMNS_MAX) {
-        player.runner.fixed_columns.insert(column.clone());
-        let control = player.play(&schedule).await?;
+        evaluator.runner.fixed_columns.insert(column.clone());
+        let control = evaluator.play(&schedule).await?;
         let is_repaired = !control.record.is_aborted() && !control.breaks_any(broken);
         match use_of_column(record, &control.record) {
             Use::AsValue if is_repaired => return Ok(Trial::Repaired),
             Use::AsValue => {}
             usage => {
-                player.runner.fixed_columns.remove(&column);
+                evaluator.runner.fixed_columns.remove(&column);
                 let was_sent = times.iter().any(|time| is_among(time, &sent, time::Duration::SECOND));
                 if was_sent || usage == Use::Unknown && is_repaired {
                     suspect = Some(format!("{}.{}", table.name, table.columns[column.1].name));

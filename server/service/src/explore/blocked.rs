@@ -20,7 +20,7 @@ impl Explorer<'_> {
     pub(super) fn suspects_blocked_queue(&self, doubts: &[Doubt]) -> bool {
         let is_sign = |doubt: &Doubt| matches!(doubt.reason, Reason::JobAlwaysFails { .. });
         let serial = self.attempt.findings.serial();
-        let has_signs = self.player.runner.world.rig.fallback.has_endless_jobs
+        let has_signs = self.evaluator.runner.world.rig.fallback.has_endless_jobs
             || self.attempt.has_ignored_row
             || serial.is_some_and(|finding| finding.judged.record.has_ignored_row())
             || doubts.iter().any(is_sign);
@@ -33,9 +33,9 @@ impl Explorer<'_> {
     /// Runs once in real time and returns whether a stuck row was found. If not, keeps the search results.
     pub(super) async fn look_for_blocked_queue(&mut self) -> Result<bool, Failure> {
         self.notify("A worker may be stuck on a row, so it now runs free for a while.");
-        let world = &mut *self.player.runner.world;
+        let world = &mut *self.evaluator.runner.world;
         let (doubts, background) = (world.doubts.clone(), std::mem::take(world.rig.background_mut()));
-        let timing = std::mem::take(&mut self.player.runner.timing);
+        let timing = std::mem::take(&mut self.evaluator.runner.timing);
         let (runs, cause) = (self.budget.runs(), world.rig.restarts.cause().map(str::to_owned));
         match self.first_sample().await {
             Ok(first) if first.record.blocker().is_some() => {
@@ -46,11 +46,11 @@ impl Explorer<'_> {
             Ok(_) | Err(Halt::Failed(Failure::Script(_))) => {}
             Err(halt) => return Err(failure_of(halt)),
         }
-        let world = &mut *self.player.runner.world;
+        let world = &mut *self.evaluator.runner.world;
         *world.rig.background_mut() = background;
         world.rig.restarts.set_cause(cause);
         world.doubts = doubts;
-        self.player.runner.timing = timing;
+        self.evaluator.runner.timing = timing;
         self.budget.recount(runs, self.budget.bursts());
         Ok(false)
     }
@@ -63,7 +63,7 @@ impl Explorer<'_> {
     ) -> Result<Record, Failure> {
         let ending =
             script::Ending { invariants: record.invariants().to_vec(), tables: Vec::new(), serial: None };
-        let (rig, mut unshown) = (&mut self.player.runner.world.rig, None);
+        let (rig, mut unshown) = (&mut self.evaluator.runner.world.rig, None);
         let judged = Judged { record, ending, cells: Vec::new() };
         let place = if judged.record.breaks_an_invariant() {
             self.announcer.announce(&judged, None, Some(rig.grace.length));
@@ -90,14 +90,14 @@ impl Explorer<'_> {
     /// Stores a sampled run with a confirmed queue-blocking row as the test's finding.
     pub(super) async fn keep_blocked_queue(&mut self, mut record: Record) -> Result<(), Halt> {
         self.replace_attempt(Attempt { is_over: true, ..Attempt::default() });
-        self.player.forget_baseline();
+        self.evaluator.forget_baseline();
         self.sampled.get_or_insert_default();
         // A sampled run has no schedule that could be saved for replay.
         record.note_unscheduled();
-        let waited = Some(self.player.world().rig.grace.length);
+        let waited = Some(self.evaluator.world().rig.grace.length);
         let violation =
             Violation { is_repeatable: true, waited, ending: Ending::AtRest, ..Violation::default() };
-        let mut finding = Finding::new(self.player.judge(record).await?, violation, self.budget.runs());
+        let mut finding = Finding::new(self.evaluator.judge(record).await?, violation, self.budget.runs());
         finding.cause = causes(&finding.evidence(None)).into_iter().next().map(|found| found.cause);
         self.attempt.keep(finding);
         Ok(())

@@ -7,7 +7,7 @@ use std::collections::BTreeMap;
 
 use broker::Act;
 
-use super::player::Player;
+use super::evaluator::RunEvaluator;
 use super::schedule::Schedule;
 use crate::analysis::explain::has_no_success_after_outage;
 use crate::file::FaultKind;
@@ -64,11 +64,11 @@ pub fn has_spun(record: &Record) -> bool {
 
 /// Replays with delays after the fault. Adopts a short one that helps, or returns a doubt for a long one.
 pub async fn check(
-    player: &mut Player<'_>,
+    evaluator: &mut RunEvaluator<'_>,
     record: &Record,
     broken: &[String],
 ) -> Result<Option<Doubt>, Halt> {
-    let (grace, longest) = (player.world().rig.grace.length, waits::longest_timer(None));
+    let (grace, longest) = (evaluator.world().rig.grace.length, waits::longest_timer(None));
     let is_refused = keeps_refusing(record);
     let has_signs = is_refused || has_spun(record) || has_failed_call(record) && record.has_work_in_sight();
     if !has_signs {
@@ -77,21 +77,21 @@ pub async fn check(
     let mut pauses = vec![waits::TIMER.min(grace), longest.min(grace)];
     pauses.extend((is_refused && !record.is_aborted()).then_some(grace));
     pauses.dedup();
-    let known = player.runner.timing.pause_after_fault;
+    let known = evaluator.runner.timing.pause_after_fault;
     for pause in pauses.into_iter().filter(|pause| *pause > known) {
-        player.runner.world.prefer_restart();
-        player.runner.timing.pause_after_fault = pause;
-        let control = player.play(&Schedule::of(record)).await;
-        player.runner.timing.pause_after_fault = known;
+        evaluator.runner.world.prefer_restart();
+        evaluator.runner.timing.pause_after_fault = pause;
+        let control = evaluator.play(&Schedule::of(record)).await;
+        evaluator.runner.timing.pause_after_fault = known;
         let control = control?;
         if control.record.is_aborted() || control.breaks_any(broken) {
             continue;
         } else if pause <= longest {
-            player.runner.timing.pause_after_fault = pause;
+            evaluator.runner.timing.pause_after_fault = pause;
             return Err(Halt::Learned);
         }
-        let doubt = Reason::RecoversSlowly { within: pause }.at(player.world().cast.line_of_system());
-        player.runner.timing.rests.note_late_work(pause, doubt.clone());
+        let doubt = Reason::RecoversSlowly { within: pause }.at(evaluator.world().cast.line_of_system());
+        evaluator.runner.timing.rests.note_late_work(pause, doubt.clone());
         return Ok(Some(doubt));
     }
     Ok(None)

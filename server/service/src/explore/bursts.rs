@@ -6,8 +6,8 @@ use tokio::time::Instant;
 
 use super::Explorer;
 use super::confirmation::bring_to_rest;
+use super::evaluator::RunEvaluator;
 use super::findings::Finding;
-use super::player::Player;
 use crate::file::Parts;
 use crate::judge::Judged;
 use crate::limits::waits;
@@ -22,23 +22,26 @@ const MANY_BURSTS: usize = 60;
 impl Explorer<'_> {
     /// Stress-tests consumers with many messages at once. The run is scheduled, so it can be replayed.
     async fn flood(&mut self) -> Result<(), Halt> {
-        self.player.warm_up().await?;
-        let reading = self.player.reading();
-        let mut run =
-            self.player.runner.begin(&Variation { floods_consumers: true, ..Variation::default() }).await?;
+        self.evaluator.warm_up().await?;
+        let reading = self.evaluator.reading();
+        let mut run = self
+            .evaluator
+            .runner
+            .begin(&Variation { floods_consumers: true, ..Variation::default() })
+            .await?;
         run.flood().await?;
         let record = run.finish(reading).await?;
         self.budget.count_burst();
         self.attempt.doubts.extend(record.stall().cloned());
-        let judged = self.player.judge(record).await?;
+        let judged = self.evaluator.judge(record).await?;
         self.consider(judged).await
     }
 
     pub(super) async fn burst(&mut self) -> Result<(), Halt> {
-        if self.player.runner.world.has_brokers() {
+        if self.evaluator.runner.world.has_brokers() {
             self.flood().await?;
         }
-        let cast = &self.player.runner.world.cast;
+        let cast = &self.evaluator.runner.world.cast;
         if cast.sessions < 2 || self.attempt.findings.has_main() {
             return Ok(());
         }
@@ -50,8 +53,8 @@ impl Explorer<'_> {
             let Some(seen) = self.burst_until_broken(&variation, count).await? else { continue };
             let broken = seen.ending.broken();
             // Wait for deferred work now, or it would be attributed to the next run.
-            let mut violation = bring_to_rest(&mut self.player, &seen, &broken).await?;
-            if *shares_one_process && is_due_to_placement(&mut self.player, &variation, &broken).await? {
+            let mut violation = bring_to_rest(&mut self.evaluator, &seen, &broken).await?;
+            if *shares_one_process && is_due_to_placement(&mut self.evaluator, &variation, &broken).await? {
                 continue;
             }
             let again = self.burst_until_broken(&variation, MANY_BURSTS).await?;
@@ -72,17 +75,17 @@ impl Explorer<'_> {
     ) -> Result<Option<Judged>, Halt> {
         let began = Instant::now();
         for _ in 0..count {
-            self.player.warm_up().await?;
-            let mut run = self.player.runner.begin(variation).await?;
+            self.evaluator.warm_up().await?;
+            let mut run = self.evaluator.runner.begin(variation).await?;
             run.burst().await?;
             let record = run.finish(Reading::Tables).await?;
             self.budget.count_burst();
             // With a pool of one, or a server that takes one request at a time, a burst may never end.
             let has_stalled = record.stall().is_some();
-            let judged = self.player.judge(record).await?;
+            let judged = self.evaluator.judge(record).await?;
             if !has_stalled
                 && !judged.ending.broken().is_empty()
-                && !cannot_attribute_calls(&self.player.world().file, &judged.record)
+                && !cannot_attribute_calls(&self.evaluator.world().file, &judged.record)
             {
                 return Ok(Some(judged));
             } else if has_stalled || began.elapsed() > waits::BURSTS {
@@ -106,11 +109,11 @@ fn cannot_attribute_calls(file: &Parts, record: &Record) -> bool {
 
 /// Whether the violation also occurs serially in a single process, and so is not a race.
 async fn is_due_to_placement(
-    player: &mut Player<'_>,
+    evaluator: &mut RunEvaluator<'_>,
     variation: &Variation,
     broken: &[String],
 ) -> Result<bool, Halt> {
-    let reading = player.reading();
-    let record = player.runner.begin(variation).await?.finish(reading).await?;
-    Ok(player.judge(record).await?.breaks_any(broken))
+    let reading = evaluator.reading();
+    let record = evaluator.runner.begin(variation).await?.finish(reading).await?;
+    Ok(evaluator.judge(record).await?.breaks_any(broken))
 }

@@ -1,7 +1,7 @@
 //! Shrinks a counterexample, and confirms its cause with control runs that change one thing.
 
+use super::evaluator::RunEvaluator;
 use super::findings::Finding;
-use super::player::Player;
 use super::schedule::Schedule;
 use crate::analysis::explain::{CauseTest, causes};
 use crate::file::FaultKind;
@@ -20,17 +20,17 @@ impl<'f> CauseSearch<'f> {
     }
 
     /// Removes the fault and any sessions that are not needed to reproduce the violation.
-    pub async fn shrink(&mut self, player: &mut Player<'_>) -> Result<(), Halt> {
-        let (file, record) = (player.world().file.clone(), &self.finding.judged.record);
+    pub async fn shrink(&mut self, evaluator: &mut RunEvaluator<'_>) -> Result<(), Halt> {
+        let (file, record) = (evaluator.world().file.clone(), &self.finding.judged.record);
         let (mut schedule, mut is_smaller) = (Schedule::of(record), false);
         let faultless = Schedule::without_faults(record);
-        if record.has_fault() && self.still_breaks(player, &faultless).await? {
+        if record.has_fault() && self.still_breaks(evaluator, &faultless).await? {
             schedule = faultless;
             is_smaller = true;
         }
         let is_race_of_sessions = !record.has_fault()
             && record.is_concurrent()
-            && record.steps().iter().all(|step| step.actor < player.world().cast.sessions);
+            && record.steps().iter().all(|step| step.actor < evaluator.world().cast.sessions);
         let sessions_min = if is_race_of_sessions { 2 } else { 1 };
         let mut left = file.sessions.len();
         for session in (0..file.sessions.len()).rev() {
@@ -42,19 +42,19 @@ impl<'f> CauseSearch<'f> {
                 continue;
             }
             let smaller = schedule.clone().without_session(session, program.requests.len());
-            if !self.still_breaks(player, &smaller).await? {
+            if !self.still_breaks(evaluator, &smaller).await? {
                 continue;
             }
             // Run a serial control: an invariant that counts sessions fails in any order without one.
             let control = Schedule { variation: smaller.variation.clone(), entries: Vec::new() };
-            if record.is_serial() || !self.still_breaks(player, &control).await? {
+            if record.is_serial() || !self.still_breaks(evaluator, &control).await? {
                 schedule = smaller;
                 left -= 1;
                 is_smaller = true;
             }
         }
         if is_smaller {
-            let judged = player.play_and_read(&schedule, Reading::Tables).await?;
+            let judged = evaluator.play_and_read(&schedule, Reading::Tables).await?;
             if judged.breaks_any(&self.broken) {
                 self.finding.judged = judged;
             }
@@ -62,16 +62,20 @@ impl<'f> CauseSearch<'f> {
         Ok(())
     }
 
-    async fn still_breaks(&self, player: &mut Player<'_>, schedule: &Schedule) -> Result<bool, Halt> {
-        Ok(player.play(schedule).await?.breaks_any(&self.broken))
+    async fn still_breaks(
+        &self,
+        evaluator: &mut RunEvaluator<'_>,
+        schedule: &Schedule,
+    ) -> Result<bool, Halt> {
+        Ok(evaluator.play(schedule).await?.breaks_any(&self.broken))
     }
 
     /// Sets the finding's cause to the first candidate that control runs confirm.
-    pub async fn establish(self, player: &mut Player<'_>) -> Result<(), Halt> {
-        self.finding.find_conflicts(player.runner.world);
-        let candidates = causes(&self.finding.evidence(player.serial_run()));
+    pub async fn establish(self, evaluator: &mut RunEvaluator<'_>) -> Result<(), Halt> {
+        self.finding.find_conflicts(evaluator.runner.world);
+        let candidates = causes(&self.finding.evidence(evaluator.serial_run()));
         for candidate in candidates {
-            if self.passes(player, candidate.test).await? {
+            if self.passes(evaluator, candidate.test).await? {
                 self.finding.cause = Some(candidate.cause);
                 break;
             }
@@ -80,12 +84,12 @@ impl<'f> CauseSearch<'f> {
     }
 
     /// Runs the control experiments for a candidate cause. Returns whether all end as predicted.
-    async fn passes(&self, player: &mut Player<'_>, test: CauseTest) -> Result<bool, Halt> {
+    async fn passes(&self, evaluator: &mut RunEvaluator<'_>, test: CauseTest) -> Result<bool, Halt> {
         let record = &self.finding.judged.record;
         let delayed = |step: usize, until: usize| {
             Schedule::of(record).with_delay(record.move_of_step()[step], record.move_of_step()[until])
         };
-        let file = &player.world().file;
+        let file = &evaluator.world().file;
         // Avoid crashes that the test file does not list if they could erase an in-memory login.
         let may_crash = file.setup.requests.is_empty() || file.faults.contains(&FaultKind::Crash);
         let predictions = match test {
@@ -105,7 +109,7 @@ impl<'f> CauseSearch<'f> {
             CauseTest::None => Vec::new(),
         };
         for (control, ends_well) in predictions {
-            let judged = player.play(&control).await?;
+            let judged = evaluator.play(&control).await?;
             if judged.record.is_aborted() || judged.breaks_any(&self.broken) == ends_well {
                 return Ok(false);
             }

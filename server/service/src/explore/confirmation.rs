@@ -8,10 +8,10 @@ use script::InvariantResult;
 
 use super::aged_values;
 use super::breakers;
+use super::evaluator::RunEvaluator;
 use super::evidence::excuses;
 use super::findings::Finding;
 use super::listeners::activate_listeners;
-use super::player::Player;
 use super::schedule::Schedule;
 use crate::analysis::explain;
 use crate::file::FaultKind;
@@ -34,12 +34,13 @@ pub struct Confirmation<'f> {
 }
 
 impl<'f> Confirmation<'f> {
-    pub fn new(player: &Player<'_>, seen: &'f mut Finding, broken: Vec<String>) -> Self {
-        seen.violation = violation_of(player, &seen.judged.record, &broken);
+    pub fn new(evaluator: &RunEvaluator<'_>, seen: &'f mut Finding, broken: Vec<String>) -> Self {
+        seen.violation = violation_of(evaluator, &seen.judged.record, &broken);
         // Once late repairs have used a third of the grace period, assume that this work is late too.
-        let late_work = player.runner.timing.rests.late_work_beyond(player.world().rig.grace.length / 3);
+        let late_work =
+            evaluator.runner.timing.rests.late_work_beyond(evaluator.world().rig.grace.length / 3);
         let would_wait =
-            || may_be_late(player, &seen.judged, &broken) || breakers::keeps_refusing(&seen.judged.record);
+            || may_be_late(evaluator, &seen.judged, &broken) || breakers::keeps_refusing(&seen.judged.record);
         seen.violation.excuses.extend(late_work.filter(|_| would_wait()));
         Self { seen, broken }
     }
@@ -53,8 +54,8 @@ impl<'f> Confirmation<'f> {
     }
 
     /// Discounts the violation, or restarts the search, if backdated timestamps caused it.
-    pub async fn check_aged_values(&mut self, player: &mut Player<'_>) -> Result<(), Halt> {
-        let excuse = aged_values::check(player, &self.seen.judged.record, &self.broken).await?;
+    pub async fn check_aged_values(&mut self, evaluator: &mut RunEvaluator<'_>) -> Result<(), Halt> {
+        let excuse = aged_values::check(evaluator, &self.seen.judged.record, &self.broken).await?;
         self.seen.violation.excuses.extend(excuse);
         Ok(())
     }
@@ -66,34 +67,34 @@ impl<'f> Confirmation<'f> {
 
     /// Replaces the finding with the first replay that confirms it, if any. Each replay's doubts are added to
     /// `doubts` immediately, so that an interrupted search reports them too.
-    pub async fn replay(self, player: &mut Player<'_>, doubts: &mut Doubts) -> Result<(), Halt> {
+    pub async fn replay(self, evaluator: &mut RunEvaluator<'_>, doubts: &mut Doubts) -> Result<(), Halt> {
         let Self { seen, broken } = self;
-        if let Some(excuse) = breakers::check(player, &seen.judged.record, &broken).await? {
+        if let Some(excuse) = breakers::check(evaluator, &seen.judged.record, &broken).await? {
             seen.violation.excuses.add(excuse);
             return Ok(());
         }
         // The circuit breaker check above has already waited a grace period for rejected work.
         let has_waited =
             breakers::keeps_refusing(&seen.judged.record) && !seen.judged.record.has_work_in_sight();
-        let is_late = !has_waited && may_be_late(player, &seen.judged, &broken);
+        let is_late = !has_waited && may_be_late(evaluator, &seen.judged, &broken);
         // Replay on fresh processes if state may carry over between runs: Kafka offsets, cached id blocks or
         // circuit breakers. The restart is only a preference, since it would erase in-memory setup state.
-        let world = &mut *player.runner.world;
+        let world = &mut *evaluator.runner.world;
         let may_remember = world.file.services.len() > 1 || world.file.faults.contains(&FaultKind::Outage);
         if world.rig.brokers.has_kafka() || world.has_id_blocks() || may_remember {
             world.prefer_restart();
         }
         let (schedule, mut excused) = (Schedule::of(&seen.judged.record), None);
         for _ in 0..REPLAYS_MAX {
-            player.warm_up().await?;
-            let (record, _) = schedule.play_with_rebalances(&mut player.runner, Reading::Tables).await?;
+            evaluator.warm_up().await?;
+            let (record, _) = schedule.play_with_rebalances(&mut evaluator.runner, Reading::Tables).await?;
             // Without invariants, judging makes other runs, so wait for repairs before the result is known.
-            let may_be_broken = record.breaks_an_invariant() || player.serial_orders().is_some();
-            let violation = rest(player, &record, &broken, is_late && may_be_broken).await?;
-            let again = player.judge(record).await?;
+            let may_be_broken = record.breaks_an_invariant() || evaluator.serial_orders().is_some();
+            let violation = rest(evaluator, &record, &broken, is_late && may_be_broken).await?;
+            let again = evaluator.judge(record).await?;
             doubts.extend(again.record.doubts().to_vec());
             if again.breaks_any(&broken) && (violation.is_proven() || violation.waited.is_some()) {
-                let waited = violation.waited.or(has_waited.then_some(player.world().rig.grace.length));
+                let waited = violation.waited.or(has_waited.then_some(evaluator.world().rig.grace.length));
                 *seen = Finding::new(again, Violation { waited, ..violation }, seen.run);
                 return Ok(());
             } else if again.breaks_any(&broken) {
@@ -101,7 +102,7 @@ impl<'f> Confirmation<'f> {
             } else {
                 // The replay used real rebalances, so a rebalance listener may have prevented the violation.
                 activate_listeners(
-                    &mut player.runner,
+                    &mut evaluator.runner,
                     seen.judged.record.silent_takeovers().keys().copied(),
                 )?;
             }
@@ -111,7 +112,7 @@ impl<'f> Confirmation<'f> {
         } else {
             let has_invariants = seen.judged.ending.serial.is_none();
             let reason = Reason::NotReproduced { invariants: broken, has_invariants };
-            doubts.add(reason.at(player.world().cast.line_of_system()));
+            doubts.add(reason.at(evaluator.world().cast.line_of_system()));
         }
         Ok(())
     }
@@ -123,52 +124,52 @@ fn is_final(name: &str) -> bool {
 }
 
 /// Creates the unconfirmed violation for a run that has just broken these invariants.
-fn violation_of(player: &Player<'_>, record: &Record, broken: &[String]) -> Violation {
+fn violation_of(evaluator: &RunEvaluator<'_>, record: &Record, broken: &[String]) -> Violation {
     let ending = if broken.iter().any(|name| is_final(name)) { Ending::Final } else { Ending::InMotion };
-    Violation { is_repeatable: false, ending, excuses: excuses(player, record), waited: None }
+    Violation { is_repeatable: false, ending, excuses: excuses(evaluator, record), waited: None }
 }
 
 /// Whether later work could still make these invariants true.
-pub fn may_be_late(player: &Player<'_>, judged: &Judged, broken: &[String]) -> bool {
+pub fn may_be_late(evaluator: &RunEvaluator<'_>, judged: &Judged, broken: &[String]) -> bool {
     let is_broken = |result: &InvariantResult| !result.holds() && broken.contains(&result.name);
-    let serial = player.serial_run().filter(|serial| !serial.invariants().iter().any(is_broken));
+    let serial = evaluator.serial_run().filter(|serial| !serial.invariants().iter().any(is_broken));
     !broken.iter().any(|name| is_final(name))
         && (judged.record.has_unfinished_row() || explain::may_be_late(&judged.evidence(serial)))
 }
 
 /// Gives background work time to repair a run that has just failed, and returns the resulting violation.
 pub async fn bring_to_rest(
-    player: &mut Player<'_>,
+    evaluator: &mut RunEvaluator<'_>,
     judged: &Judged,
     broken: &[String],
 ) -> Result<Violation, Halt> {
-    rest(player, &judged.record, broken, may_be_late(player, judged, broken)).await
+    rest(evaluator, &judged.record, broken, may_be_late(evaluator, judged, broken)).await
 }
 
 async fn rest(
-    player: &mut Player<'_>,
+    evaluator: &mut RunEvaluator<'_>,
     record: &Record,
     broken: &[String],
     may_be_late: bool,
 ) -> Result<Violation, Halt> {
-    let gets_grace = may_be_late && !record.is_aborted() && excuses(player, record).is_empty();
+    let gets_grace = may_be_late && !record.is_aborted() && excuses(evaluator, record).is_empty();
     let missed_work = match gets_grace {
-        true => player.runner.await_late_work(record, broken).await?,
-        false => player.runner.rest(record, look_for_timers(player, record, broken)).await?,
+        true => evaluator.runner.await_late_work(record, broken).await?,
+        false => evaluator.runner.rest(record, look_for_timers(evaluator, record, broken)).await?,
     };
-    player.runner.world.rig.fleet.check_connections()?;
-    let waited = gets_grace.then_some(player.world().rig.grace.length);
-    Ok(Violation { waited, ..rested_violation(player, record, broken, missed_work) })
+    evaluator.runner.world.rig.fleet.check_connections()?;
+    let waited = gets_grace.then_some(evaluator.world().rig.grace.length);
+    Ok(Violation { waited, ..rested_violation(evaluator, record, broken, missed_work) })
 }
 
 /// Creates the violation for a run that has waited for repairs. `missed_work` makes it inconclusive.
 pub fn rested_violation(
-    player: &Player<'_>,
+    evaluator: &RunEvaluator<'_>,
     record: &Record,
     broken: &[String],
     missed_work: Option<Doubt>,
 ) -> Violation {
-    let mut violation = Violation { is_repeatable: true, ..violation_of(player, record, broken) };
+    let mut violation = Violation { is_repeatable: true, ..violation_of(evaluator, record, broken) };
     violation.excuses.extend(missed_work);
     if violation.ending == Ending::InMotion {
         violation.ending = Ending::AtRest;
@@ -176,9 +177,9 @@ pub fn rested_violation(
     violation
 }
 
-fn look_for_timers(player: &Player<'_>, record: &Record, broken: &[String]) -> Duration {
-    let world = player.world();
-    let is_always_broken = player.baseline().is_some_and(|baseline| baseline.is_broken());
+fn look_for_timers(evaluator: &RunEvaluator<'_>, record: &Record, broken: &[String]) -> Duration {
+    let world = evaluator.world();
+    let is_always_broken = evaluator.baseline().is_some_and(|baseline| baseline.is_broken());
     match world.file.settle {
         _ if broken.iter().all(|name| is_final(name)) => waits::OUTPUT,
         Some(settle) => settle,

@@ -2,7 +2,7 @@
 
 use script::SERIAL_INVARIANT;
 
-use super::player::Player;
+use super::evaluator::RunEvaluator;
 use crate::file::Assumption;
 use crate::judge::activity::Activity;
 use crate::report::doubt::{Doubt, Doubts, Reason};
@@ -24,32 +24,33 @@ fn is_plain_race(record: &Record) -> bool {
 }
 
 /// The reasons why a run's violation may be caused by the tester, or may still be repaired.
-pub fn excuses(player: &Player<'_>, record: &Record) -> Doubts {
-    let (world, mut excuses) = (player.world(), record.excuses().clone());
+pub fn excuses(evaluator: &RunEvaluator<'_>, record: &Record) -> Doubts {
+    let (world, mut excuses) = (evaluator.world(), record.excuses().clone());
     excuses.extend(merged_servers(world));
     excuses.extend(failure_by_guard(world, record));
     if !record.has_done_too_much() {
-        excuses.extend(postponed_repair(player, record));
+        excuses.extend(postponed_repair(evaluator, record));
     }
     if !record.has_done_too_much() && !is_plain_race(record) {
         let is_timer = |doubt: &&Doubt| matches!(doubt.reason, Reason::SlowTimer { .. });
-        excuses.extend(player.runner.timing.doubts.iter().filter(is_timer).cloned());
-        excuses.extend(other_connections(world).filter(|_| may_get_work_elsewhere(&player.runner, record)));
+        excuses.extend(evaluator.runner.timing.doubts.iter().filter(is_timer).cloned());
+        excuses
+            .extend(other_connections(world).filter(|_| may_get_work_elsewhere(&evaluator.runner, record)));
     }
     excuses
 }
 
 /// Returns a doubt if a fault delayed a retry beyond the default simulated time limit.
-pub fn untested_retry(player: &Player<'_>, record: &Record) -> Option<Doubt> {
-    let file = &player.world().file;
-    let is_default = file.horizon.is_none() && player.runner.horizon.limit == file.horizon();
-    postponed_repair(player, record).filter(|_| record.has_fault() && is_default)
+pub fn untested_retry(evaluator: &RunEvaluator<'_>, record: &Record) -> Option<Doubt> {
+    let file = &evaluator.world().file;
+    let is_default = file.horizon.is_none() && evaluator.runner.horizon.limit == file.horizon();
+    postponed_repair(evaluator, record).filter(|_| record.has_fault() && is_default)
 }
 
 /// Returns a doubt if work due after the time limit may be a repair, as a passing serial run lacks it.
-fn postponed_repair(player: &Player<'_>, record: &Record) -> Option<Doubt> {
+fn postponed_repair(evaluator: &RunEvaluator<'_>, record: &Record) -> Option<Doubt> {
     let postponed = record.postponed()?;
-    let baseline = player.baseline().filter(|baseline| !baseline.is_broken());
+    let baseline = evaluator.baseline().filter(|baseline| !baseline.is_broken());
     let usual = baseline.and_then(|baseline| baseline.record.postponed());
     // Extra delayed jobs of a known kind are normal after a race, but may be retries after a fault.
     let count = |all: &Postponed, origin: &u64| all.origins.iter().filter(|other| *other == origin).count();
@@ -59,7 +60,7 @@ fn postponed_repair(player: &Player<'_>, record: &Record) -> Option<Doubt> {
     };
     let reason = Reason::WorkBeyondHorizon {
         subject: postponed.subject.clone(),
-        horizon: player.runner.horizon.limit,
+        horizon: evaluator.runner.horizon.limit,
     };
     usual
         .is_none_or(|usual| postponed.origins.iter().any(|origin| is_unusual(usual, origin)))
@@ -99,10 +100,10 @@ fn other_connections(world: &World) -> Option<Doubt> {
 }
 
 /// The reasons to distrust any passing run of this system, whatever its schedule.
-pub fn doubts_about_world(player: &Player<'_>) -> Vec<Doubt> {
-    let world = player.world();
-    let mut doubts = Vec::from_iter(player.baseline().and_then(|baseline| baseline.doubt.clone()));
-    doubts.extend(player.serial_orders().and_then(|orders| orders.doubt(&player.runner)));
+pub fn doubts_about_world(evaluator: &RunEvaluator<'_>) -> Vec<Doubt> {
+    let world = evaluator.world();
+    let mut doubts = Vec::from_iter(evaluator.baseline().and_then(|baseline| baseline.doubt.clone()));
+    doubts.extend(evaluator.serial_orders().and_then(|orders| orders.doubt(&evaluator.runner)));
     // Unmonitored connections matter only if background work or faults could involve them.
     doubts
         .extend(other_connections(world).filter(|_| world.has_background_work() || world.file.has_faults()));
@@ -112,12 +113,12 @@ pub fn doubts_about_world(player: &Player<'_>) -> Vec<Doubt> {
 
 /// The reasons to distrust the verdict of one interactive run. `broken` lists its violated invariants.
 pub fn doubts_about_run(
-    player: &Player<'_>,
+    evaluator: &RunEvaluator<'_>,
     record: &Record,
     broken: &[String],
     knows_job_orders: bool,
 ) -> Doubts {
-    let (world, mut doubts) = (player.world(), Doubts::default());
+    let (world, mut doubts) = (evaluator.world(), Doubts::default());
     if let Some(stall) = record.stall() {
         doubts.add(stall.clone());
         return doubts;
@@ -126,7 +127,7 @@ pub fn doubts_about_run(
     activity.add(world, record);
     // Include the fault-free baseline run, which shows what the normal responses are.
     let mut with_baseline = Activity::default();
-    player.serial_run().into_iter().for_each(|serial| with_baseline.add(world, serial));
+    evaluator.serial_run().into_iter().for_each(|serial| with_baseline.add(world, serial));
     with_baseline.add(world, record);
     doubts.extend(with_baseline.logout());
     if broken.is_empty() || activity.is_all_turned_away(&world.file) {
@@ -136,9 +137,9 @@ pub fn doubts_about_run(
         doubts.extend(with_baseline.idle_workers(world));
     }
     if broken.is_empty() {
-        doubts.extend([record.doubts(), &world.doubts, &player.runner.timing.doubts].concat());
+        doubts.extend([record.doubts(), &world.doubts, &evaluator.runner.timing.doubts].concat());
         doubts.extend((!with_baseline.has_changed).then(|| Reason::NoEffect.at(world.cast.line_of_system())));
-        doubts.extend(doubts_about_world(player));
+        doubts.extend(doubts_about_world(evaluator));
     } else if broken == [SERIAL_INVARIANT] && has_jobs(record) && !knows_job_orders {
         doubts.add(Reason::JobOrdersUnknown.at(world.cast.line_of_system()));
     }

@@ -9,7 +9,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use broker::Act;
 use tracing::info;
 
-use super::player::Player;
+use super::evaluator::RunEvaluator;
 use super::schedule::Schedule;
 use crate::limits::waits;
 use crate::run::record::Record;
@@ -48,17 +48,17 @@ impl Trials {
     }
 
     /// Repeats the runs with real rebalances, and halts the search if a listener matters.
-    pub async fn run(&mut self, player: &mut Player<'_>) -> Result<(), Halt> {
+    pub async fn run(&mut self, evaluator: &mut RunEvaluator<'_>) -> Result<(), Halt> {
         while let Some(trial) = self.take_next() {
             info!(cases = trial.cases.len(), "a run is repeated with real rebalances");
-            let first = player.play(&trial.schedule).await?;
-            player.runner.world.rig.wait_until(waits::CLOCK_TICK, |_| false).await?;
-            let second = player.play(&trial.schedule).await?;
-            player.warm_up().await?;
+            let first = evaluator.play(&trial.schedule).await?;
+            evaluator.runner.world.rig.wait_until(waits::CLOCK_TICK, |_| false).await?;
+            let second = evaluator.play(&trial.schedule).await?;
+            evaluator.warm_up().await?;
             let (rebalanced, _) =
-                trial.schedule.play_with_rebalances(&mut player.runner, Reading::Invariants).await?;
+                trial.schedule.play_with_rebalances(&mut evaluator.runner, Reading::Invariants).await?;
             if differs([&first.record, &second.record], &rebalanced) {
-                activate_listeners(&mut player.runner, trial.consumers)?;
+                activate_listeners(&mut evaluator.runner, trial.consumers)?;
             }
         }
         Ok(())

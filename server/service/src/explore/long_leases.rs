@@ -5,7 +5,7 @@
 
 use std::collections::BTreeMap;
 
-use super::player::Player;
+use super::evaluator::RunEvaluator;
 use super::schedule::Schedule;
 use crate::file::Assumption;
 use crate::report::doubt::{Doubt, Reason};
@@ -84,18 +84,18 @@ impl Trials {
     }
 
     /// Repeats the runs, and returns a doubt about the first lease that outlasts the horizon.
-    pub async fn run(&mut self, player: &mut Player<'_>) -> Result<Option<Doubt>, Halt> {
-        if player.runner.world.file.assume.contains(&Assumption::NoTimeouts) {
+    pub async fn run(&mut self, evaluator: &mut RunEvaluator<'_>) -> Result<Option<Doubt>, Halt> {
+        if evaluator.runner.world.file.assume.contains(&Assumption::NoTimeouts) {
             return Ok(None);
         }
         for mut trial in std::mem::take(&mut self.0).into_values() {
             trial.schedule.variation.expires_beyond_horizon = true;
-            player.warm_up().await?;
-            let (record, _) = trial.schedule.play(&mut player.runner, Reading::Invariants).await?;
+            evaluator.warm_up().await?;
+            let (record, _) = trial.schedule.play(&mut evaluator.runner, Reading::Invariants).await?;
             if let Some(pause) = Pause::of(&record).filter(|pause| pause.effects() > trial.effects) {
                 let reason = Reason::LeaseBeyondHorizon {
                     table: trial.table,
-                    horizon: player.runner.world.file.horizon(),
+                    horizon: evaluator.runner.world.file.horizon(),
                 };
                 return Ok(Some(reason.at(pause.expiry.line)));
             }

@@ -2,7 +2,7 @@
 //!
 //! Each distinct query result is recreated by a replay. If an operation follows, the search restarts.
 
-use super::player::Player;
+use super::evaluator::RunEvaluator;
 use super::schedule::Schedule;
 use crate::report::doubt::Doubts;
 use crate::run::record::Record;
@@ -29,10 +29,10 @@ impl Trials {
     }
 
     /// Replays each remembered run and waits for the metrics queries. Adds a doubt if one never arrives.
-    pub async fn run(&mut self, player: &mut Player<'_>, doubts: &mut Doubts) -> Result<(), Halt> {
+    pub async fn run(&mut self, evaluator: &mut RunEvaluator<'_>, doubts: &mut Doubts) -> Result<(), Halt> {
         for (_, schedule) in std::mem::take(&mut self.0) {
-            player.play(&schedule).await?;
-            let unseen_metric = player.runner.await_metrics().await?;
+            evaluator.play(&schedule).await?;
+            let unseen_metric = evaluator.runner.await_metrics().await?;
             doubts.extend(unseen_metric);
         }
         Ok(())

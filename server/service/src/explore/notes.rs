@@ -4,9 +4,9 @@ use script::Verdict;
 use search::End;
 
 use super::Attempt;
+use super::evaluator::RunEvaluator;
 use super::listeners::assigned_consumers;
 use super::observations::Observations;
-use super::player::Player;
 use crate::analysis::explain::has_overlap;
 use crate::file::FaultKind;
 use crate::limits::waits;
@@ -15,13 +15,14 @@ use crate::run::Timing;
 use crate::world::World;
 
 /// Builds the report's notes for a search. The caller must mask secrets in them.
-pub(super) fn of_search(player: &Player<'_>, attempt: &Attempt, verdict: Verdict) -> Vec<String> {
-    let world = player.world();
+pub(super) fn of_search(evaluator: &RunEvaluator<'_>, attempt: &Attempt, verdict: Verdict) -> Vec<String> {
+    let world = evaluator.world();
     let finding = attempt.findings.confirmed().map(|finding| &finding.judged.record);
     // An undecided verdict already lists the SQL error among its doubts.
     let sql_error = world.rig.fleet.sql_error().into_iter().filter(|_| verdict != Verdict::Undecided);
     let mut notes = Vec::from_iter(sql_error.map(|(_, error)| error.to_string()));
-    notes.extend([world.notes(), world.system_notes(), time_notes(player, &attempt.observations)].concat());
+    notes
+        .extend([world.notes(), world.system_notes(), time_notes(evaluator, &attempt.observations)].concat());
     let metrics = world.rig.background().metrics.known().take(1);
     notes.extend(metrics.map(|metric| {
         format!(
@@ -56,7 +57,7 @@ pub(super) fn of_search(player: &Player<'_>, attempt: &Attempt, verdict: Verdict
         ),
         None => {}
     }
-    memory_notes(player, finding.is_some()).iter().for_each(|note| add(true, note));
+    memory_notes(evaluator, finding.is_some()).iter().for_each(|note| add(true, note));
     let has_polls = world.rig.background().rounds.iter().any(|round| round.has_worked);
     add(
         has_polls && finding.is_none(),
@@ -74,7 +75,7 @@ pub(super) fn of_search(player: &Player<'_>, attempt: &Attempt, verdict: Verdict
         world.file.shares_processes() && finding.is_none(),
         "Sessions shared a process, so its memory may have protected them. Test without the key processes too.",
     );
-    if let Some(serial) = player.serial_orders() {
+    if let Some(serial) = evaluator.serial_orders() {
         add(
             true,
             "The file has no invariant, so statuses and final rows were compared with those of serial orders. Response bodies and calls are not compared.",
@@ -115,22 +116,22 @@ pub(super) fn caveats(timing: &Timing) -> Vec<String> {
     hidden.chain(pause).collect()
 }
 
-fn time_notes(player: &Player<'_>, observations: &Observations) -> Vec<String> {
-    let cut = player.baseline().and_then(|baseline| baseline.horizon_note.clone());
+fn time_notes(evaluator: &RunEvaluator<'_>, observations: &Observations) -> Vec<String> {
+    let cut = evaluator.baseline().and_then(|baseline| baseline.horizon_note.clone());
     let postponed = observations.postponed().map(|subject| {
-        let horizon = span(player.runner.horizon.limit);
+        let horizon = span(evaluator.runner.horizon.limit);
         format!("Time went on for at most {horizon}, and {subject} was still to come. horizon_seconds sets that limit.")
     });
     Vec::from_iter(cut.or(postponed))
 }
 
 /// The notes on the state that processes keep from run to run.
-fn memory_notes(player: &Player<'_>, has_finding: bool) -> Vec<String> {
-    let (world, mut notes) = (player.world(), Vec::new());
-    let holds_ids = player.baseline().is_some_and(|baseline| baseline.held_ids.has_any());
+fn memory_notes(evaluator: &RunEvaluator<'_>, has_finding: bool) -> Vec<String> {
+    let (world, mut notes) = (evaluator.world(), Vec::new());
+    let holds_ids = evaluator.baseline().is_some_and(|baseline| baseline.held_ids.has_any());
     if let Some(cause) = world.rig.restarts.cause() {
         notes.push(format!("The processes were restarted for each run, because {cause}."));
-    } else if player.serial_run().is_some_and(|serial| !assigned_consumers(serial).is_empty()) {
+    } else if evaluator.serial_run().is_some_and(|serial| !assigned_consumers(serial).is_empty()) {
         notes.push(
             "A rebalance changes what a consumer does, so each run had new processes and real rebalances. A shorter \
              heartbeat.interval.ms makes those faster."

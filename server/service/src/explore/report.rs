@@ -4,8 +4,8 @@ use script::{Checked, Database, ScriptError, Unfinished, Verdict};
 use search::{End, Search};
 
 use super::budget::Budget;
+use super::evaluator::RunEvaluator;
 use super::findings::Finding;
-use super::player::Player;
 use super::sampling::Sampled;
 use super::saved::SavedRun;
 use super::shown::Shown;
@@ -54,11 +54,16 @@ impl<'a> Report<'a> {
     }
 
     /// Builds the final report. `sampled` is set if the results come from sampling instead of a search.
-    pub fn write(&self, player: &Player<'_>, sampled: Option<&Sampled>, preemptions: usize) -> Tested {
-        let (world, findings) = (player.world(), &self.attempt.findings);
-        let (mut checked, finding) = (self.outline(player, sampled), findings.shown());
+    pub fn write(
+        &self,
+        evaluator: &RunEvaluator<'_>,
+        sampled: Option<&Sampled>,
+        preemptions: usize,
+    ) -> Tested {
+        let (world, findings) = (evaluator.world(), &self.attempt.findings);
+        let (mut checked, finding) = (self.outline(evaluator, sampled), findings.shown());
         let details = finding.map(|finding| {
-            let shown = Shown::of(finding, sampled.and_then(Sampled::serial_run).or(player.serial_run()));
+            let shown = Shown::of(finding, sampled.and_then(Sampled::serial_run).or(evaluator.serial_run()));
             checked.report.broken_invariants = shown.ending.broken();
             checked.report.sessions = shown.sessions;
             checked.report.counterexample = shown.steps;
@@ -84,7 +89,7 @@ impl<'a> Report<'a> {
                 .and_then(|found| found.violation.waited)
                 .map(|time| time.as_millis() as u64),
             caveats: if self.verdict == Verdict::Holds {
-                notes::caveats(&player.runner.timing)
+                notes::caveats(&evaluator.runner.timing)
             } else {
                 Vec::new()
             },
@@ -97,17 +102,17 @@ impl<'a> Report<'a> {
     }
 
     /// The report without its counterexample.
-    fn outline(&self, player: &Player<'_>, sampled: Option<&Sampled>) -> Checked {
-        let (world, attempt, verdict) = (player.world(), self.attempt, self.verdict);
+    fn outline(&self, evaluator: &RunEvaluator<'_>, sampled: Option<&Sampled>) -> Checked {
+        let (world, attempt, verdict) = (evaluator.world(), self.attempt, self.verdict);
         let mut secrets = world.secrets.clone();
-        player.serial_run().into_iter().for_each(|serial| secrets.learn_names(serial.steps()));
+        evaluator.serial_run().into_iter().for_each(|serial| secrets.learn_names(serial.steps()));
         let mut doubts: Vec<ScriptError> = self.doubts.iter().map(Doubt::to_error).collect();
         doubts.dedup();
         doubts.iter_mut().for_each(|doubt| secrets.mask(&mut doubt.message));
         let notes = if let Some(sampled) = sampled {
             sampled.notes(world, &attempt.findings, verdict)
         } else {
-            let mut notes = notes::of_search(player, attempt, verdict);
+            let mut notes = notes::of_search(evaluator, attempt, verdict);
             notes.iter_mut().for_each(|note| secrets.mask(note));
             notes
         };
@@ -115,7 +120,7 @@ impl<'a> Report<'a> {
         let cut_short = (verdict == Verdict::Broken && (sampled.is_some() || attempt.pending() > 0))
             .then(|| "the search stops at the first counterexample".to_owned());
         let incomplete_reason = self.limit.clone().or(first_doubt).or(cut_short);
-        let renamed_columns = player.serial_orders().map(|orders| orders.comparison.renamed_columns());
+        let renamed_columns = evaluator.serial_orders().map(|orders| orders.comparison.renamed_columns());
         let mut checked = Checked::from(script::Report {
             verdict,
             complete: incomplete_reason.is_none() && attempt.replayed.is_none(),

@@ -102,7 +102,7 @@ impl Explorer<'_> {
         let result = self.run(progress).await;
         self.excuse_by_obstacle(result)?;
         let end = Instant::now() + self.options.max_time.saturating_sub(self.budget.time_used());
-        let ((verdict, reasons), world) = (self.decide().into_verdict(), &mut *self.player.runner.world);
+        let ((verdict, reasons), world) = (self.decide().into_verdict(), &mut *self.evaluator.runner.world);
         let (was_cut_short, error) = (world.rig.fallback.was_cut_short(), world.rig.fallback.take_error());
         let has_own_error = self.attempt.has_failing_request
             || reasons.iter().any(|doubt| matches!(doubt.reason, Reason::JobAlwaysFails { .. }));
@@ -139,7 +139,7 @@ impl Explorer<'_> {
                 if was_cut_short && !self.attempt.findings.has_main() && Instant::now() < end =>
             {
                 self.search_again(end, progress).await?;
-                self.player
+                self.evaluator
                     .runner
                     .world
                     .rig
@@ -160,15 +160,15 @@ impl Explorer<'_> {
     fn switch_to_samples(&mut self, attempt: Attempt, runs: u64) {
         self.replace_attempt(attempt);
         self.budget.recount(runs, 0);
-        self.player.forget_baseline();
-        self.player.runner.timing = Timing::default();
+        self.evaluator.forget_baseline();
+        self.evaluator.runner.timing = Timing::default();
     }
 
     fn announce_failed_sample(&self) {
         let doubt = self.attempt.doubts.iter().find(|doubt| !calls_for_sampling(doubt));
         if let Some((notify, doubt)) = self.options.on_notice.as_ref().zip(doubt) {
             let mut notice = format!("Sampling gave no verdict either: {}.", doubt.reason);
-            let world = self.player.world();
+            let world = self.evaluator.world();
             let workers = world.cast.service_processes..world.cast.setup_process();
             for process in workers.filter(|process| world.cast.first_twin(*process) == *process) {
                 let title = format!("That run included {}.", world.cast.title(process));
@@ -187,8 +187,8 @@ impl Explorer<'_> {
         info!("sampling has found nothing, and the search begins again");
         let put_aside = (self.replace_attempt(Attempt::default()), self.budget.runs());
         self.sampled.get_or_insert_default().put_aside = Some(put_aside);
-        (self.has_begun, self.player.runner.timing) = (false, Timing::default());
-        let result = match self.player.runner.world.set_up_for_search(end).await {
+        (self.has_begun, self.evaluator.runner.timing) = (false, Timing::default());
+        let result = match self.evaluator.runner.world.set_up_for_search(end).await {
             Ok(()) => self.run(progress).await,
             failed => failed,
         };
@@ -213,7 +213,7 @@ impl Explorer<'_> {
             self.sampled = None;
         } else {
             self.switch_to_samples(attempt, runs);
-            self.player.runner.world.doubts = Doubts::default();
+            self.evaluator.runner.world.doubts = Doubts::default();
         }
     }
 
@@ -231,7 +231,7 @@ impl Explorer<'_> {
         if self.keep_late_row(&first.record) {
             return Ok(false);
         }
-        let (guide, line) = (first.guide, self.player.runner.world.cast.line_of_system());
+        let (guide, line) = (first.guide, self.evaluator.runner.world.cast.line_of_system());
         if first.record.breaks_an_invariant()
             || !first.record.excuses().is_empty()
             || first.record.is_aborted()
@@ -239,13 +239,13 @@ impl Explorer<'_> {
             self.note_unjudged(&first.record);
             if guide.has_effects() && !first.record.is_aborted() && first.record.excuses().is_empty() {
                 self.attempt.doubts.add(Reason::FirstSampleWrong.at(line));
-                let judged = self.player.judge(first.record).await?;
+                let judged = self.evaluator.judge(first.record).await?;
                 self.keep_sampled(judged, Violation::default());
             }
             return Ok(false);
         }
         self.sampled.get_or_insert_default().serial = Some(first.record);
-        let plans = guide.plans(&self.player.runner.world.rig);
+        let plans = guide.plans(&self.evaluator.runner.world.rig);
         for (index, plan) in plans.iter().enumerate() {
             progress(self.budget.progress(plans.len() - index));
             let is_late = Instant::now() >= if index < LIKELIEST_PLANS { end } else { until };
@@ -260,15 +260,15 @@ impl Explorer<'_> {
     /// Makes the serial sampled run. On failure, retries with tables created at startup in the snapshot.
     pub(super) async fn first_sample(&mut self) -> Result<Sample, Halt> {
         let attempt = async {
-            self.player.runner.world.set_up_for_sampling(false).await?;
+            self.evaluator.runner.world.set_up_for_sampling(false).await?;
             let first = self.make(Plan::Serial, &Guide::default(), false).await?;
-            self.player.runner.world.restore().await?;
+            self.evaluator.runner.world.restore().await?;
             Ok(first)
         };
         match attempt.await {
             Err(Halt::Failed(Failure::Script(error))) => {
                 info!(error.message, "the processes start before the state is saved");
-                self.player.runner.world.set_up_for_sampling(true).await?;
+                self.evaluator.runner.world.set_up_for_sampling(true).await?;
                 self.make(Plan::Serial, &Guide::default(), false).await
             }
             result => result,
@@ -277,7 +277,7 @@ impl Explorer<'_> {
 
     async fn make(&mut self, plan: Plan, guide: &Guide, rests: bool) -> Result<Sample, Halt> {
         let began = Instant::now();
-        let mut sample = self.player.runner.sample(plan, guide, rests).await?;
+        let mut sample = self.evaluator.runner.sample(plan, guide, rests).await?;
         self.budget.count_run();
         self.budget.add_run_time(began.elapsed());
         if !sample.suspects.is_empty() {
@@ -292,7 +292,7 @@ impl Explorer<'_> {
     fn broken_by(&mut self, record: &Record) -> Vec<String> {
         let broken = record.invariants().iter().filter(|result| !result.holds());
         let is_own = |name: &str| {
-            self.player.runner.world.file.invariants.iter().any(|invariant| invariant.name == name)
+            self.evaluator.runner.world.file.invariants.iter().any(|invariant| invariant.name == name)
         };
         if record.is_aborted() || broken.clone().any(|result| !is_own(&result.name)) {
             self.note_unjudged(record);
@@ -302,7 +302,7 @@ impl Explorer<'_> {
     }
 
     fn note_unjudged(&mut self, record: &Record) {
-        let world = self.player.world();
+        let world = self.evaluator.world();
         let is_own = |name: &str| world.file.invariants.iter().any(|invariant| invariant.name == name);
         let failure = record.invariants().iter().find(|result| !result.holds() && !is_own(&result.name));
         let failure = match record.abort() {
@@ -317,7 +317,7 @@ impl Explorer<'_> {
 
     async fn try_plan(&mut self, plan: Plan, guide: &Guide) -> Result<(), Halt> {
         let seen = self.make(plan, guide, false).await?.record;
-        let (broken, excuses) = (self.broken_by(&seen), evidence::excuses(&self.player, &seen));
+        let (broken, excuses) = (self.broken_by(&seen), evidence::excuses(&self.evaluator, &seen));
         if broken.is_empty() {
             let is_unfinished =
                 |doubt: &&Doubt| matches!(doubt.reason, Reason::SampleUnfinished { place: Some(_) });
@@ -327,7 +327,7 @@ impl Explorer<'_> {
         // Rerun despite an unplanned lease expiry, which may be a one-off on a busy machine.
         let may_repeat = excuses.iter().all(|doubt| matches!(doubt.reason, Reason::LeaseRanOut { .. }));
         let mut is_repeated = excuses.is_empty();
-        let seen = self.player.judge(seen).await?;
+        let seen = self.evaluator.judge(seen).await?;
         if may_repeat {
             self.announcer.announce(&seen, self.sampled.as_ref().and_then(Sampled::serial_run), None);
         }
@@ -340,26 +340,26 @@ impl Explorer<'_> {
                 is_repeatable: is_repeated,
                 ending: Ending::AtRest,
                 waited: None,
-                excuses: evidence::excuses(&self.player, &record),
+                excuses: evidence::excuses(&self.evaluator, &record),
             };
             if !violation.is_proven() && repeats_left > 0 {
                 is_repeated |= violation.excuses.is_empty();
                 continue;
             }
-            let (sampled, rig) = (self.sampled.as_ref(), &self.player.world().rig);
+            let (sampled, rig) = (self.sampled.as_ref(), &self.evaluator.world().rig);
             violation.excuses.extend(sampled.and_then(|sampled| sampled.missed_timer(rig, guide, &record)));
             if violation.is_proven() {
                 let repair = self.possible_repair(&record).await?;
-                violation
-                    .excuses
-                    .extend(repair.map(|reason| reason.at(self.player.runner.world.cast.line_of_system())));
+                violation.excuses.extend(
+                    repair.map(|reason| reason.at(self.evaluator.runner.world.cast.line_of_system())),
+                );
             }
-            self.player.runner.world.rig.kill_processes().await?;
-            let judged = self.player.judge(record).await?;
+            self.evaluator.runner.world.rig.kill_processes().await?;
+            let judged = self.evaluator.judge(record).await?;
             self.keep_sampled(judged, violation);
             return Ok(());
         }
-        self.player.runner.world.rig.kill_processes().await?;
+        self.evaluator.runner.world.rig.kill_processes().await?;
         if excuses.is_empty() {
             self.doubt(Reason::SampleNotRepeated { invariants: broken });
         }
@@ -369,15 +369,15 @@ impl Explorer<'_> {
 
     /// Checks whether a timer or restart repairs the violation. `settle_ms`, if set, has already elapsed.
     async fn possible_repair(&mut self, record: &Record) -> Result<Option<Reason>, Failure> {
-        if self.player.runner.world.file.settle.is_some() {
-            return find_repair(&mut self.player.runner.world.rig, record, Duration::ZERO).await;
+        if self.evaluator.runner.world.file.settle.is_some() {
+            return find_repair(&mut self.evaluator.runner.world.rig, record, Duration::ZERO).await;
         }
-        let grace = self.player.world().rig.grace.length;
+        let grace = self.evaluator.world().rig.grace.length;
         self.notify(&format!(
             "A sampled run broke an invariant twice. Your timers now get {} to repair it; settle_ms sets that time.",
             span(grace)
         ));
-        find_repair(&mut self.player.runner.world.rig, record, grace).await
+        find_repair(&mut self.evaluator.runner.world.rig, record, grace).await
     }
 
     /// Stores a sampled violation as a finding, and infers its cause by comparison with the serial run.
@@ -386,7 +386,7 @@ impl Explorer<'_> {
         judged.record.note_unscheduled();
         let mut finding = Finding::new(judged, violation, self.budget.runs());
         if finding.violation.is_proven() {
-            finding.find_conflicts(self.player.runner.world);
+            finding.find_conflicts(self.evaluator.runner.world);
             // Prefer a database cause: without control runs, a queue's Redis keys look like a cache.
             let is_command = |step: &usize| finding.judged.record.steps()[*step].command().is_some();
             let serial = self.sampled.as_ref().and_then(Sampled::serial_run);

@@ -134,30 +134,30 @@ impl Explorer<'_> {
     /// Makes and judges the saved run in place of a search.
     pub(super) async fn replay(&mut self, SavedRun { schedule, assigned }: &SavedRun) -> Result<(), Halt> {
         self.prepare().await?;
-        activate_listeners(&mut self.player.runner, assigned.iter().copied())?;
-        self.player.warm_up().await?;
+        activate_listeners(&mut self.evaluator.runner, assigned.iter().copied())?;
+        self.evaluator.warm_up().await?;
         let (record, followed) =
-            schedule.play_with_rebalances(&mut self.player.runner, Reading::Tables).await?;
+            schedule.play_with_rebalances(&mut self.evaluator.runner, Reading::Tables).await?;
         self.budget.recount(1, 0);
         self.attempt.replayed = Some(Replayed { followed, choices: schedule.entries.len() });
-        self.attempt.activity.add(self.player.runner.world, &record);
+        self.attempt.activity.add(self.evaluator.runner.world, &record);
         self.attempt.doubts.extend(record.doubts().iter().chain(record.stall()).cloned());
         // Without invariants, judging makes other runs, so wait for repairs before the result is known.
-        let settle = self.player.world().file.settle.unwrap_or(waits::SETTLE);
-        let is_broken = record.breaks_an_invariant() && self.player.serial_orders().is_none();
-        let missed_work = if is_broken { None } else { self.player.runner.rest(&record, settle).await? };
-        let judged = self.player.judge(record).await?;
+        let settle = self.evaluator.world().file.settle.unwrap_or(waits::SETTLE);
+        let is_broken = record.breaks_an_invariant() && self.evaluator.serial_orders().is_none();
+        let missed_work = if is_broken { None } else { self.evaluator.runner.rest(&record, settle).await? };
+        let judged = self.evaluator.judge(record).await?;
         let broken = judged.ending.broken();
         if broken.is_empty() {
-            self.attempt.doubts.extend(self.attempt.activity.turned_away(&self.player.runner.world.file));
+            self.attempt.doubts.extend(self.attempt.activity.turned_away(&self.evaluator.runner.world.file));
             self.attempt.doubts.extend(judged.record.doubts().iter().cloned().chain(missed_work));
-        } else if may_be_late(&self.player, &judged, &broken) || keeps_refusing(&judged.record) {
+        } else if may_be_late(&self.evaluator, &judged, &broken) || keeps_refusing(&judged.record) {
             self.consider(judged).await?;
         } else if is_broken {
-            let violation = bring_to_rest(&mut self.player, &judged, &broken).await?;
+            let violation = bring_to_rest(&mut self.evaluator, &judged, &broken).await?;
             self.attempt.keep(Finding::new(judged, violation, 1));
         } else if judged.record.stall().is_none() {
-            let violation = rested_violation(&self.player, &judged.record, &broken, missed_work);
+            let violation = rested_violation(&self.evaluator, &judged.record, &broken, missed_work);
             self.attempt.keep(Finding::new(judged, violation, 1));
         }
         self.explain_finding().await

@@ -47,7 +47,7 @@ pub struct Serial {
     pub comparison: Comparison,
     /// The outcome of each order; none if the order did not end.
     outcomes: HashMap<Order, Option<Outcome>>,
-    /// The final states of the runs that were judged.
+    /// The distinct final states of the judged runs that matched a serial order.
     states: HashSet<String>,
     /// The final states of runs in which no work overlapped. They cover the orders of the workers' jobs.
     serial_states: HashSet<String>,

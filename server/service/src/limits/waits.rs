@@ -1,7 +1,8 @@
 //! The scheduler's wall-clock timeouts and polling intervals. Simulated time is in `run::clock`.
 //!
-//! A wait that is too short only causes a retry or an undecided verdict. The exceptions are under "Timers":
-//! they limit which background work a test can observe, and `settle_ms` overrides them.
+//! A wait that is too short usually causes a retry, an error or an undecided verdict. Those under "Timers"
+//! limit which background work a test can observe. `settle_ms` overrides most uses of [`TIMER`] and of the
+//! `SETTLE` waits, but not the grace period.
 
 use std::time::Duration;
 
@@ -30,7 +31,7 @@ pub const SETTLE: Duration = ms(2_200);
 pub const SETTLE_IF_ALWAYS_BROKEN: Duration = ms(5_500);
 /// The wait for timers before a verdict if runs fill an outbox or job table that no worker has read.
 pub const SETTLE_WITH_BACKLOG: Duration = ms(10_500);
-/// The wait for timers before a verdict after a stray count query, which may be a repair job's.
+/// The wait for timers before reporting a violation, if a suspected metrics query may belong to a repair job.
 pub const SETTLE_AFTER_STRAY_COUNT: Duration = ms(10_500);
 /// The grace period: how long processes run unscheduled before missing work is reported as lost.
 pub const GRACE: Duration = ms(60_000);
@@ -39,7 +40,8 @@ pub const GRACE_LOOK: Duration = ms(250);
 
 // Injected outages
 
-/// The maximum length of an injected outage. Most retry loops give up sooner.
+/// How long an injected outage lasts at most when first tried. Most retry loops give up sooner. The limit
+/// doubles where an earlier run showed that the actor moves on.
 pub const OUTAGE: Duration = ms(20_000);
 /// The delay before failing a retry, so that a tight retry loop does not exhaust the ephemeral ports.
 pub const FAILED_RETRY: Duration = ms(2);
@@ -54,11 +56,11 @@ pub const PRODUCER_BATCH: Duration = ms(200);
 pub const DISMISS_PAUSE: Duration = ms(50);
 /// The upper bound on [`DISMISS_PAUSE`], which doubles while a job stays silent.
 pub const DISMISS_PAUSE_MAX: Duration = ms(1_000);
-/// An operation that arrives this soon after an actor seemed idle is attributed to that actor.
+/// An unexpected operation that was seen before is attributed to an actor that seemed idle this recently.
 pub const JUST_MISSED: Duration = ms(100);
 /// How long to wait for a process to exit after it closed a request without responding.
 pub const EXIT: Duration = ms(500);
-/// How long to wait for the last lines of a process's output.
+/// The short wait after a violation that no later work can repair. It replaces [`SETTLE`].
 pub const OUTPUT: Duration = ms(50);
 /// How long a worker has to continue after the database rejected its SQL as invalid.
 pub const AFTER_SQL_ERROR: Duration = ms(4_000);
@@ -114,7 +116,7 @@ pub const SHORT_IDLE_LOOK: Duration = Duration::from_micros(40);
 
 // Discovering pollers
 
-/// How often to check whether poller discovery has finished.
+/// How long poller discovery waits for an operation before it answers held polls to free their connections.
 pub const STUDY_LOOK: Duration = ms(20);
 /// A statement is a poll only if it is repeated for this long. A few equal reads in a row are not.
 pub const POLL_SPAN: Duration = ms(300);
@@ -165,7 +167,7 @@ pub const START_LOOK: Duration = ms(100);
 pub const SUBSCRIBE: Duration = ms(5_000);
 /// A client that was told that a queue or a topic is missing gets this long to create it.
 pub const DECLARE: Duration = ms(2_000);
-/// How long the `ready` path may return "not found" before it is assumed not to exist.
+/// How long after a process starts listening its `ready` path may still answer 401, 403, 404 or 405.
 pub const NOT_FOUND: Duration = ms(3_000);
 /// How often to check the setup command's connections.
 pub const SETUP_LOOK: Duration = ms(10);
@@ -209,6 +211,7 @@ pub mod sampling {
     pub const LOOK: Duration = ms(50);
     /// How long a search with scheduling trouble may go without a completed run before sampling starts.
     pub const ATTEMPT: Duration = ms(8_000);
+    /// How long any search may go without a completed run before sampling starts.
     pub const LONG_ATTEMPT: Duration = ms(45_000);
     /// Poller discovery that exceeds this wall-clock time counts as scheduling trouble.
     pub const STUDY: Duration = ms(12_000);
@@ -227,7 +230,8 @@ pub mod sampling {
     pub const LONG_QUIET: Duration = ms(3_200);
     /// How long to wait for missing or unfinished work. Covers two consecutive 5 s timers.
     pub const PATIENCE: Duration = ms(12_000);
-    /// How long the processes have to repair a violation before it counts.
+    /// How long a sampled run with a violation waits for a repair before it ends. The grace period is
+    /// separate.
     pub const REST: Duration = ms(5_500);
     /// The shortest plausible lease, in wall-clock time. A claim overwritten sooner has lost a race.
     pub const SHORTEST_LEASE: Duration = ms(500);

@@ -3,7 +3,7 @@
 use script::Failure;
 use tokio::time::Instant;
 
-use super::{Action, Choice, Scene};
+use super::{Action, Choice, RunState};
 use crate::limits::waits;
 use crate::step::ActorId;
 
@@ -17,7 +17,7 @@ pub struct Backoff {
 
 impl Backoff {
     /// Waits out the rest of the post-fault delay if `choice` starts a new request or job.
-    pub async fn before(&mut self, scene: &mut Scene<'_>, choice: &Choice) -> Result<(), Failure> {
+    pub async fn before(&mut self, state: &mut RunState<'_>, choice: &Choice) -> Result<(), Failure> {
         let begins_work = matches!(
             choice.action,
             Action::Send
@@ -28,12 +28,12 @@ impl Backoff {
         );
         let Some(since) = self.since.filter(|_| begins_work) else { return Ok(()) };
         self.struck.take_if(|struck| *struck == choice.actor());
-        let pause = scene.timing.pause_after_fault;
+        let pause = state.timing.pause_after_fault;
         let left = pause.saturating_sub(since.elapsed());
         // Long delays occur only while confirming a finding, and do not count against the time limit.
         match pause > waits::longest_timer(None) {
-            true => scene.rig.wait_in_grace(left, |_| false).await.map(drop),
-            false => scene.rig.wait_patiently(left, |_| false).await.map(drop),
+            true => state.rig.wait_in_grace(left, |_| false).await.map(drop),
+            false => state.rig.wait_patiently(left, |_| false).await.map(drop),
         }
     }
 

@@ -8,7 +8,7 @@ use std::collections::BTreeMap;
 use tokio::time::Instant;
 
 use super::record::Abort;
-use super::{Halt, Run, Scene};
+use super::{Halt, Run, RunState};
 use crate::limits::waits;
 use crate::report::doubt::{Reason, Stall};
 use crate::step::{ActorId, Step, StepBody};
@@ -19,88 +19,88 @@ use crate::world::router::{Line, Mode, Owner};
 impl Run<'_> {
     /// Runs the sessions to their end. Call [`Self::finish`] for the workers and `[[after]]`.
     pub async fn burst(&mut self) -> Result<(), Halt> {
-        self.scene.record.note_unscheduled();
-        self.scene.record.note_overlap();
-        self.scene.rig.gate().set_mode(Mode::Watching);
-        let sessions = 0..self.scene.rig.cast.sessions;
+        self.state.record.note_unscheduled();
+        self.state.record.note_overlap();
+        self.state.rig.gate().set_mode(Mode::Watching);
+        let sessions = 0..self.state.rig.cast.sessions;
         let (mut last_progress, mut lanes) = (Instant::now(), ConnectionActors::default());
         // Redis keys never expire in a burst, so deadlocked lock-retry loops need their own timeout.
         let mut last_other_step = Instant::now();
-        while !self.scene.record.is_aborted() && !self.scene.notice_exit() {
-            let steps = self.scene.record.steps().len();
+        while !self.state.record.is_aborted() && !self.state.notice_exit() {
+            let steps = self.state.record.steps().len();
             for actor in sessions.clone() {
-                if self.scene.has_response(actor) {
+                if self.state.has_response(actor) {
                     self.respond(actor).await?;
                 }
-                if self.clients.send_choice(&self.scene, actor).is_some() {
+                if self.clients.send_choice(&self.state, actor).is_some() {
                     self.leases.begin_request(actor);
-                    self.clients.send(&mut self.scene, actor)?;
+                    self.clients.send(&mut self.state, actor)?;
                 }
             }
             // Check before waiting for idleness, so that any timer due by now has sent its work afterwards.
-            let are_timers_due = last_progress.elapsed() >= self.scene.timing.longest_delay();
+            let are_timers_due = last_progress.elapsed() >= self.state.timing.longest_delay();
             // Wait for all processes, because a notification may have woken a worker.
-            self.scene.rig.await_all_idle().await?;
+            self.state.rig.await_all_idle().await?;
             let has_open_work = self.run_wave(&mut lanes).await?;
-            let is_waiting = sessions.clone().any(|actor| self.scene.is_in_flight(actor));
-            if !self.scene.record.steps()[steps..].iter().all(is_command_without_effect) {
+            let is_waiting = sessions.clone().any(|actor| self.state.is_in_flight(actor));
+            if !self.state.record.steps()[steps..].iter().all(is_command_without_effect) {
                 last_other_step = Instant::now();
             }
-            let has_new_steps = self.scene.record.steps().len() > steps;
+            let has_new_steps = self.state.record.steps().len() > steps;
             if has_new_steps && last_other_step.elapsed() > waits::KEY_LOOP {
-                give_up(&mut self.scene);
+                give_up(&mut self.state);
             } else if has_new_steps {
                 last_progress = Instant::now();
             } else if !has_open_work && !is_waiting && are_timers_due {
                 break;
-            } else if last_progress.elapsed() > self.scene.stall_limit() + self.scene.timing.longest_delay() {
-                give_up(&mut self.scene);
-            } else if !self.scene.rig.pump(Instant::now() + waits::DISMISS_PAUSE).await? {
-                (0..self.scene.rig.cast.service_processes)
-                    .for_each(|process| self.scene.rig.gate().dismiss_polls(process));
+            } else if last_progress.elapsed() > self.state.stall_limit() + self.state.timing.longest_delay() {
+                give_up(&mut self.state);
+            } else if !self.state.rig.pump(Instant::now() + waits::DISMISS_PAUSE).await? {
+                (0..self.state.rig.cast.service_processes)
+                    .for_each(|process| self.state.rig.gate().dismiss_polls(process));
             }
         }
-        self.scene.rig.gate().set_mode(Mode::Scheduled);
-        self.scene.actors().for_each(|actor| self.scene.set_place(actor, None));
+        self.state.rig.gate().set_mode(Mode::Scheduled);
+        self.state.actors().for_each(|actor| self.state.set_place(actor, None));
         self.workers.outdate_trials();
         Ok(())
     }
 
     /// Releases all held operations at once and forwards quick results. Returns whether any work remains.
     async fn run_wave(&mut self, lanes: &mut ConnectionActors) -> Result<bool, Halt> {
-        let scene = &mut self.scene;
+        let state = &mut self.state;
         let is_unowned = |line: &Line| line.owner == Some(Owner::Unexpected);
         let is_held = |line: &Line| is_unowned(line) && line.is_waiting() && line.stage() == Stage::Held;
-        let wave = scene.router().ids_where(is_held);
+        let wave = state.router().ids_where(is_held);
         for &id in &wave {
-            let is_call = scene.router().operation(id).is_some_and(|held| held.kind == OperationKind::Call);
-            match is_call.then(|| lanes.lane_of(scene, id)).flatten() {
-                Some(caller) => scene.start(caller, id),
-                None => scene.rig.gate().start(id),
+            let is_call = state.router().operation(id).is_some_and(|held| held.kind == OperationKind::Call);
+            match is_call.then(|| lanes.lane_of(state, id)).flatten() {
+                Some(caller) => state.start(caller, id),
+                None => state.rig.gate().start(id),
             }
         }
         let has_ended = |rig: &Rig| wave.iter().all(|id| rig.router().stage(*id) != Stage::Running);
-        scene.rig.wait_until(waits::WAVE, has_ended).await?;
-        for id in scene.router().ids_where(|line| line.stage() == Stage::Done) {
-            let (lane, operation) = (lanes.lane_of(scene, id), scene.router().operation(id));
-            lane.into_iter().for_each(|actor| scene.move_with(actor, id));
-            let finished = scene.rig.gate().finish(id);
+        state.rig.wait_until(waits::WAVE, has_ended).await?;
+        for id in state.router().ids_where(|line| line.stage() == Stage::Done) {
+            let (lane, operation) = (lanes.lane_of(state, id), state.router().operation(id));
+            lane.into_iter().for_each(|actor| state.move_with(actor, id));
+            let finished = state.rig.gate().finish(id);
             let (Some(finished), Some(actor), Some(operation)) = (finished, lane, operation) else {
                 continue;
             };
             if finished.has_effect {
-                scene.note_effect(actor);
+                state.note_effect(actor);
             }
             if operation.kind != OperationKind::Preparation {
-                let step = scene.add_step(actor, finished.step);
-                self.leases.record(&scene.record.steps()[step], operation.shape);
-                self.cdc.publish(scene, actor).await?;
+                let step = state.add_step(actor, finished.step);
+                self.leases.record(&state.record.steps()[step], operation.shape);
+                self.cdc.publish(state, actor).await?;
             }
         }
         let is_open = |line: &Line| {
             matches!(line.stage(), Stage::Held | Stage::Running | Stage::Done) || line.call().is_some()
         };
-        Ok(scene.router().lines().any(|(_, line)| is_unowned(line) && is_open(line)))
+        Ok(state.router().lines().any(|(_, line)| is_unowned(line) && is_open(line)))
     }
 }
 
@@ -108,10 +108,10 @@ fn is_command_without_effect(step: &Step) -> bool {
     step.command().is_some_and(|command| command.changes.is_empty())
 }
 
-fn give_up(scene: &mut Scene) {
+fn give_up(state: &mut RunState) {
     let reason = Reason::Stall { actor: "a burst".into(), stall: Stall::EndlessBurst };
-    let doubt = reason.at(scene.rig.cast.line_of_system());
-    scene.record.note_abort(Abort::Stall { doubt, process: 0 });
+    let doubt = reason.at(state.rig.cast.line_of_system());
+    state.record.note_abort(Abort::Stall { doubt, process: 0 });
 }
 
 /// Maps each database connection that sessions may share to a synthetic actor for the transcript.
@@ -120,16 +120,16 @@ struct ConnectionActors(BTreeMap<usize, ActorId>);
 
 impl ConnectionActors {
     /// Picks the actor for a channel's step: its process's only session, or else one per connection.
-    fn lane_of(&mut self, scene: &mut Scene, id: ChannelId) -> Option<ActorId> {
-        let process = scene.router().line(id)?.process;
+    fn lane_of(&mut self, state: &mut RunState, id: ChannelId) -> Option<ActorId> {
+        let process = state.router().line(id)?.process;
         let sessions =
-            Vec::from_iter((0..scene.rig.cast.sessions).filter(|actor| scene.process_of(*actor) == process));
-        let connection = match (&sessions[..], scene.router().step(id)?) {
+            Vec::from_iter((0..state.rig.cast.sessions).filter(|actor| state.process_of(*actor) == process));
+        let connection = match (&sessions[..], state.router().step(id)?) {
             ([only], _) => return Some(*only),
             ([_, ..], StepBody::Statement(statement)) => statement.connection,
-            _ => return Some(scene.rig.cast.worker_in(process)),
+            _ => return Some(state.rig.cast.worker_in(process)),
         };
         let name = format!("connection-{}", self.0.len() + 1);
-        Some(*self.0.entry(connection).or_insert_with(|| scene.add_worker(name, process)))
+        Some(*self.0.entry(connection).or_insert_with(|| state.add_worker(name, process)))
     }
 }

@@ -6,7 +6,7 @@ use std::collections::BTreeMap;
 
 use script::Failure;
 
-use super::Scene;
+use super::RunState;
 use super::record::Record;
 use crate::database::Inserted;
 use crate::report::doubt::Reason;
@@ -34,21 +34,21 @@ impl Connector {
     }
 
     /// Publishes the outbox rows that the actor has just committed.
-    pub async fn publish(&mut self, scene: &mut Scene<'_>, actor: ActorId) -> Result<(), Failure> {
-        let rows = scene.rig.take_outbox_rows().await?;
-        self.add_steps(scene, actor, &rows)?;
+    pub async fn publish(&mut self, state: &mut RunState<'_>, actor: ActorId) -> Result<(), Failure> {
+        let rows = state.rig.take_outbox_rows().await?;
+        self.add_steps(state, actor, &rows)?;
         if !rows.is_empty() && std::mem::take(&mut self.will_crash) {
-            scene.add_step(actor, Fault::CdcCrash);
+            state.add_step(actor, Fault::CdcCrash);
             self.repeated = rows.len();
-            self.add_steps(scene, actor, &rows)?;
+            self.add_steps(state, actor, &rows)?;
         }
         Ok(())
     }
 
-    fn add_steps(&mut self, scene: &mut Scene, actor: ActorId, rows: &[Inserted]) -> Result<(), Failure> {
+    fn add_steps(&mut self, state: &mut RunState, actor: ActorId, rows: &[Inserted]) -> Result<(), Failure> {
         for row in rows {
-            let step = publish(&scene.rig.file.cdc[row.cdc], row, &scene.rig.brokers)?;
-            self.lines.insert(scene.add_step(actor, step), scene.rig.file.cdc[row.cdc].line);
+            let step = publish(&state.rig.file.cdc[row.cdc], row, &state.rig.brokers)?;
+            self.lines.insert(state.add_step(actor, step), state.rig.file.cdc[row.cdc].line);
         }
         Ok(())
     }
@@ -69,14 +69,14 @@ impl Connector {
 }
 
 /// Whether a held operation commits inserts into a table that change data capture publishes.
-pub fn commits_changes(scene: &Scene, channel: ChannelId) -> bool {
-    let is_commit = scene.router().operation(channel).is_some_and(|held| held.effect == Effect::Durable);
-    let cdc = &scene.rig.file.cdc;
-    let held = scene.router().step(channel).filter(|_| is_commit && !cdc.is_empty());
+pub fn commits_changes(state: &RunState, channel: ChannelId) -> bool {
+    let is_commit = state.router().operation(channel).is_some_and(|held| held.effect == Effect::Durable);
+    let cdc = &state.rig.file.cdc;
+    let held = state.router().step(channel).filter(|_| is_commit && !cdc.is_empty());
     let Some(StepBody::Statement(commit)) = held else {
         return false;
     };
-    let earlier = scene.record.steps().iter().filter_map(Step::statement);
+    let earlier = state.record.steps().iter().filter_map(Step::statement);
     let own = earlier.filter(|statement| statement.transaction == commit.transaction);
     let mut inserts = own.flat_map(|statement| &statement.changes).filter(|change| change.old.is_none());
     inserts.any(|change| cdc.iter().any(|cdc| cdc.may_name(&change.table)))
@@ -92,13 +92,13 @@ mod tests {
         with_run("[[cdc]]\ntable = 'job'\ntopic = 'jobs'", job_queue(0), async |run| {
             let rows = [Inserted { cdc: 0, cells: BTreeMap::new(), is_binary: false, key_type: "string" }];
             let mut connector = Connector::default();
-            connector.add_steps(&mut run.scene, ANN, &rows).unwrap();
-            connector.add_steps(&mut run.scene, BOB, &rows).unwrap();
-            connector.doubt_shared_partitions(&mut run.scene.record);
+            connector.add_steps(&mut run.state, ANN, &rows).unwrap();
+            connector.add_steps(&mut run.state, BOB, &rows).unwrap();
+            connector.doubt_shared_partitions(&mut run.state.record);
             assert!(run.record().doubts().is_empty());
 
-            run.scene.add_step(BOB, run.record().steps()[0].body.clone());
-            connector.doubt_shared_partitions(&mut run.scene.record);
+            run.state.add_step(BOB, run.record().steps()[0].body.clone());
+            connector.doubt_shared_partitions(&mut run.state.record);
             assert!(matches!(run.record().doubts()[0].reason, Reason::CdcLagNotTried { .. }));
         });
     }

@@ -10,7 +10,7 @@ use serde_json::json;
 use tokio::time::Instant;
 
 use super::after::AfterRequest;
-use super::{Action, Choice, Scene};
+use super::{Action, Choice, RunState};
 use crate::file::{Service, failure_at};
 use crate::limits::{ATTEMPTS_MAX, BODY_BYTES_MAX, waits};
 use crate::report::doubt::{Reason, Status};
@@ -50,15 +50,15 @@ pub struct Clients {
 }
 
 /// Returns the response that has arrived for an actor, without consuming it.
-pub fn reply_to(scene: &Scene, actor: ActorId) -> Option<Reply> {
-    Some(match scene.lane(actor).pending.as_ref()?.get()? {
+pub fn reply_to(state: &RunState, actor: ActorId) -> Option<Reply> {
+    Some(match state.lane(actor).pending.as_ref()?.get()? {
         Ok(response) => Reply::Answered { status: response.status, body: shown_body(&response.body) },
         Err(error) => Reply::Missing(error.to_string()),
     })
 }
 
-pub fn response_choice(scene: &Scene, actor: ActorId) -> Option<Choice> {
-    let status = scene.lane(actor).pending.as_ref()?.get()?.map_or(0, |response| response.status);
+pub fn response_choice(state: &RunState, actor: ActorId) -> Option<Choice> {
+    let status = state.lane(actor).pending.as_ref()?.get()?.map_or(0, |response| response.status);
     let mut choice = Choice::step(actor, Action::Respond, hash(("response", status)));
     choice.offered.is_forced = true;
     Some(choice)
@@ -66,71 +66,71 @@ pub fn response_choice(scene: &Scene, actor: ActorId) -> Option<Choice> {
 
 impl Clients {
     /// Creates each actor's session state. `clients` holds the initial cookies and variables.
-    pub fn new(scene: &mut Scene, clients: Vec<Client>) -> Self {
+    pub fn new(state: &mut RunState, clients: Vec<Client>) -> Self {
         let sessions = clients.into_iter().map(|client| Session { client, ..Session::default() });
         let mut clients = Self { sessions: sessions.collect(), accepted: 0 };
-        for actor in scene.actors() {
-            scene.rig.gate().set_answered(actor, false);
-            clients.go_to(scene, actor, 0);
+        for actor in state.actors() {
+            state.rig.gate().set_answered(actor, false);
+            clients.go_to(state, actor, 0);
         }
         clients
     }
 
     /// Advances the client to the request at index `request`, or to the next one that is not skipped.
-    fn go_to(&mut self, scene: &Scene, actor: ActorId, mut request: usize) {
-        while scene.record.variation().skipped.contains(&(actor, request)) {
+    fn go_to(&mut self, state: &RunState, actor: ActorId, mut request: usize) {
+        while state.record.variation().skipped.contains(&(actor, request)) {
             request += 1;
         }
         self.sessions[actor].request = request;
         self.sessions[actor].repeats = 0;
     }
 
-    fn has_request_left(&self, scene: &Scene, actor: ActorId) -> bool {
+    fn has_request_left(&self, state: &RunState, actor: ActorId) -> bool {
         let own = &self.sessions[actor];
         // Stop redelivering after two rejections if no request has succeeded in between.
         let is_hopeless = own.repeats > 1 && own.is_refused && own.accepted_before == self.accepted;
-        own.request < scene.requests(actor).len() && !is_hopeless && own.waits_since.is_none()
+        own.request < state.requests(actor).len() && !is_hopeless && own.waits_since.is_none()
     }
 
     /// Whether some session is at work, or will send a request.
-    pub fn have_more_to_do(&self, scene: &Scene) -> bool {
-        let has_request = |actor: ActorId| self.sessions[actor].request < scene.requests(actor).len();
-        (0..scene.rig.cast.sessions).any(|actor| scene.is_under_way(actor) || has_request(actor))
+    pub fn have_more_to_do(&self, state: &RunState) -> bool {
+        let has_request = |actor: ActorId| self.sessions[actor].request < state.requests(actor).len();
+        (0..state.rig.cast.sessions).any(|actor| state.is_under_way(actor) || has_request(actor))
     }
 
     /// Whether the client may send now. Rejected deliveries wait for other sessions, then take turns.
-    fn is_due(&self, scene: &Scene, actor: ActorId) -> bool {
+    fn is_due(&self, state: &RunState, actor: ActorId) -> bool {
         let turn = |of: ActorId| if self.sessions[of].is_refused { self.sessions[of].repeats } else { 0 };
-        let lets_it_go = |other: ActorId| match scene.is_under_way(other) {
+        let lets_it_go = |other: ActorId| match state.is_under_way(other) {
             true => self.sessions[other].repeats >= turn(actor),
-            false => !self.has_request_left(scene, other) || turn(other) >= turn(actor),
+            false => !self.has_request_left(state, other) || turn(other) >= turn(actor),
         };
-        turn(actor) == 0 || (0..scene.rig.cast.sessions).all(lets_it_go)
+        turn(actor) == 0 || (0..state.rig.cast.sessions).all(lets_it_go)
     }
 
     /// The process that gets the actor's next request.
-    fn next_process(&self, scene: &Scene, actor: ActorId) -> usize {
-        let service = scene.requests(actor)[self.sessions[actor].request].service;
-        match scene.record.variation().shares_one_process {
-            true => scene.rig.cast.processes_of(service).start,
-            false => scene.rig.cast.process_for(&scene.rig.file, actor, service),
+    fn next_process(&self, state: &RunState, actor: ActorId) -> usize {
+        let service = state.requests(actor)[self.sessions[actor].request].service;
+        match state.record.variation().shares_one_process {
+            true => state.rig.cast.processes_of(service).start,
+            false => state.rig.cast.process_for(&state.rig.file, actor, service),
         }
     }
 
-    pub fn send_choice(&self, scene: &Scene, actor: ActorId) -> Option<Choice> {
-        let may_send = !scene.is_in_flight(actor)
-            && self.has_request_left(scene, actor)
-            && self.is_due(scene, actor)
-            && scene.router().phase(self.next_process(scene, actor)) == Phase::Ready;
+    pub fn send_choice(&self, state: &RunState, actor: ActorId) -> Option<Choice> {
+        let may_send = !state.is_in_flight(actor)
+            && self.has_request_left(state, actor)
+            && self.is_due(state, actor)
+            && state.router().phase(self.next_process(state, actor)) == Phase::Ready;
         may_send.then(|| Choice::step(actor, Action::Send, hash(("request", self.sessions[actor].request))))
     }
 
     /// Whether two copies of a session are both unstarted and interchangeable (symmetry reduction).
-    pub fn are_alike(&self, scene: &Scene, one: ActorId, other: ActorId) -> bool {
-        let (file, cast) = (&scene.rig.file, &scene.rig.cast);
-        let is_new = |id: ActorId| self.sessions[id].sent.is_none() && self.has_request_left(scene, id);
+    pub fn are_alike(&self, state: &RunState, one: ActorId, other: ActorId) -> bool {
+        let (file, cast) = (&state.rig.file, &state.rig.cast);
+        let is_new = |id: ActorId| self.sessions[id].sent.is_none() && self.has_request_left(state, id);
         let is_placed_alike = |(index, service): (usize, &Service)| {
-            let has_worked = |id| scene.lane(cast.worker_in(cast.process_for(file, id, index))).jobs > 0;
+            let has_worked = |id| state.lane(cast.worker_in(cast.process_for(file, id, index))).jobs > 0;
             let is_unshared = service.processes >= file.clients_of(index).count() && !file.is_called(index);
             service.processes == 1 || is_unshared && !has_worked(one) && !has_worked(other)
         };
@@ -139,33 +139,33 @@ impl Clients {
     }
 
     /// The request that the actor sends next, and the step of sending it.
-    pub fn next_request(&self, scene: &Scene, actor: ActorId) -> Result<(Outgoing, StepBody), Failure> {
+    pub fn next_request(&self, state: &RunState, actor: ActorId) -> Result<(Outgoing, StepBody), Failure> {
         let Session { request, client, .. } = &self.sessions[actor];
-        let outgoing = Outgoing::new(&scene.requests(actor)[*request], &client.variables)?;
-        let keeps_cookies = match scene.record.actors()[actor].kind {
-            ActorKind::After => scene.rig.file.keeps_cookies(),
-            _ => scene.rig.file.program(actor).keeps_cookies,
+        let outgoing = Outgoing::new(&state.requests(actor)[*request], &client.variables)?;
+        let keeps_cookies = match state.record.actors()[actor].kind {
+            ActorKind::After => state.rig.file.keeps_cookies(),
+            _ => state.rig.file.program(actor).keeps_cookies,
         };
         let outgoing = if keeps_cookies { outgoing.with_cookies(&client.cookies) } else { outgoing };
-        let service = scene.rig.cast.service_name(self.next_process(scene, actor)).map(str::to_owned);
+        let service = state.rig.cast.service_name(self.next_process(state, actor)).map(str::to_owned);
         let step = StepBody::Request(Http { service, ..outgoing.shown() });
         Ok((outgoing, step))
     }
 
-    pub fn send(&mut self, scene: &mut Scene, actor: ActorId) -> Result<(), Failure> {
-        let (outgoing, step) = self.next_request(scene, actor)?;
-        scene.record.move_actor(actor, self.next_process(scene, actor));
+    pub fn send(&mut self, state: &mut RunState, actor: ActorId) -> Result<(), Failure> {
+        let (outgoing, step) = self.next_request(state, actor)?;
+        state.record.move_actor(actor, self.next_process(state, actor));
         let own = &mut self.sessions[actor];
         own.sent = Some(outgoing.clone());
         own.accepted_before = self.accepted;
         own.is_refused = false;
-        scene.set_place(actor, None);
-        scene.set_request(actor, own.request, own.repeats);
-        scene.begin_work(actor, hash(scene.requests(actor)[own.request].number));
-        scene.rig.gate().set_answered(actor, false);
-        scene.record.note_request((actor, own.request));
-        scene.add_step(actor, step);
-        scene.replace_pending(actor, Some(scene.rig.fleet.send(scene.process_of(actor), outgoing)));
+        state.set_place(actor, None);
+        state.set_request(actor, own.request, own.repeats);
+        state.begin_work(actor, hash(state.requests(actor)[own.request].number));
+        state.rig.gate().set_answered(actor, false);
+        state.record.note_request((actor, own.request));
+        state.add_step(actor, step);
+        state.replace_pending(actor, Some(state.rig.fleet.send(state.process_of(actor), outgoing)));
         Ok(())
     }
 
@@ -173,19 +173,19 @@ impl Clients {
     /// current simulated time if a fault has left this client's lease behind.
     pub async fn receive(
         &mut self,
-        scene: &mut Scene<'_>,
+        state: &mut RunState<'_>,
         actor: ActorId,
         struck_at: Option<Duration>,
     ) -> Result<(), Failure> {
-        let reply = reply_to(scene, actor);
-        let response = scene.replace_pending(actor, None).and_then(|pending| pending.get());
+        let reply = reply_to(state, actor);
+        let response = state.replace_pending(actor, None).and_then(|pending| pending.get());
         let Some((reply, response)) = reply.zip(response) else { return Ok(()) };
-        let (file, index) = (scene.rig.file.clone(), self.sessions[actor].request);
+        let (file, index) = (state.rig.file.clone(), self.sessions[actor].request);
         let requests = if actor < file.sessions.len() { &file.program(actor).requests } else { &file.after };
-        let (request, name) = (&requests[index], scene.record.actors()[actor].name.clone());
-        let step = scene.add_step(actor, StepBody::Response(reply));
-        scene.rig.gate().set_answered(actor, true);
-        scene.set_last_step_undone(actor, false);
+        let (request, name) = (&requests[index], state.record.actors()[actor].name.clone());
+        let step = state.add_step(actor, StepBody::Response(reply));
+        state.rig.gate().set_answered(actor, true);
+        state.set_last_step_undone(actor, false);
         // Skip the session's remaining requests unless this request's captures succeed.
         let (mut status, mut next) = (Status::default(), usize::MAX);
         match (&response, &mut self.sessions[actor]) {
@@ -195,72 +195,72 @@ impl Clients {
                 return Err(failure_at(request.line, cause));
             }
             (Ok(response), Session { sent: Some(sent), client, .. }) => {
-                if actor == scene.rig.cast.after() {
-                    scene.record.note_after_request(AfterRequest {
+                if actor == state.rig.cast.after() {
+                    state.record.note_after_request(AfterRequest {
                         id: (actor, index),
                         outgoing: sent.clone(),
-                        process: scene.process_of(actor),
-                        row: scene.record.responses().len(),
+                        process: state.process_of(actor),
+                        row: state.record.responses().len(),
                     });
                 }
                 let uri = sent.uri();
                 status = Status { code: response.status, has_errors: response.is_refusal_in_body() };
-                scene.record.add_response(json!({
+                state.record.add_response(json!({
                     "session": name, "method": request.method.as_str(), "path": uri.path(), "query": uri.query(),
                     "status": response.status, "body": json_of(&response.body),
                 }));
                 client.cookies.store(uri, response);
-                scene.record.secrets_mut().learn_cookies(response);
-                match client.capture(request, response, scene.rig, scene.record.secrets_mut()).await? {
+                state.record.secrets_mut().learn_cookies(response);
+                match client.capture(request, response, state.rig, state.record.secrets_mut()).await? {
                     Ok(()) => next = index + 1,
-                    Err(lack) if status.is_accepted() => scene.record.note_failed_capture(lack),
+                    Err(lack) if status.is_accepted() => state.record.note_failed_capture(lack),
                     Err(_) => {}
                 }
             }
             _ => {
                 // A missing response may mean that the process is crashing, so wait briefly for its exit.
-                let process = scene.process_of(actor);
-                scene.rig.wait_until(waits::EXIT, |rig| rig.fleet.exit_of(process).is_some()).await?;
-                scene.notice_exit();
+                let process = state.process_of(actor);
+                state.rig.wait_until(waits::EXIT, |rig| rig.fleet.exit_of(process).is_some()).await?;
+                state.notice_exit();
             }
         }
         let location = response.as_ref().ok().and_then(Response::redirect_path);
-        scene.record.note_answer((actor, index), status, location);
+        state.record.note_answer((actor, index), status, location);
         self.accepted += usize::from(status.is_accepted());
 
         let (code, kind, has_fault) =
-            (status.code, scene.record.actors()[actor].kind, scene.record.has_fault());
+            (status.code, state.record.actors()[actor].kind, state.record.has_fault());
         let is_expected = request.statuses.contains(&code) || file.allowed_statuses.contains(&code);
         let has_failed = (code == 0 || code >= 500) && !is_expected;
         let is_sent_again = self.sessions[actor].plan_retry(kind, code, has_failed && has_fault, struck_at);
         if let Some(pause) =
             response.as_ref().ok().and_then(Response::retry_after).filter(|_| is_sent_again && has_fault)
         {
-            self.honour_retry_after(scene, actor, pause);
+            self.honour_retry_after(state, actor, pause);
         }
         let own = &self.sessions[actor];
         if is_sent_again && !own.is_refused {
-            scene.record.note_resent((actor, index));
+            state.record.note_resent((actor, index));
         }
         // After a fault a request may fail, but its last retry must not.
-        let is_retried = is_sent_again && (self.has_request_left(scene, actor) || own.waits_since.is_some());
+        let is_retried = is_sent_again && (self.has_request_left(state, actor) || own.waits_since.is_some());
         if has_failed && !(has_fault && is_retried) {
             let answered = if code == 0 { "got no response" } else { &format!("was answered with {status}") };
             let again = if has_fault && own.repeats > 0 { ", and so was each retry before" } else { "" };
-            scene.record.note_server_error(format!("{name} {answered} in step {}{again}", step + 1));
+            state.record.note_server_error(format!("{name} {answered} in step {}{again}", step + 1));
         }
         if !is_sent_again {
-            self.go_to(scene, actor, next);
+            self.go_to(state, actor, next);
         }
-        scene.set_request(actor, index, self.sessions[actor].repeats);
+        state.set_request(actor, index, self.sessions[actor].repeats);
         Ok(())
     }
 
     /// Delays the next retry as `Retry-After` asks, unless the client already waits in simulated time.
-    fn honour_retry_after(&mut self, scene: &mut Scene, actor: ActorId, pause: Duration) {
-        let (own, limit) = (&mut self.sessions[actor], scene.rig.grace.length.max(waits::GRACE));
+    fn honour_retry_after(&mut self, state: &mut RunState, actor: ActorId, pause: Duration) {
+        let (own, limit) = (&mut self.sessions[actor], state.rig.grace.length.max(waits::GRACE));
         if own.waits_since.is_none() && pause > limit {
-            scene.record.add_excuses([Reason::RetryAfterTooLong { limit }.at(scene.line_of(actor))]);
+            state.record.add_excuses([Reason::RetryAfterTooLong { limit }.at(state.line_of(actor))]);
         } else if own.waits_since.is_none() {
             own.retries_at = Some(Instant::now() + pause);
         }
@@ -271,20 +271,20 @@ impl Clients {
     }
 
     /// Injects the fault `lost-response`.
-    pub fn lose_response(&mut self, scene: &mut Scene, actor: ActorId) {
-        if let Some(reply) = reply_to(scene, actor) {
-            scene.add_step(actor, Fault::LostResponse(reply));
-            self.drop_response(scene, actor);
+    pub fn lose_response(&mut self, state: &mut RunState, actor: ActorId) {
+        if let Some(reply) = reply_to(state, actor) {
+            state.add_step(actor, Fault::LostResponse(reply));
+            self.drop_response(state, actor);
         }
     }
 
     /// Discards the pending response, so that the client retries its request.
-    pub fn drop_response(&mut self, scene: &mut Scene, actor: ActorId) {
-        if scene.replace_pending(actor, None).is_some() {
+    pub fn drop_response(&mut self, state: &mut RunState, actor: ActorId) {
+        if state.replace_pending(actor, None).is_some() {
             let own = &mut self.sessions[actor];
             own.repeats += 1;
-            scene.set_request(actor, own.request, own.repeats);
-            scene.record.note_resent((actor, own.request));
+            state.set_request(actor, own.request, own.repeats);
+            state.record.note_resent((actor, own.request));
         }
     }
 
@@ -346,8 +346,8 @@ mod tests {
     fn a_request_whose_response_is_lost_is_sent_again() {
         with_run("", job_queue(0), async |run| {
             play(run, &[ANN, ANN]).await;
-            assert!(run.clients.send_choice(&run.scene, ANN).is_none());
-            run.clients.lose_response(&mut run.scene, ANN);
+            assert!(run.clients.send_choice(&run.state, ANN).is_none());
+            run.clients.lose_response(&mut run.state, ANN);
             play(run, &[ANN]).await;
             assert_eq!(run.record().steps().last().unwrap().attempt, 2);
             assert!(run.record().answers()[&(ANN, 0)].was_resent);

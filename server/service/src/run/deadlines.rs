@@ -13,7 +13,7 @@ use super::inbox::{Inbox, deferred_delivery};
 use super::leases::{Aging, FAR, Holder, Written};
 use super::reapers::Reaper;
 use super::workers::rounds_of;
-use super::{Clients, Clock, KeyLeases, Leases, Scene, Workers};
+use super::{Clients, Clock, KeyLeases, Leases, RunState, Workers};
 use crate::report::doubt::Reason;
 use crate::step::edits::{Cells, Edit};
 use crate::step::{ActorId, hash};
@@ -49,7 +49,7 @@ fn shared(by: Duration) -> Aging {
 
 /// A view of the run state that is needed to find the next deadline.
 pub struct Deadlines<'a, 'r> {
-    pub scene: &'a mut Scene<'r>,
+    pub state: &'a mut RunState<'r>,
     pub clock: &'a Clock,
     pub leases: &'a Leases,
     pub keys: &'a KeyLeases,
@@ -61,7 +61,7 @@ impl Deadlines<'_, '_> {
     /// Returns the next deadline and the time jump that reaches it. Called when no actor can move.
     pub async fn next(&mut self) -> Result<Option<(Deadline, Aging)>, Failure> {
         let Some(deadline) = self.next_deadline().await? else { return self.lease_beyond_the_clock().await };
-        let by = self.clock.step_to(deadline.after, self.scene.record.passages().len());
+        let by = self.clock.step_to(deadline.after, self.state.record.passages().len());
         let is_retry = deadline.kind == DeadlineKind::Retry;
         let holder = if is_retry { Holder::Struck(deadline.actor) } else { Holder::AnyStruck };
         Ok(Some((deadline, Aging { by, holder, is_shared: true })))
@@ -69,10 +69,10 @@ impl Deadlines<'_, '_> {
 
     /// Returns the earliest deadline within the time limit. If there is none, records any work due later.
     async fn next_deadline(&mut self) -> Result<Option<Deadline>, Failure> {
-        self.scene.record.note_postponed(None);
+        self.state.record.note_postponed(None);
         let remaining = self.clock.remaining();
         let mut deadlines =
-            Vec::from_iter(self.retry_deadline().into_iter().chain(self.keys.deadline(self.scene)));
+            Vec::from_iter(self.retry_deadline().into_iter().chain(self.keys.deadline(self.state)));
         deadlines.extend(self.message_deadline());
         let pollers = self.pollers_of_timed_rows().await?;
         for poller in &pollers {
@@ -83,7 +83,7 @@ impl Deadlines<'_, '_> {
             return Ok(earliest);
         }
         let postponed = self.postponed_work(&pollers).await?;
-        self.scene.record.note_postponed(postponed);
+        self.state.record.note_postponed(postponed);
         self.doubt_refused_aging(&pollers).await?;
         self.excuse_ignored_work(&pollers, remaining).await?;
         Ok(None)
@@ -95,19 +95,19 @@ impl Deadlines<'_, '_> {
         if let Some(retry) = self.retry_deadline() {
             let aging = alone(self.leases.client_lease(retry.actor), Holder::Struck(retry.actor));
             return Ok(Some((retry, aging)));
-        } else if let Some(key) = self.keys.deadline(self.scene) {
+        } else if let Some(key) = self.keys.deadline(self.state) {
             return Ok(Some((key, alone(USUAL_AGES[0], Holder::AnyStruck))));
         } else if !self.has_abandoned_lease() {
             return Ok(None);
         }
-        let horizon = self.scene.rig.file.horizon();
-        let ended = self.scene.record.count_passages(DeadlineKind::Lease);
+        let horizon = self.state.rig.file.horizon();
+        let ended = self.state.record.count_passages(DeadlineKind::Lease);
         let mut found = None;
         if self.clock.remaining() + USUAL_AGES[0] < horizon && ended < EXACT_PASSAGES {
             found = self.age_that_wakes(Holder::AnyStruck, &ages_up_to(horizon)).await?;
         }
         // The lease may be in a table that a worker reads only once its poll has found work.
-        let waiting = self.workers.first_waiting().or_else(|| Some(deferred_delivery(self.scene)?.actor()));
+        let waiting = self.workers.first_waiting().or_else(|| Some(deferred_delivery(self.state)?.actor()));
         let waiting = waiting.filter(|_| ended == 0).map(|worker| (horizon, worker));
         let Some((after, actor)) = found.or(waiting) else { return Ok(None) };
         let deadline = Deadline { after, actor, kind: DeadlineKind::Lease, subject: "a lease".into() };
@@ -115,9 +115,9 @@ impl Deadlines<'_, '_> {
     }
 
     fn has_abandoned_lease(&self) -> bool {
-        !Reaper::all(self.scene, self.leases, Holder::AnyStruck).is_empty()
+        !Reaper::all(self.state, self.leases, Holder::AnyStruck).is_empty()
             || self.leases.of(Holder::AnyStruck).any(Written::can_expire)
-            || self.keys.has_any(self.scene, Holder::AnyStruck)
+            || self.keys.has_any(self.state, Holder::AnyStruck)
     }
 
     /// Returns the first of `ages` at which the holder's rows give a worker new work, and that worker.
@@ -139,11 +139,11 @@ impl Deadlines<'_, '_> {
 
     /// Finds a worker with a briefly delayed job that could race with the remaining work.
     pub async fn worker_after_short_delay(&mut self) -> Result<Option<ActorId>, Failure> {
-        let (scene, rounds) = (&*self.scene, &self.scene.rig.background().rounds);
+        let (state, rounds) = (&*self.state, &self.state.rig.background().rounds);
         let is_polled = |table| rounds.iter().any(|round| round.may_read_clock && round.may_touch(table));
         let has_job = self.leases.of(Holder::Finished).any(|row| row.has_times() && is_polled(row.table.oid));
-        let has_work = |worker| scene.is_under_way(worker) || !Inbox::of(scene, worker).messages().is_empty();
-        if has_job && (self.clients.have_more_to_do(scene) || scene.rig.cast.workers().any(has_work)) {
+        let has_work = |worker| state.is_under_way(worker) || !Inbox::of(state, worker).messages().is_empty();
+        if has_job && (self.clients.have_more_to_do(state) || state.rig.cast.workers().any(has_work)) {
             let aging = Aging { by: SHORT_DELAY, holder: Holder::Finished, is_shared: false };
             for poller in self.pollers(true).await? {
                 if self.finds_more(&Poller { shows_times: true, ..poller }, aging).await? {
@@ -166,37 +166,37 @@ impl Deadlines<'_, '_> {
     /// Returns the edits that backdate rows. While requests remain, setup rows in unpolled tables are left
     /// alone, so that logins do not expire.
     pub fn row_edits(&self, aging: Aging) -> Vec<Edit> {
-        let has_requests = !self.scene.rig.file.after.is_empty() || self.clients.have_more_to_do(self.scene);
-        self.leases.edits(aging, |table| !has_requests || self.scene.rig.background().is_polled(table.oid))
+        let has_requests = !self.state.rig.file.after.is_empty() || self.clients.have_more_to_do(self.state);
+        self.leases.edits(aging, |table| !has_requests || self.state.rig.background().is_polled(table.oid))
     }
 
     /// Returns the edits for a dry-run time jump: backdate rows, refresh heartbeats and run reapers.
     fn trial_edits(&mut self, aging: Aging) -> Vec<Edit> {
         let mut edits = self.row_edits(aging);
         if !edits.is_empty() {
-            edits.extend(self.scene.rig.heartbeats_mut().refresh());
+            edits.extend(self.state.rig.heartbeats_mut().refresh());
         }
-        edits.extend(Reaper::all(self.scene, self.leases, aging.holder).iter().map(Reaper::edit));
+        edits.extend(Reaper::all(self.state, self.leases, aging.holder).iter().map(Reaper::edit));
         edits
     }
 
     /// Marks the run inconclusive if a trigger or constraint prevents backdating a polled row.
     async fn doubt_refused_aging(&mut self, pollers: &[Poller]) -> Result<(), Failure> {
         for poller in pollers {
-            let round = self.scene.round(poller.round);
+            let round = self.state.round(poller.round);
             let edits = round.may_read_clock.then(|| round.relevant(&self.row_edits(shared(USUAL_AGES[1]))));
             for edit in edits.unwrap_or_default() {
                 let Edit::Replace(Cells { table, .. }) = &edit else { continue };
-                let is_accepted = match self.scene.timing.accepts_aging.get(&table.oid) {
+                let is_accepted = match self.state.timing.accepts_aging.get(&table.oid) {
                     Some(known) => *known,
-                    None => self.scene.rig.database.accepts(&edit).await?,
+                    None => self.state.rig.database.accepts(&edit).await?,
                 };
-                self.scene.timing.accepts_aging.insert(table.oid, is_accepted);
+                self.state.timing.accepts_aging.insert(table.oid, is_accepted);
                 if !is_accepted {
                     let doubt = Reason::RowCannotAge { table: table.name.clone() }
-                        .at(self.scene.line_of(poller.actor));
-                    self.scene.record.add_excuses([doubt.clone()]);
-                    self.scene.record.add_doubts([doubt]);
+                        .at(self.state.line_of(poller.actor));
+                    self.state.record.add_excuses([doubt.clone()]);
+                    self.state.record.add_doubts([doubt]);
                 }
             }
         }
@@ -206,15 +206,15 @@ impl Deadlines<'_, '_> {
     /// Discounts violations if delayed work was skipped because its worker once seemed to ignore it.
     async fn excuse_ignored_work(&mut self, pollers: &[Poller], remaining: Duration) -> Result<(), Failure> {
         for poller in pollers {
-            if self.scene.round(poller.round).quiet_answers.len() < 2 {
+            if self.state.round(poller.round).quiet_answers.len() < 2 {
                 continue;
             }
             let edits = self.trial_edits(shared(Duration::from_secs(remaining.as_secs())));
-            let later = self.scene.rig.trial(poller.process, poller.round, &edits).await?;
-            let round = self.scene.round(poller.round);
+            let later = self.state.rig.trial(poller.process, poller.round, &edits).await?;
+            let round = self.state.round(poller.round);
             if later.counts != poller.now.counts && round.was_ignored(later) {
                 let reason = Reason::DueWorkIgnored { subject: self.subject_of(poller) };
-                self.scene.record.add_excuses([reason.at(self.scene.line_of(poller.actor))]);
+                self.state.record.add_excuses([reason.at(self.state.line_of(poller.actor))]);
             }
         }
         Ok(())
@@ -224,8 +224,8 @@ impl Deadlines<'_, '_> {
     pub async fn hides_work(&mut self, aging: Aging) -> Result<bool, Failure> {
         let edits = self.trial_edits(aging);
         for Poller { actor, process, round, now, .. } in self.pollers(false).await? {
-            let later = self.scene.rig.trial(process, round, &edits).await?;
-            let has_work = |trial| self.workers.work_in(self.scene, actor, round, trial).is_some();
+            let later = self.state.rig.trial(process, round, &edits).await?;
+            let has_work = |trial| self.workers.work_in(self.state, actor, round, trial).is_some();
             if has_work(now) && !has_work(later) {
                 return Ok(true);
             }
@@ -240,7 +240,7 @@ impl Deadlines<'_, '_> {
     }
 
     fn message_deadline(&self) -> Option<Deadline> {
-        let (cast, brokers) = (&self.scene.rig.cast, &self.scene.rig.brokers);
+        let (cast, brokers) = (&self.state.rig.cast, &self.state.rig.brokers);
         let broker::Deadline { after, subject, .. } = brokers.ask(broker::Broker::next_deadline)?;
         let consumer = cast.processes().find(|process| brokers.consumes(*process))?;
         Some(Deadline { after, actor: cast.worker_in(consumer), kind: DeadlineKind::Message, subject })
@@ -249,9 +249,9 @@ impl Deadlines<'_, '_> {
     /// Dry-runs each distinct poll. `needs_timed_rows` skips polls of tables with no rows to backdate.
     async fn pollers(&mut self, needs_timed_rows: bool) -> Result<Vec<Poller>, Failure> {
         let mut pollers: Vec<Poller> = Vec::new();
-        for actor in self.scene.rig.cast.workers() {
-            for round in rounds_of(self.scene, actor) {
-                let (process, known) = (self.scene.process_of(actor), self.scene.round(round));
+        for actor in self.state.rig.cast.workers() {
+            for round in rounds_of(self.state, actor) {
+                let (process, known) = (self.state.process_of(actor), self.state.round(round));
                 let latest = |process: usize| known.senders.get(&process)?.as_ref();
                 let is_equal = |poller: &Poller| {
                     let both = latest(process).zip(latest(poller.process));
@@ -259,7 +259,7 @@ impl Deadlines<'_, '_> {
                 };
                 let is_wanted = !needs_timed_rows || self.timed_rows(round).next().is_some();
                 if !known.is_heartbeat && is_wanted && !pollers.iter().any(is_equal) {
-                    let now = self.scene.rig.trial(process, round, &[]).await?;
+                    let now = self.state.rig.trial(process, round, &[]).await?;
                     pollers.push(Poller { actor, process, round, now, shows_times: false });
                 }
             }
@@ -271,27 +271,27 @@ impl Deadlines<'_, '_> {
         let mut pollers = self.pollers(!self.has_abandoned_lease()).await?;
         let edits = self.trial_edits(shared(SECOND));
         for poller in &mut pollers {
-            let later = self.scene.rig.trial(poller.process, poller.round, &edits).await?;
+            let later = self.state.rig.trial(poller.process, poller.round, &edits).await?;
             poller.shows_times = later.counts == poller.now.counts && later.rows != poller.now.rows;
         }
         Ok(pollers)
     }
 
     fn timed_rows(&self, round: RoundId) -> impl Iterator<Item = &Written> {
-        let round = self.scene.round(round);
+        let round = self.state.round(round);
         self.leases.timed_rows().filter(|row| round.may_touch(row.table.oid))
     }
 
     async fn finds_more(&mut self, poller: &Poller, aging: Aging) -> Result<bool, Failure> {
         let edits = self.trial_edits(aging);
-        let round = self.scene.round(poller.round);
+        let round = self.state.round(poller.round);
         if round.relevant(&edits).is_empty() {
             return Ok(false);
         }
         let compares_rows = round.has_steady_rows && !poller.shows_times;
-        let later = self.scene.rig.trial(poller.process, poller.round, &edits).await?;
+        let later = self.state.rig.trial(poller.process, poller.round, &edits).await?;
         let differs = later.counts != poller.now.counts || compares_rows && later.rows != poller.now.rows;
-        Ok(differs && self.workers.work_in(self.scene, poller.actor, poller.round, later).is_some())
+        Ok(differs && self.workers.work_in(self.state, poller.actor, poller.round, later).is_some())
     }
 
     async fn poll_deadline(&mut self, poller: &Poller, limit: Duration) -> Result<Option<Deadline>, Failure> {
@@ -305,7 +305,7 @@ impl Deadlines<'_, '_> {
             None => None,
         };
         // A dry run reveals no deadline if the worker compares times in code or writes on every poll.
-        let is_opaque = poller.shows_times || self.scene.round(poller.round).is_periodic;
+        let is_opaque = poller.shows_times || self.state.round(poller.round).is_periodic;
         let explicit = written.first().filter(|_| is_opaque).map(|ahead| {
             (*ahead, if *ahead <= SHORT_DELAY_MAX { DeadlineKind::ShortDelay } else { DeadlineKind::Poll })
         });
@@ -318,7 +318,7 @@ impl Deadlines<'_, '_> {
 
     /// The next speculative time jump: each of [`USUAL_AGES`] once, then all the remaining time.
     fn next_guess(&self, remaining: Duration) -> Option<Duration> {
-        let made = self.scene.record.count_passages(DeadlineKind::Guess);
+        let made = self.state.record.count_passages(DeadlineKind::Guess);
         let age = (made <= USUAL_AGES.len())
             .then(|| USUAL_AGES.get(made).map_or(remaining, |age| remaining.min(*age)));
         age.filter(|_| self.clock.allows_guesses())
@@ -347,13 +347,13 @@ impl Deadlines<'_, '_> {
     fn subject_of(&self, poller: &Poller) -> String {
         let tables = BTreeSet::from_iter(self.timed_rows(poller.round).map(|row| row.table.name.as_str()));
         let place = tables.first().map(|table| format!(" in the table {table}")).unwrap_or_default();
-        format!("a job of {}{place}", self.scene.rig.cast.title(poller.process))
+        format!("a job of {}{place}", self.state.rig.cast.title(poller.process))
     }
 
     /// Describes the delayed work that falls due only after the simulated time limit, if any.
     async fn postponed_work(&mut self, pollers: &[Poller]) -> Result<Option<Postponed>, Failure> {
         if let Some(Deadline { actor, subject, .. }) = self.message_deadline() {
-            let (line, origins) = (self.scene.line_of(actor), vec![hash(&subject)]);
+            let (line, origins) = (self.state.line_of(actor), vec![hash(&subject)]);
             return Ok(Some(Postponed { subject, line, origins }));
         }
         let mut postponed: Option<Postponed> = None;
@@ -361,7 +361,7 @@ impl Deadlines<'_, '_> {
             let has_deadline = |row: &Written| row.has_long_deadline() || !row.deadlines().is_empty();
             let may_wait = poller.shows_times && self.timed_rows(poller.round).any(has_deadline);
             if may_wait || self.finds_more(poller, shared(FAR)).await? {
-                let (subject, line) = (self.subject_of(poller), self.scene.line_of(poller.actor));
+                let (subject, line) = (self.subject_of(poller), self.state.line_of(poller.actor));
                 let all = postponed.get_or_insert(Postponed { subject, line, origins: Vec::new() });
                 all.origins.extend(self.timed_rows(poller.round).map(|row| row.shape));
             }

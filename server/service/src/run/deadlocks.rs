@@ -10,7 +10,7 @@ use tokio::time::Instant;
 
 use super::record::Abort;
 use super::retries::HeldWork;
-use super::{Halt, Run, Scene};
+use super::{Halt, Run, RunState};
 use crate::analysis::deadlock::{Wait, cycle};
 use crate::limits::waits;
 use crate::report::doubt::span;
@@ -30,29 +30,29 @@ pub struct Deadlocks(BTreeSet<usize>);
 
 impl Deadlocks {
     /// Whether the actor waits in a deadlock, and is known not to give up.
-    pub fn is_exhausted(&self, scene: &Scene, actor: ActorId) -> bool {
-        !self.0.is_empty() && cycle_of(scene, actor).is_some_and(|waits| self.0.contains(&waits[0].step))
+    pub fn is_exhausted(&self, state: &RunState, actor: ActorId) -> bool {
+        !self.0.is_empty() && cycle_of(state, actor).is_some_and(|waits| self.0.contains(&waits[0].step))
     }
 }
 
 /// Returns the channel of the held Redis command with which a waiting actor retries its lock.
-fn next_try(scene: &Scene, wait: &Wait) -> Option<ChannelId> {
+fn next_try(state: &RunState, wait: &Wait) -> Option<ChannelId> {
     let (key, _) = wait.key.as_ref()?;
-    let [(channel, _)] = scene.held_work(wait.actor)[..] else { return None };
-    let is_try = matches!(scene.router().step(channel)?, StepBody::Command(next) if next.keys.contains(key));
-    (is_try && !scene.has_response(wait.actor)).then_some(channel)
+    let [(channel, _)] = state.held_work(wait.actor)[..] else { return None };
+    let is_try = matches!(state.router().step(channel)?, StepBody::Command(next) if next.keys.contains(key));
+    (is_try && !state.has_response(wait.actor)).then_some(channel)
 }
 
 /// Returns the wait-for cycle that contains the actor, starting with the actor's own wait.
-pub fn cycle_of(scene: &Scene, actor: ActorId) -> Option<Vec<Wait>> {
-    scene.rig.fleet.redis()?;
-    let goes_on = |wait: &Wait| wait.key.is_none() || next_try(scene, wait).is_some();
-    cycle(scene.record.steps(), actor).filter(|waits| waits.iter().all(goes_on))
+pub fn cycle_of(state: &RunState, actor: ActorId) -> Option<Vec<Wait>> {
+    state.rig.fleet.redis()?;
+    let goes_on = |wait: &Wait| wait.key.is_none() || next_try(state, wait).is_some();
+    cycle(state.record.steps(), actor).filter(|waits| waits.iter().all(goes_on))
 }
 
 /// The lock of the cycle that expires first, with its time to live.
-fn first_to_expire(scene: &Scene, waits: &[Wait]) -> Option<(Duration, Key)> {
-    let server = scene.rig.fleet.redis()?;
+fn first_to_expire(state: &RunState, waits: &[Wait]) -> Option<(Duration, Key)> {
+    let server = state.rig.fleet.redis()?;
     let keys = waits.iter().filter_map(|wait| wait.key.as_ref());
     let lives = keys.filter_map(|(key, taken)| Some((server.time_to_live(key)?, *taken, key)));
     lives.min().map(|(time, _, key)| (time, key.clone()))
@@ -61,13 +61,13 @@ fn first_to_expire(scene: &Scene, waits: &[Wait]) -> Option<(Duration, Key)> {
 impl Run<'_> {
     /// Runs a deadlocked actor's retry loop until it gives up or times out. `cycle[0]` is its own wait.
     pub(super) async fn wait_in_deadlock(&mut self, actor: ActorId, cycle: &[Wait]) -> Result<(), Halt> {
-        let expiry = first_to_expire(&self.scene, cycle);
+        let expiry = first_to_expire(&self.state, cycle);
         let limit = expiry.as_ref().map_or(waits::LOOP, |(time, _)| waits::LOOP.min(*time));
-        let name = hash((self.scene.line_of(actor), &self.scene.lane(actor).path, limit));
-        let is_known = self.scene.timing.loops.deadlocked.contains(&name);
+        let name = hash((self.state.line_of(actor), &self.state.lane(actor).path, limit));
+        let is_known = self.state.timing.loops.deadlocked.contains(&name);
         let (began, mut others_tried) = (Instant::now(), Instant::now());
         let bystanders =
-            HeldWork::of_others(&self.scene, |other| cycle.iter().all(|wait| wait.actor != other));
+            HeldWork::of_others(&self.state, |other| cycle.iter().all(|wait| wait.actor != other));
         for tries in 0.. {
             let is_last = is_known || began.elapsed() > limit;
             let mut waiters = &cycle[..1];
@@ -76,20 +76,20 @@ impl Run<'_> {
                 waiters = cycle;
             }
             let goes_on = self.try_again(waiters).await?;
-            bystanders.excuse_timeouts(&mut self.scene);
+            bystanders.excuse_timeouts(&mut self.state);
             if !goes_on {
                 return Ok(());
             } else if is_last {
                 break;
             } else if tries > QUICK_TRIES {
-                self.scene.rig.wait_until(TRY_PAUSE, |_| false).await?;
+                self.state.rig.wait_until(TRY_PAUSE, |_| false).await?;
             }
         }
-        self.scene.timing.loops.deadlocked.insert(name);
+        self.state.timing.loops.deadlocked.insert(name);
         self.deadlocks.0.insert(cycle[0].step);
         if cycle.iter().all(|wait| wait.key.is_none() || self.deadlocks.0.contains(&wait.step)) {
             self.deadlocks.0.clear();
-            end_deadlock(&mut self.scene, cycle, expiry);
+            end_deadlock(&mut self.state, cycle, expiry);
         }
         Ok(())
     }
@@ -97,12 +97,12 @@ impl Run<'_> {
     /// Lets each waiting actor retry its Redis lock once. Returns whether the deadlock persists.
     async fn try_again(&mut self, waits: &[Wait]) -> Result<bool, Halt> {
         for wait in waits.iter().filter(|wait| wait.key.is_some()) {
-            let Some(channel) = next_try(&self.scene, wait) else { return Ok(false) };
-            let cause = self.scene.record.steps().len();
+            let Some(channel) = next_try(&self.state, wait) else { return Ok(false) };
+            let cause = self.state.record.steps().len();
             self.keys.forget_tries();
             self.start(wait.actor, channel).await;
             self.collect(cause).await?;
-            if self.scene.record.is_aborted() || cycle_of(&self.scene, wait.actor).is_none() {
+            if self.state.record.is_aborted() || cycle_of(&self.state, wait.actor).is_none() {
                 return Ok(false);
             }
         }
@@ -111,17 +111,17 @@ impl Run<'_> {
 }
 
 /// Breaks a deadlock by expiring a lock with a short TTL, or aborts the run if there is none.
-fn end_deadlock(scene: &mut Scene, cycle: &[Wait], expiry: Option<(Duration, Key)>) {
+fn end_deadlock(state: &mut RunState, cycle: &[Wait], expiry: Option<(Duration, Key)>) {
     if let Some((time, key)) = expiry.filter(|(time, _)| *time <= waits::LOOP) {
-        let changes = scene.rig.fleet.redis().map(|server| server.expire(std::slice::from_ref(&key)));
+        let changes = state.rig.fleet.redis().map(|server| server.expire(std::slice::from_ref(&key)));
         let expired = Command::expiry(vec![key], changes.unwrap_or_default());
-        scene.add_step(cycle[0].actor, Fault::TimePasses(Vec::new(), time));
-        scene.add_step(cycle[0].actor, StepBody::Command(Box::new(expired)));
+        state.add_step(cycle[0].actor, Fault::TimePasses(Vec::new(), time));
+        state.add_step(cycle[0].actor, StepBody::Command(Box::new(expired)));
         return;
     }
     let actors = BTreeSet::from_iter(cycle.iter().map(|wait| wait.actor));
-    let names = Vec::from_iter(actors.into_iter().map(|actor| scene.record.actors()[actor].name.as_str()));
-    scene.record.note_abort(Abort::Deadlock(format!(
+    let names = Vec::from_iter(actors.into_iter().map(|actor| state.record.actors()[actor].name.as_str()));
+    state.record.note_abort(Abort::Deadlock(format!(
         "{} wait for each other, and none gave up within {}",
         names.join(" and "),
         span(waits::LOOP)

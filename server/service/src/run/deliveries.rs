@@ -14,7 +14,7 @@ use tokio::time::Instant;
 
 use super::inbox::Inbox;
 use super::waiting::Watch;
-use super::{Choice, Halt, Scene};
+use super::{Choice, Halt, RunState};
 use crate::limits::waits::{
     AUTO_COMMIT, DELETE, DISMISS_PAUSE, FETCH_PAUSE_MAX, LATE_COMMIT, POLL_ALLOWANCE, TIMER,
 };
@@ -42,9 +42,9 @@ impl Deliveries {
     }
 
     /// Registers a delivery or rebalance in progress, and makes the consumer the running actor.
-    pub fn open(&mut self, scene: &mut Scene, actor: ActorId) {
+    pub fn open(&mut self, state: &mut RunState, actor: ActorId) {
         *self.open.entry(actor).or_default() += 1;
-        self.begin_turn(scene, actor, scene.lane(actor).jobs);
+        self.begin_turn(state, actor, state.lane(actor).jobs);
     }
 
     /// Ends the actor's message handling, and returns whether any was in progress.
@@ -53,8 +53,8 @@ impl Deliveries {
     }
 
     /// Makes `actor` the running actor. If it is a consumer, attributes its next operations to `job`.
-    pub fn begin_turn(&mut self, scene: &mut Scene, actor: ActorId, job: u32) {
-        let turn = scene.begin_turn(actor);
+    pub fn begin_turn(&mut self, state: &mut RunState, actor: ActorId, job: u32) {
+        let turn = state.begin_turn(actor);
         self.job_of_turn.extend(self.is_open(actor).then_some((turn, job)));
     }
 
@@ -62,17 +62,17 @@ impl Deliveries {
         self.job_of_turn.get(&turn).copied()
     }
 
-    pub fn choices(&self, scene: &Scene, actor: ActorId) -> Vec<Choice> {
-        let (inbox, brokers) = (Inbox::of(scene, actor), &scene.rig.brokers);
+    pub fn choices(&self, state: &RunState, actor: ActorId) -> Vec<Choice> {
+        let (inbox, brokers) = (Inbox::of(state, actor), &state.rig.brokers);
         // A held broker operation would block anything that a second handler sends to the broker.
-        let has_broker_step = || scene.held(actor).iter().any(|(_, held)| held.kind == OperationKind::Broker);
-        if !scene.is_under_way(actor) {
+        let has_broker_step = || state.held(actor).iter().any(|(_, held)| held.kind == OperationKind::Broker);
+        if !state.is_under_way(actor) {
             return inbox.singles_and_batches();
-        } else if !self.is_open(actor) || scene.lane(actor).is_blocked || has_broker_step() {
+        } else if !self.is_open(actor) || state.lane(actor).is_blocked || has_broker_step() {
             return Vec::new();
         }
-        let (process, busy_with) = (scene.process_of(actor), *self.busy_with.get(&actor).unwrap_or(&0));
-        inbox.singles(|next| match scene.record.variation().floods_consumers {
+        let (process, busy_with) = (state.process_of(actor), *self.busy_with.get(&actor).unwrap_or(&0));
+        inbox.singles(|next| match state.record.variation().floods_consumers {
             _ if !next.step.is_delivery() || next.is_deferred => false,
             true => brokers.ask(|broker| broker.can_deliver(std::slice::from_ref(next))),
             false => !brokers.leaves_waiting(process, busy_with, next) && inbox.is_only_taker(next),
@@ -80,23 +80,23 @@ impl Deliveries {
     }
 
     /// Records the message that started an idle consumer's job, and how fast the consumer reacted.
-    pub fn note_first(&mut self, scene: &mut Scene, watch: &Watch, message: &Delivery) {
+    pub fn note_first(&mut self, state: &mut RunState, watch: &Watch, message: &Delivery) {
         self.busy_with.insert(watch.actor(), shape_of(&message.step));
-        let held = scene.router().held(Owner::Actor(watch.actor()));
+        let held = state.router().held(Owner::Actor(watch.actor()));
         let reaction = held.map(|(_, line)| line.arrived - watch.since()).min().unwrap_or_default();
-        scene.timing.longest_reaction = scene.timing.longest_reaction.max(reaction);
+        state.timing.longest_reaction = state.timing.longest_reaction.max(reaction);
     }
 
     /// Records that a busy consumer does not handle this kind of message concurrently.
-    pub fn note_left_waiting(&self, scene: &mut Scene, actor: ActorId, message: &Delivery) {
-        let (process, busy_with) = (scene.process_of(actor), *self.busy_with.get(&actor).unwrap_or(&0));
-        scene.rig.brokers.note_left_waiting(process, busy_with, message);
+    pub fn note_left_waiting(&self, state: &mut RunState, actor: ActorId, message: &Delivery) {
+        let (process, busy_with) = (state.process_of(actor), *self.busy_with.get(&actor).unwrap_or(&0));
+        state.rig.brokers.note_left_waiting(process, busy_with, message);
     }
 
     /// Waits until a silent consumer acknowledges its messages or sends another operation, since its handler
     /// may just be sleeping. In a state not seen before (`is_new`), also waits for its next poll.
-    pub async fn await_end(&self, scene: &mut Scene<'_>, watch: &Watch, is_new: bool) -> Result<(), Halt> {
-        let (actor, process) = (watch.actor(), scene.process_of(watch.actor()));
+    pub async fn await_end(&self, state: &mut RunState<'_>, watch: &Watch, is_new: bool) -> Result<(), Halt> {
+        let (actor, process) = (watch.actor(), state.process_of(watch.actor()));
         let has_ended = |rig: &Rig| {
             let has_polled = !is_new || rig.brokers.is_subscribed(process);
             let is_paid = rig.brokers.debt(process).is_none_or(|debt| debt == Debt::Delete && !is_new);
@@ -104,118 +104,126 @@ impl Deliveries {
         };
         if self.open.get(&actor) > Some(&1) {
             // One handler may have acknowledged another's message, so also wait for the process to idle.
-            scene.rig.await_idle(process).await?;
+            state.rig.await_idle(process).await?;
         }
-        scene.rig.brokers.change(|broker| broker.expect_fetch(process));
+        state.rig.brokers.change(|broker| broker.expect_fetch(process));
         let (since, mut pause) = (Instant::now(), DISMISS_PAUSE);
-        while !watch.wait_or(scene.rig, pause, has_ended).await? {
-            let limit = match scene.rig.brokers.debt(process) {
-                Some(Debt::Commit) if since.elapsed() > AUTO_COMMIT => return learn_timer(scene, process),
+        while !watch.wait_or(state.rig, pause, has_ended).await? {
+            let limit = match state.rig.brokers.debt(process) {
+                Some(Debt::Commit) if since.elapsed() > AUTO_COMMIT => return learn_timer(state, process),
                 Some(Debt::Delete) if since.elapsed() > DELETE => return Ok(()),
-                Some(Debt::Ack) => scene.timeout(),
-                _ => scene.timeout() + POLL_ALLOWANCE,
+                Some(Debt::Ack) => state.timeout(),
+                _ => state.timeout() + POLL_ALLOWANCE,
             };
             if since.elapsed() > limit {
-                let stall = match scene.rig.brokers.debt(process) {
+                let stall = match state.rig.brokers.debt(process) {
                     Some(Debt::Ack) => Stall::NoAck(limit),
                     Some(Debt::Rejoin) => Stall::NoRejoin(limit),
                     _ => Stall::SilentConsumer(limit),
                 };
-                scene.stall(actor, stall);
+                state.stall(actor, stall);
                 return Ok(());
             }
-            scene.rig.gate().dismiss_polls(process);
-            scene.rig.brokers.change(|broker| broker.dismiss_fetches(process));
+            state.rig.gate().dismiss_polls(process);
+            state.rig.brokers.change(|broker| broker.dismiss_fetches(process));
             pause = FETCH_PAUSE_MAX.min(2 * pause);
         }
-        let has_commit = scene.held_work(actor).iter().any(|(_, operation)| operation.key == commit_key());
-        if has_commit && since.elapsed() > LATE_COMMIT { learn_timer(scene, process) } else { Ok(()) }
+        let has_commit = state.held_work(actor).iter().any(|(_, operation)| operation.key == commit_key());
+        if has_commit && since.elapsed() > LATE_COMMIT { learn_timer(state, process) } else { Ok(()) }
     }
 }
 
 /// Records that a consumer uses auto-commit, and restarts the search unless this is a warm-up run.
-fn learn_timer(scene: &mut Scene, process: usize) -> Result<(), Halt> {
-    let (is_first_run, had_news) = (!scene.timing.is_warm, scene.rig.brokers.ask(Broker::has_news));
-    scene.rig.brokers.change(|broker| broker.learn_timer(process));
-    scene.timing.forget();
-    if is_first_run && !had_news && scene.rig.brokers.take_news() {
-        scene.timing.is_outdated = true;
+fn learn_timer(state: &mut RunState, process: usize) -> Result<(), Halt> {
+    let (is_first_run, had_news) = (!state.timing.is_warm, state.rig.brokers.ask(Broker::has_news));
+    state.rig.brokers.change(|broker| broker.learn_timer(process));
+    state.timing.forget();
+    if is_first_run && !had_news && state.rig.brokers.take_news() {
+        state.timing.is_outdated = true;
         return Ok(());
     }
     Err(Halt::Learned)
 }
 
 /// Waits until the consumer polls for `batch`. Gives up early on a busy consumer, which may not poll.
-pub async fn await_receiver(scene: &mut Scene<'_>, actor: ActorId, batch: &[Delivery]) -> Result<(), Halt> {
-    let (process, since) = (scene.process_of(actor), Instant::now());
-    let is_overlap = scene.is_under_way(actor);
+pub async fn await_receiver(
+    state: &mut RunState<'_>,
+    actor: ActorId,
+    batch: &[Delivery],
+) -> Result<(), Halt> {
+    let (process, since) = (state.process_of(actor), Instant::now());
+    let is_overlap = state.is_under_way(actor);
     let can_deliver = |rig: &Rig| rig.brokers.ask(|broker| broker.can_deliver(batch));
-    let limit = scene.timeout() + POLL_ALLOWANCE;
-    while !can_deliver(scene.rig) && !scene.notice_exit() {
+    let limit = state.timeout() + POLL_ALLOWANCE;
+    while !can_deliver(state.rig) && !state.notice_exit() {
         if since.elapsed() > limit {
-            scene.stall(actor, Stall::NoFetch(limit));
+            state.stall(actor, Stall::NoFetch(limit));
             break;
         }
         if is_overlap && since.elapsed() > TIMER {
             break;
         }
-        scene.rig.brokers.change(|broker| broker.dismiss_polls(process));
-        scene.rig.gate().dismiss_polls(process);
-        scene.rig.wait_until(DISMISS_PAUSE, can_deliver).await?;
+        state.rig.brokers.change(|broker| broker.dismiss_polls(process));
+        state.rig.gate().dismiss_polls(process);
+        state.rig.wait_until(DISMISS_PAUSE, can_deliver).await?;
     }
     Ok(())
 }
 
 /// Delivers a batch and returns its steps. In flood mode, also fills the consumer's remaining capacity.
-pub fn hand_over(scene: &mut Scene, actor: ActorId, batch: &[Delivery]) -> Vec<Step> {
-    let deliver = |batch: &[Delivery]| scene.rig.brokers.change(|broker| broker.deliver(batch));
+pub fn hand_over(state: &mut RunState, actor: ActorId, batch: &[Delivery]) -> Vec<Step> {
+    let deliver = |batch: &[Delivery]| state.rig.brokers.change(|broker| broker.deliver(batch));
     let mut steps = deliver(batch);
-    if scene.record.variation().floods_consumers {
+    if state.record.variation().floods_consumers {
         steps.extend(std::iter::from_fn(|| {
-            let inbox = Inbox::of(scene, actor);
+            let inbox = Inbox::of(state, actor);
             let mut waiting = inbox.messages().iter().filter(|message| !message.is_deferred);
             waiting.find_map(|message| deliver(std::slice::from_ref(message)).pop())
         }));
         if steps.len() > 1 {
-            scene.record.note_overlap();
+            state.record.note_overlap();
         }
     }
     steps
 }
 
 /// Waits until a consumer of Kafka has joined its group again or sends something. Returns false if it stalls.
-pub async fn await_rejoin(scene: &mut Scene<'_>, watch: &Watch) -> Result<bool, Halt> {
-    let (process, limit) = (scene.process_of(watch.actor()), scene.timeout() + POLL_ALLOWANCE);
+pub async fn await_rejoin(state: &mut RunState<'_>, watch: &Watch) -> Result<bool, Halt> {
+    let (process, limit) = (state.process_of(watch.actor()), state.timeout() + POLL_ALLOWANCE);
     let is_back = |rig: &Rig| rig.brokers.debt(process) != Some(Debt::Rejoin);
     while watch.since().elapsed() <= limit {
-        scene.rig.brokers.change(|broker| broker.dismiss_fetches(process));
-        scene.rig.gate().dismiss_polls(process);
-        if watch.wait_or(scene.rig, DISMISS_PAUSE, is_back).await? {
+        state.rig.brokers.change(|broker| broker.dismiss_fetches(process));
+        state.rig.gate().dismiss_polls(process);
+        if watch.wait_or(state.rig, DISMISS_PAUSE, is_back).await? {
             return Ok(true);
         }
     }
-    scene.stall(watch.actor(), Stall::NoRejoin(limit));
+    state.stall(watch.actor(), Stall::NoRejoin(limit));
     Ok(false)
 }
 
 /// Restarts the search if a rebalance listener sent an operation or skipped the `taken_over` message.
-pub fn check_listener(scene: &mut Scene, watch: &Watch, taken_over: Option<&Delivery>) -> Result<(), Halt> {
-    let (process, has_acted) = (scene.process_of(watch.actor()), watch.has_progress(scene.rig));
-    scene.rig.brokers.change(|broker| broker.learn_listener(process, has_acted));
-    let inbox = Inbox::of(scene, watch.actor());
+pub fn check_listener(
+    state: &mut RunState,
+    watch: &Watch,
+    taken_over: Option<&Delivery>,
+) -> Result<(), Halt> {
+    let (process, has_acted) = (state.process_of(watch.actor()), watch.has_progress(state.rig));
+    state.rig.brokers.change(|broker| broker.learn_listener(process, has_acted));
+    let inbox = Inbox::of(state, watch.actor());
     let has_sought = taken_over
         .is_some_and(|taken| inbox.messages().iter().all(|next| next.step.messages != taken.step.messages));
-    if has_acted || has_sought && scene.rig.brokers.change(|broker| broker.activate_listeners(process)) {
-        scene.timing.forget();
+    if has_acted || has_sought && state.rig.brokers.change(|broker| broker.activate_listeners(process)) {
+        state.timing.forget();
         return Err(Halt::Learned);
     }
     Ok(())
 }
 
 /// Simulates a Kafka auto-commit, because the client's real timer is not deterministic.
-pub fn auto_commit(scene: &mut Scene, actor: ActorId, commit: fn(&mut Broker, usize) -> Option<Step>) {
-    if let Some(step) = scene.rig.brokers.change(|broker| commit(broker, scene.process_of(actor))) {
-        scene.add_step(actor, step);
+pub fn auto_commit(state: &mut RunState, actor: ActorId, commit: fn(&mut Broker, usize) -> Option<Step>) {
+    if let Some(step) = state.rig.brokers.change(|broker| commit(broker, state.process_of(actor))) {
+        state.add_step(actor, step);
     }
 }
 
@@ -226,13 +234,13 @@ mod tests {
     #[test]
     fn a_delivery_is_open_until_its_message_is_deleted() {
         with_run(WITH_WORKER, message_queue(), async |run| {
-            assert!(run.deliveries.choices(&run.scene, WORKER).is_empty());
+            assert!(run.deliveries.choices(&run.state, WORKER).is_empty());
             play(run, &[ANN, ANN, ANN, BOB, BOB, BOB, WORKER]).await;
             assert!(run.deliveries.is_open(WORKER));
-            assert!(run.deliveries.choices(&run.scene, WORKER).is_empty());
+            assert!(run.deliveries.choices(&run.state, WORKER).is_empty());
             play(run, &[WORKER]).await;
             assert!(!run.deliveries.is_open(WORKER));
-            assert_eq!(run.deliveries.choices(&run.scene, WORKER).len(), 1);
+            assert_eq!(run.deliveries.choices(&run.state, WORKER).len(), 1);
         });
     }
 }

@@ -9,7 +9,7 @@ use broker::Broker;
 
 use super::clock::DeadlineKind;
 use super::leases::{Holder, Leases, Written};
-use super::{Action, Scene};
+use super::{Action, RunState};
 use crate::file::{Assumption, FaultKind, Invariant};
 use crate::report::doubt::Reason;
 use crate::step::rows::TableInfo;
@@ -20,45 +20,45 @@ use crate::world::router::StartStatement;
 
 /// Discounts a violation if a fault left a row in an intermediate state, which a slow sweeper might still
 /// finish. Does not apply if the run has already made extra calls, which nothing can undo.
-pub fn check_unfinished_work(scene: &mut Scene, leases: &Leases) {
-    let is_unfinished = |row: &&Written| scene.timing.passing_states.contains(row.table.oid, row.shape);
+pub fn check_unfinished_work(state: &mut RunState, leases: &Leases) {
+    let is_unfinished = |row: &&Written| state.timing.passing_states.contains(row.table.oid, row.shape);
     let unfinished = Vec::from_iter(leases.of(Holder::AnyStruck).filter(is_unfinished));
     let reads_one = |invariant: &Invariant| unfinished.iter().any(|row| invariant.mentions(&row.table.name));
-    if !unfinished.is_empty() && scene.record.broken_of(&scene.rig.file).all(reads_one) {
-        scene.record.note_unfinished_row();
+    if !unfinished.is_empty() && state.record.broken_of(&state.rig.file).all(reads_one) {
+        state.record.note_unfinished_row();
     }
-    if scene.record.calls() > scene.timing.usual_calls {
-        scene.record.note_extra_calls();
+    if state.record.calls() > state.timing.usual_calls {
+        state.record.note_extra_calls();
         return;
-    } else if scene.rig.file.assume.contains(&Assumption::NoRedelivery) {
+    } else if state.rig.file.assume.contains(&Assumption::NoRedelivery) {
         return;
     }
     let left = unfinished.iter().find(|row| {
-        let is_polled = scene.rig.background().is_polled(row.table.oid);
+        let is_polled = state.rig.background().is_polled(row.table.oid);
         row.has_times() || !row.was_retried && !is_polled
     });
     if let Some(row) = left {
         let doubt = Reason::WorkLeftUnfinished { table: row.table.name.clone() }
-            .at(line_of_writer(scene, &row.table));
-        scene.record.add_excuses([doubt]);
+            .at(line_of_writer(state, &row.table));
+        state.record.add_excuses([doubt]);
     }
 }
 
 /// The test file line of the service or worker that last wrote to `table`.
-fn line_of_writer(scene: &Scene, table: &TableInfo) -> usize {
+fn line_of_writer(state: &RunState, table: &TableInfo) -> usize {
     let writes = |step: &&Step| {
         step.statement().is_some_and(|own| own.changes.iter().any(|change| change.table.oid == table.oid))
     };
-    match scene.record.steps().iter().rfind(writes) {
-        Some(step) => scene.rig.cast.line_of(step.process),
-        None => scene.rig.cast.line_of_system(),
+    match state.record.steps().iter().rfind(writes) {
+        Some(step) => state.rig.cast.line_of(step.process),
+        None => state.rig.cast.line_of_system(),
     }
 }
 
 /// Flags a process that checks for work at startup before it subscribes to notifications. A job committed in
 /// between would be missed, and the scheduler does not explore that race.
-pub fn check_late_listener(scene: &mut Scene, process: usize, sent: &[StartStatement]) {
-    let (rig, job_shapes) = (&mut *scene.rig, &scene.timing.job_shapes);
+pub fn check_late_listener(state: &mut RunState, process: usize, sent: &[StartStatement]) {
+    let (rig, job_shapes) = (&mut *state.rig, &state.timing.job_shapes);
     let has_poll = rig.router().rounds_of_copies(process).any(|(_, round)| !round.is_periodic);
     // A queue library's polling eventually finds every job, so a missed notification is harmless.
     if !rig.router().gets_notifications(process) || has_poll && rig.has_job_library() {
@@ -88,28 +88,28 @@ pub fn check_late_listener(scene: &mut Scene, process: usize, sent: &[StartState
     if let Some((statement, _)) = missed {
         let reason =
             Reason::ListensLate { process: rig.cast.title(process), read: outline_of(&statement.source) };
-        scene.record.add_doubts([reason.at(rig.cast.line_of(process))]);
+        state.record.add_doubts([reason.at(rig.cast.line_of(process))]);
     }
 }
 
 /// Marks the run inconclusive if a lease is too long for `expire` to end within the simulated time limit.
-pub fn check_long_lease(scene: &mut Scene, leases: &Leases) {
-    let file = &scene.rig.file;
-    let has_expired = scene.record.moves().iter().any(|choice| choice.action == Action::Expire);
+pub fn check_long_lease(state: &mut RunState, leases: &Leases) {
+    let file = &state.rig.file;
+    let has_expired = state.record.moves().iter().any(|choice| choice.action == Action::Expire);
     let is_tried = has_expired || file.faults.contains(&FaultKind::Expire);
     let matters = is_tried && !file.assume.contains(&Assumption::NoTimeouts);
     if let Some(table) = leases.long_lease().filter(|_| matters) {
         let reason = Reason::LeaseBeyondHorizon { table: table.name.clone(), horizon: file.horizon() };
-        let line = line_of_writer(scene, table);
-        scene.record.add_doubts([reason.at(line)]);
+        let line = line_of_writer(state, table);
+        state.record.add_doubts([reason.at(line)]);
     }
 }
 
 /// Marks the run inconclusive if it used Redis in a way that cannot be scheduled or compared.
-pub fn check_redis(scene: &mut Scene) {
-    let Some(server) = scene.rig.fleet.redis() else { return };
-    let (file, line) = (&scene.rig.file, scene.rig.cast.line_of_system());
-    let unscheduled = unscheduled_in_redis(scene, server);
+pub fn check_redis(state: &mut RunState) {
+    let Some(server) = state.rig.fleet.redis() else { return };
+    let (file, line) = (&state.rig.file, state.rig.cast.line_of_system());
+    let unscheduled = unscheduled_in_redis(state, server);
     let mut reasons = unscheduled.clone();
     if let Some(key) = server.changed_key().filter(|_| file.invariants.is_empty()) {
         reasons.push(Reason::KeysNotCompared { key: key.to_string() });
@@ -117,84 +117,84 @@ pub fn check_redis(scene: &mut Scene) {
     if server.has_celery() && file.faults.contains(&FaultKind::Expire) {
         reasons.push(Reason::CeleryVisibilityTimeout);
     }
-    scene.record.add_excuses(unscheduled.into_iter().map(|reason| reason.at(line)));
-    scene.record.add_doubts(reasons.into_iter().map(|reason| reason.at(line)));
+    state.record.add_excuses(unscheduled.into_iter().map(|reason| reason.at(line)));
+    state.record.add_doubts(reasons.into_iter().map(|reason| reason.at(line)));
 }
 
-fn unscheduled_in_redis(scene: &Scene, server: &Server) -> Vec<Reason> {
+fn unscheduled_in_redis(state: &RunState, server: &Server) -> Vec<Reason> {
     let mut reasons = Vec::from_iter(server.doubts().into_iter().map(Reason::Unsupported));
-    reasons.extend(scene.rig.background().timer_in(server).map(|(_, reason)| reason));
+    reasons.extend(state.rig.background().timer_in(server).map(|(_, reason)| reason));
     reasons.extend(server.has_lost_a_key().then_some(Reason::KeyExpiredEarly));
     let is_worker_crash = |step: &Step| {
-        matches!(step.body, StepBody::Fault(Fault::Crash { .. })) && scene.is_worker(step.actor)
+        matches!(step.body, StepBody::Fault(Fault::Crash { .. })) && state.is_worker(step.actor)
     };
-    let may_come_again = !scene.rig.file.assume.contains(&Assumption::NoRedelivery);
-    if server.has_celery() && may_come_again && scene.record.steps().iter().any(is_worker_crash) {
+    let may_come_again = !state.rig.file.assume.contains(&Assumption::NoRedelivery);
+    if server.has_celery() && may_come_again && state.record.steps().iter().any(is_worker_crash) {
         reasons.push(Reason::CeleryRedelivery);
-    } else if let Some(key) = server.open_job().filter(|_| may_come_again && !scene.record.is_aborted()) {
+    } else if let Some(key) = server.open_job().filter(|_| may_come_again && !state.record.is_aborted()) {
         reasons.push(Reason::JobLeftInRedis { key: key.to_string() });
     }
     reasons
 }
 
 /// Marks the run inconclusive where the simulated brokers may have behaved unlike real ones.
-pub fn check_brokers(scene: &mut Scene) {
-    let line = scene.rig.cast.line_of_system();
-    let silent = scene.rig.brokers.ask(|broker| broker.group_without_commits().map(str::to_owned));
+pub fn check_brokers(state: &mut RunState) {
+    let line = state.rig.cast.line_of_system();
+    let silent = state.rig.brokers.ask(|broker| broker.group_without_commits().map(str::to_owned));
     let silent = silent
-        .filter(|_| scene.record.has_fault())
+        .filter(|_| state.record.has_fault())
         .map(|group| Reason::GroupWithoutCommits { group }.at(line));
-    let ignored = scene.rig.brokers.ask(Broker::has_ignored_a_commit).then(|| Reason::CommitIgnored.at(line));
-    scene.record.add_excuses(silent.clone().or(ignored));
-    scene.record.add_doubts(silent);
-    let mut doubts = scene.rig.brokers.doubts();
-    if scene.rig.background().rounds.iter().any(|round| round.is_tick) {
+    let ignored = state.rig.brokers.ask(Broker::has_ignored_a_commit).then(|| Reason::CommitIgnored.at(line));
+    state.record.add_excuses(silent.clone().or(ignored));
+    state.record.add_doubts(silent);
+    let mut doubts = state.rig.brokers.doubts();
+    if state.rig.background().rounds.iter().any(|round| round.is_tick) {
         doubts.retain(|doubt| doubt.reason != Reason::PublishOnTimer);
     }
     // A violation without a race or fault is probably caused by a gap in the simulated broker.
-    if scene.record.is_serial() {
-        scene.record.add_excuses(doubts.clone());
+    if state.record.is_serial() {
+        state.record.add_excuses(doubts.clone());
     }
-    scene.record.add_doubts(doubts);
-    let ticks = scene.rig.background().rounds.iter().filter(|round| round.is_tick);
+    state.record.add_doubts(doubts);
+    let ticks = state.rig.background().rounds.iter().filter(|round| round.is_tick);
     let tickers = ticks.filter_map(|round| round.senders.keys().next());
-    scene
+    state
         .record
-        .add_doubts(tickers.map(|process| Reason::PublishOnTimer.at(scene.rig.cast.line_of(*process))));
-    let file = &scene.rig.file;
+        .add_doubts(tickers.map(|process| Reason::PublishOnTimer.at(state.rig.cast.line_of(*process))));
+    let file = &state.rig.file;
     let may_fail = file.has_faults() && !file.assume.contains(&Assumption::NoFailedEntries);
-    if may_fail && scene.rig.brokers.ask(Broker::has_sent_a_batch) {
-        scene.record.add_doubts([Reason::BatchEntriesNeverFail.at(line)]);
+    if may_fail && state.rig.brokers.ask(Broker::has_sent_a_batch) {
+        state.record.add_doubts([Reason::BatchEntriesNeverFail.at(line)]);
     }
 }
 
 /// Discounts a violation if simulated time passed while a message contained a timestamp. Neither the message
 /// nor the consumer's clock is shifted, so the consumer may misjudge the elapsed time.
-pub fn check_message_timestamps(scene: &mut Scene, passed: Duration) {
-    let has_waited = scene.record.count_passages(DeadlineKind::Message) > 0;
+pub fn check_message_timestamps(state: &mut RunState, passed: Duration) {
+    let has_waited = state.record.count_passages(DeadlineKind::Message) > 0;
     let is_misjudged = |time: Found| {
-        time.is_within(scene.rig.file.reach())
+        time.is_within(state.rig.file.reach())
             && (has_waited || (0.0..passed.as_secs_f64()).contains(&time.seconds_ahead()))
     };
     let has_one =
         |body: &[u8]| !passed.is_zero() && times::find(&String::from_utf8_lossy(body)).any(is_misjudged);
-    let destination = scene.rig.brokers.ask(|broker| {
+    let destination = state.rig.brokers.ask(|broker| {
         let found =
             broker.published().iter().find(|sent| sent.message.body.as_deref().is_some_and(has_one))?;
         Some(found.message.address.destination().to_owned())
     });
     if let Some(destination) = destination {
-        scene.excuse_run(Reason::TimeInMessage { destination });
+        state.excuse_run(Reason::TimeInMessage { destination });
     }
 }
 
 /// Discounts a violation if a caller disconnected, since the scheduler may have caused its timeout.
-pub fn check_abandoned_calls(scene: &mut Scene) {
-    for (_, line) in scene.rig.router().lines().filter(|(_, line)| !line.is_orphan && line.is_abandoned()) {
+pub fn check_abandoned_calls(state: &mut RunState) {
+    for (_, line) in state.rig.router().lines().filter(|(_, line)| !line.is_orphan && line.is_abandoned()) {
         // In a serial run, an external call is never delayed, so an abandoned one is fire-and-forget.
-        if line.call().is_some() || scene.record.is_concurrent() {
-            let reason = Reason::CallTimedOut { caller: scene.rig.cast.title(line.process) };
-            scene.record.add_excuses([reason.at(scene.rig.cast.line_of(line.process))]);
+        if line.call().is_some() || state.record.is_concurrent() {
+            let reason = Reason::CallTimedOut { caller: state.rig.cast.title(line.process) };
+            state.record.add_excuses([reason.at(state.rig.cast.line_of(line.process))]);
         }
     }
 }

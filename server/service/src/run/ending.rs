@@ -7,7 +7,7 @@ use script::Failure;
 use serde_json::{Value as Json, json};
 
 use super::record::{Abort, Record};
-use super::{Clock, Connector, Leases, Scene, doubts};
+use super::{Clock, Connector, Leases, RunState, doubts};
 use crate::report::doubt::Reason;
 use crate::report::{EXIT_INVARIANT, STATUS_INVARIANT, STUCK_INVARIANT};
 use crate::step::BACKGROUND;
@@ -26,21 +26,21 @@ pub enum Reading {
 
 /// Reads the run's final state into its record. Kills the processes if the run was aborted.
 pub async fn read(
-    mut scene: Scene<'_>,
+    mut state: RunState<'_>,
     leases: Leases,
     cdc: &Connector,
     clock: &Clock,
     reading: Reading,
 ) -> Result<Record, Failure> {
-    scene.record.note_output(scene.rig.fleet.output());
-    if scene.record.is_aborted() {
-        scene.rig.kill_processes().await?;
-        scene.rig.restarts.request();
+    state.record.note_output(state.rig.fleet.output());
+    if state.record.is_aborted() {
+        state.rig.kill_processes().await?;
+        state.rig.restarts.request();
     } else {
-        judge(&mut scene, &leases, clock).await?;
+        judge(&mut state, &leases, clock).await?;
     }
-    add_failures(&mut scene);
-    let Scene { rig, record, timing, .. } = &mut scene;
+    add_failures(&mut state);
+    let RunState { rig, record, timing, .. } = &mut state;
     if record.has_outage() && record.breaks_an_invariant() && rig.file.setup.requests.is_empty() {
         // A client that the outage has left unusable would break the next run too.
         rig.restarts.request();
@@ -64,19 +64,19 @@ pub async fn read(
         // Only fault-free runs count, because a fault may have disconnected the consumers.
         rig.brokers.note_unread_messages();
     }
-    doubts::check_unfinished_work(&mut scene, &leases);
-    doubts::check_long_lease(&mut scene, &leases);
-    doubts::check_redis(&mut scene);
-    doubts::check_brokers(&mut scene);
-    cdc.doubt_shared_partitions(&mut scene.record);
-    doubts::check_message_timestamps(&mut scene, clock.now());
-    Ok(scene.record.with_claims(leases.into_claims()))
+    doubts::check_unfinished_work(&mut state, &leases);
+    doubts::check_long_lease(&mut state, &leases);
+    doubts::check_redis(&mut state);
+    doubts::check_brokers(&mut state);
+    cdc.doubt_shared_partitions(&mut state.record);
+    doubts::check_message_timestamps(&mut state, clock.now());
+    Ok(state.record.with_claims(leases.into_claims()))
 }
 
 /// Evaluates the invariants before and after restoring backdated timestamps. A violation counts only if it
 /// shows both times: a process may have copied a backdated value, or an invariant may use `now()`.
-async fn judge(scene: &mut Scene<'_>, leases: &Leases, clock: &Clock) -> Result<(), Failure> {
-    let Scene { rig, record, .. } = scene;
+async fn judge(state: &mut RunState<'_>, leases: &Leases, clock: &Clock) -> Result<(), Failure> {
+    let RunState { rig, record, .. } = state;
     let while_older = if leases.has_aged() { invariants(rig, record).await?.0 } else { Vec::new() };
     // If a constraint rejects the original timestamp, the row keeps the backdated one.
     rig.database.edit_each(leases.undo_aging_edits()).await?;
@@ -132,16 +132,16 @@ fn published(rig: &Rig, record: &Record) -> Vec<Json> {
 }
 
 /// Records a 5xx response, a process exit or a deadlock as a violation of a built-in invariant.
-fn add_failures(scene: &mut Scene) {
-    let (name, failure) = match scene.record.abort().cloned() {
-        Some(Abort::Exit(exit)) if scene.record.has_fault() => {
-            return scene.doubt_run(Reason::ExitAfterFault { exit });
+fn add_failures(state: &mut RunState) {
+    let (name, failure) = match state.record.abort().cloned() {
+        Some(Abort::Exit(exit)) if state.record.has_fault() => {
+            return state.doubt_run(Reason::ExitAfterFault { exit });
         }
         Some(Abort::Exit(exit)) => (EXIT_INVARIANT, Some(exit)),
         Some(Abort::Deadlock(waits)) => (STUCK_INVARIANT, Some(waits)),
-        _ => (STATUS_INVARIANT, scene.record.take_server_error()),
+        _ => (STATUS_INVARIANT, state.record.take_server_error()),
     };
     if let Some(returned) = failure {
-        scene.record.note_broken(name, returned);
+        state.record.note_broken(name, returned);
     }
 }

@@ -25,11 +25,11 @@ impl Run<'_> {
     /// Crashes the process that sent the actor's next operation. A pending response to a call is lost.
     pub(super) async fn crash_before_next_step(&mut self, actor: ActorId) -> Result<(), Halt> {
         let next = self.moves().steps_of(actor).first().and_then(|next| match next.action {
-            Action::Release(id) => Some((id, self.scene.router().line(id)?)),
+            Action::Release(id) => Some((id, self.state.router().line(id)?)),
             _ => None,
         });
         let answer = next.filter(|(_, line)| line.call().is_some_and(|call| call.is_sent)).map(|(id, _)| id);
-        self.scene.set_place(actor, next.map(|(_, line)| line.call().map_or(line.process, Ends::sender)));
+        self.state.set_place(actor, next.map(|(_, line)| line.call().map_or(line.process, Ends::sender)));
         self.crash(actor).await?;
         let Some(answer) = answer else { return Ok(()) };
         self.restart_crashed().await?;
@@ -38,50 +38,50 @@ impl Run<'_> {
 
     /// Kills the process in which the actor works. [`Self::restart_crashed`] waits for the new one.
     pub(super) async fn crash(&mut self, actor: ActorId) -> Result<(), Failure> {
-        let was_answered = !self.scene.is_worker(actor) && !self.scene.is_in_flight(actor);
-        self.scene.add_step(actor, Fault::Crash { was_answered });
+        let was_answered = !self.state.is_worker(actor) && !self.state.is_in_flight(actor);
+        self.state.add_step(actor, Fault::Crash { was_answered });
         self.restart(actor).await
     }
 
     /// Ends the work of every actor in the actor's process, and starts a new process.
     pub(super) async fn restart(&mut self, actor: ActorId) -> Result<(), Failure> {
-        let (scene, process) = (&self.scene, self.scene.place_of(actor));
+        let (state, process) = (&self.state, self.state.place_of(actor));
         let is_calling = |rig: &Rig, other| rig.router().callees_of(other).any(|callee| callee == process);
-        let callers = Vec::from_iter(scene.actors().filter(|other| is_calling(scene.rig, *other)));
-        let victims = Vec::from_iter(scene.actors().filter(|other| scene.process_of(*other) == process));
+        let callers = Vec::from_iter(state.actors().filter(|other| is_calling(state.rig, *other)));
+        let victims = Vec::from_iter(state.actors().filter(|other| state.process_of(*other) == process));
         for caller in callers.iter().chain([&actor]).filter(|other| !victims.contains(other)) {
-            self.leases.abandon(*caller, scene.is_in_flight(*caller));
+            self.leases.abandon(*caller, state.is_in_flight(*caller));
         }
         self.pause_heartbeat(process).await?;
         for victim in victims {
-            if self.scene.is_under_way(victim) {
+            if self.state.is_under_way(victim) {
                 self.note_struck_job(victim, FaultKind::Crash, false);
-                self.keys.abandon(&self.scene, victim);
+                self.keys.abandon(&self.state, victim);
                 self.leases
-                    .abandon(victim, self.scene.is_in_flight(victim) || self.deliveries.is_open(victim));
+                    .abandon(victim, self.state.is_in_flight(victim) || self.deliveries.is_open(victim));
             }
-            self.clients.drop_response(&mut self.scene, victim);
+            self.clients.drop_response(&mut self.state, victim);
             self.waiter.note_crash(victim);
             self.deliveries.close(victim);
             self.workers.note_crash(victim);
         }
-        self.scene.process_in_outage.take_if(|struck| *struck == process);
-        self.statements.abandon(&mut self.scene, process);
+        self.state.process_in_outage.take_if(|struck| *struck == process);
+        self.statements.abandon(&mut self.state, process);
         self.workers.outdate_trials();
-        if let Some(standby) = self.scene.rig.replace(process).await? {
+        if let Some(standby) = self.state.rig.replace(process).await? {
             self.doubt_recovery(standby);
             self.add_unscheduled_steps();
         }
         // Wait for in-flight calls to the killed process to fail. Each failure becomes a separate step.
         let have_failed = |rig: &Rig| !callers.iter().any(|caller| is_calling(rig, *caller));
-        self.scene.rig.wait_until(self.scene.rig.file.timeout, have_failed).await.map(drop)
+        self.state.rig.wait_until(self.state.rig.file.timeout, have_failed).await.map(drop)
     }
 
     /// Waits for a crashed process to be ready again, unless its start waits for a lock of a paused actor.
     pub(super) async fn restart_crashed(&mut self) -> Result<(), Failure> {
-        for process in self.scene.rig.cast.processes() {
-            if self.scene.router().phase(process) == Phase::Starting && !self.scene.record.is_aborted() {
-                Readiness::of(process).wait(self.scene.rig).await?;
+        for process in self.state.rig.cast.processes() {
+            if self.state.router().phase(process) == Phase::Starting && !self.state.record.is_aborted() {
+                Readiness::of(process).wait(self.state.rig).await?;
                 self.doubt_recovery(process);
                 self.add_unscheduled_steps();
             }
@@ -92,18 +92,18 @@ impl Run<'_> {
     /// Marks the run inconclusive if a restarted process read this run's rows without a lock and then acted.
     /// Startup is not interleaved, so races with that recovery code are untested.
     fn doubt_recovery(&mut self, process: usize) {
-        let scene = &mut self.scene;
-        let reads = scene.rig.gate().take_start_statements();
-        doubts::check_late_listener(scene, process, &reads);
-        let has_acted = scene.router().has_acted_unscheduled(process);
-        let is_rival = |actor: ActorId| scene.process_of(actor) != process && scene.is_under_way(actor);
-        let is_atomic = scene.rig.file.assume.contains(&Assumption::AtomicRoutines);
-        if !has_acted || is_atomic || !scene.actors().any(is_rival) {
+        let state = &mut self.state;
+        let reads = state.rig.gate().take_start_statements();
+        doubts::check_late_listener(state, process, &reads);
+        let has_acted = state.router().has_acted_unscheduled(process);
+        let is_rival = |actor: ActorId| state.process_of(actor) != process && state.is_under_way(actor);
+        let is_atomic = state.rig.file.assume.contains(&Assumption::AtomicRoutines);
+        if !has_acted || is_atomic || !state.actors().any(is_rival) {
             return;
         }
         let of_user = self.leases.rows().filter(|row| !is_library_table(&row.table));
         let written = BTreeSet::from_iter(of_user.map(|row| row.table.oid));
-        let analysis = &mut scene.rig.analysis;
+        let analysis = &mut state.rig.analysis;
         let is_racy = |read: &&StartStatement| {
             read.has_read_rows
                 && read
@@ -113,65 +113,65 @@ impl Run<'_> {
         };
         if let Some(read) = reads.iter().find(is_racy) {
             let reason = Reason::RecoveryNotInterleaved {
-                process: scene.rig.cast.title(process),
+                process: state.rig.cast.title(process),
                 read: outline_of(&read.source),
             };
-            scene.doubt(scene.rig.cast.worker_in(process), reason);
+            state.doubt(state.rig.cast.worker_in(process), reason);
         }
     }
 
     /// Records as steps the writes and calls that processes made as they started.
     pub(super) fn add_unscheduled_steps(&mut self) {
-        for (process, body) in self.scene.rig.gate().take_unscheduled() {
-            let step = self.scene.add_step(self.scene.rig.cast.worker_in(process), body);
-            self.scene.record.assign_to_process(step, process);
-            self.leases.record(&self.scene.record.steps()[step], 0);
+        for (process, body) in self.state.rig.gate().take_unscheduled() {
+            let step = self.state.add_step(self.state.rig.cast.worker_in(process), body);
+            self.state.record.assign_to_process(step, process);
+            self.leases.record(&self.state.record.steps()[step], 0);
         }
     }
 
     pub(super) async fn lose_call(&mut self, actor: ActorId, id: ChannelId) -> Result<(), Halt> {
-        let fault = match self.scene.router().step(id) {
+        let fault = match self.state.router().step(id) {
             Some(StepBody::Call(call)) => Fault::LostCall(call),
             Some(StepBody::ServiceAnswer(call, _)) => Fault::LostAnswer(call),
             _ => return Ok(()),
         };
-        self.scene.move_with(actor, id);
-        self.scene.add_step(actor, fault);
+        self.state.move_with(actor, id);
+        self.state.add_step(actor, fault);
         self.end_without_answer(actor, id).await
     }
 
     /// Lets a call take effect, then closes the caller's connection without a response.
     async fn end_without_answer(&mut self, actor: ActorId, id: ChannelId) -> Result<(), Halt> {
-        let scene = &mut self.scene;
-        let Some(line) = scene.router().line(id) else { return Ok(()) };
+        let state = &mut self.state;
+        let Some(line) = state.router().line(id) else { return Ok(()) };
         if line.call().is_none() {
-            scene.note_effect(actor);
+            state.note_effect(actor);
         }
-        scene.move_with(actor, id);
-        scene.extend_history(actor, hash("lost call"));
-        self.deliveries.begin_turn(scene, actor, scene.lane(actor).jobs);
-        scene.start(actor, id);
-        scene.rig.gate().lose_answer(id);
-        scene.set_last_step_undone(actor, false);
+        state.move_with(actor, id);
+        state.extend_history(actor, hash("lost call"));
+        self.deliveries.begin_turn(state, actor, state.lane(actor).jobs);
+        state.start(actor, id);
+        state.rig.gate().lose_answer(id);
+        state.set_last_step_undone(actor, false);
         self.workers.note_interruption(actor);
         // If the actor gives up, its lease runs out as after a crash.
-        self.leases.abandon(actor, scene.is_in_flight(actor));
+        self.leases.abandon(actor, state.is_in_flight(actor));
         self.await_actor(actor).await
     }
 
     /// Whether the actor's present work has written something that may be a lease.
     pub(super) fn holds_a_lease(&self, actor: ActorId) -> bool {
-        let (scene, holder) = (&self.scene, Holder::AtWork(actor));
-        let has_heartbeat = scene.router().heartbeats.stands_in_for(scene.process_of(actor));
-        let any_row_will_do = scene.is_worker(actor) && has_heartbeat || Reaper::of(scene, actor).is_some();
-        self.keys.has_any(scene, holder)
+        let (state, holder) = (&self.state, Holder::AtWork(actor));
+        let has_heartbeat = state.router().heartbeats.stands_in_for(state.process_of(actor));
+        let any_row_will_do = state.is_worker(actor) && has_heartbeat || Reaper::of(state, actor).is_some();
+        self.keys.has_any(state, holder)
             || self.leases.of(holder).any(|row| any_row_will_do || row.can_expire())
     }
 
     /// How long `expire` must pause a request that holds no lease for a worker's poll to find work.
     pub(super) fn pause_of(&self, actor: ActorId) -> Option<Duration> {
         let pause = self.time_until_work.filter(|_| self.measured_at == Some(self.workers.changes()));
-        pause.filter(|_| self.scene.is_in_flight(actor) && !self.holds_a_lease(actor))
+        pause.filter(|_| self.state.is_in_flight(actor) && !self.holds_a_lease(actor))
     }
 
     /// Injects `expire`: simulates a process pause long enough for the actor's leases to run out.
@@ -179,18 +179,18 @@ impl Run<'_> {
     /// If a poll reveals the lease's length, all data ages by that much. Otherwise only the actor's rows age,
     /// because a maximal jump would also end logins and retention periods.
     pub(super) async fn expire(&mut self, actor: ActorId) -> Result<(), Halt> {
-        let (holder, horizon) = (Holder::AtWork(actor), self.scene.rig.file.horizon());
-        let process = self.scene.process_of(actor);
-        let longest = if self.scene.record.variation().expires_beyond_horizon { FAR } else { horizon };
+        let (holder, horizon) = (Holder::AtWork(actor), self.state.rig.file.horizon());
+        let process = self.state.process_of(actor);
+        let longest = if self.state.record.variation().expires_beyond_horizon { FAR } else { horizon };
         let mut aging = Aging { by: longest, holder, is_shared: false };
         if let Some(pause) = self.pause_of(actor) {
             aging = Aging { by: self.clock.step_to(pause, 0), holder, is_shared: true };
-        } else if self.scene.is_worker(actor) {
+        } else if self.state.is_worker(actor) {
             self.pause_heartbeat(process).await?;
             let pause = self.deadlines().age_that_wakes(holder, &ages_up_to(horizon)).await?;
             let ends_later =
                 pause.is_none() && self.deadlines().age_that_wakes(holder, &[FAR]).await?.is_some();
-            let background = self.scene.rig.background();
+            let background = self.state.rig.background();
             self.leases.note_long_lease(actor, ends_later, |table| background.is_polled(table));
             self.note_struck_job(actor, FaultKind::Expire, pause.is_some());
             if let Some((by, _)) = pause {
@@ -199,26 +199,26 @@ impl Run<'_> {
                 aging = Aging { is_shared: can_share, ..shared };
             }
         }
-        self.scene.record.note_expiry(self.leases.of(holder).map(|row| row.table.oid).collect());
+        self.state.record.note_expiry(self.leases.of(holder).map(|row| row.table.oid).collect());
         self.age(actor, aging).await?;
         self.workers.note_interruption(actor);
-        let scene = &mut self.scene;
+        let state = &mut self.state;
         let lost =
-            scene.rig.brokers.change(|broker| scene.is_worker(actor).then(|| broker.expire(process))?);
+            state.rig.brokers.change(|broker| state.is_worker(actor).then(|| broker.expire(process))?);
         let Some(lost_messages) = lost else { return Ok(()) };
-        scene.add_step(actor, lost_messages);
-        if scene.is_under_way(actor) {
+        state.add_step(actor, lost_messages);
+        if state.is_under_way(actor) {
             return Ok(());
         }
         // An idle consumer may have to join its group again.
-        scene.extend_history(actor, hash("lost its partitions"));
-        self.deliveries.open(scene, actor);
+        state.extend_history(actor, hash("lost its partitions"));
+        self.deliveries.open(state, actor);
         self.await_actor(actor).await
     }
 
     /// Suspends a process's heartbeat after one last beat, and tracks the heartbeat rows as leases.
     async fn pause_heartbeat(&mut self, process: usize) -> Result<(), Failure> {
-        let rig = &mut *self.scene.rig;
+        let rig = &mut *self.state.rig;
         rig.refresh_heartbeats(true).await?;
         self.leases.adopt(&rig.heartbeats_mut().pause(process), rig.cast.worker_in(process));
         Ok(())
@@ -226,35 +226,35 @@ impl Run<'_> {
 
     /// Records that a fault hit a database-backed job, which another worker must now take over.
     fn note_struck_job(&mut self, actor: ActorId, fault: FaultKind, is_found: bool) {
-        if self.scene.is_worker(actor) && !self.deliveries.is_open(actor) {
-            self.leases.strike(actor, self.scene.lane(actor).jobs, fault, is_found);
+        if self.state.is_worker(actor) && !self.deliveries.is_open(actor) {
+            self.leases.strike(actor, self.state.lane(actor).jobs, fault, is_found);
         }
     }
 
     /// Advances simulated time to the deadline of the offered [`Action::PassTime`].
     pub(super) async fn pass_time(&mut self, actor: ActorId) -> Result<(), Failure> {
         let Some((deadline, aging)) = self.offered_deadline.take() else { return Ok(()) };
-        let scene = &mut self.scene;
+        let state = &mut self.state;
         if let Some(after) = self.clock.checkpoint_within(aging.by).filter(|_| aging.is_shared) {
-            let (results, _) = ending::invariants(scene.rig, &scene.record).await?;
+            let (results, _) = ending::invariants(state.rig, &state.record).await?;
             if let Some(broken) = results.into_iter().find(|result| !result.holds()) {
                 let subject = deadline.subject.clone();
                 let reason = Reason::WrongUntilDeadline { invariant: broken.name, subject, after };
-                scene.record.note_wrong_before_deadline(reason.at(scene.line_of(actor)));
+                state.record.note_wrong_before_deadline(reason.at(state.line_of(actor)));
             }
         }
         if deadline.kind == DeadlineKind::Retry {
             self.clients.end_wait(actor);
             self.leases.note_wait(actor);
         }
-        let (due, step) = (self.clock.now() + deadline.after, scene.record.steps().len());
-        scene.record.add_passage(Passage { deadline, due, step });
+        let (due, step) = (self.clock.now() + deadline.after, state.record.steps().len());
+        state.record.add_passage(Passage { deadline, due, step });
         let changed = self.age(actor, aging).await?;
         // We released this job ourselves. Without a configured reaper, it may stay stuck in production.
         let is_freed = |row: &Written| has_optional_reaper(&row.table) && changed.contains(&row.table.oid);
-        let has_reaper = !Reaper::all(&self.scene, &self.leases, Holder::AnyStruck).is_empty();
+        let has_reaper = !Reaper::all(&self.state, &self.leases, Holder::AnyStruck).is_empty();
         if !has_reaper && self.leases.of(Holder::AnyStruck).any(is_freed) {
-            self.scene.doubt_run(Reason::OptionalReaper);
+            self.state.doubt_run(Reason::OptionalReaper);
         }
         Ok(())
     }
@@ -262,29 +262,29 @@ impl Run<'_> {
     /// Ages rows, keys and messages, skipping locked rows. Returns the OIDs of the changed tables.
     pub(super) async fn age(&mut self, actor: ActorId, aging: Aging) -> Result<BTreeSet<u32>, Failure> {
         let edits = self.deadlines().row_edits(aging);
-        let scene = &mut self.scene;
-        scene.record.note_aging();
-        let mut changes = scene.rig.database.edit_each(edits).await?;
-        let heartbeats = scene.rig.heartbeats_mut().refresh();
-        scene.rig.database.edit_each(heartbeats).await?;
-        for reaper in Reaper::all(scene, &self.leases, aging.holder) {
-            changes.extend(reaper.run(scene.rig).await?);
+        let state = &mut self.state;
+        state.record.note_aging();
+        let mut changes = state.rig.database.edit_each(edits).await?;
+        let heartbeats = state.rig.heartbeats_mut().refresh();
+        state.rig.database.edit_each(heartbeats).await?;
+        for reaper in Reaper::all(state, &self.leases, aging.holder) {
+            changes.extend(reaper.run(state.rig).await?);
         }
         self.leases.note_aged(aging, &changes);
         let tables = changes.iter().map(|change| change.table.oid).collect();
         match aging.holder {
-            Holder::AtWork(_) => scene.add_step(actor, Fault::Expire(changes)),
-            _ => scene.add_step(actor, Fault::TimePasses(changes, aging.by)),
+            Holder::AtWork(_) => state.add_step(actor, Fault::Expire(changes)),
+            _ => state.add_step(actor, Fault::TimePasses(changes, aging.by)),
         };
-        self.keys.age(scene, actor, aging);
+        self.keys.age(state, actor, aging);
         if aging.is_shared {
             self.clock.advance(aging.by);
-            for step in scene.rig.brokers.change(|broker| broker.age(aging.by)) {
-                scene.add_step(actor, step);
+            for step in state.rig.brokers.change(|broker| broker.age(aging.by)) {
+                state.add_step(actor, step);
             }
         }
-        scene.rig.brokers.change(|broker| broker.note_effect(None));
-        self.workers.note_aging(scene.rig, &tables);
+        state.rig.brokers.change(|broker| broker.note_effect(None));
+        self.workers.note_aging(state.rig, &tables);
         Ok(tables)
     }
 }

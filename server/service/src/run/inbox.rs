@@ -5,24 +5,24 @@
 
 use broker::Delivery;
 
-use super::{Action, Choice, Scene};
+use super::{Action, Choice, RunState};
 use crate::limits::BATCH_PAIRS_MAX;
 use crate::step::{ActorId, hash};
 use crate::transport::brokers::shape_of;
 use crate::world::Phase;
 
 pub struct Inbox<'s> {
-    scene: &'s Scene<'s>,
+    state: &'s RunState<'s>,
     actor: ActorId,
     messages: Vec<Delivery>,
 }
 
 impl<'s> Inbox<'s> {
-    pub fn of(scene: &'s Scene, actor: ActorId) -> Self {
-        let process = scene.process_of(actor);
-        let is_ready = scene.router().phase(process) == Phase::Ready;
-        let messages = is_ready.then(|| scene.rig.brokers.ask(|broker| broker.deliveries(process)));
-        Self { scene, actor, messages: messages.unwrap_or_default() }
+    pub fn of(state: &'s RunState, actor: ActorId) -> Self {
+        let process = state.process_of(actor);
+        let is_ready = state.router().phase(process) == Phase::Ready;
+        let messages = is_ready.then(|| state.rig.brokers.ask(|broker| broker.deliveries(process)));
+        Self { state, actor, messages: messages.unwrap_or_default() }
     }
 
     pub fn messages(&self) -> &[Delivery] {
@@ -53,18 +53,18 @@ impl<'s> Inbox<'s> {
 
     /// The next message of the same partition or FIFO group.
     fn successor(&self, index: usize) -> Option<Delivery> {
-        self.scene.rig.brokers.ask(|broker| broker.successor(self.messages.get(index)?))
+        self.state.rig.brokers.ask(|broker| broker.successor(self.messages.get(index)?))
     }
 
     /// Returns the index pairs of messages that can share a batch and have no ordering guarantee.
     fn pairs(&self) -> impl Iterator<Item = [usize; 2]> {
-        let (all, brokers) = (&self.messages, &self.scene.rig.brokers);
+        let (all, brokers) = (&self.messages, &self.state.rig.brokers);
         let can_share = move |one: usize, other: usize| {
             brokers.ask(|broker| broker.can_share_a_batch(&all[one], &all[other]))
         };
         let comes_in_batches = move |index: &usize| can_share(*index, *index);
         let is_wanted = |index: &usize| {
-            self.scene.record.variation().floods_consumers || self.is_only_taker(&all[*index])
+            self.state.record.variation().floods_consumers || self.is_only_taker(&all[*index])
         };
         let partners = Vec::from_iter((1..all.len()).filter(comes_in_batches).filter(is_wanted));
         (0..all.len()).filter(|index| !all[*index].is_deferred).flat_map(move |older| {
@@ -82,7 +82,7 @@ impl<'s> Inbox<'s> {
     }
 
     pub fn has_omitted_batches(&self) -> bool {
-        !self.scene.record.variation().floods_consumers && self.pairs().nth(BATCH_PAIRS_MAX).is_some()
+        !self.state.record.variation().floods_consumers && self.pairs().nth(BATCH_PAIRS_MAX).is_some()
     }
 
     /// Whether no other active instance of the consumer can receive the message. Instances that have not run
@@ -91,8 +91,8 @@ impl<'s> Inbox<'s> {
         let is_same = |other: &Delivery| {
             other.step.messages == message.step.messages && other.step.places == message.step.places
         };
-        let can_take = |copy| Self::of(self.scene, copy).messages.iter().any(is_same);
-        !message.is_deferred && !self.scene.working_copies(self.actor).any(can_take)
+        let can_take = |copy| Self::of(self.state, copy).messages.iter().any(is_same);
+        !message.is_deferred && !self.state.working_copies(self.actor).any(can_take)
     }
 
     /// The messages that a move delivers.
@@ -109,9 +109,9 @@ impl<'s> Inbox<'s> {
 }
 
 /// Returns a move that redelivers a repeatedly failing message. Offered last, to avoid starving others.
-pub fn deferred_delivery(scene: &Scene) -> Option<Choice> {
-    let deferred = |actor| Inbox::of(scene, actor).singles(|message| message.is_deferred);
-    scene.rig.cast.workers().flat_map(deferred).next()
+pub fn deferred_delivery(state: &RunState) -> Option<Choice> {
+    let deferred = |actor| Inbox::of(state, actor).singles(|message| message.is_deferred);
+    state.rig.cast.workers().flat_map(deferred).next()
 }
 
 #[cfg(test)]
@@ -123,7 +123,7 @@ mod tests {
     fn two_messages_come_alone_and_then_together_in_both_orders() {
         with_run(WITH_WORKER, message_queue(), async |run| {
             play(run, &[ANN, ANN, BOB, BOB]).await;
-            let choices = Inbox::of(&run.scene, WORKER).singles_and_batches();
+            let choices = Inbox::of(&run.state, WORKER).singles_and_batches();
             let actions = Vec::from_iter(choices.iter().map(|choice| choice.action));
             assert_eq!(actions[..2], [Action::Deliver(0), Action::Deliver(1)]);
             assert_eq!(actions[2..], [Action::DeliverBatch(0, 1), Action::DeliverBatch(1, 0)]);

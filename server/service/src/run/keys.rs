@@ -7,7 +7,7 @@ use std::collections::{BTreeSet, HashMap};
 
 use tokio::time::Instant;
 
-use super::Scene;
+use super::RunState;
 use super::clock::{Deadline, DeadlineKind};
 use super::leases::{Aging, Holder};
 use crate::analysis::deadlock::TRIES_OF_A_WAIT;
@@ -27,10 +27,10 @@ pub struct KeyLeases {
 }
 
 impl KeyLeases {
-    fn is_step_of(&self, scene: &Scene, step: usize, holder: Holder) -> bool {
-        let own = scene.record.steps()[step].actor;
+    fn is_step_of(&self, state: &RunState, step: usize, holder: Holder) -> bool {
+        let own = state.record.steps()[step].actor;
         match holder {
-            Holder::AtWork(actor) => own == actor && is_present_work(scene, step),
+            Holder::AtWork(actor) => own == actor && is_present_work(state, step),
             Holder::Struck(actor) => own == actor && self.abandoned.contains(&step),
             Holder::AnyStruck => self.abandoned.contains(&step),
             Holder::Finished => false,
@@ -38,68 +38,68 @@ impl KeyLeases {
     }
 
     /// The holder's keys that have a TTL, each with the index of the step that set the TTL.
-    fn leased(&self, scene: &Scene, holder: Holder) -> Vec<(Key, usize)> {
-        let all = leases(scene.record.steps()).into_iter();
-        let leases = all.filter(|(_, taken)| self.is_step_of(scene, *taken, holder));
+    fn leased(&self, state: &RunState, holder: Holder) -> Vec<(Key, usize)> {
+        let all = leases(state.record.steps()).into_iter();
+        let leases = all.filter(|(_, taken)| self.is_step_of(state, *taken, holder));
         leases.map(|(key, taken)| (key.clone(), taken)).collect()
     }
 
-    fn timed(&self, scene: &Scene, holder: Holder) -> Vec<(Key, usize)> {
-        self.with_times.iter().filter(|(_, step)| self.is_step_of(scene, *step, holder)).cloned().collect()
+    fn timed(&self, state: &RunState, holder: Holder) -> Vec<(Key, usize)> {
+        self.with_times.iter().filter(|(_, step)| self.is_step_of(state, *step, holder)).cloned().collect()
     }
 
-    pub fn has_any(&self, scene: &Scene, holder: Holder) -> bool {
-        scene.rig.fleet.redis().is_some()
-            && !(self.expiring(scene, holder).is_empty() && self.timed(scene, holder).is_empty())
+    pub fn has_any(&self, state: &RunState, holder: Holder) -> bool {
+        state.rig.fleet.redis().is_some()
+            && !(self.expiring(state, holder).is_empty() && self.timed(state, holder).is_empty())
     }
 
-    fn expiring(&self, scene: &Scene, holder: Holder) -> BTreeSet<Key> {
-        let mut keys = BTreeSet::from_iter(self.leased(scene, holder).into_iter().map(|(key, _)| key));
+    fn expiring(&self, state: &RunState, holder: Holder) -> BTreeSet<Key> {
+        let mut keys = BTreeSet::from_iter(self.leased(state, holder).into_iter().map(|(key, _)| key));
         if let Holder::AtWork(actor) = holder {
-            keys.extend(keys_read_again(scene, actor));
+            keys.extend(keys_read_again(state, actor));
         }
         keys
     }
 
-    pub fn abandon(&mut self, scene: &Scene, actor: ActorId) {
+    pub fn abandon(&mut self, state: &RunState, actor: ActorId) {
         let holder = Holder::AtWork(actor);
-        let held = [self.leased(scene, holder), self.timed(scene, holder)].concat();
+        let held = [self.leased(state, holder), self.timed(state, holder)].concat();
         self.abandoned.extend(held.into_iter().map(|(_, taken)| taken));
     }
 
     /// The earliest expiry among the Redis leases of crashed workers.
-    pub fn deadline(&self, scene: &Scene) -> Option<Deadline> {
-        let server = scene.rig.fleet.redis()?;
+    pub fn deadline(&self, state: &RunState) -> Option<Deadline> {
+        let server = state.rig.fleet.redis()?;
         let deadline = |(key, taken): (Key, usize)| {
-            let actor = Some(scene.record.steps()[taken].actor).filter(|actor| scene.is_worker(*actor))?;
+            let actor = Some(state.record.steps()[taken].actor).filter(|actor| state.is_worker(*actor))?;
             let after = server.time_to_live(&key)?;
             Some(Deadline { after, actor, kind: DeadlineKind::Lease, subject: format!("the key {key}") })
         };
-        let abandoned = self.leased(scene, Holder::AnyStruck);
+        let abandoned = self.leased(state, Holder::AnyStruck);
         abandoned.into_iter().filter_map(deadline).min_by_key(|deadline| deadline.after)
     }
 
     /// Ages the Redis keys that the run has written, and no others.
-    pub fn age(&mut self, scene: &mut Scene, actor: ActorId, aging: Aging) {
-        let Some(server) = scene.rig.fleet.redis() else { return };
+    pub fn age(&mut self, state: &mut RunState, actor: ActorId, aging: Aging) {
+        let Some(server) = state.rig.fleet.redis() else { return };
         let is_struck = !aging.is_shared || aging.holder != Holder::AnyStruck;
-        let mut expired = if is_struck { self.expiring(scene, aging.holder) } else { BTreeSet::new() };
-        let mut timed = self.timed(scene, aging.holder);
+        let mut expired = if is_struck { self.expiring(state, aging.holder) } else { BTreeSet::new() };
+        let mut timed = self.timed(state, aging.holder);
         if aging.is_shared {
-            let changes = commands(scene.record.steps()).flat_map(|(_, command)| &command.changes);
+            let changes = commands(state.record.steps()).flat_map(|(_, command)| &command.changes);
             let set = changes.filter(|change| matches!(change.lifetime, Lifetime::Set(_)));
             let keys = BTreeSet::from_iter(set.map(|change| &change.key));
             expired.extend(keys.into_iter().filter(|key| server.shorten(key, aging.by)).cloned());
             timed.clone_from(&self.with_times);
         }
         let (timed, reach) =
-            (BTreeSet::from_iter(timed.into_iter().map(|(key, _)| key)), scene.rig.file.reach());
+            (BTreeSet::from_iter(timed.into_iter().map(|(key, _)| key)), state.rig.file.reach());
         let older =
             Vec::from_iter(timed.difference(&expired).flat_map(|key| server.age_times(key, aging.by, reach)));
         let expired = Vec::from_iter(expired);
         let expiry = (!expired.is_empty()).then(|| Command::expiry(expired.clone(), server.expire(&expired)));
         for command in (!older.is_empty()).then(|| Command::aging(older)).into_iter().chain(expiry) {
-            scene.add_step(actor, StepBody::Command(Box::new(command)));
+            state.add_step(actor, StepBody::Command(Box::new(command)));
             self.tries.clear();
         }
     }
@@ -110,11 +110,11 @@ impl KeyLeases {
     }
 
     /// Records a completed Redis command. If it spins on a crashed process's lease, expires that lease.
-    pub fn note_command(&mut self, scene: &mut Scene, actor: ActorId, step: usize, shape: u64) {
-        let Some(command) = scene.record.steps()[step].command() else { return };
-        let Some(server) = scene.rig.fleet.redis() else { return };
+    pub fn note_command(&mut self, state: &mut RunState, actor: ActorId, step: usize, shape: u64) {
+        let Some(command) = state.record.steps()[step].command() else { return };
+        let Some(server) = state.rig.fleet.redis() else { return };
         for key in command.changes.iter().map(|change| &change.key) {
-            match server.has_times(key, scene.rig.file.reach()) {
+            match server.has_times(key, state.rig.file.reach()) {
                 true => self.with_times.push((key.clone(), step)),
                 false => self.with_times.retain(|(known, _)| known != key),
             }
@@ -122,48 +122,48 @@ impl KeyLeases {
         if !command.changes.is_empty() {
             return self.tries.clear();
         }
-        let attempt = scene.record.steps()[step].attempt;
+        let attempt = state.record.steps()[step].attempt;
         let tries = self.tries.entry(hash((actor, attempt, shape, &command.keys)));
         let (count, since) = *tries.and_modify(|(count, _)| *count += 1).or_insert((1, Instant::now()));
         if count < TRIES_OF_A_WAIT {
             return;
         }
         let holder = Holder::AnyStruck;
-        let abandoned = [self.leased(scene, holder), self.timed(scene, holder)].concat();
+        let abandoned = [self.leased(state, holder), self.timed(state, holder)].concat();
         if abandoned.iter().any(|(key, _)| command.keys.contains(key)) {
             let lives = abandoned.iter().map(|(key, _)| server.time_to_live(key));
-            let by = lives.map(|life| life.unwrap_or(scene.rig.file.horizon())).max().unwrap_or_default();
-            scene.add_step(actor, Fault::TimePasses(Vec::new(), by));
-            self.age(scene, actor, Aging { by, holder, is_shared: false });
+            let by = lives.map(|life| life.unwrap_or(state.rig.file.horizon())).max().unwrap_or_default();
+            state.add_step(actor, Fault::TimePasses(Vec::new(), by));
+            self.age(state, actor, Aging { by, holder, is_shared: false });
             self.abandoned.clear();
         } else if since.elapsed() > waits::KEY_LOOP {
-            scene.stall(actor, Stall::EndlessCommand(scene.record.steps()[step].body.outline()));
+            state.stall(actor, Stall::EndlessCommand(state.record.steps()[step].body.outline()));
         }
     }
 }
 
-fn is_present_work(scene: &Scene, index: usize) -> bool {
-    let step = &scene.record.steps()[index];
-    if scene.is_worker(step.actor) {
-        return step.attempt == scene.lane(step.actor).jobs;
+fn is_present_work(state: &RunState, index: usize) -> bool {
+    let step = &state.record.steps()[index];
+    if state.is_worker(step.actor) {
+        return step.attempt == state.lane(step.actor).jobs;
     }
     let is_next_request =
         |later: &Step| later.actor == step.actor && matches!(later.body, StepBody::Request(_));
-    !scene.record.steps()[index..].iter().any(is_next_request)
+    !state.record.steps()[index..].iter().any(is_next_request)
 }
 
 /// The short-lived keys that the actor has just read and is about to read again, as with EXISTS and then GET.
-fn keys_read_again(scene: &Scene, actor: ActorId) -> Vec<Key> {
+fn keys_read_again(state: &RunState, actor: ActorId) -> Vec<Key> {
     let is_read = |command: &Command| !command.may_write && command.name != "WATCH";
     let is_own = |step: &&Step| step.actor == actor && !matches!(step.body, StepBody::Fault(_));
-    let last = scene.record.steps().iter().rfind(is_own).and_then(Step::command).filter(|last| is_read(last));
-    let (Some(server), Some(last)) = (scene.rig.fleet.redis(), last) else { return Vec::new() };
-    let next_read = |(channel, _)| match scene.router().step(channel)? {
+    let last = state.record.steps().iter().rfind(is_own).and_then(Step::command).filter(|last| is_read(last));
+    let (Some(server), Some(last)) = (state.rig.fleet.redis(), last) else { return Vec::new() };
+    let next_read = |(channel, _)| match state.router().step(channel)? {
         StepBody::Command(next) if is_read(&next) => Some(next.keys),
         _ => None,
     };
     let is_short_lived = |key: &Key| server.time_to_live(key).is_some_and(|time| time <= LEASE_MAX);
-    let next = scene.held_work(actor).into_iter().filter_map(next_read).flatten();
+    let next = state.held_work(actor).into_iter().filter_map(next_read).flatten();
     next.filter(|key| last.keys.contains(key) && is_short_lived(key)).collect()
 }
 
@@ -178,13 +178,13 @@ mod tests {
         with_run("", job_queue(0), async |run| {
             let key = Key { database: 0, name: "lock".into() };
             let set = KeyChange { key: key.clone(), lifetime: Lifetime::Set(LEASE_MAX) };
-            let step = run.scene.add_step(ANN, StepBody::Command(Box::new(Command::aging(vec![set]))));
-            assert!(run.keys.leased(&run.scene, Holder::AtWork(BOB)).is_empty());
-            assert!(run.keys.leased(&run.scene, Holder::AnyStruck).is_empty());
-            run.keys.abandon(&run.scene, ANN);
+            let step = run.state.add_step(ANN, StepBody::Command(Box::new(Command::aging(vec![set]))));
+            assert!(run.keys.leased(&run.state, Holder::AtWork(BOB)).is_empty());
+            assert!(run.keys.leased(&run.state, Holder::AnyStruck).is_empty());
+            run.keys.abandon(&run.state, ANN);
             play(run, &[ANN]).await;
-            assert!(run.keys.leased(&run.scene, Holder::AtWork(ANN)).is_empty());
-            assert_eq!(run.keys.leased(&run.scene, Holder::Struck(ANN)), [(key, step)]);
+            assert!(run.keys.leased(&run.state, Holder::AtWork(ANN)).is_empty());
+            assert_eq!(run.keys.leased(&run.state, Holder::Struck(ANN)), [(key, step)]);
         });
     }
 }

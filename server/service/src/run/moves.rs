@@ -9,7 +9,7 @@ use super::clients::response_choice;
 use super::deadlocks::cycle_of;
 use super::inbox::{Inbox, deferred_delivery};
 use super::retries::loop_choice;
-use super::{Action, Choice, Clients, Deadlocks, Deliveries, Loops, Scene, Workers, outages};
+use super::{Action, Choice, Clients, Deadlocks, Deliveries, Loops, RunState, Workers, outages};
 use crate::file::FaultKind;
 use crate::step::{ActorId, ActorKind, StepBody, hash};
 use crate::transport::{ChannelId, Effect, Operation, OperationKind};
@@ -24,7 +24,7 @@ const AT_THE_START: u8 = 2;
 
 /// A read-only view of the run state that is needed to list the possible moves.
 pub struct Moves<'a> {
-    pub scene: &'a Scene<'a>,
+    pub state: &'a RunState<'a>,
     pub clients: &'a Clients,
     pub workers: &'a Workers,
     pub deliveries: &'a Deliveries,
@@ -36,8 +36,8 @@ impl Moves<'_> {
     /// Lists all possible moves. `can_expire` says whether the `expire` fault would affect an actor.
     pub fn all(&self, can_expire: &dyn Fn(ActorId) -> bool) -> Vec<Choice> {
         // The requests of `[[after]]` run alone.
-        let after = self.scene.rig.cast.after();
-        if self.scene.is_under_way(after)
+        let after = self.state.rig.cast.after();
+        if self.state.is_under_way(after)
             && let Some(step) = self.steps_of(after).first()
         {
             return vec![*step];
@@ -47,46 +47,46 @@ impl Moves<'_> {
             let steps = self.steps_of(actor);
             let Some(next) = steps.first() else { continue };
             match next.action {
-                Action::Release(_) if self.deadlocks.is_exhausted(self.scene, actor) => {}
+                Action::Release(_) if self.deadlocks.is_exhausted(self.state, actor) => {}
                 Action::Release(channel) if self.is_looping(actor) => loops.push((actor, channel)),
-                _ => choices.extend(steps.iter().chain(&faults_before(self.scene, next, can_expire))),
+                _ => choices.extend(steps.iter().chain(&faults_before(self.state, next, can_expire))),
             }
         }
         // Try consumer group rejoins last, because runs without a rebalance are shorter.
-        choices.sort_by_cached_key(|choice| is_rejoin(self.scene, choice));
+        choices.sort_by_cached_key(|choice| is_rejoin(self.state, choice));
         let has_other_moves = !choices.is_empty();
         let has_one_given_up = loops.iter().any(|(actor, _)| self.has_given_up(*actor));
         for (actor, channel) in loops {
             let can_yield = has_other_moves || has_one_given_up && !self.has_given_up(actor);
-            choices.extend(loop_choice(self.scene, actor, channel, can_yield));
+            choices.extend(loop_choice(self.state, actor, channel, can_yield));
         }
         choices
     }
 
     /// Whether the actor has left its retry loop, and so may release a lock that others wait for.
     fn has_given_up(&self, actor: ActorId) -> bool {
-        self.loops.next_repeat(self.scene, actor).is_none() && cycle_of(self.scene, actor).is_none()
+        self.loops.next_repeat(self.state, actor).is_none() && cycle_of(self.state, actor).is_none()
     }
 
     /// Whether the actor is in a retry loop, waiting for another actor.
     pub fn is_looping(&self, actor: ActorId) -> bool {
-        self.loops.is_looping(actor) || cycle_of(self.scene, actor).is_some()
+        self.loops.is_looping(actor) || cycle_of(self.state, actor).is_some()
     }
 
     /// Lists the actor's possible steps. A client's next request may overlap work left from its last.
     pub fn steps_of(&self, actor: ActorId) -> Vec<Choice> {
-        let mut steps = Vec::from_iter(response_choice(self.scene, actor));
-        let is_under_way = self.scene.is_under_way(actor);
-        for (channel, operation) in self.scene.held(actor).into_iter().take(PARALLEL_MAX) {
+        let mut steps = Vec::from_iter(response_choice(self.state, actor));
+        let is_under_way = self.state.is_under_way(actor);
+        for (channel, operation) in self.state.held(actor).into_iter().take(PARALLEL_MAX) {
             // Notifications are delivered only to an idle worker.
             if operation.kind != OperationKind::Notification || !is_under_way {
                 steps.push(self.release_choice(actor, channel, operation));
             }
         }
-        if self.scene.is_worker(actor) {
+        if self.state.is_worker(actor) {
             steps.extend(self.jobs_for(actor));
-        } else if self.scene.record.actors()[actor].kind != ActorKind::After {
-            steps.extend(self.clients.send_choice(self.scene, actor));
+        } else if self.state.record.actors()[actor].kind != ActorKind::After {
+            steps.extend(self.clients.send_choice(self.state, actor));
         }
         let has_twin = self.has_earlier_twin(actor);
         for (rank, step) in steps.iter_mut().enumerate() {
@@ -99,7 +99,7 @@ impl Moves<'_> {
     fn release_choice(&self, actor: ActorId, channel: ChannelId, operation: Operation) -> Choice {
         let mut choice = Choice::step(actor, Action::Release(channel), operation.shape);
         let has_just_begun =
-            matches!(self.scene.record.steps().last().map(|step| &step.body), Some(StepBody::Request(_)));
+            matches!(self.state.record.steps().last().map(|step| &step.body), Some(StepBody::Request(_)));
         choice.offered.is_read = operation.effect == Effect::Reads;
         choice.offered.is_durable = operation.effect == Effect::Durable;
         choice.offered.urgency = match operation.effect {
@@ -112,77 +112,77 @@ impl Moves<'_> {
 
     /// The moves left once all actors are idle and no deadline is pending. `[[after]]` comes last.
     pub fn last(&self) -> Vec<Choice> {
-        let tick = self.workers.tick_choice(self.scene);
-        match tick.or_else(|| deferred_delivery(self.scene)).or_else(|| last_commit(self.scene)) {
-            Some(last) => [vec![last], faults_before(self.scene, &last, &|_| false)].concat(),
-            None => Vec::from_iter(self.clients.send_choice(self.scene, self.scene.rig.cast.after())),
+        let tick = self.workers.tick_choice(self.state);
+        match tick.or_else(|| deferred_delivery(self.state)).or_else(|| last_commit(self.state)) {
+            Some(last) => [vec![last], faults_before(self.state, &last, &|_| false)].concat(),
+            None => Vec::from_iter(self.clients.send_choice(self.state, self.state.rig.cast.after())),
         }
     }
 
     /// The polls and deliveries that would give a worker a job.
     fn jobs_for(&self, worker: ActorId) -> Vec<Choice> {
-        [self.workers.poll_choices(self.scene, worker), self.deliveries.choices(self.scene, worker)].concat()
+        [self.workers.poll_choices(self.state, worker), self.deliveries.choices(self.state, worker)].concat()
     }
 
     /// The identifying hashes of all steps that a worker could take next.
     pub fn shapes_of(&self, worker: ActorId) -> Vec<u64> {
-        let held = self.scene.held(worker).into_iter().map(|(_, operation)| operation.shape);
+        let held = self.state.held(worker).into_iter().map(|(_, operation)| operation.shape);
         held.chain(self.jobs_for(worker).iter().map(|choice| choice.offered.shape)).collect()
     }
 
     /// Whether an interchangeable, unstarted actor has a lower index, making this one's moves redundant.
     fn has_earlier_twin(&self, actor: ActorId) -> bool {
-        let scene = self.scene;
-        let mut twins = (0..actor).filter(|other| scene.class_of(*other) == scene.class_of(actor));
-        if !scene.is_worker(actor) {
-            return twins.any(|twin| self.clients.are_alike(scene, twin, actor));
+        let state = self.state;
+        let mut twins = (0..actor).filter(|other| state.class_of(*other) == state.class_of(actor));
+        if !state.is_worker(actor) {
+            return twins.any(|twin| self.clients.are_alike(state, twin, actor));
         }
-        let can_crash = scene.rig.file.faults.contains(&FaultKind::Crash) && !scene.record.has_fault();
+        let can_crash = state.rig.file.faults.contains(&FaultKind::Crash) && !state.record.has_fault();
         let is_new = |worker: ActorId| {
             // A crash would also strike a request in the worker's process.
             let is_beside =
-                |other| scene.process_of(other) == scene.process_of(worker) && scene.is_under_way(other);
-            scene.lane(worker).jobs == 0 && !(can_crash && (0..scene.rig.cast.sessions).any(is_beside))
+                |other| state.process_of(other) == state.process_of(worker) && state.is_under_way(other);
+            state.lane(worker).jobs == 0 && !(can_crash && (0..state.rig.cast.sessions).any(is_beside))
         };
         twins.any(|twin| is_new(twin) && is_new(actor) && self.shapes_of(twin) == self.shapes_of(actor))
     }
 }
 
 /// Whether a consumer that has lost its partitions rejoins its group in this move.
-fn is_rejoin(scene: &Scene, choice: &Choice) -> bool {
+fn is_rejoin(state: &RunState, choice: &Choice) -> bool {
     let Action::Deliver(index) = choice.action else { return false };
-    Inbox::of(scene, choice.actor()).messages().get(index).is_some_and(|next| next.step.act == Act::Rejoin)
+    Inbox::of(state, choice.actor()).messages().get(index).is_some_and(|next| next.step.act == Act::Rejoin)
 }
 
 /// Returns a final Kafka auto-commit as a move, only so that a fault can be injected before it.
-fn last_commit(scene: &Scene) -> Option<Choice> {
-    let awaits_timer = |process: &usize| scene.rig.brokers.ask(|broker| broker.awaits_timer(*process));
-    let actor = scene.rig.cast.worker_in(scene.rig.cast.processes().find(awaits_timer)?);
+fn last_commit(state: &RunState) -> Option<Choice> {
+    let awaits_timer = |process: &usize| state.rig.brokers.ask(|broker| broker.awaits_timer(*process));
+    let actor = state.rig.cast.worker_in(state.rig.cast.processes().find(awaits_timer)?);
     let redelivers = |fault: &FaultKind| matches!(fault, FaultKind::Crash | FaultKind::Expire);
-    let matters = !scene.record.has_fault() && fault_kinds(scene, actor).iter().any(redelivers);
+    let matters = !state.record.has_fault() && fault_kinds(state, actor).iter().any(redelivers);
     matters.then(|| Choice::durable(actor, Action::AutoCommit, hash("auto-commit")))
 }
 
 /// Lists the faults that can be injected just before the step `next`.
-fn faults_before(scene: &Scene, next: &Choice, can_expire: &dyn Fn(ActorId) -> bool) -> Vec<Choice> {
+fn faults_before(state: &RunState, next: &Choice, can_expire: &dyn Fn(ActorId) -> bool) -> Vec<Choice> {
     let (actor, step, mut faults) = (next.actor(), next.action, Vec::new());
-    let has_begun = scene.is_under_way(actor) && step != Action::Send || step == Action::AutoCommit;
-    if scene.record.has_fault() || !has_begun {
+    let has_begun = state.is_under_way(actor) && step != Action::Send || step == Action::AutoCommit;
+    if state.record.has_fault() || !has_begun {
         return faults;
     }
     let is_call = |held: Operation| matches!(held.kind, OperationKind::Call | OperationKind::ServiceAnswer);
-    let (process, brokers) = (scene.process_of(actor), &scene.rig.brokers);
-    let can_lose_messages = || scene.is_worker(actor) && brokers.ask(|broker| broker.can_expire(process));
-    for kind in fault_kinds(scene, actor) {
+    let (process, brokers) = (state.process_of(actor), &state.rig.brokers);
+    let can_lose_messages = || state.is_worker(actor) && brokers.ask(|broker| broker.can_expire(process));
+    for kind in fault_kinds(state, actor) {
         let action = match (kind, step) {
             (FaultKind::Outage, Action::Release(id)) => {
-                faults.extend(outages::choices(scene, actor, id));
+                faults.extend(outages::choices(state, actor, id));
                 continue;
             }
             (FaultKind::Crash, _) => Action::Crash,
             (FaultKind::LostResponse, Action::Respond) => Action::LoseResponse,
             (FaultKind::LostCall, Action::Release(id))
-                if scene.router().operation(id).is_some_and(is_call) =>
+                if state.router().operation(id).is_some_and(is_call) =>
             {
                 Action::LoseCall(id)
             }
@@ -196,21 +196,21 @@ fn faults_before(scene: &Scene, next: &Choice, can_expire: &dyn Fn(ActorId) -> b
     }
     let Some(crash) = faults.iter_mut().find(|fault| fault.action == Action::Crash) else { return faults };
     // Crashing right after a read or an uncommitted write is equivalent to crashing before it.
-    let has_just_moved = scene.record.moves().last().is_some_and(|last| last.actor() == actor);
-    crash.offered.is_redundant = has_just_moved && scene.lane(actor).is_last_step_undone;
-    if scene.is_worker(actor) && brokers.ask(|broker| broker.can_commit_before_crash(process)) {
+    let has_just_moved = state.record.moves().last().is_some_and(|last| last.actor() == actor);
+    crash.offered.is_redundant = has_just_moved && state.lane(actor).is_last_step_undone;
+    if state.is_worker(actor) && brokers.ask(|broker| broker.can_commit_before_crash(process)) {
         let mut after_commit = Choice::fault(actor, Action::AutoCommitAndCrash, "auto-commit and crash");
         after_commit.offered.is_redundant = crash.offered.is_redundant;
         faults.push(after_commit);
     }
-    for caller in scene.router().callers_of(actor) {
-        let name = ("crash of a caller", scene.rig.cast.first_twin(caller));
+    for caller in state.router().callers_of(actor) {
+        let name = ("crash of a caller", state.rig.cast.first_twin(caller));
         if faults.iter().all(|known| known.offered.shape != hash(name)) {
             faults.push(Choice::fault(actor, Action::CrashCaller(caller), name));
         }
     }
     if let Action::Release(channel) = step
-        && commits_changes(scene, channel)
+        && commits_changes(state, channel)
     {
         faults.push(Choice::fault(actor, Action::CrashCdc(channel), "crash of change data capture"));
     }
@@ -218,12 +218,12 @@ fn faults_before(scene: &Scene, next: &Choice, can_expire: &dyn Fn(ActorId) -> b
 }
 
 /// The fault kinds to offer for an actor: the test file's, then any extras enabled for this run.
-fn fault_kinds(scene: &Scene, actor: ActorId) -> Vec<FaultKind> {
-    let mut kinds = scene.rig.file.faults.clone();
-    if scene.record.variation().offers_other_faults {
-        let own = if scene.is_worker(actor) { FaultKind::Expire } else { FaultKind::LostResponse };
+fn fault_kinds(state: &RunState, actor: ActorId) -> Vec<FaultKind> {
+    let mut kinds = state.rig.file.faults.clone();
+    if state.record.variation().offers_other_faults {
+        let own = if state.is_worker(actor) { FaultKind::Expire } else { FaultKind::LostResponse };
         let others = [FaultKind::Crash, own].into_iter();
-        kinds.extend(others.filter(|kind| !scene.rig.file.faults.contains(kind)));
+        kinds.extend(others.filter(|kind| !state.rig.file.faults.contains(kind)));
     }
     kinds
 }
@@ -257,7 +257,7 @@ mod tests {
             assert_eq!(faults(run.moves()), []);
             play(run, &[ANN, ANN]).await;
             assert_eq!(faults(run.moves()), [Action::Crash, Action::LoseResponse]);
-            run.scene.record.note_fault();
+            run.state.record.note_fault();
             assert_eq!(faults(run.moves()), []);
         });
     }

@@ -18,7 +18,7 @@ use tokio::time::Instant;
 
 use super::retries::HeldWork;
 use super::waiting::Watch;
-use super::{Action, Choice, Halt, Run, Scene};
+use super::{Action, Choice, Halt, Run, RunState};
 use crate::file::FaultKind;
 use crate::limits::CACHED_MAX;
 use crate::limits::waits::{self, OUTAGE, POLL_ALLOWANCE};
@@ -42,8 +42,8 @@ enum Server {
 }
 
 impl Server {
-    fn of(scene: &Scene, channel: ChannelId) -> Option<Self> {
-        let (router, line) = (scene.router(), scene.router().line(channel)?);
+    fn of(state: &RunState, channel: ChannelId) -> Option<Self> {
+        let (router, line) = (state.router(), state.router().line(channel)?);
         match router.step(channel)? {
             StepBody::Call(_) => Some(Self::Outside(router.operation(channel)?.shape)),
             StepBody::ServiceCall(_) => Some(Self::Service(line.call()?.callee)),
@@ -106,15 +106,15 @@ pub struct Downtime {
 
 impl Downtime {
     /// Returns the action to execute for `choice`, replaced by a failure if its target server is down.
-    pub fn apply_to(&mut self, scene: &Scene, choice: &Choice) -> Action {
+    pub fn apply_to(&mut self, state: &RunState, choice: &Choice) -> Action {
         let channel = if let Action::Release(channel) = choice.action { Some(channel) } else { None };
-        let (server, is_own) = (channel.and_then(|id| Server::of(scene, id)), choice.actor() == self.actor);
+        let (server, is_own) = (channel.and_then(|id| Server::of(state, id)), choice.actor() == self.actor);
         // Redis commands do not end the outage, because a retry loop may count its attempts there.
-        let is_command = matches!(channel.and_then(|id| scene.router().step(id)), Some(StepBody::Command(_)));
-        if scene.lane(self.actor).work() != self.work {
+        let is_command = matches!(channel.and_then(|id| state.router().step(id)), Some(StepBody::Command(_)));
+        if state.lane(self.actor).work() != self.work {
             self.strikes_left = 0;
         }
-        match channel.filter(|id| self.concerns(scene, *id)) {
+        match channel.filter(|id| self.concerns(state, *id)) {
             Some(id) if is_own && self.strikes_left > 0 => return Action::Outage(id, self.error),
             Some(_) => self.has_recovered = true,
             None if is_own && server.is_none() && !is_command => self.strikes_left = 0,
@@ -128,19 +128,19 @@ impl Downtime {
         !self.has_recovered
     }
 
-    fn concerns(&self, scene: &Scene, channel: ChannelId) -> bool {
-        scene.router().line(channel).is_some_and(|line| line.process == self.process)
-            && Server::of(scene, channel) == Some(self.server)
+    fn concerns(&self, state: &RunState, channel: ChannelId) -> bool {
+        state.router().line(channel).is_some_and(|line| line.process == self.process)
+            && Server::of(state, channel) == Some(self.server)
     }
 
     /// Keeps the server down until the call site's reaction is clear. Returns the failed retry count.
     async fn sustain(
         &mut self,
-        scene: &mut Scene<'_>,
+        state: &mut RunState<'_>,
         place: u64,
         ending: &RetryEnd,
     ) -> Result<u32, Failure> {
-        let known = scene.timing.outages.by_place.get(&place).copied();
+        let known = state.timing.outages.by_place.get(&place).copied();
         let length = match known {
             None => OUTAGE,
             // Allow extra time, so that jitter or a busy machine cannot change the known reaction.
@@ -148,9 +148,9 @@ impl Downtime {
             Some(Reaction::Outlasts) => Duration::ZERO,
             Some(Reaction::FallsSilent(after)) => after,
         };
-        let (retries, last_retry) = self.fail_retries(scene, length, ending).await?;
-        scene.rig.brokers.change(Broker::end_outage);
-        let reaction = if !length.is_zero() && ending.has_come(scene.rig) {
+        let (retries, last_retry) = self.fail_retries(state, length, ending).await?;
+        state.rig.brokers.change(Broker::end_outage);
+        let reaction = if !length.is_zero() && ending.has_come(state.rig) {
             Reaction::GoesOn
         } else {
             self.strikes_left = 0;
@@ -162,16 +162,16 @@ impl Downtime {
                 Some(Reaction::Outlasts) => OUTAGE,
                 _ => next_retry,
             };
-            let has_lost_queues = !consumes_again(scene.rig, self.process);
+            let has_lost_queues = !consumes_again(state.rig, self.process);
             let is_back =
                 |rig: &Rig| ending.has_come(rig) || has_lost_queues && consumes_again(rig, self.process);
-            match scene.rig.wait_patiently(limit, is_back).await? {
-                true if has_lost_queues || self.next_retry(scene).is_some() => Reaction::Outlasts,
+            match state.rig.wait_patiently(limit, is_back).await? {
+                true if has_lost_queues || self.next_retry(state).is_some() => Reaction::Outlasts,
                 true => Reaction::GoesOn,
                 false => Reaction::FallsSilent(next_retry),
             }
         };
-        let outages = &mut scene.timing.outages;
+        let outages = &mut state.timing.outages;
         outages.hidden_by.extend(matches!(reaction, Reaction::Outlasts).then(|| self.server.setting()));
         if outages.by_place.len() < CACHED_MAX {
             outages.by_place.entry(place).or_insert(reaction);
@@ -179,30 +179,30 @@ impl Downtime {
         Ok(retries)
     }
 
-    fn next_retry(&self, scene: &Scene) -> Option<ChannelId> {
-        scene.held_work(self.actor).into_iter().map(|(id, _)| id).find(|id| self.concerns(scene, *id))
+    fn next_retry(&self, state: &RunState) -> Option<ChannelId> {
+        state.held_work(self.actor).into_iter().map(|(id, _)| id).find(|id| self.concerns(state, *id))
     }
 
     /// Fails retries until the actor moves on or `length` elapses. Returns their count and the last's time.
     async fn fail_retries(
         &self,
-        scene: &mut Scene<'_>,
+        state: &mut RunState<'_>,
         length: Duration,
         ending: &RetryEnd,
     ) -> Result<(u32, Duration), Failure> {
         let (began, mut retries, mut last_retry) = (Instant::now(), 0, Duration::ZERO);
         while !length.is_zero() {
-            if let Some(retry) = self.next_retry(scene) {
-                scene.rig.wait_patiently(waits::FAILED_RETRY, |_| false).await?;
-                if scene.rig.gate().fail(retry, self.error, false).is_none() {
+            if let Some(retry) = self.next_retry(state) {
+                state.rig.wait_patiently(waits::FAILED_RETRY, |_| false).await?;
+                if state.rig.gate().fail(retry, self.error, false).is_none() {
                     break;
                 }
                 (retries, last_retry) = (retries + 1, began.elapsed());
-            } else if ending.has_come(scene.rig) {
+            } else if ending.has_come(state.rig) {
                 break;
-            } else if !scene.rig.wait_patiently(waits::GRACE_LOOK, |rig| ending.has_come(rig)).await? {
+            } else if !state.rig.wait_patiently(waits::GRACE_LOOK, |rig| ending.has_come(rig)).await? {
                 // Answer parked polls, which may occupy the connection that the actor needs.
-                scene.rig.gate().dismiss_polls(self.process);
+                state.rig.gate().dismiss_polls(self.process);
             } else {
                 continue;
             }
@@ -234,12 +234,12 @@ impl RetryEnd {
 }
 
 /// Lists the outage faults that can be injected into a held call or publish.
-pub fn choices(scene: &Scene, actor: ActorId, channel: ChannelId) -> Vec<Choice> {
+pub fn choices(state: &RunState, actor: ActorId, channel: ChannelId) -> Vec<Choice> {
     let usual =
         Choice::fault(actor, Action::Outage(channel, CallError::Unavailable), FaultKind::Outage.name());
     let silent =
         Choice::fault(actor, Action::Outage(channel, CallError::Disconnected), "outage without an answer");
-    match scene.router().step(channel) {
+    match state.router().step(channel) {
         Some(StepBody::Call(_) | StepBody::ServiceCall(_)) => vec![usual, silent],
         Some(StepBody::Broker(step)) if step.act == Act::Publish => vec![usual],
         _ => Vec::new(),
@@ -253,74 +253,74 @@ impl Run<'_> {
         id: ChannelId,
         error: CallError,
     ) -> Result<(), Halt> {
-        let scene = &mut self.scene;
-        let Some((process, turn)) = scene.router().line(id).map(|line| (line.process, line.turn)) else {
+        let state = &mut self.state;
+        let Some((process, turn)) = state.router().line(id).map(|line| (line.process, line.turn)) else {
             return Ok(());
         };
-        let Some(server) = Server::of(scene, id) else { return Ok(()) };
+        let Some(server) = Server::of(state, id) else { return Ok(()) };
         let job = self.deliveries.job_of_turn(turn);
-        scene.set_place(actor, Some(process));
-        self.deliveries.begin_turn(scene, actor, job.unwrap_or(scene.lane(actor).jobs));
+        state.set_place(actor, Some(process));
+        self.deliveries.begin_turn(state, actor, job.unwrap_or(state.lane(actor).jobs));
         let strikes_left = self.downtime.as_ref().map_or(STRIKES_MAX, |earlier| earlier.strikes_left) - 1;
         if strikes_left == 0 {
             let reason = Reason::OutageCutShort { tries: STRIKES_MAX };
-            scene.record.add_doubts([reason.at(scene.line_of(actor))]);
+            state.record.add_doubts([reason.at(state.line_of(actor))]);
         }
-        let work = scene.lane(actor).work();
+        let work = state.lane(actor).work();
         let downtime = Downtime { actor, work, process, server, error, strikes_left, has_recovered: false };
         let Some(outage) = self.strike(downtime, id).await? else { return Ok(()) };
-        let scene = &mut self.scene;
-        let step = scene.add_step(actor, Fault::Outage(Box::new(outage)));
+        let state = &mut self.state;
+        let step = state.add_step(actor, Fault::Outage(Box::new(outage)));
         if let Some(job) = job {
-            scene.record.assign_to_job(step, job);
+            state.record.assign_to_job(step, job);
         }
-        scene.record.add_shape(error);
-        scene.extend_history(actor, hash(("outage", error)));
-        scene.set_last_step_undone(actor, false);
-        scene.process_in_outage = Some(process);
-        if scene.rig.file.invariants.is_empty() {
+        state.record.add_shape(error);
+        state.extend_history(actor, hash(("outage", error)));
+        state.set_last_step_undone(actor, false);
+        state.process_in_outage = Some(process);
+        if state.rig.file.invariants.is_empty() {
             // Without an invariant, runs are compared with serial runs, in which no call ever fails.
-            scene.doubt_run(Reason::OutageWithoutInvariant);
-            scene.excuse_run(Reason::OutageWithoutInvariant);
+            state.doubt_run(Reason::OutageWithoutInvariant);
+            state.excuse_run(Reason::OutageWithoutInvariant);
         }
         self.workers.note_interruption(actor);
         // If the actor gives up, its lease runs out as after a crash.
-        self.leases.abandon(actor, scene.is_in_flight(actor));
+        self.leases.abandon(actor, state.is_in_flight(actor));
         self.await_actor(actor).await
     }
 
     /// Fails a held operation and its retries.
     async fn strike(&mut self, mut downtime: Downtime, id: ChannelId) -> Result<Option<Outage>, Failure> {
-        let (scene, Downtime { actor, process, error, .. }) = (&mut self.scene, &downtime);
+        let (state, Downtime { actor, process, error, .. }) = (&mut self.state, &downtime);
         let (actor, process, began) = (*actor, *process, Instant::now());
         // Cache reactions per job, since retry limits may differ. A Kafka producer has only one limit.
         let work = (downtime.server != Server::Broker(Protocol::Kafka)).then_some(downtime.work);
-        let place = hash((place_in_code(scene, actor, id), work, error));
+        let place = hash((place_in_code(state, actor, id), work, error));
         let ends_job = |round: &RoundId| {
-            !scene.round(*round).races_with_itself() && scene.router().parked(process, *round).is_none()
+            !state.round(*round).races_with_itself() && state.router().parked(process, *round).is_none()
         };
-        let held = scene.held(actor).into_iter().map(|(other, _)| other);
+        let held = state.held(actor).into_iter().map(|(other, _)| other);
         let ending = RetryEnd {
-            watch: Watch::of(scene, actor),
+            watch: Watch::of(state, actor),
             process,
-            earlier: held.filter(|other| !downtime.concerns(scene, *other)).collect(),
+            earlier: held.filter(|other| !downtime.concerns(state, *other)).collect(),
             round: self.workers.round_of(actor).filter(ends_job),
         };
-        let paused = HeldWork::of_others(scene, |other| other != actor);
-        let is_brief = scene.record.variation().has_brief_outage;
-        let Some(mut outage) = scene.rig.gate().fail(id, *error, is_brief) else { return Ok(None) };
+        let paused = HeldWork::of_others(state, |other| other != actor);
+        let is_brief = state.record.variation().has_brief_outage;
+        let Some(mut outage) = state.rig.gate().fail(id, *error, is_brief) else { return Ok(None) };
         match &mut outage {
             _ if is_brief => downtime.strikes_left = 0,
             // A fire-and-forget publisher never sees the error, so it does not retry.
             Outage::Publish(_, error) if !error.is_reported() => downtime.strikes_left = 0,
-            Outage::Publish(..) => _ = downtime.sustain(scene, place, &ending).await?,
-            Outage::Call(.., tries) => *tries += downtime.sustain(scene, place, &ending).await?,
+            Outage::Publish(..) => _ = downtime.sustain(state, place, &ending).await?,
+            Outage::Call(.., tries) => *tries += downtime.sustain(state, place, &ending).await?,
         }
-        paused.excuse_timeouts(scene);
+        paused.excuse_timeouts(state);
         let is_unnoticed = matches!(outage, Outage::Publish(_, PublishError::ConnectionClosed));
-        if is_unnoticed || began.elapsed() > waits::SETTLE && scene.rig.file.setup.requests.is_empty() {
+        if is_unnoticed || began.elapsed() > waits::SETTLE && state.rig.file.setup.requests.is_empty() {
             // Restart, so that a closed connection or a long backoff does not leak into the next run.
-            scene.rig.restarts.request();
+            state.rig.restarts.request();
         }
         self.downtime = Some(downtime);
         Ok(Some(outage))
@@ -328,11 +328,11 @@ impl Run<'_> {
 }
 
 /// Identifies a call site by hashing the held operation together with the actor's previous one.
-fn place_in_code(scene: &Scene, actor: ActorId, id: ChannelId) -> u64 {
-    let before = scene.record.moves().iter().rfind(|choice| choice.actor() == actor && !choice.is_fault());
+fn place_in_code(state: &RunState, actor: ActorId, id: ChannelId) -> u64 {
+    let before = state.record.moves().iter().rfind(|choice| choice.actor() == actor && !choice.is_fault());
     let before = before.filter(|choice| matches!(choice.action, Action::Release(_) | Action::Poll(_)));
-    let shape = scene.router().operation(id).map(|operation| operation.shape);
-    hash((scene.line_of(actor), before.map(|choice| choice.offered.shape), shape))
+    let shape = state.router().operation(id).map(|operation| operation.shape);
+    hash((state.line_of(actor), before.map(|choice| choice.offered.shape), shape))
 }
 
 fn consumes_again(rig: &Rig, process: usize) -> bool {
@@ -340,15 +340,15 @@ fn consumes_again(rig: &Rig, process: usize) -> bool {
 }
 
 /// Waits for a consumer to resubscribe after an outage, unless the actor still has held operations.
-pub async fn await_consumers(scene: &mut Scene<'_>, actor: ActorId) -> Result<(), Failure> {
-    let process = scene.place_of(actor);
+pub async fn await_consumers(state: &mut RunState<'_>, actor: ActorId) -> Result<(), Failure> {
+    let process = state.place_of(actor);
     let is_back = |rig: &Rig| consumes_again(rig, process);
-    if !scene.has_met_outage(actor) || !scene.held_work(actor).is_empty() || scene.record.is_aborted() {
+    if !state.has_met_outage(actor) || !state.held_work(actor).is_empty() || state.record.is_aborted() {
         return Ok(());
     }
-    let limit = scene.timeout() + POLL_ALLOWANCE;
-    if !Watch::of(scene, actor).wait_or(scene.rig, limit, is_back).await? {
-        scene.stall(actor, Stall::NoRejoin(limit));
+    let limit = state.timeout() + POLL_ALLOWANCE;
+    if !Watch::of(state, actor).wait_or(state.rig, limit, is_back).await? {
+        state.stall(actor, Stall::NoRejoin(limit));
     }
     Ok(())
 }

@@ -2,7 +2,7 @@
 
 use super::sampling::taken_rows;
 use super::workers::rounds_of;
-use super::{Action, Choice, Halt, Run, Scene};
+use super::{Action, Choice, Halt, Run, RunState};
 use crate::limits::waits::AUTO_COMMIT;
 use crate::report::doubt::Reason;
 use crate::step::{ActorId, Step, StepBody};
@@ -12,13 +12,13 @@ use crate::world::Rig;
 impl Run<'_> {
     /// Forces each worker to poll, and marks the run inconclusive if one finds work that dry runs missed.
     pub async fn check_trials(&mut self) -> Result<(), Halt> {
-        for actor in self.scene.rig.cast.workers() {
-            for round in rounds_of(&self.scene, actor) {
-                let known = self.scene.round(round);
+        for actor in self.state.rig.cast.workers() {
+            for round in rounds_of(&self.state, actor) {
+                let known = self.state.round(round);
                 if known.is_periodic || !known.heartbeats.is_empty() {
                     continue;
                 }
-                let first = self.scene.record.steps().len();
+                let first = self.state.record.steps().len();
                 self.workers.begin_forced_poll(actor);
                 self.take(Choice::step(actor, Action::Poll(round), 0)).await?;
                 self.complete().await?;
@@ -27,16 +27,16 @@ impl Run<'_> {
                     StepBody::Statement(statement) => !statement.changes.is_empty(),
                     body => body.is_outgoing(),
                 };
-                if self.scene.record.steps()[first..].iter().any(has_worked) && !was_failing {
-                    let poll = self.scene.round(round).text.clone();
-                    self.scene.doubt(actor, Reason::PollFoundMore { poll });
+                if self.state.record.steps()[first..].iter().any(has_worked) && !was_failing {
+                    let poll = self.state.round(round).text.clone();
+                    self.state.doubt(actor, Reason::PollFoundMore { poll });
                 } else {
-                    let Scene { rig, record, .. } = &mut self.scene;
+                    let RunState { rig, record, .. } = &mut self.state;
                     let mut polls = record.steps()[first..].iter().filter_map(Step::statement);
                     if polls.any(|poll| taken_rows(rig, poll).is_some()) {
                         record.note_ignored_row();
                     }
-                    self.scene.record.truncate(first);
+                    self.state.record.truncate(first);
                 }
             }
         }
@@ -50,17 +50,17 @@ impl Run<'_> {
         loop {
             let (choices, offer) = self.offer().await?;
             let Some(choice) = plan.choose(&offer).map(|index| choices[index]) else { return Ok(()) };
-            let process = self.scene.process_of(choice.actor());
+            let process = self.state.process_of(choice.actor());
             let is_open = |rig: &Rig| rig.brokers.ask(|broker| broker.has_uncommitted_record(process));
             let is_work =
-                |channel| self.scene.router().operation(channel).is_some_and(|held| held.key != commit_key());
-            let kind = self.scene.rig.cast.first_twin(process);
+                |channel| self.state.router().operation(channel).is_some_and(|held| held.key != commit_key());
+            let kind = self.state.rig.cast.first_twin(process);
             let is_paused = matches!(choice.action, Action::Release(channel) if is_work(channel));
-            if is_paused && is_open(self.scene.rig) && !watched.contains(&kind) {
+            if is_paused && is_open(self.state.rig) && !watched.contains(&kind) {
                 watched.push(kind);
                 let has_fired = |rig: &Rig| !is_open(rig) || rig.router().surprise.is_some();
-                self.scene.rig.wait_until(AUTO_COMMIT, has_fired).await?;
-                self.waiter.check_for_surprise(&mut self.scene)?;
+                self.state.rig.wait_until(AUTO_COMMIT, has_fired).await?;
+                self.waiter.check_for_surprise(&mut self.state)?;
             }
             self.take(choice).await?;
         }
@@ -70,7 +70,7 @@ impl Run<'_> {
     /// alternate. This exposes state shared between handlers, which the search misses because it spreads
     /// messages over processes. Requires `Variation::floods_consumers`.
     pub async fn flood(&mut self) -> Result<(), Halt> {
-        let processes = Vec::from_iter(self.scene.record.actors().iter().map(|actor| actor.process));
+        let processes = Vec::from_iter(self.state.record.actors().iter().map(|actor| actor.process));
         let mut last = None;
         self.follow(|choices, _| {
             let index = next_in_turn(choices, last, &processes)?;

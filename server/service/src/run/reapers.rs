@@ -2,7 +2,7 @@
 
 use script::Failure;
 
-use super::Scene;
+use super::RunState;
 use super::leases::{Holder, Leases};
 use crate::file::{Located, failure_at};
 use crate::step::ActorId;
@@ -16,16 +16,16 @@ pub struct Reaper {
 }
 
 impl Reaper {
-    pub fn of(scene: &Scene, actor: ActorId) -> Option<Self> {
-        let launch = scene.rig.cast.launch(&scene.rig.file, scene.process_of(actor));
-        let sql = launch.reaper.clone().filter(|_| scene.is_worker(actor))?;
+    pub fn of(state: &RunState, actor: ActorId) -> Option<Self> {
+        let launch = state.rig.cast.launch(&state.rig.file, state.process_of(actor));
+        let sql = launch.reaper.clone().filter(|_| state.is_worker(actor))?;
         Some(Self { database: launch.database.unwrap_or(0), sql })
     }
 
     /// The reapers of the workers that have written the holder's rows. Finished work needs none.
-    pub fn all(scene: &Scene, leases: &Leases, holder: Holder) -> Vec<Self> {
+    pub fn all(state: &RunState, leases: &Leases, holder: Holder) -> Vec<Self> {
         let owners = leases.owners(holder).into_iter().filter(|_| holder != Holder::Finished);
-        owners.filter_map(|owner| Self::of(scene, owner)).collect()
+        owners.filter_map(|owner| Self::of(state, owner)).collect()
     }
 
     pub fn edit(&self) -> Edit {

@@ -88,7 +88,8 @@ pub struct Record {
     was_contended: bool,
     was_unusual: bool,
     began: Option<SystemTime>,
-    /// A violation seen before a time jump, reported as a doubt if the final state hides it.
+    /// An invariant violation seen just before simulated time jumped to a deadline. If all invariants hold at
+    /// the end of the run, it is reported as a reason to doubt that result.
     wrong_before_deadline: Option<Doubt>,
     responses: Vec<Json>,
     after_requests: Vec<AfterRequest>,

@@ -4,7 +4,7 @@ use std::collections::HashMap;
 
 use tokio::time::Instant;
 
-use super::{Action, Scene};
+use super::{Action, RunState};
 use crate::limits::waits;
 use crate::report::doubt::Stall;
 use crate::step::{ActorId, StepBody, hash};
@@ -18,11 +18,11 @@ pub struct RepeatedCalls(HashMap<u64, (Instant, u32)>);
 
 impl RepeatedCalls {
     /// Counts the call that `action` is about to release. Returns a stall if it has repeated too often.
-    pub fn check(&mut self, scene: &Scene, actor: ActorId, action: Action) -> Option<Stall> {
+    pub fn check(&mut self, state: &RunState, actor: ActorId, action: Action) -> Option<Stall> {
         let Action::Release(channel) = action else { return None };
-        let step = scene.router().step(channel)?;
+        let step = state.router().step(channel)?;
         let (StepBody::Call(call) | StepBody::ServiceCall(call)) = &step else { return None };
-        let key = hash((actor, scene.lane(actor).work(), &call.target, &call.body));
+        let key = hash((actor, state.lane(actor).work(), &call.target, &call.body));
         let (first, tries) = self.0.entry(key).or_insert((Instant::now(), 0));
         *tries += 1;
         (*tries > REPEATS_MAX && first.elapsed() > waits::OUTAGE).then(|| Stall::EndlessCall(step.outline()))

@@ -6,7 +6,7 @@
 use std::collections::{BTreeMap, HashMap, HashSet};
 use std::time::Duration;
 
-use super::{Action, Choice, Halt, Scene};
+use super::{Action, Choice, Halt, RunState};
 use crate::file::Assumption;
 use crate::limits::{CACHED_MAX, waits};
 use crate::report::doubt::{Reason, Stall};
@@ -49,11 +49,11 @@ impl Loops {
     }
 
     /// Counts the result of an operation that changed nothing, to detect a retry loop.
-    pub fn count(&mut self, scene: &mut Scene, actor: ActorId, shape: u64, answer: u64) {
-        let (is_alone, repeats) = (scene.rivals(actor).is_empty(), self.0.entry(actor).or_default());
+    pub fn count(&mut self, state: &mut RunState, actor: ActorId, shape: u64, answer: u64) {
+        let (is_alone, repeats) = (state.rivals(actor).is_empty(), self.0.entry(actor).or_default());
         let count = *repeats.counts.entry(hash((shape, answer))).and_modify(|count| *count += 1).or_insert(1);
-        let known = &mut scene.timing.loops.repeats_alone;
-        if is_alone && !scene.timing.is_warm && known.len() < CACHED_MAX {
+        let known = &mut state.timing.loops.repeats_alone;
+        if is_alone && !state.timing.is_warm && known.len() < CACHED_MAX {
             known.entry(shape).and_modify(|most| *most = count.max(*most)).or_insert(count);
         }
         let alone = known.get(&shape).copied().unwrap_or(0);
@@ -62,10 +62,10 @@ impl Loops {
     }
 
     /// Returns the held operation that continues the actor's retry loop, or `None` if the loop has ended.
-    pub fn next_repeat(&self, scene: &Scene, actor: ActorId) -> Option<ChannelId> {
-        let goes_on = self.is_looping(actor) && !scene.record.is_aborted() && !scene.has_response(actor);
-        let is_repeat = |shape: u64| goes_on && scene.record.shapes_of(actor).any(|earlier| earlier == shape);
-        scene.held_work(actor).into_iter().find(|(_, held)| is_repeat(held.shape)).map(|(channel, _)| channel)
+    pub fn next_repeat(&self, state: &RunState, actor: ActorId) -> Option<ChannelId> {
+        let goes_on = self.is_looping(actor) && !state.record.is_aborted() && !state.has_response(actor);
+        let is_repeat = |shape: u64| goes_on && state.record.shapes_of(actor).any(|earlier| earlier == shape);
+        state.held_work(actor).into_iter().find(|(_, held)| is_repeat(held.shape)).map(|(channel, _)| channel)
     }
 }
 
@@ -73,29 +73,29 @@ impl Loops {
 pub struct HeldWork(Vec<(ChannelId, usize)>);
 
 impl HeldWork {
-    pub fn of_others(scene: &Scene, is_other: impl Fn(ActorId) -> bool) -> Self {
-        let held = scene.actors().filter(|actor| is_other(*actor)).flat_map(|actor| scene.held_work(actor));
-        Self(held.filter_map(|(id, _)| Some((id, scene.router().line(id)?.process))).collect())
+    pub fn of_others(state: &RunState, is_other: impl Fn(ActorId) -> bool) -> Self {
+        let held = state.actors().filter(|actor| is_other(*actor)).flat_map(|actor| state.held_work(actor));
+        Self(held.filter_map(|(id, _)| Some((id, state.router().line(id)?.process))).collect())
     }
 
     /// Marks the run inconclusive if a client disconnected while the scheduler held its operation.
-    pub fn excuse_timeouts(&self, scene: &mut Scene) {
+    pub fn excuse_timeouts(&self, state: &mut RunState) {
         for (id, process) in &self.0 {
-            if scene.router().line(*id).is_none() {
-                let reason = Reason::HeldStepTimedOut { process: scene.rig.cast.title(*process) };
-                let doubt = reason.at(scene.rig.cast.line_of(*process));
-                scene.record.add_excuses([doubt.clone()]);
-                scene.record.add_doubts([doubt]);
+            if state.router().line(*id).is_none() {
+                let reason = Reason::HeldStepTimedOut { process: state.rig.cast.title(*process) };
+                let doubt = reason.at(state.rig.cast.line_of(*process));
+                state.record.add_excuses([doubt.clone()]);
+                state.record.add_doubts([doubt]);
             }
         }
     }
 }
 
 /// Returns the move that runs an actor's retry loop, or `None` if other actors must move first.
-pub fn loop_choice(scene: &Scene, actor: ActorId, channel: ChannelId, can_yield: bool) -> Option<Choice> {
-    let shape = scene.router().operation(channel)?.shape;
-    let never_gives_up = scene.timing.loops.endless.contains(&shape)
-        || scene.rig.file.assume.contains(&Assumption::NoTimeouts);
+pub fn loop_choice(state: &RunState, actor: ActorId, channel: ChannelId, can_yield: bool) -> Option<Choice> {
+    let shape = state.router().operation(channel)?.shape;
+    let never_gives_up = state.timing.loops.endless.contains(&shape)
+        || state.rig.file.assume.contains(&Assumption::NoTimeouts);
     let choice = Choice::durable(actor, Action::Repeat(channel), hash(("repeat", shape)));
     (!never_gives_up || !can_yield).then_some(choice)
 }
@@ -105,15 +105,15 @@ pub fn is_endless(elapsed: Duration, steps: usize) -> bool {
 }
 
 /// Records a retry loop as endless and restarts the search, or aborts the run if it was already known.
-pub fn give_up_on_loop(scene: &mut Scene, actor: ActorId, shape: u64) -> Result<(), Halt> {
-    if !scene.timing.loops.endless.insert(shape) {
-        scene.stall(actor, Stall::EndlessLoop);
+pub fn give_up_on_loop(state: &mut RunState, actor: ActorId, shape: u64) -> Result<(), Halt> {
+    if !state.timing.loops.endless.insert(shape) {
+        state.stall(actor, Stall::EndlessLoop);
         return Ok(());
     }
     let statement =
-        scene.record.steps().iter().rfind(|step| step.actor == actor).map(|step| step.body.outline());
+        state.record.steps().iter().rfind(|step| step.actor == actor).map(|step| step.body.outline());
     let reason = Reason::LoopNotEnded { statement: statement.unwrap_or_default() };
-    scene.timing.doubts.add(reason.at(scene.line_of(actor)));
+    state.timing.doubts.add(reason.at(state.line_of(actor)));
     Err(Halt::Learned)
 }
 
@@ -126,15 +126,15 @@ mod tests {
     fn a_loop_needs_more_repeats_than_the_actor_makes_alone_and_ends_with_a_new_result() {
         with_run("", job_queue(0), async |run| {
             let mut loops = Loops::default();
-            (0..5).for_each(|_| loops.count(&mut run.scene, ANN, 1, 1));
+            (0..5).for_each(|_| loops.count(&mut run.state, ANN, 1, 1));
             loops.reset(ANN);
             play(run, &[BOB]).await;
             for _ in 0..5 + LOOP_REPEATS {
                 assert!(!loops.is_looping(ANN));
-                loops.count(&mut run.scene, ANN, 1, 1);
+                loops.count(&mut run.state, ANN, 1, 1);
             }
             assert!(loops.is_looping(ANN));
-            loops.count(&mut run.scene, ANN, 1, 2);
+            loops.count(&mut run.state, ANN, 1, 2);
             assert!(!loops.is_looping(ANN));
         });
     }

@@ -31,7 +31,7 @@ use tracing::debug;
 use trail::{Counts, Trail, Usual, Write, Writer, is_renewal};
 
 use super::record::Record;
-use super::{Clients, Clock, Connector, Halt, Leases, Reading, Run, Runner, Scene, Variation};
+use super::{Clients, Clock, Connector, Halt, Leases, Reading, Run, RunState, Runner, Variation};
 use crate::limits::waits::sampling;
 use crate::limits::{CALLS_MAX, EVENTS_MAX, STEPS_MAX};
 use crate::report::doubt::{Reason, Stall};
@@ -105,7 +105,7 @@ struct OpenTransaction {
 }
 
 struct Sampler<'r, 'g> {
-    scene: Scene<'r>,
+    state: RunState<'r>,
     clients: Clients,
     cdc: Connector,
     /// Tracks backdated rows, so that their timestamps can be restored.
@@ -157,10 +157,10 @@ impl Runner<'_> {
         self.world.reset_for_sample().await?;
         let subject =
             if plan == Plan::Serial { Subject::of(&mut self.world.rig) } else { guide.subject.clone() };
-        let Run { scene, clients, cdc, leases, .. } = self.new_run(&Variation::default());
+        let Run { state, clients, cdc, leases, .. } = self.new_run(&Variation::default());
         let mut sampler = Sampler {
-            processes: scene.rig.cast.processes().map(|_| Process::default()).collect(),
-            scene,
+            processes: state.rig.cast.processes().map(|_| Process::default()).collect(),
+            state,
             clients,
             cdc,
             leases,
@@ -228,10 +228,10 @@ fn note_blocker(rig: &Rig, record: &mut Record, finding: Finding) {
 
 impl Sampler<'_, '_> {
     async fn follow(&mut self) -> Result<(), Halt> {
-        while !self.scene.record.is_aborted() && !self.scene.notice_exit() {
-            self.scene.rig.pump(Instant::now() + sampling::LOOK).await?;
-            self.clock.advance(self.scene.rig);
-            self.scene.rig.offer_pops()?;
+        while !self.state.record.is_aborted() && !self.state.notice_exit() {
+            self.state.rig.pump(Instant::now() + sampling::LOOK).await?;
+            self.clock.advance(self.state.rig);
+            self.state.rig.offer_pops()?;
             self.watch_starts().await?;
             self.serve_clients().await?;
             self.watch_hold().await?;
@@ -241,8 +241,8 @@ impl Sampler<'_, '_> {
                     break;
                 }
             }
-            if self.scene.record.steps().len() >= STEPS_MAX {
-                self.scene.stall(self.scene.record.steps()[STEPS_MAX - 1].actor, Stall::TooManySteps);
+            if self.state.record.steps().len() >= STEPS_MAX {
+                self.state.stall(self.state.record.steps()[STEPS_MAX - 1].actor, Stall::TooManySteps);
             } else if self.has_ended().await? {
                 break;
             }
@@ -252,26 +252,26 @@ impl Sampler<'_, '_> {
 
     /// Returns the rows that may block a queue, if the serial run failed or did no work.
     async fn suspects(&mut self) -> Result<Vec<Suspect>, Failure> {
-        if self.plan != Plan::Serial || self.scene.record.is_aborted() {
+        if self.plan != Plan::Serial || self.state.record.is_aborted() {
             return Ok(Vec::new());
         }
-        let (results, _) = super::ending::invariants(self.scene.rig, &self.scene.record).await?;
+        let (results, _) = super::ending::invariants(self.state.rig, &self.state.record).await?;
         let is_right = results.iter().all(InvariantResult::holds) && !self.changing_effects.is_empty();
         Ok(if is_right {
             Vec::new()
         } else {
-            blockers::suspects(self.scene.rig, &self.scene.record, self.clock.now())
+            blockers::suspects(self.state.rig, &self.state.record, self.clock.now())
         })
     }
 
     async fn finish(mut self) -> Result<Sample, Halt> {
-        self.scene.rig.fleet.check_connections()?;
+        self.state.rig.fleet.check_connections()?;
         if !self.rests {
-            self.scene.rig.kill_processes().await?;
+            self.state.rig.kill_processes().await?;
         }
         let reasons = [self.older_time_used(), self.lapsed_lease()];
         reasons.into_iter().flatten().for_each(|reason| self.excuse(reason));
-        let record = &mut self.scene.record;
+        let record = &mut self.state.record;
         jobs::number(record, &self.subject_steps);
         if let Some(InjectedFault { step, victim_step: Some(victim) }) = self.fault {
             record.assign_like(step, victim);
@@ -284,9 +284,9 @@ impl Sampler<'_, '_> {
             effects_before_after: self.effects_before_after.unwrap_or_default(),
             effects: self.changing_effects,
         };
-        let Self { scene, leases, cdc, .. } = self;
+        let Self { state, leases, cdc, .. } = self;
         let mut record =
-            super::ending::read(scene, leases, &cdc, &Clock::default(), Reading::Changes).await?;
+            super::ending::read(state, leases, &cdc, &Clock::default(), Reading::Changes).await?;
         // The tables of a library differ from run to run, and explain nothing.
         let writes = record.steps().iter().filter_map(Step::statement);
         let writes = writes.filter(|write| self.effective_transactions.contains(&write.transaction));
@@ -306,11 +306,11 @@ impl Sampler<'_, '_> {
 
     /// Starts the stopped processes of the service, and the first or all copies of each worker.
     fn start_processes(&mut self, all_copies: bool) -> Result<(), Failure> {
-        let cast = self.scene.rig.cast.clone();
+        let cast = self.state.rig.cast.clone();
         for (index, process) in self.processes.iter_mut().enumerate() {
             let is_wanted = all_copies || !cast.is_declared(index) || cast.first_twin(index) == index;
             if is_wanted && matches!(process.start, Start::Stopped) {
-                self.scene.rig.spawn_watched(index)?;
+                self.state.rig.spawn_watched(index)?;
                 let start = Start::Starting(Box::new(Readiness::of(index)));
                 *process = Process { start, starts: process.starts + 1, ..Process::default() };
             }
@@ -322,7 +322,7 @@ impl Sampler<'_, '_> {
         for process in &mut self.processes {
             let Start::Starting(readiness) = &mut process.start else { continue };
             self.last_news = self.clock.now();
-            if readiness.is_up(self.scene.rig).await? {
+            if readiness.is_up(self.state.rig).await? {
                 process.start = Start::Up;
             }
         }
@@ -331,24 +331,24 @@ impl Sampler<'_, '_> {
 
     /// Receives responses and sends requests: concurrently in a race plan, otherwise session by session.
     async fn serve_clients(&mut self) -> Result<(), Halt> {
-        let (sessions, after) = (self.scene.rig.cast.sessions, self.scene.rig.cast.after());
+        let (sessions, after) = (self.state.rig.cast.sessions, self.state.rig.cast.after());
         for actor in (0..sessions).chain(self.effects_before_after.as_ref().map(|_| after)) {
-            if self.scene.has_response(actor) {
+            if self.state.has_response(actor) {
                 self.note_news();
-                if self.plan == Plan::LoseResponse(actor) && !self.scene.record.has_fault() {
-                    self.clients.lose_response(&mut self.scene, actor);
+                if self.plan == Plan::LoseResponse(actor) && !self.state.record.has_fault() {
+                    self.clients.lose_response(&mut self.state, actor);
                 } else {
-                    self.clients.receive(&mut self.scene, actor, None).await?;
+                    self.clients.receive(&mut self.state, actor, None).await?;
                 }
             }
-            let services = &self.processes[..self.scene.rig.cast.service_processes];
+            let services = &self.processes[..self.state.rig.cast.service_processes];
             let is_up = services.iter().all(|process| matches!(process.start, Start::Up));
-            let can_send = |client| self.clients.send_choice(&self.scene, client).is_some();
+            let can_send = |client| self.clients.send_choice(&self.state, client).is_some();
             let is_next = !(0..sessions)
-                .any(|other| self.scene.is_in_flight(other) || other < actor && can_send(other));
+                .any(|other| self.state.is_in_flight(other) || other < actor && can_send(other));
             if is_up && (self.plan.is_race() || is_next) && can_send(actor) {
                 self.note_news();
-                self.clients.send(&mut self.scene, actor)?;
+                self.clients.send(&mut self.state, actor)?;
             }
         }
         Ok(())
@@ -357,44 +357,44 @@ impl Sampler<'_, '_> {
     /// Picks the actor for a process's step: its only waiting client, or else its background worker.
     fn lane_of(&self, process: usize) -> ActorId {
         let waits =
-            |actor: &ActorId| self.scene.process_of(*actor) == process && self.scene.is_in_flight(*actor);
-        match Vec::from_iter(self.scene.actors().filter(waits))[..] {
+            |actor: &ActorId| self.state.process_of(*actor) == process && self.state.is_in_flight(*actor);
+        match Vec::from_iter(self.state.actors().filter(waits))[..] {
             [only] => only,
-            _ => self.scene.rig.cast.worker_in(process),
+            _ => self.state.rig.cast.worker_in(process),
         }
     }
 
     /// Releases all held operations in arrival order, except those that the plan delays.
     fn start_steps(&mut self) {
         let held =
-            self.scene.router().held(Owner::Unexpected).filter(|(_, line)| line.stage() == Stage::Held);
+            self.state.router().held(Owner::Unexpected).filter(|(_, line)| line.stage() == Stage::Held);
         let mut held = Vec::from_iter(held.map(|(id, line)| (line.arrived, id, line.process)));
         held.sort_unstable();
         for (_, id, process) in held {
-            let Some(operation) = self.scene.router().operation(id) else { continue };
+            let Some(operation) = self.state.router().operation(id) else { continue };
             if !self.must_wait(id, process, operation) {
-                self.scene.start(self.lane_of(process), id);
+                self.state.start(self.lane_of(process), id);
             }
         }
     }
 
     /// Forwards and records the results of completed operations. Returns whether there were any.
     async fn finish_steps(&mut self) -> Result<bool, Failure> {
-        let router = self.scene.router();
+        let router = self.state.router();
         self.open.retain(|id, _| router.line(*id).is_some());
         let done = router.lines().filter(|(_, line)| line.stage() == Stage::Done);
         let done = Vec::from_iter(done.map(|(id, line)| (id, line.process)));
         for (id, process) in &done {
-            let Some(operation) = self.scene.router().operation(*id) else { continue };
+            let Some(operation) = self.state.router().operation(*id) else { continue };
             let loses_answer = self.loses_answer(operation);
-            let body = match self.scene.router().step(*id) {
+            let body = match self.state.router().step(*id) {
                 Some(StepBody::Call(call)) if loses_answer => {
-                    self.scene.rig.gate().lose_answer(*id);
+                    self.state.rig.gate().lose_answer(*id);
                     self.trail.struck.push(self.writer(*process));
                     self.start_processes(true)?;
                     Some(StepBody::Fault(Fault::LostCall(call)))
                 }
-                _ => self.scene.rig.gate().finish(*id).map(|finished| finished.step),
+                _ => self.state.rig.gate().finish(*id).map(|finished| finished.step),
             };
             let is_shown = |body: &StepBody| {
                 operation.kind != OperationKind::Preparation && !matches!(body, StepBody::Notification { .. })
@@ -402,7 +402,7 @@ impl Sampler<'_, '_> {
             if let Some(body) = body.filter(is_shown) {
                 let committed = self.add(*id, *process, operation, body);
                 let actor = self.lane_of(*process);
-                self.cdc.publish(&mut self.scene, actor).await?;
+                self.cdc.publish(&mut self.state, actor).await?;
                 self.after_commit(*id, *process, &committed).await?;
             }
         }
@@ -411,7 +411,7 @@ impl Sampler<'_, '_> {
 
     /// Records a step, and returns the writes that it committed.
     fn add(&mut self, id: ChannelId, process: usize, operation: Operation, body: StepBody) -> Vec<WriteStep> {
-        let touches_subject = self.subject.is_touched(self.scene.rig, operation.shape, &body);
+        let touches_subject = self.subject.is_touched(self.state.rig, operation.shape, &body);
         let sent = self.processes[process].shapes.entry(operation.shape);
         let count = *sent.and_modify(|count| *count += 1).or_insert(1);
         if count == 1 {
@@ -436,8 +436,8 @@ impl Sampler<'_, '_> {
         }
         if open.is_shown {
             debug!(process, channel = id, step = body.outline(), writes, "sampled step");
-            let step = self.scene.add_step(self.lane_of(process), body);
-            self.scene.record.assign_to_process(step, process);
+            let step = self.state.add_step(self.lane_of(process), body);
+            self.state.record.assign_to_process(step, process);
             self.subject_steps.extend(touches_subject.then_some((step, operation.shape)));
             open.writes.extend(writes.then_some(WriteStep { shape: operation.shape, step }));
             if let Some(fault) = self.fault.as_mut().filter(|_| self.hold.was_on(id)) {
@@ -459,11 +459,11 @@ impl Sampler<'_, '_> {
     }
 
     fn changes_of(&self, step: usize) -> &[RowChange] {
-        self.scene.record.steps()[step].statement().map_or(&[], |statement| &statement.changes)
+        self.state.record.steps()[step].statement().map_or(&[], |statement| &statement.changes)
     }
 
     fn is_effect(&self, step: usize) -> bool {
-        self.scene.record.steps()[step].body.is_outgoing()
+        self.state.record.steps()[step].body.is_outgoing()
             || self.changes_of(step).iter().any(|change| self.subject.has(change.table.oid))
     }
 
@@ -471,13 +471,13 @@ impl Sampler<'_, '_> {
         let first_effect = writes.iter().map(|write| write.step).find(|step| self.is_effect(*step));
         for &WriteStep { shape, step: index } in writes {
             let (step, write) =
-                (&self.scene.record.steps()[index], Write { shape, writer: self.writer(process) });
+                (&self.state.record.steps()[index], Write { shape, writer: self.writer(process) });
             let changes = step.statement().map_or(&[][..], |statement| &statement.changes);
             changes.iter().for_each(|change| {
                 self.trail.add_row(&self.guide.usual, change, write, first_effect.is_some())
             });
-            if let Some((command, server)) = step.command().zip(self.scene.rig.fleet.redis()) {
-                let has_times = |key: &_| server.has_times(key, self.scene.rig.file.reach());
+            if let Some((command, server)) = step.command().zip(self.state.rig.fleet.redis()) {
+                let has_times = |key: &_| server.has_times(key, self.state.rig.file.reach());
                 self.trail.add_keys(&self.guide.usual, &command.changes, write, has_times);
             }
             let is_effect = self.is_effect(index);
@@ -496,7 +496,7 @@ impl Sampler<'_, '_> {
                     is_call: matches!(step.body, StepBody::Call(_)),
                     follows_read: changes.iter().any(|change| read.contains(&change.table.oid)),
                     is_first: first_effect == Some(index),
-                    is_of_request: self.scene.record.actors()[step.actor].kind != ActorKind::Worker,
+                    is_of_request: self.state.record.actors()[step.actor].kind != ActorKind::Worker,
                 });
             }
             if is_effect {

@@ -10,7 +10,7 @@ use script::Failure;
 use script::external::has_cycle;
 use tokio::time::Instant;
 
-use super::Scene;
+use super::RunState;
 use super::waiting::Watch;
 use crate::analysis::access::words;
 use crate::file::Assumption;
@@ -53,37 +53,38 @@ pub struct Statements(Vec<Sent>);
 
 impl Statements {
     /// Starts a held operation, and returns the index of its step.
-    pub async fn start(&mut self, scene: &mut Scene<'_>, actor: ActorId, id: ChannelId) -> Option<usize> {
+    pub async fn start(&mut self, state: &mut RunState<'_>, actor: ActorId, id: ChannelId) -> Option<usize> {
         // Let existing waiters pass their one deadlock check, so the statement closing a cycle is the victim.
-        if scene.router().operation(id)?.effect == Effect::Tentative && !self.0.is_empty() {
+        if state.router().operation(id)?.effect == Effect::Tentative && !self.0.is_empty() {
             tokio::time::sleep(2 * LOCK_LOOK).await;
         }
-        let (operation, body) = scene.router().operation(id).zip(scene.router().step(id))?;
-        scene.move_with(actor, id);
+        let (operation, body) = state.router().operation(id).zip(state.router().step(id))?;
+        state.move_with(actor, id);
         if operation.effect == Effect::Reads && body.statement().is_some_and(looks_like_metric) {
-            let (state, uptime) = (scene.lane(actor).history, scene.rig.fleet.uptime(scene.place_of(actor)));
-            scene.rig.background_mut().metrics.note_step(operation.key, state, uptime);
+            let (state_hash, uptime) =
+                (state.lane(actor).history, state.rig.fleet.uptime(state.place_of(actor)));
+            state.rig.background_mut().metrics.note_step(operation.key, state_hash, uptime);
         }
-        let step = scene.add_step(actor, body);
+        let step = state.add_step(actor, body);
         if operation.kind == OperationKind::Batch {
-            scene.record.note_batch(step);
+            state.record.note_batch(step);
         }
-        self.0.push(Sent { actor, channel: id, operation, step }.start(scene));
+        self.0.push(Sent { actor, channel: id, operation, step }.start(state));
         Some(step)
     }
 
-    fn remove(&mut self, scene: &mut Scene, sent: Sent) {
+    fn remove(&mut self, state: &mut RunState, sent: Sent) {
         self.0.retain(|other| other.step != sent.step);
-        scene.set_blocked(sent.actor, self.0.iter().any(|other| other.actor == sent.actor));
+        state.set_blocked(sent.actor, self.0.iter().any(|other| other.actor == sent.actor));
     }
 
     /// Marks the in-flight statements of a killed process as finished.
-    pub fn abandon(&mut self, scene: &mut Scene, process: usize) {
-        let last = scene.record.steps().len() - 1;
+    pub fn abandon(&mut self, state: &mut RunState, process: usize) {
+        let last = state.record.steps().len() - 1;
         for sent in self.0.clone() {
-            if scene.record.steps()[sent.step].process == process {
-                self.remove(scene, sent);
-                let Some(statement) = scene.record.statement_mut(sent.step) else { continue };
+            if state.record.steps()[sent.step].process == process {
+                self.remove(state, sent);
+                let Some(statement) = state.record.statement_mut(sent.step) else { continue };
                 statement.resumed_after = Some(last);
                 statement.is_finished = true;
             }
@@ -91,77 +92,77 @@ impl Statements {
     }
 
     /// Waits for an operation to complete, preferring step `cause`. Returns `None` if all are blocked.
-    pub async fn next_ended(&self, scene: &mut Scene<'_>, cause: usize) -> Result<Option<Sent>, Failure> {
-        if scene.record.is_aborted() {
+    pub async fn next_ended(&self, state: &mut RunState<'_>, cause: usize) -> Result<Option<Sent>, Failure> {
+        if state.record.is_aborted() {
             return Ok(None);
         }
-        self.await_database(scene).await?;
-        let ended = self.0.iter().filter(|sent| !is_running(scene.rig, sent.channel));
+        self.await_database(state).await?;
+        let ended = self.0.iter().filter(|sent| !is_running(state.rig, sent.channel));
         Ok(ended.min_by_key(|sent| (sent.step != cause, sent.actor, sent.step)).copied())
     }
 
     /// Forwards a result to its process. Returns `None` for a Parse whose Bind continues the same step.
     pub async fn finish(
         &mut self,
-        scene: &mut Scene<'_>,
+        state: &mut RunState<'_>,
         sent: Sent,
         cause: usize,
     ) -> Result<Option<Completed>, Failure> {
-        let finished = scene.rig.gate().finish(sent.channel);
+        let finished = state.rig.gate().finish(sent.channel);
         let is_prepared =
             sent.operation.kind == OperationKind::Preparation && has_succeeded(finished.as_ref());
-        if is_prepared && let Some(bind) = sent.execute_prepared(scene).await? {
+        if is_prepared && let Some(bind) = sent.execute_prepared(state).await? {
             self.0.iter_mut().filter(|parse| parse.step == sent.step).for_each(|parse| *parse = bind);
             return Ok(None);
         }
-        self.remove(scene, sent);
-        let overtook = |other: &Sent| other.step < sent.step && is_running(scene.rig, other.channel);
+        self.remove(state, sent);
+        let overtook = |other: &Sent| other.step < sent.step && is_running(state.rig, other.channel);
         if sent.step != cause && self.0.iter().any(overtook) {
-            scene.record.note_unusual_choice();
+            state.record.note_unusual_choice();
         }
-        Ok(Some(sent.record_result(scene, finished, cause)))
+        Ok(Some(sent.record_result(state, finished, cause)))
     }
 
     /// Waits until every statement has ended or waits for a lock, and the server has resolved any deadlock.
-    async fn await_database(&self, scene: &mut Scene<'_>) -> Result<(), Failure> {
+    async fn await_database(&self, state: &mut RunState<'_>) -> Result<(), Failure> {
         let (started, mut earlier) = (Instant::now(), None);
         // Sleeping costs 1-2 ms, so check at once if the statements are likely to block.
         let mut pause =
-            if self.0.iter().all(|sent| sent.may_wait(scene)) { Duration::ZERO } else { LOCK_LOOK };
+            if self.0.iter().all(|sent| sent.may_wait(state)) { Duration::ZERO } else { LOCK_LOOK };
         let mut quick_looks = if pause.is_zero() { QUICK_LOOKS } else { 0 };
         loop {
             let channels = self.0.iter().map(|sent| sent.channel);
-            let running = Vec::from_iter(channels.filter(|channel| is_running(scene.rig, *channel)));
+            let running = Vec::from_iter(channels.filter(|channel| is_running(state.rig, *channel)));
             let has_one_ended = |rig: &Rig| running.iter().any(|channel| !is_running(rig, *channel));
             if running.is_empty() {
                 return Ok(());
             } else if pause.is_zero() {
-                scene.rig.poll_sockets().await?;
+                state.rig.poll_sockets().await?;
             } else {
-                scene.rig.wait_until(pause, has_one_ended).await?;
+                state.rig.wait_until(pause, has_one_ended).await?;
             }
-            if has_one_ended(scene.rig) {
+            if has_one_ended(state.rig) {
                 earlier = None;
                 pause = Duration::ZERO;
                 continue;
             }
-            let mut waits = scene.rig.waits().await?;
+            let mut waits = state.rig.waits().await?;
             waits.retain(|(channel, _)| running.contains(channel));
             let is_deadlock = has_cycle(&waits);
             if is_deadlock || waits.len() > 1 {
-                scene.record.note_contention();
+                state.record.note_contention();
             }
-            if waits.len() == running.len() && !is_deadlock && !waits_for_passing_work(scene.rig, &waits) {
+            if waits.len() == running.len() && !is_deadlock && !waits_for_passing_work(state.rig, &waits) {
                 // Reading lock waits is not atomic, so with several waiters require two equal readings.
                 if waits.len() == 1 || earlier.as_ref() == Some(&waits) {
-                    self.0.iter().for_each(|sent| sent.note_wait(scene, &waits));
+                    self.0.iter().for_each(|sent| sent.note_wait(state, &waits));
                     return Ok(());
                 }
                 earlier = Some(waits);
                 pause = Duration::ZERO;
-            } else if started.elapsed() > scene.rig.file.timeout {
+            } else if started.elapsed() > state.rig.file.timeout {
                 let slow = self.0.iter().rfind(|sent| running.contains(&sent.channel));
-                scene.stall(slow.map_or(0, |sent| sent.actor), Stall::SlowStatement(scene.rig.file.timeout));
+                state.stall(slow.map_or(0, |sent| sent.actor), Stall::SlowStatement(state.rig.file.timeout));
                 return Ok(());
             } else {
                 quick_looks = quick_looks.saturating_sub(1);
@@ -174,83 +175,83 @@ impl Statements {
 }
 
 impl Sent {
-    fn start(self, scene: &mut Scene) -> Self {
+    fn start(self, state: &mut RunState) -> Self {
         let is_undone = matches!(self.operation.effect, Effect::Reads | Effect::Tentative);
-        scene.set_last_step_undone(self.actor, is_undone);
-        scene.set_blocked(self.actor, true);
-        scene.start(self.actor, self.channel);
+        state.set_last_step_undone(self.actor, is_undone);
+        state.set_blocked(self.actor, true);
+        state.start(self.actor, self.channel);
         self
     }
 
     /// Waits for the Bind that follows a Parse, and starts it. The driver may ask about types in between.
-    async fn execute_prepared(self, scene: &mut Scene<'_>) -> Result<Option<Self>, Failure> {
+    async fn execute_prepared(self, state: &mut RunState<'_>) -> Result<Option<Self>, Failure> {
         let Self { actor, channel, operation, step } = self;
-        let watch = Watch::of(scene, actor);
+        let watch = Watch::of(state, actor);
         let has_gone_on = |rig: &Rig| has_next(rig, channel) || watch.has_new_response();
-        scene.rig.wait_until(EXECUTE_PREPARED, has_gone_on).await?;
-        let is_own = scene.router().held(Owner::Actor(actor)).any(|(id, _)| id == channel);
-        let next = scene.router().operation(channel).filter(|next| is_own && next.shape == operation.shape);
-        let (Some(next), Some(StepBody::Statement(mut bind))) = (next, scene.router().step(channel)) else {
+        state.rig.wait_until(EXECUTE_PREPARED, has_gone_on).await?;
+        let is_own = state.router().held(Owner::Actor(actor)).any(|(id, _)| id == channel);
+        let next = state.router().operation(channel).filter(|next| is_own && next.shape == operation.shape);
+        let (Some(next), Some(StepBody::Statement(mut bind))) = (next, state.router().step(channel)) else {
             return Ok(None);
         };
-        bind.waits_for = scene.record.statement_mut(step).and_then(|parse| parse.waits_for.take());
-        scene.record.update_step(step, StepBody::Statement(bind));
-        Ok(Some(Self { operation: next, ..self }.start(scene)))
+        bind.waits_for = state.record.statement_mut(step).and_then(|parse| parse.waits_for.take());
+        state.record.update_step(step, StepBody::Statement(bind));
+        Ok(Some(Self { operation: next, ..self }.start(state)))
     }
 
     /// Whether to check at once for a lock wait: the statement has waited, has ended, or may hit a lock.
-    fn may_wait(&self, scene: &Scene) -> bool {
-        let has_waited = scene.record.steps()[self.step]
+    fn may_wait(&self, state: &RunState) -> bool {
+        let has_waited = state.record.steps()[self.step]
             .statement()
             .is_some_and(|statement| statement.waits_for.is_some());
-        let mut others = scene.router().lines().filter(|(id, _)| *id != self.channel);
+        let mut others = state.router().lines().filter(|(id, _)| *id != self.channel);
         let are_locks_held =
             others.any(|(_, line)| line.backend().is_some_and(|backend| backend.may_hold_locks));
         has_waited
-            || !is_running(scene.rig, self.channel)
+            || !is_running(state.rig, self.channel)
             || self.operation.effect == Effect::Tentative && are_locks_held
     }
 
     /// Records for which actors the statement waits, the first time that it does.
-    fn note_wait(&self, scene: &mut Scene, waits: &Waits) {
+    fn note_wait(&self, state: &mut RunState, waits: &Waits) {
         let Some((_, blockers)) = waits.iter().find(|(channel, _)| *channel == self.channel) else { return };
         // Blame the connection's last owner, since an advisory lock can outlive its transaction.
         let owner = |line: &Line| match line.owner {
             Some(Owner::Actor(actor)) => actor,
-            _ => scene.rig.cast.worker_in(line.process),
+            _ => state.rig.cast.worker_in(line.process),
         };
         let actors =
-            BTreeSet::from_iter(blockers.iter().filter_map(|id| scene.router().line(*id)).map(owner));
-        let statement = scene.record.statement_mut(self.step);
+            BTreeSet::from_iter(blockers.iter().filter_map(|id| state.router().line(*id)).map(owner));
+        let statement = state.record.statement_mut(self.step);
         let Some(statement) = statement.filter(|statement| statement.waits_for.is_none()) else { return };
         statement.waits_for = Some(Vec::from_iter(actors));
-        let backend = scene.router().line(self.channel).and_then(Line::backend);
+        let backend = state.router().line(self.channel).and_then(Line::backend);
         let may_time_out = backend.is_some_and(|backend| backend.has_lock_timeout);
-        if may_time_out && !scene.rig.file.assume.contains(&Assumption::NoTimeouts) {
-            let statement = scene.record.steps()[self.step].body.outline();
-            scene.doubt(self.actor, Reason::LockTimeoutNotTried { statement });
+        if may_time_out && !state.rig.file.assume.contains(&Assumption::NoTimeouts) {
+            let statement = state.record.steps()[self.step].body.outline();
+            state.doubt(self.actor, Reason::LockTimeoutNotTried { statement });
         }
     }
 
     /// Records the operation's result and any advisory lock. `finished` is `None` after a disconnect.
-    fn record_result(self, scene: &mut Scene, finished: Option<Finished>, cause: usize) -> Completed {
+    fn record_result(self, state: &mut RunState, finished: Option<Finished>, cause: usize) -> Completed {
         let Self { actor, operation, step, channel } = self;
-        let waits_for = scene.record.statement_mut(step).and_then(|statement| statement.waits_for.take());
+        let waits_for = state.record.statement_mut(step).and_then(|statement| statement.waits_for.take());
         let (answer, has_effect) =
             finished.as_ref().map_or((0, false), |finished| (finished.answer, finished.has_effect));
         let is_closed = finished.is_none();
         if let Some(finished) = finished {
-            scene.record.update_step(step, finished.step);
+            state.record.update_step(step, finished.step);
         }
-        let backend = scene.router().line(channel).and_then(Line::backend);
+        let backend = state.router().line(channel).and_then(Line::backend);
         if let Some(lock) =
-            scene.record.steps()[step].statement().filter(|sql| takes_advisory_lock(&sql.source))
-            && let Some(reason) = scene.rig.fleet.note_advisory_lock(lock.database, backend)
+            state.record.steps()[step].statement().filter(|sql| takes_advisory_lock(&sql.source))
+            && let Some(reason) = state.rig.fleet.note_advisory_lock(lock.database, backend)
         {
-            scene.doubt(actor, reason);
+            state.doubt(actor, reason);
         }
         let (mut has_failed, mut is_empty) = (false, false);
-        if let Some(statement) = scene.record.statement_mut(step) {
+        if let Some(statement) = state.record.statement_mut(step) {
             statement.resumed_after = waits_for.as_ref().map(|_| cause.max(step));
             statement.waits_for = waits_for;
             statement.is_finished = true;
@@ -259,16 +260,16 @@ impl Sent {
             is_empty = statement.row_count == Some(0);
             let is_victim = statement.error.as_ref().is_some_and(|error| error.code == DEADLOCK);
             if is_victim {
-                scene.record.note_contention();
+                state.record.note_contention();
             }
             if is_victim && step != cause {
-                scene.record.note_unusual_choice();
+                state.record.note_unusual_choice();
             }
         }
         // Include the number of changed keys, because it affects what follows a Redis script.
-        let changed_keys = scene.record.steps()[step].command().map(|command| command.changes.len());
-        scene.extend_history(actor, hash((operation.shape, has_failed, is_empty, changed_keys)));
-        scene.record.add_shape(operation.shape);
+        let changed_keys = state.record.steps()[step].command().map(|command| command.changes.len());
+        state.extend_history(actor, hash((operation.shape, has_failed, is_empty, changed_keys)));
+        state.record.add_shape(operation.shape);
         Completed { actor, step, operation, answer, has_effect }
     }
 }
@@ -300,8 +301,8 @@ fn waits_for_passing_work(rig: &Rig, waits: &Waits) -> bool {
 
 /// Returns the actor's concurrent Parse messages with identical SQL. These must run ahead, because ordering
 /// them deterministically needs the parameters from their Bind messages.
-pub fn ambiguous_parses(scene: &Scene, actor: ActorId) -> Vec<ChannelId> {
-    let (held, router) = (scene.held_work(actor), scene.router());
+pub fn ambiguous_parses(state: &RunState, actor: ActorId) -> Vec<ChannelId> {
+    let (held, router) = (state.held_work(actor), state.router());
     let turn = |id: ChannelId| router.line(id).map(|line| line.turn);
     let takes_snapshot = |id: ChannelId| {
         router.line(id).is_some_and(|line| !line.is_in_transaction())
@@ -317,24 +318,24 @@ pub fn ambiguous_parses(scene: &Scene, actor: ActorId) -> Vec<ChannelId> {
 
 /// Runs a Parse, and waits for its Bind. Only a Parse that fails is a step, and is returned.
 pub async fn prepare_ahead(
-    scene: &mut Scene<'_>,
+    state: &mut RunState<'_>,
     actor: ActorId,
     channel: ChannelId,
 ) -> Result<Option<Completed>, Failure> {
-    let held = scene.router().operation(channel).zip(scene.router().step(channel));
-    let Some((operation, body)) = held.filter(|_| !scene.record.is_aborted()) else { return Ok(None) };
-    let limit = scene.rig.file.timeout;
-    scene.rig.gate().start(channel);
-    if !scene.rig.wait_until(limit, |rig| !is_running(rig, channel)).await? {
-        scene.stall(actor, Stall::SlowStatement(limit));
+    let held = state.router().operation(channel).zip(state.router().step(channel));
+    let Some((operation, body)) = held.filter(|_| !state.record.is_aborted()) else { return Ok(None) };
+    let limit = state.rig.file.timeout;
+    state.rig.gate().start(channel);
+    if !state.rig.wait_until(limit, |rig| !is_running(rig, channel)).await? {
+        state.stall(actor, Stall::SlowStatement(limit));
         return Ok(None);
     }
-    let finished = scene.rig.gate().finish(channel);
+    let finished = state.rig.gate().finish(channel);
     if !has_succeeded(finished.as_ref()) {
-        let sent = Sent { actor, channel, operation, step: scene.add_step(actor, body) };
-        return Ok(Some(sent.record_result(scene, finished, sent.step)));
+        let sent = Sent { actor, channel, operation, step: state.add_step(actor, body) };
+        return Ok(Some(sent.record_result(state, finished, sent.step)));
     }
-    scene.rig.wait_until(EXECUTE_PREPARED, |rig| has_next(rig, channel)).await?;
+    state.rig.wait_until(EXECUTE_PREPARED, |rig| has_next(rig, channel)).await?;
     Ok(None)
 }
 
@@ -351,9 +352,9 @@ mod tests {
         });
         with_run("", system, async |run| {
             play(run, &[ANN, ANN, BOB, BOB]).await;
-            assert!(run.scene.lane(BOB).is_blocked);
+            assert!(run.state.lane(BOB).is_blocked);
             play(run, &[ANN]).await;
-            assert!(!run.scene.lane(BOB).is_blocked);
+            assert!(!run.state.lane(BOB).is_blocked);
             let waiter = run.record().steps()[3].statement().unwrap();
             assert_eq!((waiter.waits_for.clone(), waiter.resumed_after), (Some(vec![ANN]), Some(4)));
         });

@@ -24,25 +24,25 @@ use crate::world::background::RoundId;
 
 impl Run<'_> {
     pub(super) async fn send(&mut self, actor: ActorId) -> Result<(), Halt> {
-        self.scene.rig.wait_patiently(self.clients.time_until_retry(actor), |_| false).await?;
+        self.state.rig.wait_patiently(self.clients.time_until_retry(actor), |_| false).await?;
         self.leases.begin_request(actor);
         self.loops.reset(actor);
-        self.clients.send(&mut self.scene, actor)?;
-        self.scene.begin_turn(actor);
+        self.clients.send(&mut self.state, actor)?;
+        self.state.begin_turn(actor);
         self.await_actor(actor).await
     }
 
     pub(super) async fn respond(&mut self, actor: ActorId) -> Result<(), Failure> {
         let has_left_lease =
-            self.leases.was_left_by(actor) || self.keys.has_any(&self.scene, Holder::Struck(actor));
-        self.clients.receive(&mut self.scene, actor, has_left_lease.then(|| self.clock.now())).await?;
+            self.leases.was_left_by(actor) || self.keys.has_any(&self.state, Holder::Struck(actor));
+        self.clients.receive(&mut self.state, actor, has_left_lease.then(|| self.clock.now())).await?;
         self.note_end_of_work(actor);
         Ok(())
     }
 
     /// Marks an idle actor's work as finished, so its timestamps count as job delays instead of leases.
     fn note_end_of_work(&mut self, actor: ActorId) {
-        if !self.scene.is_under_way(actor) {
+        if !self.state.is_under_way(actor) {
             self.leases.finish(actor);
             self.clock.note_end_of_work();
         }
@@ -51,13 +51,13 @@ impl Run<'_> {
     fn begin_job(&mut self, actor: ActorId, round: Option<RoundId>, cause: u64) {
         self.leases.begin_job(actor);
         self.loops.reset(actor);
-        self.workers.begin_job(&mut self.scene, actor, round, cause);
+        self.workers.begin_job(&mut self.state, actor, round, cause);
     }
 
     pub(super) async fn poll(&mut self, actor: ActorId, round: RoundId) -> Result<(), Failure> {
-        if let Some((channel, answer)) = self.workers.await_poll(&mut self.scene, actor, round).await? {
+        if let Some((channel, answer)) = self.workers.await_poll(&mut self.state, actor, round).await? {
             self.begin_job(actor, Some(round), answer);
-            self.scene.rig.gate().unpark(channel, actor);
+            self.state.rig.gate().unpark(channel, actor);
             self.start(actor, channel).await;
         }
         Ok(())
@@ -65,31 +65,31 @@ impl Run<'_> {
 
     /// Starts a held operation. [`Self::collect`] passes its result on.
     pub(super) async fn start(&mut self, actor: ActorId, channel: ChannelId) {
-        let router = self.scene.router();
+        let router = self.state.router();
         let job = router.line(channel).and_then(|line| self.deliveries.job_of_turn(line.turn));
         if let Some(held) = router.operation(channel).filter(|held| held.kind == OperationKind::Notification)
         {
             self.begin_job(actor, None, held.key);
         }
-        if let Some((step, job)) = self.statements.start(&mut self.scene, actor, channel).await.zip(job) {
-            self.scene.record.assign_to_job(step, job);
+        if let Some((step, job)) = self.statements.start(&mut self.state, actor, channel).await.zip(job) {
+            self.state.record.assign_to_job(step, job);
         }
     }
 
     /// Runs an actor's retry loop until the repeated operation returns a different result.
     pub(super) async fn repeat(&mut self, actor: ActorId, channel: ChannelId) -> Result<(), Halt> {
-        let (began, first_step) = (Instant::now(), self.scene.record.steps().len());
-        let shape = self.scene.router().operation(channel).map_or(0, |operation| operation.shape);
-        let paused = retries::HeldWork::of_others(&self.scene, |other| other != actor);
-        while let Some(next) = self.loops.next_repeat(&self.scene, actor) {
-            let cause = self.scene.record.steps().len();
+        let (began, first_step) = (Instant::now(), self.state.record.steps().len());
+        let shape = self.state.router().operation(channel).map_or(0, |operation| operation.shape);
+        let paused = retries::HeldWork::of_others(&self.state, |other| other != actor);
+        while let Some(next) = self.loops.next_repeat(&self.state, actor) {
+            let cause = self.state.record.steps().len();
             if retries::is_endless(began.elapsed(), cause - first_step) {
-                return retries::give_up_on_loop(&mut self.scene, actor, shape);
+                return retries::give_up_on_loop(&mut self.state, actor, shape);
             }
             self.start(actor, next).await;
             self.collect(cause).await?;
         }
-        paused.excuse_timeouts(&mut self.scene);
+        paused.excuse_timeouts(&mut self.state);
         self.loops.reset(actor);
         Ok(())
     }
@@ -97,11 +97,11 @@ impl Run<'_> {
     /// Forwards the results of completed operations, until all remaining ones wait for a lock. `cause` is the
     /// index of the step that was just taken.
     pub(super) async fn collect(&mut self, cause: usize) -> Result<(), Halt> {
-        while let Some(sent) = self.statements.next_ended(&mut self.scene, cause).await? {
-            let Step { process, attempt, .. } = self.scene.record.steps()[sent.step];
-            self.scene.set_place(sent.actor, Some(process));
-            self.deliveries.begin_turn(&mut self.scene, sent.actor, attempt);
-            if let Some(done) = self.statements.finish(&mut self.scene, sent, cause).await? {
+        while let Some(sent) = self.statements.next_ended(&mut self.state, cause).await? {
+            let Step { process, attempt, .. } = self.state.record.steps()[sent.step];
+            self.state.set_place(sent.actor, Some(process));
+            self.deliveries.begin_turn(&mut self.state, sent.actor, attempt);
+            if let Some(done) = self.statements.finish(&mut self.state, sent, cause).await? {
                 self.note_result(done).await?;
                 self.await_actor(sent.actor).await?;
             }
@@ -110,134 +110,134 @@ impl Run<'_> {
     }
 
     async fn note_result(&mut self, done: Completed) -> Result<(), Failure> {
-        let (scene, Completed { actor, step, operation, .. }) = (&mut self.scene, done);
+        let (state, Completed { actor, step, operation, .. }) = (&mut self.state, done);
         if done.has_effect {
-            scene.note_effect(actor);
+            state.note_effect(actor);
             self.loops.reset(actor);
-        } else if scene.record.steps()[step].statement().is_none_or(|statement| statement.changes.is_empty())
+        } else if state.record.steps()[step].statement().is_none_or(|statement| statement.changes.is_empty())
         {
-            self.loops.count(scene, actor, operation.shape, done.answer);
+            self.loops.count(state, actor, operation.shape, done.answer);
         }
-        let committed = self.leases.record(&scene.record.steps()[step], operation.shape);
-        self.workers.note_step(scene, done, &committed);
-        self.keys.note_command(scene, actor, step, operation.shape);
-        self.cdc.publish(scene, actor).await?;
+        let committed = self.leases.record(&state.record.steps()[step], operation.shape);
+        self.workers.note_step(state, done, &committed);
+        self.keys.note_command(state, actor, step, operation.shape);
+        self.cdc.publish(state, actor).await?;
         self.check_for_sql_error(actor, step).await
     }
 
     /// Records a SQL error from the warm-up runs for the report. Ends the test if the error stops a worker,
     /// because any further finding would only be a consequence.
     async fn check_for_sql_error(&mut self, actor: ActorId, step: usize) -> Result<(), Failure> {
-        let scene = &mut self.scene;
-        let (place, process) = (scene.place_of(actor), scene.process_of(actor));
-        let is_first_run = !scene.timing.is_warm && !scene.record.is_concurrent();
-        let statement = scene.record.steps()[step].statement().filter(|_| is_first_run);
-        let error = statement.and_then(|statement| scene.rig.fleet.note_sql_error(place, statement));
-        let Some(error) = error.filter(|_| scene.is_worker(actor)) else { return Ok(()) };
+        let state = &mut self.state;
+        let (place, process) = (state.place_of(actor), state.process_of(actor));
+        let is_first_run = !state.timing.is_warm && !state.record.is_concurrent();
+        let statement = state.record.steps()[step].statement().filter(|_| is_first_run);
+        let error = statement.and_then(|statement| state.rig.fleet.note_sql_error(place, statement));
+        let Some(error) = error.filter(|_| state.is_worker(actor)) else { return Ok(()) };
         if self.workers.repeats_sql_error(actor, &error) {
-            return Err(scene.rig.give_up(error));
+            return Err(state.rig.give_up(error));
         }
-        let watch = Watch::of(scene, actor);
-        scene.rig.await_idle(process).await?;
+        let watch = Watch::of(state, actor);
+        state.rig.await_idle(process).await?;
         let has_gone_on = |rig: &Rig| {
             let owes_broker = self.deliveries.is_open(actor) && rig.brokers.debt(process).is_some();
             !owes_broker || rig.router().lines_of(actor).any(|line| line.is_waiting())
         };
-        let is_alive = watch.wait_or(scene.rig, waits::AFTER_SQL_ERROR, has_gone_on).await?
-            && scene.rig.fleet.exit_of(process).is_none();
-        if is_alive { Ok(()) } else { Err(scene.rig.give_up(error)) }
+        let is_alive = watch.wait_or(state.rig, waits::AFTER_SQL_ERROR, has_gone_on).await?
+            && state.rig.fleet.exit_of(process).is_none();
+        if is_alive { Ok(()) } else { Err(state.rig.give_up(error)) }
     }
 
     /// Waits until a resumed actor has sent all its next operations, or has finished its work.
     pub(super) async fn await_actor(&mut self, actor: ActorId) -> Result<(), Halt> {
         let released = Instant::now();
         self.await_silence(actor).await?;
-        let parses = ambiguous_parses(&self.scene, actor);
+        let parses = ambiguous_parses(&self.state, actor);
         for channel in &parses {
-            if let Some(failed) = prepare_ahead(&mut self.scene, actor, *channel).await? {
+            if let Some(failed) = prepare_ahead(&mut self.state, actor, *channel).await? {
                 self.note_result(failed).await?;
             }
         }
         if !parses.is_empty() {
             self.await_silence(actor).await?;
         }
-        outages::await_consumers(&mut self.scene, actor).await?;
-        let (process, scene) = (self.scene.process_of(actor), &mut self.scene);
-        scene.rig.gate().end_turn();
-        let is_answered = scene.has_response(actor) || !scene.is_in_flight(actor);
-        if !scene.is_worker(actor) && is_answered && !scene.held_work(actor).is_empty() {
-            scene.timing.longest_follow_up = scene.timing.longest_follow_up.max(released.elapsed());
+        outages::await_consumers(&mut self.state, actor).await?;
+        let (process, state) = (self.state.process_of(actor), &mut self.state);
+        state.rig.gate().end_turn();
+        let is_answered = state.has_response(actor) || !state.is_in_flight(actor);
+        if !state.is_worker(actor) && is_answered && !state.held_work(actor).is_empty() {
+            state.timing.longest_follow_up = state.timing.longest_follow_up.max(released.elapsed());
         }
-        if let Some(status) = scene.expected_exit(actor) {
-            if scene.has_met_outage(actor) {
-                deliveries::auto_commit(scene, actor, Broker::commit_at_close);
+        if let Some(status) = state.expected_exit(actor) {
+            if state.has_met_outage(actor) {
+                deliveries::auto_commit(state, actor, Broker::commit_at_close);
             }
-            scene.add_step(actor, StepBody::Response(Reply::Exited(format!("{status}; it is restarted"))));
+            state.add_step(actor, StepBody::Response(Reply::Exited(format!("{status}; it is restarted"))));
             self.restart(actor).await?;
-        } else if scene.is_worker(actor) && !scene.is_under_way(actor) {
+        } else if state.is_worker(actor) && !state.is_under_way(actor) {
             let was_a_delivery = self.deliveries.close(actor);
             if was_a_delivery {
-                scene.rig.brokers.change(|broker| broker.end_job(process));
+                state.rig.brokers.change(|broker| broker.end_job(process));
             }
             self.note_end_of_work(actor);
-            self.workers.end_job(&mut self.scene, actor, was_a_delivery)?;
+            self.workers.end_job(&mut self.state, actor, was_a_delivery)?;
         }
         Ok(())
     }
 
     /// Waits until the actor stops sending. A hung request aborts the run unless a worker can move.
     async fn await_silence(&mut self, actor: ActorId) -> Result<(), Halt> {
-        let silent = self.waiter.await_silence(&mut self.scene, actor, &self.workers, &self.deliveries);
-        let Some(state) = silent.await? else { return Ok(()) };
+        let silent = self.waiter.await_silence(&mut self.state, actor, &self.workers, &self.deliveries);
+        let Some(state_hash) = silent.await? else { return Ok(()) };
         self.look_for_work().await?;
-        match self.scene.rig.cast.workers().any(|worker| !self.moves().shapes_of(worker).is_empty()) {
-            true => self.scene.timing.note(state, Continuation::AwaitsWorker),
-            false => stall_silent(&mut self.scene, actor),
+        match self.state.rig.cast.workers().any(|worker| !self.moves().shapes_of(worker).is_empty()) {
+            true => self.state.timing.note(state_hash, Continuation::AwaitsWorker),
+            false => stall_silent(&mut self.state, actor),
         }
         Ok(())
     }
 
     pub(super) async fn deliver(&mut self, actor: ActorId, action: Action) -> Result<(), Halt> {
-        let (inbox, is_overlap) = (Inbox::of(&self.scene, actor), self.scene.is_under_way(actor));
+        let (inbox, is_overlap) = (Inbox::of(&self.state, actor), self.state.is_under_way(actor));
         let batch = inbox.batch(action);
         // The omitted batches are within the search bound too, so coverage is incomplete.
         if batch.len() > 1 && inbox.has_omitted_batches() {
-            self.scene.doubt(actor, Reason::TooManyBatches);
+            self.state.doubt(actor, Reason::TooManyBatches);
         }
         if batch.is_empty() || !is_overlap && self.rebalance(actor, &batch).await? {
             return Ok(());
         }
-        deliveries::await_receiver(&mut self.scene, actor, &batch).await?;
+        deliveries::await_receiver(&mut self.state, actor, &batch).await?;
         // Short message delays are skipped without advancing the clock, so backdate the rows to match.
         let delay = batch.iter().map(|message| message.delay).max().unwrap_or_default();
         if !delay.is_zero() && self.leases.of(Holder::Finished).any(Written::has_times) {
             let by = Duration::from_secs(delay.as_secs_f64().ceil() as u64);
             self.age(actor, Aging { by, holder: Holder::Finished, is_shared: false }).await?;
         }
-        let is_learning = is_overlap && !self.scene.record.variation().floods_consumers;
-        let watch = Watch::of(&self.scene, actor);
-        let steps = deliveries::hand_over(&mut self.scene, actor, &batch);
+        let is_learning = is_overlap && !self.state.record.variation().floods_consumers;
+        let watch = Watch::of(&self.state, actor);
+        let steps = deliveries::hand_over(&mut self.state, actor, &batch);
         if !steps.is_empty() {
             // Include the job that is still running in the new job's state hash.
-            let earlier = if is_overlap { self.scene.lane(actor).history } else { 0 };
+            let earlier = if is_overlap { self.state.lane(actor).history } else { 0 };
             let names = Vec::from_iter(batch.iter().map(|message| (shape_of(&message.step), &message.name)));
             // Hash the step count too, because flood mode may have delivered more than the batch.
             self.begin_job(actor, None, hash((names, steps.len(), earlier)));
-            steps.into_iter().for_each(|step| _ = self.scene.add_step(actor, step));
-            self.deliveries.open(&mut self.scene, actor);
+            steps.into_iter().for_each(|step| _ = self.state.add_step(actor, step));
+            self.deliveries.open(&mut self.state, actor);
             if is_learning {
                 // Only waiting can distinguish a handler that sleeps first from one that has not started.
-                watch.wait(self.scene.rig, waits::TIMER + 2 * self.scene.timing.longest_reaction).await?;
+                watch.wait(self.state.rig, waits::TIMER + 2 * self.state.timing.longest_reaction).await?;
             }
             self.await_actor(actor).await?;
         }
-        if batch.len() > 1 && self.scene.held_work(actor).len() > 1 {
-            self.scene.record.note_overlap();
+        if batch.len() > 1 && self.state.held_work(actor).len() > 1 {
+            self.state.record.note_overlap();
         }
         if !is_overlap {
-            self.deliveries.note_first(&mut self.scene, &watch, &batch[0]);
-        } else if is_learning && !watch.has_progress(self.scene.rig) && !self.scene.record.is_aborted() {
-            self.deliveries.note_left_waiting(&mut self.scene, actor, &batch[0]);
+            self.deliveries.note_first(&mut self.state, &watch, &batch[0]);
+        } else if is_learning && !watch.has_progress(self.state.rig) && !self.state.record.is_aborted() {
+            self.deliveries.note_left_waiting(&mut self.state, actor, &batch[0]);
             return Err(Halt::Learned);
         }
         Ok(())
@@ -245,33 +245,33 @@ impl Run<'_> {
 
     /// Runs a Kafka rebalance if the delivery needs one. Returns true if the move ends there.
     async fn rebalance(&mut self, actor: ActorId, batch: &[Delivery]) -> Result<bool, Halt> {
-        let brokers = &self.scene.rig.brokers;
+        let brokers = &self.state.rig.brokers;
         let is_takeover = brokers.ask(|broker| batch.iter().any(|next| broker.is_silent_takeover(next)));
         if is_takeover {
-            self.scene.record.note_silent_takeover(actor);
+            self.state.record.note_silent_takeover(actor);
         }
         let cause = batch.iter().find(|next| brokers.change(|broker| broker.begin_rebalance(next)));
         let Some(cause) = cause else { return Ok(false) };
-        let watch = Watch::of(&self.scene, actor);
+        let watch = Watch::of(&self.state, actor);
         let is_a_job = !cause.step.is_delivery();
         if is_a_job {
             self.begin_job(actor, None, shape_of(&cause.step));
-            self.scene.add_step(actor, cause.step.clone());
-            self.deliveries.open(&mut self.scene, actor);
+            self.state.add_step(actor, cause.step.clone());
+            self.deliveries.open(&mut self.state, actor);
         } else {
-            self.scene.begin_turn(actor);
+            self.state.begin_turn(actor);
         }
-        if !deliveries::await_rejoin(&mut self.scene, &watch).await? {
+        if !deliveries::await_rejoin(&mut self.state, &watch).await? {
             return Ok(true);
         } else if is_a_job {
             return self.await_actor(actor).await.map(|()| true);
         }
         // Some clients resume fetching before their rebalance listener has finished.
-        self.scene.rig.await_idle(self.scene.process_of(actor)).await?;
-        if self.scene.notice_exit() {
+        self.state.rig.await_idle(self.state.process_of(actor)).await?;
+        if self.state.notice_exit() {
             return Ok(true);
         }
-        deliveries::check_listener(&mut self.scene, &watch, batch.first().filter(|_| is_takeover))?;
+        deliveries::check_listener(&mut self.state, &watch, batch.first().filter(|_| is_takeover))?;
         Ok(false)
     }
 }

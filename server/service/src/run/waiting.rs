@@ -14,7 +14,7 @@ use tokio::time::Instant;
 use super::clients::response_choice;
 use super::deliveries::Deliveries;
 use super::timing::Continuation;
-use super::{Halt, Scene, Workers};
+use super::{Halt, RunState, Workers};
 use crate::limits::waits::{self, DISMISS_PAUSE};
 use crate::report::doubt::{Reason, Silence, Stall};
 use crate::step::{ActorId, hash};
@@ -37,9 +37,9 @@ pub struct Watch {
 }
 
 impl Watch {
-    pub fn of(scene: &Scene, actor: ActorId) -> Self {
-        let (process, arrivals) = (scene.place_of(actor), scene.router().arrivals(actor));
-        let pending = scene.lane(actor).pending.clone().filter(|pending| !pending.has_come());
+    pub fn of(state: &RunState, actor: ActorId) -> Self {
+        let (process, arrivals) = (state.place_of(actor), state.router().arrivals(actor));
+        let pending = state.lane(actor).pending.clone().filter(|pending| !pending.has_come());
         Self { actor, process, since: Instant::now(), arrivals, pending }
     }
 
@@ -80,7 +80,7 @@ impl Watch {
 /// The state and time at which an actor was last assumed to have no more operations to send.
 #[derive(Clone, Copy)]
 struct Quiet {
-    state: u64,
+    state_hash: u64,
     since: Instant,
 }
 
@@ -95,53 +95,53 @@ impl Waiter {
     /// Waits until the actor stops sending. Returns its state hash if an expected response never came.
     pub async fn await_silence(
         &mut self,
-        scene: &mut Scene<'_>,
+        state: &mut RunState<'_>,
         actor: ActorId,
         workers: &Workers,
         deliveries: &Deliveries,
     ) -> Result<Option<u64>, Halt> {
-        while scene.expected_exit(actor).is_none() && !scene.notice_exit() && !scene.record.is_aborted() {
-            let (watch, lane) = (Watch::of(scene, actor), scene.lane(actor));
-            let mut held = Vec::from_iter(scene.held_work(actor).iter().map(|(_, held)| held.shape));
+        while state.expected_exit(actor).is_none() && !state.notice_exit() && !state.record.is_aborted() {
+            let (watch, lane) = (Watch::of(state, actor), state.lane(actor));
+            let mut held = Vec::from_iter(state.held_work(actor).iter().map(|(_, held)| held.shape));
             let is_at_end = held.is_empty() && !lane.is_blocked;
-            held.extend(response_choice(scene, actor).map(|response| response.offered.shape));
+            held.extend(response_choice(state, actor).map(|response| response.offered.shape));
             held.sort_unstable();
-            let state = hash((lane.history, &held, lane.is_blocked, scene.is_in_flight(actor)));
-            let mut known = scene.timing.continuation(state);
-            if is_at_end && watch.pending.is_some() || is_waiting_for_callee(scene, actor) {
+            let state_hash = hash((lane.history, &held, lane.is_blocked, state.is_in_flight(actor)));
+            let mut known = state.timing.continuation(state_hash);
+            if is_at_end && watch.pending.is_some() || is_waiting_for_callee(state, actor) {
                 match known {
-                    Some(Continuation::AwaitsWorker) => scene.rig.await_idle(watch.process).await?,
-                    _ if await_owed(scene, &watch, state).await? => continue,
-                    _ => return Ok(Some(state)),
+                    Some(Continuation::AwaitsWorker) => state.rig.await_idle(watch.process).await?,
+                    _ if await_owed(state, &watch, state_hash).await? => continue,
+                    _ => return Ok(Some(state_hash)),
                 }
             } else {
                 // Do not trust a cached "nothing follows" where the state hash omits something relevant:
                 // which call resumed, which rows a poll found, or an imminent exit.
-                let is_ambiguous = works_in_several_calls(scene, actor)
-                    || is_at_end && workers.seems_idle(scene, actor)
-                    || scene.has_met_outage(actor);
+                let is_ambiguous = works_in_several_calls(state, actor)
+                    || is_at_end && workers.seems_idle(state, actor)
+                    || state.has_met_outage(actor);
                 known.take_if(|known| *known == Continuation::Nothing && is_ambiguous);
                 match known {
                     Some(Continuation::More(delay)) => {
-                        _ = watch.wait(scene.rig, waits::for_expected(delay)).await?
+                        _ = watch.wait(state.rig, waits::for_expected(delay)).await?
                     }
                     Some(_) => {}
                     None => {
-                        look_for_more(scene, &watch, is_at_end.then(|| hash((&lane.path, &held)))).await?
+                        look_for_more(state, &watch, is_at_end.then(|| hash((&lane.path, &held)))).await?
                     }
                 }
-                if is_at_end && !watch.has_progress(scene.rig) && scene.is_worker(actor) {
-                    let is_new = known.is_none() || scene.has_met_outage(actor);
+                if is_at_end && !watch.has_progress(state.rig) && state.is_worker(actor) {
+                    let is_new = known.is_none() || state.has_met_outage(actor);
                     match deliveries.is_open(actor) {
-                        true => deliveries.await_end(scene, &watch, is_new).await?,
-                        false => workers.await_end(scene, &watch, is_new).await?,
+                        true => deliveries.await_end(state, &watch, is_new).await?,
+                        false => workers.await_end(state, &watch, is_new).await?,
                     }
                 }
-                let delay = watch.has_progress(scene.rig).then(|| watch.since.elapsed());
-                scene.timing.note(state, delay.map_or(Continuation::Nothing, Continuation::More));
-                self.0.insert(actor, Quiet { state, since: watch.since });
+                let delay = watch.has_progress(state.rig).then(|| watch.since.elapsed());
+                state.timing.note(state_hash, delay.map_or(Continuation::Nothing, Continuation::More));
+                self.0.insert(actor, Quiet { state_hash, since: watch.since });
             }
-            if !watch.has_progress(scene.rig) {
+            if !watch.has_progress(state.rig) {
                 break;
             }
         }
@@ -149,24 +149,24 @@ impl Waiter {
     }
 
     /// Halts the run if an unexpected operation arrived, since earlier choices did not account for it.
-    pub fn check_for_surprise(&self, scene: &mut Scene) -> Result<(), Halt> {
-        if std::mem::take(&mut scene.rig.background_mut().has_news) || scene.rig.brokers.take_news() {
+    pub fn check_for_surprise(&self, state: &mut RunState) -> Result<(), Halt> {
+        if std::mem::take(&mut state.rig.background_mut().has_news) || state.rig.brokers.take_news() {
             return Err(Halt::Learned);
         }
-        let Some(mut surprise) = scene.rig.gate().take_surprise() else { return Ok(()) };
-        let in_process = scene.actors().filter(|actor| {
-            scene.place_of(*actor) == surprise.process
-                || scene.lane(*actor).callees.contains(&surprise.process)
+        let Some(mut surprise) = state.rig.gate().take_surprise() else { return Ok(()) };
+        let in_process = state.actors().filter(|actor| {
+            state.place_of(*actor) == surprise.process
+                || state.lane(*actor).callees.contains(&surprise.process)
         });
         let quiet = |actor: ActorId| Some((actor, *self.0.get(&actor)?));
         let last_quiet = in_process.filter_map(quiet).max_by_key(|(_, quiet)| quiet.since);
         let latest = surprise.owner.and_then(quiet).or(last_quiet);
-        let has_come_before = scene.timing.surprises.contains_key(&surprise.key);
-        if let Some((actor, Quiet { state, since })) = latest
+        let has_come_before = state.timing.surprises.contains_key(&surprise.key);
+        if let Some((actor, Quiet { state_hash, since })) = latest
             && (surprise.owner.is_some()
-                || has_come_before && since.elapsed() < waits::JUST_MISSED.max(scene.timing.patience))
+                || has_come_before && since.elapsed() < waits::JUST_MISSED.max(state.timing.patience))
         {
-            scene.timing.note(state, Continuation::More(since.elapsed()));
+            state.timing.note(state_hash, Continuation::More(since.elapsed()));
             surprise.owner = Some(actor);
         }
         Err(Halt::Surprised(surprise))
@@ -174,92 +174,92 @@ impl Waiter {
 }
 
 /// Whether the actor is waiting on a called service that has no operation pending for it.
-fn is_waiting_for_callee(scene: &Scene, actor: ActorId) -> bool {
-    let place = scene.place_of(actor);
+fn is_waiting_for_callee(state: &RunState, actor: ActorId) -> bool {
+    let place = state.place_of(actor);
     let is_pending = |line: &Line| {
         line.is_waiting() || line.stage() == Stage::Running || line.call().is_some() && !line.is_orphan
     };
-    scene.router().callees_of(actor).any(|callee| callee == place)
-        && !scene.router().lines_of(actor).any(|line| line.process == place && is_pending(line))
+    state.router().callees_of(actor).any(|callee| callee == place)
+        && !state.router().lines_of(actor).any(|line| line.process == place && is_pending(line))
 }
 
 /// Whether the actor has several service calls in flight. An orphaned call counts twice, for its retry.
-fn works_in_several_calls(scene: &Scene, actor: ActorId) -> bool {
-    let calls = scene.router().lines_of(actor).filter(|line| line.call().is_some());
+fn works_in_several_calls(state: &RunState, actor: ActorId) -> bool {
+    let calls = state.router().lines_of(actor).filter(|line| line.call().is_some());
     calls.map(|line| 1 + usize::from(line.is_orphan)).sum::<usize>() > 1
 }
 
 /// Waits for further operations in a state not seen before. `path` is set if the work seems finished.
-async fn look_for_more(scene: &mut Scene<'_>, watch: &Watch, path: Option<u64>) -> Result<(), Failure> {
-    scene.rig.await_idle(watch.process).await?;
-    let Some(path) = path.filter(|_| !watch.has_progress(scene.rig)) else { return Ok(()) };
-    let least = if scene.rig.brokers.has_kafka() { waits::PRODUCER_BATCH } else { waits::AFTER_NEW_PATH };
+async fn look_for_more(state: &mut RunState<'_>, watch: &Watch, path: Option<u64>) -> Result<(), Failure> {
+    state.rig.await_idle(watch.process).await?;
+    let Some(path) = path.filter(|_| !watch.has_progress(state.rig)) else { return Ok(()) };
+    let least = if state.rig.brokers.has_kafka() { waits::PRODUCER_BATCH } else { waits::AFTER_NEW_PATH };
     // Cache timer delays by code path, since the same steps in any order set the same timers.
-    let wait = match scene.timing.continuation(path) {
-        _ if scene.timing.note_path(path) => least.max(scene.timing.patience),
+    let wait = match state.timing.continuation(path) {
+        _ if state.timing.note_path(path) => least.max(state.timing.patience),
         Some(Continuation::More(delay)) => waits::for_expected(delay),
         _ => return Ok(()),
     };
     let since = Instant::now();
-    if !watch.wait(scene.rig, wait).await? {
+    if !watch.wait(state.rig, wait).await? {
         // The timer may have fired, and its work may still wait for a core or for a connection.
-        scene.rig.await_idle(watch.process).await?;
+        state.rig.await_idle(watch.process).await?;
     }
-    if watch.has_progress(scene.rig) {
-        scene.timing.note(path, Continuation::More(since.elapsed()));
+    if watch.has_progress(state.rig) {
+        state.timing.note(path, Continuation::More(since.elapsed()));
     }
     Ok(())
 }
 
 /// Waits for the next operation or response of a request with nothing held. Returns false on timeout.
-async fn await_owed(scene: &mut Scene<'_>, watch: &Watch, state: u64) -> Result<bool, Failure> {
+async fn await_owed(state: &mut RunState<'_>, watch: &Watch, state_hash: u64) -> Result<bool, Failure> {
     let Watch { actor, process, since, .. } = *watch;
-    let (limit, mut pause) = (scene.stall_limit(), DISMISS_PAUSE);
-    let mut made_up = scene.router().made_up_replies(actor);
+    let (limit, mut pause) = (state.stall_limit(), DISMISS_PAUSE);
+    let mut made_up = state.router().made_up_replies(actor);
     while since.elapsed() < limit {
         let got_made_up_reply = move |rig: &Rig| rig.router().made_up_replies(actor) > made_up;
         let wait = pause.min(limit.saturating_sub(since.elapsed()));
-        let has_timed_out = !watch.wait_or(scene.rig, wait, got_made_up_reply).await?;
-        if !watch.has_progress(scene.rig) {
+        let has_timed_out = !watch.wait_or(state.rig, wait, got_made_up_reply).await?;
+        if !watch.has_progress(state.rig) {
             // On a busy machine the process may only be slow.
-            scene.rig.await_idle(process).await?;
+            state.rig.await_idle(process).await?;
         }
-        if watch.has_progress(scene.rig) || scene.rig.fleet.exit_of(process).is_some() {
-            scene.timing.longest_silence = scene.timing.longest_silence.max(since.elapsed());
-            note_made_up_reply(scene, actor, state, got_made_up_reply(scene.rig));
+        if watch.has_progress(state.rig) || state.rig.fleet.exit_of(process).is_some() {
+            state.timing.longest_silence = state.timing.longest_silence.max(since.elapsed());
+            note_made_up_reply(state, actor, state_hash, got_made_up_reply(state.rig));
             return Ok(true);
         }
-        made_up = scene.router().made_up_replies(actor);
+        made_up = state.router().made_up_replies(actor);
         if has_timed_out {
-            scene.rig.gate().dismiss_polls(process);
+            state.rig.gate().dismiss_polls(process);
             pause *= 2;
         }
     }
-    let cycle = cycle_of(&scene.rig.file, &scene.rig.cast, scene.router(), Some(Owner::Actor(actor)));
+    let cycle = cycle_of(&state.rig.file, &state.rig.cast, state.router(), Some(Owner::Actor(actor)));
     cycle.map_or(Ok(false), Err)
 }
 
 /// Marks the run inconclusive if a request only ever resumes after a faked empty reply to a poll. The
 /// presumed poll may then be the request's own query.
-fn note_made_up_reply(scene: &mut Scene, actor: ActorId, state: u64, got_made_up_reply: bool) {
-    let times = scene.timing.note_dismissal(state, got_made_up_reply);
+fn note_made_up_reply(state: &mut RunState, actor: ActorId, state_hash: u64, got_made_up_reply: bool) {
+    let times = state.timing.note_dismissal(state_hash, got_made_up_reply);
     if times > 0 {
-        scene.record.add_excuses([Reason::MadeUpReply.at(scene.line_of(actor))]);
+        state.record.add_excuses([Reason::MadeUpReply.at(state.line_of(actor))]);
     }
     if times >= COINCIDENCES_MAX {
-        scene.doubt(actor, Reason::MadeUpReply);
+        state.doubt(actor, Reason::MadeUpReply);
     }
 }
 
 /// Aborts the run as inconclusive when a request hangs: a mutex, a full pool and a sleep look alike.
-pub fn stall_silent(scene: &mut Scene, actor: ActorId) {
-    let paused = Vec::from_iter(scene.rivals(actor).into_iter().map(|other| scene.place_of(other)));
-    let silence = match paused.contains(&scene.place_of(actor)) {
+pub fn stall_silent(state: &mut RunState, actor: ActorId) {
+    let paused = Vec::from_iter(state.rivals(actor).into_iter().map(|other| state.place_of(other)));
+    let silence = match paused.contains(&state.place_of(actor)) {
         true => Silence::PausedWorkInSameProcess,
         false if paused.is_empty() => Silence::Alone,
         false => Silence::PausedWorkElsewhere,
     };
-    scene.stall(actor, Stall::SilentRequest(scene.stall_limit(), silence));
+    state.stall(actor, Stall::SilentRequest(state.stall_limit(), silence));
 }
 
 #[cfg(test)]
@@ -278,8 +278,8 @@ mod tests {
     fn work_right_after_a_response_is_awaited() {
         with_run("", working_after_response(5), async |run| {
             play(run, &[ANN]).await;
-            assert!(run.scene.has_response(ANN));
-            assert_eq!(run.scene.held_work(ANN).len(), 1);
+            assert!(run.state.has_response(ANN));
+            assert_eq!(run.state.held_work(ANN).len(), 1);
         });
     }
 
@@ -287,8 +287,8 @@ mod tests {
     fn later_work_is_a_surprise() {
         with_run("", working_after_response(500), async |run| {
             play(run, &[ANN]).await;
-            assert!(!Watch::of(&run.scene, ANN).wait(run.scene.rig, Duration::from_secs(1)).await.unwrap());
-            assert!(matches!(run.waiter.check_for_surprise(&mut run.scene), Err(Halt::Surprised(_))));
+            assert!(!Watch::of(&run.state, ANN).wait(run.state.rig, Duration::from_secs(1)).await.unwrap());
+            assert!(matches!(run.waiter.check_for_surprise(&mut run.state), Err(Halt::Surprised(_))));
         });
     }
 }

@@ -12,7 +12,7 @@ use tokio::time::Instant;
 use super::job::{Job, Retry};
 use super::statements::Completed;
 use super::waiting::Watch;
-use super::{Action, Choice, Halt, Scene};
+use super::{Action, Choice, Halt, RunState};
 use crate::limits::waits::{self, DISMISS_PAUSE, DISMISS_PAUSE_MAX, Moment};
 use crate::limits::{CACHED_MAX, JOBS_MAX};
 use crate::report::doubt::{Doubt, Reason, Stall};
@@ -81,11 +81,11 @@ impl Workers {
     }
 
     /// Returns a move that fires a timer task. Each fires once, then again after any effect or fault.
-    pub fn tick_choice(&self, scene: &Scene) -> Option<Choice> {
-        let mut ticks = scene.rig.background().rounds.iter().enumerate().filter(|(_, round)| round.is_tick);
+    pub fn tick_choice(&self, state: &RunState) -> Option<Choice> {
+        let mut ticks = state.rig.background().rounds.iter().enumerate().filter(|(_, round)| round.is_tick);
         let (id, round) = ticks.find(|(id, _)| !self.fresh_ticks.contains(id))?;
-        let ticker = scene.rig.cast.worker_in(*round.senders.keys().next()?);
-        (scene.lane(ticker).jobs < TICKS_MAX)
+        let ticker = state.rig.cast.worker_in(*round.senders.keys().next()?);
+        (state.lane(ticker).jobs < TICKS_MAX)
             .then(|| Choice::durable(ticker, Action::Poll(id), hash(("tick", round.shape))))
     }
 
@@ -106,15 +106,15 @@ impl Workers {
     }
 
     /// Dry-runs the workers' polls to determine which of them have work.
-    pub async fn try_polls(&mut self, scene: &mut Scene<'_>) -> Result<(), Failure> {
-        for actor in scene.rig.cast.workers() {
-            self.watch_for_handover(scene, actor).await?;
-            let is_ready = scene.router().phase(scene.process_of(actor)) == Phase::Ready;
-            if is_ready && self.all[actor].findings.is_none() && self.may_poll(scene, actor) {
-                self.try_rounds(scene, actor).await?;
+    pub async fn try_polls(&mut self, state: &mut RunState<'_>) -> Result<(), Failure> {
+        for actor in state.rig.cast.workers() {
+            self.watch_for_handover(state, actor).await?;
+            let is_ready = state.router().phase(state.process_of(actor)) == Phase::Ready;
+            if is_ready && self.all[actor].findings.is_none() && self.may_poll(state, actor) {
+                self.try_rounds(state, actor).await?;
             }
-            for round in self.rounds_with_work(scene, actor) {
-                watch_for_second_poll(scene, actor, round).await?;
+            for round in self.rounds_with_work(state, actor) {
+                watch_for_second_poll(state, actor, round).await?;
             }
         }
         Ok(())
@@ -122,43 +122,43 @@ impl Workers {
 
     /// Detects a worker that hands jobs to another thread or task, by pausing its first job for one polling
     /// interval to see whether it polls again.
-    async fn watch_for_handover(&self, scene: &mut Scene<'_>, actor: ActorId) -> Result<(), Failure> {
-        let job = self.all[actor].job.as_ref().filter(|_| !scene.held_work(actor).is_empty());
+    async fn watch_for_handover(&self, state: &mut RunState<'_>, actor: ActorId) -> Result<(), Failure> {
+        let job = self.all[actor].job.as_ref().filter(|_| !state.held_work(actor).is_empty());
         let Some((round, is_taken)) = job.and_then(|job| Some((job.round()?, job.has_commit()))) else {
             return Ok(());
         };
-        let process = scene.process_of(actor);
+        let process = state.process_of(actor);
         let has_polled = |rig: &Rig| rig.router().parked(process, round).is_some();
-        let known = &mut scene.rig.background_mut().rounds[round];
+        let known = &mut state.rig.background_mut().rounds[round];
         if is_taken && !known.is_periodic && !std::mem::replace(&mut known.was_watched_in_a_job, true) {
             let limit = waits::for_handover(known.interval);
-            scene.rig.wait_until(limit, has_polled).await?;
-            scene.rig.await_idle(process).await?;
+            state.rig.wait_until(limit, has_polled).await?;
+            state.rig.await_idle(process).await?;
         }
-        if has_polled(scene.rig) {
-            scene.rig.background_mut().note_handover(round);
+        if has_polled(state.rig) {
+            state.rig.background_mut().note_handover(round);
         }
         Ok(())
     }
 
     /// Returns the hash of a dry-run poll result, unless the worker is known to ignore that result.
-    pub fn work_in(&self, scene: &Scene, actor: ActorId, round: RoundId, trial: Trial) -> Option<u64> {
-        let answer = scene.round(round).work_in(trial);
+    pub fn work_in(&self, state: &RunState, actor: ActorId, round: RoundId, trial: Trial) -> Option<u64> {
+        let answer = state.round(round).work_in(trial);
         answer.filter(|answer| !self.all[actor].fruitless.contains_key(&(round, *answer)))
     }
 
     /// Dry-runs each of a worker's polls, and caches which would find work.
-    async fn try_rounds(&mut self, scene: &mut Scene<'_>, actor: ActorId) -> Result<(), Failure> {
-        let (process, mut findings) = (scene.process_of(actor), BTreeMap::new());
-        for round in rounds_of(scene, actor) {
-            let known = scene.round(round);
-            let answer = if known.is_heartbeat && scene.router().heartbeats.stands_in_for(process) {
+    async fn try_rounds(&mut self, state: &mut RunState<'_>, actor: ActorId) -> Result<(), Failure> {
+        let (process, mut findings) = (state.process_of(actor), BTreeMap::new());
+        for round in rounds_of(state, actor) {
+            let known = state.round(round);
+            let answer = if known.is_heartbeat && state.router().heartbeats.stands_in_for(process) {
                 None
             } else if known.is_periodic {
                 self.all[actor].due.contains(&round).then_some(DUE)
             } else {
-                let trial = scene.rig.trial(process, round, &[]).await?;
-                self.work_in(scene, actor, round, trial)
+                let trial = state.rig.trial(process, round, &[]).await?;
+                self.work_in(state, actor, round, trial)
             };
             findings.extend(answer.map(|answer| (round, answer)));
         }
@@ -167,135 +167,141 @@ impl Workers {
     }
 
     /// Whether the worker can start a job: it is idle, or can run a second job concurrently.
-    fn may_poll(&self, scene: &Scene, actor: ActorId) -> bool {
+    fn may_poll(&self, state: &RunState, actor: ActorId) -> bool {
         let can_add_a_job = |job: &Job| {
-            let mut rounds = rounds_of(scene, actor).into_iter();
+            let mut rounds = rounds_of(state, actor).into_iter();
             rounds
-                .any(|round| races_with_itself(scene, actor, round) && job.allows_second(scene.round(round)))
+                .any(|round| races_with_itself(state, actor, round) && job.allows_second(state.round(round)))
         };
-        !scene.is_under_way(actor) || self.all[actor].job.as_ref().is_some_and(can_add_a_job)
+        !state.is_under_way(actor) || self.all[actor].job.as_ref().is_some_and(can_add_a_job)
     }
 
     /// The polling loops that could start a job for the worker now.
-    fn rounds_with_work(&self, scene: &Scene, actor: ActorId) -> Vec<RoundId> {
+    fn rounds_with_work(&self, state: &RunState, actor: ActorId) -> Vec<RoundId> {
         let rounds = self.all[actor].findings.iter().flat_map(BTreeMap::keys);
-        let is_idle = !scene.is_under_way(actor);
-        let may_send = |round: &&RoundId| is_idle || races_with_itself(scene, actor, **round);
-        rounds.filter(|_| self.may_poll(scene, actor)).filter(may_send).copied().collect()
+        let is_idle = !state.is_under_way(actor);
+        let may_send = |round: &&RoundId| is_idle || races_with_itself(state, actor, **round);
+        rounds.filter(|_| self.may_poll(state, actor)).filter(may_send).copied().collect()
     }
 
-    pub fn poll_choices(&self, scene: &Scene, actor: ActorId) -> Vec<Choice> {
+    pub fn poll_choices(&self, state: &RunState, actor: ActorId) -> Vec<Choice> {
         let waits_for_job = |round: RoundId| {
-            let known = scene.round(round);
-            scene.is_under_way(actor)
+            let known = state.round(round);
+            state.is_under_way(actor)
                 && !known.overlaps
-                && known.polls_in_state.get(&state_of_job(scene, actor)) == Some(&false)
+                && known.polls_in_state.get(&state_of_job(state, actor)) == Some(&false)
         };
         let choice = |round: &RoundId| {
-            let entry = scene.round(*round).replies.first().map(|(key, _)| *key);
+            let entry = state.round(*round).replies.first().map(|(key, _)| *key);
             Choice::durable(actor, Action::Poll(*round), hash(("poll", entry)))
         };
-        let rounds = self.rounds_with_work(scene, actor);
+        let rounds = self.rounds_with_work(state, actor);
         rounds.iter().filter(|round| !waits_for_job(**round)).map(choice).collect()
     }
 
-    /// Starts a job. `cause` hashes its trigger: the result of the poll `round`, or else a message.
-    pub fn begin_job(&mut self, scene: &mut Scene, actor: ActorId, round: Option<RoundId>, cause: u64) {
+    /// Starts a job. `cause` hashes its trigger: the result of the poll `round`, or else the message or
+    /// operation that began the job.
+    pub fn begin_job(&mut self, state: &mut RunState, actor: ActorId, round: Option<RoundId>, cause: u64) {
         let (worker, mut kind) = (&mut self.all[actor], cause);
         if let Some(round) = round {
-            let shape = scene.round(round).shape;
+            let shape = state.round(round).shape;
             // Give an overlapping job a distinct state hash, so the two jobs' steps are not confused.
-            kind = if scene.is_under_way(actor) { hash((shape, scene.lane(actor).history)) } else { shape };
+            kind = if state.is_under_way(actor) { hash((shape, state.lane(actor).history)) } else { shape };
             worker.due.remove(&round);
             worker.has_run.insert(round);
             self.fresh_ticks.insert(round);
         }
-        scene.begin_work(actor, kind);
+        state.begin_work(actor, kind);
         if worker.job.is_some() {
-            scene.record.note_overlap();
+            state.record.note_overlap();
         }
         worker.job = Some(Job::new(round, cause, worker.job.is_some()));
-        if scene.lane(actor).jobs > JOBS_MAX {
-            scene.rig.fallback.has_endless_jobs |= round.is_some() && scene.record.is_serial();
-            scene.stall(actor, Stall::TooManyJobs);
+        if state.lane(actor).jobs > JOBS_MAX {
+            state.rig.fallback.has_endless_jobs |= round.is_some() && state.record.is_serial();
+            state.stall(actor, Stall::TooManyJobs);
         }
     }
 
     /// Waits for an up-to-date poll from the worker. Returns its channel and its dry-run result hash.
     pub async fn await_poll(
         &self,
-        scene: &mut Scene<'_>,
+        state: &mut RunState<'_>,
         actor: ActorId,
         round: RoundId,
     ) -> Result<Option<(ChannelId, u64)>, Failure> {
         let answer = self.all[actor].findings.as_ref().and_then(|findings| findings.get(&round));
-        let (process, since) = (scene.process_of(actor), Instant::now());
-        let limit = 3 * scene.round(round).interval + scene.stall_limit();
+        let (process, since) = (state.process_of(actor), Instant::now());
+        let limit = 3 * state.round(round).interval + state.stall_limit();
         let parked = |rig: &Rig| rig.router().parked(process, round);
         let is_held = |rig: &Rig| parked(rig).is_some_and(|id| rig.router().stage(id) == Stage::Held);
         let mut is_refreshed = false;
-        while since.elapsed() < limit && !scene.notice_exit() {
-            let is_held = scene.rig.wait_until(DISMISS_PAUSE, is_held).await?;
+        while since.elapsed() < limit && !state.notice_exit() {
+            let is_held = state.rig.wait_until(DISMISS_PAUSE, is_held).await?;
             // `now()` is fixed at BEGIN, so a poll in an already open transaction may see a stale time.
             let has_old_clock = |line: &Line| {
-                scene.round(round).may_read_clock && line.backend().is_some_and(|backend| backend.has_begun)
+                state.round(round).may_read_clock && line.backend().is_some_and(|backend| backend.has_begun)
             };
             let is_fresh = |id| {
-                scene
+                state
                     .router()
                     .line(id)
                     .is_some_and(|line| line.arrived > self.last_change.0 && !has_old_clock(line))
             };
-            match parked(scene.rig) {
-                None => scene.rig.gate().dismiss_polls(process),
+            match parked(state.rig) {
+                None => state.rig.gate().dismiss_polls(process),
                 Some(_) if !is_held => {}
                 Some(id) if is_refreshed || is_fresh(id) => return Ok(Some((id, *answer.unwrap_or(&DUE)))),
                 Some(id) => {
-                    scene.rig.gate().refresh_poll(id);
+                    state.rig.gate().refresh_poll(id);
                     is_refreshed = true;
                 }
             }
         }
-        scene.stall(actor, Stall::NoPoll { poll: scene.round(round).text.clone(), waited: limit });
+        state.stall(actor, Stall::NoPoll { poll: state.round(round).text.clone(), waited: limit });
         Ok(None)
     }
 
     /// Waits until a silent worker finishes its job or sends another operation, since it may just be
     /// sleeping. In a state not seen before (`is_new`), also waits for its next poll.
-    pub async fn await_end(&self, scene: &mut Scene<'_>, watch: &Watch, is_new: bool) -> Result<(), Halt> {
-        let (actor, process) = (watch.actor(), scene.process_of(watch.actor()));
+    pub async fn await_end(&self, state: &mut RunState<'_>, watch: &Watch, is_new: bool) -> Result<(), Halt> {
+        let (actor, process) = (watch.actor(), state.process_of(watch.actor()));
         let round = self.all[actor].job.as_ref().and_then(|job| job.round());
-        let known = round.map(|round| scene.round(round));
+        let known = round.map(|round| state.round(round));
         let must_poll = round.filter(|_| is_new || known.is_some_and(|round| round.has_cursor));
-        let limit = known.map_or(Duration::ZERO, |round| 2 * round.interval) + scene.timeout();
+        let limit = known.map_or(Duration::ZERO, |round| 2 * round.interval) + state.timeout();
         let has_ended = |rig: &Rig| {
             let has_polled = must_poll.is_none_or(|round| rig.router().parked(process, round).is_some());
             has_polled && !rig.fleet.owes_a_pop(process) && !rig.router().has_open_transaction(actor)
         };
         let (since, mut pause) = (Instant::now(), DISMISS_PAUSE);
-        while !watch.wait_or(scene.rig, pause, has_ended).await? {
+        while !watch.wait_or(state.rig, pause, has_ended).await? {
             if since.elapsed() > limit {
-                scene.stall(actor, Stall::SilentJob(limit));
+                state.stall(actor, Stall::SilentJob(limit));
                 break;
             }
-            scene.rig.gate().dismiss_polls(process);
+            state.rig.gate().dismiss_polls(process);
             pause = (2 * pause).min(DISMISS_PAUSE_MAX);
         }
         Ok(())
     }
 
     /// Whether the worker has so far done nothing with a poll result that looked like work.
-    pub fn seems_idle(&self, scene: &Scene, actor: ActorId) -> bool {
-        let is_idle = |job: &Job| job.round().is_some_and(|round| job.seems_idle(scene.round(round)));
+    pub fn seems_idle(&self, state: &RunState, actor: ActorId) -> bool {
+        let is_idle = |job: &Job| job.round().is_some_and(|round| job.seems_idle(state.round(round)));
         self.forced_poll.is_none() && self.all[actor].job.as_ref().is_some_and(is_idle)
     }
 
     /// Ends the worker's job. Restarts the search on learning that the job's trigger causes no work.
-    pub fn end_job(&mut self, scene: &mut Scene, actor: ActorId, was_a_delivery: bool) -> Result<(), Halt> {
-        let (process, has_rival) = (scene.process_of(actor), !scene.rivals(actor).is_empty());
-        let may_learn = self.forced_poll.is_none() && !scene.has_met_outage(actor);
-        scene.rig.heartbeats_mut().resume(process);
-        let (worker, background) = (&mut self.all[actor], scene.rig.background_mut());
+    pub fn end_job(
+        &mut self,
+        state: &mut RunState,
+        actor: ActorId,
+        was_a_delivery: bool,
+    ) -> Result<(), Halt> {
+        let (process, has_rival) = (state.process_of(actor), !state.rivals(actor).is_empty());
+        let may_learn = self.forced_poll.is_none() && !state.has_met_outage(actor);
+        state.rig.heartbeats_mut().resume(process);
+        let (worker, background) = (&mut self.all[actor], state.rig.background_mut());
         let Some(job) = worker.job.take().filter(|_| !was_a_delivery) else { return Ok(()) };
         let Some(id) = job.round() else {
             return if job.end_of_notification(background, process) { Err(Halt::Learned) } else { Ok(()) };
@@ -326,30 +332,30 @@ impl Workers {
     }
 
     /// Updates the workers after any actor's step. `committed` lists the tables that it committed to.
-    pub fn note_step(&mut self, scene: &mut Scene, done: Completed, committed: &BTreeSet<u32>) {
+    pub fn note_step(&mut self, state: &mut RunState, done: Completed, committed: &BTreeSet<u32>) {
         let Completed { actor, operation, step, mut has_effect, .. } = done;
         let mut is_periodic = false;
         self.all[actor].sql_error.take_if(|_| has_effect);
         if let Some(job) = &mut self.all[actor].job {
-            if scene.timing.job_shapes.len() < CACHED_MAX {
-                scene.timing.job_shapes.insert(operation.shape);
+            if state.timing.job_shapes.len() < CACHED_MAX {
+                state.timing.job_shapes.insert(operation.shape);
             }
-            let (round, had_commit) = (job.round().map(|round| scene.round(round)), job.has_commit());
+            let (round, had_commit) = (job.round().map(|round| state.round(round)), job.has_commit());
             is_periodic = round.is_some_and(|round| round.is_periodic);
-            has_effect = job.note_step(round, operation, scene.record.steps()[step].statement(), has_effect);
+            has_effect = job.note_step(round, operation, state.record.steps()[step].statement(), has_effect);
             // A job that goes on after a commit may have claimed its work with that commit.
             if had_commit && has_effect {
-                scene.record.note_claim();
+                state.record.note_claim();
             }
         }
-        if let Some(statement) = scene.record.steps()[step].statement() {
+        if let Some(statement) = state.record.steps()[step].statement() {
             self.may_have_notified |= statement.end == Some(TransactionEnd::Committed);
-            if !is_periodic && scene.rig.background().rounds.iter().any(|round| round.is_periodic) {
-                let read = scene.rig.analysis.tables_read(statement.database, &statement.source);
-                self.mark_periodic_rounds(scene.rig, committed, &read.unwrap_or_default());
+            if !is_periodic && state.rig.background().rounds.iter().any(|round| round.is_periodic) {
+                let read = state.rig.analysis.tables_read(statement.database, &statement.source);
+                self.mark_periodic_rounds(state.rig, committed, &read.unwrap_or_default());
             }
         }
-        let is_plain_read = operation.effect == Effect::Reads && !may_take_a_lock(scene, step);
+        let is_plain_read = operation.effect == Effect::Reads && !may_take_a_lock(state, step);
         if !is_plain_read && !matches!(operation.kind, OperationKind::Call | OperationKind::Broker) {
             match has_effect {
                 true => self.allow_retries(Retry::AfterChange, None),
@@ -412,66 +418,70 @@ impl Workers {
         self.all[actor].failure.is_some()
     }
 
-    pub fn doubt_failing_jobs(&self, scene: &mut Scene) {
+    pub fn doubt_failing_jobs(&self, state: &mut RunState) {
         let mut doubts = Vec::new();
-        for (actor, worker) in scene.record.actors().iter().zip(&self.all) {
+        for (actor, worker) in state.record.actors().iter().zip(&self.all) {
             let Some(error) = worker.failure.clone() else { continue };
             let reason = Reason::JobAlwaysFails { worker: actor.name.clone(), error };
-            doubts.push(scene.rig.fleet.doubt_about(actor.process, reason));
+            doubts.push(state.rig.fleet.doubt_about(actor.process, reason));
         }
-        scene.record.add_doubts(doubts);
+        state.record.add_doubts(doubts);
     }
 }
 
 /// Whether to let a worker poll during its own job. Tried only until another instance has worked: that covers
 /// all single-instance runs, and separate instances expose the remaining races.
-fn races_with_itself(scene: &Scene, actor: ActorId, round: RoundId) -> bool {
-    scene.round(round).races_with_itself() && scene.working_copies(actor).next().is_none()
+fn races_with_itself(state: &RunState, actor: ActorId, round: RoundId) -> bool {
+    state.round(round).races_with_itself() && state.working_copies(actor).next().is_none()
 }
 
 /// Finds out, once for each state of a job, whether the worker can take a second job there.
-async fn watch_for_second_poll(scene: &mut Scene<'_>, actor: ActorId, round: RoundId) -> Result<(), Failure> {
-    let known = scene.round(round);
-    if known.overlaps || !scene.is_under_way(actor) {
+async fn watch_for_second_poll(
+    state: &mut RunState<'_>,
+    actor: ActorId,
+    round: RoundId,
+) -> Result<(), Failure> {
+    let known = state.round(round);
+    if known.overlaps || !state.is_under_way(actor) {
         return Ok(());
     }
-    let (process, state) = (scene.process_of(actor), state_of_job(scene, actor));
+    let (process, state_hash) = (state.process_of(actor), state_of_job(state, actor));
     let has_polled = |rig: &Rig| rig.router().parked(process, round).is_some();
-    let is_new = !known.polls_in_state.contains_key(&state);
+    let is_new = !known.polls_in_state.contains_key(&state_hash);
     if is_new {
         let deadline = Instant::now() + waits::for_next_round(known.interval);
-        while !scene.rig.wait_until(DISMISS_PAUSE, has_polled).await? && Instant::now() < deadline {
+        while !state.rig.wait_until(DISMISS_PAUSE, has_polled).await? && Instant::now() < deadline {
             // Answer other parked polls, which may occupy the connection that this poll needs.
-            scene.rig.gate().dismiss_polls(process);
+            state.rig.gate().dismiss_polls(process);
         }
-        scene.rig.await_idle(process).await?;
+        state.rig.await_idle(process).await?;
     }
-    let has_polled = has_polled(scene.rig);
+    let has_polled = has_polled(state.rig);
     if is_new || has_polled {
-        scene.rig.background_mut().note_poll_in_state(round, state, has_polled);
+        state.rig.background_mut().note_poll_in_state(round, state_hash, has_polled);
     }
     Ok(())
 }
 
 /// A hash of what the worker's job has done, and of what it waits for.
-fn state_of_job(scene: &Scene, actor: ActorId) -> u64 {
-    let held = BTreeSet::from_iter(scene.held_work(actor).iter().map(|(_, operation)| operation.shape));
-    hash((scene.lane(actor).history, held))
+fn state_of_job(state: &RunState, actor: ActorId) -> u64 {
+    let held = BTreeSet::from_iter(state.held_work(actor).iter().map(|(_, operation)| operation.shape));
+    hash((state.lane(actor).history, held))
 }
 
 /// The worker's polling loops. Empty for a standby instance that is waiting to become leader.
-pub fn rounds_of(scene: &Scene, actor: ActorId) -> Vec<RoundId> {
-    let (router, process) = (scene.router(), scene.process_of(actor));
+pub fn rounds_of(state: &RunState, actor: ActorId) -> Vec<RoundId> {
+    let (router, process) = (state.router(), state.process_of(actor));
     let rounds = router.background.rounds_of(process).filter(|_| !router.standbys.contains(process));
     rounds.map(|(id, _)| id).collect()
 }
 
 /// Whether a read-only statement may take a lock: it mentions advisory locks, or its tables are unknown.
-fn may_take_a_lock(scene: &mut Scene, step: usize) -> bool {
-    let has_polls = !scene.rig.background().rounds.is_empty();
-    let Some(statement) = scene.record.steps()[step].statement().filter(|_| has_polls) else { return false };
+fn may_take_a_lock(state: &mut RunState, step: usize) -> bool {
+    let has_polls = !state.rig.background().rounds.is_empty();
+    let Some(statement) = state.record.steps()[step].statement().filter(|_| has_polls) else { return false };
     statement.source.contains("advisory")
-        || scene.rig.analysis.tables_read(statement.database, &statement.source).is_none()
+        || state.rig.analysis.tables_read(statement.database, &statement.source).is_none()
 }
 
 #[cfg(test)]
@@ -483,10 +493,10 @@ mod tests {
         with_run(WITH_WORKER, job_queue(0), async |run| {
             for (actor, polls) in [(ANN, 0), (ANN, 1), (WORKER, 0), (WORKER, 0)] {
                 play(run, &[actor]).await;
-                run.workers.try_polls(&mut run.scene).await.unwrap();
-                assert_eq!(run.workers.poll_choices(&run.scene, WORKER).len(), polls);
+                run.workers.try_polls(&mut run.state).await.unwrap();
+                assert_eq!(run.workers.poll_choices(&run.state, WORKER).len(), polls);
             }
-            assert_eq!(run.scene.lane(WORKER).jobs, 1);
+            assert_eq!(run.state.lane(WORKER).jobs, 1);
         });
     }
 }

@@ -25,6 +25,12 @@ const QUIET_ANSWERS_MAX: usize = 8;
 
 pub type RoundId = usize;
 
+/// The result that one operation of a polling round got when there was no work.
+pub struct IdleAnswer {
+    pub operation_key: u64,
+    pub reply_hash: u64,
+}
+
 #[derive(Default)]
 pub struct Round {
     /// The polling statement, shortened for messages to the user.
@@ -32,21 +38,23 @@ pub struct Round {
     pub shape: u64,
     /// The parameters and literals of the polling statement when it was first observed.
     pub values: Values,
-    /// Each statement's operation key, and the server's recorded reply when there was no work.
+    /// Each operation's key, and the server's reply when there was no work. Omits commits and rollbacks.
     pub replies: Vec<(u64, Recording)>,
-    /// Each statement's operation key, and the hash of the server's reply when there was no work.
-    pub answers: Vec<(u64, u64)>,
+    /// The hash of each reply in `replies`.
+    pub answers: Vec<IdleAnswer>,
     pub probes: Vec<Probe>,
     /// The OIDs of the tables that this polling round reads or writes. `None` if it may touch any table.
     pub tables: Option<BTreeSet<u32>>,
     pub interval: Duration,
-    /// Whether the poll may depend on the time: its SQL uses the current time, or has no WHERE to inspect.
+    /// Whether the round may depend on the time: a statement reads the clock, contains a timestamp close to
+    /// now, or has no WHERE clause.
     pub may_read_clock: bool,
-    /// Whether every iteration writes or calls out, like a heartbeat, so a dry run cannot detect work.
+    /// Whether every iteration writes or calls out, so a dry run cannot detect work. False for a poll that
+    /// merely comes with `heartbeats`.
     pub is_periodic: bool,
     /// Whether every iteration only updates timestamps in existing rows.
     pub is_heartbeat: bool,
-    /// Whether every iteration only publishes to a broker, as Celery beat does, for a consumer to act on.
+    /// Whether the round is periodic, starts with a broker operation and runs no SQL, as with Celery beat.
     pub is_tick: bool,
     /// The OIDs of the tables that this polling round writes even when it finds no work.
     pub idle_writes: BTreeSet<u32>,
@@ -54,7 +62,7 @@ pub struct Round {
     pub heartbeats: Vec<u64>,
     /// Whether the poller rolls its transaction back even when it finds no work.
     pub rolls_back: bool,
-    /// Whether an idle poll always returns the same rows. If not, only row counts are compared.
+    /// Whether two dry runs on an idle system gave the same result. If not, only row counts are compared.
     pub has_steady_rows: bool,
     /// Hashes of the poll results that mean "no work". The first is the result on an idle system.
     pub quiet_answers: Vec<u64>,
@@ -100,7 +108,8 @@ impl Round {
         self.tables.as_ref().is_none_or(|tables| tables.contains(&table))
     }
 
-    /// Selects the edits that may change the poll's result. Keeps all if one is raw SQL, which may need them.
+    /// Selects the tester's row edits that affect this round's tables. If any edit is raw SQL, returns all
+    /// edits, because that SQL may depend on the others.
     pub fn relevant(&self, edits: &[Edit]) -> Vec<Edit> {
         let has_sql = edits.iter().any(|edit| edit.table().is_none());
         let matters = |edit: &&Edit| has_sql || edit.table().is_some_and(|table| self.may_touch(table.oid));

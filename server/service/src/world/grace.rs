@@ -14,7 +14,8 @@ pub struct Grace {
     pub length: Duration,
     /// The total time spent waiting for late work, which does not count against the test's time limit.
     pub spent: Rc<Cell<Duration>>,
-    /// Whether a worker has already left pending work untouched for a whole grace period.
+    /// Whether a worker has ignored a row, or been stuck on one, for a whole grace period. Sampling then
+    /// skips that wait for other blocking rows.
     pub has_outlasted_row: bool,
 }
 

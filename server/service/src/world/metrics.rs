@@ -124,7 +124,9 @@ impl Metrics {
         self.known.insert(key, metric);
     }
 
-    /// Records an arrival of a metrics query. Returns false, and forgets it, if it is too early for a timer.
+    /// Records that `process` sent the metrics query `key`. If it sent the query in another `turn` less than
+    /// [`waits::SETTLE`] ago, the query is too frequent for a metric: stops treating it as one, and returns
+    /// false.
     pub fn note_arrival(&mut self, key: u64, process: usize, turn: u64) -> bool {
         let earlier =
             self.known.get_mut(&key).and_then(|metric| metric.last.insert(process, (Instant::now(), turn)));

@@ -9,7 +9,7 @@ use std::time::{Duration, SystemTime};
 
 use script::Failure;
 
-use super::background::Round;
+use super::background::{IdleAnswer, Round};
 use super::driver::Store;
 use crate::step::commands::Key;
 use crate::step::queues::{is_library_table, reaper_of};
@@ -60,8 +60,8 @@ impl QueuedWork {
 
     /// Whether this poller took a job during the setup: one of its results differed from the idle result.
     pub fn was_taken_by(&self, round: &Round) -> bool {
-        let differs = |(key, idle): &(u64, u64)| {
-            self.answers.iter().any(|(seen, answer)| seen == key && answer != idle)
+        let differs = |idle: &IdleAnswer| {
+            self.answers.iter().any(|(key, answer)| *key == idle.operation_key && *answer != idle.reply_hash)
         };
         !round.is_periodic && round.has_steady_rows && round.answers.iter().any(differs)
     }
@@ -80,8 +80,11 @@ mod tests {
 
     #[test]
     fn a_poll_that_got_another_answer_during_the_setup_has_taken_work() {
-        let round =
-            |key, idle| Round { answers: vec![(key, idle)], has_steady_rows: true, ..Round::default() };
+        let round = |operation_key, reply_hash| Round {
+            answers: vec![IdleAnswer { operation_key, reply_hash }],
+            has_steady_rows: true,
+            ..Round::default()
+        };
         let work = QueuedWork::new([(1, 10)].into(), Vec::new());
         assert!(work.was_taken_by(&round(1, 0)));
         assert!(!work.was_taken_by(&round(1, 10)) && !work.was_taken_by(&round(2, 0)));

@@ -12,7 +12,7 @@ use tokio::time::Instant;
 use tracing::info;
 
 use super::Rig;
-use super::background::{Round, RoundId};
+use super::background::{IdleAnswer, Round, RoundId};
 use super::heartbeats::is_beat;
 use super::registrations::Values;
 use super::router::{Mode, Owner};
@@ -329,7 +329,7 @@ impl<'r> Study<'r> {
                     both.map(|(known, named)| known.into_iter().chain(named).chain(changed).collect());
             }
             round.replies.push((operation.key, finished.reply));
-            round.answers.push((operation.key, finished.answer));
+            round.answers.push(IdleAnswer { operation_key: operation.key, reply_hash: finished.answer });
             round.probes.extend(probe);
         }
         let statements = round.replies.len();

@@ -7,7 +7,8 @@ use super::query;
 use super::schema::{BodyId, Relation, Schema, TableId};
 use super::tokens::{self, Token, has, word, word_at};
 
-/// Built-in functions and views that run a query in a string, or show the transactions and locks of others.
+/// Built-in functions and catalogs whose dependencies the SQL does not show. They read a query or table given
+/// as a value, inspect or stop other sessions, or expose all sequences or large objects.
 const SEES_EVERYTHING: [&str; 20] = [
     "query_to_xml",
     "query_to_xml_and_xmlschema",

@@ -10,7 +10,7 @@ use tokio::time::Instant;
 
 use super::{Purpose, Request, Trigger, Update};
 use crate::analysis::flow::{CLIENTS, FlowMap, Role, WEBHOOKS};
-use crate::explore::player::Player;
+use crate::explore::evaluator::RunEvaluator;
 use crate::explore::triggers::{Recipe, Survey};
 use crate::explore::{Explorer, RESTARTS_MAX};
 use crate::file::FaultKind;
@@ -85,14 +85,14 @@ impl Desk {
     }
 
     /// Makes the runs that the user is waiting for.
-    async fn serve(&mut self, player: &mut Player<'_>) -> Result<(), Halt> {
+    async fn serve(&mut self, evaluator: &mut RunEvaluator<'_>) -> Result<(), Halt> {
         while let Some((request, tries)) =
             self.halted.take().or_else(|| Some((self.requests.try_recv().ok()?, 0)))
         {
             let result = match &request {
                 _ if tries == TRIES_MAX => Err(Failure::Choice(UNREPEATABLE.into()).into()),
-                Request::Run(plan) => self.watch(player, plan).await,
-                Request::Play(numbers) => self.step_through(player, numbers).await,
+                Request::Run(plan) => self.watch(evaluator, plan).await,
+                Request::Play(numbers) => self.step_through(evaluator, numbers).await,
                 Request::StopSearch => {
                     self.stops_search = true;
                     continue;
@@ -101,8 +101,8 @@ impl Desk {
             let answer = match result {
                 Ok(watched) => Ok(Box::new(watched)),
                 Err(Halt::Failed(failure)) => {
-                    player.runner.world.abandon_run().await?;
-                    Err(player.runner.world.mask(failure))
+                    evaluator.runner.world.abandon_run().await?;
+                    Err(evaluator.runner.world.mask(failure))
                 }
                 Err(halt) => {
                     self.halted = Some((request, tries + 1));
@@ -115,10 +115,10 @@ impl Desk {
     }
 
     /// Runs serially to discover the system's components and fault points, then sends `Update::Ready`.
-    async fn survey(&mut self, player: &mut Player<'_>) -> Result<(), Halt> {
-        player.warm_up().await?;
+    async fn survey(&mut self, evaluator: &mut RunEvaluator<'_>) -> Result<(), Halt> {
+        evaluator.warm_up().await?;
         let (mut plan, mut offers) = (search::Plan::serial(), Vec::new());
-        let mut run = player.runner.begin(&self.variation()).await?;
+        let mut run = evaluator.runner.begin(&self.variation()).await?;
         run.follow(|choices, offer| {
             offers.push(choices.to_vec());
             plan.choose(offer)
@@ -127,7 +127,7 @@ impl Desk {
         let record = run.finish(Reading::Invariants).await?;
         self.recipes = Survey { record: &record, offers: &offers, roles: &self.roles }.recipes();
         let (flow, triggers) =
-            (self.draw(player.runner.world, &record), self.recipes.iter().map(Trigger::of).collect());
+            (self.draw(evaluator.runner.world, &record), self.recipes.iter().map(Trigger::of).collect());
         self.send_update(Update::Ready(flow, triggers)).await;
         Ok(())
     }
@@ -174,17 +174,20 @@ impl Explorer<'_> {
         if purpose == Purpose::Dashboard {
             self.search_live(&updates).await?;
         } else {
-            self.until_undisturbed(async |explorer| explorer.player.runner.await_timers(waits::TIMER).await)
+            self.until_undisturbed(async |explorer| {
+                explorer.evaluator.runner.await_timers(waits::TIMER).await
+            })
+            .await?;
+            self.until_undisturbed(async |explorer| explorer.evaluator.watch_for_auto_commits().await)
                 .await?;
-            self.until_undisturbed(async |explorer| explorer.player.watch_for_auto_commits().await).await?;
             drop(updates.send(Update::Ready(Flow::default(), Vec::new())).await);
         }
         while !updates.is_closed() {
             self.until_undisturbed(async |explorer| explorer.serve_requests().await).await?;
             // Stop holding operations while idle, or an unknown poller could exhaust the connection pool.
-            self.player.runner.world.rig.run_free(Duration::ZERO).await?;
+            self.evaluator.runner.world.rig.run_free(Duration::ZERO).await?;
             while !updates.is_closed() && self.desk.as_ref().is_some_and(|desk| desk.requests.is_empty()) {
-                self.player.runner.world.rig.pump(Instant::now() + IDLE_PAUSE).await?;
+                self.evaluator.runner.world.rig.pump(Instant::now() + IDLE_PAUSE).await?;
             }
         }
         Ok(())
@@ -196,9 +199,9 @@ impl Explorer<'_> {
         self.excuse_by_obstacle(result)?;
         let (tested, findings) = (self.report(), std::mem::take(&mut self.attempt.findings));
         let found = self.desk.as_mut().zip(findings.confirmed());
-        let counterexample = found.map(|(desk, finding)| desk.counterexample(&mut self.player, finding));
+        let counterexample = found.map(|(desk, finding)| desk.counterexample(&mut self.evaluator, finding));
         drop(updates.send(Update::Searched(Box::new(tested), counterexample.map(Box::new))).await);
-        self.player.runner.world.rig.obstacle().map_or(Ok(()), |obstacle| Err(obstacle.to_error().into()))
+        self.evaluator.runner.world.rig.obstacle().map_or(Ok(()), |obstacle| Err(obstacle.to_error().into()))
     }
 
     /// Retries `work` until no newly discovered timer or poller interrupts it.
@@ -207,13 +210,13 @@ impl Explorer<'_> {
         mut work: impl AsyncFnMut(&mut Self) -> Result<(), Halt>,
     ) -> Result<(), Failure> {
         for _ in 0..RESTARTS_MAX {
-            let is_prepared = self.player.is_prepared();
+            let is_prepared = self.evaluator.is_prepared();
             match if is_prepared { work(self).await } else { self.prepare().await } {
                 Ok(()) if is_prepared => return Ok(()),
                 Ok(()) => {}
                 Err(halt) => {
-                    self.player.recover(halt).await?;
-                    self.player.forget_judge();
+                    self.evaluator.recover(halt).await?;
+                    self.evaluator.forget_judge();
                 }
             }
         }
@@ -224,10 +227,10 @@ impl Explorer<'_> {
     pub(in crate::explore) async fn serve_requests(&mut self) -> Result<(), Halt> {
         let Some(desk) = &mut self.desk else { return Ok(()) };
         if desk.purpose == Purpose::Dashboard && !self.attempt.is_surveyed {
-            desk.survey(&mut self.player).await?;
+            desk.survey(&mut self.evaluator).await?;
             self.attempt.is_surveyed = true;
         }
         desk.knows_job_orders = self.attempt.search.as_ref().and_then(Search::covered).is_some();
-        desk.serve(&mut self.player).await
+        desk.serve(&mut self.evaluator).await
     }
 }

@@ -9,9 +9,9 @@ use super::{Desk, Plan, RunPlan, Trigger, Update, Watched};
 use crate::analysis::explain::transcript;
 use crate::explore::causes::CauseSearch;
 use crate::explore::confirmation::bring_to_rest;
+use crate::explore::evaluator::RunEvaluator;
 use crate::explore::evidence::doubts_about_run;
 use crate::explore::findings::Finding;
-use crate::explore::player::Player;
 use crate::explore::schedule::Schedule;
 use crate::explore::shown::{Shown, number_of, secrets_of};
 use crate::explore::triggers::Order;
@@ -43,7 +43,11 @@ impl Watched {
 }
 
 impl Desk {
-    pub(super) async fn watch(&mut self, player: &mut Player<'_>, plan: &RunPlan) -> Result<Watched, Halt> {
+    pub(super) async fn watch(
+        &mut self,
+        evaluator: &mut RunEvaluator<'_>,
+        plan: &RunPlan,
+    ) -> Result<Watched, Halt> {
         let (schedule, order, trigger, has_fault) = match &plan.0 {
             Plan::Moves { schedule, has_fault } => (schedule.clone(), Order::Serial, None, *has_fault),
             Plan::Trigger(name) => {
@@ -51,8 +55,8 @@ impl Desk {
                 (recipe.schedule.clone(), recipe.order, Some(Trigger::of(recipe)), recipe.has_fault)
             }
         };
-        player.warm_up().await?;
-        let mut run = player.runner.begin(&schedule.variation).await?;
+        evaluator.warm_up().await?;
+        let mut run = evaluator.runner.begin(&schedule.variation).await?;
         run.rebalance_at_takeovers();
         let (mut follower, mut serial) = (schedule.follower(), search::Plan::serial());
         let mut next_report = Instant::now();
@@ -75,11 +79,11 @@ impl Desk {
         }
         run.check_trials().await?;
         let record = run.finish(Reading::Tables).await?;
-        self.stop_search_if_spoilt(&player.world().file, &record);
-        let judged = player.judge(record).await?;
-        let mut finding = at_rest(player, judged).await?;
-        explain_run(player, &mut finding).await?;
-        let mut watched = self.checked(player, &finding).await?;
+        self.stop_search_if_spoilt(&evaluator.world().file, &record);
+        let judged = evaluator.judge(record).await?;
+        let mut finding = at_rest(evaluator, judged).await?;
+        explain_run(evaluator, &mut finding).await?;
+        let mut watched = self.checked(evaluator, &finding).await?;
         if has_fault && !finding.judged.record.has_fault() && watched.has_verdict(Verdict::Holds) {
             watched.doubt(NO_FAULT);
         }
@@ -96,11 +100,11 @@ impl Desk {
 
     pub(super) async fn step_through(
         &mut self,
-        player: &mut Player<'_>,
+        evaluator: &mut RunEvaluator<'_>,
         numbers: &[usize],
     ) -> Result<Watched, Halt> {
-        player.warm_up().await?;
-        let mut run = player.runner.begin(&self.variation()).await?;
+        evaluator.warm_up().await?;
+        let mut run = evaluator.runner.begin(&self.variation()).await?;
         run.rebalance_at_takeovers();
         for (index, number) in numbers.iter().enumerate() {
             let choice = run.offer().await?.0.into_iter().find(|choice| number_of(choice) == *number);
@@ -112,10 +116,10 @@ impl Desk {
         let mut shown = Shown::so_far(run.record(), &secrets_of(run.record()));
         let moves = Vec::from_iter(offered.iter().map(|choice| move_of(&run, choice, &mut shown.sessions)));
         let record = run.finish(Reading::Tables).await?;
-        self.stop_search_if_spoilt(&player.world().file, &record);
+        self.stop_search_if_spoilt(&evaluator.world().file, &record);
         if !moves.is_empty() {
             // Draw from the completed run, because only that reveals the work queued by the setup.
-            let mut watched = unjudged(shown, self.draw(player.runner.world, &record));
+            let mut watched = unjudged(shown, self.draw(evaluator.runner.world, &record));
             let next = &mut watched.stepped.played.interleaving.next;
             next.extend(moves.iter().map(|offered| offered.session));
             next.dedup();
@@ -124,32 +128,36 @@ impl Desk {
         } else if let Some(stall) = record.stall() {
             return Err(Failure::Choice(format!("{}.", stall.reason)).into());
         }
-        let judged = player.judge(record).await?;
-        let finding = at_rest(player, judged).await?;
-        self.checked(player, &finding).await
+        let judged = evaluator.judge(record).await?;
+        let finding = at_rest(evaluator, judged).await?;
+        self.checked(evaluator, &finding).await
     }
 
     /// Prepares a run for display, as undecided if a crash seems to have erased in-memory setup state.
-    async fn checked(&mut self, player: &mut Player<'_>, finding: &Finding) -> Result<Watched, Halt> {
-        let mut watched = self.judged(player, finding);
-        if self.may_have_lost_setup && !player.is_baseline_repeatable().await? {
+    async fn checked(
+        &mut self,
+        evaluator: &mut RunEvaluator<'_>,
+        finding: &Finding,
+    ) -> Result<Watched, Halt> {
+        let mut watched = self.judged(evaluator, finding);
+        if self.may_have_lost_setup && !evaluator.is_baseline_repeatable().await? {
             watched.doubt(LOST_SETUP);
         }
         Ok(watched)
     }
 
     /// Prepares the search's confirmed counterexample for display.
-    pub(super) fn counterexample(&mut self, player: &mut Player<'_>, finding: &Finding) -> Watched {
-        let mut watched = self.judged(player, finding);
+    pub(super) fn counterexample(&mut self, evaluator: &mut RunEvaluator<'_>, finding: &Finding) -> Watched {
+        let mut watched = self.judged(evaluator, finding);
         // The search has already confirmed the violation, so single-run doubts do not apply.
         watched.stepped.played.verdict = Some(Verdict::Broken);
         watched.doubts.clear();
         watched
     }
 
-    fn judged(&mut self, player: &mut Player<'_>, finding: &Finding) -> Watched {
+    fn judged(&mut self, evaluator: &mut RunEvaluator<'_>, finding: &Finding) -> Watched {
         let record = &finding.judged.record;
-        let shown = Shown::of(finding, player.serial_run());
+        let shown = Shown::of(finding, evaluator.serial_run());
         let broken = shown.ending.broken();
         let interleaving = Interleaving {
             choices: shown.choices,
@@ -159,7 +167,7 @@ impl Desk {
         };
         let mut played = Played::new(Database::Postgres, shown.sessions, interleaving);
         played.explanation = Some(shown.explanation);
-        let mut doubts = doubts_about_run(player, record, &broken, self.knows_job_orders);
+        let mut doubts = doubts_about_run(evaluator, record, &broken, self.knows_job_orders);
         let violation = Violation { is_repeatable: doubts.is_empty(), ..finding.violation.clone() };
         doubts.extend(violation.doubts().cloned());
         let violation = (!broken.is_empty()).then_some(&violation);
@@ -167,37 +175,40 @@ impl Desk {
         let mut doubts = Vec::from_iter(doubts.iter().map(|doubt| doubt.to_error().message));
         doubts.iter_mut().for_each(|doubt| record.secrets().mask(doubt));
         let moves = Plan::Moves { schedule: Schedule::of(record), has_fault: record.has_fault() };
-        let serial = player.serial_run().map(Record::steps);
+        let serial = evaluator.serial_run().map(Record::steps);
         let mut loss = serial.and_then(|serial| self.map.loss(record.actors(), record.steps(), serial));
         loss.iter_mut().for_each(|loss| record.secrets().mask(loss));
         Watched {
             loss,
             stepped: Stepped { played, details: shown.details, moves: Vec::new() },
-            flow: self.draw(player.runner.world, record),
+            flow: self.draw(evaluator.runner.world, record),
             trigger: None,
             doubts,
-            unlisted_fault: unlisted_fault(&player.world().file, record).map(FaultKind::name),
+            unlisted_fault: unlisted_fault(&evaluator.world().file, record).map(FaultKind::name),
             plan: (!record.is_burst()).then_some(RunPlan(moves)),
         }
     }
 }
 
 /// Wraps a run in a finding, after giving background work time to repair any violation.
-async fn at_rest(player: &mut Player<'_>, judged: Judged) -> Result<Finding, Halt> {
+async fn at_rest(evaluator: &mut RunEvaluator<'_>, judged: Judged) -> Result<Finding, Halt> {
     let violation = match &judged.ending.broken()[..] {
         [] => Violation::default(),
-        broken => bring_to_rest(player, &judged, broken).await?,
+        broken => bring_to_rest(evaluator, &judged, broken).await?,
     };
     Ok(Finding::new(judged, violation, 1))
 }
 
 /// Finds the cause of a failing run. After a passing run, waits for unknown timers instead.
-async fn explain_run(player: &mut Player<'_>, finding: &mut Finding) -> Result<(), Halt> {
+async fn explain_run(evaluator: &mut RunEvaluator<'_>, finding: &mut Finding) -> Result<(), Halt> {
     let broken = finding.judged.ending.broken();
     if broken.is_empty() {
-        return player.runner.await_timers(player.runner.world.file.settle.unwrap_or(waits::SETTLE)).await;
+        return evaluator
+            .runner
+            .await_timers(evaluator.runner.world.file.settle.unwrap_or(waits::SETTLE))
+            .await;
     }
-    CauseSearch::new(finding, broken).establish(player).await
+    CauseSearch::new(finding, broken).establish(evaluator).await
 }
 
 fn unlisted_fault(file: &Parts, record: &Record) -> Option<FaultKind> {

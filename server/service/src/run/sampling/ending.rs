@@ -18,8 +18,8 @@ const LOOP_STEPS_MAX: usize = 20_000;
 
 impl Sampler<'_, '_> {
     pub(super) fn excuse(&mut self, reason: Reason) {
-        let rig = &self.scene.rig;
-        self.scene.record.add_excuses([reason.at(rig.cast.line_of(rig.cast.setup_process() - 1))]);
+        let rig = &self.state.rig;
+        self.state.record.add_excuses([reason.at(rig.cast.line_of(rig.cast.setup_process() - 1))]);
     }
 
     pub(super) fn lapsed_lease(&self) -> Option<Reason> {
@@ -44,31 +44,31 @@ impl Sampler<'_, '_> {
 
     /// Whether a request, a delayed step, or work on a table that invariants read is still in progress.
     fn is_under_way(&self) -> bool {
-        let sessions = 0..self.scene.rig.cast.sessions;
+        let sessions = 0..self.state.rig.cast.sessions;
         let mut clients =
-            sessions.chain(self.effects_before_after.as_ref().map(|_| self.scene.rig.cast.after()));
+            sessions.chain(self.effects_before_after.as_ref().map(|_| self.state.rig.cast.after()));
         let is_on_subject = |shape: u64| self.subject.tables_of(shape).next().is_some();
-        let mut running = self.scene.router().lines().filter(|(_, line)| line.stage() == Stage::Running);
+        let mut running = self.state.router().lines().filter(|(_, line)| line.stage() == Stage::Running);
         self.is_holding()
-            || self.scene.router().lines().any(|(_, line)| line.call().is_some())
+            || self.state.router().lines().any(|(_, line)| line.call().is_some())
             || clients.any(|actor| {
-                self.scene.is_in_flight(actor) || self.clients.send_choice(&self.scene, actor).is_some()
+                self.state.is_in_flight(actor) || self.clients.send_choice(&self.state, actor).is_some()
             })
             || self.open.values().any(|open| open.writes.iter().any(|write| self.is_effect(write.step)))
             || running.any(|(id, _)| {
-                self.scene.router().operation(id).is_some_and(|step| is_on_subject(step.shape))
+                self.state.router().operation(id).is_some_and(|step| is_on_subject(step.shape))
             })
     }
 
     /// Whether a worker refetches one row so often that the run would never become idle.
     fn is_stuck_on_a_row(&mut self) -> bool {
-        let (now, steps) = (self.clock.now(), self.scene.record.steps().len());
+        let (now, steps) = (self.clock.now(), self.state.record.steps().len());
         let is_due = now > self.patience() && now - self.last_news < QUIET || steps > LOOP_STEPS_MAX;
         if !is_due || now < self.last_reading + GAP {
             return false;
         }
         self.last_reading = now;
-        suspects(self.scene.rig, &self.scene.record, now).iter().any(|suspect| suspect.interval < QUIET)
+        suspects(self.state.rig, &self.state.record, now).iter().any(|suspect| suspect.interval < QUIET)
     }
 
     pub(super) async fn has_ended(&mut self) -> Result<bool, Failure> {
@@ -85,13 +85,13 @@ impl Sampler<'_, '_> {
             self.note_news();
             return Ok(false);
         }
-        let (settle, is_patient) = (self.scene.rig.file.settle.unwrap_or_default(), quiet < patience);
+        let (settle, is_patient) = (self.state.rig.file.settle.unwrap_or_default(), quiet < patience);
         let unfinished = self.trail.unfinished(&self.guide.usual, self.has_extra_effect());
-        let awaits_after = !self.scene.rig.file.after.is_empty() && self.effects_before_after.is_none();
+        let awaits_after = !self.state.rig.file.after.is_empty() && self.effects_before_after.is_none();
         let is_done =
             self.has_done(if awaits_after { &self.guide.effects_before_after } else { &self.guide.effects });
         let is_unknown =
-            self.plan == Plan::Serial || self.scene.record.has_fault() && !self.has_extra_effect();
+            self.plan == Plan::Serial || self.state.record.has_fault() && !self.has_extra_effect();
         if is_patient && (unfinished.is_some() || is_unknown && quiet < LONG_QUIET.max(settle)) {
             return Ok(false);
         }
@@ -108,7 +108,7 @@ impl Sampler<'_, '_> {
             return Ok(false);
         }
         self.last_reading = now;
-        let (results, _) = invariants(self.scene.rig, &self.scene.record).await?;
+        let (results, _) = invariants(self.state.rig, &self.state.record).await?;
         let is_right = results.iter().all(|result| result.holds());
         let has_ended = match self.plan {
             _ if !is_patient => true,

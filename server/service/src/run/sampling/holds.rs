@@ -95,7 +95,7 @@ impl Spacing {
 
 impl Sampler<'_, '_> {
     pub(super) fn is_holding(&self) -> bool {
-        let is_waiting = |id: &ChannelId| self.scene.router().stage(*id) == Stage::Held;
+        let is_waiting = |id: &ChannelId| self.state.router().stage(*id) == Stage::Held;
         self.hold.present().is_some()
             || self.spacing.has_effect && self.spacing.waiting.iter().any(is_waiting)
     }
@@ -105,9 +105,9 @@ impl Sampler<'_, '_> {
             // A paused process may finish its other transactions, whose locks would stop the other copies.
             let is_paused = matches!(self.plan, Plan::Expire(_))
                 && held.process == process
-                && self.scene.rig.cast.is_declared(process)
-                && self.scene.rig.cast.has_twin(process)
-                && !self.scene.router().line(id).is_some_and(|line| line.is_in_transaction());
+                && self.state.rig.cast.is_declared(process)
+                && self.state.rig.cast.has_twin(process)
+                && !self.state.router().line(id).is_some_and(|line| line.is_in_transaction());
             return held.channel == id || is_paused;
         }
         if self.hold.is_over
@@ -135,16 +135,16 @@ impl Sampler<'_, '_> {
 
     fn must_keep_distance(&mut self, id: ChannelId, operation: Operation) -> bool {
         let is_within_job = self.open.get(&id).is_some_and(|open| open.touches_subject);
-        let Some(step) = self.scene.router().step(id).filter(|_| !is_within_job) else { return false };
+        let Some(step) = self.state.router().step(id).filter(|_| !is_within_job) else { return false };
         let is_job_open = self.open.values().any(|open| open.touches_subject);
-        self.subject.is_touched(self.scene.rig, operation.shape, &step)
+        self.subject.is_touched(self.state.rig, operation.shape, &step)
             && self.spacing.must_wait(id, operation.shape, self.clock.now(), is_job_open)
     }
 
     /// Expires the delayed step's leases if planned, and releases it once no conflict is expected.
     pub(super) async fn watch_hold(&mut self) -> Result<(), Failure> {
         let Some(&Held { channel, process, has_rival, .. }) = self.hold.present() else { return Ok(()) };
-        let (router, quiet) = (self.scene.router(), self.clock.now() - self.last_news);
+        let (router, quiet) = (self.state.router(), self.clock.now() - self.last_news);
         let others = || router.lines().filter(|(id, _)| *id != channel);
         let is_expiry = matches!(self.plan, Plan::Expire(_));
         if router.line(channel).is_none_or(|line| line.is_abandoned()) {
@@ -156,7 +156,7 @@ impl Sampler<'_, '_> {
             });
             if !is_busy || quiet > GAP {
                 let changes = self.end_leases(process).await?;
-                let step = self.scene.add_step(self.lane_of(process), Fault::Expire(changes));
+                let step = self.state.add_step(self.lane_of(process), Fault::Expire(changes));
                 self.fault = Some(InjectedFault { step, victim_step: None });
                 self.start_processes(true)?;
                 self.note_news();
@@ -183,7 +183,7 @@ impl Sampler<'_, '_> {
 
     /// The timeout for expected work that has not happened yet.
     pub(super) fn patience(&self) -> Duration {
-        PATIENCE.max(self.scene.rig.file.settle.unwrap_or_default())
+        PATIENCE.max(self.state.rig.file.settle.unwrap_or_default())
     }
 
     pub(super) fn loses_answer(&mut self, operation: Operation) -> bool {
@@ -213,18 +213,18 @@ impl Sampler<'_, '_> {
     }
 
     async fn crash(&mut self, process: usize, struck: usize) -> Result<(), Failure> {
-        let actor = self.scene.record.steps()[struck].actor;
-        let fault = self.scene.add_step(actor, Fault::Crash { was_answered: false });
-        self.scene.record.assign_to_process(fault, process);
+        let actor = self.state.record.steps()[struck].actor;
+        let fault = self.state.add_step(actor, Fault::Crash { was_answered: false });
+        self.state.record.assign_to_process(fault, process);
         self.fault = Some(InjectedFault { step: fault, victim_step: Some(struck) });
-        self.scene.rig.kill(process).await?;
-        for client in self.scene.actors() {
-            if self.scene.process_of(client) == process {
-                self.clients.drop_response(&mut self.scene, client);
+        self.state.rig.kill(process).await?;
+        for client in self.state.actors() {
+            if self.state.process_of(client) == process {
+                self.clients.drop_response(&mut self.state, client);
             }
         }
         let changes = self.end_leases(process).await?;
-        self.scene.add_step(actor, Fault::TimePasses(changes, self.scene.rig.file.horizon()));
+        self.state.add_step(actor, Fault::TimePasses(changes, self.state.rig.file.horizon()));
         self.processes[process].start = Start::Stopped;
         self.start_processes(true)
     }

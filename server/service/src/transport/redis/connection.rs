@@ -19,7 +19,8 @@ use crate::step::commands::{Key, KeyChange, Reach};
 use crate::step::{StepBody, hash};
 use crate::transport::{Channel, ChannelId, Effect, Finished, Operation, OperationKind, Recording, Stage};
 
-/// Between runs, a blocking pop with a timeout gets its nil reply after waiting at most this long.
+/// Caps a blocking pop's own timeout where pops expire in real time: between runs, and on a queue library's
+/// control keys.
 const PARKED_MAX: Duration = Duration::from_secs(1);
 /// The payload of a PING used as a barrier: its echo shows that all earlier pub/sub messages have arrived.
 const FENCE: &str = "interleave-fence";

@@ -13,7 +13,7 @@ use crate::run::{Halt, Reading, Runner, Variation};
 use crate::world::World;
 
 /// Executes and judges individual runs, independently of the search and its findings.
-pub struct Player<'w> {
+pub struct RunEvaluator<'w> {
     pub runner: Runner<'w>,
     baseline: Option<Baseline>,
     /// The number of polling loops known when the baseline was recorded. A change invalidates it.
@@ -23,7 +23,7 @@ pub struct Player<'w> {
     knows_auto_commits: bool,
 }
 
-impl<'w> Player<'w> {
+impl<'w> RunEvaluator<'w> {
     pub fn new(world: &'w mut World) -> Self {
         let runner = Runner::new(world);
         Self { runner, baseline: None, baseline_rounds: 0, judge: None, knows_auto_commits: false }

@@ -1,7 +1,7 @@
 //! The state shared by all parts of a run: the test rig, the record, and each actor's progress.
 //!
-//! [`Scene`] answers queries about actors, and attributes steps and doubts to them. Choosing moves, waiting,
-//! and the state of clients, jobs, deliveries and time belong to other modules.
+//! [`RunState`] answers queries about actors, and attributes steps and doubts to them. Choosing moves,
+//! waiting, and the state of clients, jobs, deliveries and time belong to other modules.
 
 use std::cmp::Reverse;
 use std::collections::BTreeSet;
@@ -20,7 +20,7 @@ use crate::world::background::{Round, RoundId};
 use crate::world::router::{Owner, Router};
 use crate::world::{Pending, Rig};
 
-/// The progress of one actor's current request or job. Only [`Scene`] modifies it.
+/// The progress of one actor's current request or job. Only [`RunState`] modifies it.
 #[derive(Default)]
 pub struct Lane {
     /// An order-independent hash of the steps in the current request or job.
@@ -51,7 +51,7 @@ impl Lane {
     }
 }
 
-pub struct Scene<'r> {
+pub struct RunState<'r> {
     pub rig: &'r mut Rig,
     pub timing: &'r mut Timing,
     pub record: Record,
@@ -60,7 +60,7 @@ pub struct Scene<'r> {
     lanes: Vec<Lane>,
 }
 
-impl<'r> Scene<'r> {
+impl<'r> RunState<'r> {
     pub fn new(rig: &'r mut Rig, timing: &'r mut Timing, record: Record) -> Self {
         let lanes = record.actors().iter().map(|_| Lane::default()).collect();
         Self { rig, timing, record, process_in_outage: None, lanes }
@@ -347,12 +347,12 @@ mod tests {
     #[test]
     fn a_client_is_under_way_from_its_request_to_its_response() {
         with_run("", job_queue(0), async |run| {
-            assert!(run.scene.rivals(BOB).is_empty());
+            assert!(run.state.rivals(BOB).is_empty());
             play(run, &[ANN]).await;
-            assert_eq!(run.scene.rivals(BOB), [ANN]);
-            assert_eq!(run.scene.held_work(ANN).len(), 1);
+            assert_eq!(run.state.rivals(BOB), [ANN]);
+            assert_eq!(run.state.held_work(ANN).len(), 1);
             play(run, &[ANN, ANN]).await;
-            assert!(!run.scene.is_under_way(ANN));
+            assert!(!run.state.is_under_way(ANN));
         });
     }
 
@@ -360,19 +360,19 @@ mod tests {
     fn a_history_does_not_depend_on_the_order_of_its_steps() {
         with_run("", job_queue(0), async |run| {
             for (actor, steps) in [(ANN, [2, 3]), (BOB, [3, 2])] {
-                run.scene.begin_work(actor, 1);
-                steps.into_iter().for_each(|step| run.scene.extend_history(actor, step));
+                run.state.begin_work(actor, 1);
+                steps.into_iter().for_each(|step| run.state.extend_history(actor, step));
             }
-            assert_eq!(run.scene.lane(ANN).history, run.scene.lane(BOB).history);
+            assert_eq!(run.state.lane(ANN).history, run.state.lane(BOB).history);
         });
     }
 
     #[test]
     fn the_first_stall_ends_the_run() {
         with_run("", job_queue(0), async |run| {
-            run.scene.stall(BOB, Stall::EndlessLoop);
-            run.scene.stall(ANN, Stall::TooManySteps);
-            assert!(matches!(run.scene.record.abort(), Some(Abort::Stall { process: 1, .. })));
+            run.state.stall(BOB, Stall::EndlessLoop);
+            run.state.stall(ANN, Stall::TooManySteps);
+            assert!(matches!(run.state.record.abort(), Some(Abort::Stall { process: 1, .. })));
         });
     }
 }
