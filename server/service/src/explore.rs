@@ -77,9 +77,9 @@ pub struct Explorer<'w> {
     has_begun: bool,
     attempt: Attempt,
     announcer: Announcer,
-    /// The handler for interactive requests. Set only in a live system.
+    /// Serves the runs that a user requests from the dashboard or steps through. `None` in a plain test.
     desk: Option<Desk>,
-    /// The sampling state, set once the test has fallen back from searching to sampling.
+    /// Set once the test has fallen back from the systematic search to real-time (sampled) runs.
     sampled: Option<Sampled>,
 }
 
@@ -91,9 +91,10 @@ struct Attempt {
     search: Option<Search>,
     findings: Findings,
     doubts: Doubts,
-    /// Whether a discarded serial finding had a worker that ignored a polled row, and so may be stuck.
+    /// Whether a worker fetched a row and did nothing with it, in a failing serial run that was discarded
+    /// because no work was done. That row may be blocking the worker's queue.
     has_ignored_row: bool,
-    /// A request fails even in a serial order, and leaves the workers without work.
+    /// Whether a request fails (5xx) even without concurrency, while a worker never gets any work.
     has_failing_request: bool,
     lease_trials: long_leases::Trials,
     listener_trials: listeners::Trials,
@@ -101,7 +102,7 @@ struct Attempt {
     /// A summary of the step at which a run last diverged from its planned schedule.
     divergence: Option<String>,
     replayed: Option<Replayed>,
-    /// Whether the live system's triggers have been computed since the search last restarted.
+    /// Whether the dashboard's list of fault scenarios has been built since the search last restarted.
     is_surveyed: bool,
     /// Whether all runs and checks needed for the verdict have completed.
     is_over: bool,
@@ -130,13 +131,13 @@ impl Attempt {
         self.doubts.iter().any(|doubt| doubt.reason.is_late_work())
     }
 
-    /// Stores a finding, and reports any reasons to distrust it as doubts.
+    /// Stores a failing run, and adds any reasons why it may be a false positive to the report.
     fn keep(&mut self, finding: Finding) {
         self.doubts.extend(finding.violation.doubts().cloned());
         self.findings.add(finding, self.search.is_some());
     }
 
-    /// Adds the doubts that depend on all runs together, such as a worker that never got work.
+    /// Adds the reasons for an inconclusive verdict that span all runs, such as a worker that never got work.
     fn add_last_doubts(&mut self, evaluator: &RunEvaluator<'_>) {
         let (world, activity) = (evaluator.world(), &self.activity);
         // If all requests were rejected or no work was done, a serial violation does not show a bug.
@@ -256,7 +257,7 @@ impl<'w> Explorer<'w> {
         self.attempt.doubts.add(reason.at(self.evaluator.runner.world.cast.line_of_system()));
     }
 
-    /// Turns an error into an undecided verdict if a known obstacle makes the system untestable.
+    /// Turns an error into an undecided verdict if the system is known to do something that we cannot test.
     fn excuse_by_obstacle(&mut self, result: Result<(), Failure>) -> Result<(), Failure> {
         let Some(obstacle) = self.evaluator.runner.world.rig.obstacle().filter(|_| result.is_err()) else {
             return result;
@@ -375,7 +376,6 @@ impl<'w> Explorer<'w> {
         self.conclude().await
     }
 
-    /// The plan of the next run; none when the search is over.
     fn next_plan(&mut self) -> Option<Plan> {
         let is_found = self.attempt.findings.are_enough(&self.evaluator.world().file, self.budget.runs());
         let is_stop_asked = self.is_stop_asked();
@@ -392,7 +392,6 @@ impl<'w> Explorer<'w> {
         search.next_run()
     }
 
-    /// Makes and judges one run of the search.
     async fn explore(&mut self, plan: &mut Plan) -> Result<Outcome, Halt> {
         self.evaluator.warm_up().await?;
         let (began, reading) = (Instant::now(), self.evaluator.reading());
@@ -434,7 +433,8 @@ impl<'w> Explorer<'w> {
         Ok(outcome)
     }
 
-    /// Collects a run's coverage data and candidates for follow-up checks. Call right after the run.
+    /// Collects a run's statistics, and saves its schedule if a later check must replay it. Call right after
+    /// the run, because this reads the database.
     async fn note(&mut self, record: &Record) -> Result<(), Halt> {
         let (evaluator, attempt) = (&mut self.evaluator, &mut self.attempt);
         attempt.activity.add(evaluator.world(), record);
@@ -460,7 +460,7 @@ impl<'w> Explorer<'w> {
         result
     }
 
-    /// Replays the pending finding to confirm its violation of the `broken` invariants.
+    /// Replays the failing run that was just found, to confirm its violation of the `broken` invariants.
     async fn confirm(&mut self, broken: Vec<String>) -> Result<(), Halt> {
         let Self { evaluator, attempt, announcer, .. } = self;
         let has_unconfirmed = attempt.findings.has_unconfirmed();
@@ -494,7 +494,7 @@ impl<'w> Explorer<'w> {
         search.establish(&mut self.evaluator).await
     }
 
-    /// Runs the final checks between the search's last run and the verdict.
+    /// Ends a search: checks for missed timers and state leaked between runs, and explains any violation.
     async fn conclude(&mut self) -> Result<(), Halt> {
         let (evaluator, attempt) = (&mut self.evaluator, &mut self.attempt);
         if attempt.end() == Some(End::Exhausted) && attempt.findings.confirmed().is_none() {

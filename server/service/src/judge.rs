@@ -25,7 +25,6 @@ pub struct Judge {
     pub serial: Option<Serial>,
 }
 
-/// A run with its verdict.
 pub struct Judged {
     pub record: Record,
     pub ending: Ending,
@@ -40,7 +39,7 @@ impl Judge {
         Ok(Self { serial: if has_invariants { None } else { Some(Serial::new(runner).await?) } })
     }
 
-    /// The data that a run must read at its end to be judged.
+    /// How much final state to read after a run: the invariants, or the changed rows if there are none.
     pub fn reading(&self) -> Reading {
         if self.serial.is_some() { Reading::Changes } else { Reading::Invariants }
     }
@@ -60,7 +59,6 @@ impl Judge {
 }
 
 impl Judged {
-    /// Whether the run breaks one of these invariants.
     pub fn breaks_any(&self, names: &[String]) -> bool {
         self.ending.broken().iter().any(|name| names.contains(name))
     }

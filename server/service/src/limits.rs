@@ -12,7 +12,7 @@ pub const SERVICES_MAX: usize = 8;
 pub const CAPTURED_TABLES_MAX: usize = 8;
 /// The maximum number of processes across all services.
 pub const SERVICE_PROCESSES_MAX: usize = 24;
-/// The number of open calls of one request or job at which a cycle among the services fails the test.
+/// How many calls one request or job may have open before services calling in a cycle fail the test.
 pub const CYCLIC_CALLS_MAX: usize = 12;
 /// The maximum number of schema versions in the schema registry, across all subjects.
 pub const SCHEMAS_MAX: usize = 1_000;

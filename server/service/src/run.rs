@@ -165,8 +165,9 @@ pub struct Run<'r> {
     last: Option<ActorId>,
     /// The deadline to advance to if the currently offered [`Action::PassTime`] is chosen.
     offered_deadline: Option<(Deadline, Aging)>,
-    /// The simulated time until a poll finds work. Valid while `measured_at` equals [`Workers::changes`].
+    /// The cached simulated time that must pass before some worker's poll finds work.
     time_until_work: Option<Duration>,
+    /// The value of [`Workers::changes`] for which the cached `time_until_work` is valid.
     measured_at: Option<u64>,
 }
 
@@ -176,7 +177,7 @@ impl<'w> Runner<'w> {
         Self { world, horizon, timing: Timing::default(), fixed_columns: BTreeSet::new() }
     }
 
-    /// Stops sending the setup's requests before each run. The search must then begin again.
+    /// Stops logging in again (resending the setup's requests) before each run, and restarts the search.
     pub async fn give_up_renewal(&mut self) -> Halt {
         self.timing.is_warm = false;
         self.world.give_up_renewal().await.map_or_else(Halt::from, |()| Halt::Learned)
@@ -246,7 +247,7 @@ impl<'r> Run<'r> {
         }
     }
 
-    /// Makes a move, and waits until every actor is held, waits for a lock or has ended.
+    /// Executes one step or fault, then waits until every actor is paused, blocked on a lock or finished.
     pub async fn take(&mut self, choice: Choice) -> Result<(), Halt> {
         let (actor, cause) = (choice.actor(), self.state.record.steps().len());
         if !choice.offered.is_forced && self.last.replace(actor) != Some(actor) {
@@ -436,7 +437,6 @@ impl<'r> Run<'r> {
         &self.state.record
     }
 
-    /// Adds the output of the processes so far to the record.
     pub fn read_output(&mut self) {
         self.state.record.note_output(self.state.rig.fleet.output());
     }

@@ -18,7 +18,7 @@ use crate::step::rows::{ColumnId, TableInfo};
 use crate::step::times::{self, Found};
 use crate::step::{Fault, Statement, Step, StepBody, outline_of};
 
-/// The maximum number of backdated columns tested per violation.
+/// The most timestamp columns to test, one rerun each, for whether backdating them caused a violation.
 const COLUMNS_MAX: usize = 8;
 /// The longest value compared between two runs. Longer values may be ids that differ in every run.
 const STEADY_CHARACTERS_MAX: usize = 9;
@@ -31,7 +31,7 @@ const CLAUSES: [&str; 4] = ["where", "order", "insert", "update"];
 enum Use {
     AsValue,
     AsDeadline,
-    /// A consumer compared the column with a time that may come from either its clock or a message.
+    /// The timestamp may be a deadline or data: a consumer compared it with a time of unknown origin.
     Unknown,
 }
 
@@ -85,7 +85,8 @@ fn is_among(found: &Found, all: &[Found], precision: time::Duration) -> bool {
     all.iter().any(|other| (other.time - found.time).abs() < precision)
 }
 
-/// Classifies a column by comparing `record` with `control`, the same run without backdating the column.
+/// Decides whether a timestamp column is a deadline or plain data, by comparing `record` with `control`, the
+/// same run without backdating that column.
 fn use_of_column(record: &Record, control: &Record) -> Use {
     let mut others = control.steps().iter().filter(is_work);
     for step in record.steps().iter().filter(is_work) {
@@ -108,7 +109,8 @@ fn shape_of(statement: &Statement) -> String {
     outline_of(&statement.source).replace(|letter: char| letter.is_ascii_digit(), "")
 }
 
-/// Classifies a column by whether the statement uses the current time, or only timestamps seen earlier.
+/// Takes a backdated column for a deadline if `statement` uses the current time, and for plain data if it
+/// uses only timestamps seen earlier in the run.
 fn use_in_statement(record: &Record, step: &Step, statement: &Statement) -> Use {
     let before = &record.steps()[..record.first_aging().unwrap_or_default()];
     let known = Vec::from_iter(before.iter().flat_map(texts_of).flat_map(times::find));
@@ -128,8 +130,8 @@ fn use_in_statement(record: &Record, step: &Step, statement: &Statement) -> Use 
     }
 }
 
-/// Checks whether backdating data columns caused the violation. If so, exempts them and restarts the search.
-/// Returns a doubt if a column is both a deadline and data.
+/// Checks whether we caused the violation by backdating a timestamp that is data, not a deadline. If so,
+/// stops backdating it and restarts the search. Returns a reason for distrust if it may be both.
 pub async fn check(
     evaluator: &mut RunEvaluator<'_>,
     record: &Record,

@@ -10,7 +10,7 @@ use crate::{Notify, Options};
 
 pub struct Announcer {
     notify: Option<Notify>,
-    /// The broken invariants of the last announcement.
+    /// The violated invariants that the user was last told about, to avoid repeating the notice.
     last: Vec<String>,
 }
 

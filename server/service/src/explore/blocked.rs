@@ -55,7 +55,7 @@ impl Explorer<'_> {
         Ok(false)
     }
 
-    /// Tests the rows that a worker keeps refetching. A violation stays reportable if this is interrupted.
+    /// Tests whether the rows that a worker keeps refetching block its queue, and records the result.
     pub(super) async fn examine_suspects(
         &mut self,
         record: Record,
@@ -77,7 +77,7 @@ impl Explorer<'_> {
         result.map(|()| record)
     }
 
-    /// Returns whether the worker eventually moved past its stuck row, and makes that the only doubt.
+    /// Returns whether a stuck worker eventually moved on. If so, ends the test as undecided for that reason.
     pub(super) fn keep_late_row(&mut self, record: &Record) -> bool {
         let Some(doubt) = record.excuses().iter().find(|doubt| doubt.reason.is_late_work()) else {
             return false;

@@ -56,13 +56,14 @@ pub fn keeps_refusing(record: &Record) -> bool {
         || by_client.values().chain(by_message.values()).any(|tries| *tries >= TRIES_MIN)
 }
 
-/// Whether a worker took jobs without end after a failed call, which an open breaker would explain.
+/// Whether a worker took jobs endlessly after a failed call, as it might with an open circuit breaker.
 pub fn has_spun(record: &Record) -> bool {
     let is_endless = |doubt: &Doubt| matches!(doubt.reason, Reason::Stall { stall: Stall::TooManyJobs, .. });
     has_failed_call(record) && record.stall().is_some_and(is_endless)
 }
 
-/// Replays with delays after the fault. Adopts a short one that helps, or returns a doubt for a long one.
+/// Checks whether an open circuit breaker explains a failure, by replaying with a pause after the fault. If a
+/// short pause helps, the search restarts with it. If only a long one does, returns that as a caveat.
 pub async fn check(
     evaluator: &mut RunEvaluator<'_>,
     record: &Record,

@@ -18,7 +18,7 @@ pub struct Budget {
     started: Instant,
     /// When the first search run started. Earlier time is setup, and is exempt from the time limit.
     first_run: watch::Sender<Option<Instant>>,
-    /// The time spent waiting in grace periods, which is exempt from the time limit.
+    /// The time spent waiting for background work to repair violations. Exempt from the time limit.
     grace: Rc<Cell<Duration>>,
     run_time: Duration,
     runs: u64,
@@ -26,7 +26,6 @@ pub struct Budget {
 }
 
 impl Budget {
-    /// Creates a budget from the limits in `options`. `started` is when the setup began.
     pub fn new(options: &Options, started: Instant, grace: Rc<Cell<Duration>>) -> Self {
         let Options { max_runs, max_time, .. } = *options;
         let first_run = watch::Sender::new(None);

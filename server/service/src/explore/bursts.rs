@@ -15,8 +15,9 @@ use crate::report::doubt::Reason;
 use crate::run::record::Record;
 use crate::run::{Halt, Reading, Variation};
 
-/// The usual number of stress runs per kind. `MANY_BURSTS` is for multi-step statements and reproduction.
+/// The usual number of stress runs, both with sessions in separate processes and with all in one.
 const BURSTS: usize = 3;
+/// The number of stress runs to reproduce a violation, or if a stored procedure may hide a race.
 const MANY_BURSTS: usize = 60;
 
 impl Explorer<'_> {

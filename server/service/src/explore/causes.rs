@@ -10,7 +10,6 @@ use crate::run::{Halt, Reading};
 /// Shrinks and explains one finding. Updates it in place, so that an interruption loses no results.
 pub struct CauseSearch<'f> {
     finding: &'f mut Finding,
-    /// The invariants whose violation is explained.
     broken: Vec<String>,
 }
 
@@ -70,7 +69,7 @@ impl<'f> CauseSearch<'f> {
         Ok(evaluator.play(schedule).await?.breaks_any(&self.broken))
     }
 
-    /// Sets the finding's cause to the first candidate that control runs confirm.
+    /// Tests each possible cause of the violation with modified reruns, and stores the first confirmed.
     pub async fn establish(self, evaluator: &mut RunEvaluator<'_>) -> Result<(), Halt> {
         self.finding.find_conflicts(evaluator.runner.world);
         let candidates = causes(&self.finding.evidence(evaluator.serial_run()));
@@ -83,7 +82,7 @@ impl<'f> CauseSearch<'f> {
         Ok(())
     }
 
-    /// Runs the control experiments for a candidate cause. Returns whether all end as predicted.
+    /// Tests a suspected cause by rerunning with one change, such as no fault. True if all end as predicted.
     async fn passes(&self, evaluator: &mut RunEvaluator<'_>, test: CauseTest) -> Result<bool, Halt> {
         let record = &self.finding.judged.record;
         let delayed = |step: usize, until: usize| {

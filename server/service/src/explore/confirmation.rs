@@ -26,7 +26,6 @@ use crate::run::{Halt, Reading};
 /// The maximum number of replays made to reproduce a violation.
 const REPLAYS_MAX: usize = 4;
 
-/// The process of confirming a violation that has been seen once.
 pub struct Confirmation<'f> {
     seen: &'f mut Finding,
     /// The violated invariants. A replay reproduces the finding if it breaks any of them.
@@ -53,20 +52,22 @@ impl<'f> Confirmation<'f> {
         self.seen.violation.doubts().next().is_some()
     }
 
-    /// Discounts the violation, or restarts the search, if backdated timestamps caused it.
+    /// Checks whether our backdating of timestamps caused the violation. Restarts the search if it did, and
+    /// marks the violation as inconclusive if it may have.
     pub async fn check_aged_values(&mut self, evaluator: &mut RunEvaluator<'_>) -> Result<(), Halt> {
         let excuse = aged_values::check(evaluator, &self.seen.judged.record, &self.broken).await?;
         self.seen.violation.excuses.extend(excuse);
         Ok(())
     }
 
-    /// Whether a replay could confirm the violation: its only doubt, if any, is a faked poll reply.
+    /// Whether replaying is worthwhile: nothing suggests a false positive, except perhaps that the proxy
+    /// faked an empty reply to a poll, which a replay may avoid.
     pub fn may_succeed(&self) -> bool {
         self.seen.violation.doubts().all(|doubt| doubt.reason == Reason::MadeUpReply)
     }
 
-    /// Replaces the finding with the first replay that confirms it, if any. Each replay's doubts are added to
-    /// `doubts` immediately, so that an interrupted search reports them too.
+    /// Replays the failing run until the violation is confirmed, and keeps that replay as the finding.
+    /// Reasons for an inconclusive verdict go into `doubts` at once, so that they survive a cancellation.
     pub async fn replay(self, evaluator: &mut RunEvaluator<'_>, doubts: &mut Doubts) -> Result<(), Halt> {
         let Self { seen, broken } = self;
         if let Some(excuse) = breakers::check(evaluator, &seen.judged.record, &broken).await? {
@@ -162,7 +163,8 @@ async fn rest(
     Ok(Violation { waited, ..rested_violation(evaluator, record, broken, missed_work) })
 }
 
-/// Creates the violation for a run that has waited for repairs. `missed_work` makes it inconclusive.
+/// Describes a violation that persisted after a wait for background work. `missed_work` names work that might
+/// still repair it, which makes it inconclusive.
 pub fn rested_violation(
     evaluator: &RunEvaluator<'_>,
     record: &Record,

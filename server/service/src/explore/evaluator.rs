@@ -42,7 +42,7 @@ impl<'w> RunEvaluator<'w> {
         self.baseline().map(|baseline| &baseline.record)
     }
 
-    /// The serial orders with which runs are compared; none if the file has invariants.
+    /// The serializability checker. `None` if the test file has invariants, which are checked instead.
     pub fn serial_orders(&self) -> Option<&Serial> {
         self.judge.as_ref()?.serial.as_ref()
     }
@@ -131,12 +131,13 @@ impl<'w> RunEvaluator<'w> {
         self.judge(record).await
     }
 
-    /// Halts the search if a run shows that preallocated id blocks cannot be reused across runs.
+    /// Restarts the search, with fresh processes per run, if ids cached in memory (hi/lo) affect this run.
     pub fn check_ids(&mut self, record: &Record) -> Result<(), Halt> {
         self.baseline.as_mut().map_or(Ok(()), |baseline| baseline.check_ids(&mut self.runner, record))
     }
 
-    /// Repeats the serial run. If that ends differently, the baseline gets a doubt or the search is halted.
+    /// Repeats the first serial run to detect state that leaks between runs. A different outcome restarts the
+    /// search with fresh processes for each run, or makes the verdict inconclusive.
     pub async fn repeat_baseline(&mut self, activity: &mut Activity) -> Result<(), Halt> {
         let Some(baseline) = &mut self.baseline else { return Ok(()) };
         baseline.repeat(&mut self.runner, activity).await

@@ -40,14 +40,15 @@ pub fn excuses(evaluator: &RunEvaluator<'_>, record: &Record) -> Doubts {
     excuses
 }
 
-/// Returns a doubt if a fault delayed a retry beyond the default simulated time limit.
+/// Reports a retry that was never run, because a fault delayed it beyond the default simulated time limit.
 pub fn untested_retry(evaluator: &RunEvaluator<'_>, record: &Record) -> Option<Doubt> {
     let file = &evaluator.world().file;
     let is_default = file.horizon.is_none() && evaluator.runner.horizon.limit == file.horizon();
     postponed_repair(evaluator, record).filter(|_| record.has_fault() && is_default)
 }
 
-/// Returns a doubt if work due after the time limit may be a repair, as a passing serial run lacks it.
+/// Reports delayed work that might repair this run, but is due after the simulated time limit. Work that a
+/// passing serial run also leaves pending does not count.
 fn postponed_repair(evaluator: &RunEvaluator<'_>, record: &Record) -> Option<Doubt> {
     let postponed = record.postponed()?;
     let baseline = evaluator.baseline().filter(|baseline| !baseline.is_broken());
@@ -67,12 +68,13 @@ fn postponed_repair(evaluator: &RunEvaluator<'_>, record: &Record) -> Option<Dou
         .then(|| reason.at(postponed.line))
 }
 
-/// Whether unmonitored connections could explain a violation. False for a serial, request-only run.
+/// Whether connections that bypass our proxies could explain a violation. False if the run is serial and the
+/// system has no background work.
 fn may_get_work_elsewhere(runner: &Runner<'_>, record: &Record) -> bool {
     !record.is_serial() || runner.world.has_background_work() || runner.timing.has_seen_late_work()
 }
 
-/// Returns a doubt if a request may have failed because we intercepted one of its connections.
+/// Reports that a request may have failed only because we intercepted one of its connections.
 fn failure_by_guard(world: &World, record: &Record) -> Option<Doubt> {
     let is_failure = |step: &&Step| matches!(&step.body, StepBody::Response(reply) if !matches!(reply, Reply::Answered { status: ..500, .. }));
     record.steps().iter().find(is_failure)?;
@@ -81,13 +83,13 @@ fn failure_by_guard(world: &World, record: &Record) -> Option<Doubt> {
     Some(Reason::DisturbedByGuard(clause).at(world.line_of(process)))
 }
 
-/// Returns a doubt if several Redis servers were redirected to one, where their keys could collide.
+/// Reports that several Redis servers were redirected to one, where their keys could collide.
 fn merged_servers(world: &World) -> Option<Doubt> {
     let reason = Reason::MergedRedisServers { addresses: world.guard.merged_redis_servers()? };
     Some(reason.at(world.cast.line_of_system()))
 }
 
-/// Returns a doubt if the processes connect to servers whose traffic is neither scheduled nor reset.
+/// Reports any connections to servers that we neither schedule nor reset, which make a verdict unreliable.
 fn other_connections(world: &World) -> Option<Doubt> {
     let others = world
         .guard

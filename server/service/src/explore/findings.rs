@@ -41,7 +41,6 @@ impl Finding {
         self.missed = missed_writes(world, &self.judged.record, &self.conflicts);
     }
 
-    /// Collects the data needed to explain the finding. `serial` is a fault-free run to compare with.
     pub fn evidence<'a>(&'a self, serial: Option<&'a Record>) -> Evidence<'a> {
         Evidence { conflicts: &self.conflicts, missed: &self.missed, ..self.judged.evidence(serial) }
     }
@@ -77,7 +76,7 @@ fn differences(record: &Record) -> &[TableDifference] {
 pub struct Findings {
     /// The proven finding that ends the search.
     main: Option<Finding>,
-    /// A proven finding that needs no race and no fault, after which the search goes on.
+    /// A confirmed violation that needs no race and no fault. The search goes on to look for races.
     serial: Option<Finding>,
     /// The first violation that could not be confirmed.
     unconfirmed: Option<Finding>,
@@ -126,7 +125,7 @@ impl Findings {
         self.confirmed().or(self.pending.as_ref()).or(self.unconfirmed.as_ref())
     }
 
-    /// The invariants that a run breaks, and that no serial order is known to break.
+    /// The invariants that this run violates, except those already confirmed to fail in a serial run.
     pub fn newly_broken(&self, judged: &Judged) -> Vec<String> {
         let known = self.serial().map(|finding| finding.judged.ending.broken()).unwrap_or_default();
         judged.ending.broken().into_iter().filter(|name| !known.contains(name)).collect()
@@ -142,7 +141,7 @@ impl Findings {
         self.has_main() || self.serial().is_some_and(is_last)
     }
 
-    /// Begins to explain the confirmed finding, unless its run has no schedule that could be varied.
+    /// Prepares root cause analysis of the confirmed violation. `None` if there is no replayable one.
     pub fn cause_search(&mut self) -> Option<CauseSearch<'_>> {
         let judged = &self.confirmed().filter(|finding| !finding.judged.record.is_burst())?.judged;
         let broken = if self.has_main() { self.newly_broken(judged) } else { judged.ending.broken() };

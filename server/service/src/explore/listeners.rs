@@ -16,7 +16,7 @@ use crate::run::record::Record;
 use crate::run::{Halt, Reading, Runner};
 use crate::step::{ActorId, Step, StepBody, hash};
 
-/// The runs to repeat with real Kafka rebalances. Each covers a case that no earlier run does.
+/// The runs to replay with real Kafka rebalances, to see whether a rebalance listener changes the result.
 #[derive(Default)]
 pub struct Trials(Vec<Trial>);
 
@@ -47,7 +47,7 @@ impl Trials {
         }
     }
 
-    /// Repeats the runs with real rebalances, and halts the search if a listener matters.
+    /// Replays the saved runs with real Kafka rebalances, and restarts the search if a result changes.
     pub async fn run(&mut self, evaluator: &mut RunEvaluator<'_>) -> Result<(), Halt> {
         while let Some(trial) = self.take_next() {
             info!(cases = trial.cases.len(), "a run is repeated with real rebalances");
@@ -64,7 +64,7 @@ impl Trials {
         Ok(())
     }
 
-    /// Takes the run with the most cases that have not been tried.
+    /// Removes and returns the run that covers the most rebalance situations not yet tested.
     fn take_next(&mut self) -> Option<Trial> {
         self.0.sort_by_key(|trial| trial.cases.len());
         let next = self.0.pop().filter(|trial| !trial.cases.is_empty())?;
@@ -79,7 +79,6 @@ fn steps_with(record: &Record, act: Act) -> impl Iterator<Item = &Step> {
     record.steps().iter().filter(move |step| step.broker().is_some_and(|own| own.act == act))
 }
 
-/// The consumers for which the run recorded a Kafka partition assignment.
 pub fn assigned_consumers(record: &Record) -> BTreeSet<ActorId> {
     steps_with(record, Act::Assign).map(|step| step.actor).collect()
 }

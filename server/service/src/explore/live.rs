@@ -42,7 +42,7 @@ pub struct Live {
 #[derive(Debug, Clone)]
 #[non_exhaustive]
 pub enum Request {
-    /// Makes a whole run. [`Update::Steps`] may precede its [`Update::Ran`].
+    /// Executes a whole run. Progress arrives as [`Update::Steps`], and the result as [`Update::Ran`].
     Run(RunPlan),
     /// Resets the system and plays these [`crate::Move`] choices. The reply is [`Update::Ran`].
     Play(Vec<usize>),
@@ -54,7 +54,7 @@ pub enum Request {
 #[derive(Debug)]
 #[non_exhaustive]
 pub enum Update {
-    /// The system has started, with this topology and these triggers. Sent again when more is learned.
+    /// The system has started, with this topology and these scenarios. Resent if the search restarts.
     Ready(Flow, Vec<Trigger>),
     /// The search has made a run.
     Progress(Progress),
@@ -109,7 +109,7 @@ pub struct Watched {
     pub stepped: Stepped,
     /// The run as a data flow between the system's components.
     pub flow: Flow,
-    /// The trigger that started the run, if any. Set only once the run has ended.
+    /// The predefined scenario that was run, if any. Set only once the run has ended.
     pub trigger: Option<Trigger>,
     /// The reasons why the run's result is inconclusive.
     pub doubts: Vec<String>,
@@ -121,10 +121,10 @@ pub struct Watched {
     pub plan: Option<RunPlan>,
 }
 
-/// The mode in which a live system runs.
+/// What the system under test is kept running for: the dashboard, or manual stepping.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(super) enum Purpose {
-    /// Runs the search, and offers triggers and faults beyond those in the test file.
+    /// Runs the search, and offers predefined scenarios, also with faults that the test file does not list.
     Dashboard,
     /// Supports only manual stepping, with the test file's faults.
     Stepping,

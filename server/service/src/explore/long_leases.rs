@@ -17,7 +17,7 @@ use crate::step::{ActorKind, Fault, Step, StepBody, hash};
 /// The maximum number of runs repeated to detect long leases.
 const TRIALS_MAX: usize = 16;
 
-/// The runs to repeat with a longer pause, deduplicated by a hash of the steps around the expiry.
+/// The runs to replay with a much longer process pause, to detect leases that `expire` did not outlast.
 #[derive(Default)]
 pub struct Trials(BTreeMap<u64, Trial>);
 
@@ -83,7 +83,7 @@ impl Trials {
         }
     }
 
-    /// Repeats the runs, and returns a doubt about the first lease that outlasts the horizon.
+    /// Replays each saved run with a pause of years, and reports the first lease that expires only then.
     pub async fn run(&mut self, evaluator: &mut RunEvaluator<'_>) -> Result<Option<Doubt>, Halt> {
         if evaluator.runner.world.file.assume.contains(&Assumption::NoTimeouts) {
             return Ok(None);

@@ -8,15 +8,15 @@ use crate::report::doubt::Doubts;
 use crate::run::record::Record;
 use crate::run::{Halt, Runner};
 
-/// The maximum number of distinct metrics results to test. Each costs one interval of the metrics timer.
+/// The most distinct results of monitoring queries to recreate, to check that none triggers a job.
 const RESULTS_MAX: usize = 4;
 
-/// Each distinct hash of the metrics queries' results, with the first schedule that produced it.
+/// One schedule for each distinct result (by hash) of the service's periodic monitoring queries.
 #[derive(Default)]
 pub struct Trials(Vec<(u64, Schedule)>);
 
 impl Trials {
-    /// Remembers the run that has just ended if it gives the metrics queries a new result.
+    /// Saves the finished run's schedule if the service's monitoring queries now return a new result.
     pub async fn add(&mut self, runner: &mut Runner<'_>, record: &Record) -> Result<(), Halt> {
         if self.0.len() < RESULTS_MAX
             && !record.is_aborted()
@@ -28,7 +28,8 @@ impl Trials {
         Ok(())
     }
 
-    /// Replays each remembered run and waits for the metrics queries. Adds a doubt if one never arrives.
+    /// Replays each saved run, and waits for the service's monitoring queries to check that they start no
+    /// job. A query that never arrives is reported in `doubts`.
     pub async fn run(&mut self, evaluator: &mut RunEvaluator<'_>, doubts: &mut Doubts) -> Result<(), Halt> {
         for (_, schedule) in std::mem::take(&mut self.0) {
             evaluator.play(&schedule).await?;

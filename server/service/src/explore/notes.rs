@@ -102,7 +102,7 @@ pub(super) fn of_search(evaluator: &RunEvaluator<'_>, attempt: &Attempt, verdict
     notes
 }
 
-/// The sentences that follow `holds` in the report's first line.
+/// The caveats printed after a `holds` verdict, such as that retries outlasted the longest outage.
 pub(super) fn caveats(timing: &Timing) -> Vec<String> {
     let hidden = timing.outages.hidden_by().map(|setting| {
         let length = span(waits::OUTAGE);

@@ -31,7 +31,7 @@ pub struct Observations {
 }
 
 impl Observations {
-    /// Adds a run to the statistics, and a doubt for each statement with steps that cannot be interleaved.
+    /// Adds a run to the statistics. Reports in `doubts` any SQL whose inner steps we cannot interleave.
     pub fn add(&mut self, world: &mut World, record: &Record, doubts: &mut Doubts) {
         self.takeovers.add(record);
         if let Some(postponed) = record.postponed() {
@@ -91,7 +91,7 @@ impl Observations {
         &self.errors
     }
 
-    /// Whether a statement ran several steps, between which no other actor could move.
+    /// Whether one statement ran several SQL steps that we cannot interleave, as a stored procedure does.
     pub fn has_hidden_steps(&self) -> bool {
         self.has_hidden_steps
     }
@@ -100,8 +100,8 @@ impl Observations {
         self.struck.contains(&hash(fault.name()))
     }
 
-    /// Returns doubts about leases that a complete search did not test: jobs that seem to hold a lease which
-    /// `expire` never recognized, and interrupted jobs that no worker took over.
+    /// Reports the leases that a complete search left untested: jobs that seem to hold a lease which `expire`
+    /// never recognized, and interrupted jobs that no worker took over.
     pub fn doubts_about_leases(&self, runner: &Runner<'_>) -> Vec<Doubt> {
         let may_expire = runner.world.file.faults.contains(&FaultKind::Expire);
         let is_blind = may_expire && !self.has_struck(FaultKind::Expire) && self.has_claim;

@@ -48,7 +48,7 @@ impl<'a> Report<'a> {
         Self { attempt, budget, verdict, doubts, limit }
     }
 
-    /// The verdict, and the doubts that the report lists.
+    /// The verdict, and the reasons why the result is inconclusive or incomplete.
     pub fn into_verdict(self) -> (Verdict, Doubts) {
         (self.verdict, self.doubts)
     }
@@ -101,7 +101,6 @@ impl<'a> Report<'a> {
         }
     }
 
-    /// The report without its counterexample.
     fn outline(&self, evaluator: &RunEvaluator<'_>, sampled: Option<&Sampled>) -> Checked {
         let (world, attempt, verdict) = (evaluator.world(), self.attempt, self.verdict);
         let mut secrets = world.secrets.clone();
@@ -153,7 +152,6 @@ impl<'a> Report<'a> {
     }
 }
 
-/// The reason why a search is incomplete.
 enum Stop {
     /// The search hit a limit or was interrupted. The text tells the user which.
     Limit(String),
@@ -161,7 +159,7 @@ enum Stop {
 }
 
 impl Stop {
-    /// The reason why an attempt has stopped; none if its search has come to its end.
+    /// Why the search stopped early, or `None` if it did not.
     fn of(world: &World, attempt: &Attempt, budget: &Budget) -> Option<Self> {
         let reason = match attempt.end() {
             Some(End::Stopped(reason)) => reason,

@@ -30,14 +30,14 @@ use crate::world::{Rig, World};
 /// The maximum number of reruns made to reproduce a sampled violation.
 const REPEATS_MAX: usize = 2;
 
-/// How many top-ranked plans are sampled before the search resumes, even on a slow machine.
+/// How many of the most promising real-time runs are made before the systematic search is retried.
 const LIKELIEST_PLANS: usize = 4;
 
 #[derive(Default)]
 pub(super) struct Sampled {
     /// The reasons why the search has no verdict.
     reasons: Doubts,
-    /// The first, serial sampled run, if it passed.
+    /// The first real-time run, which has no concurrency and no fault, if it passed.
     serial: Option<Record>,
     /// The sampling results and run count, saved while the search is retried.
     put_aside: Option<(Attempt, u64)>,
@@ -48,7 +48,7 @@ impl Sampled {
         self.serial.as_ref()
     }
 
-    /// Returns a doubt if a known timer on the invariants' tables did not fire, as it might be a repair.
+    /// Reports a known timer that did not fire in this run, but might repair the invariants' tables.
     fn missed_timer(&self, rig: &Rig, guide: &Guide, record: &Record) -> Option<Doubt> {
         self.reasons.iter().find_map(|doubt| {
             let (Reason::SlowTimer { statement } | Reason::NotScheduled { statement: Some(statement), .. }) =
@@ -201,7 +201,8 @@ impl Explorer<'_> {
         Ok(())
     }
 
-    /// After a retried search, reports its results if it made progress, and those of sampling otherwise.
+    /// Chooses which results to report if the search was retried after sampling: the search's if it reached a
+    /// verdict or finished without scheduling problems, and otherwise those of sampling.
     pub(super) fn choose_method(&mut self) {
         let Some((attempt, runs)) = self.sampled.as_mut().and_then(|sampled| sampled.put_aside.take()) else {
             return;
@@ -217,7 +218,8 @@ impl Explorer<'_> {
         }
     }
 
-    /// Samples until `until`, or `end` for the likeliest plans. Returns whether the serial run passed.
+    /// Makes a serial real-time run, then runs with one delay or fault each until `until`. The most promising
+    /// may go on until `end`. Returns whether the serial run passed.
     async fn sample(
         &mut self,
         until: Instant,
@@ -257,7 +259,8 @@ impl Explorer<'_> {
         Ok(true)
     }
 
-    /// Makes the serial sampled run. On failure, retries with tables created at startup in the snapshot.
+    /// Makes the first, serial real-time run. After an error, retries with the database snapshot taken after
+    /// the processes have started, since they may create tables at startup.
     pub(super) async fn first_sample(&mut self) -> Result<Sample, Halt> {
         let attempt = async {
             self.evaluator.runner.world.set_up_for_sampling(false).await?;
@@ -288,7 +291,7 @@ impl Explorer<'_> {
         Ok(sample)
     }
 
-    /// Returns the user's invariants that a run violates. A 5xx or an exit only adds a doubt.
+    /// The user's invariants that a run violates. Empty after a 5xx or an abort, which count as inconclusive.
     fn broken_by(&mut self, record: &Record) -> Vec<String> {
         let broken = record.invariants().iter().filter(|result| !result.holds());
         let is_own = |name: &str| {
@@ -367,7 +370,7 @@ impl Explorer<'_> {
         Ok(())
     }
 
-    /// Checks whether a timer or restart repairs the violation. `settle_ms`, if set, has already elapsed.
+    /// Checks whether a timer or a process restart repairs the violation, and returns which one did.
     async fn possible_repair(&mut self, record: &Record) -> Result<Option<Reason>, Failure> {
         if self.evaluator.runner.world.file.settle.is_some() {
             return find_repair(&mut self.evaluator.runner.world.rig, record, Duration::ZERO).await;

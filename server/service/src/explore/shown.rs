@@ -14,7 +14,7 @@ use crate::run::record::Record;
 use crate::run::{Action, Choice};
 use crate::step::{ActorKind, CallError};
 
-/// Choices are encoded as `actor + ACTION_FACTOR * action`, where `action` is a step rank or fault code.
+/// The multiplier that packs a scheduling choice into one number: `actor + ACTION_FACTOR * action`.
 const ACTION_FACTOR: usize = 100;
 const FAULT_CODES: Range<usize> = OUTAGE_WITHOUT_ANSWER..LOSE_RESPONSE + 1;
 const OUTAGE_WITHOUT_ANSWER: usize = 91;

@@ -30,7 +30,6 @@ use crate::world::{World, start_brokers};
 /// A builder for a test file and the scripted system that it tests.
 #[derive(Default)]
 struct Case {
-    /// The test file's top-level TOML keys.
     keys: String,
     tables: String,
     system: System,
@@ -84,7 +83,7 @@ impl Case {
         self
     }
 
-    /// Adds a reaper to the latest [`Self::workers`].
+    /// Gives the last added worker a `reaper`: SQL that releases abandoned jobs.
     fn reaper(mut self, sql: &str) -> Self {
         self.tables += &format!("reaper = {sql:?}\n");
         self

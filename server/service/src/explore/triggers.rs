@@ -18,8 +18,9 @@ use crate::run::record::Record;
 use crate::run::{Action, Choice};
 use crate::step::{ActorId, Step, StepBody, TransactionEnd};
 
-/// The maximum number of triggers of one kind. `OF_A_ROLE_MAX` is the limit per worker or service.
+/// The maximum number of scenarios of one kind, such as crashes, that the dashboard offers.
 const OF_A_KIND_MAX: usize = 16;
+/// The maximum number of scenarios of one kind that the dashboard offers per worker or service.
 const OF_A_ROLE_MAX: usize = 6;
 
 /// The kind of fault or reordering that a trigger causes.
@@ -38,7 +39,7 @@ pub enum TriggerKind {
     Crash,
 }
 
-/// Identifies a trigger across code changes: by title, or else by its ordinal within its kind and role.
+/// Identifies a fault scenario across code changes: by title, or else as in "the relay's second crash".
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(super) struct TriggerName {
     pub kind: TriggerKind,
@@ -55,7 +56,7 @@ impl TriggerName {
     }
 }
 
-/// The instructions for a trigger's run.
+/// A fault or reordering scenario that the user can run, with the schedule that produces it.
 #[derive(Clone)]
 pub(super) struct Recipe {
     pub name: TriggerName,
@@ -65,7 +66,7 @@ pub(super) struct Recipe {
     pub has_fault: bool,
 }
 
-/// A serial run with the faults that were possible at each move, from which triggers are derived.
+/// A serial run and the faults possible at each of its steps, from which runnable scenarios are derived.
 pub(super) struct Survey<'a> {
     pub record: &'a Record,
     /// The choices that were offered before each move.
@@ -74,13 +75,14 @@ pub(super) struct Survey<'a> {
     pub roles: &'a [Role],
 }
 
-/// A candidate fault injection point, just before the move at index `at`.
+/// A place where a fault could be injected: just before the scheduling decision at index `at`.
 #[derive(Clone, Copy)]
 struct Point {
     at: usize,
     actor: ActorId,
-    /// The index of the move's first step. `previous` is the prior step of the same request or job.
+    /// The index of the step that would run right after the fault.
     next: usize,
+    /// The index of the last step before the fault in the same request or job.
     previous: Option<usize>,
 }
 
@@ -194,7 +196,7 @@ impl Survey<'_> {
         }
     }
 
-    /// Adds a trigger that injects `action` at `point`, if that fault is possible there.
+    /// Adds a scenario that injects the fault `action` at `point`, if it is possible there.
     fn add_fault(
         &self,
         recipes: &mut Vec<Recipe>,
@@ -210,7 +212,7 @@ impl Survey<'_> {
         }
     }
 
-    /// Adds a trigger, unless its title is a duplicate or the limit for its kind is reached.
+    /// Adds a scenario, unless its title is a duplicate or its kind or its worker already has too many.
     fn add(
         &self,
         recipes: &mut Vec<Recipe>,
@@ -254,7 +256,7 @@ impl Survey<'_> {
         earlier.filter(move |step| step.actor == point.actor && step.attempt == attempt)
     }
 
-    /// Returns the first write of each job or request before which a lease can expire.
+    /// For each job or request, the point before its first write at which a lease expiry can be injected.
     fn first_writes(&self, points: &[Point]) -> Vec<Point> {
         let can_expire = |point: &Point| {
             self.offers[point.at]

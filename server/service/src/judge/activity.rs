@@ -44,14 +44,14 @@ pub struct Activity {
     logged_out: Option<(usize, Status)>,
     /// Some session's request was neither refused nor redirected to a login, or got an expected status.
     has_succeeded: bool,
-    /// The doubt about the first session request that was refused or redirected to a login.
+    /// A report of the first session request that was rejected or redirected to a login page.
     first_failure: Option<Doubt>,
     /// The workers that have made a step, each identified by the process of its first replica.
     have_worked: BTreeSet<usize>,
-    /// A run has changed a row or called `{{outside}}`.
+    /// Whether any run has committed a write or made an outgoing call.
     pub has_changed: bool,
     has_statements: bool,
-    /// Two steps could run in either order, a fault could strike, or time has passed.
+    /// Whether any run had something to explore: a choice of step order, a possible fault, or a time jump.
     pub had_choice: bool,
     backlog: Backlog,
     chance: Chance,
@@ -153,7 +153,7 @@ impl Activity {
         self.first_failure.as_ref().filter(|_| !self.has_succeeded)
     }
 
-    /// The doubts about requests that have not got through so far.
+    /// Reports the requests that were rejected in every run so far, and so tested nothing.
     pub fn turned_away(&self, file: &Parts) -> Vec<Doubt> {
         let doubt = |(place, request): (Place, &Request)| {
             Some(always_refused(request, (*self.turned_away.get(&place)?)?).at(request.line))
@@ -162,7 +162,7 @@ impl Activity {
         if doubts.is_empty() { Vec::from_iter(self.failure_of_all().cloned()) } else { doubts }
     }
 
-    /// The doubts about declared workers that have had no work so far.
+    /// Reports the test file's workers that have had no work in any run so far, and so are untested.
     pub fn idle_workers(&self, world: &World) -> Vec<Doubt> {
         let declared = world.cast.service_processes..world.cast.setup_process();
         let idle = declared.filter(|process| {
@@ -177,7 +177,7 @@ impl Activity {
         idle.map(doubt).collect()
     }
 
-    /// The doubt about a request that lost its login after a fault, so that its retry was not tested.
+    /// Reports a request that lost its login after a fault, so that its retry was not tested.
     pub fn logout(&self) -> Option<Doubt> {
         self.logged_out.map(|(line, status)| Reason::LoggedOutByFault { status }.at(line))
     }

@@ -63,7 +63,7 @@ impl Backlog {
             .map(|(_, table)| table.name.as_str())
     }
 
-    /// The doubt about an invariant that seems to be about the work of a poller which never ran.
+    /// Reports an invariant that is probably untested, because nothing consumed an outbox or job table.
     pub fn doubt(&self, world: &World) -> Option<Doubt> {
         let table = self.table(world)?;
         let invariant = world.file.invariants.iter().find(|invariant| self.is_untested(invariant))?;

@@ -127,7 +127,7 @@ impl Baseline {
         Ok(())
     }
 
-    /// Halts, and has the processes restart for each run, if the ids that they reserved affect `record`.
+    /// Restarts the search, with fresh processes per run, if ids cached in memory (hi/lo) affect `record`.
     pub fn check_ids(&mut self, runner: &mut Runner<'_>, record: &Record) -> Result<(), Halt> {
         let Some(cause) = self.held_ids.check(runner.world, record) else { return Ok(()) };
         restart_for_each_run(runner, cause);
@@ -212,7 +212,7 @@ fn hidden_state(world: &World, difference: &str) -> Doubt {
     Reason::HiddenState { difference: difference.into() }.at(world.cast.line_of_system())
 }
 
-/// Fails if the first run shows that the service cannot be tested like this.
+/// Fails if the first run stalled, never connected through our proxy, or could not capture a value.
 fn refuse_unusable(world: &mut World, first: &mut Record) -> Result<(), Failure> {
     world.secrets.extend(first.secrets());
     if let Some(Abort::Stall { doubt, process }) = first.abort() {
@@ -266,7 +266,7 @@ fn signature(world: &World, record: &Record) -> Signature {
     Signature { sizes: differences(world, record).map(size).collect(), ..of_steps }
 }
 
-/// Builds a signature that counts the row changes of every step, rather than the final differences.
+/// Summarizes a run for comparison with another, counting every row change rather than the net result.
 fn signature_of_steps(world: &World, record: &Record) -> Signature {
     let mut sizes: BTreeMap<String, (usize, usize)> = BTreeMap::new();
     let changes = record.steps().iter().filter_map(|step| step.statement()).flat_map(|own| &own.changes);

@@ -15,13 +15,13 @@ use crate::step::queues::is_library_table;
 use crate::step::rows::{RowChange, TableInfo};
 use crate::step::{StepBody, hash};
 
-/// A value this short, or a lower-case word up to `WORD_CHARACTERS_MAX`, is taken to come from a small set.
+/// A value up to this length is assumed to come from a small set, like a seat number, and not to be an id.
 const SHORT_CHARACTERS_MAX: usize = 2;
 const WORD_CHARACTERS_MAX: usize = 10;
-/// The most values that are remembered for one cell.
+/// The most values remembered per written cell, to detect one that varies randomly between runs.
 const VALUES_MAX: usize = 8;
 const ROWS_MAX: usize = 20;
-/// Parts of column names that suggest a measurement or a process id, which vary without being a choice.
+/// Parts of column names that suggest a timing or a PID. Such values may differ between identical runs.
 const MEASUREMENTS: [&str; 10] =
     ["duration", "elapsed", "latency", "took", "time", "second", "milli", "_ms", "delay", "pid"];
 
@@ -29,7 +29,7 @@ const MEASUREMENTS: [&str; 10] =
 pub struct Chance {
     /// The hashed values of each cell, latest last, keyed by a hash of the schedule and the cell's position.
     values: HashMap<u64, Vec<u64>>,
-    /// Maps the table and column of each random choice to the test file line of its request or worker.
+    /// Maps each (table, column) that gets a randomly picked value to the test file line of its writer.
     choices: BTreeMap<(String, String), usize>,
 }
 
@@ -61,7 +61,8 @@ impl Chance {
         }
     }
 
-    /// Records a cell's value. Returns true if it changed to a value seen earlier, or to one of a small set.
+    /// Records the value written to a cell. Returns whether it seems randomly picked from a few options: it
+    /// differs from the last run with the same schedule, and is short or has been seen before.
     fn is_choice(&mut self, place: u64, cell: &str) -> bool {
         if self.values.len() >= CACHED_MAX && !self.values.contains_key(&place) {
             return false;
@@ -78,7 +79,7 @@ impl Chance {
         is_choice
     }
 
-    /// The doubt about a random choice in a table that affects the verdict.
+    /// Reports a column that affects the verdict and gets a random value, whose alternatives we cannot try.
     pub fn doubt(&self, file: &Parts) -> Option<Doubt> {
         let names =
             BTreeSet::from_iter(file.invariants.iter().flat_map(|invariant| words(&invariant.sql.text)));

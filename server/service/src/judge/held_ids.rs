@@ -12,11 +12,10 @@ use crate::run::record::Record;
 use crate::step::rows::{RowChange, TableInfo};
 use crate::world::World;
 
-/// An integer that a process wrote into a column.
 struct WrittenInteger {
     value: i64,
     process: usize,
-    /// The value is a new id, or may refer to one.
+    /// Whether the value equals the id of a row inserted in this run, and so may be a primary or foreign key.
     may_be_id: bool,
 }
 
@@ -68,7 +67,8 @@ impl HeldIds {
         self.columns.contains(&(table.oid, table.columns[column].name.clone()))
     }
 
-    /// Returns a reason to restart for each run if reserved ids may collide, or a query sorts by them.
+    /// Returns a reason to restart the processes before each run, if the ids that they reserve in blocks
+    /// (hi/lo) may collide with the setup's rows, or if a query depends on their order.
     pub fn check(&self, world: &mut World, record: &Record) -> Option<String> {
         if !keeps_blocks(world) {
             return None;
@@ -128,7 +128,6 @@ fn name_of(world: &World, (oid, column): &NamedColumn) -> String {
     format!("{}.{column}", tables.get(*oid).map_or("", |table| &table.name))
 }
 
-/// The changed rows of a run, each with its process.
 fn changes(record: &Record) -> impl Iterator<Item = (usize, &RowChange)> {
     record.steps().iter().flat_map(|step| {
         let changes = step.statement().into_iter().flat_map(|statement| &statement.changes);
@@ -136,7 +135,7 @@ fn changes(record: &Record) -> impl Iterator<Item = (usize, &RowChange)> {
     })
 }
 
-/// The key column, the id and the highest saved id of an inserted row whose id may come from a block.
+/// For an inserted row whose id may be preallocated (hi/lo): (key column, id, highest id after the setup).
 fn new_id(change: &RowChange) -> Option<(&str, i64, i64)> {
     let key = *change.table.key.first()?;
     let (column, row) = (&change.table.columns[key], change.new.as_ref().filter(|_| change.old.is_none())?);

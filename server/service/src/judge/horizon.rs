@@ -16,7 +16,7 @@ use crate::run::record::Record;
 use crate::run::{Halt, Reading, Runner, Variation};
 use crate::step::{ActorKind, Step};
 
-/// A note for the report, present if runs are judged before a deadline comes due.
+/// A note for the report, present if runs end before some delayed work, such as an order's expiry, is due.
 pub type Note = Option<String>;
 
 fn is_right(record: &Record) -> bool {
@@ -46,8 +46,7 @@ fn workers_in(record: &Record) -> usize {
     workers.filter(is_at_work).count()
 }
 
-/// A simulated time safely before a deadline, which is known only roughly. A guessed deadline is only known
-/// to lie after the previous advance of time.
+/// A simulated time safely before the deadline that `passage` jumped to, which is known only roughly.
 fn time_before(record: &Record, passage: &Passage) -> Duration {
     match passage.deadline.kind {
         DeadlineKind::Guess => {
@@ -58,7 +57,8 @@ fn time_before(record: &Record, passage: &Passage) -> Duration {
     }
 }
 
-/// Sets how far the runner may advance simulated time. `whole` is a serial run with the file's full horizon.
+/// Lowers the simulated time limit if needed, so that runs end before a business deadline such as an order's
+/// expiry. `whole` is a serial run with the full limit.
 pub async fn fit(runner: &mut Runner<'_>, whole: &Record) -> Result<Note, Halt> {
     let file = runner.world.file.clone();
     let is_optional =

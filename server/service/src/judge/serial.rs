@@ -36,7 +36,6 @@ struct Order {
     has_prompt_workers: bool,
 }
 
-/// The final rows and the responses of one serial order.
 struct Outcome {
     ended: Ended,
     state: String,
@@ -45,7 +44,7 @@ struct Outcome {
 
 pub struct Serial {
     pub comparison: Comparison,
-    /// The outcome of each order; none if the order did not end.
+    /// The cached outcome of each serial order of the requests. `None` if its run was aborted.
     outcomes: HashMap<Order, Option<Outcome>>,
     /// The distinct final states of the judged runs that matched a serial order.
     states: HashSet<String>,
@@ -54,7 +53,7 @@ pub struct Serial {
     has_probed: bool,
     /// The reason, if any, why matching the rows of a serial order would not prove a run correct.
     doubt: Option<String>,
-    /// A request that was refused, and whose run equals only a serial order without it.
+    /// A request that lost a race and was rejected without effect, so the serializability check left it out.
     pub refused: Option<(RequestId, Status)>,
 }
 
@@ -271,7 +270,7 @@ impl Serial {
         Ok(has_learned)
     }
 
-    /// The doubt, if any, that remains even when every run matches a serial order.
+    /// The reason, if any, why the verdict is inconclusive even though every run matches a serial order.
     pub fn doubt(&self, runner: &Runner<'_>) -> Option<Doubt> {
         if let Some(cause) = &self.doubt {
             return Some(Reason::RowsNotCompared(cause.clone()).at(first_line(runner)));
@@ -305,7 +304,7 @@ pub fn duplicates(file: &Parts) -> BTreeSet<RequestId> {
         .collect()
 }
 
-/// The order in which the run's sessions ended, which is the likeliest to match.
+/// The serial order likeliest to give this run's result: its sessions in the order in which they finished.
 fn as_ended(file: &Parts, record: &Record, skipped: &BTreeSet<RequestId>) -> Order {
     let sent = requests(file).filter(|request| !skipped.contains(request));
     let mut sessions = Vec::from_iter(sent.map(|(session, _)| session));
@@ -332,7 +331,7 @@ fn candidates(likeliest: Order, has_workers: bool) -> impl Iterator<Item = Order
     })
 }
 
-/// Runs a serial order, and returns its record if the order ends.
+/// Runs the requests one at a time in this order. Returns `None` if the run is aborted.
 async fn play(
     runner: &mut Runner<'_>,
     order: &Order,

@@ -9,7 +9,7 @@ use crate::report::doubt::{Doubt, Reason};
 use crate::run::record::Record;
 use crate::run::{Claim, Runner};
 
-/// The job claims that a fault interrupted, by fault name, table oid and shape of the claiming statement.
+/// The claimed jobs that a fault interrupted, keyed by fault name, table OID and hash of the claiming SQL.
 #[derive(Default)]
 pub struct Takeovers(BTreeMap<(&'static str, u32, u64), Claim>);
 
@@ -22,8 +22,8 @@ impl Takeovers {
         }
     }
 
-    /// The doubt about an interrupted job that no worker took over. Only a row of a polled table counts, and
-    /// only in a state that is transient in runs without a fault.
+    /// Reports an interrupted job that no worker took over in any run, so that redelivery is untested. Only a
+    /// row of a polled table counts, in a state that fault-free runs always leave, such as "running".
     pub fn doubt(&self, runner: &Runner<'_>) -> Option<Doubt> {
         let world = &*runner.world;
         let is_missed = |claim: &&Claim| {

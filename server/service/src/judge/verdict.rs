@@ -28,7 +28,7 @@ pub struct Violation {
     pub ending: Ending,
     /// Reasons why the tester may have caused the violation, or why later work may still repair it.
     pub excuses: Doubts,
-    /// How long the processes ran unscheduled to finish missing work, if that might only have been late.
+    /// How long we waited for background work to repair the violation. `None` if it got only a brief wait.
     pub waited: Option<Duration>,
 }
 
@@ -37,14 +37,15 @@ pub enum Ending {
     /// Work that repairs the violation may still be in flight.
     #[default]
     InMotion,
-    /// Simulated time has passed, and every process has then run unscheduled for the settle time.
+    /// The violation persisted after the processes were given time to finish their background work.
     AtRest,
     /// A request failed or a process ended, which nothing later can repair.
     Final,
 }
 
 impl Violation {
-    /// The doubts that apply to this violation. After a final failure, only its possible causes count.
+    /// The reasons why this violation may be a false positive. For a 5xx or an exit, which nothing can
+    /// repair, only those that may have caused it count.
     pub fn doubts(&self) -> impl Iterator<Item = &Doubt> {
         self.excuses.iter().filter(|doubt| self.ending != Ending::Final || doubt.reason.may_cause_failures())
     }

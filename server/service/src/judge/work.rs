@@ -21,7 +21,7 @@ fn changes(step: &Step) -> &[RowChange] {
 pub struct Scope {
     /// The words of the invariants, in lower case.
     names: BTreeSet<String>,
-    /// The invariants name a table, the calls or the publishes. If not, any write may matter, as via a view.
+    /// Whether the invariants name a table, `calls` or `published`. If not, any write may affect them.
     names_data: bool,
 }
 

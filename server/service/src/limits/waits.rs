@@ -2,7 +2,7 @@
 //!
 //! A wait that is too short usually causes a retry, an error or an undecided verdict. Those under "Timers"
 //! limit which background work a test can observe. `settle_ms` overrides most uses of [`TIMER`] and of the
-//! `SETTLE` waits, but not the grace period.
+//! `SETTLE` waits, and replaces [`GRACE`].
 
 use std::time::Duration;
 
@@ -31,7 +31,7 @@ pub const SETTLE: Duration = ms(2_200);
 pub const SETTLE_IF_ALWAYS_BROKEN: Duration = ms(5_500);
 /// The wait for timers before a verdict if runs fill an outbox or job table that no worker has read.
 pub const SETTLE_WITH_BACKLOG: Duration = ms(10_500);
-/// The wait for timers before reporting a violation, if a suspected metrics query may belong to a repair job.
+/// The wait before reporting a violation if a query such as `count(*)` may be the start of a slow repair job.
 pub const SETTLE_AFTER_STRAY_COUNT: Duration = ms(10_500);
 /// The grace period: how long processes run unscheduled before missing work is reported as lost.
 pub const GRACE: Duration = ms(60_000);
@@ -40,8 +40,8 @@ pub const GRACE_LOOK: Duration = ms(250);
 
 // Injected outages
 
-/// How long an injected outage lasts at most when first tried. Most retry loops give up sooner. The limit
-/// doubles where an earlier run showed that the actor moves on.
+/// The longest injected outage. Most retry loops give up sooner. It is doubled for code that gave up in an
+/// earlier run, so that jitter cannot change the outcome.
 pub const OUTAGE: Duration = ms(20_000);
 /// The delay before failing a retry, so that a tight retry loop does not exhaust the ephemeral ports.
 pub const FAILED_RETRY: Duration = ms(2);
@@ -50,17 +50,17 @@ pub const FAILED_RETRY: Duration = ms(2);
 
 /// How long to wait for a short timer after a request or job first completes a given code path.
 pub const AFTER_NEW_PATH: Duration = ms(15);
-/// The wait after a new code path when Kafka is used, whose producers linger to batch records.
+/// How long to wait for a delayed Kafka publish (`linger.ms`) after a code path first completes.
 pub const PRODUCER_BATCH: Duration = ms(200);
-/// How long a process may be silent before its parked polls are answered, to free their connections.
+/// How long a process may be silent before the proxy answers its held polls, to free pooled connections.
 pub const DISMISS_PAUSE: Duration = ms(50);
-/// The upper bound on [`DISMISS_PAUSE`], which doubles while a job stays silent.
+/// The longest interval, after doubling, at which the proxy answers held polls while a job stays silent.
 pub const DISMISS_PAUSE_MAX: Duration = ms(1_000);
-/// An unexpected operation that was seen before is attributed to an actor that seemed idle this recently.
+/// If an operation repeatedly arrives this soon after a request or job seemed done, it is attributed to it.
 pub const JUST_MISSED: Duration = ms(100);
 /// How long to wait for a process to exit after it closed a request without responding.
 pub const EXIT: Duration = ms(500);
-/// The short wait after a violation that no later work can repair. It replaces [`SETTLE`].
+/// How long to wait for log output after a violation that nothing can repair, such as a 5xx or an exit.
 pub const OUTPUT: Duration = ms(50);
 /// How long a worker has to continue after the database rejected its SQL as invalid.
 pub const AFTER_SQL_ERROR: Duration = ms(4_000);
@@ -137,12 +137,12 @@ pub fn for_repeat(age: Duration, longest: Duration) -> Duration {
     (age * 5 / 4).clamp(ms(1_300), longest)
 }
 
-/// How long to wait for a metrics query that repeats within `interval`. Covers one-minute timers.
+/// How long to wait for a monitoring query that repeats within `interval`. Covers one-minute timers.
 pub fn for_metric(interval: Duration) -> Duration {
     for_repeat(interval, ms(65_000))
 }
 
-/// The increased wait for timers after each new code path, once `last_wait` has proved too short.
+/// How long to wait for deferred work after a request or job, once `last_wait` has proved too short.
 pub fn for_missed_timer(last_wait: Duration, since_new_path: Duration) -> Duration {
     (3 * last_wait).max(since_new_path * 5 / 4 + ms(250))
 }
@@ -173,7 +173,7 @@ pub const NOT_FOUND: Duration = ms(3_000);
 pub const SETUP_LOOK: Duration = ms(10);
 /// The delay before the first notice that the setup is still running. The delay doubles each time.
 pub const SLOW_SETUP: Duration = ms(5_000);
-/// How long an unscheduled request waits before parked polls are answered, in case it needs a job.
+/// How long a request outside a run waits before the proxy answers held polls, which may be blocking it.
 pub const FREE_DISMISS_PAUSE: Duration = ms(200);
 /// How long to wait at the end of a run for unscheduled statements and transactions to finish.
 pub const QUIESCE: Duration = ms(3_000);
@@ -209,15 +209,16 @@ pub mod sampling {
 
     /// How often to check whether the processes are asleep, in wall-clock time.
     pub const LOOK: Duration = ms(50);
-    /// How long a search with scheduling trouble may go without a completed run before sampling starts.
+    /// How long the search may go without completing a run, once a worker has proved hard to schedule, before
+    /// it falls back to real-time runs.
     pub const ATTEMPT: Duration = ms(8_000);
-    /// How long any search may go without a completed run before sampling starts.
+    /// How long any search may go without completing a run before it falls back to real-time runs.
     pub const LONG_ATTEMPT: Duration = ms(45_000);
-    /// Poller discovery that exceeds this wall-clock time counts as scheduling trouble.
+    /// If discovering pollers takes longer (wall clock), the search may fall back to real-time runs.
     pub const STUDY: Duration = ms(12_000);
-    /// A first poll that is this much overdue after process startup counts as scheduling trouble.
+    /// If a started worker's first poll is this overdue, the search may fall back to real-time runs.
     pub const LATE_POLL: Duration = ms(3_000);
-    /// After this wall-clock time, only the likeliest plans are sampled if the search can still resume.
+    /// The wall-clock budget for real-time runs before the search is retried. The first few may exceed it.
     pub const INTERLUDE: Duration = ms(90_000);
 
     /// A job that is silent for this long after a write or call has probably finished.
@@ -230,9 +231,8 @@ pub mod sampling {
     pub const LONG_QUIET: Duration = ms(3_200);
     /// How long to wait for missing or unfinished work. Covers two consecutive 5 s timers.
     pub const PATIENCE: Duration = ms(12_000);
-    /// How long a sampled run with a violation waits for a repair before it ends. The grace period is
-    /// separate.
+    /// How long a real-time run with a violation must stay idle before it ends, in case a timer repairs it.
     pub const REST: Duration = ms(5_500);
-    /// The shortest plausible lease, in wall-clock time. A claim overwritten sooner has lost a race.
+    /// The shortest plausible lease, in wall-clock time. A job claim overwritten sooner was not an expiry.
     pub const SHORTEST_LEASE: Duration = ms(500);
 }

@@ -26,7 +26,8 @@ pub struct AfterRequest {
     pub row: usize,
 }
 
-/// Resends the `[[after]]` requests. Returns a reason to discount the violation of `broken`, if any.
+/// Resends the `[[after]]` requests, in case a stale cache answered them. Returns a reason why the violation
+/// of the `broken` invariants may be a false positive, if any.
 pub async fn repeat(rig: &mut Rig, record: &Record, broken: &[String]) -> Result<Option<Reason>, Failure> {
     let file = rig.file.clone();
     let only_reads = |request: &&AfterRequest| {
@@ -44,7 +45,8 @@ pub async fn repeat(rig: &mut Rig, record: &Record, broken: &[String]) -> Result
     }
 }
 
-/// Sends these requests, and returns `if_right` if the broken invariants may hold afterwards.
+/// Resends these requests and rechecks the `broken` invariants. Returns `if_right` if they may now hold, and
+/// another reason if a request gets no response.
 async fn send_and_judge(
     rig: &mut Rig,
     record: &Record,

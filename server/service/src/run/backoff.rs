@@ -11,7 +11,7 @@ use crate::step::ActorId;
 pub struct Backoff {
     /// The actor hit by the fault, until it starts another request or job.
     struck: Option<ActorId>,
-    /// When the request or job hit by the fault last made a move. The delay counts from then.
+    /// When the request or job hit by the fault last ran. New work is delayed from then, to let backoffs end.
     since: Option<Instant>,
 }
 

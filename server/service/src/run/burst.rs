@@ -17,7 +17,7 @@ use crate::world::Rig;
 use crate::world::router::{Line, Mode, Owner};
 
 impl Run<'_> {
-    /// Runs the sessions to their end. Call [`Self::finish`] for the workers and `[[after]]`.
+    /// Runs all sessions concurrently as a stress test. [`Self::finish`] then runs workers and `[[after]]`.
     pub async fn burst(&mut self) -> Result<(), Halt> {
         self.state.record.note_unscheduled();
         self.state.record.note_overlap();
@@ -119,7 +119,8 @@ fn give_up(state: &mut RunState) {
 struct ConnectionActors(BTreeMap<usize, ActorId>);
 
 impl ConnectionActors {
-    /// Picks the actor for a channel's step: its process's only session, or else one per connection.
+    /// Picks the actor under which a stress run's step is shown: the process's only session, or else one
+    /// actor per database connection, or else the process's background worker.
     fn lane_of(&mut self, state: &mut RunState, id: ChannelId) -> Option<ActorId> {
         let process = state.router().line(id)?.process;
         let sessions =

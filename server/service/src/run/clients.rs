@@ -27,11 +27,10 @@ const TRY_LATER: [u16; 4] = [409, 423, 429, 503];
 struct Session {
     /// The index of the request that is running, or that comes next.
     request: usize,
-    /// The request that was sent last.
     sent: Option<Outgoing>,
     /// How often the request has been sent before.
     repeats: u32,
-    /// The value of [`Clients::accepted`] when the request was sent.
+    /// The number of successful responses, across all clients, at the time when this request was sent.
     accepted_before: usize,
     /// Whether the service rejected the last attempt to deliver this message.
     is_refused: bool,
@@ -43,7 +42,6 @@ struct Session {
 }
 
 pub struct Clients {
-    /// The state of each session, indexed by actor.
     sessions: Vec<Session>,
     /// The number of successful responses so far, across all clients.
     accepted: usize,
@@ -108,7 +106,6 @@ impl Clients {
         turn(actor) == 0 || (0..state.rig.cast.sessions).all(lets_it_go)
     }
 
-    /// The process that gets the actor's next request.
     fn next_process(&self, state: &RunState, actor: ActorId) -> usize {
         let service = state.requests(actor)[self.sessions[actor].request].service;
         match state.record.variation().shares_one_process {
@@ -169,8 +166,8 @@ impl Clients {
         Ok(())
     }
 
-    /// Records the actor's response, extracts its captures, and decides whether to retry. `struck_at` is the
-    /// current simulated time if a fault has left this client's lease behind.
+    /// Records the client's response, extracts its captures, and decides whether to retry. `struck_at` is the
+    /// current simulated time, given only if an earlier, interrupted attempt still holds a lease.
     pub async fn receive(
         &mut self,
         state: &mut RunState<'_>,
@@ -270,7 +267,6 @@ impl Clients {
         self.sessions[actor].retries_at.map_or(Duration::ZERO, |time| time - Instant::now())
     }
 
-    /// Injects the fault `lost-response`.
     pub fn lose_response(&mut self, state: &mut RunState, actor: ActorId) {
         if let Some(reply) = reply_to(state, actor) {
             state.add_step(actor, Fault::LostResponse(reply));

@@ -25,7 +25,7 @@ const SHORT_DELAYS_MAX: usize = 4;
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Horizon {
     pub limit: Duration,
-    /// A time before which invariants are also checked, because work due then could hide a violation.
+    /// A simulated time at which invariants are also checked, because later work could hide a violation.
     pub checkpoint: Option<Duration>,
     /// Whether to advance time speculatively for workers that compare timestamps in application code.
     pub has_guesses: bool,
@@ -42,7 +42,7 @@ impl Horizon {
 pub struct Deadline {
     /// The time remaining until the deadline.
     pub after: Duration,
-    /// The actor that can move at the deadline.
+    /// The client or worker that has something to do once the deadline is reached.
     pub actor: ActorId,
     pub kind: DeadlineKind,
     /// A description of the waiting work, for reports.
@@ -59,7 +59,7 @@ pub enum DeadlineKind {
     Message,
     /// A poll finds a job that was delayed by up to two minutes.
     ShortDelay,
-    /// A poll finds other time-dependent work, such as an order whose payment period has ended.
+    /// A poll finds work that is due after a longer time, such as an order whose payment period has ended.
     Poll,
     /// A guessed deadline, for a worker that may compare timestamps in application code.
     Guess,

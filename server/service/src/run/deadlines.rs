@@ -47,7 +47,6 @@ fn shared(by: Duration) -> Aging {
     Aging { by, holder: Holder::AnyStruck, is_shared: true }
 }
 
-/// A view of the run state that is needed to find the next deadline.
 pub struct Deadlines<'a, 'r> {
     pub state: &'a mut RunState<'r>,
     pub clock: &'a Clock,
@@ -89,7 +88,8 @@ impl Deadlines<'_, '_> {
         Ok(None)
     }
 
-    /// Plans the expiry of an abandoned lease that the clock cannot reach, by backdating only its rows.
+    /// Plans the expiry of a lease that a fault left behind, if it ends after the simulated time limit. Only
+    /// its holder's rows and keys are backdated.
     async fn lease_beyond_the_clock(&mut self) -> Result<Option<(Deadline, Aging)>, Failure> {
         let alone = |by, holder| Aging { by, holder, is_shared: false };
         if let Some(retry) = self.retry_deadline() {
@@ -120,7 +120,7 @@ impl Deadlines<'_, '_> {
             || self.keys.has_any(self.state, Holder::AnyStruck)
     }
 
-    /// Returns the first of `ages` at which the holder's rows give a worker new work, and that worker.
+    /// Finds the first of `ages` by which backdating the holder's rows gives a worker work, and that worker.
     pub async fn age_that_wakes(
         &mut self,
         holder: Holder,
@@ -163,14 +163,14 @@ impl Deadlines<'_, '_> {
         Ok(ages.into_iter().min())
     }
 
-    /// Returns the edits that backdate rows. While requests remain, setup rows in unpolled tables are left
-    /// alone, so that logins do not expire.
+    /// The row updates that simulate a time jump by backdating timestamps. While requests remain, setup rows
+    /// in unpolled tables are left alone, so that logins do not expire.
     pub fn row_edits(&self, aging: Aging) -> Vec<Edit> {
         let has_requests = !self.state.rig.file.after.is_empty() || self.clients.have_more_to_do(self.state);
         self.leases.edits(aging, |table| !has_requests || self.state.rig.background().is_polled(table.oid))
     }
 
-    /// Returns the edits for a dry-run time jump: backdate rows, refresh heartbeats and run reapers.
+    /// The writes for a dry run of a time jump: backdate rows, renew heartbeats, free abandoned jobs.
     fn trial_edits(&mut self, aging: Aging) -> Vec<Edit> {
         let mut edits = self.row_edits(aging);
         if !edits.is_empty() {
@@ -203,7 +203,8 @@ impl Deadlines<'_, '_> {
         Ok(())
     }
 
-    /// Discounts violations if delayed work was skipped because its worker once seemed to ignore it.
+    /// Marks any violation as inconclusive if we did not advance time to a delayed job, because its worker
+    /// had earlier seemed to ignore the same poll result.
     async fn excuse_ignored_work(&mut self, pollers: &[Poller], remaining: Duration) -> Result<(), Failure> {
         for poller in pollers {
             if self.state.round(poller.round).quiet_answers.len() < 2 {
@@ -316,7 +317,7 @@ impl Deadlines<'_, '_> {
         Ok(earliest.map(|(after, kind)| Deadline { after, actor, kind, subject }))
     }
 
-    /// The next speculative time jump: each of [`USUAL_AGES`] once, then all the remaining time.
+    /// The next time jump to try when a worker's deadline is unknown: about 2 min, 16 min, then the rest.
     fn next_guess(&self, remaining: Duration) -> Option<Duration> {
         let made = self.state.record.count_passages(DeadlineKind::Guess);
         let age = (made <= USUAL_AGES.len())

@@ -31,7 +31,7 @@ pub struct Deliveries {
     open: BTreeMap<ActorId, u32>,
     /// A hash of the source of the message that started each consumer's current job.
     busy_with: BTreeMap<ActorId, u64>,
-    /// Maps each scheduler turn to the job that ran in it, since a consumer's jobs may overlap.
+    /// Maps each turn (one resumption of a consumer by the scheduler) to its job number, as jobs may overlap.
     job_of_turn: BTreeMap<u64, u32>,
 }
 
@@ -170,7 +170,7 @@ pub async fn await_receiver(
     Ok(())
 }
 
-/// Delivers a batch and returns its steps. In flood mode, also fills the consumer's remaining capacity.
+/// Delivers a batch and returns its steps. In a stress run, also fills the consumer's prefetch capacity.
 pub fn hand_over(state: &mut RunState, actor: ActorId, batch: &[Delivery]) -> Vec<Step> {
     let deliver = |batch: &[Delivery]| state.rig.brokers.change(|broker| broker.deliver(batch));
     let mut steps = deliver(batch);

@@ -18,7 +18,7 @@ use crate::step::{Fault, Step, StepBody, outline_of};
 use crate::transport::redis::Server;
 use crate::world::router::StartStatement;
 
-/// Discounts a violation if a fault left a row in an intermediate state, which a slow sweeper might still
+/// Marks any violation as inconclusive if a fault left a row half processed, which a slow sweeper might still
 /// finish. Does not apply if the run has already made extra calls, which nothing can undo.
 pub fn check_unfinished_work(state: &mut RunState, leases: &Leases) {
     let is_unfinished = |row: &&Written| state.timing.passing_states.contains(row.table.oid, row.shape);
@@ -168,8 +168,8 @@ pub fn check_brokers(state: &mut RunState) {
     }
 }
 
-/// Discounts a violation if simulated time passed while a message contained a timestamp. Neither the message
-/// nor the consumer's clock is shifted, so the consumer may misjudge the elapsed time.
+/// Marks any violation as inconclusive if simulated time passed while a message contained a timestamp.
+/// Neither the message nor the consumer's clock is shifted, so the consumer may misjudge the elapsed time.
 pub fn check_message_timestamps(state: &mut RunState, passed: Duration) {
     let has_waited = state.record.count_passages(DeadlineKind::Message) > 0;
     let is_misjudged = |time: Found| {
@@ -188,7 +188,7 @@ pub fn check_message_timestamps(state: &mut RunState, passed: Duration) {
     }
 }
 
-/// Discounts a violation if a caller disconnected, since the scheduler may have caused its timeout.
+/// Marks any violation as inconclusive if a caller hung up, since our pausing may have caused its timeout.
 pub fn check_abandoned_calls(state: &mut RunState) {
     for (_, line) in state.rig.router().lines().filter(|(_, line)| !line.is_orphan && line.is_abandoned()) {
         // In a serial run, an external call is never delayed, so an abandoned one is fire-and-forget.

@@ -18,9 +18,9 @@ use crate::world::{Judgement, Rig};
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Reading {
     Invariants,
-    /// The invariants and the changed rows.
+    /// Reads the invariants' results and the rows that the run changed.
     Changes,
-    /// The invariants, the changed rows and the changed tables.
+    /// Reads the invariants' results, the changed rows, and the contents of the changed tables.
     Tables,
 }
 
@@ -131,7 +131,7 @@ fn published(rig: &Rig, record: &Record) -> Vec<Json> {
     rig.brokers.ask(|broker| broker.published().iter().map(row).collect())
 }
 
-/// Records a 5xx response, a process exit or a deadlock as a violation of a built-in invariant.
+/// Records a 5xx, a process exit or a deadlock as a violation. An exit after a fault is only inconclusive.
 fn add_failures(state: &mut RunState) {
     let (name, failure) = match state.record.abort().cloned() {
         Some(Abort::Exit(exit)) if state.record.has_fault() => {

@@ -168,7 +168,8 @@ impl Run<'_> {
             || self.leases.of(holder).any(|row| any_row_will_do || row.can_expire())
     }
 
-    /// How long `expire` must pause a request that holds no lease for a worker's poll to find work.
+    /// How long this request must be paused until a worker's poll finds work, such as a timed-out order.
+    /// `None` if the request holds a lease, or if no such time is known.
     pub(super) fn pause_of(&self, actor: ActorId) -> Option<Duration> {
         let pause = self.time_until_work.filter(|_| self.measured_at == Some(self.workers.changes()));
         pause.filter(|_| self.state.is_in_flight(actor) && !self.holds_a_lease(actor))
@@ -259,7 +260,7 @@ impl Run<'_> {
         Ok(())
     }
 
-    /// Ages rows, keys and messages, skipping locked rows. Returns the OIDs of the changed tables.
+    /// Simulates elapsed time for unlocked rows, Redis keys and messages. Returns the changed tables' OIDs.
     pub(super) async fn age(&mut self, actor: ActorId, aging: Aging) -> Result<BTreeSet<u32>, Failure> {
         let edits = self.deadlines().row_edits(aging);
         let state = &mut self.state;

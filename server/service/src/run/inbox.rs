@@ -95,7 +95,6 @@ impl<'s> Inbox<'s> {
         !message.is_deferred && !self.state.working_copies(self.actor).any(can_take)
     }
 
-    /// The messages that a move delivers.
     pub fn batch(&self, action: Action) -> Vec<Delivery> {
         let at = |index: usize| self.messages.get(index).cloned();
         let batch = match action {

@@ -9,11 +9,11 @@ use crate::world::background::{Background, Round, RoundId};
 /// When to let a worker poll again after it did nothing with the poll's result.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Retry {
-    /// Never for the same result, because the job read nothing else.
+    /// Never rerun the poll while its result is the same, because the worker looked at nothing else.
     Never,
-    /// After a commit or a time jump, which may change other rows that the job read.
+    /// Rerun the poll after a commit or a time jump, which may change other rows that the job read.
     AfterChange,
-    /// Also after another actor may have released a lock, because one was paused during the job.
+    /// Rerun the poll after a commit, a time jump, or any step of another actor that may release a lock.
     AfterRelease,
 }
 
@@ -59,7 +59,7 @@ impl Job {
         self.was_interrupted = true;
     }
 
-    /// Whether the polling loop `round` may start a second job while this one is running.
+    /// Whether the worker may poll for a second job while this one runs. `round` is its polling loop.
     pub fn allows_second(&self, round: &Round) -> bool {
         !self.is_second && (round.overlaps || self.has_commit || self.has_done_more)
     }

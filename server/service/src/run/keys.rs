@@ -79,7 +79,7 @@ impl KeyLeases {
         abandoned.into_iter().filter_map(deadline).min_by_key(|deadline| deadline.after)
     }
 
-    /// Ages the Redis keys that the run has written, and no others.
+    /// Simulates elapsed time in the run's Redis keys: shortens TTLs and backdates timestamps.
     pub fn age(&mut self, state: &mut RunState, actor: ActorId, aging: Aging) {
         let Some(server) = state.rig.fleet.redis() else { return };
         let is_struck = !aging.is_shared || aging.holder != Holder::AnyStruck;

@@ -42,9 +42,9 @@ pub enum Holder {
 #[derive(Debug, Clone, Copy)]
 pub struct Aging {
     pub by: Duration,
-    /// The holder whose leases end: reapers free its jobs, and its keys expire.
+    /// The requests or jobs whose leases this time jump ends.
     pub holder: Holder,
-    /// Whether all data ages, rather than only the holder's rows and keys.
+    /// Whether time passes for all data, rather than only for one lease holder's rows and keys.
     pub is_shared: bool,
 }
 
@@ -98,7 +98,7 @@ pub struct Leases {
     reach: Duration,
     /// The columns that must never be backdated.
     fixed: BTreeSet<ColumnId>,
-    /// The wall-clock age of the setup's rows, which is subtracted from the first time jumps.
+    /// The real time since the setup's rows were read. Time jumps backdate them by that much less.
     head_start: Duration,
     /// Each open transaction's uncommitted changes, with the hash of the statement that made them.
     open: HashMap<usize, Vec<(RowChange, u64)>>,
@@ -130,7 +130,7 @@ impl PassingStates {
         true
     }
 
-    /// Whether this statement leaves rows in a transient state, such as a pending job.
+    /// Whether the SQL with hash `shape` leaves rows of `table` in a transient state, such as "pending".
     pub fn contains(&self, table: u32, shape: u64) -> bool {
         self.0.get(&(table, shape)) == Some(&true)
     }
@@ -153,7 +153,8 @@ impl Written {
         self.has_times() || !self.far_times.is_empty() || !self.seeded_times.is_empty()
     }
 
-    /// The time until each future timestamp in the row. One without a time zone may add a second guess.
+    /// The time until each future timestamp in the row. One without a time zone may appear twice: as read,
+    /// and corrected for a possible zone offset.
     pub fn deadlines(&self) -> Vec<Duration> {
         let mut deadlines = Vec::new();
         for column in &self.times {
@@ -267,7 +268,7 @@ impl Leases {
         self.rows.insert((table.oid, table.identity(row)), written);
     }
 
-    /// Whether a column holds a time beyond the simulated limit. Distant times need a timestamp type.
+    /// Whether a column holds a time after the simulated time limit, such as the end of a week-long lease.
     fn is_long_deadline(&self, table: &TableInfo, row: &Row, column: usize) -> bool {
         let is_timestamp = table.columns[column].kind() == ColumnKind::Timestamp;
         let is_long = |time: &Found| {
@@ -318,7 +319,8 @@ impl Leases {
         }
     }
 
-    /// Records an interrupted job's rows as claims. `is_found` means that a poll would now pick it up.
+    /// Remembers the rows of a job that a fault interrupted, to see whether another worker takes it over.
+    /// `is_found` means that a poll would now pick the job up.
     pub fn strike(&mut self, actor: ActorId, job: u32, fault: FaultKind, is_found: bool) {
         let claim = |held: &Written| Claim {
             table: Rc::clone(&held.table),
@@ -356,7 +358,7 @@ impl Leases {
         }
     }
 
-    /// Whether a client has left a lease behind, and has not waited for it yet.
+    /// Whether the client's interrupted request left a lease whose expiry the client has not yet waited for.
     pub fn was_left_by(&self, actor: ActorId) -> bool {
         !self.have_waited.contains(&actor) && self.of(Holder::Struck(actor)).any(Written::has_times)
     }

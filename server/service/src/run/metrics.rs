@@ -18,7 +18,8 @@ use crate::world::metrics::Metric;
 use crate::world::router::Surprise;
 
 impl Runner<'_> {
-    /// Registers an unexpected read as a metrics query, if it qualifies. `age` bounds its interval.
+    /// Classifies an unexpected read as a periodic monitoring query, such as a queue depth gauge, and returns
+    /// whether it qualified. `age` is an upper bound on its interval.
     pub(super) fn learn_metric(&mut self, surprise: &Surprise, age: Duration) -> bool {
         let Some(probe @ Probe::Sql(read)) = self.metric_in(surprise) else { return false };
         let (rig, text) = (&mut self.world.rig, surprise.text.clone());
@@ -52,7 +53,7 @@ impl Runner<'_> {
         self.await_surprise(Instant::now()).await
     }
 
-    /// Hashes the current results of all known metrics queries. Returns `None` if there are none.
+    /// Runs the service's known monitoring queries, and hashes their results. `None` if there are none.
     pub async fn read_metrics(&mut self) -> Result<Option<u64>, Failure> {
         let (rig, mut results) = (&mut self.world.rig, None);
         let known = rig.background().metrics.known();
@@ -63,8 +64,8 @@ impl Runner<'_> {
         Ok(results)
     }
 
-    /// Waits for each metrics query to see the run's final rows, and halts if that triggers work, since a job
-    /// may start with a count. Returns a doubt if a query never arrives.
+    /// Waits for each monitoring query to see the run's final rows, and halts if that triggers work, since a
+    /// job may start with a count. Reports a query that never arrives.
     pub async fn await_metrics(&mut self) -> Result<Option<Doubt>, Halt> {
         let since = Instant::now();
         let is_missing = |rig: &Rig, metric: &Metric| {
@@ -84,7 +85,7 @@ impl Runner<'_> {
         }))
     }
 
-    /// Waits for `is_met` or an unexpected operation, without triggering the fallback to sampling.
+    /// Waits up to `limit` for `is_met` or an unexpected operation, without counting as a stalled search.
     async fn await_slow_timer(
         &mut self,
         limit: Duration,

@@ -22,7 +22,6 @@ const BEFORE_A_WRITE: u8 = 0;
 const BEFORE_A_READ: u8 = 1;
 const AT_THE_START: u8 = 2;
 
-/// A read-only view of the run state that is needed to list the possible moves.
 pub struct Moves<'a> {
     pub state: &'a RunState<'a>,
     pub clients: &'a Clients,
@@ -110,7 +109,8 @@ impl Moves<'_> {
         choice
     }
 
-    /// The moves left once all actors are idle and no deadline is pending. `[[after]]` comes last.
+    /// The choices left once all actors are idle: a timer task, a failing message's redelivery or a Kafka
+    /// auto-commit, and finally the `[[after]]` requests.
     pub fn last(&self) -> Vec<Choice> {
         let tick = self.workers.tick_choice(self.state);
         match tick.or_else(|| deferred_delivery(self.state)).or_else(|| last_commit(self.state)) {
@@ -119,7 +119,6 @@ impl Moves<'_> {
         }
     }
 
-    /// The polls and deliveries that would give a worker a job.
     fn jobs_for(&self, worker: ActorId) -> Vec<Choice> {
         [self.workers.poll_choices(self.state, worker), self.deliveries.choices(self.state, worker)].concat()
     }

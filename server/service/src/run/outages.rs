@@ -72,7 +72,7 @@ enum Reaction {
     GoesOn,
     /// The actor tries until the server is back, so a short outage ends like a long one.
     Outlasts,
-    /// The actor sends nothing more after this much time.
+    /// The actor neither retries nor continues once the outage has lasted this long.
     FallsSilent(Duration),
 }
 
@@ -84,13 +84,12 @@ pub struct KnownOutages {
 }
 
 impl KnownOutages {
-    /// The settings of the clients whose retries have outlasted an outage.
+    /// The retry settings, such as `max_attempts`, of the clients that kept retrying through an outage.
     pub fn hidden_by(&self) -> impl Iterator<Item = &'static str> {
         self.hidden_by.iter().copied()
     }
 }
 
-/// The state of the outage injected into the current run.
 pub struct Downtime {
     actor: ActorId,
     /// The number of the request or job that the outage hit.
@@ -133,7 +132,7 @@ impl Downtime {
             && Server::of(state, channel) == Some(self.server)
     }
 
-    /// Keeps the server down until the call site's reaction is clear. Returns the failed retry count.
+    /// Keeps the server down until the caller gives up or the outage ends. Returns how many retries failed.
     async fn sustain(
         &mut self,
         state: &mut RunState<'_>,
@@ -220,7 +219,7 @@ struct RetryEnd {
     process: usize,
     /// The operations that the actor had sent before the failure.
     earlier: Vec<ChannelId>,
-    /// The polling loop whose next poll signals that the job has ended.
+    /// The worker's polling loop, whose next poll signals that the job has ended.
     round: Option<RoundId>,
 }
 
@@ -233,7 +232,6 @@ impl RetryEnd {
     }
 }
 
-/// Lists the outage faults that can be injected into a held call or publish.
 pub fn choices(state: &RunState, actor: ActorId, channel: ChannelId) -> Vec<Choice> {
     let usual =
         Choice::fault(actor, Action::Outage(channel, CallError::Unavailable), FaultKind::Outage.name());

@@ -22,7 +22,7 @@ impl Reaper {
         Some(Self { database: launch.database.unwrap_or(0), sql })
     }
 
-    /// The reapers of the workers that have written the holder's rows. Finished work needs none.
+    /// The SQL that releases abandoned jobs, for each worker that wrote rows as `holder` and has a `reaper`.
     pub fn all(state: &RunState, leases: &Leases, holder: Holder) -> Vec<Self> {
         let owners = leases.owners(holder).into_iter().filter(|_| holder != Holder::Finished);
         owners.filter_map(|owner| Self::of(state, owner)).collect()

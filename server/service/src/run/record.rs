@@ -21,7 +21,6 @@ use crate::step::rows::TableDifference;
 use crate::step::{Actor, ActorId, Statement, Step, StepBody, hash, times};
 use crate::world::World;
 
-/// The reason why a run was aborted.
 #[derive(Debug, Clone)]
 pub enum Abort {
     /// An actor was silent, or waited, for too long.
@@ -97,7 +96,6 @@ pub struct Record {
     server_error: Option<String>,
 }
 
-/// Methods that update the record during a run.
 impl Record {
     pub(super) fn new(world: &World, variation: &Variation) -> Self {
         let mut actors = world.cast.actors.to_vec();
@@ -315,7 +313,6 @@ impl Record {
         self.has_unfinished_row
     }
 
-    /// The file's invariants that the run breaks.
     pub fn broken_of<'f>(&self, file: &'f Parts) -> impl Iterator<Item = &'f Invariant> {
         let is_broken =
             |name: &str| self.invariants().iter().any(|result| result.name == name && !result.holds());
@@ -326,7 +323,7 @@ impl Record {
         self.has_done_too_much = true;
     }
 
-    /// Stores the final invariant results. If all hold, a violation before a time jump becomes a doubt.
+    /// Stores the final invariant results. A pass is inconclusive if one was violated before a time jump.
     pub(super) fn note_invariants(&mut self, results: Vec<InvariantResult>, values: Vec<InvariantValue>) {
         (self.invariants, self.values) = (results, values);
         if !self.breaks_an_invariant() {
@@ -334,7 +331,6 @@ impl Record {
         }
     }
 
-    /// Notes that the run breaks one of the built-in invariants.
     pub fn note_broken(&mut self, name: &str, returned: String) {
         self.invariants.push(InvariantResult { name: name.into(), returned });
     }
@@ -372,7 +368,6 @@ impl Record {
     }
 }
 
-/// Read-only accessors.
 impl Record {
     pub fn variation(&self) -> &Variation {
         &self.variation
@@ -395,7 +390,7 @@ impl Record {
         &self.moves
     }
 
-    /// The OIDs of the tables that `expire` targeted, even if a lock prevented backdating a row.
+    /// The OIDs of the tables in which the `expire` fault tried to end leases, even if the rows were locked.
     pub fn lease_tables(&self) -> &[u32] {
         &self.lease_tables
     }

@@ -12,12 +12,12 @@ use crate::step::{ActorId, StepBody, hash};
 /// A call counts as endless once it exceeds this many attempts and has also outlasted an outage.
 const REPEATS_MAX: u32 = 20;
 
-/// The time of each call's first try, and the number of tries. The limit on steps bounds the entries.
+/// The time of the first attempt and the number of attempts for each distinct outgoing call, by hash.
 #[derive(Default)]
 pub struct RepeatedCalls(HashMap<u64, (Instant, u32)>);
 
 impl RepeatedCalls {
-    /// Counts the call that `action` is about to release. Returns a stall if it has repeated too often.
+    /// Counts the outgoing call that `action` releases. Returns a reason to abort if it is retried endlessly.
     pub fn check(&mut self, state: &RunState, actor: ActorId, action: Action) -> Option<Stall> {
         let Action::Release(channel) = action else { return None };
         let step = state.router().step(channel)?;

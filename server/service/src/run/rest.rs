@@ -31,36 +31,35 @@ pub struct Rests {
     last: Moment,
     /// Hashes of the runs whose violation persisted for the whole grace period.
     outlasted: HashSet<u64>,
-    /// The total time spent waiting on violations that were repaired late, and the latest such doubt.
+    /// The total time spent waiting on violations that background work then repaired, and the latest report.
     late_work: Option<(Duration, Doubt)>,
 }
 
 impl Rests {
-    /// Clears the results that a newly discovered timer would invalidate.
+    /// Forgets which runs have already waited for timers, since a newly discovered timer invalidates that.
     pub(super) fn without_timers(self) -> Self {
         Self { settled: HashSet::new(), last: Moment::default(), ..self }
     }
 
-    /// Records that late work repaired a violation after `waited`.
     pub fn note_late_work(&mut self, waited: Duration, doubt: Doubt) {
         let earlier = self.late_work.as_ref().map_or(Duration::ZERO, |(time, _)| *time);
         self.late_work = Some((earlier + waited, doubt));
     }
 
-    /// Returns the latest late-repair doubt once the total wait for such repairs has reached `limit`.
+    /// The latest report of a violation that was repaired late, once such waits add up to `limit`.
     pub fn late_work_beyond(&self, limit: Duration) -> Option<Doubt> {
         self.late_work.as_ref().filter(|(time, _)| *time >= limit).map(|(_, doubt)| doubt.clone())
     }
 
-    /// The time since the last full wait for a repair began.
+    /// The time since we last began to wait for background work after a run.
     pub fn since_last(&self) -> Duration {
         self.last.0.elapsed()
     }
 }
 
 impl Runner<'_> {
-    /// Lets polls reach the database for `settle` after a run, and halts if an unknown timer fires. Returns a
-    /// doubt if a poll finds work that the run missed.
+    /// Lets polls reach the database for `settle` after a run, and halts if an unknown timer fires. Reports
+    /// work that the run missed, or a monitoring query that never arrived.
     pub async fn rest(&mut self, record: &Record, settle: Duration) -> Result<Option<Doubt>, Halt> {
         let key = hash((record.shapes(), settle));
         self.world.rig.gate().take_unscheduled();
@@ -85,8 +84,8 @@ impl Runner<'_> {
         Ok(missed.or(unseen_metric))
     }
 
-    /// Runs the processes unscheduled for the grace period after a violation of `broken`. Halts if a new,
-    /// fast timer is discovered. Returns a doubt if the missing work was merely late.
+    /// Lets the processes run freely for the grace period, to see whether the `broken` invariants recover.
+    /// Halts if an unknown timer fires early. Returns a reason why the violation may be a false positive.
     pub async fn await_late_work(
         &mut self,
         record: &Record,
@@ -133,8 +132,8 @@ impl Runner<'_> {
     }
 }
 
-/// Forwards all operations until the `broken` invariants hold or the grace period ends. Returns a reason to
-/// discount the violation, if any.
+/// Forwards all operations until the `broken` invariants hold or the grace period ends. Returns a reason why
+/// the violation may be a false positive, if any.
 async fn run_free(
     rig: &mut Rig,
     record: &Record,
@@ -176,7 +175,7 @@ async fn run_free(
 /// Tracks effects during the grace period, which may be repairs that the invariants cannot observe.
 #[derive(Default)]
 struct LateWork {
-    /// A summary of the first step that took effect.
+    /// A summary of the first write or publish that took effect while we waited for a repair.
     first: Option<String>,
     /// The transaction id and summary of the latest uncommitted write.
     open: Option<(usize, String)>,

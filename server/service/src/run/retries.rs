@@ -13,7 +13,7 @@ use crate::report::doubt::{Reason, Stall};
 use crate::step::{ActorId, hash};
 use crate::transport::ChannelId;
 
-/// How many more identical results than in a serial run mark an actor as being in a retry loop.
+/// A statement counts as a retry loop once it repeats a result this many times more than in a serial run.
 const LOOP_REPEATS: u32 = 3;
 /// The number of steps after which a retry loop counts as endless.
 const LOOP_STEPS_MAX: usize = 3_000;
@@ -21,7 +21,7 @@ const LOOP_STEPS_MAX: usize = 3_000;
 /// The retry loop behaviour observed so far, cached across runs.
 #[derive(Default)]
 pub struct KnownLoops {
-    /// The most identical results that each statement, by hash, returned without concurrency.
+    /// For each statement, by hash, how often it repeated one result at most in a run without concurrency.
     repeats_alone: HashMap<u64, u32>,
     /// Hashes of the statements whose retry loops exceeded our timeout.
     endless: HashSet<u64>,
@@ -29,7 +29,7 @@ pub struct KnownLoops {
     pub(super) deadlocked: HashSet<u64>,
 }
 
-/// How often an actor has had each result since another actor moved.
+/// Counts an actor's identical query results since another actor last ran, to detect a retry loop.
 #[derive(Default)]
 struct Repeats {
     counts: HashMap<u64, u32>,

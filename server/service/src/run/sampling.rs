@@ -56,7 +56,6 @@ pub struct Guide {
     effects_before_after: Counts,
 }
 
-/// The result of one sampled run.
 pub struct Sample {
     pub record: Record,
     /// Observations for planning later runs. Only those of the first, serial run are used.
@@ -96,7 +95,6 @@ struct InjectedFault {
     victim_step: Option<usize>,
 }
 
-/// The state of an open transaction.
 #[derive(Default)]
 struct OpenTransaction {
     writes: Vec<WriteStep>,
@@ -121,8 +119,9 @@ struct Sampler<'r, 'g> {
     hold: Hold,
     spacing: Spacing,
     seen: Vec<Seen>,
-    /// Counts of calls and of writes that invariants can see. `changing_effects` excludes heartbeats.
+    /// How often each outgoing call, and each write to a table that invariants read, has occurred.
     effects: Counts,
+    /// Counts of outgoing calls and of writes that invariants can see, excluding heartbeats.
     changing_effects: Counts,
     effects_before_after: Option<Counts>,
     effective_transactions: BTreeSet<usize>,
@@ -130,8 +129,9 @@ struct Sampler<'r, 'g> {
     subject_steps: BTreeMap<usize, u64>,
     fault: Option<InjectedFault>,
     clock: IdleClock,
-    /// The idle-clock time of the last new activity. `last_reading` is that of the last invariant check.
+    /// When the run last made progress, on a clock that measures the processes' idle time.
     last_news: Duration,
+    /// When we last checked whether the run can end, on a clock that measures idle time.
     last_reading: Duration,
 }
 
@@ -140,7 +140,7 @@ impl Guide {
         !self.effects.is_empty()
     }
 
-    /// Whether the outline of a statement names a table that the invariants read.
+    /// Whether `outline`, a statement's shortened SQL, names a table that the invariants read.
     pub fn is_about(&self, rig: &Rig, outline: &str) -> bool {
         let words = outline.split(|letter: char| !letter.is_alphanumeric() && letter != '_');
         subject::tables_named(rig, words.map(str::to_owned)).into_iter().any(|table| self.subject.has(table))
@@ -152,7 +152,7 @@ impl Guide {
 }
 
 impl Runner<'_> {
-    /// Executes one sampled run. `rests` keeps the processes running afterwards, for [`find_repair`].
+    /// Executes one real-time run. If `rests`, the processes keep running, so they may repair a violation.
     pub async fn sample(&mut self, plan: Plan, guide: &Guide, rests: bool) -> Result<Sample, Halt> {
         self.world.reset_for_sample().await?;
         let subject =

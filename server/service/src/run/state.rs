@@ -39,7 +39,7 @@ pub struct Lane {
     pub is_last_step_undone: bool,
     /// The process in which the actor last ran, such as a called service. `None` means its own.
     place: Option<usize>,
-    /// The index of the client's latest request. `repeats` counts that request's earlier attempts.
+    /// The index of the client's latest request.
     request: usize,
     repeats: u32,
 }
@@ -119,7 +119,7 @@ impl<'r> RunState<'r> {
         self.lanes[actor].place = place;
     }
 
-    /// Records that the actor continues in the process that this channel's operation resumes or calls.
+    /// Records which process the actor runs in after this channel's operation, such as a called service.
     pub fn move_with(&mut self, actor: ActorId, channel: ChannelId) {
         if let Some(line) = self.rig.router().line(channel) {
             self.lanes[actor].place = Some(line.receiver());
@@ -154,7 +154,6 @@ impl<'r> RunState<'r> {
         }
     }
 
-    /// The request that a client's present work belongs to. A worker has none.
     fn request_of(&self, actor: ActorId) -> Option<&Request> {
         self.requests(actor).get(self.lanes[actor].request)
     }
@@ -240,7 +239,7 @@ impl<'r> RunState<'r> {
         self.lanes[actor].is_last_step_undone = is_undone;
     }
 
-    /// Attributes the process's next operations to this actor. Returns the new turn's number.
+    /// Attributes the process's next operations to this actor. Returns a sequence number that tags them.
     pub fn begin_turn(&mut self, actor: ActorId) -> u64 {
         let place = self.place_of(actor);
         self.rig.gate().begin_turn(actor, place, self.lanes[actor].callees.clone())
@@ -305,7 +304,6 @@ impl<'r> RunState<'r> {
         true
     }
 
-    /// Ends the run, because an actor makes no progress.
     pub fn stall(&mut self, actor: ActorId, stall: Stall) {
         let stall = match stall {
             Stall::SilentJob(waited) | Stall::SilentConsumer(waited) if self.has_met_outage(actor) => {

@@ -31,7 +31,6 @@ const DEADLOCK: &str = "40P01";
 #[derive(Clone, Copy)]
 pub struct Sent {
     pub actor: ActorId,
-    /// The index of the operation's step in the record.
     pub step: usize,
     channel: ChannelId,
     operation: Operation,

@@ -40,7 +40,7 @@ impl Run<'_> {
         Ok(())
     }
 
-    /// Marks an idle actor's work as finished, so its timestamps count as job delays instead of leases.
+    /// If the actor is idle, marks its rows as finished work, whose timestamps may be those of delayed jobs.
     fn note_end_of_work(&mut self, actor: ActorId) {
         if !self.state.is_under_way(actor) {
             self.leases.finish(actor);
@@ -243,7 +243,7 @@ impl Run<'_> {
         Ok(())
     }
 
-    /// Runs a Kafka rebalance if the delivery needs one. Returns true if the move ends there.
+    /// Runs a Kafka rebalance if the delivery needs one. Returns true if `batch` must not be delivered now.
     async fn rebalance(&mut self, actor: ActorId, batch: &[Delivery]) -> Result<bool, Halt> {
         let brokers = &self.state.rig.brokers;
         let is_takeover = brokers.ask(|broker| batch.iter().any(|next| broker.is_silent_takeover(next)));

@@ -11,7 +11,7 @@ use crate::limits::CACHED_MAX;
 use crate::limits::waits::Moment;
 use crate::report::doubt::Doubts;
 
-/// The further activity to expect from an actor in a given state, beyond its held operations.
+/// What an actor did next when earlier runs reached the same point, which tells us how long to wait for it.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Continuation {
     Nothing,
@@ -24,7 +24,8 @@ pub enum Continuation {
 #[derive(Default)]
 pub struct Timing {
     continuations: HashMap<u64, Continuation>,
-    /// How often, per state, a request resumed after a faked poll reply. `None` if it ever needed none.
+    /// For each point in a request, how often it resumed right after the proxy faked an empty poll reply.
+    /// `None` if it ever resumed without one, which shows that the poll is not the request's own query.
     dismissals: HashMap<u64, Option<u32>>,
     /// Hashes of the code paths that requests and jobs have completed.
     paths: HashSet<u64>,
@@ -55,7 +56,7 @@ pub struct Timing {
     pub(super) accepts_aging: HashMap<u32, bool>,
     /// The highest number of calls and publishes in any fault-free run.
     pub(super) usual_calls: usize,
-    /// Doubts caused by timers and retry loops that were too slow to wait for.
+    /// The reasons for an inconclusive verdict that outlast a run, such as a timer too slow to wait for.
     pub doubts: Doubts,
 }
 
@@ -109,7 +110,7 @@ impl Timing {
         is_new
     }
 
-    /// Makes later runs recheck all states that seemed idle, and wait `patience` after each code path.
+    /// Makes later runs wait at least `patience` for deferred work, the next time each code path completes.
     pub fn wait_for_timers(&mut self, patience: Duration) {
         self.patience = self.patience.max(patience);
         self.continuations.retain(|_, continuation| *continuation != Continuation::Nothing);

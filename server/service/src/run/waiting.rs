@@ -23,7 +23,7 @@ use crate::world::calls::cycle_of;
 use crate::world::router::{Line, Owner};
 use crate::world::{Pending, Rig};
 
-/// How often a request must resume right after a faked poll reply to rule out coincidence.
+/// How often a request must resume right after a faked poll reply before the poll is taken for its own query.
 const COINCIDENCES_MAX: u32 = 3;
 
 /// Watches one actor for *progress*: a further operation, or its response.
@@ -173,7 +173,7 @@ impl Waiter {
     }
 }
 
-/// Whether the actor is waiting on a called service that has no operation pending for it.
+/// Whether the actor has called a service that is still working, but has no statement or call pending.
 fn is_waiting_for_callee(state: &RunState, actor: ActorId) -> bool {
     let place = state.place_of(actor);
     let is_pending = |line: &Line| {
@@ -183,13 +183,14 @@ fn is_waiting_for_callee(state: &RunState, actor: ActorId) -> bool {
         && !state.router().lines_of(actor).any(|line| line.process == place && is_pending(line))
 }
 
-/// Whether the actor has several service calls in flight. An orphaned call counts twice, for its retry.
+/// Whether the actor has several service calls in flight, or one whose caller crashed and will retry it.
 fn works_in_several_calls(state: &RunState, actor: ActorId) -> bool {
     let calls = state.router().lines_of(actor).filter(|line| line.call().is_some());
     calls.map(|line| 1 + usize::from(line.is_orphan)).sum::<usize>() > 1
 }
 
-/// Waits for further operations in a state not seen before. `path` is set if the work seems finished.
+/// Waits until the process is idle, to see whether it sends more. If the request or job seems finished,
+/// `path` is the hash of its code path, and this also waits briefly for timers that it set.
 async fn look_for_more(state: &mut RunState<'_>, watch: &Watch, path: Option<u64>) -> Result<(), Failure> {
     state.rig.await_idle(watch.process).await?;
     let Some(path) = path.filter(|_| !watch.has_progress(state.rig)) else { return Ok(()) };

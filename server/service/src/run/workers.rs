@@ -25,7 +25,7 @@ use crate::world::{Phase, Rig};
 
 /// The placeholder result hash for a poll without a dry run, such as a periodic task that is due.
 const DUE: u64 = 0;
-/// The maximum number of timer ticks per run, since a task that writes on every tick would never end.
+/// The most times that a timer task fires per run, since one that writes each time would never let it end.
 const TICKS_MAX: u32 = 6;
 
 #[derive(Default)]
@@ -46,7 +46,6 @@ struct Worker {
 
 #[derive(Default)]
 pub struct Workers {
-    /// The state of each worker, indexed by actor.
     all: Vec<Worker>,
     /// The number of events that may have changed poll results. `last_change` is the latest one's time.
     changes: u64,
@@ -55,7 +54,7 @@ pub struct Workers {
     may_have_notified: bool,
     /// The timer tasks that have run since the last change, and so need not run again yet.
     fresh_ticks: BTreeSet<RoundId>,
-    /// Set during a forced poll, to the worker's previous job error, which is restored afterwards.
+    /// Set while we force a poll that should find nothing. Holds the worker's last job error, to restore it.
     forced_poll: Option<Option<String>>,
 }
 
@@ -141,7 +140,7 @@ impl Workers {
         Ok(())
     }
 
-    /// Returns the hash of a dry-run poll result, unless the worker is known to ignore that result.
+    /// The hash of a poll's dry-run result, or `None` if the worker is known to do nothing with it.
     pub fn work_in(&self, state: &RunState, actor: ActorId, round: RoundId, trial: Trial) -> Option<u64> {
         let answer = state.round(round).work_in(trial);
         answer.filter(|answer| !self.all[actor].fruitless.contains_key(&(round, *answer)))
@@ -199,8 +198,8 @@ impl Workers {
         rounds.iter().filter(|round| !waits_for_job(**round)).map(choice).collect()
     }
 
-    /// Starts a job. `cause` hashes its trigger: the result of the poll `round`, or else the message or
-    /// operation that began the job.
+    /// Starts a job. `round` is the polling loop that found it, if any. `cause` is a hash of the poll result,
+    /// message or notification that triggered it.
     pub fn begin_job(&mut self, state: &mut RunState, actor: ActorId, round: Option<RoundId>, cause: u64) {
         let (worker, mut kind) = (&mut self.all[actor], cause);
         if let Some(round) = round {
@@ -371,7 +370,8 @@ impl Workers {
         self.may_have_notified = true;
     }
 
-    /// Lets workers retry the ignored poll results whose retry condition is `least` or higher.
+    /// Lets workers poll again for jobs that they could not process, after a data change or a possible lock
+    /// release, as `least` says. Skips the worker `except`.
     fn allow_retries(&mut self, least: Retry, except: Option<ActorId>) {
         if least == Retry::AfterChange {
             self.fresh_ticks.clear();
@@ -407,12 +407,12 @@ impl Workers {
         self.all[actor].sql_error.replace(error.clone()).as_ref() == Some(error)
     }
 
-    /// Marks the next poll as forced despite an empty dry run, so that nothing is learned if it is idle.
+    /// Marks the next poll as a check that no work is left, so that its result is not cached for later runs.
     pub fn begin_forced_poll(&mut self, actor: ActorId) {
         self.forced_poll = Some(self.all[actor].failure.clone());
     }
 
-    /// Ends a forced poll. Returns whether the worker already had a failing job before it.
+    /// Ends a poll that checked for leftover work. Returns whether the worker had a failing job before it.
     pub fn end_forced_poll(&mut self, actor: ActorId) -> bool {
         self.all[actor].failure = self.forced_poll.take().flatten();
         self.all[actor].failure.is_some()
@@ -435,7 +435,7 @@ fn races_with_itself(state: &RunState, actor: ActorId, round: RoundId) -> bool {
     state.round(round).races_with_itself() && state.working_copies(actor).next().is_none()
 }
 
-/// Finds out, once for each state of a job, whether the worker can take a second job there.
+/// Finds out, once for each point in a job, whether the worker polls for a second job while paused there.
 async fn watch_for_second_poll(
     state: &mut RunState<'_>,
     actor: ActorId,

@@ -39,7 +39,8 @@ pub struct Desk {
     pub stops_search: bool,
     /// A crash may have erased what the setup's requests left in a process's memory.
     pub(super) may_have_lost_setup: bool,
-    /// Whether the search has covered all serial job orders, which runs without invariants are judged by.
+    /// Whether the search has tried every serial order of the workers' jobs. Until then, a run that matches
+    /// no known serial outcome is inconclusive.
     pub(super) knows_job_orders: bool,
 }
 
@@ -84,7 +85,6 @@ impl Desk {
         self.map.draw(record.steps())
     }
 
-    /// Makes the runs that the user is waiting for.
     async fn serve(&mut self, evaluator: &mut RunEvaluator<'_>) -> Result<(), Halt> {
         while let Some((request, tries)) =
             self.halted.take().or_else(|| Some((self.requests.try_recv().ok()?, 0)))
@@ -223,7 +223,7 @@ impl Explorer<'_> {
         Err(Failure::Choice(UNREPEATABLE.into()))
     }
 
-    /// Executes the queued user requests. Does nothing outside a live system.
+    /// Executes the runs that a user has requested interactively. Does nothing in a plain test.
     pub(in crate::explore) async fn serve_requests(&mut self) -> Result<(), Halt> {
         let Some(desk) = &mut self.desk else { return Ok(()) };
         if desk.purpose == Purpose::Dashboard && !self.attempt.is_surveyed {

@@ -90,7 +90,8 @@ impl Desk {
         Ok(Watched { trigger, plan: Some(plan.clone()), ..watched })
     }
 
-    /// Stops the search after a crash that the test file omits, which may erase in-memory setup state.
+    /// Stops the search if the user injected a crash that the test file does not list. The crash may have
+    /// erased in-memory state from the setup, such as a login.
     fn stop_search_if_spoilt(&mut self, file: &Parts, record: &Record) {
         let has_requests = !file.setup.requests.is_empty();
         let is_spoilt = has_requests && unlisted_fault(file, record) == Some(FaultKind::Crash);
@@ -146,7 +147,6 @@ impl Desk {
         Ok(watched)
     }
 
-    /// Prepares the search's confirmed counterexample for display.
     pub(super) fn counterexample(&mut self, evaluator: &mut RunEvaluator<'_>, finding: &Finding) -> Watched {
         let mut watched = self.judged(evaluator, finding);
         // The search has already confirmed the violation, so single-run doubts do not apply.
@@ -199,7 +199,7 @@ async fn at_rest(evaluator: &mut RunEvaluator<'_>, judged: Judged) -> Result<Fin
     Ok(Finding::new(judged, violation, 1))
 }
 
-/// Finds the cause of a failing run. After a passing run, waits for unknown timers instead.
+/// Finds the cause of a failing run. After a passing run, waits briefly to detect undiscovered timers.
 async fn explain_run(evaluator: &mut RunEvaluator<'_>, finding: &mut Finding) -> Result<(), Halt> {
     let broken = finding.judged.ending.broken();
     if broken.is_empty() {

@@ -12,7 +12,7 @@ pub(in crate::explore) enum Order {
     /// This actor moves only when no other can.
     Holding(ActorId),
     LastRequestFirst,
-    /// Consumers wait until all is published, and then get the last message that they can get.
+    /// Consumers wait until everything is published, then receive the newest deliverable message first.
     LastMessageFirst,
 }
 

@@ -20,7 +20,7 @@ use crate::step::queues::reaper_of;
 use crate::step::rows::RowChange;
 use crate::step::{Fault, StepBody, times};
 
-/// The longest heartbeat lease. A finished row with a later deadline is a schedule, such as an hourly job.
+/// The longest heartbeat lease. A later time in a finished row is taken for a job's next scheduled run.
 const HEARTBEAT_MAX: Duration = Duration::from_secs(60);
 /// How far a time jump overshoots the end of a job's delay.
 const SLACK: Duration = Duration::from_secs(2);

@@ -34,11 +34,11 @@ const TAKES_MIN: usize = 3;
 const SUSPECTS_MAX: usize = 3;
 /// How many leading rows of a fetched batch are tested as possible blockers.
 const ROWS_MAX: usize = 5;
-/// More attempts than any worker allows, and few enough for a `smallint`.
+/// The value written to an attempt counter to exhaust any retry limit. It fits in a `smallint`.
 const MANY_ATTEMPTS: &str = "30000";
 /// The value to write to a remaining-attempts counter, so that the next failure exhausts it.
 const LAST_ATTEMPT: &str = "1";
-/// How often an edit is tried while the worker keeps locking its row.
+/// How often we try to update or delete a row that the worker keeps locking.
 const EDIT_TRIES_MAX: usize = 40;
 
 pub struct Suspect {
@@ -126,7 +126,6 @@ fn without_values(body: &StepBody) -> String {
 #[derive(Default)]
 struct Effects {
     committed: BTreeSet<u64>,
-    /// The effects of each open transaction.
     open: BTreeMap<usize, BTreeSet<u64>>,
 }
 
@@ -268,7 +267,7 @@ impl Experiment<'_> {
         Ok(false)
     }
 
-    /// Whether the worker makes progress within the grace period. Does not wait a second time.
+    /// Waits out the grace period for the stuck worker to progress. False at once if such a wait has failed.
     async fn goes_on_in_time(&mut self) -> Result<bool, Failure> {
         let deadline = Instant::now() + self.rig.grace.length;
         while !self.rig.grace.has_outlasted_row && Instant::now() < deadline {

@@ -32,7 +32,8 @@ impl Sampler<'_, '_> {
         effects.any(|(shape, count)| self.guide.effects.get(shape).is_some_and(|usual| count > usual))
     }
 
-    /// Whether all writes and calls in `usual` have occurred. In a race, one may replace another.
+    /// Whether the run has made the expected writes and calls, counted in `usual`. In a race, a duplicate may
+    /// make up for a missing one. In the first, serial run, any write or call is enough.
     fn has_done(&self, usual: &Counts) -> bool {
         let has_each = usual.iter().all(|(shape, count)| self.effects.get(shape) >= Some(count));
         let has_as_many = self.effects.values().sum::<usize>() >= usual.values().sum();

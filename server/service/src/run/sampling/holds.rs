@@ -15,13 +15,13 @@ use crate::transport::{ChannelId, Effect, Operation, OperationKind, Stage};
 
 /// The maximum number of steps delayed to serialize the first run, so that a loop in one job can finish.
 const SPACED_STEPS_MAX: usize = 16;
-/// How many steps may be delayed with no write or call in between, as happens with empty polls.
+/// How often the first real-time run may delay a step after a job that wrote nothing, such as an empty poll.
 const IDLE_WAITS_MAX: usize = 1;
 
 /// The state of the single step that a sampled run delays.
 #[derive(Default)]
 pub struct Hold {
-    /// How many operations matching the plan's target have been seen.
+    /// How often the operation at which this run injects its delay or fault has occurred so far.
     passed: usize,
     held: Option<Held>,
     is_over: bool,
@@ -141,7 +141,8 @@ impl Sampler<'_, '_> {
             && self.spacing.must_wait(id, operation.shape, self.clock.now(), is_job_open)
     }
 
-    /// Expires the delayed step's leases if planned, and releases it once no conflict is expected.
+    /// Checks on the step being delayed: expires its process's leases if planned, and releases the step once
+    /// another connection has written or is blocked, or after a timeout.
     pub(super) async fn watch_hold(&mut self) -> Result<(), Failure> {
         let Some(&Held { channel, process, has_rival, .. }) = self.hold.present() else { return Ok(()) };
         let (router, quiet) = (self.state.router(), self.clock.now() - self.last_news);

@@ -8,7 +8,7 @@ use crate::step::ActorId;
 
 /// The maximum number of sampled runs planned per test.
 const PLANS_MAX: usize = 24;
-/// How many writes around an invariant-related step are also race candidates, such as a job's claim.
+/// How many writes before and after one that invariants can see are also tried as places to inject a delay.
 const NEIGHBOURS: usize = 2;
 
 /// Identifies a step by its operation hash and the number of earlier occurrences to skip.
@@ -43,7 +43,7 @@ pub struct Seen {
     pub is_call: bool,
     /// Whether the process read the table before writing it, which suggests a read-modify-write.
     pub follows_read: bool,
-    /// Whether this is the first step of its transaction with `is_effect` set.
+    /// Whether this is an outgoing call, or its transaction's first write to a table that invariants read.
     pub is_first: bool,
     pub is_of_request: bool,
 }
@@ -56,7 +56,7 @@ impl Plan {
     }
 }
 
-/// The plans worth running, with the likeliest to break an invariant first.
+/// Lists the delays and faults to try, one per run, with the likeliest to violate an invariant first.
 pub fn plans(seen: &[Seen], counts: &Counts, faults: &[FaultKind], sessions: usize) -> Vec<Plan> {
     let first = |seen: &Seen| Point { shape: seen.shape, skipped: 0 };
     let effects = || seen.iter().filter(|seen| seen.is_effect);
@@ -107,7 +107,6 @@ fn without_repeats(plans: Vec<Plan>) -> Vec<Plan> {
     distinct
 }
 
-/// Merges lists of plans round-robin, dropping duplicates within each list.
 fn round_robin(kinds: Vec<Vec<Plan>>) -> Vec<Plan> {
     let ranked = kinds.into_iter().flat_map(|kind| without_repeats(kind).into_iter().enumerate());
     let mut ranked = Vec::from_iter(ranked);

@@ -16,7 +16,7 @@ use crate::world::fallback::IdleClock;
 use crate::world::router::Mode;
 use crate::world::{Readiness, Rig};
 
-/// Returns whether a timer within `wait`, or else a restart, repairs the violation; `None` if neither.
+/// Reports what repairs the violation: a timer within `wait`, or else a process restart. `None` if neither.
 pub async fn find_repair(rig: &mut Rig, record: &Record, wait: Duration) -> Result<Option<Reason>, Failure> {
     rig.gate().set_mode(Mode::Free);
     let since = Instant::now();

@@ -39,7 +39,7 @@ pub struct Writer {
 #[derive(Default)]
 pub struct Mark {
     state: State,
-    /// The states that the row has had in this run, including the present one.
+    /// The states that the row has had in this run, each a hash of the table and the statement that wrote it.
     visited: BTreeSet<State>,
     /// The write has set a time in the future.
     has_deadline: bool,
@@ -68,7 +68,6 @@ pub struct Usual {
     key_names: BTreeSet<u64>,
 }
 
-/// A write that has been committed.
 #[derive(Clone, Copy)]
 pub struct Write {
     pub shape: u64,
@@ -246,7 +245,6 @@ impl Trail {
         self.marks.iter().find(|(_, mark)| counts(mark)).map(|(place, mark)| mark.name(place))
     }
 
-    /// Updates the tracked rows after their timestamps were backdated.
     pub fn note_aged(&mut self, changes: &[RowChange]) {
         for (table, new) in changes.iter().filter_map(|change| Some((&change.table, change.new.as_ref()?))) {
             if let Some(Mark { row: Some((_, row, _)), .. }) =
