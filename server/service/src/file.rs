@@ -241,12 +241,10 @@ impl Assumption {
     }
 }
 
-/// How a process is started.
 #[derive(Debug, Clone)]
 pub struct Launch {
     pub command: Located,
     pub env: Vec<(String, String)>,
-    /// The command's working directory.
     pub folder: PathBuf,
     pub start_timeout: Duration,
     /// The index of the process's `[[database]]`. `None` selects the first.

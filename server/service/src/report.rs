@@ -23,8 +23,8 @@ pub const STUCK_INVARIANT: &str = "no work is stuck";
 #[derive(Debug, Clone, Serialize, Deserialize)]
 #[non_exhaustive]
 pub struct Tested {
-    /// The verdict, the counterexample and the doubts. Its `sessions` end with `after` and `background` if those have
-    /// steps.
+    /// The verdict, the counterexample and any reasons for `undecided`. Its `sessions` end with `after` and
+    /// `background` if those have steps.
     #[serde(flatten)]
     pub checked: script::Checked,
     /// Whether the runs came from a systematic search or from sampling.
@@ -41,12 +41,13 @@ pub struct Tested {
     pub search_ms: u64,
     /// Wall-clock milliseconds from the start to the verdict.
     pub total_ms: u64,
-    /// False if a violation did not replay, or slow background work may repair it. The verdict is then undecided, with a counterexample.
+    /// False if a violation did not replay, or slow background work may repair it. The verdict is then
+    /// undecided, with a counterexample.
     pub is_confirmed: bool,
     /// Milliseconds for which the processes ran unscheduled, to see whether late work repairs the violation.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub waited_ms: Option<u64>,
-    /// Sentences that qualify the verdict `holds`, such as how long an outage was that a client absorbed.
+    /// Sentences that qualify the verdict `holds`, such as the length of an outage that a client survived.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub caveats: Vec<String>,
     /// Sentences on other violations, which occur even when the requests run serially.

@@ -79,7 +79,7 @@ pub trait Channel {
         None
     }
 
-    /// Brings a long-held operation's current time up to date. Returns false if the process must resend it.
+    /// Updates the `now()` that a long-held query will see. Returns false if the process must resend it.
     fn refresh(&mut self) -> bool {
         true
     }
@@ -135,7 +135,7 @@ pub struct Operation {
     pub kind: OperationKind,
     /// A hash of the operation without its values, which identifies the same step across runs.
     pub shape: u64,
-    /// A hash of `shape` and the stable values (not numbers, times or ids), to recognize a repeated poll.
+    /// A hash of the operation with its stable values (not numbers, times or ids), to recognize a repeat.
     pub key: u64,
     pub effect: Effect,
 }
@@ -169,7 +169,6 @@ pub enum Effect {
     Durable,
 }
 
-/// The result of an operation.
 pub struct Finished {
     pub step: StepBody,
     /// A hash of the reply that the process received, for comparing results.

@@ -67,7 +67,6 @@ pub struct World {
     /// Problems with the setup that make the test inconclusive even if every run passes.
     pub doubts: Doubts,
     pub renewal: Renewal,
-    /// When the latest setup ended.
     pub ready_since: Instant,
     pub timed_rows: TimedRows,
     options: Options,
@@ -76,7 +75,7 @@ pub struct World {
     queued: QueuedWork,
     /// Redis queues that are removed while the processes start, so that no worker takes the setup's jobs.
     hidden_queues: Vec<Key>,
-    /// Whether to save the state before the workers start, so that sampled runs still find the queued jobs.
+    /// Whether to save the database before starting the workers, so that the setup's jobs are still queued.
     saves_before_start: bool,
     /// Whether the databases were seeded before. A repeated setup skips the build command.
     was_filled: bool,
@@ -154,7 +153,7 @@ impl World {
         [self.guard.notes(), self.remarks.notes.clone(), self.rig.brokers.notes()].concat()
     }
 
-    /// The report's notes about the stand-ins for change data capture and the schema registry.
+    /// The report's notes that change data capture and the schema registry were simulated, if they were used.
     pub fn system_notes(&self) -> Vec<String> {
         let cdc = "Change data capture was a stand-in for Debezium's outbox event router. It published each row as it was committed.";
         let registry = "The schema registry was a stand-in, which accepts every schema.";

@@ -57,8 +57,8 @@ impl Analysis {
         Self { schema, invariants, statements: Statements::default(), history: History::default() }
     }
 
-    /// The pairs of steps whose order may matter, sorted, each with its lower index first. The two steps belong to
-    /// different actors, or to different connections of one actor.
+    /// The pairs of steps whose order may matter, sorted, each with its lower index first. The two steps
+    /// belong to different actors, or to different connections of one actor.
     pub fn conflicts(&mut self, steps: &[Step]) -> Vec<(usize, usize)> {
         self.pairs(steps, |_, pairs| pairs)
     }
@@ -92,8 +92,8 @@ impl Analysis {
         self.statements.parts(&self.schema.of(database), connection, source, &[]);
     }
 
-    /// The oids of the tables that a statement may read, also through views, functions and partitions. None if it may read
-    /// anything.
+    /// The oids of the tables that a statement may read, also through views, functions and partitions. None
+    /// if it may read anything.
     pub fn tables_read(&mut self, database: usize, source: &Rc<str>) -> Option<BTreeSet<u32>> {
         let mut oids = BTreeSet::new();
         for access in self.statements.accesses(&self.schema.of(database), source).iter() {
@@ -108,7 +108,8 @@ impl Analysis {
         Some(oids)
     }
 
-    /// Whether the statement's conditions may match the old or the new row, and it uses a column that changed.
+    /// Whether the statement's conditions may match the old or the new row, and it uses a column that
+    /// changed.
     pub fn may_read(&mut self, statement: &Statement, change: &RowChange) -> bool {
         let Some(written) = self.schema.written(change) else { return true };
         let table = &self.schema.tables[written.table];

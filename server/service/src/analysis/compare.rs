@@ -32,7 +32,7 @@ pub struct Ended {
     pub ended: SystemTime,
 }
 
-/// Tells which final states count as equal.
+/// Compares the final database states of runs, allowing for generated ids, timestamps and ignored columns.
 #[derive(Debug, Default)]
 pub struct Comparison {
     ignored: BTreeSet<String>,
@@ -47,10 +47,9 @@ impl Comparison {
         Self { ignored: ignore.iter().cloned().collect(), ..Self::default() }
     }
 
-    /// Finds generated values from two runs of one serial order, the second with its sequences advanced by at least 100.
-    /// If each sequence has an offset of its own, references are certain; otherwise names decide between tables.
-    ///
-    /// Tells whether it learned something, in which case earlier results of [`Self::state`] are void.
+    /// Learns which values are generated, such as ids and tokens, by diffing two runs of the same serial
+    /// order. The second must have its sequences advanced by at least 100, ideally each by a different
+    /// amount. Returns whether it learned anything, which invalidates earlier results of [`Self::state`].
     pub fn learn(&mut self, first: &Ended, second: &Ended) -> bool {
         let first = self.without_ignored(first);
         let second = self.without_ignored(second);
@@ -74,7 +73,7 @@ impl Comparison {
         differences::between(self.rename(&found), self.rename(&expected))
     }
 
-    /// The columns in which generated values or times of the clock were seen, as `table.column`.
+    /// The columns that hold generated values or current timestamps, as `table.column`.
     pub fn renamed_columns(&self) -> Vec<String> {
         self.generated.columns()
     }

@@ -6,7 +6,7 @@
 use crate::step::commands::{Key, Lifetime, commands};
 use crate::step::{ActorId, Step};
 
-/// The number of fruitless Redis commands in a row after which an actor counts as waiting for their key.
+/// After this many failed attempts in a row to take a Redis lock, an actor counts as waiting for it.
 pub const TRIES_OF_A_WAIT: usize = 3;
 
 /// An edge of the wait-for graph: `actor` waits for a lock that `holder` has.

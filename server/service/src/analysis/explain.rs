@@ -46,7 +46,7 @@ pub use transcript::{crashed_service, transcript};
 use crate::step::rows::TableDifference;
 use crate::step::{Actor, Step};
 
-/// The maximum number of possible causes proposed for one run's violation. Testing each costs a rerun.
+/// The most explanations proposed for one invariant violation. Each may need a rerun to confirm it.
 const CANDIDATES_MAX: usize = 4;
 
 /// Replaces the secrets in a text.
@@ -89,13 +89,14 @@ pub enum CauseTest {
         until: usize,
     },
     WithoutFault,
-    /// Rerun without the outage, which must pass, and with a crash in its place, for which the cause predicts
-    /// `ends_well`. A crash skips error handling and clears memory, but keeps earlier commits.
+    /// Verifies a cause by reruns: one without the outage, which must pass, and if crashes are allowed, one
+    /// with a crash instead, whose result must match `ends_well`. A crash skips error handling and clears
+    /// memory, but keeps earlier commits.
     CrashInstead {
         ends_well: bool,
     },
-    /// Rerun as for `Delay`. To rule out a race, the run must also still break if the work that begins with
-    /// step `older` waits for step `newer_end`.
+    /// Verifies that message order is the cause: a rerun must pass if `step` waits for `until`, and still
+    /// fail if `older` waits for `newer_end`, which keeps the wrong order but rules out a race.
     Reorder {
         step: usize,
         until: usize,

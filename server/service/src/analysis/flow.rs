@@ -31,7 +31,8 @@ pub struct Role {
     /// The name of the service or worker that does the actor's work.
     pub name: String,
     pub copies: usize,
-    /// The diagram node that sends the actor's requests, as (label, number of senders). `None` for a worker.
+    /// The label of the diagram node that sends this actor's requests, and how many clients that node stands
+    /// for, such as `("clients", 2)`. `None` for a worker, which gets no requests.
     pub clients: Option<(&'static str, usize)>,
 }
 
@@ -49,7 +50,6 @@ pub struct FlowMap {
     polls: BTreeMap<(usize, Rc<str>), Vec<String>>,
 }
 
-/// The events of one run, while they are collected.
 #[derive(Default)]
 struct Events(Vec<FlowEvent>);
 
@@ -204,7 +204,7 @@ impl FlowMap {
         }
     }
 
-    /// The role of an actor. The extra actors of a stress run have none, and get the first session's.
+    /// An actor's place in the flow diagram. A stress run's extra clients share that of the first session.
     fn role(&self, actor: ActorId) -> &Role {
         self.roles.get(actor).unwrap_or(&self.roles[0])
     }

@@ -135,7 +135,7 @@ impl SetupCache {
         }
     }
 
-    /// Fails if the setup command wrote project files now or earlier, since an up-to-date build writes none.
+    /// Refuses to cache a setup whose command has ever written project files: a cache hit would skip that.
     fn check_for_build(&self, key: &SetupKey, began: SystemTime) -> Result<(), String> {
         const ADVICE: &str =
             "and the cache would skip that work. Run a build before the test, and not in the setup";

@@ -39,9 +39,9 @@ fn rows(table: &TableInfo, sign: i32) -> String {
     format!("select {}::oid, {sign}, {SCHEMA}.print(t.*) from only {} t", table.oid, table.sql)
 }
 
-/// Builds a query that nets log entries into (table OID, net count, encoded row, differing rows in the
-/// table). Each table keeps its first row, without values if too large. A net count of 0 is TRUNCATE, and
-/// sorts first.
+/// Builds the query that sums the change log into a diff: (table OID, times added minus times removed,
+/// encoded row, differing rows in the table). A count of 0 marks a TRUNCATE, and sorts first. Beyond the size
+/// limit, each table keeps only its first row, without values.
 fn sum(entries: &str) -> String {
     format!(
         "select table_oid, surplus, case when bytes <= {DIFFERENCE_BYTES_MAX} then encoded end, total from (

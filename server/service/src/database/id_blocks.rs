@@ -36,12 +36,12 @@ impl IdBlocks {
         Ok(Self { sequences, are_kept: true, drawn: BTreeSet::new() })
     }
 
-    /// The names of the block-allocating sequences, or none if a restore is to rewind them.
+    /// The names of the hi/lo sequences that a database reset must not rewind.
     pub fn kept(&self) -> Vec<String> {
         self.sequences.iter().filter(|_| self.are_kept).map(|(_, name)| name.clone()).collect()
     }
 
-    /// Marks every single-integer primary key as sequence-filled, since any of them may use id blocks.
+    /// If the database has a hi/lo sequence, marks every single-integer primary key as a generated id.
     pub(super) async fn mark_columns(
         &self,
         external: &mut ExternalDatabase,

@@ -31,7 +31,6 @@ pub(super) struct Reset {
     objects: Objects,
 }
 
-/// How the changes of one table are undone.
 struct Undo {
     /// Two CTEs, which delete the row versions that a run added and reinsert those that it removed.
     queries: String,

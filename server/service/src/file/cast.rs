@@ -191,7 +191,7 @@ impl Cast {
     }
 }
 
-/// Names the background actor of each process of a service, after the service if there are several.
+/// The display names for the background work of a service's processes, such as `background-2`.
 fn background_names(file: &Parts, service: &Service) -> Vec<String> {
     let copies = 0..service.processes;
     if file.services.len() == 1 {

@@ -166,7 +166,7 @@ pub fn services(top: &Top<'_>, declared: &Declared) -> Result<Vec<Service>, Scri
     Ok(services)
 }
 
-/// Sets each service's process count: one per session by default, and no more unless processes call it.
+/// Sets each service's process count: by default one per session, also the maximum unless others call it.
 pub fn count_processes(file: &mut Parts) -> Result<(), ScriptError> {
     let mut total = 0;
     for index in 0..file.services.len() {

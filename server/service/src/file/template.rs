@@ -109,7 +109,6 @@ pub fn fill_sql(text: &str, variables: &Variables) -> String {
     expand(text, |name| variables.get(name).map(text_of).unwrap_or_default().replace('\'', "''"))
 }
 
-/// Replaces each `{{cookie:NAME}}`.
 pub fn fill_cookies(text: &str, value_of: impl Fn(&str) -> String) -> String {
     let mut pieces = text.split(COOKIE_START);
     let mut filled = pieces.next().unwrap_or_default().to_owned();

@@ -67,7 +67,7 @@ pub struct Scratch {
 }
 
 impl Scratch {
-    /// The database name for a rewritten variable: the original `own` if kept, or else the scratch name.
+    /// The database name to put in a redirected variable: `own` if in `kept_names`, or else the scratch name.
     fn name_for<'a>(&'a self, own: &'a str) -> &'a str {
         if self.kept_names.iter().any(|kept| kept == own) { own } else { &self.name }
     }
@@ -186,7 +186,7 @@ impl OtherDatabases {
         variables.into_iter().collect()
     }
 
-    /// Adds a number to the password, by which the proxy tells this variable from `DATABASE_URL`.
+    /// Appends a number to the password, so that the proxy can tell which variable a client connected with.
     fn marked(&self, scratch: &Scratch, setting: &Setting) -> Scratch {
         let mut equal = self.found.iter().filter(|found| found.setting.value == setting.value);
         if equal.any(|found| found.setting.name == "DATABASE_URL") {

@@ -36,7 +36,7 @@ pub struct Family {
     threads: BTreeMap<i32, Thread>,
     clock: Clock,
     loadavg: ProcFile,
-    /// The highest thread id already checked for membership. `None` forces a scan of all processes.
+    /// The highest thread id already checked for belonging to the command. `None` forces a full scan.
     examined_to: Option<i32>,
     progress: u64,
     /// The value of `progress` when all threads last slept and a scan found no new ones.
@@ -183,7 +183,7 @@ impl Family {
         Ok(ids)
     }
 
-    /// The command's PIDs: the known ones, plus the candidates in its process group or descended from it.
+    /// The command's PIDs: the known ones, plus any `candidates` in its process group or descended from it.
     fn relatives(&self, candidates: &[Candidate]) -> BTreeSet<i32> {
         let members = candidates.iter().filter(|candidate| candidate.group == self.group);
         let mut ours = self.known_processes();

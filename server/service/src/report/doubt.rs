@@ -11,13 +11,13 @@ pub use text::span;
 
 use crate::file::{FaultKind, error_at};
 
-/// The most doubts that a report lists.
+/// The most reasons for an `undecided` verdict that a report lists.
 const DOUBTS_MAX: usize = 20;
 
 /// A reason why the verdict is `undecided`, tied to a line of the test file. Equality ignores `output`.
 #[derive(Debug, Clone)]
 pub struct Doubt {
-    /// The line of the test file that the doubt refers to.
+    /// The line of the test file at which this reason for an `undecided` verdict is reported.
     pub line: usize,
     pub reason: Reason,
     /// A sentence that quotes the process's output, appended to the reason. May be empty.
@@ -387,7 +387,7 @@ impl PartialEq for Doubt {
     }
 }
 
-/// Doubts without repeats. An error in the user's own SQL comes first, since the others usually follow from it.
+/// The distinct reasons for an `undecided` verdict. SQL errors come first, since they often cause the others.
 #[derive(Debug, Clone, Default)]
 pub struct Doubts(Vec<Doubt>);
 

@@ -110,7 +110,6 @@ impl Step {
     }
 }
 
-/// The commands among the steps, with their indexes.
 pub fn commands(steps: &[Step]) -> impl DoubleEndedIterator<Item = (usize, &Command)> {
     steps.iter().enumerate().filter_map(|(index, step)| Some((index, step.command()?)))
 }

@@ -90,7 +90,7 @@ pub fn reaper_of(table: &TableInfo) -> Option<&'static Reaper> {
     REAPERS.iter().find(|reaper| has_name(reaper) && reaper.columns.iter().all(has_column))
 }
 
-/// Whether the library frees a dead worker's job in this table only if its user has set that up.
+/// Whether this table's queue library requeues a dead worker's jobs only if the user configures that.
 pub fn has_optional_reaper(table: &TableInfo) -> bool {
     reaper_of(table).is_some_and(|reaper| reaper.table == "procrastinate_jobs")
 }

@@ -7,7 +7,6 @@ use super::times::{self, Found};
 /// The cells of a row as PostgreSQL prints them, in the order of [`TableInfo::columns`].
 pub type Row = Vec<Option<String>>;
 
-/// A table of the user.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct TableInfo {
     pub oid: u32,

@@ -9,7 +9,7 @@ use std::time::{Duration, SystemTime};
 use regex::{Captures, Regex};
 use time::{Date, Month, OffsetDateTime, PrimitiveDateTime, Time, UtcOffset};
 
-/// A stored time further from now than this margin plus the run's time horizon is treated as a constant.
+/// The margin within which a stored timestamp counts as derived from `now()`, rather than as a fixed date.
 pub const NEAR: Duration = Duration::from_secs(2 * 24 * 60 * 60);
 
 static TIMES: LazyLock<Option<Regex>> = LazyLock::new(|| {
@@ -125,7 +125,7 @@ pub fn shift(text: &str, seconds: i64, is_chosen: impl Fn(&Found) -> bool) -> Op
     (end > 0).then(|| shifted + &text[end..])
 }
 
-/// The argument of [`shift`] that makes times older.
+/// Converts `age` to negative seconds, with which [`shift`] backdates timestamps.
 pub fn older_by(age: Duration) -> i64 {
     -i64::try_from(age.as_secs()).unwrap_or(i64::MAX)
 }

@@ -65,7 +65,7 @@ pub fn shape_of(step: &broker::Step) -> u64 {
     hash(("broker", step.act, steady_parts))
 }
 
-/// The operation key that all Kafka offset commits share, whatever their topic.
+/// The identifying hash that all Kafka offset commits share, whatever their topic.
 pub fn commit_key() -> u64 {
     hash("offset commit")
 }
@@ -133,7 +133,7 @@ impl Channel for Connection {
         self.brokers.read().protocol_of(self.id)
     }
 
-    /// Executes the operation after all: a broker cannot skip it, and the client's next ones wait behind it.
+    /// Executes the held broker operation instead of skipping it, since the client's next ones depend on it.
     fn dismiss(&mut self, _: &Recording) {
         self.brokers.has_unscheduled_step.set(true);
         self.start();

@@ -20,12 +20,12 @@ use crate::transport::postgres::Trial;
 use crate::transport::redis::Server;
 use crate::transport::{Probe, Recording};
 
-/// The most poll results, besides the idle one, that a polling round may learn to treat as "no work".
+/// The most results that one polling loop may learn to treat as "no work", besides its result when idle.
 const QUIET_ANSWERS_MAX: usize = 8;
 
 pub type RoundId = usize;
 
-/// The result that one operation of a polling round got when there was no work.
+/// The hashes of one statement of a polling loop, and of its reply when there was no work.
 pub struct IdleAnswer {
     pub operation_key: u64,
     pub reply_hash: u64,
@@ -38,27 +38,27 @@ pub struct Round {
     pub shape: u64,
     /// The parameters and literals of the polling statement when it was first observed.
     pub values: Values,
-    /// Each operation's key, and the server's reply when there was no work. Omits commits and rollbacks.
+    /// Each statement of one loop iteration without work, as (hash, reply). Omits commits and rollbacks.
     pub replies: Vec<(u64, Recording)>,
-    /// The hash of each reply in `replies`.
+    /// The hashes of the replies that the polling loop got when it had no work.
     pub answers: Vec<IdleAnswer>,
     pub probes: Vec<Probe>,
-    /// The OIDs of the tables that this polling round reads or writes. `None` if it may touch any table.
+    /// The OIDs of the tables that this polling loop reads or writes. `None` if it may touch any table.
     pub tables: Option<BTreeSet<u32>>,
     pub interval: Duration,
-    /// Whether the round may depend on the time: a statement reads the clock, contains a timestamp close to
-    /// now, or has no WHERE clause.
+    /// Whether passing time may give this polling loop work: a statement reads the clock, contains a
+    /// timestamp close to now, or has no WHERE clause (so the process may filter by time itself).
     pub may_read_clock: bool,
-    /// Whether every iteration writes or calls out, so a dry run cannot detect work. False for a poll that
-    /// merely comes with `heartbeats`.
+    /// Whether this loop writes or calls an API in every iteration, like a cron job, instead of polling for
+    /// work. False for a poll that also writes a heartbeat.
     pub is_periodic: bool,
-    /// Whether every iteration only updates timestamps in existing rows.
+    /// Whether every iteration of this background loop only updates timestamps, such as `last_seen`.
     pub is_heartbeat: bool,
-    /// Whether the round is periodic, starts with a broker operation and runs no SQL, as with Celery beat.
+    /// Whether this background loop sends to a broker on a timer and runs no SQL, like Celery beat.
     pub is_tick: bool,
-    /// The OIDs of the tables that this polling round writes even when it finds no work.
+    /// The OIDs of the tables that this polling loop writes even when it finds no work.
     pub idle_writes: BTreeSet<u32>,
-    /// The operation keys of the statements that write a heartbeat along with each poll.
+    /// The hashes of the statements that write with every poll, even without work, such as a heartbeat.
     pub heartbeats: Vec<u64>,
     /// Whether the poller rolls its transaction back even when it finds no work.
     pub rolls_back: bool,
@@ -72,14 +72,14 @@ pub struct Round {
     pub overlaps: bool,
     /// Whether a process passes each job to another thread or task, and polls again while the job runs.
     pub hands_over: bool,
-    /// Whether a job was once paused long enough to show if its process keeps polling meanwhile.
+    /// Whether we have already paused one of this poller's jobs to see if polling continues during a job.
     pub was_watched_in_a_job: bool,
-    /// Maps the state of a paused job to whether its process keeps polling meanwhile. A queue library may
-    /// wait for the handler, but not for the statement or publish that follows it.
+    /// Whether the process keeps polling while a job is paused, keyed by a hash of the job's progress. A
+    /// queue library may wait for the handler, but not for the statement or publish that follows it.
     pub polls_in_state: BTreeMap<u64, bool>,
     /// Whether a job found by this poll has committed a write or made a call in any run.
     pub has_worked: bool,
-    /// The processes that run this polling round, each with its latest polling statement.
+    /// The processes that run this polling loop, each with its latest polling query.
     pub senders: BTreeMap<usize, Option<Probe>>,
 }
 
@@ -95,7 +95,7 @@ impl Round {
         is_news
     }
 
-    /// Whether a dry run's result differs from the idle one, but the worker was seen to ignore it before.
+    /// Whether a poll's dry run gave a result that looks like work, but that the worker is known to ignore.
     pub fn was_ignored(&self, trial: Trial) -> bool {
         self.quiet_answers.iter().skip(1).any(|answer| *answer == self.answer_of(trial))
     }
@@ -108,8 +108,8 @@ impl Round {
         self.tables.as_ref().is_none_or(|tables| tables.contains(&table))
     }
 
-    /// Selects the tester's row edits that affect this round's tables. If any edit is raw SQL, returns all
-    /// edits, because that SQL may depend on the others.
+    /// Filters the row edits that we apply before a dry run of this poll, such as backdating a lease, to
+    /// those on tables that the poll uses. If one edit is raw SQL, its tables are unknown, so all are kept.
     pub fn relevant(&self, edits: &[Edit]) -> Vec<Edit> {
         let has_sql = edits.iter().any(|edit| edit.table().is_none());
         let matters = |edit: &&Edit| has_sql || edit.table().is_some_and(|table| self.may_touch(table.oid));
@@ -126,13 +126,13 @@ impl Round {
 pub struct Background {
     pub rounds: Vec<Round>,
     pub metrics: Metrics,
-    /// Background reads, by operation key, that run unscheduled until a run writes one of their tables.
+    /// Background queries, by hash, that bypass the scheduler because no run has written their tables yet.
     ignored: HashMap<u64, (Surprise, BTreeSet<u32>)>,
-    /// The keys of background operations that could not be scheduled, and are let through instead.
+    /// The hashes of background operations that could not be scheduled, and now bypass the scheduler.
     given_up: HashSet<u64>,
-    /// The operation keys of notifications that only wake a poller, and so need no scheduling.
+    /// The hashes of notifications that only wake a poller, and so bypass the scheduler.
     wake_ups: HashSet<u64>,
-    /// Caches, by operation key, whether a statement is a job queue library's housekeeping.
+    /// Caches, by statement hash, whether a statement is a job queue library's housekeeping.
     maintenance: HashMap<u64, bool>,
     /// Whether new background behaviour was seen, such as another polling process or overlapping polls.
     pub has_news: bool,
@@ -173,7 +173,7 @@ impl Background {
         })
     }
 
-    /// Adds a polling round. Forgets the ignored reads, since they may belong to that round or its jobs.
+    /// Registers a polling loop. Clears the list of ignored background queries, which may be part of it.
     pub fn add(&mut self, round: Round) {
         self.ignored.clear();
         self.rounds.push(round);
@@ -227,7 +227,7 @@ impl Background {
         }
     }
 
-    /// Removes and returns an ignored background read that depends on one of the `written` tables.
+    /// Stops ignoring one background query that reads a table in `written`, and returns that query.
     pub fn take_outdated(&mut self, written: &BTreeSet<u32>) -> Option<Surprise> {
         let key = *self.ignored.iter().find(|(_, (_, tables))| !tables.is_disjoint(written))?.0;
         self.ignored.remove(&key).map(|(read, _)| read)
@@ -241,7 +241,7 @@ impl Background {
         self.ignored.contains_key(&key) || self.given_up.contains(&key)
     }
 
-    /// Determines and caches whether the operation with this key is a job queue's housekeeping.
+    /// Caches whether the statement with the hash `key` is a job queue library's housekeeping.
     pub fn classify(&mut self, key: u64, step: impl FnOnce() -> Option<StepBody>) {
         if self.maintenance.contains_key(&key) {
             return;

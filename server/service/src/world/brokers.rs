@@ -17,7 +17,7 @@ use crate::report::doubt::{Doubt, Reason};
 use crate::step::hash;
 use crate::transport::brokers::{Brokers, PLACEHOLDERS, shape_of};
 
-/// Once a busy consumer has deferred this many messages of one queue or topic, we assume it defers all.
+/// Once a busy consumer has left this many messages of a queue waiting, we assume that it always does.
 const DEFERRALS_TO_GENERALIZE: usize = 3;
 /// The most queues, topics or exchanges that a report lists as having no consumer.
 const UNREAD_MAX: usize = 3;
@@ -52,7 +52,7 @@ pub struct StandIns {
     shared: Rc<Brokers>,
     /// The highest number of queues and topics that each process has subscribed to, indexed by process.
     subscriptions: Vec<usize>,
-    /// The names of messages that a busy consumer did not start to handle, keyed by [`Self::overlap`].
+    /// The names of messages that a consumer left waiting while it handled another, by [`Self::overlap`].
     left_waiting: BTreeMap<u64, Vec<Option<String>>>,
     /// The destinations that were published to, but that no process consumes.
     unread: BTreeSet<String>,
@@ -92,7 +92,7 @@ impl StandIns {
         self.shared.protocols.borrow().contains(&Protocol::Kafka)
     }
 
-    /// Returns, once, whether the broker has newly learned how a Kafka consumer commits its offsets.
+    /// Whether the broker has learned how a Kafka consumer commits offsets since the last call.
     pub fn take_news(&self) -> bool {
         self.ask(Broker::has_news) && self.change(Broker::take_news)
     }
@@ -114,13 +114,13 @@ impl StandIns {
         count > std::mem::replace(known, count.max(*known))
     }
 
-    /// Identifies a case of concurrent delivery: the consumer's program, and the sources of both messages.
+    /// A cache key for "this consumer gets `next` while it handles a message from the queue `busy_with`".
     fn overlap(&self, process: usize, busy_with: u64, next: &Delivery) -> u64 {
         hash((self.cast.first_twin(process), busy_with, shape_of(&next.step)))
     }
 
-    /// Whether a consumer is known to defer `next` while it handles a message from the source `busy_with`.
-    /// This may depend on the message, as with a mutex per key, so we generalize only after several cases.
+    /// Whether a consumer is known to leave `next` waiting while it handles a message from the queue or topic
+    /// `busy_with`. This may depend on the message, as with a mutex per key, so one case does not prove all.
     pub fn leaves_waiting(&self, process: usize, busy_with: u64, next: &Delivery) -> bool {
         let names = self.left_waiting.get(&self.overlap(process, busy_with, next));
         names.is_some_and(|names| names.len() >= DEFERRALS_TO_GENERALIZE || names.contains(&next.name))
@@ -135,7 +135,7 @@ impl StandIns {
         self.cast.processes().all(|process| !matches!(self.debt(process), Some(Debt::Ack | Debt::Rejoin)))
     }
 
-    /// Whether consumers need a restart, because one was rejected or holds partitions that it must give up.
+    /// Whether Kafka consumers need a restart: one has yet to rejoin its group, or has outdated partitions.
     pub(super) fn has_lost_a_consumer(&self) -> bool {
         self.ask(Broker::needs_new_consumers)
             || self.cast.processes().any(|process| self.debt(process) == Some(Debt::Rejoin))

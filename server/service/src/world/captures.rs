@@ -22,7 +22,8 @@ pub struct Client {
 }
 
 impl Client {
-    /// Stores a request's captured values as variables and secrets. The inner error names a missing value.
+    /// Stores a request's captures as variables, and masks those that look secret. The inner error names a
+    /// capture that found no value.
     pub async fn capture(
         &mut self,
         request: &Request,

@@ -98,7 +98,6 @@ fn convert(converter: Converter, value: Json) -> Bytes {
     }
 }
 
-/// The Kafka Connect schema of a value.
 fn schema_of(value: &Json) -> Json {
     let field = |(name, value): (&String, &Json)| {
         let mut schema = schema_of(value);

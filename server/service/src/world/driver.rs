@@ -67,7 +67,7 @@ pub trait Processes {
     /// Samples whether a process's threads are running. `None` if the system does not show that.
     fn activity(&mut self, process: usize) -> Option<Activity>;
 
-    /// Yields the CPU to the processes for less time than an async timer can measure.
+    /// Pauses for less than an async timer's resolution, so that the processes under test get the CPU.
     fn pause_briefly(&self) {}
 
     async fn accepts(&mut self, process: usize) -> bool;
@@ -84,7 +84,6 @@ pub trait Processes {
     /// Reports the processes' open connections to the guard, which checks them for the user's own servers.
     fn watch_connections(&self) {}
 
-    /// The test's Redis, once it has started.
     fn redis(&self) -> Option<&Server> {
         None
     }
@@ -129,7 +128,7 @@ pub trait Store {
     /// Saves the current state as the start of every run, and installs the triggers that report row changes.
     async fn save(&mut self) -> Result<Schema, Failure>;
 
-    /// Why the processes may see rows that row security hides from them in production.
+    /// A message if the processes may see rows here that row-level security hides from them in production.
     async fn row_security_doubt(&mut self) -> Result<Option<String>, Failure>;
 
     /// Restores the saved state. Returns false if that is impossible, as after a schema change.
@@ -153,13 +152,13 @@ pub trait Store {
     /// Marks every table as possibly written, because row change notices may have been missed.
     fn suspect_all(&mut self);
 
-    /// Applies `edits` and runs a process's statements in a transaction that is rolled back.
+    /// Dry-runs a process's polling queries (`probes`) after applying `edits`, and rolls everything back.
     async fn try_out(&mut self, process: usize, edits: &[Edit], probes: &[Probe]) -> Result<Trial, Failure>;
 
     /// Commits row edits under the service's database role, and returns the changed rows.
     async fn edit(&mut self, edits: &[Edit]) -> Result<Result<Vec<RowChange>, Refusal>, Failure>;
 
-    /// Commits each edit in its own transaction, and skips those that fail on a lock or a constraint.
+    /// Commits each row edit in its own transaction, and skips those that the server rejects.
     async fn edit_each(&mut self, edits: Vec<Edit>) -> Result<Vec<RowChange>, Failure> {
         let mut changes = Vec::new();
         for edit in edits {
@@ -168,10 +167,10 @@ pub trait Store {
         Ok(changes)
     }
 
-    /// Whether the server would accept an edit. Nothing takes effect.
+    /// Whether a row edit runs without an error other than a lock timeout. Its changes are rolled back.
     async fn accepts(&mut self, edit: &Edit) -> Result<bool, Failure>;
 
-    /// A table's rows that have a timestamp within `reach` of now. Empty if there are more than `limit`.
+    /// A table's rows with a timestamp within `reach` of now. Empty if over `limit`, or if the query fails.
     async fn timed_rows(
         &mut self,
         table: &TableInfo,
@@ -204,7 +203,7 @@ pub trait Store {
         invariant: &Invariant,
     ) -> Result<Result<Checked, SetupError>, Failure>;
 
-    /// How the committed rows differ from the saved ones.
+    /// The rows that were added or removed since the initial state was saved, for each table.
     async fn differences(&mut self) -> Result<Vec<TableDifference>, Failure>;
 
     async fn rows_of(&mut self, table: &TableInfo) -> Result<Table, Failure>;
@@ -213,7 +212,7 @@ pub trait Store {
 /// An invariant's result, and if it is false, the values that it compared.
 pub type Checked = (InvariantResult, Option<InvariantValue>);
 
-/// The state that the scheduler and the transports share.
+/// The state that the scheduler shares with the proxies and the simulated brokers.
 pub struct Links {
     /// The listeners that accept each process's connections, indexed by process.
     pub ports: Vec<Ports>,

@@ -16,9 +16,9 @@ use crate::file::cast::Cast;
 use crate::limits::waits::{self, Moment, sampling};
 use crate::report::doubt::{Doubt, Reason};
 
-/// Busy time counts as idle time divided by this, so that a process that never sleeps still times out.
+/// While a process is busy, the idle timeout runs this many times slower, so that it still expires.
 const AWAKE_DIVISOR: u32 = 5;
-/// The extra idle time that the search gets to learn a timer, in multiples of the file's `settle_ms`.
+/// The search's idle timeout is extended by this many times `settle_ms`, to allow for slow timers.
 const SETTLES: u32 = 3;
 
 /// Measures how long all processes have been asleep, by sampling their activity.
@@ -58,9 +58,9 @@ impl IdleClock {
 pub enum Patience {
     #[default]
     Unlimited,
-    /// The search gives up early on trouble, because random sampling has not been tried yet.
+    /// Switch to random sampling soon after a worker turns out to be unschedulable.
     Short,
-    /// Random sampling found nothing, so the search may continue until this deadline of the test.
+    /// Sampling was already tried: use the long idle timeout until this deadline, and the short one after it.
     Until(Instant),
 }
 
@@ -71,13 +71,13 @@ pub struct Fallback {
     error: Option<Failure>,
     /// Whether an operation arrived outside any request or job, which suggests a timer.
     has_met_timer: bool,
-    /// Whether a worker never runs out of jobs. One sampled run can then show the row that it is stuck on.
+    /// Whether a worker never runs out of jobs, as when it retries the same row forever.
     pub has_endless_jobs: bool,
     /// When the current observation of the idle processes began. `None` if none is in progress.
     study_began: Option<Instant>,
-    /// The idle time since the search last completed a run.
+    /// How long the processes have been idle since the search last made progress.
     clock: IdleClock,
-    /// The first process that could not be scheduled since the last progress, and its unexpected statement.
+    /// The first unschedulable process since the search last made progress, and the statement at fault.
     trouble: Option<(usize, Option<String>)>,
 }
 
@@ -94,17 +94,17 @@ impl Fallback {
         self.patience = Patience::Unlimited;
     }
 
-    /// Whether the search was ended although it might have come to a verdict.
+    /// Whether the systematic search was abandoned on a timeout, so that more time might give a verdict.
     pub fn was_cut_short(&self) -> bool {
         self.was_cut_short
     }
 
-    /// The error with which the test would have ended without sampling.
+    /// Takes the scheduling error that was suppressed in order to fall back to random sampling.
     pub fn take_error(&mut self) -> Option<Failure> {
         self.error.take()
     }
 
-    /// Records that a run ended. After a scheduling problem, only a judged run counts as progress.
+    /// Restarts the search's idle timeout after a run, unless a process has been found unschedulable.
     pub fn note_run(&mut self) {
         if self.trouble.is_none() {
             self.note_progress();
@@ -121,7 +121,7 @@ impl Fallback {
         self.study_began = began;
     }
 
-    /// Records an unexpected operation. In a worker it counts as trouble, since more timers may follow.
+    /// Records an operation sent outside any request or job. A worker that sends one may be unschedulable.
     pub fn note_surprise(&mut self, surprise: &Surprise, is_worker: bool) {
         self.has_met_timer |= surprise.owner.is_none();
         if surprise.owner.is_none() && is_worker {
@@ -129,7 +129,7 @@ impl Fallback {
         }
     }
 
-    /// Records a scheduling problem if a worker's known poll is overdue, `waited` after it connected.
+    /// Flags a worker as unschedulable if its first poll is overdue. `waited` is the time since it connected.
     pub(super) fn note_wait_for_poll(&mut self, router: &Router, process: usize, waited: Duration) {
         let interval = router.rounds_of_copies(process).map(|(_, round)| round.interval).max();
         if interval.is_some_and(|interval| waited > waits::for_next_round(interval) + sampling::LATE_POLL) {

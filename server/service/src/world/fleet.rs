@@ -48,7 +48,7 @@ pub(super) struct Slot {
     pub connecting: usize,
     /// The process has reached the scratch database.
     pub has_connected: bool,
-    /// A request of the setup has reached the process.
+    /// Whether the process has received a `[[setup.request]]`, directly or through another service.
     pub has_served_setup: bool,
     pub has_listened: bool,
     /// Whether we have already waited for the process's first heartbeat since it was last started.
@@ -73,7 +73,7 @@ pub struct Fleet {
     /// The reason why the most recent failed login was refused.
     refusal: Option<String>,
     sql_error: Option<(usize, SqlError)>,
-    /// Maps each scratch database to the `asked_database` of the first connection to take an advisory lock.
+    /// For each scratch database, a hash of the real database that its first advisory lock was meant for.
     advisory_locks: BTreeMap<usize, u64>,
 }
 
@@ -160,7 +160,7 @@ impl Fleet {
         true
     }
 
-    /// The driver, for questions about a process such as its ports or its output.
+    /// The process launcher, which knows each process's ports and output.
     pub(super) fn driver(&self) -> &dyn Processes {
         &*self.processes
     }
@@ -234,7 +234,7 @@ impl Fleet {
         format!("{refusal}{} {output}", self.guard.failure_hint(&output))
     }
 
-    /// Records and reports a statement that failed from a coding error, such as a missing column.
+    /// If a statement's SQL is invalid, as with a missing column, records the error and returns it.
     pub fn note_sql_error(&mut self, process: usize, statement: &Statement) -> Option<Doubt> {
         let message = statement.coding_error()?.to_owned();
         let error =
@@ -250,7 +250,7 @@ impl Fleet {
         self.check_guard()
     }
 
-    /// Fails if the guard has ended the test.
+    /// Fails if the connection guard has aborted the test, as after a connection to the user's real database.
     pub(super) fn check_guard(&self) -> Result<(), Failure> {
         let Some((process, cause)) = self.guard.stopped() else { return Ok(()) };
         let line =

@@ -14,8 +14,8 @@ pub struct Grace {
     pub length: Duration,
     /// The total time spent waiting for late work, which does not count against the test's time limit.
     pub spent: Rc<Cell<Duration>>,
-    /// Whether a worker has ignored a row, or been stuck on one, for a whole grace period. Sampling then
-    /// skips that wait for other blocking rows.
+    /// Whether we once waited a full grace period in vain for a worker to finish a row. Random sampling then
+    /// does not wait again for other stuck rows.
     pub has_outlasted_row: bool,
 }
 

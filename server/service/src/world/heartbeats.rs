@@ -13,7 +13,7 @@ use crate::step::edits::{Cells, Edit};
 use crate::step::rows::{Row, RowChange, TableInfo};
 use crate::step::{StepBody, times};
 
-/// The most possible heartbeat rows that are tracked for one process.
+/// The most rows per process that are tracked because they may hold its heartbeat.
 const ROWS_MAX: usize = 16;
 
 /// A row that a process wrote at startup or in a heartbeat, and that we may have to keep fresh.
@@ -29,9 +29,9 @@ pub struct Heartbeats {
     /// The indexes of the columns that heartbeats update, keyed by table id.
     columns: BTreeMap<String, BTreeSet<usize>>,
     rows: BTreeMap<usize, Vec<Written>>,
-    /// The processes that the fault `expire` has paused.
+    /// The processes whose heartbeats are suspended, to simulate an expired lease.
     paused: BTreeSet<usize>,
-    /// When `refresh_every` last refreshed the rows. None if they may be stale.
+    /// When the heartbeat rows were last refreshed. `None` forces the next refresh.
     refreshed: Option<Instant>,
 }
 
@@ -44,7 +44,7 @@ pub fn is_beat(change: &RowChange) -> bool {
 }
 
 impl Written {
-    /// Moves the row's times to the present, and returns the edit that does so in the database.
+    /// Advances the timestamps in `columns` by the time since they were written, and returns that UPDATE.
     fn refresh(&mut self, columns: &BTreeSet<usize>) -> Edit {
         let seconds = times::since(self.at).as_secs();
         self.at += Duration::from_secs(seconds);
@@ -102,7 +102,7 @@ impl Heartbeats {
         self.rows_of(process).next().is_some()
     }
 
-    /// Stops the heartbeat of a process, and returns its rows as if they had just been inserted.
+    /// Stops refreshing a process's heartbeat rows, so that they can expire. Returns those rows as inserts.
     pub fn pause(&mut self, process: usize) -> Vec<RowChange> {
         self.paused.insert(process);
         let inserted = |written: &Written| RowChange {
@@ -131,7 +131,7 @@ impl Heartbeats {
         rows.map(|written| Edit::Insert(Rc::clone(&written.table), written.row.clone())).collect()
     }
 
-    /// The edits of [`Self::refresh`], or none if the last ones are younger than `interval`.
+    /// The updates that refresh the heartbeat rows. Empty if the last refresh was less than `interval` ago.
     pub fn refresh_every(&mut self, interval: Duration) -> Vec<Edit> {
         if self.refreshed.is_some_and(|last| last.elapsed() < interval) {
             return Vec::new();

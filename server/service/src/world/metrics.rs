@@ -16,12 +16,12 @@ use crate::step::{Statement, times};
 use crate::transport::Probe;
 
 const AGGREGATES: [&str; 5] = ["count", "sum", "avg", "min", "max"];
-/// A read seen this often at the same point of a request or job is part of that work, and not a metric.
+/// A query seen this often at the same point of a request or job belongs to it, and not to a metrics timer.
 const PART_OF_WORK_AFTER: u32 = 3;
 
 /// A read that was scheduled as part of a request or job, but may be a metrics query on a timer.
 struct Suspect {
-    /// How often the read arrived in each state of a request or job, keyed by the state's hash.
+    /// How often the query arrived at each point of a request or job, keyed by a hash of that point.
     states: HashMap<u64, u32>,
     /// The process's uptime when the read first arrived, which is an upper bound on its timer's interval.
     uptime: Duration,
@@ -35,9 +35,9 @@ pub struct Metric {
     pub probe: Probe,
     /// The OIDs of the tables that the query reads. `None` if it may read any table.
     pub tables: Option<BTreeSet<u32>>,
-    /// The upper bound of the timer's interval.
+    /// An upper bound on the time between two executions of the metrics query.
     pub interval: Duration,
-    /// When each process last sent the query, and in which scheduler turn.
+    /// When each process last sent the query, with the scheduler's turn counter at that time.
     last: BTreeMap<usize, (Instant, u64)>,
 }
 
@@ -48,7 +48,8 @@ pub struct Metrics {
     refuted: BTreeSet<u64>,
 }
 
-/// Whether a read returns aggregates or uses no table. A read that filters by age may be a cleanup job's.
+/// Whether a query looks like monitoring: it aggregates (`select count(*) …`) or reads no table. A query that
+/// filters by the current time does not count, since it may belong to a cleanup job.
 pub fn looks_like_metric(read: &Statement) -> bool {
     let words = Vec::from_iter(words(&read.source).map(|word| word.to_lowercase()));
     let position = |wanted: &str| words.iter().position(|word| word == wanted);
@@ -85,13 +86,13 @@ impl Metrics {
         self.known.contains_key(&key)
     }
 
-    /// Whether the read with this key may still be a metrics query, because no run has shown otherwise.
+    /// Whether the query with the hash `key` may be a periodic metrics query: no run has ruled that out.
     pub fn may_be_one(&self, key: u64) -> bool {
         let is_own = |suspect: &Suspect| suspect.states.values().any(|count| *count >= PART_OF_WORK_AFTER);
         !self.refuted.contains(&key) && !self.suspects.get(&key).is_some_and(is_own)
     }
 
-    /// Records that a metric-like read was scheduled as a step, in this `state` of a request or job.
+    /// Counts a possible metrics query that arrived during a request or job. `state` hashes where it arrived.
     pub fn note_step(&mut self, key: u64, state: u64, uptime: Duration) {
         if self.suspects.len() < CACHED_MAX {
             let new = || Suspect { states: HashMap::new(), uptime, is_examined: false };
@@ -107,7 +108,8 @@ impl Metrics {
         self.suspects.keys().any(|key| self.may_be_one(*key) && !self.is_known(*key))
     }
 
-    /// Returns the keys of possible metrics queries not yet examined, and how long to wait for their timers.
+    /// Marks the unchecked possible metrics queries as checked. Returns their hashes, and how long to watch
+    /// the idle processes to see whether a timer sends them.
     pub fn take_suspects(&mut self) -> (Vec<u64>, Duration) {
         let is_open =
             |key: &u64| self.may_be_one(*key) && !self.is_known(*key) && !self.suspects[key].is_examined;
@@ -124,9 +126,9 @@ impl Metrics {
         self.known.insert(key, metric);
     }
 
-    /// Records that `process` sent the metrics query `key`. If it sent the query in another `turn` less than
-    /// [`waits::SETTLE`] ago, the query is too frequent for a metric: stops treating it as one, and returns
-    /// false.
+    /// Records that `process` sent the periodic metrics query with the hash `key`. Returns false, and stops
+    /// treating it as a metrics query, if it repeats faster than a metrics timer would: within
+    /// [`waits::SETTLE`], in a different scheduler `turn`.
     pub fn note_arrival(&mut self, key: u64, process: usize, turn: u64) -> bool {
         let earlier =
             self.known.get_mut(&key).and_then(|metric| metric.last.insert(process, (Instant::now(), turn)));

@@ -146,7 +146,8 @@ impl Readiness {
         rig.fleet.failure_of(process, &cause)
     }
 
-    /// Checks without waiting whether a service is ready, or a worker has connected or timed out.
+    /// Checks without waiting whether a service is ready, or a worker has connected or is past its start
+    /// timeout. Fails for a service that is past its start timeout.
     pub async fn is_up(&mut self, rig: &mut Rig) -> Result<bool, Failure> {
         let (process, is_late) = (self.process, self.is_late(rig));
         if rig.cast.is_declared(process) {

@@ -62,7 +62,7 @@ impl Registrations {
         }
     }
 
-    /// Marks as registrations the startup rows whose key is among `values`, the new values in a poll.
+    /// Marks a row that the worker inserted at startup as its registration if a poll's `values` have its key.
     pub fn note_poll(&mut self, process: usize, values: &BTreeSet<String>) {
         for inserted in self.inserted.get_mut(&process).into_iter().flatten() {
             let mut key = inserted.table.key.iter().flat_map(|column| &inserted.row[*column]);

@@ -16,7 +16,7 @@ use crate::limits::waits;
 pub enum Renewal {
     #[default]
     Untried,
-    /// The setup's requests are repeated. `expected` hashes a serial run made without renewal.
+    /// Logins are repeated before each run. `expected` hashes the result of a serial run without that.
     On {
         expected: u64,
     },
@@ -30,8 +30,9 @@ impl World {
         matches!(self.renewal, Renewal::On { .. })
     }
 
-    /// Whether the setup's requests can be repeated before each run. Without an invariant, their rows would
-    /// be compared between runs, and with preallocated id blocks they would get different ids each time.
+    /// Whether to try, once, to repeat the setup's logins before each run. That needs tokens to renew, no
+    /// background work, an invariant (or the logins' rows would be compared between runs), and no
+    /// preallocated id blocks (or their ids would differ each time).
     pub fn may_renew_tokens(&self) -> bool {
         let has_tokens = !self.client.variables.is_empty() || self.file.keeps_cookies();
         self.renewal == Renewal::Untried
@@ -78,7 +79,7 @@ impl World {
         self.set_up_again().await
     }
 
-    /// Sends the setup's requests after a restore, if the renewal is on.
+    /// Repeats the setup's requests to get fresh login tokens, if that is enabled. Call it after a restore.
     pub(super) async fn renew_tokens(&mut self) -> Result<(), Failure> {
         if !self.renews_tokens() {
             return Ok(());

@@ -48,8 +48,8 @@ impl World {
         Ok(())
     }
 
-    /// Restarts each service that uses no database, broker or other service, to clear its in-memory state. If
-    /// setup requests built that state, the service keeps running and the test becomes inconclusive.
+    /// In a test with several services, restarts those that keep their state only in memory. If setup
+    /// requests built that state, the service keeps running and the test becomes inconclusive.
     async fn restart_memory_stores(&mut self) -> Result<(), Failure> {
         let is_store = |process: &usize| {
             let launch = self.cast.launch(&self.file, *process);

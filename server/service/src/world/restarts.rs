@@ -26,7 +26,7 @@ impl Restarts {
         self.cause = cause;
     }
 
-    /// Why every run gets new processes, if it does.
+    /// The reason why the processes are restarted before every run. `None` if they are not.
     pub fn cause(&self) -> Option<&str> {
         self.cause.as_deref()
     }

@@ -51,7 +51,7 @@ pub struct Rig {
     pub fleet: Fleet,
     pub database: Box<dyn Store>,
     pub brokers: StandIns,
-    /// The calls to `{{outside}}` since the last reset.
+    /// The HTTP calls that the stub for external APIs has received since the last reset.
     pub calls: CallLog,
     pub analysis: Analysis,
     pub restarts: Restarts,
@@ -113,7 +113,7 @@ impl Rig {
         &mut self.router.heartbeats
     }
 
-    /// Abandons the search as inconclusive because of `doubt`, and returns the error to propagate.
+    /// Abandons the search as inconclusive for the given reason, and returns the error to propagate.
     pub fn give_up(&mut self, doubt: Doubt) -> Failure {
         self.dead_end.get_or_insert(doubt).to_error().into()
     }
@@ -192,7 +192,8 @@ impl Rig {
         Ok(())
     }
 
-    /// Releases unexpected operations that are harmless: queue housekeeping, and reads of unwritten tables.
+    /// Releases harmless background statements: job queue housekeeping, and reads of tables that no run
+    /// writes. Any other unexpected operation stays held, and the first is recorded for the scheduler.
     fn sort_out_unexpected(&mut self) {
         for id in self.router.take_unexpected() {
             let Some(surprise) = self.router.surprise_of(id) else { continue };
@@ -273,7 +274,7 @@ impl Rig {
         Ok(())
     }
 
-    /// Lets the system run unscheduled, except for known polls, for `linger` and then until it is idle.
+    /// Lets all operations but known polls bypass the scheduler, for `linger` and then until all are idle.
     pub async fn run_free(&mut self, linger: Duration) -> Result<(), Failure> {
         self.restarts.note_use();
         self.router.set_mode(Mode::Free);
@@ -437,13 +438,12 @@ impl Rig {
 }
 
 impl Rig {
-    /// Waits until the backends of closed connections are gone, and their locks with them.
+    /// Terminates the PostgreSQL backends of closed connections, and waits until their locks are released.
     pub async fn end_closed_backends(&mut self) -> Result<(), Failure> {
         let closed = self.router.take_closed();
         if closed.is_empty() { Ok(()) } else { self.database.end_backends(&closed).await }
     }
 
-    /// The lock waits of all connections.
     pub async fn waits(&mut self) -> Result<Waits, Failure> {
         self.end_closed_backends().await?;
         let backends = self.router.lines().filter_map(|(id, line)| Some((id, line.backend()?.pid)));
@@ -460,7 +460,7 @@ impl Rig {
         }
     }
 
-    /// Whether any run has written one of these tables. None stands for all tables.
+    /// Whether any run has written one of these tables. Always true for `None`, which means unknown tables.
     pub fn may_have_written(&self, tables: Option<&BTreeSet<u32>>) -> bool {
         tables.is_none_or(|tables| !tables.is_disjoint(&self.written))
     }
@@ -471,7 +471,8 @@ impl Rig {
         self.router.background.take_outdated(&self.written)
     }
 
-    /// Dry-runs a process's polling round after `edits`, to see what it would find. Rolls everything back.
+    /// Dry-runs a polling loop's queries after `edits`, to see whether they would find work, and rolls back.
+    /// Does nothing for a loop that writes in every iteration, like a cron job.
     pub async fn trial(&mut self, process: usize, round: RoundId, edits: &[Edit]) -> Result<Trial, Failure> {
         let round = &self.router.background.rounds[round];
         if round.is_periodic {

@@ -54,7 +54,7 @@ pub enum Mode {
     Free,
     /// Each operation is held until the scheduler releases the session or worker that sent it.
     Scheduled,
-    /// Operations are held for observation or sampling, and none is reported as unexpected.
+    /// Operations are held while we learn polling loops or sample runs. None is reported as unexpected.
     Watching,
 }
 
@@ -96,14 +96,14 @@ pub struct Line {
     pub process: usize,
     pub(super) channel: SharedChannel,
     pub owner: Option<Owner>,
-    /// When the current operation arrived. `turn` is the number of the scheduler's turn at that time.
+    /// When the connection's current operation arrived.
     pub arrived: Instant,
     pub turn: u64,
     /// The session or worker whose turn it was in this process when the current operation arrived.
     came_during: Option<ActorId>,
     /// The sequence number of the channel's last operation that was assigned an owner.
     routed: u64,
-    /// Whether the call came through the shared `{{outside}}` port, which does not identify its sender.
+    /// Whether the call came through the external API stub's shared port, which does not identify its sender.
     is_shared: bool,
     /// Whether the current transaction is a job queue's housekeeping, which reports omit.
     is_maintenance: bool,
@@ -150,7 +150,8 @@ impl Line {
         matches!(self.owner, Some(Owner::Poll(_))) && self.is_waiting()
     }
 
-    /// The owner of the open transaction or call. A poll that was only prepared or skipped gives it no owner.
+    /// The owner that the next operation inherits from an open transaction or service call. `None` if there
+    /// is neither, or if the transaction has only prepared a statement or had its poll skipped.
     fn transaction_owner(&self) -> Option<Owner> {
         if self.call().is_some_and(|call| call.is_sent) {
             return self.owner;
@@ -163,7 +164,7 @@ impl Line {
         }
     }
 
-    /// Whether the channel holds an operation that already has an owner, even if a proxy query runs first.
+    /// Whether the connection has an operation that was assigned an owner and waits to be released.
     pub fn is_waiting(&self) -> bool {
         let channel = self.channel.borrow();
         channel.is_holding() && channel.operation().is_some_and(|operation| operation.number == self.routed)
@@ -183,24 +184,24 @@ pub struct Router {
     pub(super) awaited: Option<(ActorId, usize)>,
     /// The other processes that the current request or job has called, which may still be working on it.
     visited: BTreeSet<usize>,
-    /// The key of the first operation of the polling round under observation, to detect when it repeats.
+    /// While a polling loop is being learned, the hash of its first statement, to detect the next iteration.
     pub(super) followed: Option<u64>,
     /// The writes and calls that ran without being scheduled, each with its process.
     pub(super) unscheduled: Vec<(usize, StepBody)>,
     start_statements: Vec<StartStatement>,
-    /// The process of the latest commit that change data capture has not looked at.
+    /// The process that committed last. `None` once change data capture has checked for new outbox rows.
     pub(super) last_committer: Option<usize>,
-    /// The (operation key, result hash) pairs seen during the setup. `None` once the state is saved.
+    /// The (statement hash, result hash) pairs seen during the setup. `None` once the setup has ended.
     pub(super) setup_answers: Option<HashSet<(u64, u64)>>,
     cast: Cast,
     mode: Mode,
     lines: BTreeMap<ChannelId, Line>,
     phases: Vec<Phase>,
-    /// Per process and round, the recorded "no work" replies for the remaining statements of a skipped poll.
+    /// The recorded "no work" replies still to send for the rest of a skipped poll, by process and loop.
     dismissals: Vec<BTreeMap<RoundId, VecDeque<(u64, Recording)>>>,
     /// The number of operations that were attributed to each session or worker, indexed by actor.
     arrivals: Vec<u64>,
-    /// The number of recorded "no work" replies given to polls from each actor's turns, indexed by actor.
+    /// For each actor, how many polling statements sent during its turns got a recorded "no work" reply.
     made_up_replies: Vec<u64>,
     /// Whether each actor's request was answered. A transaction that it left open may be back in a pool.
     has_ended: Vec<bool>,
@@ -253,7 +254,7 @@ impl Router {
         self.lines().filter(|(_, line)| is_wanted(line)).map(|(id, _)| id).collect()
     }
 
-    /// The channels whose latest operation is this actor's.
+    /// The connections and calls whose latest operation belongs to this actor.
     pub fn lines_of(&self, actor: ActorId) -> impl Iterator<Item = &Line> {
         self.lines.values().filter(move |line| line.owner == Some(Owner::Actor(actor)))
     }
@@ -275,7 +276,7 @@ impl Router {
         self.lines.values().any(|line| line.process == process)
     }
 
-    /// The polling rounds seen from this process or from another copy of the same program.
+    /// The polling loops seen in this process or in another replica of the same program.
     pub fn rounds_of_copies(&self, process: usize) -> impl Iterator<Item = (RoundId, &Round)> {
         let is_copy = move |sender: &usize| self.cast.are_twins(*sender, process);
         self.background.rounds.iter().enumerate().filter(move |(_, round)| round.senders.keys().any(is_copy))
@@ -312,7 +313,7 @@ impl Router {
         own.filter_map(Line::call).filter(|call| call.is_open())
     }
 
-    /// The channels that hold an operation of this owner.
+    /// The connections and calls on which an operation of `owner` waits to be released.
     pub fn held(&self, owner: Owner) -> impl Iterator<Item = (ChannelId, &Line)> {
         self.lines().filter(move |(_, line)| line.owner == Some(owner) && line.is_waiting())
     }
@@ -398,7 +399,7 @@ impl Router {
         self.route(id);
     }
 
-    /// Closes the channels of a process that was killed.
+    /// Drops a killed process's connections and state. Its calls in flight continue in the called service.
     pub fn close(&mut self, process: usize) {
         self.phases[process] = Phase::Stopped;
         self.dismissals[process].clear();
@@ -460,7 +461,7 @@ impl Router {
         }
     }
 
-    /// Flags any commit or procedure call for change data capture, as row changes are unknown during setup.
+    /// If `step` is a commit or a procedure call, makes change data capture check for new outbox rows.
     fn note_commit(&mut self, process: usize, step: &StepBody) {
         if let StepBody::Statement(statement) = step
             && (statement.end == Some(TransactionEnd::Committed) || statement.role == Role::Procedure)
@@ -615,7 +616,7 @@ impl Router {
         }
     }
 
-    /// Whether an operation is a known metrics query that fits its timer. Also records the arrival.
+    /// Whether an operation is a known periodic metrics query, and did not repeat too soon. Records its time.
     fn note_metric(&mut self, process: usize, operation: Operation) -> bool {
         let metrics = &mut self.background.metrics;
         if !metrics.is_known(operation.key) {
@@ -703,7 +704,7 @@ impl Router {
         replies.pop_front().map(|(_, reply)| reply)
     }
 
-    /// Holds a poll, and skips the process's previous one, so that held polls cannot exhaust its pool.
+    /// Holds a polling query. Answers an older held copy with "no work", so that they cannot exhaust a pool.
     fn park(&mut self, id: ChannelId, process: usize, round: RoundId) {
         self.dismissals[process].remove(&round);
         let probe = self.channel(id).and_then(|channel| channel.borrow().probe());

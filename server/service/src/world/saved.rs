@@ -42,7 +42,7 @@ impl TimedRows {
 
 #[derive(Default)]
 pub struct QueuedWork {
-    /// The (operation key, result hash) pairs of the statements that ran during the setup.
+    /// The (statement hash, result hash) pairs of the statements that ran during the setup.
     answers: HashSet<(u64, u64)>,
     /// The lists and sorted sets that the setup's command has left in Redis, with their lengths.
     queues: Vec<(Key, u64)>,
@@ -53,7 +53,7 @@ impl QueuedWork {
         Self { answers, queues }
     }
 
-    /// Forgets the results seen during a repeated setup, in which polls were held and so took no jobs.
+    /// Forgets the setup's query results, so that no poller is suspected of having taken the setup's jobs.
     pub fn forget_answers(&mut self) {
         self.answers.clear();
     }

@@ -203,7 +203,8 @@ impl World {
         client
     }
 
-    /// Whether a client was told that a queue, an exchange or a topic is missing, and does not create it.
+    /// Waits briefly for clients to declare the queues, exchanges and topics that they found missing. Returns
+    /// whether any is still missing.
     async fn has_missing_declarations(&mut self) -> Result<bool, Failure> {
         let deadline = Instant::now() + waits::DECLARE;
         while self.rig.brokers.ask(Broker::has_missing)
@@ -215,7 +216,7 @@ impl World {
         Ok(self.rig.brokers.ask(Broker::has_missing))
     }
 
-    /// Waits until each message of the file has a consumer.
+    /// Waits until each of the test file's broker messages has a consumer. Abandons the search on a timeout.
     async fn await_consumers(&mut self) -> Result<(), Failure> {
         let file = self.file.clone();
         let longest = file.launches().map(|launch| launch.start_timeout).max().unwrap_or_default();
@@ -242,7 +243,7 @@ impl World {
         Ok(())
     }
 
-    /// Repeats the setup for sampling. With `starts_first`, processes may create tables before the save.
+    /// Redoes the setup for random sampling. With `starts_first`, processes start before the state is saved.
     pub async fn set_up_for_sampling(&mut self, starts_first: bool) -> Result<(), Failure> {
         self.forget_search(Patience::Unlimited).await?;
         self.saves_before_start = !starts_first;

@@ -18,7 +18,7 @@ pub struct Standbys {
     has_had_one: bool,
 }
 
-/// Whether a statement does nothing but call this function.
+/// Whether a statement names `function` and has no FROM clause, as in `select pg_advisory_lock(1)`.
 fn only_calls(statement: &Statement, function: &str) -> bool {
     let words = BTreeSet::from_iter(words(&statement.source).map(|word| word.to_lowercase()));
     words.contains(function) && !words.contains("from")

@@ -32,7 +32,7 @@ struct Observed {
     steps: Vec<(Operation, Option<Probe>, Finished)>,
     /// How many times the process has woken up with this same first statement.
     count: u32,
-    /// When the first of the consecutive repeats of this round began.
+    /// When the process began to repeat this same sequence of statements.
     first_began: Instant,
 }
 
@@ -64,7 +64,7 @@ impl Observed {
         hash(rows)
     }
 
-    /// The operation keys of the writes in a round that both polls and writes a heartbeat. Otherwise empty.
+    /// If this loop iteration has both a polling query and writes, such as a heartbeat, the writes' hashes.
     fn heartbeats_beside_a_poll(&self) -> Vec<u64> {
         let (mut heartbeats, mut has_poll) = (Vec::new(), false);
         for (operation, probe, finished) in &self.steps {
@@ -104,7 +104,7 @@ impl Observed {
 pub struct Study<'r> {
     rig: &'r mut Rig,
     ready_since: Instant,
-    /// The key of the first operation of each observed wake-up that wrote or called out.
+    /// For each observed loop iteration that wrote or called an API, the hash of its first operation.
     writes: BTreeSet<u64>,
     /// The minimum time to observe the processes, even if they send nothing.
     min_duration: Duration,
@@ -130,8 +130,8 @@ impl<'r> Study<'r> {
         self.rig.cannot_schedule(process, error)
     }
 
-    /// Observes background operations, including the key `suspect`, until each repeats or is absent for
-    /// `window`. Returns whether a new polling round was learned. Background writes are not undone.
+    /// Watches the idle processes to learn their polling loops, and returns whether it found a new one. Waits
+    /// up to `window` for each operation to repeat, starting with the hash `suspect`. Writes are not undone.
     pub async fn watch(&mut self, suspect: Option<u64>, window: Duration) -> Result<bool, Failure> {
         let (known, began) = (self.rig.background().rounds.len(), Instant::now());
         let mut seen: HashMap<(usize, u64), Observed> = HashMap::new();
@@ -231,7 +231,7 @@ impl<'r> Study<'r> {
         Ok(oldest(self.rig))
     }
 
-    /// Runs the operation on channel `first` and all that follow from it, and records them as one round.
+    /// Runs and records one iteration of a background loop, starting with the operation held on `first`.
     async fn follow(&mut self, first: ChannelId, process: usize) -> Result<Observed, Failure> {
         let began = self.rig.router.line(first).map_or_else(Instant::now, |line| line.arrived);
         let mut observed = Observed { began, steps: Vec::new(), count: 1, first_began: began };

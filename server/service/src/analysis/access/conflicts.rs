@@ -207,7 +207,7 @@ fn waits_and_errors(run: &Run, pairs: &mut Pairs) {
 }
 
 impl Run<'_> {
-    /// Whether the locks that are known explain why one step would wait for the other.
+    /// Whether step `holder` took a known lock that may conflict with one that step `waiter` requested.
     fn may_block(&self, holder: usize, waiter: usize) -> bool {
         let advisory = self.steps[holder].statement().map(|statement| Resource::Advisory(statement.database));
         let resources = self.facts[holder].tables.iter().flat_map(|table| {

@@ -75,7 +75,7 @@ pub enum AdvisoryAction {
 pub struct Advisory {
     pub action: AdvisoryAction,
     pub mode: Mode,
-    /// The lock key's constant arguments. The number encodes the position and whether `hashtext` is used.
+    /// The lock key's constant arguments, as (tag for the position and any `hashtext` call, type, value).
     key: Vec<(usize, Kind, Constant)>,
     /// The call is `pg_advisory_xact_lock`, which always gets its lock, and all its arguments are in `key`.
     is_certain: bool,

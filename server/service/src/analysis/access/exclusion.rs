@@ -33,7 +33,7 @@ type HeldDuring = Range<usize>;
 
 pub struct Exclusions<'a> {
     run: &'a Run<'a>,
-    /// Maps two transactions that held a lock in turn, the earlier first, to the steps each held it for.
+    /// For two transactions that took the same lock (earlier, later), the step ranges in which each held it.
     turns: HashMap<(usize, usize), Vec<(HeldDuring, HeldDuring)>>,
 }
 
@@ -69,7 +69,7 @@ impl<'a> Exclusions<'a> {
     }
 }
 
-/// The exclusive locks of a transaction. Any step that may release one ends them all.
+/// A transaction's exclusive locks, each with the steps for which it was certainly held.
 fn locks_of(run: &Run, transaction: &Transaction) -> Vec<(Lockable, HeldDuring)> {
     let mut locks = Vec::new();
     let mut open: HashMap<Lockable, usize> = HashMap::new();

@@ -16,7 +16,7 @@ use crate::step::{ActorId, Step, StepBody};
 /// The writes of one row, in their order.
 type RowHistory<'a> = Vec<&'a Write>;
 
-/// A reading statement or an invariant, with one bound filter for each of its table scans.
+/// A query or an invariant that may see the order of writes, with a row filter for each table that it scans.
 #[derive(Clone, Copy)]
 struct Observer<'a> {
     access: &'a Access,
@@ -28,11 +28,11 @@ struct Observer<'a> {
 /// The groups of steps whose relative order can affect the result of one query.
 #[derive(Default)]
 struct ObservedOrder {
-    /// The inserting steps, by table, whose order shows in the physical order of rows.
+    /// The INSERT steps, by table, whose order the query can see through the physical order of rows.
     positions: HashMap<TableId, BTreeSet<usize>>,
-    /// The steps, by sequence oid, whose order shows in the ids that they drew.
+    /// The steps, by sequence oid, whose order the query can see through the ids that they generated.
     draws: HashMap<u32, BTreeSet<usize>>,
-    /// The steps whose order shows in the timestamps that they wrote.
+    /// The steps whose order the query can see through the timestamps that they wrote.
     times: BTreeSet<usize>,
     compares_time: bool,
 }
@@ -41,9 +41,9 @@ struct Finder<'a> {
     run: &'a Run<'a>,
     /// The write history of each row, indexed by table.
     histories: Vec<Vec<RowHistory<'a>>>,
-    /// Maps a generated id to each sequence oid and step that drew it.
+    /// Maps a generated id to each (sequence oid, step) that generated it.
     draws: HashMap<u64, Vec<(u32, usize)>>,
-    /// Maps a sequence oid to the steps that may have drawn from it, even if they inserted no row.
+    /// Maps a sequence oid to the steps that may have called `nextval` on it, even if they inserted no row.
     drawers: HashMap<u32, BTreeSet<usize>>,
     /// The integers that queries returned to each actor.
     returned_integers: HashSet<(ActorId, u64)>,
@@ -51,8 +51,8 @@ struct Finder<'a> {
     clients: HashSet<ActorId>,
     /// Groups of steps in which every two conflict.
     groups: HashSet<BTreeSet<usize>>,
-    /// The draws, as sequence oid and step, whose exact id is observed. Each conflicts with every other draw
-    /// from its sequence.
+    /// The `nextval` calls, as (sequence oid, step), whose exact value matters to a reader. Each conflicts
+    /// with every other call on its sequence.
     exposed: BTreeSet<(u32, usize)>,
 }
 
@@ -241,7 +241,7 @@ impl<'a> Finder<'a> {
         }
     }
 
-    /// Whether the `value` that step `writer` wrote may be the id that `drawer` drew, not a coincidence.
+    /// Whether the `value` that step `writer` wrote may be a copy of the id that step `drawer` generated.
     fn may_copy(&self, writer: usize, drawer: usize, value: u64) -> bool {
         let passes_it_on = |part: &Part| {
             let access = &part.access;
@@ -324,9 +324,9 @@ impl<'a> Finder<'a> {
         self.add_clock_readings(&times, None);
     }
 
-    /// Adds conflicts between the steps that may have read the clock for `writes`: each write, its
-    /// transaction's start, the step before either, and the request. `reader` is an actor that compares the
-    /// written times with its own clock.
+    /// Marks as conflicting the steps at which the timestamps in `writes` may have been taken: each write,
+    /// its transaction's start, the step before either, and the request. `reader` is an actor that compares
+    /// those timestamps with its own clock.
     fn add_clock_readings(&mut self, writes: &BTreeSet<usize>, reader: Option<ActorId>) {
         let run = self.run;
         let writers: BTreeSet<ActorId> = writes.iter().map(|step| run.steps[*step].actor).collect();

@@ -25,7 +25,6 @@ use super::schema::{Relation, Schema, TableId};
 use super::tokens::{Token, has, word, word_at};
 use crate::limits::{PARSED_NESTING_MAX, PARSED_TOKENS_MAX};
 
-/// A read of one table.
 #[derive(Debug, Clone)]
 pub struct Scan {
     pub table: TableId,
@@ -59,7 +58,7 @@ pub enum LockedRows {
 #[derive(Debug, Clone)]
 pub struct Insertion {
     pub table: TableId,
-    /// The columns that each row sets, with their value if it is constant. The others get their default.
+    /// The columns that each inserted row sets, with their value if constant. The others get their default.
     pub rows: Vec<Vec<(usize, Option<Constant>)>>,
     /// The row lock mode that ON CONFLICT needs on a conflicting row; none without that clause.
     pub on_conflict: Option<Mode>,
@@ -182,7 +181,7 @@ struct Walker<'a> {
     sources: Vec<Source>,
     scopes: Vec<Scope>,
     common_tables: Vec<String>,
-    /// Output names, each with the column that it renames.
+    /// The select list's aliases, as (alias, column): `total AS t` gives `("t", "total")`.
     aliases: Vec<(String, String)>,
     selects: usize,
     depth: usize,

@@ -28,7 +28,7 @@ struct Transaction {
     actor: ActorId,
     sources: Vec<Rc<str>>,
     written: BTreeSet<(TableId, Event)>,
-    /// Maps each rival for an exclusive lock to the position of our first statement that took such a lock.
+    /// Maps each transaction that contends for an exclusive lock to our first statement that took that lock.
     excludes: HashMap<usize, usize>,
 }
 
@@ -125,13 +125,13 @@ type Reads = Vec<Option<TableId>>;
 
 /// An open PL/pgSQL IF block, tracked so that reads in one branch do not count in another.
 struct Branching {
-    /// How many of the reads came before the current branch.
+    /// The number of table reads recorded before the current branch of the IF.
     start: usize,
     /// The reads of the earlier branches, which count again after END IF.
     others: Reads,
 }
 
-/// Describes a possible race inside a function body, such as an unlocked read and then a write, as a clause.
+/// Describes a possible race in a function body, as in "reads stock, and then writes …".
 fn hazard(schema: &Schema, body: BodyId, may_interfere: &dyn Fn(Option<TableId>) -> bool) -> Option<String> {
     let body = &schema.bodies[body];
     if is_library_function(&body.name, body.tokens.iter().filter_map(tokens::name)) {
@@ -203,7 +203,7 @@ fn raises(tokens: &[Token]) -> bool {
     word_at(tokens, 0) == "raise" && !MESSAGES.contains(&word_at(tokens, 1))
 }
 
-/// Names the statement's action that may depend on an earlier read: it writes, or it raises an error.
+/// Returns "raises an error" or "writes" if the statement may do so, for the description of a race.
 fn action(tokens: &[Token], own: &Effects, called: &Effects) -> Option<&'static str> {
     let writes =
         |effects: &Effects| !effects.writes.is_empty() || effects.large_objects == Some(Mode::Update);
@@ -233,7 +233,7 @@ fn condition(tokens: &[Token]) -> &[Token] {
         .unwrap_or(rest.len())]
 }
 
-/// The tables that a statement reads, except the rows that it changes, which it locks.
+/// The tables that a statement reads without locking, so not the target of an UPDATE or a DELETE.
 fn unlocked_reads(schema: &Schema, tokens: &[Token], called: &Effects) -> Reads {
     if let Some(rest) = effects::dynamic_sql(tokens) {
         let text = rest.iter().find_map(tokens::string).unwrap_or_default();

@@ -109,7 +109,7 @@ pub enum Duration {
     None,
     Transaction,
     Session,
-    /// The step releases a session's lock.
+    /// The step releases a session-level advisory lock.
     Released,
 }
 

@@ -158,7 +158,7 @@ pub struct Written {
     pub new: Option<Rc<[Cell]>>,
     /// The columns that an update changed; all columns for an insert or a delete.
     pub changed: Vec<usize>,
-    /// The columns whose new cell looks like a reading of a clock, whatever their type.
+    /// The columns whose new value looks like a timestamp or a time-ordered id, whatever their type.
     pub readings: Vec<usize>,
     /// The columns of the primary key; all of them if there is none.
     pub identity: Vec<usize>,

@@ -258,7 +258,8 @@ impl Statements {
         Part { is_opaque: self.is_opaque(&access), access, parameters, is_counted: false }
     }
 
-    /// The statements that a connection runs with this query string. FETCH and EXECUTE stand for what they refer to.
+    /// The statements that a connection runs with this query string. FETCH and EXECUTE stand for what they
+    /// refer to.
     pub fn parts(
         &mut self,
         schema: &Schema,

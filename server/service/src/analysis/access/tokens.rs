@@ -108,7 +108,7 @@ pub fn arguments(tokens: &[Token]) -> Vec<&[Token]> {
     arguments
 }
 
-/// The statements of a function's body. The head of a control structure, such as `if … then`, is one of its own.
+/// Splits a function body into statements. A header such as `if … then` counts as a statement.
 pub fn body_statements(tokens: &[Token]) -> Vec<&[Token]> {
     const HEADS: [&str; 8] = ["if", "elsif", "elseif", "when", "case", "for", "foreach", "while"];
     const ALONE: [&str; 6] = ["begin", "atomic", "declare", "else", "loop", "exception"];

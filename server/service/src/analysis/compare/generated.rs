@@ -56,7 +56,7 @@ impl Place {
 /// The origin of a number that differs between two runs of the same serial order.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Source {
-    /// The number refers to a new id in one of these columns.
+    /// The number is the id of a newly inserted row, from one of these id columns.
     References(BTreeSet<String>),
     /// The number comes from a sequence that fills no id column of the new rows.
     Sequence,
@@ -68,7 +68,7 @@ pub enum Source {
 pub struct Rule {
     /// The length of the shortest random word seen at the place; none if no word was random.
     pub random_length: Option<usize>,
-    /// The origin of each generated number, by its position among the parts of a word.
+    /// Where each generated number in a word such as `order-17` comes from, by its position in the word.
     pub numbers: BTreeMap<usize, Source>,
     pub has_random_times: bool,
 }
@@ -219,13 +219,13 @@ fn source(from: &[&str], to: &[&str], ids: &NewIds) -> Option<Source> {
     }
 }
 
-/// The distinct shapes of the words, with their numbers blanked out.
+/// The distinct words once their numbers are blanked out, so that `order-1` and `order-2` count as one.
 fn patterns<'a>(words: &[&'a str]) -> BTreeSet<Vec<&'a str>> {
     let blank = |part: &'a str| if tokens::is_number(part) { "" } else { part };
     words.iter().map(|word| tokens::parts(word).into_iter().map(blank).collect()).collect()
 }
 
-/// The numbers in words, by their position among the parts.
+/// Groups the numbers inside words such as `order-17` by their position within the word.
 fn numbers<'a>(words: &[&'a str]) -> BTreeMap<usize, Vec<&'a str>> {
     let mut numbers: BTreeMap<usize, Vec<&str>> = BTreeMap::new();
     for (position, part) in words.iter().flat_map(|word| tokens::parts(word).into_iter().enumerate()) {

@@ -85,7 +85,7 @@ impl<'a> Renamed<'a> {
         hash_of((added, removed))
     }
 
-    /// Runs one round of colour refinement. Returns the number of distinct colours among generated values.
+    /// Rehashes each generated id from the rows that use it (colour refinement). Counts the distinct hashes.
     pub fn refine(&mut self) -> usize {
         let mut uses: HashMap<Identity, Vec<(u64, usize)>> = HashMap::new();
         for row in &self.rows {
@@ -204,8 +204,8 @@ impl CellReader<'_> {
     }
 }
 
-/// Picks the id column that a reference points to: the only candidate, the one whose table the place or the
-/// row names, or the only one in another table.
+/// Guesses which of the id `columns` a value refers to: the only one, the one whose table is named nearby
+/// (`order_id` suggests `orders`), or the only one in another table.
 fn referenced<'a>(columns: &'a BTreeSet<String>, place: &Place, row: &Row) -> Option<&'a String> {
     let only = |is_meant: &dyn Fn(&str) -> bool| {
         let mut meant = columns.iter().filter(|column| is_meant(table_and_name(column).0));
@@ -223,7 +223,8 @@ fn table_and_name(column: &str) -> (&str, &str) {
     column.rsplit_once('.').unwrap_or(("", column))
 }
 
-/// Whether a name such as `order_id`, `orderId` or `Order` stands for a table such as `orders` or `shop_order`.
+/// Whether a name such as `order_id`, `orderId` or `Order` stands for a table such as `orders` or
+/// `shop_order`.
 fn names_table(name: &str, table: &str) -> bool {
     let letters = |text: &str| text.to_lowercase().replace(|sign: char| !sign.is_alphanumeric(), "");
     let name = letters(name);

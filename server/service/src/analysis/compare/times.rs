@@ -20,7 +20,6 @@ const TOLERANCE: i64 = SECOND;
 /// The furthest that a number may be from the run's start to be read as a timestamp.
 const EPOCH_RANGE: i64 = 11 * 366 * DAY;
 
-/// When a run started and ended.
 #[derive(Debug, Clone, Copy)]
 pub struct Clock {
     pub started: Moment,
@@ -55,7 +54,7 @@ impl ObservedTime {
         (self.moment - self.clock.ended - TOLERANCE, self.moment - self.clock.started + TOLERANCE)
     }
 
-    /// Whether the offset from the clock looks deliberate: short, or whole minutes or quarter hours.
+    /// Whether the timestamp looks like `now() + interval`: under an hour away, or a round number of minutes.
     fn has_round_distance(self) -> bool {
         let (least, most) = self.distance();
         let unit = if least.abs() < DAY { MINUTE } else { 15 * MINUTE };
@@ -84,7 +83,7 @@ impl ObservedTime {
 
 #[derive(Debug, Default)]
 struct Column {
-    /// The first timestamp of each class that may be relative to the clock, with that class's id.
+    /// The first member and the id of each group of timestamps that have the same offset from `now()`.
     firsts: Vec<(ObservedTime, Moment)>,
     classes: HashMap<Moment, Moment>,
 }
@@ -146,7 +145,8 @@ pub fn parse_number(number: &str, clock: Clock) -> Option<Moment> {
     ((moment - clock.started).abs() <= EPOCH_RANGE).then_some(moment)
 }
 
-/// The date, time of day or both that `text` starts with, as PostgreSQL or ISO 8601 writes them, and their length.
+/// The date, time of day or both that `text` starts with, as PostgreSQL or ISO 8601 writes them, and their
+/// length.
 pub fn parse(text: &str, today: Moment) -> Option<(Moment, usize)> {
     let mut reader = Reader { rest: text };
     let moment = match reader.attempt(|reader| reader.date("-")) {

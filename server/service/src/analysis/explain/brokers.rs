@@ -12,7 +12,7 @@ pub fn delivery_of(history: &History, step: usize) -> Option<(usize, usize)> {
     Some((first, *delivery.messages.first()?))
 }
 
-/// Whether the step's job finds its work in tables, having been started by a poll or a timer's message.
+/// Whether the step belongs to a job that was started by a poll, or by a timer's message (as in Celery beat).
 pub fn is_of_poller(history: &History, step: usize) -> bool {
     let Some((delivery, _)) = delivery_of(history, step) else {
         return history.kind(step) == ActorKind::Worker;
@@ -55,7 +55,7 @@ pub fn acknowledgement(history: &History, crash: usize) -> Option<(usize, &'stat
     })
 }
 
-/// Whether an expiry took messages or partitions from its actor.
+/// Whether the broker took messages or partitions from a consumer when its lease expired at step `expiry`.
 pub fn is_loss(history: &History, expiry: usize) -> bool {
     let following = history.steps[expiry..].iter().take_while(|step| step.actor == history.actor(expiry));
     following.filter_map(|step| step.broker()).any(|step| step.act == Act::Lose)

@@ -81,7 +81,7 @@ pub fn shape_of(statement: &Statement) -> String {
     format!("{} {}", statement.database, Sql::new(&statement.source).shape())
 }
 
-/// Counts the effects by shape, that is, by operation regardless of values.
+/// Counts the writes, calls and publishes, grouped by their text without values.
 pub fn counts<'a>(effects: &'a [Effect<'_>]) -> HashMap<&'a str, usize> {
     let mut counts = HashMap::new();
     for effect in effects {

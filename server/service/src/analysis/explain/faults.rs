@@ -11,7 +11,7 @@ use super::relevance::is_same_row;
 use super::{Candidate, CauseTest, outages};
 use crate::step::{ActorKind, Fault, StepBody};
 
-/// The most effects on each side of a fault that are compared.
+/// The most writes, calls and publishes that are compared when a fault's consequences are explained.
 const EFFECTS_MAX: usize = 500;
 
 pub fn cause(history: &History) -> Option<Candidate> {
@@ -30,7 +30,7 @@ pub fn cause(history: &History) -> Option<Candidate> {
     Some(Candidate { cause, test: CauseTest::WithoutFault })
 }
 
-/// Names the fault and the steps on either side of it, for a run that shows no known anomaly.
+/// The fallback explanation of a violation: names the injected fault and the last write or call before it.
 pub fn fault_alone(history: &History) -> Option<Candidate> {
     let (step, fault) = history.steps.iter().enumerate().find_map(|(index, step)| match &step.body {
         StepBody::Fault(fault) if fault.is_injected() => Some((index, fault)),
@@ -55,7 +55,7 @@ pub fn fault_alone(history: &History) -> Option<Candidate> {
     Some(Candidate { cause, test: CauseTest::WithoutFault })
 }
 
-/// The effects of the request or job that the fault struck.
+/// The committed writes, calls and publishes of the request or job into which the fault was injected.
 fn struck_effects<'h, 'a>(history: &'h History<'a>, fault: usize) -> Vec<&'h Effect<'a>> {
     let task = history.task(fault);
     history
@@ -200,7 +200,7 @@ fn repeated_work(history: &History, step: usize, fault: &Fault) -> Option<(u32, 
     Some((again.weight(&history.relevance), cause.with_kind(kind)))
 }
 
-/// The most relevant effect that the crashed request or job has in the serial run, but not in this run.
+/// The most relevant write, call or publish that the crash prevented, judging by the serial run.
 pub fn missing_effect<'h, 'a>(history: &'h History<'a>, crash: usize) -> Option<&'h Effect<'a>> {
     let (counts, serial_counts) =
         (effects::counts(&history.effects), effects::counts(&history.serial_effects));

@@ -65,7 +65,7 @@ impl<'a> History<'a> {
         self.steps.get(step)?.statement()
     }
 
-    /// The first rows that a step wrote.
+    /// The row changes of a step, up to `CHANGES_MAX`.
     pub fn changes(&self, step: usize) -> &'a [RowChange] {
         let all = self.statement(step).map_or(&[][..], |statement| &statement.changes);
         &all[..all.len().min(CHANGES_MAX)]
@@ -85,7 +85,6 @@ impl<'a> History<'a> {
         self.steps[step].actor
     }
 
-    /// The name of the step's actor.
     pub fn name(&self, step: usize) -> &'a str {
         self.evidence.actors.get(self.actor(step)).map_or("", |actor| &actor.name)
     }

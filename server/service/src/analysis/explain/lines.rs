@@ -28,7 +28,7 @@ const STATEMENT_HEAD: usize = 70;
 const STATEMENT_TAIL: usize = 90;
 /// The length to which non-SQL steps, error messages and source locations are truncated.
 const TEXT_CHARACTERS_MAX: usize = 100;
-/// The most reads, and the most refused operations, that are shown without being part of the cause.
+/// The most reads, and the most rejected operations, that the short transcript adds as context for the cause.
 const DECISIONS_MAX: usize = 6;
 /// The most cells of a query result that are shown.
 const CELLS_MAX: usize = 3;
@@ -40,7 +40,7 @@ enum Reason {
     Failure,
     /// A read on which the cause or a wrong write may be based, or an operation that was refused.
     Decision,
-    /// A request, response or broker step of the work that contains the cause or a failure.
+    /// A request, response or broker step, shown as context because its request or job contains the failure.
     Frame,
     WrongData(Reverse<u32>),
     Exchange,
@@ -69,7 +69,7 @@ pub struct Lines<'h, 'a> {
     /// The number of actors that made steps but are left out of the transcript.
     pub other_actors: usize,
     shown: BTreeSet<usize>,
-    /// The highest relevance of any write. Writes with at most half of it are treated as noise.
+    /// The highest relevance of any write to the violation. Writes with at most half of it count as noise.
     best_weight: u32,
 }
 
@@ -178,8 +178,9 @@ impl<'h, 'a> Lines<'h, 'a> {
         reads.filter(|step| !self.marked.contains(step) && history.error_code(*step).is_none()).collect()
     }
 
-    /// Refused locks, conditional writes that lost, and messages that were given back: each once for its request or job,
-    /// and with the step that caused the refusal. They change nothing, but they decide what their actor does next.
+    /// Refused locks, conditional writes that lost, and messages that were given back: each once for its
+    /// request or job, and with the step that caused the refusal. They change nothing, but they decide what
+    /// their actor does next.
     fn refusals(&self) -> BTreeSet<usize> {
         let history = self.history;
         let (mut seen, mut steps) = (BTreeSet::new(), BTreeSet::new());

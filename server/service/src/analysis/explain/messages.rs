@@ -9,10 +9,10 @@ use super::relevance::{changed_columns, is_same_row};
 use super::{Candidate, CauseTest, order};
 use crate::step::ActorKind;
 
-/// The most effects of deliveries that are compared with each other.
+/// The most writes, calls and publishes of message handlers that are compared pairwise.
 const EFFECTS_MAX: usize = 200;
 
-/// All pairs of effects from two different deliveries, the one that committed earlier first.
+/// All pairs of writes, calls or publishes made for two different message deliveries, in commit order.
 fn pairs<'h, 'a>(history: &'h History<'a>) -> Vec<(&'h Effect<'a>, &'h Effect<'a>)> {
     let is_delivered = |effect: &&Effect| {
         history.kind(effect.step) == ActorKind::Delivery || delivery_of(history, effect.step).is_some()
@@ -25,7 +25,7 @@ fn pairs<'h, 'a>(history: &'h History<'a>) -> Vec<(&'h Effect<'a>, &'h Effect<'a
     .collect()
 }
 
-/// The publish order of an effect's message: its number at the broker, or else its line in the test file.
+/// A sort key for when the message that caused `effect` was published: its number, or its test file line.
 fn rank(history: &History, effect: &Effect) -> usize {
     delivery_of(history, effect.step).map_or(history.steps[effect.step].line, |(_, message)| message)
 }

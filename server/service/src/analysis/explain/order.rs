@@ -9,7 +9,7 @@ use super::patterns::refusal_at;
 use super::{Candidate, CauseTest};
 use crate::step::{ActorKind, Statement, Step, StepBody};
 
-/// The most effects, and the most statements with an empty result, that are compared.
+/// The most steps that are examined in a search for messages handled out of order.
 const STEPS_MAX: usize = 200;
 /// The length from which a word with a digit is ignored, as a probable timestamp or random id.
 const VOLATILE_CHARACTERS: usize = 8;
@@ -29,13 +29,13 @@ pub fn has_overlap(steps: &[Step]) -> bool {
         .any(|run| !seen.insert(task(run[0])) || run.iter().filter(|step| is_delivery(step)).count() > 1)
 }
 
-/// The actor kind and publish order of a step's message: its broker number, or else its test file line.
+/// The kind of a step's actor, and a sort key for when its message was published. `None` without a message.
 fn age_of(history: &History, step: usize) -> Option<(ActorKind, usize)> {
     let line = (history.kind(step) == ActorKind::Delivery).then_some(history.steps[step].line);
     Some((history.kind(step), delivery_of(history, step).map(|(_, message)| message).or(line)?))
 }
 
-/// Chooses how to verify that `early` overtaking `late` is the cause. None if nothing can verify it.
+/// Chooses the rerun that confirms that step `early` running before `late` caused the violation, if any can.
 fn test_of(history: &History, early: usize, late: &Effect) -> Option<CauseTest> {
     history.evidence.serial_differences?;
     if history.has_fault() {

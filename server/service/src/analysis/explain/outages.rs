@@ -22,7 +22,7 @@ fn shape_of(body: &StepBody) -> Option<String> {
     }
 }
 
-/// How many calls or messages of a shape took effect. One publish may carry several messages.
+/// Counts the successful calls or published messages whose text without values equals `shape`.
 fn count(steps: &[Step], shape: &str) -> usize {
     let alike = steps.iter().filter(|step| shape_of(&step.body).is_some_and(|own| own == shape));
     alike.map(|step| step.broker().map_or(1, |publish| publish.messages.len())).sum()
@@ -36,7 +36,7 @@ pub fn noun(history: &History, outage: &Outage) -> String {
     }
 }
 
-/// The candidate causes for a call or a publish that failed in an outage and never succeeded afterwards.
+/// The possible explanations of a violation in which a call or publish failed in an outage and was lost.
 pub fn causes(history: &History) -> Vec<(Pattern, Candidate)> {
     let Some(failure) = Failure::find(history) else { return Vec::new() };
     match (failure.outage, failure.retry) {
@@ -54,7 +54,7 @@ pub fn causes(history: &History) -> Vec<(Pattern, Candidate)> {
     }
 }
 
-/// Whether an outage has struck a call or a publish that never succeeded.
+/// Whether a call or a publish failed in an injected outage, and never succeeded afterwards.
 pub fn has_left_work(history: &History) -> bool {
     Failure::find(history).is_some()
 }
@@ -112,7 +112,7 @@ impl<'h, 'a> Failure<'h, 'a> {
         })
     }
 
-    /// Builds a candidate whose sentence names the failed operation and continues with `sequel`.
+    /// Builds a possible cause that reads "ann's call … failed", followed by `sequel`.
     fn candidate(
         &self,
         sequel: &str,
@@ -142,7 +142,8 @@ impl<'h, 'a> Failure<'h, 'a> {
         Some((pattern, self.candidate(&sequel, self.later.or(self.earlier), end, CauseTest::WithoutFault)))
     }
 
-    /// The failed attempt's write, committed within `commits`, whose table the retry read last.
+    /// Finds the failed attempt's write that may have made the retry skip its work: one committed in the step
+    /// range `commits`, to a table that the retry queried.
     fn seen_by(&self, retry: usize, commits: Range<usize>) -> Option<&'h Effect<'a>> {
         let history = self.history;
         let is_own = |write: &&Effect| {

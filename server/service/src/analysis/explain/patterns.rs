@@ -12,7 +12,7 @@ use super::{Candidate, CauseTest, faults};
 use crate::step::rows::RowChange;
 use crate::step::{Fault, Http, Reply, Statement, Step, StepBody};
 
-/// The most calls that are compared with each other.
+/// The most calls or writes that are examined in a search for a known mistake, such as a changing key.
 const CALLS_MAX: usize = 200;
 /// The longest idempotency key that a sentence quotes. A truncated secret could not be masked.
 const KEY_CHARACTERS_MAX: usize = 40;
@@ -67,7 +67,7 @@ impl Pattern {
     }
 }
 
-/// Narrows a cause down to a specific mistake, if one matches. The cause keeps its kind and its test.
+/// Narrows a general anomaly, such as a lost update, to a specific mistake, such as an early lock release.
 pub fn refine(history: &History, candidate: &Candidate) -> Option<(Pattern, Cause)> {
     let cause = &candidate.cause;
     let kind = cause.kind?;

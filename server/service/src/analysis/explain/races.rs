@@ -7,7 +7,7 @@ use super::patterns::{Explanation, Pattern};
 use super::{Candidate, CauseTest};
 use crate::step::commands::{Command, Key, Lifetime};
 
-/// The most locks of one request or job that are compared.
+/// The most locks per request or job that are checked for one that both sides of a race took.
 const LOCKS_MAX: usize = 50;
 const TRANSACTION_LOCKS: [&str; 2] = ["pg_advisory_xact_lock", "pg_try_advisory_xact_lock"];
 const SESSION_LOCKS: [&str; 2] = ["pg_advisory_lock", "pg_try_advisory_lock"];
@@ -43,7 +43,7 @@ impl Lock {
 }
 
 impl Race {
-    /// Finds the race behind a cause. If both actors missed a write, picks the one that the rerun removes.
+    /// Finds the stale read and the missed write behind a cause: the pair that its confirming rerun reorders.
     pub fn of(history: &History, Candidate { cause, test }: &Candidate) -> Option<Self> {
         let named = history
             .evidence
@@ -63,7 +63,7 @@ impl Race {
         races.filter(is_tested).min_by_key(|race| (race.commit, race.read))
     }
 
-    /// The reader's last effect or error among the steps of the cause.
+    /// The step that acted on the stale read: the reader's last write, call, publish or error in `cause`.
     pub fn action(self, history: &History, cause: &Cause) -> Option<usize> {
         let acts = |step: &usize| history.is_effect(*step) || history.error_code(*step).is_some();
         history.after(self.read).iter().copied().filter(|step| cause.steps.contains(step)).rfind(acts)

@@ -18,11 +18,11 @@ const PAIRS_MAX: usize = 300;
 const VALUE_CHARACTERS_MAX: usize = 40;
 /// The most columns of a query result that a sentence quotes.
 const COLUMNS_MAX: usize = 2;
-/// The relevance added when a stale value or a missing row led to a write of the same data.
+/// The ranking bonus of a possible cause in which a stale read led to a write of the same data.
 const DATA_FLOW: u32 = 3;
 const UNIQUE_VIOLATIONS: [&str; 2] = ["23505", "23P01"];
 
-/// The candidate causes in which a read missed a write, each with its relevance, the likeliest first.
+/// The violation's possible causes in which a read missed a write, with their scores, the likeliest first.
 pub fn stale_reads(history: &History) -> Vec<(u32, Candidate)> {
     let mut pairs: Vec<(usize, usize, usize)> = (history.evidence.missed.iter())
         .filter(|(read, _)| history.statement(*read).is_some_and(|statement| statement.error.is_none()))
@@ -266,7 +266,7 @@ impl Miss<'_, '_> {
         })
     }
 
-    /// The reader's later committed writes of the missed row, each with its change.
+    /// The steps in which the reader later wrote the row that it had read stale, each with its row change.
     fn rewrites(&self) -> impl Iterator<Item = (usize, &RowChange)> {
         let effects = self.history.after(self.read).iter().filter(|step| self.history.is_effect(**step));
         effects.filter_map(|&step| {
@@ -288,7 +288,7 @@ impl Miss<'_, '_> {
         is_lost.then_some(Consequence { kind: CauseKind::LostUpdate, steps, weight: DATA_FLOW + 1 })
     }
 
-    /// Whether the lost update hit the violated data, or was copied into it, like a counter into an invoice.
+    /// Whether the lost update may affect the violation, even via a copy such as a counter in an invoice.
     fn reaches_the_finding(&self, column: usize) -> bool {
         let (history, relevance) = (self.history, &self.history.relevance);
         let versions = self.change.old.iter().chain(&self.change.new);

@@ -8,9 +8,9 @@ use crate::report::{EXIT_INVARIANT, STATUS_INVARIANT};
 use crate::step::Step;
 use crate::step::rows::{Row, RowChange, TableDifference, TableInfo};
 
-/// The score of a table or column that a broken invariant's values, or a sentence on a wrong cell, name.
+/// The relevance score of a table or column that is named in the description of the violation.
 const NAMED: u32 = 4;
-/// The score of data that ends differently than in the serial run.
+/// The relevance score of data whose final value differs from that in the serial run.
 const DIFFERS: u32 = 2;
 /// The score of weak evidence: a word in a broken invariant's name, or a differing text, which may be random.
 const HINTED: u32 = 1;
@@ -48,7 +48,7 @@ pub struct Relevance {
     /// The score of each column that differs from the serial run, by table oid and column index.
     differing: HashMap<(u32, usize), u32>,
     calls_differ: bool,
-    /// The violation's subject is known: a failed request, an exit, or data that the run wrote.
+    /// Whether we know what the violation is about: a failed request, a process exit, or specific data.
     has_subject: bool,
 }
 
@@ -147,7 +147,7 @@ impl Relevance {
         NAMED * u32::from(self.named.contains(&name)) + HINTED * u32::from(is_hinted)
     }
 
-    /// A column's relevance. The name of a key column scores nothing, since every sentence on a row has it.
+    /// Scores a column's relevance to the violation. Being named does not count for a primary key column.
     pub fn of_column(&self, table: &TableInfo, column: usize) -> u32 {
         let info = table.columns.get(column).filter(|_| !table.key.contains(&column));
         info.map_or(0, |info| self.of_name(&info.name))
@@ -248,7 +248,8 @@ pub fn is_same_row(one: &RowChange, other: &RowChange) -> bool {
     }
 }
 
-/// Joins the removed and the added rows that have the same key. Without a key, one of each is taken as an update.
+/// Joins the removed and the added rows that have the same key. Without a key, one of each is taken as an
+/// update.
 fn paired(difference: &TableDifference) -> Vec<RowChange> {
     let TableDifference { table, removed, added, .. } = difference;
     let can_pair = !table.key.is_empty() || removed.len() == 1 && added.len() == 1;

@@ -211,8 +211,8 @@ impl Sql {
         })
     }
 
-    /// The statement without comments, quotes around names, and long lists. An update keeps the assignments to `columns`,
-    /// of which the first matter most.
+    /// The statement without comments, quotes around names, and long lists. An update keeps the assignments
+    /// to `columns`, of which the first matter most.
     pub fn folded(&self, columns: &[&str]) -> String {
         let all = 0..self.tokens.len();
         if self.length(all.clone()) <= SHORT_STATEMENT {

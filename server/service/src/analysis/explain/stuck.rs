@@ -12,7 +12,7 @@ use crate::analysis::deadlock::{Wait, first_cycle};
 pub struct Blocker {
     /// A description of the row, such as "the row of `outbox` with id 1".
     pub row: String,
-    /// The first steps that took the row.
+    /// The steps of the worker's first attempts to process the row.
     pub steps: Vec<usize>,
     /// The error line that the worker printed at each attempt.
     pub error: Option<String>,

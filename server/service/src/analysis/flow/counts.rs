@@ -92,7 +92,7 @@ fn duplicates(map: &FlowMap, steps: &[Step], writes: &[Write<'_>], events: &mut 
     }
 }
 
-/// Whether the message or the request was accepted, if this step ends its handling.
+/// `Some(true)` for an ack or a 2xx response, `Some(false)` if handling failed, `None` if it continues.
 fn end_of_handling(body: &StepBody) -> Option<bool> {
     match body {
         StepBody::Broker(sent) => match sent.act {
@@ -107,7 +107,7 @@ fn end_of_handling(body: &StepBody) -> Option<bool> {
     }
 }
 
-/// Whether the actor of a step does more before its next message or request, as when it acknowledges first.
+/// Whether the actor keeps working on the same message or request after step `index`, as after an early ack.
 fn works_on(steps: &[Step], index: usize) -> bool {
     let next = steps[index + 1..].iter().find(|later| later.actor == steps[index].actor);
     next.is_some_and(|next| match &next.body {

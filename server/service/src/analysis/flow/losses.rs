@@ -59,7 +59,7 @@ impl FlowMap {
         })
     }
 
-    /// Counts the effects of the processes with this name.
+    /// Counts the committed writes, calls and publishes of the service or worker called `name`.
     fn effects<'a>(&self, name: &str, steps: &'a [Step]) -> BTreeMap<Effect<'a>, usize> {
         let mut counts = BTreeMap::new();
         for step in steps.iter().filter(|step| self.role(step.actor).name == name && step.body.is_outgoing())

@@ -54,7 +54,7 @@ impl SetupKey {
         }
     }
 
-    /// Whether the setup may be cached on disk. Only file patterns can reveal later changes to migrations.
+    /// Whether the setup may be cached on disk, which needs `cache` patterns to detect changed migrations.
     pub fn outlives_command(&self) -> bool {
         !self.patterns.is_empty()
     }
@@ -128,7 +128,6 @@ fn unreadable(path: &Path, error: &std::io::Error) -> String {
     format!("{} cannot be read: {error}", path.display())
 }
 
-/// Hashes the paths and contents of `files` with SHA-256.
 fn hash_files(files: &BTreeSet<PathBuf>) -> Result<String, String> {
     let mut all = Sha256::new();
     let mut buffer = vec![0; READ_BYTES_MAX];

@@ -111,7 +111,8 @@ fn files(folders: &[&Path]) -> Vec<(PathBuf, String)> {
     files
 }
 
-/// `start` and its parents up to the repository root, or else up to below the home or a top-level folder.
+/// `start` and its parents up to the repository root. Outside a repository, stops before the home folder or a
+/// top-level folder such as `/usr`, unless that has a build manifest.
 fn project_folders(start: &Path) -> Vec<&Path> {
     let home = std::env::home_dir().and_then(|home| home.canonicalize().ok());
     let is_outside = |folder: &Path| Some(folder) == home.as_deref() || folder.components().count() <= 2;

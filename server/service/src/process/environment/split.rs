@@ -70,7 +70,7 @@ pub struct Group<'a> {
     prefix: String,
     /// Each variable and the field it sets, except those that the test file points at the scratch database.
     pub members: Vec<(&'a Setting, Field)>,
-    /// Whether the database is clearly PostgreSQL. If not, we guard its server but keep its variables.
+    /// Whether the variables clearly configure PostgreSQL. If not, they are not rewritten, only guarded.
     pub is_postgres: bool,
 }
 

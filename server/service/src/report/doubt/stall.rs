@@ -28,7 +28,7 @@ pub enum Stall {
     SilentAfterOutage(Duration),
 }
 
-/// Where other work was paused while a request made no progress. Selects the advice in the report.
+/// Whether we had paused other work, and in which process, while a request hung. Selects the report's advice.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Silence {
     Alone,

@@ -124,7 +124,7 @@ fn multipart_field(text: &str, start: usize) -> Option<Range<usize>> {
     Some(start..start + length.unwrap_or(rest.len()))
 }
 
-/// The value after the `:` or `=` at `separator`, if the name before it is a secret's: in JSON, a query, a log or SQL.
+/// Finds the value after the `:` or `=` at `separator`, if it follows a secret's name, as in `token=abc`.
 fn named_value(text: &str, separator: usize) -> Option<Range<usize>> {
     let before = &text[..separator];
     let unquoted = before.trim_end_matches(' ').trim_end_matches(['"', '\'', '\\', ')']);

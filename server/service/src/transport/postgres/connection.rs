@@ -292,7 +292,7 @@ impl Connection {
         true
     }
 
-    /// Updates the session and transaction state after the server's reply, and forwards it if due.
+    /// Updates the session and transaction state from the server's reply, and forwards a finished response.
     fn complete(&mut self, unit: &Unit) -> (Outcome, Option<Ended>) {
         let outcome = self.replies.take_outcome();
         let has_failed = outcome.error.is_some();

@@ -32,7 +32,7 @@ pub enum Startup {
         pid: i32,
         secret: u32,
     },
-    /// A login's startup parameters, and the password suffix that shows which variable configured the client.
+    /// A login's startup parameters, and the suffix that we added to the password to identify its variable.
     Login(Parameters, String),
 }
 

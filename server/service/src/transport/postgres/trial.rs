@@ -136,7 +136,7 @@ impl TrialConnection {
         Ok(Self { socket, buffer: BytesMut::new(), proxy })
     }
 
-    /// Runs the statements of `prelude` and then the probes, and rolls all of it back.
+    /// Dry-runs the polling queries `probes` after the SQL in `prelude`, and hashes their results.
     pub async fn try_out(&mut self, prelude: &[String], probes: &[Rc<SqlProbe>]) -> Result<Trial, Failure> {
         let settings = probes.first().map_or(&[][..], |probe| &probe.settings);
         // Apply the client's settings inside the transaction, so that the rollback undoes them too.

@@ -47,7 +47,6 @@ impl Frame {
         Ok((buffer.len() > length).then(|| Self(buffer.split_to(length + 1).freeze())))
     }
 
-    /// Takes all whole frames from `buffer`.
     pub fn take_all(buffer: &mut BytesMut) -> Result<Vec<Self>, BadLength> {
         std::iter::from_fn(|| Self::take(buffer).transpose()).collect()
     }
@@ -75,7 +74,6 @@ impl Frame {
         self.error_field(b'C')
     }
 
-    /// The text of an error or a notice.
     pub fn message(&self) -> String {
         self.error_field(b'M')
     }

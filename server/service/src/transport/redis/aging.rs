@@ -12,7 +12,7 @@ use crate::step::commands::{Key, KeyChange};
 use crate::step::times;
 
 impl Server {
-    /// Whether a key holds a time within `reach` of the present.
+    /// Whether the value of a Redis key contains a timestamp within `reach` of now.
     pub fn has_times(&self, key: &Key, reach: Duration) -> bool {
         self.attempt(|| self.aging_commands(key, Duration::ZERO, reach))
             .is_some_and(|commands| !commands.is_empty())

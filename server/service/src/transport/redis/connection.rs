@@ -136,7 +136,7 @@ impl Connection {
         matches!(&self.state, State::Parked(request, _) | State::Offered(request, _) if !libraries::is_noise(request))
     }
 
-    /// Offers the scheduler the blocked pop if its key exists, or else the next pub/sub message.
+    /// Makes a blocked pop schedulable if its key now exists, or else the next pending pub/sub message.
     pub fn offer(&mut self) -> ChannelId {
         self.attempt(Self::fetch_messages);
         let has_work = |request: &Request| {
@@ -175,7 +175,7 @@ impl Connection {
         Some(self.id)
     }
 
-    /// Times out a pop on a queue library's control keys in real time, since no run will ever serve it.
+    /// Times out a blocking pop on Celery's control keys in real time, since no run ever pushes to them.
     pub fn time_out_noise(&mut self) -> Option<ChannelId> {
         let is_noise = matches!(&self.state, State::Parked(request, _) if libraries::is_noise(request));
         if is_noise { self.time_out() } else { None }

@@ -52,7 +52,6 @@ pub enum Class {
     Refused,
 }
 
-/// A command that a process has sent.
 #[derive(Clone)]
 pub struct Request {
     pub words: Words,

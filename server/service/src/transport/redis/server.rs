@@ -40,7 +40,7 @@ pub struct Server {
     flags: RefCell<HashMap<Bytes, Option<Vec<Bytes>>>>,
     /// The analysis of each loaded Lua script, keyed by its SHA-1 digest.
     scripts: RefCell<HashMap<Bytes, Script>>,
-    /// The name of each scheduled command, by operation key, for messages to the user.
+    /// The name of each scheduled Redis command, by its hash, for messages to the user.
     names: RefCell<HashMap<u64, String>>,
     /// The processes that get work by a blocking pop.
     poppers: RefCell<BTreeSet<usize>>,
@@ -233,7 +233,7 @@ impl Server {
         }
     }
 
-    /// The name of the Redis command with this operation key. `None` if no Redis command had that key.
+    /// The name of the Redis command with the hash `key`. `None` if no such command was seen.
     pub fn name_of(&self, key: u64) -> Option<String> {
         self.names.borrow().get(&key).cloned()
     }

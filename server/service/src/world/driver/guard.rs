@@ -51,7 +51,7 @@ Some(cause) => format!(
 
 /// Connections to external servers, whose traffic the test does not schedule and whose state it cannot reset.
 pub struct OtherConnections {
-    /// The first process that connected to an external server.
+    /// The lowest index among the processes that connected to an external server.
     pub process: usize,
     /// Text for the report, of the form "PROCESS connects to ADDRESS".
     pub clause: String,
@@ -84,12 +84,12 @@ struct Seen {
     silent: BTreeSet<SocketAddr>,
     /// The connections to external servers, as pairs of process and peer.
     others: BTreeSet<(usize, Peer)>,
-    /// Connections whose client sent nothing at first. Each counts as external unless later redirected.
+    /// Connections of unknown protocol, whose client sent nothing. Reported as external unless redirected.
     unclear: BTreeSet<(usize, SocketAddr)>,
     redirects: BTreeSet<(ServerKind, SocketAddr)>,
     /// The ways in which intercepting `connect` has disturbed a process, each with that process's index.
     side_effects: BTreeSet<(usize, SideEffect)>,
-    /// The addresses that processes dialled to reach the test's Redis. `None` is an address that we supplied.
+    /// The addresses that processes dialled to reach the test's Redis. `None` stands for `{{redis_url}}`.
     redis_addresses: BTreeSet<Option<SocketAddr>>,
     /// The process that made the guard abort the test, and the error text to print after its name.
     stop: Option<(usize, String)>,
@@ -181,7 +181,7 @@ impl Guard {
         database.or_else(|| self.servers.server_of(peer))
     }
 
-    /// Whether the file lets the processes reach this server of the user's.
+    /// Whether the test file lets the processes reach the user's real server at `peer`. Never for PostgreSQL.
     fn allows(&self, kind: ServerKind, peer: &Peer) -> bool {
         // A Kafka bootstrap server advertises other brokers, so allowing one must allow them all.
         let is_chosen =

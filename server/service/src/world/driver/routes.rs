@@ -31,7 +31,7 @@ struct RequestedName {
     /// The requested database name. `None` if it is the scratch database's own name.
     name: Option<String>,
     process: usize,
-    /// Whether the process's command or `env` in the test file contains the database name.
+    /// Whether the test file has this name beside a `{{database_…}}` placeholder, in a command or in `env`.
     is_in_file: bool,
 }
 
@@ -43,7 +43,7 @@ pub struct Routes {
     connectors: RefCell<BTreeMap<usize, Connectors>>,
     /// The command and environment with which each process was last started.
     launches: RefCell<BTreeMap<usize, Launch>>,
-    /// The first requested name, keyed by database index and by whether it is the scratch database's own.
+    /// The first database name seen at login, by (scratch database index, whether the name is our own).
     asked: RefCell<BTreeMap<(usize, bool), RequestedName>>,
     /// The databases to which a setup's command has connected.
     pub used_by_setup: RefCell<Vec<usize>>,
@@ -112,8 +112,8 @@ impl Routes {
         (Route { connector, proxy, is_declared: !self.names.is_empty() && named.or(own).is_some() }, obstacle)
     }
 
-    /// Records a requested name, and returns an error text if two distinct databases would be merged. A name
-    /// from the process's own configuration is an alias, as is any if the file assigns the database.
+    /// Records the database name of a login. Returns an error text if it conflicts with an earlier name, as
+    /// when `orders` and `billing` would both end up in the same scratch database.
     fn note_name(&self, database: usize, asked: RequestedName, is_assigned: bool) -> Option<String> {
         let mut known = self.asked.borrow_mut();
         let is_other = |earlier: &&RequestedName| match (&earlier.name, &asked.name) {

@@ -101,7 +101,7 @@ async fn remove(databases: Vec<Database>) -> Option<String> {
     (!warnings.is_empty()).then(|| warnings.join(" "))
 }
 
-/// An edit's SQL for a dry run. Updates ignore lock and constraint errors, so that the dry run continues.
+/// A row edit's SQL for a dry run. An UPDATE is wrapped to ignore its errors, so that the dry run continues.
 fn without_errors(edit: &Edit) -> String {
     match edit {
         Edit::Replace(_) | Edit::Overwrite(_) | Edit::Free(..) => {

@@ -15,7 +15,7 @@ impl Gate<'_> {
         self.0.set_mode(mode);
     }
 
-    /// Attributes the next operations of `process` and of `visited` to `actor`. Returns the turn's number.
+    /// Starts and numbers a scheduler turn, in which `actor` owns what `process` and `visited` send.
     pub fn begin_turn(self, actor: ActorId, process: usize, visited: BTreeSet<usize>) -> u64 {
         self.0.awaited = Some((actor, process));
         self.0.visited = visited;
@@ -62,7 +62,7 @@ impl Gate<'_> {
         finished
     }
 
-    /// Ends a call that has taken effect, and closes its caller's connection in place of an answer.
+    /// Injects a lost response: the HTTP call has taken effect, but its connection closes without a reply.
     pub fn lose_answer(self, id: ChannelId) {
         self.0.channel(id).inspect(|channel| channel.borrow_mut().lose_answer());
         self.0.route(id);
@@ -84,7 +84,7 @@ impl Gate<'_> {
         }
     }
 
-    /// Answers the parked polls of a process as if there were no work, which frees their connections.
+    /// Answers a process's held polling queries with "no work", which frees their connections.
     pub fn dismiss_polls(self, process: usize) {
         let is_its_poll =
             |line: &Line| line.process == process && line.is_parked() && line.stage() == Stage::Held;
@@ -101,12 +101,12 @@ impl Gate<'_> {
         self.0.surprise.take()
     }
 
-    /// The writes and calls that have passed unscheduled since the last call, each with its process.
+    /// Takes the recorded writes and HTTP calls that bypassed the scheduler, each with its process.
     pub fn take_unscheduled(self) -> Vec<(usize, StepBody)> {
         std::mem::take(&mut self.0.unscheduled)
     }
 
-    /// The statements that a process has sent as it started, since the last call.
+    /// Takes the recorded statements that processes ran during their startup.
     pub fn take_start_statements(self) -> Vec<StartStatement> {
         std::mem::take(&mut self.0.start_statements)
     }

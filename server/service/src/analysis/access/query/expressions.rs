@@ -233,7 +233,7 @@ fn operands(expression: &Expr) -> Option<Vec<&Expr>> {
     })
 }
 
-/// The columns whose values an expression may pass on.
+/// The names of the columns in an expression, except those inside `count(…)`.
 pub fn column_names(expression: &Expr) -> Vec<String> {
     let mut names = Vec::new();
     let mut pending = vec![expression];
@@ -248,7 +248,7 @@ pub fn column_names(expression: &Expr) -> Vec<String> {
     names
 }
 
-/// Whether an item of a select list has a value of a single row, and not only of commutative aggregates.
+/// Whether a select list item may expose individual rows, as `price` does and `sum(price)` does not.
 pub fn shows_row(expression: &Expr) -> bool {
     let mut pending = vec![expression];
     while let Some(expression) = pending.pop() {

@@ -81,7 +81,7 @@ impl<'a> Run<'a> {
         }
     }
 
-    /// Whether a statement of the run may give a value to a column of the key that has a sequence.
+    /// Whether an INSERT of the run sets a serial column of this unique key itself, bypassing the sequence.
     fn has_explicit_ids(&self, table: TableId, key: &Key) -> bool {
         let columns = &self.schema.tables[table].columns;
         let is_drawn = |column: usize| {
@@ -167,7 +167,7 @@ impl<'a> Run<'a> {
         }
     }
 
-    /// Assumes the foreign key checks and cascades of a failed write or an upsert, which leave no trace.
+    /// Adds worst-case foreign key reads and locks for a failed write or an upsert, whose rows are unknown.
     pub(super) fn guess_foreign_keys(&mut self, step: usize, statement: &Statement, effects: &Effects) {
         let schema = self.schema;
         let is_duplicate = statement.error.as_ref().is_some_and(|error| error.code == UNIQUE_VIOLATION);

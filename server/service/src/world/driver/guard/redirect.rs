@@ -276,7 +276,7 @@ impl Redirector {
 }
 
 impl Policy for Redirector {
-    /// Stops serving the previous instance, so that its leftover children cannot connect as the new one.
+    /// Called when the process starts. Blocks new connections from leftover children of its previous start.
     fn begin(&self) -> CancellationToken {
         self.supervision.take().cancel();
         self.supervision.borrow().clone()

@@ -59,7 +59,7 @@ impl Process {
         self.send(sql).await?.first()?.first()?.as_ref()?.parse().ok()
     }
 
-    /// Calls `{{outside}}`, and tells whether an answer came.
+    /// Sends an HTTP call to the stub for external APIs. Returns whether a response arrived.
     pub async fn call(&self, path: &str) -> bool {
         self.send(path).await.is_some()
     }
@@ -68,7 +68,6 @@ impl Process {
         self.send("select pg_try_advisory_lock(1)").await == Some(vec![vec![Some("true".into())]])
     }
 
-    /// Waits for the advisory lock.
     pub async fn lock(&self) {
         self.send(LOCK).await;
     }
@@ -83,7 +82,7 @@ impl Process {
         response
     }
 
-    /// Returns the last line of the reply, such as `+OK` or a value.
+    /// Runs a Redis command, and returns the last line of the reply, such as `+OK` or a value.
     pub async fn redis(&self, command: &str) -> String {
         let reply = call_redis(self.0.redis.as_ref().unwrap(), &self.0.reporter, command).await;
         self.run().await;
