@@ -8,7 +8,7 @@ use serde_json::{Value as Json, json};
 
 use super::{Result, SCHEMA};
 
-/// The schema in which invariants name the views.
+/// The schema name that invariants use to query the views in [`NAMES`], as in `interleave.responses`.
 const PUBLIC_NAME: &str = "interleave";
 const NAMES: [&str; 3] = ["responses", "calls", "published"];
 const SETTINGS: [&str; 3] = ["interleave.responses", "interleave.calls", "interleave.published"];

@@ -175,7 +175,8 @@ async fn run_free(
 /// Tracks effects during the grace period, which may be repairs that the invariants cannot observe.
 #[derive(Default)]
 struct LateWork {
-    /// A summary of the first write or publish that took effect while we waited for a repair.
+    /// A summary of the first background write or broker operation that may have fixed the violation in a way
+    /// that the invariants cannot see.
     first: Option<String>,
     /// The transaction id and summary of the latest uncommitted write.
     open: Option<(usize, String)>,

@@ -336,7 +336,8 @@ impl<'h, 'a> Lines<'h, 'a> {
         Some(result.map_or(wait.clone(), |result| format!("{wait}, then {result}")))
     }
 
-    /// Summarises a result by the cells that the cause changed, all cells if few, or else the row count.
+    /// Summarises a result by one row's values in the columns that this step or the violation's cause
+    /// changed. Without such columns, shows the whole row if it is short, or else only the row count.
     fn result(&self, step: usize, statement: &Statement) -> String {
         let count = statement.row_count.unwrap_or(statement.rows.len() as u64);
         let mut changes = self.marked.iter().flat_map(|step| self.history.changes(*step));

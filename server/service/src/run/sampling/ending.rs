@@ -32,8 +32,9 @@ impl Sampler<'_, '_> {
         effects.any(|(shape, count)| self.guide.effects.get(shape).is_some_and(|usual| count > usual))
     }
 
-    /// Whether the run has made the expected writes and calls, counted in `usual`. In a race, a duplicate may
-    /// make up for a missing one. In the first, serial run, any write or call is enough.
+    /// Whether each write and call has occurred at least as often as in `usual`. In a race, reaching the same
+    /// total is enough if one of them occurred more often than in the first run. That first, serial run needs
+    /// just one call, publish or non-heartbeat write to a table that invariants read.
     fn has_done(&self, usual: &Counts) -> bool {
         let has_each = usual.iter().all(|(shape, count)| self.effects.get(shape) >= Some(count));
         let has_as_many = self.effects.values().sum::<usize>() >= usual.values().sum();

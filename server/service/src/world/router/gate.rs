@@ -68,7 +68,7 @@ impl Gate<'_> {
         self.0.route(id);
     }
 
-    /// Fails a held call or publish without applying it. Unless `is_brief`, a broker also disconnects.
+    /// Fails a held call or publish without applying it. Unless `is_brief`, a broker may also disconnect.
     pub fn fail(self, id: ChannelId, error: CallError, is_brief: bool) -> Option<Outage> {
         let channel = self.0.channel(id)?;
         let outage =
