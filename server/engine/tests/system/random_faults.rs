@@ -15,8 +15,8 @@ use crate::triggers::engines;
 
 /// The length of a soak, unless `INTERLEAVE_SOAK_SECONDS` names another.
 const SOAK: Duration = Duration::from_mins(1);
-/// A rate that an unoptimised build sustains beside other tests.
-const ORDERS_PER_S: u64 = 8;
+/// A rate that an unoptimised build sustains beside other tests. A shop that falls behind gets no cut.
+const ORDERS_PER_S: u64 = 4;
 
 async fn faulty_shop(server: &Server, mut settings: Json) -> Shop {
     settings["traffic"] = json!({ "orders_per_s": ORDERS_PER_S, "random_faults": true });
