@@ -70,7 +70,7 @@ const FAST: Record<string, string[]> = {
   'raft.hydrated': ['a holder whose node is cut off'],
   'recipes.hydrated': ['one click on a symptom'],
   'replay.hydrated': ['the scrubber and the steps'],
-  'scenes.hydrated': ['one button leads', 'a clicker leads', 'fast presses', 'an unknown scene', 'a query finds'],
+  'scenes.hydrated': ['one button leads', 'a clicker leads', 'fast presses', 'an unknown scene', 'a query finds', 'Edit and run'],
   'search.hydrated': ['the slash key'],
   'simple.hydrated': ['after Break it', 'a fault is picked'],
   'stage-sentences.hydrated': ['a mutex on two replicas', 'an outbox', 'a buffer'],

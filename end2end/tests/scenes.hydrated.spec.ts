@@ -44,8 +44,8 @@ function overflow(page: Page): Promise<number[]> {
   return page.locator('html, .scene-code').evaluateAll((all) => all.flatMap((it) => [it.scrollWidth - it.clientWidth, it.scrollHeight - it.clientHeight]));
 }
 
-function textsBelow(page: Page, pixels: number): Promise<string[]> {
-  return page.locator('.scene-page *').evaluateAll((all, least) => {
+function textsBelow(page: Page, selector: string, pixels: number): Promise<string[]> {
+  return page.locator(selector).evaluateAll((all, least) => {
     const withText = all.filter((it) => it.checkVisibility() && [...it.childNodes].some((node) => node instanceof Text && node.data.trim()));
     return withText.filter((it) => parseFloat(getComputedStyle(it).fontSize) < least).map((it) => it.textContent);
   }, pixels);
@@ -93,11 +93,15 @@ for (const [name, sides] of Object.entries(DAMAGE)) {
       expect.soft(await overflow(page), `laptop, ${side}`).toEqual([0, 0, 0, 0]);
       expect.soft(await violations(page), `laptop, ${side}`).toEqual([]);
 
+      const lines = page.locator('.scene-lines li:visible, .scene-caveat:visible');
+      const onLaptop = await lines.allTextContents();
       await page.setViewportSize(PROJECTOR);
       await page.keyboard.press('p');
+      await expect(lines).toHaveText(onLaptop);
       await page.screenshot({ path: info.outputPath(`projector-${name}-${side}.png`) });
       expect.soft(await overflow(page), `projector, ${side}`).toEqual([0, 0, 0, 0]);
-      expect.soft(await textsBelow(page, 24)).toEqual([]);
+      expect.soft(await textsBelow(page, '.scene-page :not(.scene-lines *)', 24)).toEqual([]);
+      expect.soft(await textsBelow(page, '.scene-lines *', 20)).toEqual([]);
       expect.soft((await page.locator('.scene-picture').boundingBox())!.height).toBeGreaterThan(PROJECTOR.height / 2);
       await page.keyboard.press('p');
 
@@ -112,6 +116,34 @@ for (const [name, sides] of Object.entries(DAMAGE)) {
     }
   });
 }
+
+test('Edit and run checks the side that is shown', async ({ lab, page }) => {
+  for (const [side, verdict] of ['broken', 'holds'].entries()) {
+    await open(lab, `scene=second-delivery&side=${side}`);
+    await stopShop(page);
+    await lab.at('scene-edit').click();
+    await expect(lab.at('sql-verdict')).toHaveAttribute('data-verdict', verdict);
+  }
+});
+
+test('a scene moves to PostgreSQL in one press, and warns of a transaction alone on both', async ({ lab, page }) => {
+  const lock = page.locator('.scene-lines .is-added', { hasText: 'for update' });
+  await open(lab, 'scene=row-lock&side=1');
+  await playToEnd(page);
+  await expect(lock).toContainText('PostgreSQL');
+  await expect(lab.at('scene-caveat')).toContainText('READ COMMITTED');
+
+  await lab.at('scene-postgres').click();
+  await expect(page).toHaveURL(/scene=row-lock&side=1&store=postgres$/);
+  await hasState(page, 'ready');
+  await playToEnd(page);
+  await expect(lock.locator('code')).toHaveText('for update');
+  await expect(lab.at('scene-caveat')).toContainText('READ COMMITTED');
+  await expect(lab.at('scene-postgres')).toHaveCount(0);
+  await stopShop(page);
+  await lab.at('scene-edit').click();
+  await expect(lab.at('sql-verdict')).toHaveAttribute('data-verdict', 'holds');
+});
 
 test('a query finds the lost update, and a repair removes it once', async ({ lab, page }) => {
   await open(lab, 'scene=lost-update&tab=find');

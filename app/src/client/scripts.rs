@@ -53,11 +53,12 @@ pub async fn problems() -> Result<Vec<Problem>, Failure> {
     #[derive(Deserialize)]
     struct Gallery {
         problems: Vec<Problem>,
+        twins: Vec<Problem>,
     }
     call(Method::Get, &format!("{SCRIPTS}/examples"), None)
         .await?
         .parse::<Gallery>()
-        .map(|gallery| gallery.problems)
+        .map(|gallery| [gallery.problems, gallery.twins].concat())
 }
 
 pub async fn databases() -> Result<Vec<Database>, Failure> {

@@ -40,7 +40,7 @@ pub fn show(PageData { catalog, .. }: PageData) -> AnyView {
     set_title(|| crate::words::titled(words::TITLE));
     let request = PageRequest::read(&address::query());
     if let Some(name) = request.scene.clone() {
-        return scene::show(&name, request);
+        return scene::show(&name, request, &catalog.engines);
     }
     let is_customer = address::initial_value(BUY_KEY).is_some();
     let has_settings = request.has_settings && request.system.is_none();

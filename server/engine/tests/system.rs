@@ -39,3 +39,5 @@ mod sequences;
 mod traces;
 #[path = "system/triggers.rs"]
 mod triggers;
+#[path = "system/twins.rs"]
+mod twins;

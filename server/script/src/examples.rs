@@ -16,7 +16,7 @@ pub struct Problem {
     pub title: &'static str,
     /// The situation, in one line.
     pub description: &'static str,
-    /// The bug, then the wrong fix, then one or more right fixes.
+    /// The bug, then the wrong fix, then one or more right fixes. A scene's twin has no wrong fix.
     pub examples: Vec<Example>,
 }
 
@@ -57,7 +57,8 @@ fn problem(
     description: &'static str,
     files: &[(&'static str, &'static str)],
 ) -> Problem {
-    let roles = [Role::Bug, Role::WrongFix].into_iter().chain(std::iter::repeat(Role::Fix));
+    let wrong_fix = (files.len() > 2).then_some(Role::WrongFix);
+    let roles = std::iter::once(Role::Bug).chain(wrong_fix).chain(std::iter::repeat(Role::Fix));
     let examples = files.iter().zip(roles).map(|(&(name, text), role)| {
         let comment = |line: usize| text.lines().nth(line).unwrap_or_default().trim_start_matches("-- ");
         Example {
@@ -74,7 +75,7 @@ fn problem(
 }
 
 macro_rules! files {
-    ($($name:literal),+ $(,)?) => { &[$(($name, include_str!(concat!("examples/", $name, ".sql")))),+] };
+    ($($name:expr),+ $(,)?) => { &[$(($name, include_str!(concat!("examples/", $name, ".sql")))),+] };
 }
 
 /// All problems. Those on SQLite, which need nothing installed, come first.
@@ -88,9 +89,64 @@ pub fn all() -> impl Iterator<Item = &'static Example> {
     problems().iter().flat_map(|problem| &problem.examples)
 }
 
-/// The example with this name.
+/// The example or the twin's script with this name.
 pub fn find(name: &str) -> Option<&'static Example> {
-    all().find(|example| example.name == name)
+    all().chain(twins().iter().flat_map(|twin| &twin.examples)).find(|example| example.name == name)
+}
+
+/// The twins of the dashboard's scenes. Each has a scene's bug and its fix, with the statements of their listings.
+pub fn twins() -> &'static [Problem] {
+    macro_rules! twin {
+        ($name:literal, $title:literal, $description:literal) => {
+            problem($name, $title, $description, files![$name, concat!($name, "-fixed")])
+        };
+    }
+    static TWINS: std::sync::OnceLock<Vec<Problem>> = std::sync::OnceLock::new();
+    TWINS.get_or_init(|| {
+        vec![
+            twin!(
+                "scene-lost-update",
+                "Scene: Lost update",
+                "Two customers buy the last unit at the same moment."
+            ),
+            twin!(
+                "scene-row-lock",
+                "Scene: Waiting for a lock",
+                "Two orders want the same row. This needs PostgreSQL, because SQLite has no row locks."
+            ),
+            twin!(
+                "scene-fencing",
+                "Scene: A lock that expires",
+                "Two orders take a lease, which can expire at any moment."
+            ),
+            twin!(
+                "scene-compensation",
+                "Scene: Compensation",
+                "A cancellation is delivered twice while another customer buys."
+            ),
+            twin!(
+                "scene-late-event",
+                "Scene: A late event",
+                "Two consumers write events of one order into a view."
+            ),
+            twin!(
+                "scene-gap",
+                "Scene: A gap in the versions",
+                "Unlike the scene's events, these carry changes, so none may be skipped. This needs PostgreSQL."
+            ),
+            twin!(
+                "scene-retried-request",
+                "Scene: A retried request",
+                "A customer retries, perhaps while the first request still runs."
+            ),
+            twin!("scene-second-delivery", "Scene: A second delivery", "Two consumers get the same event."),
+            twin!(
+                "scene-dual-write",
+                "Scene: A crash after the commit",
+                "A service commits an order and publishes its event, and may crash at any moment."
+            ),
+        ]
+    })
 }
 
 fn on_sqlite() -> Vec<Problem> {

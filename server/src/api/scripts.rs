@@ -51,7 +51,7 @@ impl FromRequestParts<AppState> for CheckId {
 
 /// `GET /scripts/examples`.
 async fn list_examples() -> Json<Value> {
-    Json(json!({ "problems": examples::problems() }))
+    Json(json!({ "problems": examples::problems(), "twins": examples::twins() }))
 }
 
 /// `GET /scripts/databases`.

@@ -82,7 +82,7 @@ impl ScenePlay {
     }
 }
 
-/// The few statements of a trace that decide how a scene ends.
+/// The code that decides how a scene ends, with its transaction's bounds, its guards and its branches.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema), schemars(rename = "SystemListing"))]
 #[non_exhaustive]
@@ -93,6 +93,9 @@ pub struct Listing {
     pub order_id: u64,
     /// The lines.
     pub lines: Vec<CodeLine>,
+    /// A warning for a reader who copies or changes the code.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub caveat: Option<String>,
 }
 
 /// A statement, a part of one, or a comment for a step that is not SQL.
@@ -104,11 +107,14 @@ pub struct CodeLine {
     pub seq: u64,
     /// The line, in which "…" stands for bookkeeping columns. A comment begins with `--`.
     pub text: String,
-    /// The whole statement with its values; null for a comment.
+    /// A comment at the end of a statement's line, without its `--`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub remark: Option<String>,
+    /// The whole statement with its values; null for a comment, and for a clause that only another database needs.
     pub statement: Option<String>,
     /// Whether the protection adds this line.
     pub is_added: bool,
-    /// Whether the outcome depends on this line. The projector's view shows only those.
+    /// Whether this play's outcome depends on this line. A copy needs the other lines too.
     pub decides: bool,
     /// Whether the line was not reached. A statement is then shown as it ran for the first delivery.
     pub is_skipped: bool,

@@ -79,6 +79,8 @@ pub struct SceneSpec {
     pub path: &'static [usize],
     /// The two or three sides of the scene's switch.
     pub sides: &'static [SideSpec],
+    /// Whether the playground has a script for each of the scene's two sides.
+    has_twin: bool,
 }
 
 impl SceneSpec {
@@ -100,6 +102,12 @@ impl SceneSpec {
     /// The index of the side on which the scene opens.
     pub const fn first_side(&self) -> usize {
         self.path[0]
+    }
+
+    /// The name of the playground's script that has the statements of one side.
+    pub fn twin(&self, side: usize) -> Option<String> {
+        let suffix = if side == self.first_side() { "" } else { "-fixed" };
+        self.has_twin.then(|| format!("scene-{}{suffix}", self.name))
     }
 
     /// The scene with which a lesson opens: the first that names the lesson.

@@ -16,6 +16,7 @@ mod tabs;
 
 use std::sync::Arc;
 
+use lab::catalog::EngineCard;
 use lab::shop::PlayState;
 use lab::shop::scenes::SceneSpec;
 use lab::wire::ViewState;
@@ -28,12 +29,13 @@ use super::dialogs::steps;
 use super::scene_link::scene_address;
 use super::setup::{PageRequest, SCENE_KEY, SYSTEM_KEY};
 use super::state::Shop;
-use super::{banners, testids};
+use super::{banners, session, testids};
 use crate::client::systems::TEACHER;
 use crate::pages::frame::set_title;
 use crate::pages::path::{PATH_KEY, links};
 use crate::parts::keys;
 use crate::parts::shop_stage::{self, Extras};
+use crate::parts::widgets::Button;
 use crate::platform::browser;
 use crate::platform::reactive::{effect, flag, piece, piece_when, text};
 use crate::state::draft::PRESENT_KEY;
@@ -47,7 +49,7 @@ pub const NEXT_STEP_KEY: &str = "f";
 const SIDE_KEY: &str = "side";
 
 /// Renders the scene with this name.
-pub fn show(name: &str, mut request: PageRequest) -> AnyView {
+pub fn show(name: &str, mut request: PageRequest, engines: &[EngineCard]) -> AnyView {
     let Some(scene) = SceneSpec::named(name).or_else(|| name.is_empty().then(SceneSpec::first)) else {
         set_title(|| titled(words::UNKNOWN));
         return list::unknown(name);
@@ -92,6 +94,7 @@ pub fn show(name: &str, mut request: PageRequest) -> AnyView {
                 <div class="scene-tools">
                     {recorded::badge(shop.connection, shop.status, shop.measurements)}
                     <span class="quiet">{text(move || shop.status.versions.with(dashboard::engines))}</span>
+                    {postgres_button(shop, engines)}
                     {banners::present_button(shop.layout)}
                 </div>
             </div>
@@ -103,6 +106,23 @@ pub fn show(name: &str, mut request: PageRequest) -> AnyView {
         </div>
     }
     .into_any()
+}
+
+/// Offers to move the scene from SQLite to PostgreSQL, if the server has it.
+fn postgres_button(shop: Shop, engines: &[EngineCard]) -> AnyView {
+    let has_postgres = engines.iter().any(|card| card.name == "postgres" && card.available);
+    let start = move || {
+        let mut setup = shop.status.setup.get_untracked();
+        setup.engine.store = "postgres".to_owned();
+        session::start(shop, setup);
+    };
+    let button = move || {
+        Button::new("scene-postgres", words::USE_POSTGRES)
+            .class("link-button live-only")
+            .enabled(shop.connection.control_flag())
+            .on_press(start)
+    };
+    piece_when(move || has_postgres && shop.status.is_on_sqlite(), button).into_any()
 }
 
 /// The side that the address names, or else the scene's opening.

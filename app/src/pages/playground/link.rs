@@ -2,6 +2,7 @@
 //!
 //! An edited script stands in the fragment, which browsers do not send to the server. Opening it never runs it.
 
+use lab::shop::scenes::SceneSpec;
 use leptos::ev;
 use leptos::prelude::*;
 use leptos::task::spawn_local;
@@ -48,9 +49,12 @@ pub fn start(page: Playground) {
     });
 }
 
-/// Whether the page holds one of our own examples, on the database that every server has.
+/// Whether the page holds one of our own examples, on the database that every server has. A scene's twin starts
+/// on any database, because its link says "Edit and run".
 fn starts_by_itself(page: Playground) -> bool {
-    page.example.with(Option::is_some) && page.notice.with(Option::is_none) && page.database() == "sqlite"
+    let Some(Example { name, .. }) = page.example.get() else { return false };
+    let mut twins = SceneSpec::all().flat_map(|scene| scene.path.iter().filter_map(|side| scene.twin(*side)));
+    page.notice.with(Option::is_none) && (page.database() == "sqlite" || twins.any(|twin| twin == name))
 }
 
 /// Opens an example in a new history entry, so that Back returns to the script that it replaces.

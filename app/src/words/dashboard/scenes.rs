@@ -26,6 +26,9 @@ texts! {
     TO_FIRST = "See the code that fixes it";
 }
 
+pub(crate) const EDIT: &str = "Edit and run";
+pub(crate) const USE_POSTGRES: &str = "Use PostgreSQL";
+
 /// A position, counted from 1.
 pub fn position(number: usize, count: usize) -> String {
     format!("{number} of {count}")

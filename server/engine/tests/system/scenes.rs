@@ -53,6 +53,10 @@ fn with_values(sql: &Sql) -> String {
     })
 }
 
+fn with_remark(line: &CodeLine) -> String {
+    line.remark.as_ref().map_or_else(|| line.text.clone(), |remark| format!("{} -- {remark}", line.text))
+}
+
 /// A listing as a reader sees it.
 fn printed(listing: &Listing) -> String {
     let mut text = listing.title.clone();
@@ -60,7 +64,7 @@ fn printed(listing: &Listing) -> String {
         let mark = |is_set, sign| if is_set { sign } else { ' ' };
         let margin =
             String::from_iter([mark(line.is_added, '+'), mark(line.decides, '>'), mark(line.is_wrong, '!')]);
-        write!(text, "\n{margin} {:46}{}", line.text, line.result.as_deref().unwrap_or(""))
+        write!(text, "\n{margin} {:56}{}", with_remark(line), line.result.as_deref().unwrap_or(""))
             .expect("a string");
     }
     text
@@ -70,23 +74,37 @@ fn check_code(listing: &Listing, steps: &[TraceStep], breaks: bool) {
     let text = printed(listing);
     let count = |holds: fn(&CodeLine) -> bool| listing.lines.iter().filter(|line| holds(line)).count();
     assert!(
-        listing.lines.len() <= 11 && count(|line| line.text.chars().count() > 44) == 0,
+        listing.lines.len() <= 16 && count(|line| with_remark(line).chars().count() > 54) == 0,
         "too large: {text}"
     );
-    assert!((1..=3).contains(&count(|line| line.result.is_some())), "{text}");
-    assert!((2..=5).contains(&count(|line| line.decides)), "{text}");
+    assert!((1..=4).contains(&count(|line| line.result.is_some())), "{text}");
+    assert!(count(|line| line.decides) >= 2, "{text}");
+    assert_eq!(count(|line| line.text.starts_with("begin")), count(|line| line.text == "commit"), "{text}");
     assert_eq!(count(|line| line.is_wrong && line.decides), usize::from(breaks), "{text}");
     assert!(!breaks || count(|line| line.is_added) == 0, "{text}");
     for lines in listing.lines.chunk_by(|_, next| next.text.starts_with(' ')) {
         let line = &lines[0];
-        assert!(lines.iter().all(|it| it.decides == line.decides), "a projector cuts a statement: {text}");
+        assert!(lines.iter().all(|it| it.is_skipped == line.is_skipped), "{text}");
+        assert!(
+            !line.is_skipped || lines[lines.len() - 1].result.is_some(),
+            "a skipped line says so: {text}"
+        );
         assert!(steps.iter().any(|step| step.seq == line.seq), "{line:?} has no step");
         assert_eq!(line.statement.is_none(), line.text.starts_with("--"), "{line:?}");
         let Some(whole) = &line.statement else { continue };
         // A skipped statement must have run in another step, and any other in its own.
         let ran = steps.iter().filter(|step| (step.seq == line.seq) != line.is_skipped);
         assert!(ran.flat_map(|step| &step.sql).any(|sql| with_values(sql) == *whole), "{line:?} did not run");
-        let shown = lines.iter().map(|line| line.text.trim()).collect::<Vec<_>>().join(" ");
+        assert!(
+            lines.iter().all(|it| it.statement.is_some() || it.remark.is_some()),
+            "an unlabelled clause: {text}"
+        );
+        let shown = lines
+            .iter()
+            .filter(|line| line.statement.is_some())
+            .map(|line| line.text.trim())
+            .collect::<Vec<_>>()
+            .join(" ");
         let rest = shown.split('…').try_fold(whole.as_str(), |rest, part| Some(rest.split_once(part)?.1));
         assert!(rest.is_some(), "{shown} is not in {whole}");
     }
@@ -103,6 +121,7 @@ async fn play(server: &Server, engine: &Json, scenes: &[&SceneSpec]) {
             let code = play.code.as_ref().expect("the code");
             println!("{}, {}: {}\n", scene.name, side.label, printed(code));
             check_code(code, &shop.steps_of(&play), side.breaks());
+            crate::twins::check_listing(scene, index, code);
             assert!(play.results.iter().map(|result| &result.trigger).eq(side.presses));
             let sample = shop.audited().await.sample;
             let verdict = play.results.last().expect("a verdict");

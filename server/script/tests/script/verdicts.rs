@@ -78,9 +78,10 @@ fn every_problem_has_a_bug_a_wrong_fix_and_a_fix_and_every_file_is_listed() {
         let roles: Vec<Role> = problem.examples.iter().map(|example| example.role).collect();
         assert_eq!(roles[..3], [Role::Bug, Role::WrongFix, Role::Fix], "{}", problem.name);
     }
-    let names: HashSet<String> = examples::all().map(|example| format!("{}.sql", example.name)).collect();
+    let all = || examples::all().chain(examples::twins().iter().flat_map(|twin| &twin.examples));
+    let names: HashSet<String> = all().map(|example| format!("{}.sql", example.name)).collect();
     let files = std::fs::read_dir(concat!(env!("CARGO_MANIFEST_DIR"), "/src/examples")).unwrap();
     assert_eq!(names, files.map(|file| file.unwrap().file_name().into_string().unwrap()).collect());
-    assert_eq!(names.len(), examples::all().count());
+    assert_eq!(names.len(), all().count());
     assert_eq!(examples::find("lost-update-repeatable-read-mysql").unwrap().database, Database::Mysql);
 }

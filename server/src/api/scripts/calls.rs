@@ -73,7 +73,8 @@ pub const EXAMPLES: Call = Call {
     path: "/api/v1/scripts/examples",
     summary: "Example scripts: well-known races and their fixes",
     text: "Each of the `problems` has `name`, `title`, `description` and `examples`. An example has `name`, `title`, \
-           `description`, `role` (bug, wrong-fix or fix), `database`, the `expected` verdict and its `text`.",
+           `description`, `role` (bug, wrong-fix or fix), `database`, the `expected` verdict and its `text`. \
+           `twins` has the same form, with the bug and the fix of scenes.",
     query: &[],
     body: None,
     answers: &[ok("The gallery.", None)],

@@ -18,6 +18,7 @@ pub static READ_YOUR_WRITE: SceneSpec = SceneSpec {
     about: "A buyer orders, and opens \u{201c}My orders\u{201d} at once. That list is a view, which events update.",
     lesson: "relay",
     recipe: None,
+    has_twin: false,
     button: "Order and read",
     path: &[0, 1, 2],
     sides: &[
@@ -46,6 +47,7 @@ pub static REPLAY: SceneSpec = SceneSpec {
     about: "A late event has left a view stale. The outbox still has the events, so you deliver them again.",
     lesson: "once-more",
     recipe: Some("inbox"),
+    has_twin: false,
     button: "Replay the events",
     path: &[0, 1, 2],
     sides: &[

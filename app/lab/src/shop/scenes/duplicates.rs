@@ -13,6 +13,7 @@ pub static RETRIED_REQUEST: SceneSpec = SceneSpec {
     about: "A customer who gets no response cannot know whether the order was placed, and retries.",
     lesson: "another-service",
     recipe: Some("idempotency-keys"),
+    has_twin: true,
     button: "Lose a response",
     path: &[0, 1],
     sides: &[
@@ -34,6 +35,7 @@ pub static SECOND_DELIVERY: SceneSpec = SceneSpec {
     about: "A broker delivers an event again if it is not sure that it was handled.",
     lesson: "once-more",
     recipe: Some("inbox"),
+    has_twin: true,
     button: "Deliver twice",
     path: &[0, 1],
     sides: &[

@@ -13,7 +13,17 @@ const LAB_RUN: &[Action] = &[];
 
 /// A scene without an address or texts of its own.
 const fn scene(lesson: &'static str, button: &'static str, sides: &'static [SideSpec]) -> SceneSpec {
-    SceneSpec { name: lesson, title: button, about: "", lesson, recipe: None, button, path: &[0, 1], sides }
+    SceneSpec {
+        name: lesson,
+        title: button,
+        about: "",
+        lesson,
+        recipe: None,
+        has_twin: false,
+        button,
+        path: &[0, 1],
+        sides,
+    }
 }
 
 pub static ALL: [SceneSpec; 4] = [

@@ -15,6 +15,7 @@ pub static LATE_EVENT: SceneSpec = SceneSpec {
     about: "An order is placed, paid and shipped. The event \u{201c}paid\u{201d} arrives last.",
     lesson: "out-of-order",
     recipe: Some("version-check"),
+    has_twin: true,
     button: "Swap two events",
     path: &[0, 1],
     sides: &[
@@ -36,6 +37,7 @@ pub static GAP: SceneSpec = SceneSpec {
     about: "Version 3 arrives before version 2. The consumer can skip the gap, or wait.",
     lesson: "out-of-order",
     recipe: Some("version-check"),
+    has_twin: true,
     button: "Swap two events",
     path: &[0, 1],
     sides: &[
@@ -58,6 +60,7 @@ pub static PARTITIONING: SceneSpec = SceneSpec {
     about: "Several consumers work side by side, and one of them is slow.",
     lesson: "in-line",
     recipe: None,
+    has_twin: false,
     button: "Stall a consumer",
     path: &[0, 1],
     sides: &[
@@ -79,6 +82,7 @@ pub static NEW_PARTITION: SceneSpec = SceneSpec {
     about: "A hash of the key picks the partition. With one more partition, keys move.",
     lesson: "kafka",
     recipe: Some("version-check"),
+    has_twin: false,
     button: "Add a partition",
     path: &[0, 1],
     sides: &[
@@ -100,6 +104,7 @@ pub static DEAD_LETTER: SceneSpec = SceneSpec {
     about: "One event fails in every delivery. It must not block the others for ever.",
     lesson: "dead-letters",
     recipe: None,
+    has_twin: false,
     button: "Send a bad event",
     path: &[0, 1],
     sides: &[

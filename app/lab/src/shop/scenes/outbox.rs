@@ -14,6 +14,7 @@ pub static DUAL_WRITE: SceneSpec = SceneSpec {
     about: "A service commits an order, and crashes before it publishes the event.",
     lesson: "two-systems",
     recipe: Some("outbox"),
+    has_twin: true,
     button: "Crash the service",
     path: &[0, 1],
     sides: &[
@@ -35,6 +36,7 @@ pub static BROKER_OUTAGE: SceneSpec = SceneSpec {
     about: "The broker cannot be reached for a while, and customers go on ordering.",
     lesson: "relay",
     recipe: Some("outbox"),
+    has_twin: false,
     button: "Cut the broker",
     path: &[0, 1],
     sides: &[
@@ -58,6 +60,7 @@ pub static RELAY_CRASH: SceneSpec = SceneSpec {
     about: "The relay publishes a row of the outbox, and crashes before it marks the row as sent.",
     lesson: "relay",
     recipe: Some("inbox"),
+    has_twin: false,
     button: "Crash the relay",
     path: &[0, 1],
     sides: &[

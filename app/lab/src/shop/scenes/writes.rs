@@ -14,6 +14,7 @@ pub static LOST_UPDATE: SceneSpec = SceneSpec {
     about: "Two customers buy the same product at the same moment.",
     lesson: "versions",
     recipe: Some("optimistic-locking"),
+    has_twin: true,
     button: "Two customers buy",
     path: &[0, 1],
     sides: &[
@@ -35,6 +36,7 @@ pub static ROW_LOCK: SceneSpec = SceneSpec {
     about: "Two orders want the same row. A lock makes the second one wait.",
     lesson: "wait-your-turn",
     recipe: Some("row-locks"),
+    has_twin: true,
     button: "Two customers buy",
     path: &[0, 1],
     sides: &[
@@ -56,6 +58,7 @@ pub static MUTEX: SceneSpec = SceneSpec {
     about: "A mutex makes orders take turns, but only inside one process.",
     lesson: "lost-update",
     recipe: Some("row-locks"),
+    has_twin: false,
     button: "Four customers buy",
     path: &[1, 2],
     sides: &[
@@ -84,6 +87,7 @@ pub static FENCING: SceneSpec = SceneSpec {
     about: "A distributed lock expires in case its holder has crashed. This holder only pauses.",
     lesson: "leases",
     recipe: Some("fenced-lease"),
+    has_twin: true,
     button: "Pause the holder",
     path: &[0, 1],
     sides: &[
@@ -105,6 +109,7 @@ pub static HOT_KEY: SceneSpec = SceneSpec {
     about: "Each product has one writer, so no lock is needed. Then one product gets most orders.",
     lesson: "in-line",
     recipe: None,
+    has_twin: false,
     button: "Send the orders",
     path: &[1, 0],
     sides: &[
@@ -127,6 +132,7 @@ pub static COMPENSATION: SceneSpec = SceneSpec {
     about: "An order has committed its unit of stock. Then its payment is declined.",
     lesson: "undo",
     recipe: Some("saga"),
+    has_twin: true,
     button: "Decline a payment",
     path: &[0, 1],
     sides: &[

@@ -9,9 +9,13 @@ use crate::pages::dashboard::dialogs::steps;
 use crate::pages::dashboard::scene_link::at_scale;
 use crate::pages::dashboard::testids;
 use crate::pages::{lessons, recipes};
+use crate::parts::example_link::EXAMPLE;
 use crate::parts::widgets::Button;
 use crate::platform::reactive::{Each, attribute, flag, piece, press, text};
 use crate::words::dashboard::scenes as words;
+
+/// Stands for the parts of a statement that a listing leaves out.
+const HIDDEN: &str = "\u{2026}";
 
 /// Renders the panel.
 pub fn panel(playback: Playback) -> AnyView {
@@ -42,8 +46,8 @@ fn statements(playback: Playback) -> AnyView {
         .into_any()
 }
 
-fn listing(playback: Playback, Listing { title, lines, .. }: Listing) -> AnyView {
-    let (player, steps) = (playback.player, lines.iter().map(|line| line.seq).collect::<Vec<_>>());
+fn listing(playback: Playback, code: Listing) -> AnyView {
+    let (player, steps) = (playback.player, code.lines.iter().map(|line| line.seq).collect::<Vec<_>>());
     // The step of the last line that the picture has reached. At the end all lines have run, and none is current.
     let reached = Memo::new(move |_| {
         let shown = player.shown.with(|shown| shown.seq);
@@ -53,30 +57,41 @@ fn listing(playback: Playback, Listing { title, lines, .. }: Listing) -> AnyView
             steps.iter().copied().filter(|seq| *seq <= shown).max()
         }
     });
-    view! { <h2>{title}</h2><ol class="scene-lines">{lines.into_iter().map(|it| line(it, reached)).each()}</ol> }.into_any()
+    listing_at(code, reached)
 }
 
-/// Renders one line, as current if the picture has `reached` its step.
-pub fn line(line: CodeLine, reached: Memo<Option<u64>>) -> AnyView {
-    let CodeLine { seq, text: short, statement, is_added, decides, result, is_wrong, is_skipped, .. } = line;
-    let is_comment = statement.is_none();
-    let content = match statement.filter(|_| short.contains('\u{2026}')) {
-        Some(whole) => {
+/// Renders a listing. The lines of the step that the picture has `reached` are current.
+pub fn listing_at(Listing { title, lines, caveat, .. }: Listing, reached: Memo<Option<u64>>) -> AnyView {
+    view! {
+        <h2>{title}</h2>
+        <ol class="scene-lines">{lines.into_iter().map(|it| line(it, reached)).each()}</ol>
+        {caveat.map(|caveat| view! { <p class="scene-caveat" data-testid="scene-caveat">{caveat}</p> })}
+    }
+    .into_any()
+}
+
+fn line(line: CodeLine, reached: Memo<Option<u64>>) -> AnyView {
+    let CodeLine {
+        seq, text: short, remark, statement, is_added, decides, result, is_wrong, is_skipped, ..
+    } = line;
+    let is_comment = short.starts_with("--");
+    let remark = remark.map(|remark| view! { <span class="scene-remark">{format!(" -- {remark}")}</span> });
+    let content = match statement.zip(short.split_once(HIDDEN)) {
+        Some((whole, (before, after))) => {
             let is_whole = RwSignal::new(false);
+            // A press anywhere on the line counts. The button is there for the keyboard.
             view! {
-                <button
-                    type="button"
-                    title=words::WHOLE_STATEMENT
-                    aria-expanded=text(move || is_whole.get().to_string())
-                    on:click=press(move || is_whole.update(|is_whole| *is_whole = !*is_whole))
-                >
-                    <code>{short}</code>
-                </button>
+                <code class="scene-short" title=words::WHOLE_STATEMENT on:click=press(move || is_whole.update(|is_whole| *is_whole = !*is_whole))>
+                    {before.to_owned()}
+                    <button type="button" aria-label=words::WHOLE_STATEMENT aria-expanded=text(move || is_whole.get().to_string())>{HIDDEN}</button>
+                    {after.to_owned()}
+                    {remark}
+                </code>
                 <code class="scene-whole" hidden=flag(move || !is_whole.get())>{whole}</code>
             }
             .into_any()
         }
-        None => view! { <code>{short}</code> }.into_any(),
+        None => view! { <code>{short}{remark}</code> }.into_any(),
     };
     view! {
         <li
@@ -106,6 +121,17 @@ fn explanation(playback: Playback) -> Option<AnyView> {
     Some(view! { <p class="scene-reason">{side.reason}</p>{cost} }.into_any())
 }
 
+/// Links to the side's twin in the playground, on PostgreSQL if the shop runs there.
+fn twin_link(playback: Playback) -> Option<AnyView> {
+    let stop = playback.stop.get();
+    let database = if playback.shop.status.is_on_sqlite() { "" } else { "&database=postgres" };
+    let address = format!("{EXAMPLE}{}{database}", stop.scene.twin(stop.index)?);
+    Some(
+        view! { <a class="scene-edit live-only" href=address data-testid="scene-edit">{words::EDIT}</a> }
+            .into_any(),
+    )
+}
+
 pub fn links(playback: Playback) -> AnyView {
     let scene = move || playback.stop.get().scene;
     let recipe = |name| view! { <a href=format!("{}/{name}", recipes::PAGE) data-testid="scene-recipe">{words::RECIPE}</a> };
@@ -117,6 +143,7 @@ pub fn links(playback: Playback) -> AnyView {
     };
     view! {
         <p class="scene-further">
+            {piece(move || twin_link(playback))}
             <a href=text(move || format!("{}/{}", lessons::PAGE, scene().lesson)) data-testid="result-lesson">{words::LESSON}</a>
             {piece(move || scene().recipe.map(recipe))}
             {piece(move || at_scale(scene(), playback.shop.status.setup.get().engine_pairs()))}

@@ -9,7 +9,7 @@ use lab::shop::{REPLICAS, Race, Stock};
 use leptos::prelude::*;
 
 pub use self::control::RaceControl;
-use super::code::line;
+use super::code::listing_at;
 use crate::pages::dashboard::scene_link::scene_address;
 use crate::pages::dashboard::testids;
 use crate::parts::shop_stage::race_picture;
@@ -179,7 +179,5 @@ fn code(control: RaceControl) -> AnyView {
         return view! { <h2>{scenes::CODE}</h2><p class="scene-waiting">{words::CODE_BEFORE}</p> }.into_any();
     };
     let latest = listing.lines.iter().map(|line| line.seq).max();
-    let reached = Memo::new(move |_| latest);
-    let lines = listing.lines.into_iter().map(|it| line(it, reached));
-    view! { <h2>{listing.title}</h2><ol class="scene-lines">{lines.each()}</ol> }.into_any()
+    listing_at(listing, Memo::new(move |_| latest))
 }

@@ -2,43 +2,86 @@
 //!
 //! A listing is written like a diff. Each line has a margin of two columns: `+` marks a line that the protection adds,
 //! which the other side leaves out, and `>` a line that decides. The rest is a comment, or a [pattern] that a statement
-//! of the step must match. So a listing can shorten what ran, but cannot show anything else.
+//! of the step must match. So a listing can shorten what ran, but cannot show anything else. A pattern may end in a
+//! remark, after ` -- `.
+//!
+//! People copy listings. Each keeps its transaction's bounds, its guards and its branches, and `…` hides only what
+//! correctness does not need.
 
 mod afterwards;
 pub mod by_hand;
+mod consumer;
 mod events;
+mod outbox;
 mod pattern;
 mod writes;
 
-use lab::shop::scenes::SceneSpec;
+use lab::shop::scenes::{CHAPTERS, SceneSpec};
 use lab::shop::{ActionResult, CodeLine, Listing, StepKind, Trace, TraceStep};
 
 /// The width of a line's margin, with the space after it.
 const MARGIN: usize = 3;
 
+// The versions of an order's events.
+const PLACED: u8 = 1;
+const PAID: u8 = 2;
+const SHIPPED: u8 = 3;
+
+/// Writes a side's listing; `None` if the traces lack one of its steps or statements.
+type Writer = fn(&Played<'_>) -> Option<Code>;
+
+/// The writer of each scene, in the order of [`CHAPTERS`].
+const WRITERS: &[(&str, Writer)] = &[
+    ("lost-update", writes::race),
+    ("row-lock", writes::race),
+    ("mutex", writes::race),
+    ("fencing", writes::paused_holder),
+    ("hot-key", writes::queued_order),
+    ("compensation", events::cancellation),
+    ("late-event", events::late_event),
+    ("gap", events::gap),
+    ("partitioning", events::slow_consumer),
+    ("new-partition", events::moved_key),
+    ("dead-letter", events::dead_letter),
+    ("retried-request", writes::retried_request),
+    ("second-delivery", events::second_delivery),
+    ("dual-write", outbox::service_crash),
+    ("broker-outage", outbox::outage),
+    ("relay-crash", outbox::relay_crash),
+    ("read-your-write", afterwards::read_back),
+    ("replay", afterwards::replay),
+];
+
+// A scene without its listing does not compile.
+const _: () = {
+    let (mut chapters, mut index) = (CHAPTERS, 0);
+    while let [chapter, later_chapters @ ..] = chapters {
+        let mut scenes = chapter.scenes;
+        while let [scene, later_scenes @ ..] = scenes {
+            let has_writer = index < WRITERS.len() && WRITERS[index].0.eq_ignore_ascii_case(scene.name);
+            assert!(has_writer, "WRITERS must name every scene, in the order of CHAPTERS");
+            (scenes, index) = (later_scenes, index + 1);
+        }
+        chapters = later_chapters;
+    }
+};
+
+/// A side that has ended.
+struct Played<'a> {
+    verdict: &'a ActionResult,
+    /// The trace of the first order.
+    trace: &'a Trace,
+    traces: &'a [Trace],
+    /// Whether the audit has found no damage.
+    is_intact: bool,
+}
+
 /// The listing of a side that has ended with `verdict`; `None` if the traces lack one of its steps or statements.
 pub fn listing(scene: &SceneSpec, verdict: &ActionResult, traces: &[Trace]) -> Option<Listing> {
-    let (is_intact, first) = (verdict.anomalies.total() == 0, traces.first()?);
-    let code = match scene.name {
-        "lost-update" | "row-lock" | "mutex" => writes::race(verdict.protections.stock, traces),
-        "fencing" => writes::paused_holder(first, is_intact),
-        "hot-key" => writes::queued_order(verdict, traces),
-        "compensation" => writes::cancellation(first, is_intact),
-        "retried-request" => writes::retried_request(first, traces.get(1)?, is_intact),
-        "late-event" => events::late_event(first, is_intact),
-        "gap" => events::gap(first),
-        "partitioning" => events::slow_consumer(first, is_intact),
-        "new-partition" => events::moved_key(first, is_intact),
-        "dead-letter" => events::dead_letter(first, traces.get(1)?),
-        "second-delivery" => events::second_delivery(first, is_intact),
-        "dual-write" => events::service_crash(first, is_intact),
-        "broker-outage" => events::outage(first, is_intact),
-        "relay-crash" => events::relay_crash(first, is_intact),
-        "read-your-write" => afterwards::read_back(verdict, first),
-        "replay" => afterwards::replay(verdict, first),
-        _ => None,
-    };
-    Some(code?.listing)
+    let (_, write) = WRITERS.iter().find(|(name, _)| *name == scene.name)?;
+    let played =
+        Played { verdict, trace: traces.first()?, traces, is_intact: verdict.anomalies.total() == 0 };
+    Some(write(&played)?.listing)
 }
 
 /// The first step of a kind.
@@ -49,6 +92,11 @@ fn first(trace: &Trace, kind: StepKind) -> Option<&TraceStep> {
 /// The steps of a kind that concern one event.
 fn steps(trace: &Trace, kind: StepKind, version: u8) -> impl Iterator<Item = &TraceStep> {
     trace.steps.iter().filter(move |step| step.kind == kind && step.version == Some(version))
+}
+
+/// The first step of a kind that concerns one event.
+fn step(trace: &Trace, kind: StepKind, version: u8) -> Option<&TraceStep> {
+    steps(trace, kind, version).next()
 }
 
 /// A listing that is being written.
@@ -69,11 +117,14 @@ impl Code {
     fn line(&self, step: &TraceStep, written: &str) -> Option<CodeLine> {
         let (margin, text) = written.split_at_checked(MARGIN)?;
         let mut line = CodeLine::default();
-        (line.seq, line.text) = (step.seq, text.to_owned());
+        let (text, remark) =
+            text.split_once(" -- ").map_or((text, None), |(text, remark)| (text, Some(remark)));
+        (line.seq, line.text, line.remark) = (step.seq, text.to_owned(), remark.map(str::to_owned));
         (line.is_added, line.decides) = (margin.contains('+'), margin.contains('>'));
         (self.is_protected || !line.is_added).then_some(line)
     }
 
+    /// Adds a line that is no statement of the trace.
     fn comment(&mut self, step: &TraceStep, written: &str) -> &mut Self {
         self.listing.lines.extend(self.line(step, written));
         self
@@ -105,9 +156,19 @@ impl Code {
         self.change_last(|line| line.is_wrong = true);
     }
 
-    /// Marks the last line as not reached at this step.
+    /// Marks the last statement or comment as not reached at this step.
     fn skipped_at(&mut self, step: &TraceStep) {
-        self.change_last(|line| (line.seq, line.is_skipped) = (step.seq, true));
+        for line in self.listing.lines.iter_mut().rev() {
+            (line.seq, line.is_skipped) = (step.seq, true);
+            if !line.text.starts_with(' ') {
+                break;
+            }
+        }
+        self.result("not run this time");
+    }
+
+    fn caveat(&mut self, text: &str) {
+        self.listing.caveat = Some(text.to_owned());
     }
 
     fn change_last(&mut self, change: impl FnOnce(&mut CodeLine)) {

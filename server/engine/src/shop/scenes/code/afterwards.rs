@@ -1,26 +1,28 @@
 //! Writes the listings of the scenes about a view that is late or wrong.
 
-use lab::shop::{Action, ActionResult, READ_WAIT_MS_MAX, ReplayTarget, StepKind, Trace};
+use lab::shop::{Action, READ_WAIT_MS_MAX, ReplayTarget, StepKind};
 
-use super::{Code, first, steps};
+use super::consumer::{
+    ADDED_VERSION_CHECK, SHIP, UPSERT, begin_with_inbox, commit_and_acknowledge, write_view,
+};
+use super::{Code, Played, SHIPPED, first, step, steps};
 
-const SHIPPED: u8 = 3;
-const SHIP: &[&str] = &[" > insert into shipments … values (?, …)"];
-const WRITE_VIEW: &str = " > insert into order_view … (?, ?, ?) …";
-
-pub fn read_back(verdict: &ActionResult, trace: &Trace) -> Option<Code> {
-    const READ: &[&str] =
-        &[" > select status, version from order_view", " >   where order_id = ?", "+>   and version >= ?"];
+pub fn read_back(&Played { verdict, trace, .. }: &Played<'_>) -> Option<Code> {
+    const READ: &[&str] = &[
+        " > select status, version from order_view",
+        " >   where order_id = ?",
+        "+>   and version >= ? -- as written",
+    ];
     let Action::ReadBack { wait, outage } = verdict.trigger else { return None };
     let placed = first(trace, StepKind::Committed)?;
     let mut code = Code::new("The buyer's write, and then the read", trace, wait);
+    code.sql(placed, &["   begin"])?;
     code.sql(placed, &["   insert into orders …"])?.sql(placed, &["   insert into outbox …"])?;
     code.sql(placed, &["   commit"])?.result(format!("order {}, version 1", trace.order_id));
     if !wait {
         code.sql(first(trace, StepKind::ViewMissed)?, READ)?.wrong("0 rows: 404 Not Found");
         let applied = first(trace, StepKind::Applied)?;
-        code.comment(applied, "   -- later, in the consumer:");
-        code.sql(applied, &[WRITE_VIEW])?;
+        code.comment(applied, "   -- only later does a consumer write the view");
         return Some(code);
     }
     let awaited = first(trace, StepKind::ViewAwaited)?;
@@ -37,35 +39,37 @@ pub fn read_back(verdict: &ActionResult, trace: &Trace) -> Option<Code> {
     Some(code)
 }
 
-pub fn replay(verdict: &ActionResult, trace: &Trace) -> Option<Code> {
+pub fn replay(&Played { verdict, trace, .. }: &Played<'_>) -> Option<Code> {
     let began = first(trace, StepKind::ReplayBegan)?;
     let replayed = |kind| steps(trace, kind, SHIPPED).find(|step| step.seq > began.seq);
     if matches!(verdict.trigger, Action::Replay { into: ReplayTarget::View, .. }) {
         let applied = replayed(StepKind::Applied)?;
         let mut code = Code::new("A handler for the view alone", trace, true);
-        code.sql(began, &["   select revision, status from outbox", "     where … order by revision"])?;
+        code.sql(
+            began,
+            &[
+                "   select revision, status from outbox",
+                "     where id in (…) -- the order's events",
+                "     and state = ? order by revision",
+            ],
+        )?;
         code.comment(began, "+> -- for each event, write only the view:");
-        code.sql(applied, &[WRITE_VIEW, "+>   where order_view.version", "+>     < excluded.version"])?;
-        code.result(format!("from version {} to {}", applied.view?.from, applied.view?.to));
+        write_view(&mut code, applied, Some(ADDED_VERSION_CHECK))?;
         code.comment(applied, "+> -- no inbox, and no shipment");
         return Some(code);
     }
     let dropped = replayed(StepKind::DuplicateDropped);
     let handled = dropped.or_else(|| replayed(StepKind::Applied))?;
     let mut code = Code::new("The replay, and then the consumer", trace, false);
-    code.sql(began, &["   update outbox set state = ? …"])?;
+    code.sql(began, &["   update outbox set state = ? where id in (…)"])?;
     code.comment(replayed(StepKind::Delivered)?, " > -- receive “shipped” again");
-    code.sql(handled, &["   begin"])?;
     if dropped.is_some() {
-        code.sql(handled, &[" > insert into inbox … values (?, …)", " >   on conflict (id) do nothing"])?;
-        code.result("0 rows: handled before");
-        code.comment(handled, " > -- if 0 rows: skip to the commit");
-        code.sql(steps(trace, StepKind::Applied, SHIPPED).next()?, &[WRITE_VIEW])?.skipped_at(handled);
-        code.wrong("never runs: the view stays stale");
+        begin_with_inbox(&mut code, handled, " >")?;
+        code.sql(step(trace, StepKind::Applied, SHIPPED)?, UPSERT)?.skipped_at(handled);
+        code.wrong("not run: the view stays stale");
     } else {
-        code.sql(handled, &[WRITE_VIEW])?.result("the view is repaired");
+        code.sql(handled, &["   begin"])?.sql(handled, UPSERT)?.result("the view is repaired");
         code.sql(handled, SHIP)?.wrong(format!("a second parcel for order {}", trace.order_id));
     }
-    code.sql(handled, &["   commit"])?;
-    Some(code)
+    commit_and_acknowledge(&mut code, handled).map(|()| code)
 }

@@ -3,7 +3,10 @@
 use lab::shop::{Listing, Race, StepKind, Stock, Trace, TraceStep};
 
 use super::Code;
-use super::writes::{CHECKED_WRITE, RAISE_FENCE, READ, WRITE, commit_order};
+use super::writes::{
+    CHECKED_WRITE, FENCED_WRITE, IF_CONFLICT, IF_FENCED_OUT, IF_SOLD_OUT, RAISE_FENCE, READ, READ_VERSION,
+    RELEASE, TRANSACTION_ALONE, UNLOCK, WRITE, commit_order, locking_read,
+};
 
 /// The listing up to the buyer's latest event; `None` if the trace lacks one of its statements.
 pub fn latest_attempt(race: &Race, buyer: u64, trace: &Trace) -> Option<Listing> {
@@ -20,6 +23,9 @@ pub fn latest_attempt(race: &Race, buyer: u64, trace: &Trace) -> Option<Listing>
             StepKind::Read => read(&mut code, race.stock, trace, step, has_waited)?,
             _ => write(&mut code, race.stock, step, rival)?,
         }
+    }
+    if matches!(race.stock, Stock::None | Stock::Optimistic | Stock::RowLock | Stock::Mutex) {
+        code.caveat(TRANSACTION_ALONE);
     }
     Some(code.listing)
 }
@@ -38,27 +44,22 @@ fn read(code: &mut Code, stock: Stock, trace: &Trace, step: &TraceStep, has_wait
     if let Some(comment) = lock_comment(stock, step) {
         code.comment(step, &comment);
     }
-    let is_immediate = stock == Stock::RowLock && code.sql(step, &["+> begin immediate"]).is_some();
-    match stock {
-        Stock::RowLock if is_immediate => {
-            code.comment(step, "+  -- PostgreSQL: begin; select … for update").sql(step, READ)?
-        }
-        Stock::RowLock => {
-            trace.steps.iter().find_map(|step| code.sql(step, &["+  begin"]).map(drop))?;
-            code.sql(step, &[READ, &["+>   for update"]].concat())?
-        }
-        Stock::Optimistic => {
-            code.sql(step, &[" > select amount, version, … from stock", " >   where product = ?"])?
-        }
-        Stock::DistributedLock => code.sql(step, RAISE_FENCE)?,
-        _ => code.sql(step, READ)?,
-    };
     let seen = step.stock?;
-    code.result(match stock {
+    let outcome = match stock {
         Stock::Optimistic => format!("read {}, version {}", seen.amount, seen.version),
         _ if has_waited => format!("waited, then read {}", seen.amount),
         _ => format!("read {}", seen.amount),
-    });
+    };
+    match stock {
+        Stock::RowLock => return locking_read(code, trace, step, outcome),
+        Stock::Optimistic => code.sql(step, READ_VERSION)?.result(outcome),
+        Stock::DistributedLock => {
+            code.sql(step, RAISE_FENCE)?.result(outcome);
+            code.comment(step, IF_FENCED_OUT);
+        }
+        _ => code.sql(step, READ)?.result(outcome),
+    }
+    code.comment(step, IF_SOLD_OUT);
     Some(())
 }
 
@@ -70,7 +71,7 @@ fn write(code: &mut Code, stock: Stock, step: &TraceStep, rival: u64) -> Option<
     match stock {
         Stock::Optimistic => code.sql(step, CHECKED_WRITE)?,
         Stock::AtomicUpdate => code.sql(step, DECREMENT)?,
-        Stock::DistributedLock => code.sql(step, &[WRITE, &["+>   and fence = ?"]].concat())?,
+        Stock::DistributedLock => code.sql(step, FENCED_WRITE)?,
         _ => code.sql(step, WRITE)?,
     };
     match (step.stock, step.overwrote) {
@@ -79,11 +80,17 @@ fn write(code: &mut Code, stock: Stock, step: &TraceStep, rival: u64) -> Option<
         (None, _) => code.result("0 rows"),
     }
     match stock {
-        Stock::Optimistic | Stock::DistributedLock => {
-            code.comment(step, "+> -- if 0 rows: roll back, and start again")
-        }
+        Stock::Optimistic | Stock::DistributedLock => code.comment(step, IF_CONFLICT),
         Stock::AtomicUpdate => code.comment(step, "+  -- if 0 rows: roll back; sold out"),
         _ => &mut *code,
     };
-    if step.kind == StepKind::Committed { commit_order(code, step) } else { Some(()) }
+    if step.kind == StepKind::Committed {
+        commit_order(code, step)?;
+        match stock {
+            Stock::Mutex => code.comment(step, UNLOCK),
+            Stock::DistributedLock | Stock::UnfencedLock => code.comment(step, RELEASE),
+            _ => code,
+        };
+    }
+    Some(())
 }

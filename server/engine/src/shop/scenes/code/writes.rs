@@ -1,27 +1,41 @@
 //! Writes the listings of the scenes in which the order service decides.
 
-use lab::shop::{ActionResult, StepKind, Stock, Trace, TraceStep};
+use lab::shop::{StepKind, Stock, Trace, TraceStep};
 
-use super::{Code, first, steps};
+use super::{Code, Played, first};
 
 pub const READ: &[&str] = &[" > select amount, … from stock", " >   where product = ?"];
-pub const WRITE: &[&str] = &[" > update stock set amount = ?, …", " >   where product = ?"];
+pub const READ_VERSION: &[&str] = &[" > select amount, version, … from stock", " >   where product = ?"];
+pub const WRITE: &[&str] =
+    &[" > update stock set amount = ?, … -- as read, minus 1", " >   where product = ?"];
 pub const CHECKED_WRITE: &[&str] = &[
-    " > update stock set amount = ?,",
+    " > update stock set amount = ?, -- as read, minus 1",
     "+>   version = version + 1, …",
     " >   where product = ?",
-    "+>   and version = ?",
+    "+>   and version = ? -- as read",
 ];
-pub const RAISE_FENCE: &[&str] =
-    &["+> update stock set fence = ? where …", "+>   and fence < ? returning amount, …"];
+pub const RAISE_FENCE: &[&str] = &[
+    "+> update stock set fence = ? -- commits on its own",
+    "+>   where product = ? and fence < ?",
+    "+>   returning amount, …",
+];
+pub const FENCED_WRITE: &[&str] = &[WRITE[0], WRITE[1], "+>   and fence = ?"];
+pub const IF_FENCED_OUT: &str = "+  -- if 0 rows: start again with a new lease";
+pub const IF_CONFLICT: &str = "+> -- if 0 rows: roll back, and start again";
+pub const IF_SOLD_OUT: &str = "   -- if amount < 1: stop, sold out";
+pub const UNLOCK: &str = "   -- unlock the mutex, also after a stop or an error";
+pub const RELEASE: &str = "   -- always release the lease, if it is still yours";
+pub const TRANSACTION_ALONE: &str =
+    "A transaction alone is no fix: a plain select after “begin” still loses the update at READ COMMITTED.";
 
 /// The second order to commit, which meets the write of the first.
-pub fn race(stock: Stock, traces: &[Trace]) -> Option<Code> {
+pub fn race(&Played { verdict, traces, .. }: &Played<'_>) -> Option<Code> {
     let written = |trace: &&Trace| first(trace, StepKind::Committed)?.stock.map(|row| row.version);
     let trace = traces.iter().find(|trace| written(trace) == Some(2))?;
     let (read, commit) = (first(trace, StepKind::Read)?, first(trace, StepKind::Committed)?);
     let mut code = Code::new(format!("Order {}, the second to write", trace.order_id), trace, true);
-    match stock {
+    code.caveat(TRANSACTION_ALONE);
+    match verdict.protections.stock {
         Stock::Optimistic => check_version(&mut code, trace, read, commit)?,
         Stock::RowLock => lock_row(&mut code, trace, read, commit)?,
         Stock::Mutex => {
@@ -29,7 +43,7 @@ pub fn race(stock: Stock, traces: &[Trace]) -> Option<Code> {
             code.comment(locked, &format!(" > -- lock the mutex of server {}", locked.replica? + 1));
             code.result(wait_of(trace));
             read_then_write(&mut code, read, commit)?;
-            code.comment(commit, "   -- unlock the mutex");
+            code.comment(commit, UNLOCK);
         }
         _ => read_then_write(&mut code, read, commit)?,
     }
@@ -42,7 +56,7 @@ fn wait_of(trace: &Trace) -> &'static str {
 
 fn read_then_write(code: &mut Code, read: &TraceStep, commit: &TraceStep) -> Option<()> {
     code.sql(read, READ)?.result(format!("read {}", read.stock?.amount));
-    code.sql(commit, &["   begin"])?;
+    code.comment(read, IF_SOLD_OUT).sql(commit, &["   begin"])?;
     write(code, commit)?;
     commit_order(code, commit)
 }
@@ -64,13 +78,14 @@ pub fn commit_order(code: &mut Code, commit: &TraceStep) -> Option<()> {
 
 fn check_version(code: &mut Code, trace: &Trace, read: &TraceStep, commit: &TraceStep) -> Option<()> {
     let (conflict, seen) = (first(trace, StepKind::Conflict)?, read.stock?);
-    code.sql(read, &["   select amount, version, … from stock", "     where product = ?"])?;
+    code.sql(read, READ_VERSION)?;
     code.result(format!("read {}, version {}", seen.amount, seen.version));
-    code.sql(conflict, &["   begin"])?;
-    code.sql(conflict, CHECKED_WRITE)?.result("0 rows: the version has changed");
-    code.comment(first(trace, StepKind::Retry)?, "+> -- if 0 rows: roll back, and start again");
+    code.comment(read, IF_SOLD_OUT).sql(conflict, &["   begin"])?;
+    code.sql(conflict, CHECKED_WRITE)?.result("0 rows: it has changed");
+    code.comment(first(trace, StepKind::Retry)?, IF_CONFLICT);
+    commit_order(code, commit)?;
     code.result(retry_of(trace, commit)?);
-    commit_order(code, commit)
+    Some(())
 }
 
 fn retry_of(trace: &Trace, commit: &TraceStep) -> Option<String> {
@@ -78,44 +93,54 @@ fn retry_of(trace: &Trace, commit: &TraceStep) -> Option<String> {
     Some(format!("the retry read {}, wrote {}", read.stock?.amount, commit.stock?.amount))
 }
 
-/// SQLite locks with its `begin`, and PostgreSQL with the read.
-fn lock_row(code: &mut Code, trace: &Trace, read: &TraceStep, commit: &TraceStep) -> Option<()> {
-    let amount = read.stock?.amount;
-    if code.sql(read, &["+> begin immediate"]).is_some() {
-        code.result(wait_of(trace));
-        code.comment(read, "+  -- PostgreSQL: begin; select … for update");
-        code.sql(read, READ)?.result(format!("read {amount}"));
+/// Begins a transaction, and reads under a lock. SQLite locks with its `begin`, and PostgreSQL with the read.
+pub fn locking_read(code: &mut Code, trace: &Trace, read: &TraceStep, outcome: String) -> Option<()> {
+    if code.sql(read, &["+  begin immediate -- SQLite's lock; PostgreSQL: begin"]).is_some() {
+        code.sql(read, READ)?.result(outcome);
+        code.comment(read, "+>   for update -- PostgreSQL's lock; not run on SQLite");
     } else {
-        trace.steps.iter().find_map(|step| code.sql(step, &["+  begin"]).map(drop))?;
-        code.sql(read, &[READ, &["+>   for update"]].concat())?;
-        code.result(format!("{}, then read {amount}", wait_of(trace)));
+        trace.steps.iter().find_map(|step| code.sql(step, &["   begin"]).map(drop))?;
+        code.sql(read, &[READ, &["+>   for update"]].concat())?.result(outcome);
     }
+    code.comment(read, "   -- if amount < 1: roll back, sold out");
+    Some(())
+}
+
+fn lock_row(code: &mut Code, trace: &Trace, read: &TraceStep, commit: &TraceStep) -> Option<()> {
+    let wait = if first(trace, StepKind::Waited).is_some() { "waited, then " } else { "" };
+    locking_read(code, trace, read, format!("{wait}read {}", read.stock?.amount))?;
     write(code, commit)?;
     commit_order(code, commit)
 }
 
-pub fn paused_holder(trace: &Trace, is_fenced: bool) -> Option<Code> {
+pub fn paused_holder(&Played { trace, is_intact: is_fenced, .. }: &Played<'_>) -> Option<Code> {
     let (read, commit) = (first(trace, StepKind::Read)?, first(trace, StepKind::Committed)?);
     let locked = first(trace, StepKind::Locked)?;
     let mut code = Code::new(format!("Order {}, the holder that pauses", trace.order_id), trace, is_fenced);
-    code.comment(locked, &format!("   -- take the lease, with token {}", locked.token?));
+    code.comment(locked, "   -- take the lease; each has a higher token")
+        .result(format!("token {}", locked.token?));
     code.sql(read, if is_fenced { RAISE_FENCE } else { READ })?;
     code.result(format!("read {}", read.stock?.amount));
-    code.comment(read, "+  -- this update commits on its own");
+    code.comment(read, IF_FENCED_OUT).comment(read, IF_SOLD_OUT);
     code.comment(first(trace, StepKind::Paused)?, "   -- a long pause; the lease expires");
-    if !is_fenced {
-        return write(&mut code, commit).map(|()| code);
+    if is_fenced {
+        let refused = first(trace, StepKind::Conflict)?;
+        code.sql(refused, &["   begin"])?.sql(refused, FENCED_WRITE)?;
+        code.result(format!("0 rows: the row has token {}", refused.fence?));
+        code.comment(first(trace, StepKind::Retry)?, IF_CONFLICT);
+    } else {
+        write(code.sql(commit, &["   begin"])?, commit)?;
     }
-    let refused = first(trace, StepKind::Conflict)?;
-    code.sql(refused, &[WRITE, &["+>   and fence = ?"]].concat())?;
-    code.result(format!("0 rows: the row has token {}", refused.fence?));
-    code.comment(first(trace, StepKind::Retry)?, "+  -- if 0 rows: start again with a new lease");
-    code.result(retry_of(trace, commit)?);
+    commit_order(&mut code, commit)?;
+    if is_fenced {
+        code.result(retry_of(trace, commit)?);
+    }
+    code.comment(commit, RELEASE);
     Some(code)
 }
 
 /// The order at the end of the longest queue.
-pub fn queued_order(verdict: &ActionResult, traces: &[Trace]) -> Option<Code> {
+pub fn queued_order(&Played { verdict, traces, .. }: &Played<'_>) -> Option<Code> {
     let trace = traces.iter().max_by_key(|trace| first(trace, StepKind::Queued)?.ahead)?;
     let (queued, product) = (first(trace, StepKind::Queued)?, trace.steps.first()?.product.as_deref()?);
     let writer = queued.writer? + 1;
@@ -124,43 +149,30 @@ pub fn queued_order(verdict: &ActionResult, traces: &[Trace]) -> Option<Code> {
     code.comment(queued, &format!(" > -- wait in the queue of writer {writer}"));
     code.result(format!("{} ahead; answered after {} ms", queued.ahead?, verdict.slowest_ms.get(product)?));
     read_then_write(&mut code, first(trace, StepKind::Read)?, first(trace, StepKind::Committed)?)?;
+    code.caveat("This is safe only if one writer, across all servers, makes every write to the product, one at a time.");
     Some(code)
 }
 
-pub fn cancellation(trace: &Trace, has_saga: bool) -> Option<Code> {
-    const CANCELLED: u8 = 2;
-    let of_cancelled = |kind| steps(trace, kind, CANCELLED).next();
-    let placed = first(trace, StepKind::Committed)?;
-    let handled = of_cancelled(if has_saga { StepKind::Compensated } else { StepKind::Applied })?;
-    let mut code = Code::new("The order service, and then a consumer", trace, has_saga);
-    code.sql(placed, &[" > update stock set amount = ?, …"])?.sql(placed, &["   commit"])?;
-    code.comment(first(trace, StepKind::Declined)?, " > -- the payment is declined");
-    code.sql(of_cancelled(StepKind::Committed)?, &["   update orders set status = ?, …"])?;
-    code.comment(of_cancelled(StepKind::Delivered)?, " > -- a consumer receives “cancelled”");
-    if !has_saga {
-        code.wrong(format!("no undo: the stock stays at {}", placed.stock?.amount));
-    }
-    code.sql(handled, &["+  begin"])?.comment(handled, "+  -- insert into the inbox; if 0 rows: stop");
-    if has_saga {
-        code.sql(handled, &["+> update stock set amount = amount + 1, …", "+>   where product = ?"])?;
-        code.result(format!("the stock is back at {}", handled.stock?.amount));
-    }
-    code.sql(handled, &["+  commit"])?;
-    Some(code)
-}
-
-pub fn retried_request(request: &Trace, retry: &Trace, has_key: bool) -> Option<Code> {
-    const CLAIM_KEY: &[&str] = &["+> insert into requests … (?, ?, …)", "+>   on conflict (id) do nothing"];
+pub fn retried_request(played: &Played<'_>) -> Option<Code> {
+    const CLAIM_KEY: &[&str] = &[
+        "+> insert into requests (id, order_id, request)",
+        "+>   values (?, ?, …)",
+        "+>   on conflict (id) do nothing -- the client's key",
+    ];
+    const LOOK_UP: &[&str] = &["+> select r.order_id, r.request, … from requests r …", "+>   where r.id = ?"];
     const ORDER: &[&str] = &[" > insert into orders …"];
+    let (request, retry, has_key) = (played.trace, played.traces.get(1)?, played.is_intact);
     let placed = first(request, StepKind::Committed)?;
     let mut code = Code::new("The order service, on the request and its retry", request, has_key);
     code.sql(placed, &["   begin"])?.sql(placed, CLAIM_KEY)?;
-    code.comment(placed, "+  -- if 0 rows: roll back, and look it up");
+    code.comment(placed, "+> -- if 0 rows: roll back, and go to “known key”");
     code.sql(placed, ORDER)?.result(format!("order {}", request.order_id));
     code.sql(placed, &["   commit"])?;
     code.comment(first(request, StepKind::ResponseLost)?, "   -- no response, so the customer retries");
     if let Some(replayed) = first(retry, StepKind::Replayed) {
-        code.sql(replayed, &["+> select r.order_id, … from requests r …", "+>   where r.id = ?"])?;
+        code.comment(replayed, "+  -- known key:").sql(replayed, LOOK_UP)?;
+        code.comment(replayed, "+  -- if the stored request differs: refuse this one");
+        code.comment(replayed, "+  -- else: return that order");
         code.result(format!("the retry gets order {}", replayed.other_order?));
     } else {
         let again = first(retry, StepKind::Committed)?;

@@ -1,0 +1,69 @@
+//! Writes the parts of a consumer's transaction, which the listings of several scenes share.
+
+use lab::shop::{StepKind, Trace, TraceStep};
+
+use super::{Code, SHIPPED, step, steps};
+
+pub const SHIP: &[&str] = &[" > insert into shipments (order_id, event)", " >   values (?, ?)"];
+/// The write of the view in which the last write wins. A version check is one more line.
+pub const UPSERT: &[&str] = &[
+    " > insert into order_view (order_id, status, version)",
+    " >   values (?, ?, ?)",
+    " >   on conflict (order_id) do update",
+    " >   set status = excluded.status,",
+    " >     version = excluded.version, …",
+];
+pub const VERSION_CHECK: &str = " >   where order_view.version < excluded.version";
+pub const ADDED_VERSION_CHECK: &str = "+>   where order_view.version < excluded.version";
+
+/// Begins a transaction that the inbox guards. `margin` is that of the inbox's lines.
+pub fn begin_with_inbox(code: &mut Code, handled: &TraceStep, margin: &str) -> Option<()> {
+    let [insert, on_conflict, branch] = [
+        "insert into inbox (id, …) values (?, …)",
+        "  on conflict (id) do nothing",
+        "-- if 0 rows: skip to the commit",
+    ]
+    .map(|line| format!("{margin:2} {line}"));
+    code.sql(handled, &["   begin"])?.sql(handled, &[&insert, &on_conflict])?;
+    if handled.kind == StepKind::DuplicateDropped {
+        code.result("0 rows: handled before");
+    }
+    code.comment(handled, &branch);
+    Some(())
+}
+
+pub fn commit_and_acknowledge(code: &mut Code, handled: &TraceStep) -> Option<()> {
+    code.sql(handled, &["   commit"])?
+        .comment(handled, "   -- acknowledge the message, only after the commit");
+    Some(())
+}
+
+/// Writes an event into the view, with the line of a version check if there is one.
+pub fn write_view(code: &mut Code, handled: &TraceStep, check: Option<&str>) -> Option<()> {
+    view_result(code.sql(handled, &[UPSERT, check.as_slice()].concat())?, handled);
+    Some(())
+}
+
+/// Gives the last line the view's change as its outcome.
+pub fn view_result(code: &mut Code, handled: &TraceStep) {
+    match handled.view {
+        None => code.result("0 rows: the view is newer"),
+        Some(view) if view.to < view.from => {
+            code.wrong(format!("back from version {} to {}", view.from, view.to))
+        }
+        Some(view) => code.result(format!("version {} to {}", view.from, view.to)),
+    }
+}
+
+/// The transaction for the second copy of "shipped".
+pub fn handle_copy(code: &mut Code, trace: &Trace) -> Option<()> {
+    let dropped = step(trace, StepKind::DuplicateDropped, SHIPPED);
+    let copy = dropped.or_else(|| steps(trace, StepKind::Applied, SHIPPED).nth(1))?;
+    begin_with_inbox(code, copy, "+>")?;
+    if dropped.is_some() {
+        code.sql(step(trace, StepKind::Applied, SHIPPED)?, SHIP)?.skipped_at(copy);
+    } else {
+        code.sql(copy, SHIP)?.wrong(format!("a second parcel for order {}", trace.order_id));
+    }
+    commit_and_acknowledge(code, copy)
+}

@@ -1,0 +1,255 @@
+//! Checks that the scenes' listings are safe to copy. Each fix holds as a script, breaks without any one of its guards,
+//! and its listing shows those guards.
+
+use std::time::Duration;
+
+use engine::script::{self, Database, Options, Script, Verdict, examples};
+use lab::shop::Listing;
+use lab::shop::scenes::SceneSpec;
+use test_support::POSTGRES;
+
+/// A part without which a fix breaks.
+struct Guard {
+    /// The texts that the listing must have, in this order.
+    shown: &'static [&'static str],
+    /// The replacements that take the guard out of the script, each made once.
+    removal: &'static [(&'static str, &'static str)],
+}
+
+const NO_TRANSACTION: &[(&str, &str)] = &[("begin;", ""), ("commit;", "")];
+const NO_TRANSACTION_OR_ROLLBACK: &[(&str, &str)] = &[("begin;", ""), ("commit;", ""), ("rollback;", "")];
+const NEVER_ROLL_BACK: &[(&str, &str)] = &[(":ROW_COUNT = 0", "1 = 0")];
+const NEVER_SKIP: &[(&str, &str)] = &[(":ROW_COUNT = 1", "1 = 1")];
+
+const SOLD_OUT: Guard =
+    Guard { shown: &["if amount < 1", "update stock set amount"], removal: &[(":amount > 0", "1 = 1")] };
+const ROLLBACK: Guard =
+    Guard { shown: &["begin", "if 0 rows: roll back", "insert into orders"], removal: NEVER_ROLL_BACK };
+const NEW_VERSION: Guard =
+    Guard { shown: &["version = version + 1"], removal: &[("version = version + 1", "version = version")] };
+const INBOX: Guard = Guard {
+    shown: &["insert into inbox", "on conflict (id) do nothing", "if 0 rows: skip"],
+    removal: NEVER_SKIP,
+};
+
+const LOST_UPDATE: &[Guard] = &[
+    SOLD_OUT,
+    NEW_VERSION,
+    ROLLBACK,
+    Guard { shown: &["select amount, version", "and version ="], removal: &[("and version = :version", "")] },
+    Guard { shown: &["begin", "update stock", "insert into orders", "commit"], removal: NO_TRANSACTION },
+];
+const ROW_LOCK: &[Guard] = &[
+    SOLD_OUT,
+    Guard { shown: &["select amount", "for update"], removal: &[("for update", "")] },
+    Guard {
+        shown: &["begin", "select amount"],
+        removal: &[("begin;", ""), ("update stock", "begin;\nupdate stock")],
+    },
+    Guard { shown: &["begin", "insert into orders", "commit"], removal: NO_TRANSACTION_OR_ROLLBACK },
+];
+const FENCING: &[Guard] = &[
+    SOLD_OUT,
+    ROLLBACK,
+    Guard {
+        shown: &["take the lease", "higher token", "release the lease"],
+        removal: &[("token + 1", "1"), ("fence < :token", "fence <= :token")],
+    },
+    Guard {
+        shown: &["set fence =", "and fence <", "if 0 rows", "begin"],
+        removal: &[("and fence < :token", "")],
+    },
+    Guard {
+        shown: &["set fence =", "returning amount"],
+        removal: &[
+            ("returning amount \\gset", ";"),
+            ("update stock set fence", "select amount from stock \\gset\nupdate stock set fence"),
+        ],
+    },
+    Guard { shown: &["set amount =", "and fence ="], removal: &[("and fence = :token", "")] },
+    Guard {
+        shown: &["begin", "set amount =", "insert into orders", "commit"],
+        removal: NO_TRANSACTION_OR_ROLLBACK,
+    },
+];
+const COMPENSATION: &[Guard] = &[
+    INBOX,
+    NEW_VERSION,
+    Guard { shown: &["amount = amount + 1"], removal: &[("amount = amount + 1", "amount = 10")] },
+    Guard {
+        shown: &["begin", "into inbox", "update stock", "commit", "acknowledge"],
+        removal: NO_TRANSACTION,
+    },
+];
+const LATE_EVENT: &[Guard] = &[
+    Guard {
+        shown: &["where order_view.version < excluded.version", "commit", "acknowledge"],
+        removal: &[("where order_view.version < excluded.version", "")],
+    },
+    Guard { shown: &["version = excluded.version"], removal: &[(", version = excluded.version", "")] },
+    Guard {
+        shown: &["do update", "status = excluded.status"],
+        removal: &[("status = excluded.status,", "")],
+    },
+];
+const GAP: &[Guard] = &[
+    INBOX,
+    Guard {
+        shown: &["if its version >", "into buffer", "else: apply"],
+        removal: &[(":version > :needed", "1 = 0")],
+    },
+    Guard { shown: &["else: apply it, with its version"], removal: &[(", version = :version", "")] },
+    Guard { shown: &["begin", "into inbox", "into buffer", "commit", "while"], removal: NO_TRANSACTION },
+    Guard {
+        shown: &["into buffer", "commit", "even after buffering", "while the buffer has", "acknowledge"],
+        removal: &[(":due_id is not null", ":due_id <> :id")],
+    },
+    Guard { shown: &["delete from buffer", "if 0 rows: skip"], removal: &[(":ROW_COUNT > 0", "1 = 1")] },
+    Guard {
+        shown: &["while", "begin", "delete from buffer", "apply", "commit"],
+        removal: &[("  begin;", ""), ("  commit;", "")],
+    },
+];
+const RETRIED_REQUEST: &[Guard] = &[
+    ROLLBACK,
+    Guard {
+        shown: &["into requests", "on conflict (id) do nothing"],
+        removal: &[("on conflict (id) do nothing", "")],
+    },
+    Guard {
+        shown: &["select r.order_id", "return that order"],
+        removal: &[(":stored_order_id", ":order_id")],
+    },
+    Guard {
+        shown: &["begin", "into requests", "into orders", "commit"],
+        removal: NO_TRANSACTION_OR_ROLLBACK,
+    },
+];
+const SECOND_DELIVERY: &[Guard] = &[
+    INBOX,
+    Guard { shown: &["begin", "into inbox", "into shipments", "commit"], removal: NO_TRANSACTION },
+    Guard {
+        shown: &["into shipments", "commit", "acknowledge"],
+        removal: &[("begin;", "delete from broker;\nbegin;")],
+    },
+];
+const DUAL_WRITE: &[Guard] = &[
+    Guard { shown: &["update orders", "and version <"], removal: &[("and version < 3", "")] },
+    Guard { shown: &["if 0 rows: skip", "into outbox"], removal: NEVER_SKIP },
+    Guard { shown: &["begin", "update orders", "into outbox", "commit"], removal: NO_TRANSACTION },
+    Guard {
+        shown: &["publish", "confirm", "update outbox"],
+        removal: &[("insert into broker", "update outbox set state = 'sent';\ninsert into broker")],
+    },
+];
+
+fn guards(scene: &SceneSpec) -> &'static [Guard] {
+    match scene.name {
+        "lost-update" => LOST_UPDATE,
+        "row-lock" => ROW_LOCK,
+        "fencing" => FENCING,
+        "compensation" => COMPENSATION,
+        "late-event" => LATE_EVENT,
+        "gap" => GAP,
+        "retried-request" => RETRIED_REQUEST,
+        "second-delivery" => SECOND_DELIVERY,
+        "dual-write" => DUAL_WRITE,
+        other => panic!("the twin of {other} has no guards"),
+    }
+}
+
+fn twin(scene: &SceneSpec, side: usize) -> Option<&'static examples::Example> {
+    scene.twin(side).map(|name| examples::find(&name).expect("the playground has the twin"))
+}
+
+/// The keywords and names of a piece of SQL, without its values.
+fn words(sql: &str) -> impl Iterator<Item = &str> {
+    let outside_strings = sql.split('\'').step_by(2);
+    outside_strings
+        .flat_map(|part| part.split(|letter: char| !letter.is_alphabetic() && letter != '_'))
+        .filter(|word| !word.is_empty())
+}
+
+/// Checks that the listing of a fix shows all guards of its twin, and that the twin has the listing's statements.
+pub fn check_listing(scene: &SceneSpec, side: usize, listing: &Listing) {
+    let Some(fix) = twin(scene, side).filter(|twin| twin.expected == Verdict::Holds) else { return };
+    let text = listing.lines.iter().map(|line| line.text.as_str()).collect::<Vec<_>>().join("\n");
+    for Guard { shown, .. } in guards(scene) {
+        let rest = shown.iter().try_fold(text.as_str(), |rest, part| Some(rest.split_once(part)?.1));
+        assert!(rest.is_some(), "{} does not show {shown:?}:\n{text}", scene.name);
+    }
+    let script =
+        fix.text.lines().filter(|line| !line.trim().starts_with("--")).collect::<Vec<_>>().join("\n");
+    for shown in text.replace("\n ", " ").replace("begin immediate", "begin").lines() {
+        let is_shown = |statement: &str| {
+            let mut found = words(statement);
+            words(shown).all(|word| found.any(|other| other == word))
+        };
+        assert!(
+            shown.starts_with("--") || script.split([';', '\\']).any(is_shown),
+            "{} lacks {shown}",
+            fix.name
+        );
+    }
+}
+
+fn edited(script: &str, replacements: &[(&str, &str)]) -> String {
+    replacements.iter().fold(script.to_owned(), |script, (old, new)| {
+        assert!(script.contains(old), "{old} is not in {script}");
+        script.replacen(old, new, 1)
+    })
+}
+
+async fn expect_verdict(text: &str, database: Database, expected: Verdict) {
+    let options = Options {
+        postgres: (database == Database::Postgres).then(|| POSTGRES.url()),
+        statement_timeout: Duration::from_secs(30),
+        untrusted: true,
+        ..Options::default()
+    };
+    let script = Script::parse(text, Some(database)).unwrap_or_else(|error| panic!("{error}\n{text}"));
+    let report =
+        script::check(&script, &options, |_| ()).await.unwrap_or_else(|error| panic!("{error}\n{text}"));
+    assert_eq!(report.verdict, expected, "{text}\n{report:?}");
+    // A script that an edit has made invalid would break for the wrong reason. Class 42 has those errors.
+    assert!(report.errors.iter().all(|error| !error.code.starts_with("42")), "{text}\n{report:?}");
+}
+
+/// Checks all twins on PostgreSQL, and on SQLite those that do not ask for PostgreSQL.
+async fn check_twins(database: Database) {
+    let twins: Vec<_> =
+        SceneSpec::all().filter_map(|scene| Some((scene, twin(scene, 0)?, twin(scene, 1)?))).collect();
+    assert_eq!(twins.len(), examples::twins().len());
+    for (scene, bug, fix) in twins {
+        if database == Database::Postgres || fix.database == database {
+            expect_verdict(bug.text, database, Verdict::Broken).await;
+            expect_verdict(fix.text, database, Verdict::Holds).await;
+            for guard in guards(scene) {
+                expect_verdict(&edited(fix.text, guard.removal), database, Verdict::Broken).await;
+            }
+        }
+    }
+}
+
+#[tokio::test]
+#[ignore = "needs PostgreSQL: ./dev test"]
+async fn each_fix_holds_and_needs_every_guard_on_postgres() {
+    check_twins(Database::Postgres).await;
+}
+
+#[tokio::test]
+async fn sqlite_agrees_unless_a_twin_asks_for_postgres() {
+    check_twins(Database::Sqlite).await;
+}
+
+#[tokio::test]
+#[ignore = "needs PostgreSQL: ./dev test"]
+async fn a_transaction_alone_still_loses_the_update() {
+    let bug = twin(SceneSpec::first(), 0).expect("a twin").text;
+    let begin_first = [
+        ("begin;", ""),
+        ("select amount", "begin;\nselect amount"),
+        ("commit;\n\\endif", "\\endif\ncommit;"),
+    ];
+    expect_verdict(&edited(bug, &begin_first), Database::Postgres, Verdict::Broken).await;
+}

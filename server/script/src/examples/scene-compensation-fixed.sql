@@ -1,0 +1,54 @@
+-- Compensation
+-- The inbox returns the unit only once, and the new version makes a buyer read again.
+-- @database sqlite
+
+-- @setup
+create table stock (product text primary key, amount int, returned int, version int);
+create table orders (id int primary key, status text not null);
+create table inbox (id text primary key);
+create table crash (missing int not null);
+-- Order 1 took one of 10 units, and its payment was declined.
+insert into stock values ('console', 9, 0, 1);
+insert into orders values (1, 'cancelled');
+-- A table stands for the broker, which loses the first acknowledgement.
+create table broker (id text primary key, acks int not null);
+insert into broker values ('order-1.2', 0);
+
+-- @session consumer retry 1
+begin;
+insert into inbox (id) values ('order-1.2') on conflict (id) do nothing;
+\if :ROW_COUNT = 1
+  update stock set amount = amount + 1, returned = returned + 1,
+    version = version + 1 where product = 'console';
+\endif
+commit;
+update broker set acks = acks + 1 where id = 'order-1.2' returning acks \gset
+\if :acks = 1
+  \retry
+\endif
+
+-- @session buyer retry 2
+select amount, version from stock where product = 'console' \gset
+\if :amount > 0
+  begin;
+  update stock set amount = :amount - 1, version = version + 1
+    where product = 'console' and version = :version;
+  \if :ROW_COUNT = 0
+    \retry
+  \endif
+  insert into orders values (2, 'placed');
+  commit;
+\endif
+
+-- @session crash
+-- A crash of all other sessions would leave what this one sees.
+select count(*) as missing from inbox, stock where returned = 0 \gset
+\if :missing <> 0
+  insert into crash values (:missing);
+\endif
+
+-- @invariant each order takes one unit, and each handled cancellation returns one
+select amount = 10 - (select count(*) from orders) + (select count(*) from inbox) from stock;
+
+-- @invariant a crash leaves no event in the inbox without its undo
+select count(*) = 0 from crash;

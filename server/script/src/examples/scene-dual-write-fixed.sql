@@ -1,0 +1,40 @@
+-- Outbox
+-- The event commits with the order as a row, and a relay publishes that row.
+-- @database sqlite
+
+-- @setup
+create table orders (id int primary key, status text not null, version int not null);
+create table outbox (id text not null, state text not null);
+create table crash (missing int not null);
+-- A table stands for the broker. It is no part of any transaction.
+create table broker (id text not null);
+insert into orders values (1, 'paid', 2);
+
+-- @session service x2
+begin;
+update orders set status = 'shipped', version = 3 where id = 1 and version < 3;
+\if :ROW_COUNT = 1
+  insert into outbox (id, state) values ('order-1.3', 'waits');
+\endif
+commit;
+
+-- @session relay
+select id from outbox where state = 'waits' order by id limit 1 \gset
+\if :id is not null
+  insert into broker values (:id);
+  update outbox set state = 'sent' where id in (:id);
+\endif
+
+-- @session crash
+-- A crash of all other sessions would leave what this one sees.
+select (select count(*) from orders where status = 'shipped') - count(*) as missing
+  from (select id from broker union select id from outbox where state = 'waits') as events \gset
+\if :missing <> 0
+  insert into crash values (:missing);
+\endif
+
+-- @invariant a crash leaves both the new status and its event, or neither
+select count(*) = 0 from crash;
+
+-- @invariant a repeated request adds no second event
+select count(*) <= 1 from outbox;

@@ -1,0 +1,39 @@
+-- Lock the row
+-- FOR UPDATE holds the row until the commit, so the next order reads the new amount.
+-- @database postgres
+-- This script needs PostgreSQL, because SQLite has no row locks.
+
+-- @setup
+create table stock (product text primary key, amount int not null);
+create table orders (product text not null);
+create table crash (missing int not null);
+insert into stock values ('console', 1);
+
+-- @session buyer x2
+-- Without FOR UPDATE, this transaction loses the update at READ COMMITTED.
+begin;
+select amount from stock where product = 'console' for update \gset
+\if :amount > 0
+  update stock set amount = :amount - 1 where product = 'console';
+  insert into orders values ('console');
+  commit;
+\else
+  rollback;
+\endif
+
+-- @session crash
+-- A crash of all other sessions would leave what this one sees.
+select count(*) as missing from stock
+  where amount = 0 and not exists (select 1 from orders) \gset
+\if :missing <> 0
+  insert into crash values (:missing);
+\endif
+
+-- @invariant every order is subtracted from the stock
+select amount + (select count(*) from orders) = 1 from stock;
+
+-- @invariant the one unit is not sold twice
+select count(*) <= 1 from orders;
+
+-- @invariant a crash leaves no unit taken without its order
+select count(*) = 0 from crash;

@@ -1,0 +1,37 @@
+-- No lock
+-- A plain SELECT locks nothing, so both orders read the same amount.
+-- @database postgres
+-- This script needs PostgreSQL, because SQLite has no row locks.
+
+-- @setup
+create table stock (product text primary key, amount int not null);
+create table orders (product text not null);
+create table crash (missing int not null);
+insert into stock values ('console', 1);
+
+-- @session buyer x2
+-- Moving BEGIN up here still loses the update at READ COMMITTED.
+select amount from stock where product = 'console' \gset
+\if :amount > 0
+  begin;
+  update stock set amount = :amount - 1 where product = 'console';
+  insert into orders values ('console');
+  commit;
+\endif
+
+-- @session crash
+-- A crash of all other sessions would leave what this one sees.
+select count(*) as missing from stock
+  where amount = 0 and not exists (select 1 from orders) \gset
+\if :missing <> 0
+  insert into crash values (:missing);
+\endif
+
+-- @invariant every order is subtracted from the stock
+select amount + (select count(*) from orders) = 1 from stock;
+
+-- @invariant the one unit is not sold twice
+select count(*) <= 1 from orders;
+
+-- @invariant a crash leaves no unit taken without its order
+select count(*) = 0 from crash;
