@@ -266,3 +266,11 @@ const _: () = { use engine::store::sqlite::{SqliteRunDatabase}; };
 const _: () = { use engine::store::table::{OnExisting, RecordFilter}; };
 const _: () = { use engine::strategies::{GuaranteeDecl, RelayResource}; };
 const _: () = { use engine::system::{record_tour}; };
+const _: () = { use engine::content::lessons::{opening_runs}; };
+const _: () = { use engine::lessons::{opening_runs}; };
+const _: () = { use engine::runs::{PostgresStarter, PostgresState}; };
+const _: () = { use engine::script::external::{plain_spaces}; };
+const _: () = { use engine::script::text::{plain_spaces_outside}; };
+const _: () = { use engine::shop::{COMPARISON_ROW_TIME, Limits, ORDERS_IN_FLIGHT_MAX, ORDERS_KEPT, OUTBOX_DEPTH_MAX,
+    PARTITIONS, RunningComparison, SYSTEMS_MAX, System, SystemError, Systems, UNWATCHED_MAX, Watcher, record_side,
+    record_tour, record_triggers}; };

@@ -188,3 +188,19 @@ const _: () = { use lab::view::fold::{ActorActivity, OutboxRowStatus, QueuedMess
 const _: () = { use lab::view::tables::{is_rolled_back}; };
 const _: () = { use lab::what_if::{faults_at}; };
 const _: () = { use lab::wire::{CloseReason, RunState, ViewState}; };
+const _: () = { use lab::journal::source::{SourceId, begins_async_function}; };
+const _: () = { use lab::shop::comparison::{CHECK_MS, CLIENTS, CONTENDED, Comparison, Conclusion, KEPT, Measurement,
+    Pace, Reason, SPREAD, STOCKS, WORKLOADS}; };
+const _: () = { use lab::shop::load::{BUFFER_DEPTH_MAX, PAGE_HIDDEN, PAGE_VISIBLE, Throttle}; };
+const _: () = { use lab::shop::scenes::{CHAPTERS, Chapter, SceneSpec, SideSpec, TIPS, TOUR}; };
+const _: () = { use lab::shop::{Accepted, Action, ActionResult, Anomalies, AuditSummary, BUFFER, BURST_CLIENTS,
+    BURST_CLIENTS_DEFAULT, BrokerState, Buyer, COMPENSATIONS, COUNTDOWN_S, CUSTOMER_CHARS_MAX, Check, CodeLine,
+    Counters, DEAD_LETTERS, Description, Down, EngineNames, Engines, Evidence, Finding, Fix, Frame, FrameDetails,
+    Gauges, HELD_ORDERS_MAX, HOT_KEY_ORDERS, Held, HeldEvent, IDEMPOTENCY_KEY_BYTES_MAX, KAFKA, LEASES, Lane, Latency,
+    Listing, MarkedRows, Need, Notice, ORDERS_PER_S, OrderPlaced, OrderRequest, OrderView, PARTITIONS_MAX,
+    PAYMENT_CHECK_MS, Patch, Protections, ProtectionsPatch, Query, RABBITMQ, READS_MAX, READ_WAIT_MS_MAX,
+    RELAY_LIMIT_PER_S, REPLAY_ORDERS_MAX, REPLICAS, RESTOCK_AMOUNT, RESULTS_KEPT, RESULT_ORDERS_MAX, Race, RaceEvent,
+    Remedy, Repair, RepairSql, Requirement, RowFilter, Rows, SALE_PAYMENT_CHECK_MS_DEFAULT, SHOP_BROKER_PORT, Sale,
+    Sample, ScenePlay, SceneRequest, Settings, Status, StepKind, StockRow, TABLES, TABLE_ROWS_MAX, TICKETS, TOUR,
+    TRACED_TRIGGERS, TableRow, TourRecording, TourStop, Trace, TraceFrame, TraceStep, Traffic, TrafficPatch, ViewChange,
+    WRITERS, WrongRow, order_of_row, writer_of}; };

@@ -4,3 +4,4 @@ const _: () = { use service::{Bound, ChangeKind, ChangedCell, ChangedRow, Detail
     FlowChange, FlowEvent, FlowNode, Live, Method, Move, NodeKind, Options, Output, Replayed, Request, RunPlan,
     STATUSES_INVARIANT, STATUS_INVARIANT, Setups, StepKind, StepRole, Stepped, Stepper, Summary, SummaryLine, TestFile,
     Tested, Trigger, TriggerKind, Update, Watched, test}; };
+const _: () = { use service::{STUCK_INVARIANT, can_guard}; };
