@@ -1,7 +1,9 @@
 //! Shortens users' SQL and values for a message or a transcript.
 
+mod pasted;
 mod spaces;
 
+pub use pasted::paste_mistake;
 pub use spaces::plain_spaces_outside;
 
 /// Characters of a name or a value in a message.

@@ -34,6 +34,21 @@ use statement::Statement;
 /// The size of the included files, where each counts as often as it is included.
 const SPLICED_BYTES_MAX: usize = 2 * FILE_BYTES_MAX;
 
+/// Where a script's text comes from.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Source {
+    Text,
+    File,
+    /// A journal. Its script has already run, so a curly quote in it is a letter of a name, and no mistake.
+    Stored,
+}
+
+impl Source {
+    fn included_bytes_max(self) -> usize {
+        if self == Self::Text { SCRIPT_BYTES_MAX } else { SPLICED_BYTES_MAX }
+    }
+}
+
 /// The two kinds of file that can be checked.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "lowercase")]
@@ -113,7 +128,7 @@ impl Script {
     /// # Errors
     /// As [`Self::parse`].
     pub fn parse_as(text: &str, format: Format, database: Option<Database>) -> Result<Self, ScriptError> {
-        Self::parse_normalized(normalize(text, SCRIPT_BYTES_MAX)?, format, database, SCRIPT_BYTES_MAX)
+        Self::parse_normalized(normalize(text, SCRIPT_BYTES_MAX)?, format, database, Source::Text)
     }
 
     /// Parses a script of up to [`FILE_BYTES_MAX`], with the files that it includes by `\i`. `read` gets a path relative
@@ -130,7 +145,7 @@ impl Script {
         if format == Format::Sql {
             text = includes::append(text, FILE_BYTES_MAX, read)?;
         }
-        Self::parse_normalized(text, format, database, SPLICED_BYTES_MAX)
+        Self::parse_normalized(text, format, database, Source::File)
     }
 
     /// Parses what [`Self::text`] returned. It reads no file.
@@ -139,18 +154,18 @@ impl Script {
     /// As [`Self::parse`].
     pub fn parse_stored(text: &str, format: Format, database: Option<Database>) -> Result<Self, ScriptError> {
         // Each included file adds a line.
-        Self::parse_normalized(normalize(text, 2 * FILE_BYTES_MAX)?, format, database, SPLICED_BYTES_MAX)
+        Self::parse_normalized(normalize(text, 2 * FILE_BYTES_MAX)?, format, database, Source::Stored)
     }
 
     fn parse_normalized(
         text: String,
         format: Format,
         database: Option<Database>,
-        included_bytes_max: usize,
+        source: Source,
     ) -> Result<Self, ScriptError> {
         let parts = match format {
-            Format::Sql => sections::parse(text, database, included_bytes_max)?,
-            Format::Spec => spec_script::parse(text, database.unwrap_or(Database::Postgres))?,
+            Format::Sql => sections::parse(text, database, source)?,
+            Format::Spec => spec_script::parse(text, database.unwrap_or(Database::Postgres), source)?,
         };
         Ok(Self(Arc::new(parts)))
     }

@@ -67,3 +67,16 @@ fn doctor_finds_broken_talk_links() {
     check(&doctor(show(&found)), 0, &[]);
     insta::assert_snapshot!(transcript);
 }
+
+#[test]
+fn mistakes_of_pasting_are_named_in_a_talk() {
+    let folder = Folder::new();
+    for (text, facts) in [
+        ("{\n\"title\": \"“Café” — one\", “stops”: []}", ["line 2", "curly quote"]),
+        ("{\n\n— a comment\n}", ["line 3", "long dash"]),
+        ("```json\n{}\n```", ["line 1", "Markdown fence"]),
+        ("{\n\u{1b}[34m\"title\"\u{1b}[0m: \"T\"}", ["line 2", "colour code"]),
+    ] {
+        check(&["serve", "--playlist", show(&folder.file("talk.json", text))], 2, &facts);
+    }
+}

@@ -269,6 +269,22 @@ async fn a_doubt_offers_no_directive_to_a_learner() {
     assert!(doubts[0].message.ends_with("and not with the clock"), "{doubts:?}");
 }
 
+#[test]
+fn mistakes_of_pasting_are_named_in_a_handler() {
+    let library = Library::default();
+    let exercise = library.get("lost-update").unwrap();
+    for (sql, column, name) in [
+        ("select ‘a’;", 8, "curly quote"),
+        ("select :‘amount’;", 9, "curly quote"),
+        ("select '—'; — done", 13, "long dash"),
+        ("```sql\nselect 1;\n```", 1, "Markdown fence"),
+        ("select \u{1b}[1m1;", 8, "colour code"),
+    ] {
+        let error = exercise.handler(sql).unwrap_err();
+        assert!(error.column == column && error.message.contains(name), "{sql}: {error:?}");
+    }
+}
+
 #[tokio::test]
 async fn style_of_a_fix_does_not_matter() {
     let library = Library::default();

@@ -2,6 +2,7 @@
 
 use std::time::Duration;
 
+use leptos::attr::custom::custom_attribute;
 use leptos::prelude::*;
 use wasm_bindgen::JsCast;
 use web_sys::{HtmlElement, HtmlTextAreaElement, KeyboardEvent};
@@ -186,6 +187,7 @@ pub fn sheet(sheet: Sheet, edit: impl Fn(String) + 'static, submit: impl Fn() + 
                     spellcheck="false"
                     autocapitalize="off"
                     autocomplete="off"
+                    {..custom_attribute("autocorrect", "off")}
                     readonly=flag(move || !is_ready.get())
                     prop:value=move || text.get()
                     on:input=move |event| edit(event_target_value(&event))

@@ -10,8 +10,8 @@ use super::dumped_database::DumpedDatabase;
 use super::includes;
 use super::program::{self, Assignment, Program};
 use super::statement::{self, Kind, Statement};
-use super::tokens::{Class, Token, tokenize_script, with_plain_spaces};
-use super::{Format, Invariant, Parts, Session};
+use super::tokens::{Class, Token, check_pasted, tokenize_script, with_plain_spaces};
+use super::{Format, Invariant, Parts, Session, Source};
 use crate::failure::{Place, clip};
 use crate::limits::{BRANCHES_MAX, RETRIES_MAX, SESSIONS_MAX};
 use crate::value::Value;
@@ -19,20 +19,19 @@ use crate::{Database, ScriptError};
 
 const SESSION_FORM: &str = "write -- @session NAME [xN] [retry N]";
 
-pub fn parse(
-    text: String,
-    chosen: Option<Database>,
-    included_bytes_max: usize,
-) -> Result<Parts, ScriptError> {
+pub(super) fn parse(text: String, chosen: Option<Database>, source: Source) -> Result<Parts, ScriptError> {
     let (database, files) = (chosen.or_else(|| declared(&text)).unwrap_or_default(), includes::files(&text));
     let is_boundary = |line: &str| line.starts_with("-- @file ") || directives::of(line).is_some();
     let prepared = dump::prepare(&text, database, is_boundary);
+    if source != Source::Stored {
+        check_pasted(&prepared, Place::START, database).map_err(|error| includes::locate(&files, error))?;
+    }
     let prepared = with_plain_spaces(&prepared, Place::START, database)
         .map_err(|error| includes::locate(&files, error))?;
     let mut parser =
         Parser { text: &prepared, parts: Parts::new(Format::Sql, database), ..Parser::default() };
     let tokens = tokenize_script(&prepared, database)
-        .and_then(|tokens| includes::splice(&prepared, tokens, &files, included_bytes_max));
+        .and_then(|tokens| includes::splice(&prepared, tokens, &files, source.included_bytes_max()));
     tokens
         .and_then(|tokens| parser.take_assumptions(tokens))
         .and_then(|tokens| parser.sections(&tokens))

@@ -3,22 +3,22 @@
 use super::program::Program;
 use super::spec::{Block, Spec};
 use super::statement::Statement;
-use super::tokens::{Class, tokenize};
-use super::{Format, Parts};
+use super::tokens::{Class, check_pasted, tokenize};
+use super::{Format, Parts, Source};
 use crate::{Database, ScriptError};
 
-pub fn parse(text: String, database: Database) -> Result<Parts, ScriptError> {
+pub(super) fn parse(text: String, database: Database, source: Source) -> Result<Parts, ScriptError> {
     let spec = Spec::parse(&text)?;
     let mut parts = Parts {
         text,
-        setup: statements(&spec.setup, database)?,
-        teardown: statements(&spec.teardown, database)?.pop(),
+        setup: statements(&spec.setup, database, source)?,
+        teardown: statements(&spec.teardown, database, source)?.pop(),
         ..Parts::new(Format::Spec, database)
     };
     for (index, session) in spec.sessions.iter().enumerate() {
         let steps = spec.steps.iter().filter(|step| step.session == index).map(|step| &step.block);
         let blocks = session.setup.iter().chain(steps).chain(&session.teardown);
-        parts.add(&session.name, 1, Program::of(statements(blocks, database)?)?, session.place)?;
+        parts.add(&session.name, 1, Program::of(statements(blocks, database, source)?)?, session.place)?;
     }
     Ok(parts)
 }
@@ -27,9 +27,13 @@ pub fn parse(text: String, database: Database) -> Result<Parts, ScriptError> {
 fn statements<'a>(
     blocks: impl IntoIterator<Item = &'a Block>,
     database: Database,
+    source: Source,
 ) -> Result<Vec<Statement>, ScriptError> {
     let mut statements = Vec::new();
     for block in blocks {
+        if source != Source::Stored {
+            check_pasted(&block.sql, block.place, database)?;
+        }
         let mut tokens = tokenize(&block.sql, block.place, database)?;
         tokens.retain(|token| token.class != Class::Directive);
         while tokens.pop_if(|last| last.is(";")).is_some() {}

@@ -7,7 +7,7 @@ use sqlparser::tokenizer::{Location, Token as Raw, Tokenizer, TokenizerError, Wh
 
 use super::directives;
 use crate::failure::Place;
-use crate::text::plain_spaces_outside;
+use crate::text::{paste_mistake, plain_spaces_outside};
 use crate::{Database, ScriptError};
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -78,27 +78,66 @@ pub fn plain_spaces(sql: &str) -> String {
     with_plain_spaces(sql, Place::START, Database::Postgres).unwrap_or_else(|_| sql.to_owned())
 }
 
+/// Fails at the first curly quote, long dash, Markdown fence or colour code outside strings, quoted names and comments.
+pub(crate) fn check_pasted(text: &str, origin: Place, database: Database) -> Result<(), ScriptError> {
+    let mut suspects =
+        text.char_indices().filter_map(|(at, _)| Some((at, paste_mistake(&text[at..])?))).peekable();
+    if suspects.peek().is_none() {
+        return Ok(());
+    }
+    let mut raw = Vec::new();
+    // The tokens before an error are enough. The parser reports that error, unless a mistake comes first.
+    _ = Tokenizer::new(dialect(database), &mask(text, database)).tokenize_with_location_into_buf(&mut raw);
+    let offsets = Offsets::new(text);
+    let end = raw.last().map_or(0, |last| offsets.of(last.span.end));
+    let is_code = |at: usize| {
+        let index = raw.partition_point(|token| offsets.of(token.span.end) <= at);
+        let Some(token) = raw.get(index) else { return at == end };
+        let is_bare_word = matches!(&token.token, Raw::Word(word) if word.quote_style.is_none());
+        (is_bare_word || offsets.of(token.span.start) == at) && !is_in_file_name(&text[..at])
+    };
+    let Some((at, message)) = suspects.find(|(at, _)| is_code(*at)) else { return Ok(()) };
+    let (line, column) = (text[..at].matches('\n').count(), last_line(&text[..at]).chars().count());
+    Err(place_of(Location::new(line as u64 + 1, column as u64 + 1), origin).error(message))
+}
+
+/// Whether the text ends in the argument of `\i`, which needs no quotes.
+fn is_in_file_name(before: &str) -> bool {
+    let command = last_line(before).split_whitespace().next();
+    matches!(command, Some("\\i" | "\\ir" | "\\include" | "\\include_relative"))
+}
+
+fn last_line(text: &str) -> &str {
+    text.rsplit('\n').next().unwrap_or_default()
+}
+
+fn dialect(database: Database) -> &'static dyn Dialect {
+    match database {
+        Database::Sqlite => &SQLiteDialect {},
+        Database::Postgres => &PostgreSqlDialect {},
+        Database::Mysql => &MySqlDialect {},
+    }
+}
+
+/// The place in the file of a location in a text that starts at `origin`.
+fn place_of(at: Location, origin: Place) -> Place {
+    let (line, column) = (at.line.max(1) as usize, at.column.max(1) as usize);
+    Place {
+        line: origin.line + line - 1,
+        column: if line == 1 { origin.column + column - 1 } else { column },
+    }
+}
+
 fn tokenize_with(
     text: &str,
     origin: Place,
     database: Database,
     mistake: fn(&str) -> Option<&'static str>,
 ) -> Result<Vec<Token>, ScriptError> {
-    let dialect: &dyn Dialect = match database {
-        Database::Sqlite => &SQLiteDialect {},
-        Database::Postgres => &PostgreSqlDialect {},
-        Database::Mysql => &MySqlDialect {},
-    };
-    let place = |at: Location| {
-        let (line, column) = (at.line.max(1) as usize, at.column.max(1) as usize);
-        Place {
-            line: origin.line + line - 1,
-            column: if line == 1 { origin.column + column - 1 } else { column },
-        }
-    };
+    let place = |at| place_of(at, origin);
     let masked = mask(text, database);
     let mut raw = Vec::new();
-    if let Err(error) = Tokenizer::new(dialect, &masked).tokenize_with_location_into_buf(&mut raw) {
+    if let Err(error) = Tokenizer::new(dialect(database), &masked).tokenize_with_location_into_buf(&mut raw) {
         let start = raw.last().map_or(Location::new(1, 1), |last| last.span.end);
         return Err(place(start).error(explain(&error)));
     }

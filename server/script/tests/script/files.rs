@@ -101,3 +101,33 @@ fn no_break_spaces_stay_in_postgresql_data() {
         assert_eq!(script::external::plain_spaces(&sql), sql);
     }
 }
+
+#[test]
+fn mistakes_of_pasting_are_named_at_their_place() {
+    for database in [Database::Sqlite, Database::Postgres, Database::Mysql] {
+        for (text, place, name) in [
+            ("-- @session a\nselect 'é’', ‘paid’;", (2, 14), "curly quote"),
+            ("-- @session a\nselect “n” from t;", (2, 8), "curly quote"),
+            ("-- @session a\nselect n–1 from t;", (2, 9), "long dash"),
+            ("— @session a\n— it's pasted", (1, 1), "long dash"),
+            ("```sql\n-- @session a\nselect 1;\n```", (1, 1), "Markdown fence"),
+            ("-- @session a\nselect 1;\n```", (3, 1), "Markdown fence"),
+            ("-- @session a\n\u{1b}[34mselect\u{1b}[0m 1;", (2, 1), "colour code"),
+            ("session a\nstep s { select ‘a’ }", (2, 17), "curly quote"),
+        ] {
+            let error = Script::parse(text, Some(database)).unwrap_err();
+            let is_named = (error.line, error.column) == place && error.message.contains(name);
+            assert!(is_named, "{database:?}, {text}: {error:?}");
+        }
+    }
+}
+
+#[test]
+fn curly_quotes_and_dashes_stay_where_they_are_text() {
+    let data = "copy t (name) from stdin;\n“a” — b\n\\.\n";
+    let text = "-- @database postgres\n-- @setup\n\\i 1–2.sql\n-- @session a\n\
+                select '‘a’ ```', $$—$$ as \"“b”\"; /* – */ -- it’s\n-- @invariant Ann’s — all\nselect true;";
+    assert_eq!(parse(text, &[("1–2.sql", data)]).unwrap().sessions(), ["a"]);
+    let stored = Script::parse_stored("-- @session a\nselect 1 as “n”;", Format::Sql, None);
+    assert_eq!(stored.unwrap().sessions(), ["a"]);
+}

@@ -2,6 +2,7 @@
 
 use std::path::Path;
 
+use engine::script::text::paste_mistake;
 use serde::de::DeserializeOwned;
 use serde_json::{Map, Value};
 
@@ -47,7 +48,7 @@ impl Talk {
             Err(error) if error.is_data() && !error.to_string().starts_with("duplicate") => {
                 parse_any_case(&text)?
             }
-            Err(error) => return Err(format!("it is not a talk: {error}.")),
+            Err(error) => return Err(syntax_error(&text, &error)),
         };
         if talk.stops.is_empty() || talk.stops.len() > STOPS_MAX {
             return Err(format!("it has {} stops; a talk has from 1 to {STOPS_MAX}.", talk.stops.len()));
@@ -110,4 +111,13 @@ fn local_link(link: &str) -> Option<String> {
     let path = &address[address.find('/')?..];
     let page = path[1..].split(['/', '?', '#']).next()?;
     (is_local_link(path) && PAGES.contains(&page)).then(|| path.to_owned())
+}
+
+/// Names a mistake of pasting if the parser has stopped at one. The parser's columns count bytes.
+fn syntax_error(text: &str, error: &serde_json::Error) -> String {
+    let line = text.lines().nth(error.line().saturating_sub(1)).unwrap_or_default();
+    match line.get(error.column().saturating_sub(1)..).and_then(paste_mistake) {
+        Some(mistake) => format!("line {}: {mistake}", error.line()),
+        None => format!("it is not a talk: {error}."),
+    }
 }

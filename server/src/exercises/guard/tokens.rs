@@ -3,6 +3,7 @@
 //! It accepts only forms that the script's parser, SQLite and PostgreSQL all read alike, and blanks the comments. A full
 //! tokenizer could take for a string or a comment what the database runs.
 
+use engine::script::text::paste_mistake;
 use engine::script::{Database, ScriptError};
 
 use super::SQL_BYTES_MAX;
@@ -143,6 +144,8 @@ fn next(
         }
         ('\'', _) => (Kind::Text, quoted(rest, first)?),
         ('"', _) => (Kind::Quoted, quoted(rest, first)?),
+        // The curly quote of `:‘name’` gets the error, and not its colon.
+        (':', '‘' | '’') => (Kind::Symbol, 1),
         (':', ':') => (Kind::Symbol, 2),
         (':', '\'') => (Kind::Variable, 1 + quoted(&rest[1..], second)?),
         (':', 'a'..='z' | 'A'..='Z' | '_') => (Kind::Variable, end(1, is_word)),
@@ -152,10 +155,11 @@ fn next(
         _ if "()+-*/%<>=!~&|^,.;".contains(first) => (Kind::Symbol, 1),
         (':' | '[' | ']' | '@' | '#' | '?', _) if database == Database::Postgres => (Kind::Symbol, 1),
         ('?' | '$', _) => return Err(format!("{first} cannot be used here; write a value or a :variable")),
-        ('\u{2018}' | '\u{2019}' | '\u{201c}' | '\u{201d}', _) => {
-            return Err(format!("{first} is a typographic quote; write the straight one, '"));
+        _ => {
+            return Err(
+                paste_mistake(rest).unwrap_or_else(|| format!("the character {first:?} cannot be used here"))
+            );
         }
-        _ => return Err(format!("the character {first:?} cannot be used here")),
     };
     Ok((Some(kind), length))
 }
