@@ -30,9 +30,9 @@ impl Folder {
     }
 
     fn command(&self, line: &str) -> Command {
-        let mut command = Command::new(env!("CARGO_BIN_EXE_interleave"));
+        let mut command = test_support::program(env!("CARGO_BIN_EXE_interleave"));
         command.args(line.split(' ')).current_dir(&self.0).env("TMPDIR", &self.0);
-        command.env_remove("INTERLEAVE_ENGINE").env_remove("COLUMNS");
+        command.env_remove("COLUMNS");
         command.stdin(Stdio::piped()).stdout(Stdio::piped()).stderr(Stdio::piped());
         command
     }

@@ -65,10 +65,10 @@ struct Program {
 impl Program {
     async fn start(engines: &[String]) -> Self {
         let data = Folder::new();
-        let mut command = Command::new(env!("CARGO_BIN_EXE_interleave"));
+        let mut command = Command::from(test_support::program(env!("CARGO_BIN_EXE_interleave")));
         command.args(["serve", "--listen", "127.0.0.1:0", "--data"]).arg(&data.0);
         command.args(engines.iter().flat_map(|engine| ["--engine", engine.as_str()]));
-        command.env_remove("INTERLEAVE_ENGINE").stdout(Stdio::piped()).kill_on_drop(true);
+        command.stdout(Stdio::piped()).kill_on_drop(true);
         let mut child = command.spawn().unwrap();
         let mut line = String::new();
         let mut stdout = BufReader::new(child.stdout.as_mut().unwrap());

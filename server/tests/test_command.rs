@@ -65,9 +65,9 @@ impl Folder {
     }
 
     fn command(&self, line: &str) -> Command {
-        let mut command = Command::new(env!("CARGO_BIN_EXE_interleave"));
+        let mut command = test_support::program(env!("CARGO_BIN_EXE_interleave"));
         command.args(line.split(' ')).current_dir(&self.0).env("TMPDIR", self.path("tmp"));
-        command.env_remove("INTERLEAVE_ENGINE").stdin(Stdio::null());
+        command.stdin(Stdio::null());
         command
     }
 

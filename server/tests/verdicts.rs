@@ -2,12 +2,11 @@
 //! exit codes, a pattern for the output, and the reason. The fast tier checks a sample.
 
 use std::path::Path;
-use std::process::Command;
 
 /// What is wrong with the result of one line of the table.
 fn mismatch(folder: &Path, line: &str) -> Option<String> {
     let [name, flags, codes, pattern, _] = line.split('\t').collect::<Vec<_>>()[..] else { panic!("{line}") };
-    let mut command = Command::new(env!("CARGO_BIN_EXE_interleave"));
+    let mut command = test_support::program(env!("CARGO_BIN_EXE_interleave"));
     command
         .arg("check")
         .arg(folder.join(name))

@@ -6,12 +6,14 @@
 //! Every function here panics if it cannot do its job, so a missing server fails the test.
 
 mod own;
+mod program;
 mod shared;
 
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
 pub use own::OwnServer;
+pub use program::program;
 pub use shared::{KAFKA, MYSQL, NATS, POSTGRES, RABBITMQ, SharedServer, ZOOKEEPER};
 use tempfile::TempDir;
 

@@ -10,11 +10,7 @@ pub const SPEC: &str = r#"{"strategy":"optimistic","pace":"instant","workload":{
     "retry":{"attempts_max":50}}"#;
 
 fn interleave(arguments: &[&str]) -> Command {
-    let mut command = Command::new(env!("CARGO_BIN_EXE_interleave"));
-    // Ignore the settings of any server on this machine.
-    std::env::vars().filter(|(name, _)| name.starts_with("INTERLEAVE_")).for_each(|(name, _)| {
-        command.env_remove(name);
-    });
+    let mut command = test_support::program(env!("CARGO_BIN_EXE_interleave"));
     command.env_remove("RUST_LOG");
     // `cargo test` builds no page, and without a site `doctor` fails and `serve` warns.
     command.env("INTERLEAVE_SITE", concat!(env!("CARGO_MANIFEST_DIR"), "/tests/empty-site"));
@@ -78,6 +74,23 @@ impl std::fmt::Display for Transcript {
 
 pub fn show(path: &Path) -> &str {
     path.to_str().unwrap()
+}
+
+#[test]
+fn each_program_of_a_test_has_its_own_data_folder_and_port() {
+    let mut servers = [(); 2].map(|()| interleave(&["serve"]).stdout(Stdio::piped()).spawn().unwrap());
+    let first_lines = servers.each_mut().map(|server| {
+        BufReader::new(server.stdout.as_mut().unwrap())
+            .lines()
+            .next()
+            .and_then(Result::ok)
+            .unwrap_or_default()
+    });
+    for server in &mut servers {
+        server.kill().unwrap();
+        server.wait().unwrap();
+    }
+    assert!(first_lines.iter().all(|line| line.contains("listens on")), "{first_lines:?}");
 }
 
 #[test]

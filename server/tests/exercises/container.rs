@@ -43,7 +43,7 @@ async fn user_without_a_name_is_given_as_the_cause() {
     for name in ["id", "initdb", "pg_ctl", "postgres"] {
         fs::set_permissions(programs.file(name, "#!/bin/sh\nexit 1\n"), executable()).unwrap();
     }
-    let mut command = Command::new(env!("CARGO_BIN_EXE_interleave"));
+    let mut command = Command::from(test_support::program(env!("CARGO_BIN_EXE_interleave")));
     command.args(["catalog", "--engine", "postgres=temporary"]).env("PG_BIN", &programs.0);
     let output =
         command.env("PATH", format!("{}:/usr/bin:/bin", programs.0.display())).output().await.unwrap();
@@ -54,7 +54,7 @@ async fn user_without_a_name_is_given_as_the_cause() {
 #[tokio::test]
 async fn solo_server_prints_one_link_and_admits_only_with_it() {
     let data = Folder::new();
-    let mut command = Command::new(env!("CARGO_BIN_EXE_interleave"));
+    let mut command = Command::from(test_support::program(env!("CARGO_BIN_EXE_interleave")));
     command.args(["serve", "--share", "--solo", "--listen", "127.0.0.1:0", "--data"]).arg(&data.0);
     let mut child = command.stdout(std::process::Stdio::piped()).kill_on_drop(true).spawn().unwrap();
     let mut lines = BufReader::new(child.stdout.take().unwrap()).lines();

@@ -116,7 +116,7 @@ fn file_replaces_the_built_in_exercise_of_its_name() {
 async fn malformed_file_stops_the_server_at_start() {
     let (folder, data) = (Folder::new(), Folder::new());
     folder.file("likes.sql", "-- @title Likes\n\nselect 1;");
-    let mut command = tokio::process::Command::new(env!("CARGO_BIN_EXE_interleave"));
+    let mut command = tokio::process::Command::from(test_support::program(env!("CARGO_BIN_EXE_interleave")));
     command
         .args(["serve", "--listen", "127.0.0.1:0", "--data"])
         .arg(&data.0)

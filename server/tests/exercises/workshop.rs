@@ -24,9 +24,9 @@ impl Workshop {
     }
 
     pub fn command_for(data: &Folder, playlist: &str) -> Command {
-        let mut command = Command::new(env!("CARGO_BIN_EXE_interleave"));
+        let mut command = Command::from(test_support::program(env!("CARGO_BIN_EXE_interleave")));
         command.args(["serve", "--share", "--playlist", playlist, "--listen", "127.0.0.1:0", "--data"]);
-        command.arg(&data.0).env_remove("INTERLEAVE_ENGINE").stdout(Stdio::piped()).kill_on_drop(true);
+        command.arg(&data.0).stdout(Stdio::piped()).kill_on_drop(true);
         command
     }
 
