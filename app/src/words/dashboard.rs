@@ -57,7 +57,8 @@ texts! {
     DISMISS = "Dismiss";
     LOADING = "Loading\u{2026}";
 
-    GONE = "This shop no longer exists. A shop ends when its server stops, or after ten minutes without a watcher.";
+    GONE = "This shop no longer exists. A shop ends when its server stops, or after ten minutes without a watcher. \
+            A full server replaces it a minute after its page is closed.";
     START_AGAIN = "Start a new shop with the same settings";
     START_ON_DEFAULTS = "Use the built-in engines";
     TEACHERS_SHOP = "Teacher's shop";

@@ -13,6 +13,8 @@ struct State {
     viewers: usize,
     /// Whether a watcher has ever reported that it is a page.
     has_had_page: bool,
+    /// Whether a watcher's connection has broken, and no watcher has joined since.
+    has_lost_watcher: bool,
     /// The time of the last request, or at which the last viewer left.
     last_seen: Instant,
 }
@@ -22,16 +24,31 @@ pub(super) struct Viewer(Arc<Audience>);
 
 impl Audience {
     pub fn new() -> Self {
-        Self(Mutex::new(State { viewers: 0, has_had_page: false, last_seen: Instant::now() }))
+        Self(Mutex::new(State {
+            viewers: 0,
+            has_had_page: false,
+            has_lost_watcher: false,
+            last_seen: Instant::now(),
+        }))
     }
 
     pub fn join(self: &Arc<Self>) -> Viewer {
-        locked(&self.0).viewers += 1;
+        let mut state = locked(&self.0);
+        state.viewers += 1;
+        state.has_lost_watcher = false;
         Viewer(self.clone())
     }
 
     pub fn note_page(&self) {
         locked(&self.0).has_had_page = true;
+    }
+
+    pub fn note_lost_watcher(&self) {
+        locked(&self.0).has_lost_watcher = true;
+    }
+
+    pub fn has_lost_watcher(&self) -> bool {
+        locked(&self.0).has_lost_watcher
     }
 
     pub fn note_request(&self) {

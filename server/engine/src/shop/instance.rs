@@ -346,7 +346,16 @@ impl System {
     /// Whether all pages of the system have been closed for a while, and no program uses it.
     pub(super) fn is_abandoned(&self) -> bool {
         let duration = self.0.limits.abandoned_after();
-        self.0.audience.has_left_for(duration) && self.unwatched_for() >= Some(duration)
+        let audience = &self.0.audience;
+        audience.has_left_for(duration)
+            && !audience.has_lost_watcher()
+            && self.unwatched_for() >= Some(duration)
+    }
+
+    /// Notes that a watcher's connection broke without being closed, as when a phone is locked. The page may still be
+    /// open, so a full server does not replace the system.
+    pub fn note_lost_watcher(&self) {
+        self.0.audience.note_lost_watcher();
     }
 
     /// Joins the feed.

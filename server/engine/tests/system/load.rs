@@ -69,16 +69,21 @@ async fn traffic_pauses_without_a_visible_page_unless_a_program_uses_the_shop() 
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_full_server_replaces_only_a_shop_whose_page_was_closed() {
-    let server = Server::start(Limits { systems: 4, unwatched: UNWATCHED, ..Limits::default() }).await;
+    let server = Server::start(Limits { systems: 5, unwatched: UNWATCHED, ..Limits::default() }).await;
     let teachers = start(&server, Priority::First).await.expect("a shop");
     let quiet = || server.shop(json!({}));
     let (programs, hidden, closed) = (quiet().await, quiet().await, quiet().await);
-    let [teachers_page, _hidden_page, closed_page] = [&teachers, &hidden, &closed].map(|shop| {
-        let mut page = shop.watch();
-        page.set_page_visible(false);
-        page
-    });
-    drop((teachers_page, closed_page));
+    let locked = quiet().await;
+    // This page reconnects before it is closed.
+    closed.note_lost_watcher();
+    let [teachers_page, _hidden_page, locked_page, closed_page] =
+        [&teachers, &hidden, &locked, &closed].map(|shop| {
+            let mut page = shop.watch();
+            page.set_page_visible(false);
+            page
+        });
+    drop((teachers_page, locked_page, closed_page));
+    locked.note_lost_watcher();
     let left = Instant::now();
     closed
         .until("abandoned", |_| closed.unwatched_for().min(Some(left.elapsed())) > Some(UNWATCHED / 10))
@@ -87,8 +92,8 @@ async fn a_full_server_replaces_only_a_shop_whose_page_was_closed() {
     start(&server, Priority::InTurn).await.expect("the abandoned shop's place");
     assert_eq!(closed.report().state, State::Stopped);
     let refusal = start(&server, Priority::InTurn).await.err();
-    assert!(matches!(&refusal, Some(SystemError::Limit(why)) if why.contains("at most 4")), "{refusal:?}");
-    assert_eq!([teachers, programs, hidden].map(|shop| shop.report().state), [State::Running; 3]);
+    assert!(matches!(&refusal, Some(SystemError::Limit(why)) if why.contains("at most 5")), "{refusal:?}");
+    assert_eq!([teachers, programs, hidden, locked].map(|shop| shop.report().state), [State::Running; 4]);
     server.systems.close().await;
 }
 

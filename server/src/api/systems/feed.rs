@@ -42,7 +42,7 @@ pub(super) async fn open(
         let watcher = if wants_traces { system.watch_with_traces() } else { system.watch() };
         let sent = match send_frames(&mut socket, watcher, stop).await {
             Err(Disconnect::Closed) => socket.hang_up().await,
-            sent => sent,
+            sent => sent.inspect_err(|_| system.note_lost_watcher()),
         };
         if let Err(cut) = sent {
             tracing::debug!("a system's feed was cut: {cut:?}");

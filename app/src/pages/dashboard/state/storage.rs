@@ -1,6 +1,7 @@
 //! Stores what the dashboard remembers across reloads.
 
-use leptos::ev::Custom;
+use std::rc::Rc;
+
 use leptos::prelude::*;
 
 use crate::platform::browser;
@@ -37,15 +38,33 @@ pub fn set(key: &str, value: &str) {
     }
 }
 
-/// Takes a value out of the tab's storage, and puts `current` back when the page closes. A browser copies that storage
-/// into a duplicated tab, which must not inherit the value.
+/// Keeps a value out of the tab's storage while the page is visible. A browser copies that storage into a duplicated
+/// tab, which must not inherit the value.
+///
+/// `current` is put back as soon as the page is hidden, because a phone may end a hidden page without any event.
 pub fn borrow_from_tab(key: &'static str, current: impl Fn() -> Option<String> + 'static) -> Option<String> {
+    let borrowed = StoredValue::new(take_from_tab(key));
+    let current = Rc::new(current);
+    // On Back to a cached page, Firefox loses what is written after `beforeunload`. Safari on iOS lacks that event.
+    for event in ["visibilitychange", "beforeunload", "pagehide"] {
+        let current = Rc::clone(&current);
+        let handle = window_event_listener_untyped(event, move |_| {
+            // Another page of this tab may have stored a newer value, while this one was cached for Back.
+            if let Some(stored) = take_from_tab(key) {
+                borrowed.set_value(Some(stored));
+            }
+            if event != "visibilitychange" || document().hidden() {
+                let value = untrack(&*current).or_else(|| borrowed.get_value());
+                browser::save_in_tab(key, &value.unwrap_or_default());
+            }
+        });
+        on_cleanup(move || handle.remove());
+    }
+    borrowed.get_value()
+}
+
+fn take_from_tab(key: &str) -> Option<String> {
     let stored = browser::load_from_tab(key).filter(|value| !value.is_empty());
     browser::save_in_tab(key, "");
-    let unchanged = stored.clone();
-    let handle = window_event_listener(Custom::<web_sys::Event>::new("pagehide"), move |_| {
-        browser::save_in_tab(key, &untrack(&current).or_else(|| unchanged.clone()).unwrap_or_default());
-    });
-    on_cleanup(move || handle.remove());
     stored
 }
