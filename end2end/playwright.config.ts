@@ -41,5 +41,8 @@ export default defineConfig({
       testMatch: '*.phone.spec.ts',
       use: { viewport: { width: 360, height: 740 }, hasTouch: true, isMobile: true, deviceScaleFactor: 2 },
     },
+    // tests/drivers.ts starts these two.
+    { name: 'firefox', testMatch: '*.browsers.spec.ts', use: { browserName: 'firefox' } },
+    { name: 'webkit', testMatch: '*.browsers.spec.ts', use: { browserName: 'webkit' } },
   ],
 });

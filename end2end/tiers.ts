@@ -77,6 +77,7 @@ const FAST: Record<string, string[]> = {
   'stage.hydrated': ['is dragged before paid', 'the keyboard delivers', 'the tour breaks', 'a chip for each unsent row'],
   'story.hydrated': ['names both buyers'],
   'tables.hydrated': ['the tables of any moment'],
+  'tabs.hydrated': ['ended while it is hidden'],
   'talk.hydrated': ['asks the room before its run'],
   'touch.phone': ['two taps from home'],
   'tray.hydrated': ['swapped with the keyboard'],
@@ -93,7 +94,7 @@ const FAST: Record<string, string[]> = {
 };
 
 /** The spec files that only the full tier runs. The static site's tests wait for an export, and the whole wasm's for the builder. */
-const FULL_ONLY = [/(^| )(static-site|whole-wasm)\.hydrated\.spec\.ts /];
+const FULL_ONLY = [/(^| )(static-site|whole-wasm)\.hydrated\.spec\.ts /, /\.browsers\.spec\.ts /];
 
 const escaped = (text: string): string => text.replace(/[.*+?^${}()|[\]\\]/g, '\\$&');
 

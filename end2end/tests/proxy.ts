@@ -20,11 +20,7 @@ export class TlsProxy {
   }
 
   static async onFreePort(): Promise<TlsProxy> {
-    const listener = createServer().listen(0, '127.0.0.1');
-    await once(listener, 'listening');
-    const { port } = listener.address() as AddressInfo;
-    await once(listener.close(), 'close');
-    return new TlsProxy(port);
+    return new TlsProxy(await freePort());
   }
 
   get origin(): string {
@@ -60,4 +56,12 @@ export class TlsProxy {
     this.child = spawn(program, flags, { cwd: this.folder, env, stdio: ['ignore', 'ignore', 'inherit'] });
     await once(this.child, 'spawn');
   }
+}
+
+export async function freePort(): Promise<number> {
+  const listener = createServer().listen(0, '127.0.0.1');
+  await once(listener, 'listening');
+  const { port } = listener.address() as AddressInfo;
+  await once(listener.close(), 'close');
+  return port;
 }
