@@ -22,7 +22,7 @@ const REPAIRS: Record<string, [string, string]> = {
 /** Plays the open side, and returns its last picture. */
 async function play(page: Page): Promise<Picture> {
   await page.getByTestId('scene-trigger').dispatchEvent('click');
-  await page.getByRole('button', { name: 'Skip to the result' }).dispatchEvent('click');
+  await page.getByTestId('result-next').filter({ hasText: 'Skip to the result' }).dispatchEvent('click');
   await expect(page.getByTestId('dashboard')).toHaveAttribute('data-play', 'ended');
   await expect(page.getByTestId('stage-verdict')).not.toBeEmpty();
   return Picture.of(page);

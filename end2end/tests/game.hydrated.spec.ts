@@ -166,7 +166,7 @@ test('a transaction alone is rejected with its counterexample on PostgreSQL', as
   await play(lab, choose('transaction-only'));
   await ends(lab, 'not-yet');
   await expect(lab.at('challenge-outcome')).toContainText(/held on SQLite.*PostgreSQL: READ COMMITTED/);
-  await expect(lab.at('timeline-anomaly')).toContainText(/lost update/i);
+  await expect(lab.at('timeline-anomaly')).toContainText([/lost update/]);
   await play(lab, choose('row-lock'));
   await ends(lab, 'solved');
   await expect(lab.at('timeline-anomaly')).toHaveCount(0);
@@ -174,6 +174,7 @@ test('a transaction alone is rejected with its counterexample on PostgreSQL', as
 
 test('without PostgreSQL the counterexample to a transaction alone is described', async ({ lab, page }) => {
   const server = await Server.start(['--no-temporary-postgres']);
+  lab.watch.allow(new RegExp(`foreign request: \\w+://${server.host}`));
   try {
     await lab.open(`${server.url}/challenges/two-buyers-safe`);
     await isReady(lab);
