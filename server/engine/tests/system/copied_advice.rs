@@ -38,22 +38,19 @@ fn repair(kind: AnomalyKind) -> String {
 
 async fn publish_a_row_that_says_sent(database: Database) {
     let repair = repair(AnomalyKind::LostEvents);
-    let relay = "insert into broker select id from outbox where state = 'waits';
-update outbox set state = 'sent';";
+    let relay = "update outbox set state = 'sent', publishes = publishes + 1 where state = 'waits';";
     let text = format!(
         "-- @setup{TABLES}
-create table broker (id text);
 insert into orders values (1, 'mug', 'shipped', 3);
 insert into order_view values (1, 'paid', 2);
 insert into outbox values ('order-1.2', 'order-1', 2, 'paid', 'sent', '', 0),
   ('order-1.3', 'order-1', 3, 'shipped', 'sent', '', 0);
--- @session operator
-{repair}
-{relay}
+alter table outbox add publishes int default 0;
+-- @session operator x2
 {repair}
 {relay}
 -- @invariant only the lost event is published, and only once
-select count(*) = 1 and min(id) = 'order-1.3' from broker;"
+select sum(publishes) = 1 and min(id) = 'order-1.3' from outbox where publishes > 0;"
     );
     assert_verdict(&text, database, Verdict::Holds).await;
 }
@@ -97,17 +94,21 @@ async fn a_rebuild_needs_the_condition_that_its_text_names() {
     // "paid" is lost, and "shipped" arrives. The consumer looks at the buffer again after its commit.
     let consumer = "insert into buffer select 1, 3 from order_view where version < 2;
 delete from buffer where version <= (select version + 1 from order_view);";
-    for (sessions, expected) in [
-        (format!("{repair}\n-- @session consumer\n{consumer}"), Verdict::Broken),
-        (format!("{repair}\n{consumer}"), Verdict::Holds),
-        (format!("{consumer}\n{repair}"), Verdict::Holds),
-    ] {
+    // The advisory lock stands for stopping the consumer.
+    let in_turn = ["select pg_advisory_lock(1);", "select pg_advisory_unlock(1);"];
+    for ([lock, unlock], expected) in [(["", ""], Verdict::Broken), (in_turn, Verdict::Holds)] {
         let text = format!(
             "-- @setup{TABLES}
 insert into orders values (1, 'mug', 'shipped', 3);
 insert into order_view values (1, 'placed', 1);
 -- @session operator
-{sessions}
+{lock}
+{repair}
+{unlock}
+-- @session consumer
+{lock}
+{consumer}
+{unlock}
 -- @invariant no event waits for a version that the view has passed
 select count(*) = 0 from buffer b join order_view v using (order_id) where b.version <= v.version;"
         );
