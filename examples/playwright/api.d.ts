@@ -42,6 +42,21 @@ export interface components {
             engine: components["schemas"]["SystemEngines"];
             /** @description The sizes of the backlogs. */
             gauges: components["schemas"]["SystemGauges"];
+            /**
+             * @description The part of `anomalies` that has no wrong row now: lost events that a later event made up for, oversold units
+             *     that a restock covered, and the anomalies of pruned orders.
+             * @default {
+             *       "double_compensations": 0,
+             *       "double_shipments": 0,
+             *       "duplicate_orders": 0,
+             *       "lost_events": 0,
+             *       "lost_updates": 0,
+             *       "oversold": 0,
+             *       "stale_views": 0,
+             *       "stranded_units": 0
+             *     }
+             */
+            harmless?: components["schemas"]["SystemAnomalies"];
             /** @description The system's id. */
             id: string;
             /** @description True when nothing is in flight, queued or unaudited. */
@@ -49,12 +64,25 @@ export interface components {
             /** @description Order latency over the last five seconds. */
             latency: components["schemas"]["SystemLatency"];
             /**
+             * Format: uint64
+             * @description The orders that lack their shipment, their compensation or their latest view because events were lost.
+             * @default 0
+             */
+            orders_missing_events?: number;
+            /**
              * @description Whether the server has almost no processor time left.
              * @default false
              */
             overloaded?: boolean;
             /** @description The switches. */
             protections: components["schemas"]["SystemProtections"];
+            /**
+             * @description Whether the broker's link in `down.cut` was cut by a random fault.
+             * @default false
+             */
+            random_cut?: boolean;
+            /** @description Why no random fault strikes although they are switched on, as a sentence. */
+            random_faults_note?: string | null;
             /**
              * @description The anomalies that repairs and replays have removed since the start or the last reset.
              * @default {
@@ -369,7 +397,7 @@ export interface components {
         };
         /** @description A statement, a part of one, or a comment for a step that is not SQL. */
         SystemCodeLine: {
-            /** @description Whether the outcome depends on this line. The projector's view shows only those. */
+            /** @description Whether this play's outcome depends on this line. A copy needs the other lines too. */
             decides: boolean;
             /** @description Whether the protection adds this line. */
             is_added: boolean;
@@ -377,6 +405,8 @@ export interface components {
             is_skipped: boolean;
             /** @description Whether that outcome damages the data. */
             is_wrong: boolean;
+            /** @description A comment at the end of a statement's line, without its `--`. */
+            remark?: string | null;
             /** @description The outcome of the statement that ends on this line, in a few words. */
             result?: string | null;
             /**
@@ -384,7 +414,7 @@ export interface components {
              * @description The `seq` of the trace's step to which the line belongs.
              */
             seq: number;
-            /** @description The whole statement with its values; null for a comment. */
+            /** @description The whole statement with its values; null for a comment, and for a clause that only another database needs. */
             statement?: string | null;
             /** @description The line, in which "…" stands for bookkeeping columns. A comment begins with `--`. */
             text: string;
@@ -465,7 +495,7 @@ export interface components {
         SystemDown: {
             /** @description Processes that have crashed and not yet restarted. */
             crashed: components["schemas"]["SystemProcess"][];
-            /** @description Links that a trigger has cut. */
+            /** @description Links that a trigger or a random fault has cut. */
             cut: components["schemas"]["SystemLink"][];
             /** @description Consumers that stall, from 0. Consumer N owns partition N, except around a rebalance. */
             stalled: number[];
@@ -578,8 +608,10 @@ export interface components {
         };
         /** @description A connection that can be cut. */
         SystemLink: "broker" | "database";
-        /** @description The few statements of a trace that decide how a scene ends. */
+        /** @description The code that decides how a scene ends, with its transaction's bounds, its guards and its branches. */
         SystemListing: {
+            /** @description A warning for a reader who copies or changes the code. */
+            caveat?: string | null;
             /** @description The lines. */
             lines: components["schemas"]["SystemCodeLine"][];
             /**
@@ -786,6 +818,21 @@ export interface components {
             engine: components["schemas"]["SystemEngines"];
             /** @description The sizes of the backlogs. */
             gauges: components["schemas"]["SystemGauges"];
+            /**
+             * @description The part of `anomalies` that has no wrong row now: lost events that a later event made up for, oversold units
+             *     that a restock covered, and the anomalies of pruned orders.
+             * @default {
+             *       "double_compensations": 0,
+             *       "double_shipments": 0,
+             *       "duplicate_orders": 0,
+             *       "lost_events": 0,
+             *       "lost_updates": 0,
+             *       "oversold": 0,
+             *       "stale_views": 0,
+             *       "stranded_units": 0
+             *     }
+             */
+            harmless?: components["schemas"]["SystemAnomalies"];
             /** @description The system's id. */
             id: string;
             /** @description True when nothing is in flight, queued or unaudited. */
@@ -793,12 +840,25 @@ export interface components {
             /** @description Order latency over the last five seconds. */
             latency: components["schemas"]["SystemLatency"];
             /**
+             * Format: uint64
+             * @description The orders that lack their shipment, their compensation or their latest view because events were lost.
+             * @default 0
+             */
+            orders_missing_events?: number;
+            /**
              * @description Whether the server has almost no processor time left.
              * @default false
              */
             overloaded?: boolean;
             /** @description The switches. */
             protections: components["schemas"]["SystemProtections"];
+            /**
+             * @description Whether the broker's link in `down.cut` was cut by a random fault.
+             * @default false
+             */
+            random_cut?: boolean;
+            /** @description Why no random fault strikes although they are switched on, as a sentence. */
+            random_faults_note?: string | null;
             /**
              * @description The anomalies that repairs and replays have removed since the start or the last reset.
              * @default {
@@ -985,6 +1045,12 @@ export interface components {
              */
             payment_check_ms: number;
             /**
+             * @description Whether random faults strike the background orders: contention, duplicates, reorderings, lost responses, and
+             *     short outages of the broker.
+             * @default false
+             */
+            random_faults?: boolean;
+            /**
              * Format: uint64
              * @description The relay's speed limit in events a second: 0 for none, null for three times the event rate.
              */
@@ -1009,6 +1075,8 @@ export interface components {
              * @description A simulated wait between reading the stock and writing it, in milliseconds.
              */
             payment_check_ms?: number | null;
+            /** @description Whether random faults strike the background orders. They need `orders_per_s` above 0. */
+            random_faults?: boolean | null;
             /**
              * Format: uint64
              * @description The relay's speed limit in events a second: 0 for none, null for three times the event rate.
