@@ -35,8 +35,9 @@ pub(super) async fn check(arguments: CheckArguments) -> Result<Exit, Failure> {
         failure
     };
     let script = match format {
-        Format::Spec => Script::parse_stored(&text, format, arguments.store),
-        Format::Sql => Script::parse_file(&text, arguments.store, |name| include(path, name)),
+        // Only the file's name says that it is a spec.
+        Format::Spec if Format::of(&text) != format => Script::parse_stored(&text, format, arguments.store),
+        Format::Spec | Format::Sql => Script::parse_file(&text, arguments.store, |name| include(path, name)),
     };
     let script = script.map_err(|error| fail(error.into()))?;
     if let Some(journal) = &arguments.journal {
