@@ -50,7 +50,7 @@ test('the SQL editor types into the line that is clicked, and marks a curly quot
     (editor as HTMLTextAreaElement).value = `-- @session a\n${'select 1;\n\n'.repeat(40)}`;
     editor.dispatchEvent(new Event('input', { bubbles: true }));
   });
-  const line = '.sql-line[data-line="70"]';
+  const line = '.sql-line:nth-child(70)';
   await tab.shows(line, 'select 1;');
   const { x, y } = await tab.read(line, (element) => {
     element.scrollIntoView({ block: 'center', behavior: 'instant' });

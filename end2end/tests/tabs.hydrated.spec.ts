@@ -5,7 +5,8 @@ import { isLive, open, stopShop, systemPath } from './shop.js';
 
 function setHidden(page: Page, isHidden: boolean): Promise<void> {
   return page.evaluate((value) => {
-    Object.defineProperty(document, 'hidden', { value, configurable: true });
+    if (value) Object.defineProperty(document, 'hidden', { value, configurable: true });
+    else Reflect.deleteProperty(document, 'hidden');
     document.dispatchEvent(new Event('visibilitychange', { bubbles: true }));
   }, isHidden);
 }
