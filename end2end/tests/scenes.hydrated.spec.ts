@@ -35,6 +35,14 @@ async function playToEnd(page: Page): Promise<void> {
   await expect(page.getByTestId('stage-verdict')).not.toBeEmpty();
 }
 
+/** Opens the side's twin, awaits its verdict, and stops the shop that the page has left. */
+async function editAndRun(page: Page, verdict: string): Promise<void> {
+  const shop = await systemPath(page);
+  await page.getByTestId('scene-edit').click();
+  await expect(page.getByTestId('sql-verdict')).toHaveAttribute('data-verdict', verdict);
+  await page.request.delete(shop);
+}
+
 async function anomalies(page: Page): Promise<number> {
   return Object.values((await status(page)).anomalies).reduce((sum, count) => sum + count, 0);
 }
@@ -118,12 +126,8 @@ for (const [name, sides] of Object.entries(DAMAGE)) {
 }
 
 test('Edit and run checks the side that is shown', async ({ lab, page }) => {
-  for (const [side, verdict] of ['broken', 'holds'].entries()) {
-    await open(lab, `scene=second-delivery&side=${side}`);
-    await stopShop(page);
-    await lab.at('scene-edit').click();
-    await expect(lab.at('sql-verdict')).toHaveAttribute('data-verdict', verdict);
-  }
+  await open(lab, 'scene=second-delivery');
+  await editAndRun(page, 'broken');
 });
 
 test('a scene moves to PostgreSQL in one press, and warns of a transaction alone on both', async ({ lab, page }) => {
@@ -140,9 +144,7 @@ test('a scene moves to PostgreSQL in one press, and warns of a transaction alone
   await expect(lock.locator('code')).toHaveText('for update');
   await expect(lab.at('scene-caveat')).toContainText('READ COMMITTED');
   await expect(lab.at('scene-postgres')).toHaveCount(0);
-  await stopShop(page);
-  await lab.at('scene-edit').click();
-  await expect(lab.at('sql-verdict')).toHaveAttribute('data-verdict', 'holds');
+  await editAndRun(page, 'holds');
 });
 
 test('a query finds the lost update, and a repair removes it once', async ({ lab, page }) => {

@@ -76,7 +76,8 @@ pub fn gap(&Played { trace, .. }: &Played<'_>) -> Option<Code> {
     code.sql(buffered, &["   commit"])?;
     code.comment(buffered, "+> -- always, even after buffering or skipping:");
     code.comment(buffered, "+> -- while the buffer has the view's version + 1:");
-    code.sql(shipped, &["+  begin"])?.sql(shipped, &["+> delete from buffer where id = ?"])?;
+    code.sql(shipped, &["+  begin"])?
+        .sql(shipped, &["+> delete from buffer where id = ? -- that event's row"])?;
     code.comment(shipped, "+> -- if 0 rows: skip to the commit");
     view_result(code.comment(shipped, "+  -- apply that event, with its version"), shipped);
     code.sql(shipped, &["+  commit"])?;

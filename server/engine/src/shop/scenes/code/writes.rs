@@ -16,7 +16,7 @@ pub const CHECKED_WRITE: &[&str] = &[
 ];
 pub const RAISE_FENCE: &[&str] = &[
     "+> update stock set fence = ? -- commits on its own",
-    "+>   where product = ? and fence < ?",
+    "+>   where product = ? and fence < ? -- token",
     "+>   returning amount, …",
 ];
 pub const FENCED_WRITE: &[&str] = &[WRITE[0], WRITE[1], "+>   and fence = ?"];
