@@ -12,6 +12,7 @@ import { freePort } from './proxy.js';
 
 export type Driver = {
   goto(url: string): Promise<unknown>;
+  go(direction: 'back' | 'forward'): Promise<unknown>;
   evaluate<T>(expression: string): Promise<T>;
   click(selector: string): Promise<void>;
   clickAt(x: number, y: number): Promise<void>;
@@ -58,6 +59,7 @@ async function withFirefox(env: NodeJS.ProcessEnv, use: Use): Promise<void> {
     const page = await browser.newPage({ viewport: WINDOW });
     await use({
       goto: (url) => page.goto(url),
+      go: (direction) => page.evaluate(`void setTimeout(() => history.${direction}())`),
       evaluate: (expression) => page.evaluate(expression),
       click: (selector) => page.locator(selector).first().click(),
       clickAt: (x, y) => page.mouse.click(x, y),
@@ -93,6 +95,7 @@ async function withWebDriver(url: string, use: Use): Promise<void> {
     await browser.manage().window().setRect(WINDOW);
     await use({
       goto: (address) => browser.get(address),
+      go: (direction) => browser.navigate()[direction](),
       evaluate: (expression) => browser.executeScript(`return ${expression}`),
       click: (selector) => browser.findElement(By.css(selector)).click(),
       clickAt: (x, y) => browser.actions().move({ x, y, duration: 0 }).click().perform(),

@@ -18,9 +18,9 @@ test('a scene loses an update, is still played after Back and Forward, and is fi
   await tab.press(id('result-next'));
   await tab.shows(id('stage-verdict'), '1 lost update');
 
-  await tab.go(-1);
+  await tab.driver.go('back');
   await tab.shows(`[data-hydrated] ${id('open-scenes')}`);
-  await tab.go(1);
+  await tab.driver.go('forward');
   await tab.shows(`${LIVE} ${id('stage-verdict')}`, '1 lost update');
   expect(await shopOf(tab)).toBe(shop);
 
@@ -99,7 +99,7 @@ test('a page that is left while its wasm loads works after Back', async ({ tab, 
     await expect.poll(() => isHolding).toBe(true);
     await tab.press(id('to-sql'));
     await tab.shows(`[data-hydrated] ${id('playground')}`);
-    await tab.go(-1);
+    await tab.driver.go('back');
     await tab.shows('[data-hydrated] .path-progress');
   } finally {
     proxy.close().closeAllConnections();

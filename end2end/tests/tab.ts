@@ -34,11 +34,6 @@ export class Tab {
     await this.shows(`${selector}:not(:disabled, [aria-disabled="true"])`);
     await this.driver.click(selector);
   }
-
-  /** Goes back or forward in the history. */
-  async go(steps: number): Promise<void> {
-    await this.driver.evaluate(`void setTimeout(() => history.go(${steps}))`);
-  }
 }
 
 export const test = base.extend<{ tab: Tab }>({
