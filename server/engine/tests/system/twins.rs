@@ -232,7 +232,7 @@ async fn check_twins(database: Database) {
 }
 
 #[tokio::test]
-#[ignore = "needs PostgreSQL: ./dev test"]
+#[ignore = "slow: ./dev test full rust"]
 async fn each_fix_holds_and_needs_every_guard_on_postgres() {
     check_twins(Database::Postgres).await;
 }
