@@ -17,8 +17,13 @@ const PLAIN_STEPS: usize = 4;
 
 pub fn draw(race: &Race) -> Vec<Sprite> {
     let mut sheet = Sheet::default();
-    let [button, time, _, table] =
-        Grid::WHOLE.columns([Size::TABLE.titled(), Size::TIMELINE, Size::ARROW, Size::TABLE.titled()]);
+    let [button, _, time, _, table] = Grid::WHOLE.columns([
+        Size::TABLE.titled(),
+        Size::GAP,
+        Size::TIMELINE,
+        Size::ARROW,
+        Size::TABLE.titled(),
+    ]);
     let [first, between, second] = Grid::WHOLE.rows([Size::TRAIL.titled(), Size::GAP, Size::TRAIL.titled()]);
     sheet.trail(Tone::Plain, time.at(between).entry(), time.at(between).exit());
     sheet.station(time.at(between), labels::TIME);

@@ -52,7 +52,10 @@ fn draw(scene: &Scene, picture: &Picture) -> Vec<Sprite> {
     if scene.is_unplayed(picture) {
         sheet.plan(&[(broker.at(failing), &premises::event(LAST_VERSION))], outcome.at(failing).centre());
         sheet.mark(outcome.at(failing), Tone::Plain, premises::WILL_FAIL);
-        sheet.plan(&[(broker.at(passing), premises::NEXT_ORDER)], consumer.at(passing).exit());
+        sheet.plan(
+            &[(broker.at(passing), premises::NEXT_ORDER), (consumer.at(passing), labels::CONSUMER)],
+            outcome.at(passing).centre(),
+        );
         sheet.note(tables.at(failing.to(back)), Tone::Plain, premises::EMPTY);
         sheet.no_rows(tables.at(redriven.to(passing)));
     }

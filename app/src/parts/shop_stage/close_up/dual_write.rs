@@ -74,6 +74,8 @@ fn draw(scene: &Scene, picture: &Picture) -> Vec<Sprite> {
         sheet.no_rows(shipments.at(published));
         if has_outbox {
             sheet.no_rows(database.at(created));
+        } else {
+            sheet.plan(&[(service.at(published), premises::PUBLISH)], broker.at(published).entry());
         }
     }
 

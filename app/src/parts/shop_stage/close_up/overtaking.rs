@@ -139,6 +139,9 @@ impl Way<'_> {
             sheet.plan(&[(key.at(shipped), premises::KEY_AFTER)], self.broker.at(shipped).entry());
         }
         sheet.no_rows(self.view);
+        if self.scene.protections.ordering == Ordering::Buffer {
+            sheet.no_rows(self.buffer);
+        }
     }
 
     /// Draws the rest of the topic, whose consumers do not wait for the one that stalls.

@@ -69,7 +69,7 @@ fn draw(scene: &Scene, picture: &Picture) -> Vec<Sprite> {
 
         let (tone, outcome) = match request.last {
             StepKind::Replayed => (Tone::Good, labels::KNOWN_KEY),
-            _ if request.is_second_order => (Tone::Bad, words::SECOND_ORDER),
+            _ if request.is_second_order => (Tone::Bad, labels::KEY_IGNORED),
             _ if request.wrote.is_some() => {
                 (Tone::Good, if has_keys { labels::COMMITS_KEY } else { words::COMMITS })
             }
@@ -83,9 +83,6 @@ fn draw(scene: &Scene, picture: &Picture) -> Vec<Sprite> {
         };
         sheet.trail(tone, start.centre(), stored.entry());
         sheet.mark(inside, tone, outcome);
-        if request.is_second_order {
-            sheet.note(inside.above(), Tone::Bad, labels::IGNORES_KEY);
-        }
         if request.wrote.is_some() {
             let text = labels::order_for(order, &request.product);
             sheet.row(stored, format!("order-{order}"), order, &text, request.is_second_order);

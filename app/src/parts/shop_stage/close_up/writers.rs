@@ -46,7 +46,8 @@ fn draw(scene: &Scene, picture: &Picture) -> Vec<Sprite> {
         sheet.lane(tail.to(head).at(row), tone, &labels::queue_for(&products));
         sheet.station(writer.at(row), &labels::writer_done(index, done));
         if scene.is_unplayed(picture) {
-            sheet.plan(&[(head.at(row), premises::ORDERS), (outcome, premises::IN_TURN)], outcome.exit());
+            sheet.plan(&[(head.at(row), premises::ORDERS)], writer.at(row).centre());
+            sheet.note(outcome, Tone::Plain, premises::IN_TURN);
         }
         backlog(&mut sheet, head, row, &hot);
         if !is_burst && !hot.is_empty() {

@@ -57,7 +57,7 @@ texts! {
     CUSTOMER = "customer";
     REQUEST = "request";
     COMMITS_KEY = "commits with its key";
-    IGNORES_KEY = "ignores the key";
+    KEY_IGNORED = "key ignored: second order";
     KNOWN_KEY = "key is known";
 
     FIRST_DELIVERY = "first delivery";

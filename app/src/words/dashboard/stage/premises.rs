@@ -15,13 +15,14 @@ texts! {
     CANCELLED = "cancelled";
     WILL_BE_LATE = "will be late";
     WILL_STALL = "will stall";
-    KEY_BEFORE = "key before";
-    KEY_AFTER = "key after";
+    KEY_BEFORE = "its key";
+    KEY_AFTER = "key moved";
     WILL_FAIL = "will fail";
     WILL_CRASH = "will crash";
     WILL_BE_CUT = "will be cut off";
     WILL_BE_LOST = "will be lost";
     RESPONSE = "response";
+    PUBLISH = "publish";
     COPY = "its copy";
     EVENT = "its event";
     EVENTS = "its events";
