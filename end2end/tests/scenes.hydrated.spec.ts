@@ -126,7 +126,7 @@ for (const [name, sides] of Object.entries(DAMAGE)) {
 }
 
 test('Edit and run checks the side that is shown', async ({ lab, page }) => {
-  await open(lab, 'scene=second-delivery');
+  await open(lab, 'scene=retried-request');
   await editAndRun(page, 'broken');
 });
 

@@ -309,7 +309,8 @@ impl OrderService {
         publishing: Publishing,
     ) -> Result<(), Halt> {
         let row = row(ORDERS, order_name(order));
-        let update = "update orders set status = $1, version = $2 where id = $3 and version < $2 returning *";
+        let update = "update orders set status = $1, version = $2 \
+                      where id = $3 and version < $2 and status <> 'cancelled' returning *";
         let update =
             locking(&row, update, [text(event.text("status")), integer(event.version), integer(order)]);
         bench.begin(Isolation::Standard).await?;

@@ -143,3 +143,28 @@ select count(*) = 1 from child;"
         assert_verdict(&text, Database::Postgres, expected).await;
     }
 }
+
+#[tokio::test]
+#[ignore = "needs PostgreSQL: ./dev test"]
+async fn an_order_that_is_cancelled_during_its_repair_returns_one_unit() {
+    let repair = repair(AnomalyKind::StrandedUnits);
+    let text = format!(
+        "-- @setup{TABLES}
+insert into stock values ('mug', 9, 0, 1);
+insert into orders values (1, 'mug', 'placed', 1);
+-- @session operator
+{repair}
+-- @session shop
+update orders set status = 'cancelled', version = 2;
+begin;
+insert into inbox values ('order-1.2', 'consumer', 0) on conflict (id) do nothing;
+\\if :ROW_COUNT = 1
+update stock set amount = amount + 1, version = version + 1;
+insert into compensations values (1, 'mug', 'order-1.2');
+\\endif
+commit;
+-- @invariant the unit is returned once
+select amount = 10 from stock;"
+    );
+    assert_verdict(&text, Database::Postgres, Verdict::Holds).await;
+}

@@ -130,16 +130,31 @@ const SECOND_DELIVERY: &[Guard] = &[
     Guard { shown: &["begin", "into inbox", "into shipments", "commit"], removal: NO_TRANSACTION },
     Guard {
         shown: &["into shipments", "commit", "acknowledge"],
-        removal: &[("begin;", "delete from broker;\nbegin;")],
+        removal: &[("begin;", "update broker set acked = true;\nbegin;")],
+    },
+    Guard {
+        shown: &["commit", "acknowledge"],
+        removal: &[
+            ("update broker set acked = true where id = :id;", ""),
+            ("commit;", "update broker set acked = true where id = :id;\ncommit;"),
+        ],
     },
 ];
 const DUAL_WRITE: &[Guard] = &[
-    Guard { shown: &["update orders", "and version <"], removal: &[("and version < 3", "")] },
+    Guard {
+        shown: &["update orders", "and version <", "and status <> 'cancelled'"],
+        removal: &[("and version < 3", "")],
+    },
     Guard { shown: &["if 0 rows: skip", "into outbox"], removal: NEVER_SKIP },
     Guard { shown: &["begin", "update orders", "into outbox", "commit"], removal: NO_TRANSACTION },
     Guard {
         shown: &["publish", "confirm", "update outbox"],
         removal: &[("insert into broker", "update outbox set state = 'sent';\ninsert into broker")],
+    },
+    Guard { shown: &["update outbox", "where id in"], removal: &[("where id in (:id)", "")] },
+    Guard {
+        shown: &["commit", "publish"],
+        removal: &[("commit;", "insert into broker values ('order-1.3');\ncommit;")],
     },
 ];
 
@@ -252,4 +267,12 @@ async fn a_transaction_alone_still_loses_the_update() {
         ("commit;\n\\endif", "\\endif\ncommit;"),
     ];
     expect_verdict(&edited(bug, &begin_first), Database::Postgres, Verdict::Broken).await;
+}
+
+#[tokio::test]
+#[ignore = "needs PostgreSQL: ./dev test"]
+async fn publishing_inside_the_transaction_does_not_fix_a_dual_write() {
+    let bug = examples::find("scene-dual-write").expect("a twin").text;
+    let commit_last = [("commit;", ""), ("('order-1.3');", "('order-1.3');\ncommit;")];
+    expect_verdict(&edited(bug, &commit_last), Database::Postgres, Verdict::Broken).await;
 }

@@ -22,6 +22,8 @@ insert into inbox (id) values ('order-1.2') on conflict (id) do nothing;
     version = version + 1 where product = 'console';
 \endif
 commit;
+-- Acknowledge only after the commit, or a crash loses the event.
+-- This script does not check that rule. The one of "A second delivery" does.
 update broker set acks = acks + 1 where id = 'order-1.2' returning acks \gset
 \if :acks = 1
   \retry
@@ -52,3 +54,6 @@ select amount = 10 - (select count(*) from orders) + (select count(*) from inbox
 
 -- @invariant a crash leaves no event in the inbox without its undo
 select count(*) = 0 from crash;
+
+-- @invariant the cancellation is handled
+select count(*) = 1 from inbox;

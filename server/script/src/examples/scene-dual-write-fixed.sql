@@ -1,18 +1,22 @@
 -- Outbox
 -- The event commits with the order as a row, and a relay publishes that row.
--- @database sqlite
+-- @database postgres
+-- This script needs PostgreSQL, whose xmin names the transaction that wrote a row.
 
 -- @setup
 create table orders (id int primary key, status text not null, version int not null);
 create table outbox (id text not null, state text not null);
 create table crash (missing int not null);
--- A table stands for the broker. It is no part of any transaction.
+-- A table stands for the broker.
+-- Unlike a broker, it can join a transaction. The last invariant forbids that.
 create table broker (id text not null);
 insert into orders values (1, 'paid', 2);
+insert into outbox values ('order-2.1', 'waits');
 
 -- @session service x2
 begin;
-update orders set status = 'shipped', version = 3 where id = 1 and version < 3;
+update orders set status = 'shipped', version = 3
+  where id = 1 and version < 3 and status <> 'cancelled';
 \if :ROW_COUNT = 1
   insert into outbox (id, state) values ('order-1.3', 'waits');
 \endif
@@ -21,6 +25,7 @@ commit;
 -- @session relay
 select id from outbox where state = 'waits' order by id limit 1 \gset
 \if :id is not null
+  -- Publish only after the order's commit: a rollback cannot take an event back.
   insert into broker values (:id);
   update outbox set state = 'sent' where id in (:id);
 \endif
@@ -28,7 +33,8 @@ select id from outbox where state = 'waits' order by id limit 1 \gset
 -- @session crash
 -- A crash of all other sessions would leave what this one sees.
 select (select count(*) from orders where status = 'shipped') - count(*) as missing
-  from (select id from broker union select id from outbox where state = 'waits') as events \gset
+  from (select id from broker union select id from outbox where state = 'waits') as events
+  where id = 'order-1.3' \gset
 \if :missing <> 0
   insert into crash values (:missing);
 \endif
@@ -36,5 +42,11 @@ select (select count(*) from orders where status = 'shipped') - count(*) as miss
 -- @invariant a crash leaves both the new status and its event, or neither
 select count(*) = 0 from crash;
 
+-- @invariant the order ships
+select status = 'shipped' from orders;
+
 -- @invariant a repeated request adds no second event
-select count(*) <= 1 from outbox;
+select count(*) <= 1 from outbox where id = 'order-1.3';
+
+-- @invariant nothing is published before the commit, because a broker cannot roll back
+select count(*) = 0 from broker, orders where broker.xmin = orders.xmin;

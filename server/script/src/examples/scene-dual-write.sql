@@ -1,19 +1,23 @@
 -- Dual write
 -- The event exists only in memory between the commit and the publish.
--- @database sqlite
+-- @database postgres
+-- This script needs PostgreSQL, whose xmin names the transaction that wrote a row.
 
 -- @setup
 create table orders (id int primary key, status text not null, version int not null);
 create table outbox (id text not null, state text not null);
 create table crash (missing int not null);
--- A table stands for the broker. It is no part of any transaction.
+-- A table stands for the broker.
+-- Unlike a broker, it can join a transaction. The last invariant forbids that.
 create table broker (id text not null);
 insert into orders values (1, 'paid', 2);
 
 -- @session service
 begin;
-update orders set status = 'shipped', version = 3 where id = 1 and version < 3;
+update orders set status = 'shipped', version = 3
+  where id = 1 and version < 3 and status <> 'cancelled';
 commit;
+-- Publish only after the order's commit: a rollback cannot take an event back.
 insert into broker values ('order-1.3');
 
 -- @session crash
@@ -26,3 +30,6 @@ select (select count(*) from orders where status = 'shipped') - count(*) as miss
 
 -- @invariant a crash leaves both the new status and its event, or neither
 select count(*) = 0 from crash;
+
+-- @invariant nothing is published before the commit, because a broker cannot roll back
+select count(*) = 0 from broker, orders where broker.xmin = orders.xmin;

@@ -32,8 +32,8 @@ select count(*) as missing from stock
 -- @invariant every order is subtracted from the stock
 select amount + (select count(*) from orders) = 1 from stock;
 
--- @invariant the one unit is not sold twice
-select count(*) <= 1 from orders;
+-- @invariant the one unit is sold exactly once
+select count(*) = 1 from orders;
 
 -- @invariant a crash leaves no unit taken without its order
 select count(*) = 0 from crash;

@@ -16,8 +16,12 @@ insert into order_view (order_id, status, version) values (1, :status, :version)
   on conflict (order_id) do update
   set status = excluded.status, version = excluded.version;
 commit;
--- Acknowledge the message.
+-- Acknowledge only after the commit, or a crash loses the event.
+-- This script does not check that rule. The one of "A second delivery" does.
 delete from broker where consumer = :client_id;
 
 -- @invariant once all events are acknowledged, the view has the latest status
 select status = 'shipped' or exists (select 1 from broker) from order_view;
+
+-- @invariant all events are acknowledged
+select count(*) = 0 from broker;

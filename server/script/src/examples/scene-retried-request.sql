@@ -23,8 +23,8 @@ select count(*) as missing from requests
   insert into crash values (:missing);
 \endif
 
--- @invariant the customer has no second order
-select count(*) <= 1 from orders;
+-- @invariant the customer has exactly one order
+select count(*) = 1 from orders;
 
 -- @invariant both responses name the order
 select not exists (select id from orders

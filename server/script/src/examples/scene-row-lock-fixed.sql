@@ -37,3 +37,6 @@ select count(*) <= 1 from orders;
 
 -- @invariant a crash leaves no unit taken without its order
 select count(*) = 0 from crash;
+
+-- @invariant a buyer gets the unit
+select count(*) > 0 from orders;

@@ -1,17 +1,19 @@
 -- Inbox
 -- The event's id commits with the shipment, so both exist or neither.
--- @database sqlite
+-- @database postgres
+-- This script needs PostgreSQL, whose xmin names the transaction that wrote a row.
 
 -- @setup
 create table shipments (order_id int not null, event text not null);
 create table inbox (id text primary key);
 create table crash (missing int not null);
 -- A table stands for the broker, which delivers an event until it is acknowledged.
-create table broker (id text primary key, order_id int not null);
-insert into broker values ('order-1.3', 1);
+-- Unlike a broker, it can join a transaction. The last invariant forbids that.
+create table broker (id text primary key, order_id int not null, acked bool not null);
+insert into broker values ('order-1.3', 1, false);
 
 -- @session consumer x2
-select id, order_id from broker \gset
+select id, order_id from broker where not acked \gset
 \if :id is not null
   begin;
   insert into inbox (id) values (:id) on conflict (id) do nothing;
@@ -19,13 +21,14 @@ select id, order_id from broker \gset
     insert into shipments (order_id, event) values (:order_id, :id);
   \endif
   commit;
-  delete from broker where id = :id; -- the acknowledgement
+  -- Acknowledge only after the commit, or a crash loses the event.
+  update broker set acked = true where id = :id;
 \endif
 
 -- @session crash
 -- A crash of all other sessions would leave what this one sees.
 select 1 as missing where not exists (select 1 from shipments)
-  and not exists (select 1 from broker where id not in (select id from inbox)) \gset
+  and not exists (select 1 from broker where not acked and id not in (select id from inbox)) \gset
 \if :missing <> 0
   insert into crash values (:missing);
 \endif
@@ -35,3 +38,7 @@ select count(*) = 1 from shipments;
 
 -- @invariant after a crash, the order has shipped or a redelivery will ship it
 select count(*) = 0 from crash;
+
+-- @invariant nothing is acknowledged before the commit, because a broker cannot roll back
+select count(*) = 1 from broker
+  where not exists (select 1 from shipments where shipments.xmin = broker.xmin);

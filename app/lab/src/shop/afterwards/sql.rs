@@ -216,11 +216,16 @@ macro_rules! if_stranded {
 
 pub const RETURN_UNIT: RepairSql = RepairSql {
     statements: &[
-        if_stranded!(
-            "\
+        "\
 -- Stop writers that neither lock the row nor
 -- check its version. The consumer must use
 -- the inbox, where a late event finds this id.
+-- That drops the event, so rebuild the order's
+-- view afterwards. Lock the order's status:
+update orders set status = status
+where id = :order_id",
+        if_stranded!(
+            "\
 insert into inbox (id, handled_by, handled_us)
   select 'order-' || id || '.2', 'repair', 0",
             "\non conflict (id) do nothing"

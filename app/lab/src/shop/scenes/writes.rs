@@ -24,7 +24,7 @@ pub static LOST_UPDATE: SceneSpec = SceneSpec {
         },
         SideSpec {
             reason: "The update matches no row if another order wrote first, so the order reads again.",
-            cost: Some("a retry for each conflict, and many on a busy row."),
+            cost: Some("a retry for each conflict, and every writer must raise the version."),
             ..side("Optimistic locking", ON, TWO_ORDERS, Intact)
         },
     ],

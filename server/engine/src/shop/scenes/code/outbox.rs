@@ -32,7 +32,14 @@ fn mark_sent(code: &mut Code, published: &TraceStep) -> Option<()> {
 pub fn service_crash(&Played { trace, is_intact: has_outbox, .. }: &Played<'_>) -> Option<Code> {
     let (commit, crash) = (step(trace, StepKind::Committed, SHIPPED)?, first(trace, StepKind::Crashed)?);
     let mut code = begin(trace, commit, has_outbox)?;
-    code.sql(commit, &[" > update orders set status = ?, version = ?", " >   where id = ? and version < ?"])?;
+    code.sql(
+        commit,
+        &[
+            " > update orders set status = ?, version = ?",
+            " >   where id = ? and version < ?",
+            " >   and status <> ?",
+        ],
+    )?;
     code.comment(commit, "+  -- if 0 rows: skip to the commit");
     commit_with_event(&mut code, commit)?;
     code.comment(crash, " > -- the service crashes");
