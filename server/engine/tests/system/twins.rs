@@ -80,6 +80,10 @@ const COMPENSATION: &[Guard] = &[
         shown: &["begin", "into inbox", "update stock", "commit", "acknowledge"],
         removal: NO_TRANSACTION,
     },
+    Guard {
+        shown: &["commit", "acknowledge"],
+        removal: &[("commit;", ""), ("acks \\gset", "acks \\gset\ncommit;")],
+    },
 ];
 const LATE_EVENT: &[Guard] = &[
     Guard {
@@ -90,6 +94,10 @@ const LATE_EVENT: &[Guard] = &[
     Guard {
         shown: &["do update", "status = excluded.status"],
         removal: &[("status = excluded.status,", "")],
+    },
+    Guard {
+        shown: &["commit", "acknowledge"],
+        removal: &[("commit;", ""), (":client_id;", ":client_id;\ncommit;")],
     },
 ];
 const GAP: &[Guard] = &[

@@ -1,6 +1,7 @@
 -- No compensation
 -- The unit was taken in an earlier transaction, and nothing returns it.
--- @database sqlite
+-- @database postgres
+-- This script needs PostgreSQL, whose xmin names the transaction that wrote a row.
 
 -- @setup
 create table stock (product text primary key, amount int, returned int, version int);
@@ -11,16 +12,15 @@ create table crash (missing int not null);
 insert into stock values ('console', 9, 0, 1);
 insert into orders values (1, 'cancelled');
 -- A table stands for the broker, which loses the first acknowledgement.
-create table broker (id text primary key, acks int not null);
-insert into broker values ('order-1.2', 0);
+-- Unlike a broker, it can join a transaction. The last invariant forbids that.
+create table broker (id text not null, acks int not null);
 
 -- @session consumer retry 1
 begin;
 insert into inbox (id) values ('order-1.2') on conflict (id) do nothing;
 commit;
 -- Acknowledge only after the commit, or a crash loses the event.
--- This script does not check that rule. The one of "A second delivery" does.
-update broker set acks = acks + 1 where id = 'order-1.2' returning acks \gset
+insert into broker select 'order-1.2', count(*) + 1 from broker returning acks \gset
 \if :acks = 1
   \retry
 \endif
@@ -53,3 +53,7 @@ select count(*) = 0 from crash;
 
 -- @invariant the cancellation is handled
 select count(*) = 1 from inbox;
+
+-- @invariant nothing is acknowledged before the commit, because a broker cannot roll back
+select count(*) = 0 from broker join inbox using (id)
+  where broker.xmin::text::bigint <= inbox.xmin::text::bigint;

@@ -1,11 +1,13 @@
 -- Version check
 -- The view takes only a higher version. Each event must carry the whole state.
--- @database sqlite
+-- @database postgres
+-- This script needs PostgreSQL, whose xmin names the transaction that wrote a row.
 
 -- @setup
 create table order_view (order_id int primary key, status text, version int);
 -- A table stands for the broker.
-create table broker (consumer int primary key, status text, version int);
+-- Unlike a broker, it can join a transaction. The last invariant forbids that.
+create table broker (consumer int primary key, status text, version int, acked bool default false);
 insert into broker values (0, 'paid', 2), (1, 'shipped', 3);
 insert into order_view values (1, 'placed', 1);
 
@@ -18,11 +20,14 @@ insert into order_view (order_id, status, version) values (1, :status, :version)
   where order_view.version < excluded.version;
 commit;
 -- Acknowledge only after the commit, or a crash loses the event.
--- This script does not check that rule. The one of "A second delivery" does.
-delete from broker where consumer = :client_id;
+update broker set acked = true where consumer = :client_id;
 
 -- @invariant once all events are acknowledged, the view has the latest status
-select status = 'shipped' or exists (select 1 from broker) from order_view;
+select status = 'shipped' or exists (select 1 from broker where not acked) from order_view;
 
 -- @invariant all events are acknowledged
-select count(*) = 0 from broker;
+select count(*) = 2 from broker where acked;
+
+-- @invariant nothing is acknowledged before the commit, because a broker cannot roll back
+select count(*) = 0 from broker join order_view using (version)
+  where acked and broker.xmin::text::bigint <= order_view.xmin::text::bigint;
