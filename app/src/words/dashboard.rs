@@ -154,9 +154,6 @@ pub fn marker(notice: &Notice) -> String {
     match notice.kind {
         // For instance "Inbox off", or "Stock protection on: row lock".
         NoticeKind::Switch => notice.text.split(':').next().unwrap_or_default().to_owned(),
-        NoticeKind::Fault => {
-            super::capital(notice.name.trim_start_matches("random-").replace(['-', '_'], " "))
-        }
         _ => super::capital(notice.name.replace(['-', '_'], " ")),
     }
 }

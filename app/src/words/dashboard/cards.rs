@@ -12,7 +12,7 @@ texts! {
     DUPLICATES = "Duplicates";
     TO_SCENES = "Open the scenes that explain this";
     TO_CHART = "Show in the large chart below";
-    BEHIND_BROKER = "Partitions keep the order, but not that of retries behind the broker.";
+    BEHIND_BROKER = "Partitions keep order; retries behind the broker do not.";
     PER_SECOND = "/s";
     NO_DATA = "no data";
 
@@ -58,7 +58,7 @@ pub const fn unit(metric: Metric) -> &'static str {
 /// The open damage of one kind. Lost events are counted by their orders.
 pub fn open_count(kind: AnomalyKind, count: u64) -> String {
     match kind {
-        AnomalyKind::LostEvents => many(count, "order misses events", "orders miss events"),
+        AnomalyKind::LostEvents => many(count, "order with lost events", "orders with lost events"),
         _ => anomaly_count(kind, count),
     }
 }

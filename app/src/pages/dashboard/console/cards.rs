@@ -68,10 +68,11 @@ fn show(shop: Shop, control: RaceControl, card: &'static ConsoleCard) -> AnyView
                     {text(move || words::damage(&measurements.damage.get().open, card.anomalies).join(", "))}
                 </p>
             </header>
+            {card.note.map(|note| view! { <p class="console-note">{note}</p> })}
             {graph::show(connection, status, measurements, results, card)}
             <div class="console-numbers">
                 {card.metrics.iter().map(|metric| tile(measurements, *metric)).each()}
-                {remark(status, measurements, card)}
+                {warning(status, measurements, card)}
             </div>
             <div class="console-controls">{triggers::group(status, measurements, commands, Group::Card(card.concern))}{hold}</div>
             <div class="console-controls is-switches">{switches.each()}</div>
@@ -101,18 +102,14 @@ fn tile(measurements: Measurements, metric: Metric) -> AnyView {
     .into_any()
 }
 
-/// Says which of the card's protections is off and since when, or else shows the card's note.
-fn remark(status: LiveStatus, measurements: Measurements, card: &'static ConsoleCard) -> AnyView {
-    let missing = move || card.protections.iter().copied().find(|protection| !status.is_safe(*protection));
+/// Says which of the card's protections is off, and since when.
+fn warning(status: LiveStatus, measurements: Measurements, card: &'static ConsoleCard) -> AnyView {
     let sentence = move || {
-        let Some(protection) = missing() else { return card.note.to_owned() };
+        let protection = card.protections.iter().copied().find(|protection| !status.is_safe(*protection))?;
         let now_ms = measurements.sample.with(|sample| sample.at_ms);
         let since_ms = measurements.notices.with(|notices| notices.switched_ms(protection));
-        words::unprotected(
-            protection,
-            status.protections().stock,
-            since_ms.map(|ms| now_ms.saturating_sub(ms)),
-        )
+        let duration_ms = since_ms.map(|ms| now_ms.saturating_sub(ms));
+        Some(words::unprotected(protection, status.protections().stock, duration_ms))
     };
-    view! { <p class:is-off=flag(move || missing().is_some())>{text(sentence)}</p> }.into_any()
+    view! { <p>{text(move || sentence().unwrap_or_default())}</p> }.into_any()
 }

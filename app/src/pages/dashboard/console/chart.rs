@@ -15,14 +15,21 @@ use crate::words::dashboard::{metrics as words, number};
 
 /// The time spans that can be chosen.
 const SPANS_MS: [u64; 2] = [60_000, KEPT_MS];
+/// The most points of one line.
+const POINTS_MAX: u64 = 300;
+const REDRAW_MS: u64 = 600;
 
 /// Renders the chart of the selected metric.
 pub fn panel(measurements: Measurements) -> AnyView {
     let span = RwSignal::new(0_usize);
     let span_ms = move || SPANS_MS[span.get()];
+    let redraw = measurements.every(REDRAW_MS);
     let plot = Memo::new(move |_| {
+        let (_, span_ms) = (redraw.get(), span_ms());
         let (first, second) = view_of(measurements.metric.get()).series;
-        Plot::of(measurements, Lines { first, second, damage: None }, span_ms(), 1)
+        untrack(|| {
+            Plot::of(measurements, Lines { first, second, damage: None }, span_ms, span_ms / POINTS_MAX)
+        })
     });
     let names = move || &view_of(measurements.metric.get()).names;
     let markers = Memo::new(move |_| {

@@ -2,7 +2,7 @@
 
 use std::fmt::Write;
 
-use lab::shop::NoticeKind;
+use lab::shop::{NoticeKind, RANDOM_RESTORE};
 use leptos::prelude::*;
 
 use crate::pages::dashboard::state::Measurements;
@@ -153,10 +153,15 @@ fn draw_markers(markers: Vec<Marker>, span_ms: u64) -> Vec<AnyView> {
         return Vec::new();
     }
     let plot_px = (browser::width().min(PAGE_PX_MAX) * PLOT_SHARE_MIN).max(PLOT_PX_MIN) as u64;
-    let (anomalies, labelled): (Vec<_>, Vec<_>) =
-        markers.into_iter().partition(|it| it.kind == NoticeKind::Anomaly);
+    // The end of a random outage gets no label, which would crowd out those of the user's presses.
+    let (others, labelled): (Vec<_>, Vec<_>) =
+        markers.into_iter().partition(|it| it.kind == NoticeKind::Anomaly || it.name == RANDOM_RESTORE);
     let rows = label_rows(labelled.iter().map(|it| (it.at_ms, it.label.len() as u64)), span_ms / plot_px);
-    let all = labelled.into_iter().zip(rows).chain(anomalies.into_iter().map(|it| (it, Some(0))));
+    let others = others.into_iter().map(|marker| {
+        let row = (marker.kind == NoticeKind::Anomaly).then_some(0);
+        (marker, row)
+    });
+    let all = labelled.into_iter().zip(rows).chain(others);
     all.map(|(Marker { at_ms, kind, label, .. }, row)| {
         view! {
             <div class="dash-marker" data-kind=kind.name() style=format!("--at:{at_ms};--row:{}", row.unwrap_or(0))>

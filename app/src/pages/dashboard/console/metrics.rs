@@ -1,5 +1,6 @@
 //! Defines the dashboard's metrics and shows them as tiles.
 
+use crate::pages::dashboard::state::history::History;
 use std::sync::Arc;
 
 use lab::shop::{Metric, Sample};
@@ -13,9 +14,9 @@ use crate::words::dashboard::metrics::{self as words, Names};
 use crate::words::dashboard::number;
 
 /// The number of points in a sparkline.
-const SPARK_POINTS: u64 = 60;
+const SPARK_POINTS: u64 = 30;
 /// The period that each point covers.
-const SPARK_PERIOD_MS: u64 = 500;
+const SPARK_PERIOD_MS: u64 = 1_000;
 
 /// The way in which a tile and the large chart show a metric.
 pub struct MetricView {
@@ -124,12 +125,14 @@ pub fn reading(measurements: Measurements, metric: Metric) -> Memo<(String, Stri
 
 /// Renders a tile for each of these metrics.
 pub fn tiles(measurements: Measurements, metrics: impl Iterator<Item = Metric>) -> AnyView {
+    let redraw = measurements.every(SPARK_PERIOD_MS);
     let tile = |metric: Metric| {
         let (name, shown, reading) = (metric.name(), view_of(metric), reading(measurements, metric));
+        let peaks =
+            move |history: &History, now| history.peaks(shown.series.0, now, SPARK_PERIOD_MS, SPARK_POINTS);
         let series = Arc::new(move || {
-            measurements.with_history(|history, now| {
-                history.peaks(shown.series.0, now, SPARK_PERIOD_MS, SPARK_POINTS)
-            })
+            let _ = redraw.get();
+            untrack(|| measurements.with_history(peaks))
         });
         let select = Callback::new(move |()| measurements.pick(metric));
         view! {

@@ -30,8 +30,8 @@ pub fn panel(shop: Shop) -> AnyView {
             <div class="dash-group">
                 <h2>{cards::MORE_WRITES}</h2>
                 {buttons(Concern::Writes)}
-                {switches::switch(status, measurements, commands, Protection::Compensation)}
                 {switches::replicas(status, commands)}
+                {switches::switch(status, measurements, commands, Protection::Compensation)}
             </div>
             <div class="dash-group">
                 <h2>{cards::MORE_OUTBOX}</h2>

@@ -55,6 +55,12 @@ impl Measurements {
         self.history.with_value(|history| read(history, now_ms))
     }
 
+    /// A memo that changes once in each period, and when the numbers freeze or catch up. Drawing every curve for every
+    /// sample would take most of a slow browser's time.
+    pub fn every(self, period_ms: u64) -> Memo<(u64, bool)> {
+        Memo::new(move |_| (self.sample.with(|sample| sample.at_ms / period_ms), self.is_frozen.get()))
+    }
+
     /// A series' value at the moment on the screen.
     pub fn value(self, series: Series) -> f64 {
         self.with_history(|history, now_ms| history.value(series, now_ms))

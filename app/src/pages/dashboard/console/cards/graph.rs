@@ -16,6 +16,7 @@ use crate::words::dashboard::{cards as words, metrics, number};
 const SPAN_MS: u64 = 60_000;
 /// The time that one point of the curve covers.
 const PERIOD_MS: u64 = 1_000;
+const REDRAW_MS: u64 = 400;
 
 /// Renders a card's curve with its legend.
 pub fn show(
@@ -27,10 +28,12 @@ pub fn show(
 ) -> AnyView {
     let main = view_of(card.metrics[0]);
     let second = move || (card.second_line)(status.protections());
+    let redraw = measurements.every(REDRAW_MS);
     let plot = Memo::new(move |_| {
+        let _ = redraw.get();
         let damage = Some(Series::Damage(card.anomalies));
         let lines = Lines { first: main.series.0, second: second().map(|line| line.series), damage };
-        Plot::of(measurements, lines, SPAN_MS, PERIOD_MS)
+        untrack(|| Plot::of(measurements, lines, SPAN_MS, PERIOD_MS))
     });
     let markers = Memo::new(move |_| {
         results.recent.with(|results| {

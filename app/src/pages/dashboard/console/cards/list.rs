@@ -20,7 +20,7 @@ pub struct ConsoleCard {
     pub title: &'static str,
     /// The first scene of the card's chapter.
     pub scene: &'static str,
-    pub note: &'static str,
+    pub note: Option<&'static str>,
     /// The live numbers. The first is also the curve's main line.
     pub metrics: &'static [Metric],
     /// The main line's label in the legend.
@@ -38,7 +38,7 @@ pub static CARDS: [ConsoleCard; 4] = [
         name: "writes",
         title: words::WRITES,
         scene: "lost-update",
-        note: "",
+        note: None,
         metrics: &[Metric::Conflicts, Metric::Retries],
         legend: words::CONFLICTS,
         second_line: |protections| match protections.stock {
@@ -55,7 +55,7 @@ pub static CARDS: [ConsoleCard; 4] = [
         name: "outbox",
         title: words::OUTBOX,
         scene: "dual-write",
-        note: "",
+        note: None,
         metrics: &[Metric::Outbox],
         legend: words::UNSENT,
         second_line: |_| None,
@@ -67,7 +67,7 @@ pub static CARDS: [ConsoleCard; 4] = [
         name: "ordering",
         title: words::ORDERING,
         scene: "late-event",
-        note: words::BEHIND_BROKER,
+        note: Some(words::BEHIND_BROKER),
         metrics: &[Metric::Stale],
         legend: words::IGNORED,
         second_line: |protections| {
@@ -82,7 +82,7 @@ pub static CARDS: [ConsoleCard; 4] = [
         name: "duplicates",
         title: words::DUPLICATES,
         scene: "retried-request",
-        note: "",
+        note: None,
         metrics: &[Metric::Duplicates],
         legend: words::EVENTS,
         second_line: |_| {
