@@ -66,8 +66,8 @@ impl OrderFindings {
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub(super) struct Order {
     aim: Option<TargetedFault>,
-    /// Whether `aim` is a random fault, and not that of a trigger.
-    is_aim_random: bool,
+    /// Whether a random fault is aimed at the order, or has struck it.
+    has_random_fault: bool,
     /// Whether the service has written its last version.
     is_done: bool,
     /// Whether the order will be cancelled, and took its unit while the saga was on.
@@ -207,18 +207,24 @@ impl Progress {
         self.begin_where(aim, |_| true)
     }
 
-    /// Allots the id of a background order that a random fault is aimed at.
-    pub fn begin_with_random_fault(&self, aim: TargetedFault) -> u64 {
-        let id = self.begin(Some(aim));
-        self.change_order(id, |order| order.is_aim_random = true);
+    /// Allots the id of a background order that a random fault is aimed at. A retried request needs no `aim`.
+    pub fn begin_with_random_fault(&self, aim: Option<TargetedFault>) -> u64 {
+        let id = self.begin(aim);
+        self.change_order(id, |order| order.has_random_fault = true);
         id
     }
 
     /// Removes the random faults that have not struck yet.
     pub fn withdraw_random_faults(&self) {
-        for order in locked(&self.0).orders.values_mut().filter(|order| order.is_aim_random) {
-            order.aim = None;
+        for order in locked(&self.0).orders.values_mut().filter(|order| order.has_random_fault) {
+            if order.aim.take().is_some() {
+                order.has_random_fault = false;
+            }
         }
+    }
+
+    pub fn has_random_fault(&self, id: u64) -> bool {
+        locked(&self.0).orders.get(&id).is_some_and(|order| order.has_random_fault)
     }
 
     /// Allots the next id that a trigger can use, and skips those before it.
@@ -436,7 +442,7 @@ impl Progress {
         };
         order.found = found;
         // A random fault whose event was lost must not strike the repair that publishes the event again.
-        order.aim = order.aim.filter(|_| !order.is_aim_random);
+        order.aim = order.aim.filter(|_| !order.has_random_fault);
         state.unsettled.remove(&id)
     }
 

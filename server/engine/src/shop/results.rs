@@ -104,12 +104,23 @@ impl Results {
     pub fn add_beside(&self, target: u64, orders: impl IntoIterator<Item = u64>) {
         let is_aimed =
             |record: &Record| matches!(record.result.trigger, Action::Crash { .. }) && record.has(target);
-        self.change_newest(is_aimed, |record| orders.into_iter().for_each(|order| record.add(order)));
+        self.add_bystanders(is_aimed, orders);
     }
 
     /// Adds an order to the broker outage, if there is one.
     pub fn add_to_outage(&self, order: u64) {
-        self.change_newest(|record| record.is_outage_of(Link::Broker), |record| record.add(order));
+        self.add_bystanders(|record| record.is_outage_of(Link::Broker), [order]);
+    }
+
+    /// Adds the orders in flight to a trigger's result.
+    pub fn add_in_flight(&self, action: u64) {
+        self.add_bystanders(|record| record.result.action == action, self.progress.in_flight());
+    }
+
+    /// Adds orders that a trigger has met, except those with a random fault, whose damage is not the trigger's.
+    fn add_bystanders(&self, is_meant: impl Fn(&Record) -> bool, orders: impl IntoIterator<Item = u64>) {
+        let orders = orders.into_iter().filter(|order| !self.progress.has_random_fault(*order));
+        self.change_newest(is_meant, |record| orders.for_each(|order| record.add(order)));
     }
 
     /// Names the product of a sale.

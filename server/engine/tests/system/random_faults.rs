@@ -211,6 +211,23 @@ async fn they_need_traffic_and_switching_them_off_ends_their_cut() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "slow: ./dev test full rust"]
+async fn an_outage_is_not_blamed_for_the_retries_of_random_faults() {
+    let server = Server::start(Limits::default()).await;
+    let shop = faulty_shop(&server, json!({ "protections": { "requests": "none", "stock": "none" } })).await;
+    // With slow payments, some retry is still on its way when the outage begins.
+    shop.change(json!({ "traffic": { "orders_per_s": 8, "payment_check_ms": 2_000 } })).await;
+    shop.until("a duplicate order", |now| now.sample.anomalies.duplicate_orders > 0).await;
+    let outage = shop.outcome(Action::Cut { target: Link::Broker }).await.action;
+    shop.until_more_orders(16).await;
+    shop.outcome(Action::Restore { target: Link::Broker }).await;
+    let result = shop.result_when(outage, |it| !it.is_open()).await;
+    assert!(result.orders.len() > 1, "background orders have met the outage");
+    assert_eq!(result.anomalies, Anomalies::default());
+    shop.stop().await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
 async fn a_press_during_a_random_cut_gets_its_own_result() {
     let server = Server::start(Limits::default()).await;
     let shop = faulty_shop(&server, json!({})).await;

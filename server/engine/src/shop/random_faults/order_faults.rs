@@ -78,7 +78,9 @@ impl OrderFaults {
         match fault {
             OrderFault::Contention => self.contend(request).await,
             OrderFault::LostResponse => {
-                lose_response::order_and_retry(&self.orders, &self.journal, &request).await
+                lose_response::order_unanswered(&self.orders, &self.journal, &request).await?;
+                let retry = Request { id: Some(self.progress.begin_with_random_fault(None)), ..request };
+                self.orders.order(&retry).await.map(drop)
             }
             OrderFault::Duplicate => {
                 self.orders.order(&self.aim(TargetedFault::Duplicate, request)).await.map(drop)
@@ -88,7 +90,7 @@ impl OrderFaults {
     }
 
     fn aim(&self, fault: TargetedFault, request: Request) -> Request {
-        let id = self.progress.begin_with_random_fault(fault);
+        let id = self.progress.begin_with_random_fault(Some(fault));
         self.has_aimed.store(true, Ordering::SeqCst);
         Request { id: Some(id), aim: Some(fault), ..request }
     }

@@ -7,17 +7,19 @@ use crate::shop::{Journal, Mark, OrderService, Request, SystemError};
 
 pub(super) fn strike(journal: Arc<Journal>) -> Strike {
     Strike::new("Response lost; the customer retries", |press| async move {
-        order_and_retry(&press.orders, &journal, &press.request(None).await?).await
+        let request = press.request(None).await?;
+        order_unanswered(&press.orders, &journal, &request).await?;
+        press.orders.order(&request).await.map(drop)
     })
 }
 
-/// The customer's side of the fault.
-pub async fn order_and_retry(
+/// Places an order, and loses its response.
+pub async fn order_unanswered(
     orders: &Arc<OrderService>,
     journal: &Journal,
     request: &Request,
 ) -> Result<(), SystemError> {
     let first = orders.order(request).await?;
     journal.mark(first.id, Mark::ResponseLost).await;
-    orders.order(request).await.map(drop)
+    Ok(())
 }

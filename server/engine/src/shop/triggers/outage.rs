@@ -6,7 +6,7 @@ use lab::shop::Link;
 
 use super::Strike;
 use super::press::Press;
-use crate::shop::{Health, Inspector, Progress, Results, ShopNetwork, SystemError, TargetedFault, Wiring};
+use crate::shop::{Health, Inspector, Results, ShopNetwork, SystemError, TargetedFault, Wiring};
 
 pub fn cut(link: Link, links: Links) -> Strike {
     let work = move |press| async move { links.cut(link, &press).await };
@@ -26,14 +26,13 @@ pub struct Links {
     network: Arc<ShopNetwork>,
     inspector: Arc<Inspector>,
     health: Arc<Health>,
-    progress: Arc<Progress>,
     results: Arc<Results>,
 }
 
 impl Links {
     pub fn new(wiring: &Wiring) -> Self {
-        let Wiring { network, inspector, health, progress, results, .. } = wiring.clone();
-        Self { network, inspector, health, progress, results }
+        let Wiring { network, inspector, health, results, .. } = wiring.clone();
+        Self { network, inspector, health, results }
     }
 
     async fn cut(&self, link: Link, press: &Press) -> Result<(), SystemError> {
@@ -45,7 +44,7 @@ impl Links {
                 press.aim(None).await?;
             }
         } else {
-            self.results.add(press.number, self.progress.in_flight());
+            self.results.add_in_flight(press.number);
             self.inspector.cut_link().await;
             // The refusal of this order is the effect that the trigger shows.
             let _ = press.aim(Some(TargetedFault::Outage)).await;
