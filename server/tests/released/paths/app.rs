@@ -319,9 +319,8 @@ const _: () = { use app::words::symptoms::{DatabaseError, ERRORS, EXAMPLES}; };
 const _: () = { use app::words::timeline::{ANSWER_LOST, COMMITS_OFFSET, COMMIT_REFUSED, CRASHES, GETS_PARTITION,
     GIVES_UP_PARTITION, IS_NOTIFIED, LEASE_EXPIRES, LOSES_PARTITION, NEW_ROWS, PUBLISHES, RECEIVES, RECEIVES_AGAIN,
     REJOINS, REQUEUED, ROWS, TIME_PASSES, VISIBLE_AGAIN, WRONG, deletes, inserts, numbered, sets, too_late, updates}; };
-const _: () = { use app::later::{bring_to_life}; };
 const _: () = { use app::pages::dashboard::{class_sale}; };
-const _: () = { use app::pages::later::{bring_to_life, later, once_alive}; };
+const _: () = { use app::pages::later::{later, once_alive}; };
 const _: () = { use app::pages::lesson::plan::{COMPARISON, Plan, RECORDINGS, RecordedTrigger, Recording, Side}; };
 const _: () = { use app::pages::lesson::{answer_order}; };
 const _: () = { use app::pages::path::summary::{PAGE}; };
