@@ -12,7 +12,7 @@ use tokio::time::timeout;
 use tokio_util::sync::CancellationToken;
 
 pub(super) use self::code::by_hand::latest_attempt;
-pub(super) use self::player::Player;
+pub(super) use self::player::SideRunner;
 use super::{System, SystemError, locked};
 
 /// The lease in a scene whose viewer waits for a lease to expire.
@@ -129,7 +129,7 @@ async fn run(system: System, scene: &SceneSpec, mut play: ScenePlay, signals: Si
     let playing = async {
         let shop = shop?;
         if play.state == PlayState::Playing {
-            let mut player = Player::new(shop, |results, traces| {
+            let mut player = SideRunner::new(shop, |results, traces| {
                 (play.results, play.traces) = (results.to_vec(), traces.to_vec());
                 play.traces.retain(|trace| !trace.steps.is_empty());
                 report(&play);

@@ -4,7 +4,7 @@ use futures::future::join_all;
 use lab::shop::scenes::{self, SideSpec};
 use lab::shop::{Action, ActionResult, Settings, TourRecording, TourStop, Trace};
 
-use super::scenes::{Player, SCENE_LEASE_MS};
+use super::scenes::{SCENE_LEASE_MS, SideRunner};
 use super::{Limits, System, SystemError, Systems};
 use crate::runs::{Lab, Priority};
 
@@ -65,8 +65,8 @@ async fn record_stops(system: System, stops: Vec<TourStop>) -> Result<Vec<Vec<Tr
 }
 
 /// A player that shows its progress to no one.
-fn player(system: &System) -> Player<impl FnMut(&[ActionResult], &[Trace])> {
-    Player::new(system.shop(), |_: &[ActionResult], _: &[Trace]| ())
+fn player(system: &System) -> SideRunner<impl FnMut(&[ActionResult], &[Trace])> {
+    SideRunner::new(system.shop(), |_: &[ActionResult], _: &[Trace]| ())
 }
 
 /// Starts a system for one recording, and stops it however the recording ends.

@@ -28,7 +28,7 @@ const CUT_BROKER: Action = Action::Cut { target: Link::Broker };
 type Pressed = (ActionResult, Vec<Trace>);
 
 /// Plays on one shop, and passes all results and traces to `show` each time that it looks at them.
-pub struct Player<Show> {
+pub struct SideRunner<Show> {
     shop: Arc<Shop>,
     show: Show,
     results: Vec<ActionResult>,
@@ -38,7 +38,7 @@ pub struct Player<Show> {
     engines_answered: Instant,
 }
 
-impl<Show: FnMut(&[ActionResult], &[Trace])> Player<Show> {
+impl<Show: FnMut(&[ActionResult], &[Trace])> SideRunner<Show> {
     pub fn new(shop: Arc<Shop>, show: Show) -> Self {
         let now = Instant::now();
         Self { shop, show, results: Vec::new(), traces: Vec::new(), began: now, engines_answered: now }
