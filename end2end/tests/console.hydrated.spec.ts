@@ -110,6 +110,15 @@ test('after a repair, no lost event counts as open damage', async ({ lab, shop }
   expect((await shop.check('lost_events')).rows).toEqual([]);
 });
 
+test('the audit calls no shop clean while a dead letter waits', async ({ lab, shop }) => {
+  await shop.open();
+  await shop.trigger({ kind: 'poison' });
+  await expect(lab.at('audit-verdict')).toContainText('1 dead letter');
+  await lab.at('audit-verdict').click();
+  await lab.at('rows-redrive').click();
+  await expect(lab.at('audit-verdict')).toHaveAttribute('data-tone', 'good');
+});
+
 test('a phone has the four numbers beside the stage, and a press returns to the stage', async ({ lab, page }) => {
   await page.setViewportSize({ width: 390, height: 844 });
   await open(lab, 'orders_per_s=0');

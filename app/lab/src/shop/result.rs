@@ -223,12 +223,15 @@ pub struct Finding {
     pub text: String,
     /// False if it is from before the fix.
     pub is_new: bool,
+    /// True for lost events that a later event has made up for.
+    #[serde(default)]
+    pub is_harmless: bool,
 }
 
 impl Finding {
     /// Creates the line.
     pub const fn new(id: u64, kind: AnomalyKind, text: String, is_new: bool) -> Self {
-        Self { id, kind, text, is_new }
+        Self { id, kind, text, is_new, is_harmless: false }
     }
 }
 

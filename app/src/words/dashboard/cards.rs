@@ -12,7 +12,7 @@ texts! {
     DUPLICATES = "Duplicates";
     TO_SCENES = "Open the scenes that explain this";
     TO_CHART = "Show in the large chart below";
-    BEHIND_BROKER = "Partitions keep order; retries behind the broker do not.";
+    BEHIND_BROKER = "Partitions keep order, but a retry can still arrive late.";
     PER_SECOND = "/s";
     NO_DATA = "no data";
 
@@ -80,6 +80,11 @@ pub fn ask_why(open: &Anomalies) -> String {
     }
 }
 
+/// The audit's verdict while it cannot judge the orders of dead letters.
+pub fn awaits_redrive(letters: u64) -> String {
+    format!("Audit: {}", many(letters, "dead letter waits", "dead letters wait"))
+}
+
 /// Lists the anomalies that have no wrong row now; empty if there are none.
 pub fn closed(repaired: &Anomalies, harmless: &Anomalies) -> String {
     let sentence = |(heading, totals): (&str, &Anomalies)| {
@@ -87,7 +92,7 @@ pub fn closed(repaired: &Anomalies, harmless: &Anomalies) -> String {
         let counts: Vec<String> = kinds.map(|kind| anomaly_count(*kind, totals.of(*kind))).collect();
         (!counts.is_empty()).then(|| format!("{heading}: {}.", counts.join(", ")))
     };
-    [("Repaired", repaired), ("Left no wrong row", harmless)]
+    [("Repaired", repaired), ("No wrong row now", harmless)]
         .into_iter()
         .filter_map(sentence)
         .collect::<Vec<_>>()

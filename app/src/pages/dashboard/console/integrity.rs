@@ -2,9 +2,10 @@
 
 use std::sync::Arc;
 
-use lab::shop::{AnomalyKind, Finding, Notice, NoticeKind};
+use lab::shop::{AnomalyKind, DEAD_LETTERS, Finding, Notice, NoticeKind, RowFilter};
 use leptos::prelude::*;
 
+use crate::pages::dashboard::dialogs::rows::open as open_rows;
 use crate::pages::dashboard::dialogs::why;
 use crate::pages::dashboard::state::{Dialogs, Measurements, Phase, Shop, ShopConnection};
 use crate::pages::dashboard::testids;
@@ -17,15 +18,19 @@ use crate::words::dashboard::{cards, integrity as words};
 pub fn verdict(connection: ShopConnection, measurements: Measurements, dialogs: Dialogs) -> AnyView {
     let open = move || measurements.damage.get().open;
     let newest = move || {
-        let is_open = |finding: &&Finding| open().of(finding.kind) > 0;
+        let is_open = |finding: &&Finding| !finding.is_harmless && open().of(finding.kind) > 0;
         measurements.audit.with(|audit| audit.findings.iter().find(is_open).map(|finding| finding.id))
     };
+    // The audit cannot judge an order while one of its events is a dead letter.
+    let dead_letters = move || measurements.sample.with(|sample| sample.gauges.dead_letters);
     let explain = move || match untrack(newest) {
         Some(anomaly) => why::open(dialogs, anomaly),
+        None if untrack(dead_letters) > 0 => open_rows(dialogs, DEAD_LETTERS, RowFilter::default()),
         None => browser::scroll_soon(testids::INTEGRITY, false),
     };
     let state = Memo::new(move |_| match open() {
         open if open.total() > 0 => ("bad", cards::ask_why(&open)),
+        _ if dead_letters() > 0 => ("idle", cards::awaits_redrive(dead_letters())),
         _ if connection.phase.get() == Phase::Live => ("good", cards::AUDIT_CLEAN.to_owned()),
         _ => ("idle", cards::AUDIT_UNKNOWN.to_owned()),
     });

@@ -28,7 +28,7 @@ pub fn open(dialogs: Dialogs, table: &'static str, filter: RowFilter) {
 
 /// Opens a table at its wrong rows if the audit has found any, and otherwise at its newest.
 pub fn open_at_problems(measurements: Measurements, dialogs: Dialogs, table: &'static str) {
-    let found: Anomalies = measurements.sample.with_untracked(|sample| sample.anomalies);
+    let found: Anomalies = measurements.damage.get_untracked().open;
     let mut filter = RowFilter::default();
     filter.is_wrong = match table {
         STOCK => found.lost_updates > 0,

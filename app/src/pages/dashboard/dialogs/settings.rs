@@ -1,16 +1,15 @@
 //! Shows the choice of engines, the list of what is simulated, and the curl command.
 
-use js_sys::{Function, Reflect};
 use lab::catalog::EngineCard;
 use lab::shop::{KAFKA, RABBITMQ, SHOP_BROKER_PORT};
 use leptos::prelude::*;
-use wasm_bindgen::JsCast;
 
 use crate::client::systems;
 use crate::pages::dashboard::setup::PORTS;
 use crate::pages::dashboard::state::{Shop, ShopConnection};
 use crate::pages::dashboard::{session, testids};
 use crate::parts::widgets::{self, Button, Choice, choice};
+use crate::platform::clipboard;
 use crate::platform::reactive::{Each, effect, flag, piece, text};
 use crate::words::dashboard::{self as words, brokers};
 
@@ -100,7 +99,9 @@ pub fn footer(connection: ShopConnection) -> AnyView {
         label.set(words::COPY);
     });
     let copy = move || {
-        label.set(if copy(&command.get_untracked()).is_some() { words::COPIED } else { words::COPY_BY_HAND })
+        clipboard::copy(&command.get_untracked(), move |is_copied| {
+            label.set(if is_copied { words::COPIED } else { words::COPY_BY_HAND });
+        });
     };
     view! {
         <div class="dash-foot">
@@ -117,11 +118,4 @@ pub fn footer(connection: ShopConnection) -> AnyView {
         </div>
     }
     .into_any()
-}
-
-/// Browsers offer the clipboard only on HTTPS and on localhost.
-fn copy(text: &str) -> Option<()> {
-    let clipboard = Reflect::get(&window().navigator(), &"clipboard".into()).ok()?;
-    let write: Function = Reflect::get(&clipboard, &"writeText".into()).ok()?.dyn_into().ok()?;
-    write.call1(&clipboard, &text.into()).ok().map(drop)
 }

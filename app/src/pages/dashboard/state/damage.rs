@@ -19,13 +19,13 @@ impl Damage {
         Self { open, harmless: status.harmless, repaired: status.repaired }
     }
 
-    /// Leaves out of a summary the kinds that no longer have any wrong row.
+    /// Leaves out of a summary the findings and the kinds that no longer have any wrong row.
     pub fn open_part_of(&self, mut audit: AuditSummary) -> AuditSummary {
         let is_closed = |kind: AnomalyKind| self.harmless.of(kind) > 0 && self.open.of(kind) == 0;
         for kind in AnomalyKind::ALL.iter().filter(|kind| is_closed(**kind)) {
             (*audit.earlier.of_mut(*kind), *audit.new.of_mut(*kind)) = (0, 0);
         }
-        audit.findings.retain(|finding| !is_closed(finding.kind));
+        audit.findings.retain(|finding| !finding.is_harmless && !is_closed(finding.kind));
         audit
     }
 

@@ -61,6 +61,15 @@ impl Ledger {
         self.findings.truncate(FINDINGS_MAX);
     }
 
+    /// Records whether an order's rows are right despite its lost events.
+    pub fn set_lost_events_harmless(&mut self, order: u64, is_harmless: bool) {
+        for (finding, subject) in &mut self.findings {
+            if finding.kind == AnomalyKind::LostEvents && *subject == Subject::Order(order) {
+                finding.is_harmless = is_harmless;
+            }
+        }
+    }
+
     pub fn expect_repair(&mut self, orders: &BTreeSet<u64>) {
         self.in_repair.extend(orders);
     }

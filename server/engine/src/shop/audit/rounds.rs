@@ -243,6 +243,9 @@ impl Rounds<'_> {
                 format!("{events} of order {id} never reached the broker: {}.{outcome}", names.join(", "));
             self.announce(|trails| trails.of_lost_events(id, &lost, text));
         }
+        if found.lost_events > 0 {
+            locked(&self.audit.ledger).set_lost_events_harmless(id, !found.misses_events);
+        }
         if found.surplus_shipments > before.surplus_shipments {
             let times = if shipments == 2 { "twice".to_owned() } else { format!("{shipments} times") };
             self.announce(|trails| {
