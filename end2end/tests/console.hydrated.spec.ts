@@ -27,7 +27,7 @@ test.afterEach(({ page }) => stopShop(page));
 test('the cards share the first screen with a close-up, a hold and a race, and their controls stay in place', async ({ lab, page }) => {
   await open(lab, 'orders_per_s=0');
   const controls = Object.entries(CARDS).flatMap(([card, ids]) => ids.map((id) => lab.at(`card-${card}`).getByTestId(id)));
-  const tops = () => Promise.all(controls.map(async (control) => Math.round((await control.boundingBox())!.y)));
+  const tops = (): Promise<number[]> => Promise.all(controls.map(async (control) => Math.round((await control.boundingBox())!.y)));
   for (const part of [lab.at('stage'), lab.at('audit-verdict'), ...controls]) await expect(part).toBeInViewport({ ratio: 1 });
   const before = await tops();
 
@@ -86,7 +86,7 @@ test('the scene of an outage leads to an outbox that fills and drains on the sta
   await expect(lab.at('card-outbox')).toBeVisible();
   await isLive(page);
   await lab.at('traffic').fill('5');
-  const level = () => lab.at('stage').locator('.shop-tank i').evaluate((tank: HTMLElement) => Number(tank.style.getPropertyValue('--fill')));
+  const level = (): Promise<number> => lab.at('stage').locator('.shop-tank i').evaluate((tank: HTMLElement) => Number(tank.style.getPropertyValue('--fill')));
   await expect.poll(level).toBeGreaterThan(50);
   await expect(lab.at('stage').locator('.shop-tank')).toBeVisible();
   await lab.at('trigger-cut-broker').click();
