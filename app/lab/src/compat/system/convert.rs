@@ -367,7 +367,7 @@ impl From<Fix> for shop::Fix {
 
 impl From<Finding> for shop::Finding {
     fn from(from: Finding) -> Self {
-        Self { id: from.id, kind: from.kind.into(), text: from.text, is_new: from.is_new }
+        Self { id: from.id, kind: from.kind.into(), text: from.text, is_new: from.is_new, is_harmless: false }
     }
 }
 
