@@ -232,7 +232,7 @@ fn unsent_events_stay_in_the_outbox_until_the_broker_is_back() {
     for trigger in [Action::Duplicate {}, Action::Reorder {}, Action::Restore { target: Link::Broker }] {
         let mut next = Scene { is_broker_cut: true, ..Scene::of(2, &trigger, Protections::ON) };
         next.follow(&before);
-        assert_eq!(next.is_close_up(), next.subject() == Subject::Recovery);
+        assert!(!next.is_close_up(), "{trigger:?}");
         assert_eq!(Film::of(&next).beat(0).picture.count(Place::Outbox), 3, "{trigger:?}");
         before = next;
     }
