@@ -11,7 +11,7 @@ use crate::limits::CACHED_MAX;
 use crate::limits::waits::Moment;
 use crate::report::doubt::Doubts;
 
-/// What an actor did next when earlier runs reached the same point, which tells us how long to wait for it.
+/// The next action of an actor when earlier runs reached the same point, which tells us how long to wait for it.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Continuation {
     Nothing,

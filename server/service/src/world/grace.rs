@@ -14,7 +14,7 @@ pub struct Grace {
     pub length: Duration,
     /// The total time spent waiting for late work, which does not count against the test's time limit.
     pub spent: Rc<Cell<Duration>>,
-    /// Whether we once waited a full grace period in vain for a worker to finish a row. Random sampling then
+    /// Whether a full grace period once passed without a worker finishing a row. Random sampling then
     /// does not wait again for other stuck rows.
     pub has_outlasted_row: bool,
 }
