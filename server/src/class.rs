@@ -4,7 +4,7 @@
 //! - [`welcome`] is the guests' page. It shows or opens the `activity` that the teacher has set.
 //! - `roster` keeps the guests and their work; `progress` assigns that work and shows it on the projector.
 //! - `file` keeps the class across a restart.
-//! - `buy` invites the audience to order from the teacher's system.
+//! - `buy` invites the audience to order from the teacher's system; `shop` keeps that the one on the projector.
 //! - [`talk`] is a list of links with notes, stepped through with two keys.
 //! - `slides` are a talk's syntax, break and ending; `clock` keeps its time.
 //! - `links` finds the spec behind a talk's stop or a vote's question.
@@ -26,6 +26,7 @@ pub mod plain;
 mod progress;
 pub mod room;
 pub(crate) mod roster;
+pub(crate) mod shop;
 mod slides;
 pub mod talk;
 pub mod vote;

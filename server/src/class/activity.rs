@@ -14,7 +14,7 @@ pub(super) const EXERCISES: &str = "/exercises/";
 /// The path prefix of a challenge's page.
 pub(super) const CHALLENGES: &str = "/challenges/";
 /// The key in a dashboard's address that opens the flash sale.
-const SALE_KEY: &str = "sale";
+pub(super) const SALE_KEY: &str = "sale";
 
 /// The kind of an activity.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]

@@ -46,6 +46,8 @@ async fn start_sale(
 ) -> Result<Response, ApiError> {
     require_teacher(&state, &headers)?;
     let guests = state.room.guests().iter().filter(|guest| guest.online).count();
+    // A projector that connects late must not reset this sale.
+    state.room.await_console(None);
     let text = match state.owners.teachers(&state.systems) {
         Some(system) => match system.trigger(class_sale(guests as u64)).await {
             Ok(_) => return Ok(Redirect::to(ROOM).into_response()),

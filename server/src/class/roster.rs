@@ -20,6 +20,7 @@ pub(crate) use self::attempt::{Attempt, Graded, Mark};
 pub(crate) use self::saved::SavedRoom;
 use super::activity::{Activity, EXERCISES};
 use super::clock::Timing;
+use super::shop::ShopStart;
 use crate::http::cookies;
 
 /// The most guests that the room lists. Further ones can take part, but the teacher does not see them.
@@ -192,6 +193,8 @@ struct Room {
     /// The page to which the teacher's desk has last sent the projector, and how often it has done that.
     projector_page: Option<String>,
     projector_moves: u64,
+    /// Set from the opening of a console's stop until the projector has connected to its shop.
+    awaited_console: Option<ShopStart>,
 }
 
 impl Room {
@@ -287,7 +290,7 @@ impl Roster {
     /// Sets the activity, and takes the shown attempt off the projector.
     pub(crate) fn set_activity(&self, activity: Activity) {
         self.change(|room| {
-            (room.activity, room.shown) = (activity, None);
+            (room.activity, room.shown, room.awaited_console) = (activity, None, None);
             room.announcements += 1;
         });
     }
@@ -377,6 +380,14 @@ impl Roster {
 
     pub(crate) fn projector_moves(&self) -> u64 {
         self.lock().projector_moves
+    }
+
+    pub(crate) fn await_console(&self, start: Option<ShopStart>) {
+        self.lock().awaited_console = start;
+    }
+
+    pub(crate) fn take_awaited_console(&self) -> Option<ShopStart> {
+        self.lock().awaited_console.take()
     }
 
     /// A kept attempt, by its number.

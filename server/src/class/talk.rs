@@ -20,7 +20,6 @@ use serde::Deserialize;
 
 use super::activity::{Activity, CHALLENGES, EXERCISES};
 use super::buy::countdown_button;
-use super::clock;
 use super::follow::leads;
 use super::links::{link_problem, path_of, vote_at};
 use super::progress::{PROJECTOR, lead_to_projector};
@@ -28,6 +27,7 @@ use super::room::{ROOM, require_teacher};
 use super::vote::{
     VOTE, lab_address, lead_to_vote, picture_of, put_to_the_room, run_button, take_new_result,
 };
+use super::{clock, shop};
 use crate::class::plain::{Alert, Layout, LinkButton, with_code};
 use crate::exercises::Library;
 use crate::http::cookies;
@@ -289,6 +289,7 @@ async fn go(
     if let Some(page) = state.share.as_ref().and_then(|_| involve_guests(&state, stop, to != "back")) {
         return open(response_headers, page);
     }
+    shop::open_stop(&state, &stop.link);
     // Without a room to ask, a lesson's question opens its run.
     let link = match stop.ask.then(|| vote_at(&stop.link, &catalog)) {
         Some(Ok((spec, Some(_)))) => lab_address(&spec, picture_of(&stop.link), &catalog),

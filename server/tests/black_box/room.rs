@@ -427,3 +427,27 @@ async fn flash_sale_opens_buy_and_reports_its_stock() {
     let mut feed = RoomFeed(connect_async(request).await.unwrap().0);
     assert_eq!(feed.until("/sale/holders/0", "Ada").await["tickets_left"], 1);
 }
+
+#[tokio::test]
+async fn sale_returns_the_guests_to_the_projectors_shop_and_empties_it() {
+    let room = Workshop::open().await;
+    let guest = room.join("").await;
+    let start = async || {
+        let quiet = json!({ "traffic": { "orders_per_s": 0 } });
+        room.post_json(&room.teacher, "/api/v1/systems", &quiet).await.header("location").to_owned()
+    };
+    let status = async |path: &str| room.get(&guest, path).await.json::<Value>();
+    let projected = start().await;
+    let sale = json!({ "kind": "flash-sale", "tickets": 2, "countdown_s": 0 });
+    assert_eq!(room.post_json(&room.teacher, &format!("{projected}/actions"), &sale).await.status, 202);
+    let other = start().await;
+    room.get(&room.teacher, "/talk/2").await;
+    for (client, expected) in [(&guest, &other), (&room.teacher, &projected)] {
+        let address = format!("ws://{}{projected}/feed?traces=1", room.server.address);
+        let mut request = address.into_client_request().unwrap();
+        request.headers_mut().insert("Cookie", client.parse().unwrap());
+        connect_async(request).await.unwrap();
+        assert_eq!(status("/api/v1/systems/teacher").await["id"], status(expected).await["id"]);
+    }
+    assert!(status(&projected).await["sale"].is_null());
+}

@@ -16,6 +16,7 @@ use super::{FLAG, Found};
 use crate::api::feed::socket::{DeliveryOptions, Disconnect, FeedSocket};
 use crate::api::feed::{CLIENT_MESSAGE_BYTES_MAX, permit};
 use crate::api::query::Pairs;
+use crate::class::shop::connect_console;
 use crate::http::problem::ApiError;
 use crate::state::AppState;
 
@@ -31,6 +32,10 @@ pub(super) async fn open(
     query.end()?;
     let upgrade = upgrade.map_err(|rejection| ApiError::NotAWebsocket(rejection.body_text()))?;
     let permit = permit(&state, &shown)?;
+    // The console asks for traces, and a scene's page does not.
+    if wants_traces {
+        connect_console(&state, &shown, &system).await;
+    }
     let (stop, metrics) = (state.stop.clone(), Arc::clone(&state.metrics));
     // The default read buffer is 128 KiB for each watcher, who sends only pongs and single words.
     let upgrade =

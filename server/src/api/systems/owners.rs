@@ -110,8 +110,22 @@ impl Owners {
     }
 
     /// Makes a system the one that its owner's watchers see.
-    pub(super) fn put_first(&self, id: &str) {
+    pub(crate) fn put_first(&self, id: &str) {
         self.lock().running.sort_by_key(|running| running.id != id);
+    }
+
+    /// Makes the teacher's latest system without a scene the one that the guests see.
+    pub(crate) fn put_console_first(&self, systems: &Systems) {
+        let own: Vec<System> =
+            self.lock().of(Owner::Teacher).filter_map(|running| systems.get(&running.id)).collect();
+        if let Some(console) = own.iter().find(|system| system.scene().is_none()) {
+            self.put_first(console.id());
+        }
+    }
+
+    /// Whether a guest has started this system.
+    pub(crate) fn is_guests(&self, id: &str) -> bool {
+        self.lock().running.iter().any(|running| running.id == id && matches!(running.owner, Owner::Guest(_)))
     }
 
     /// Whether an owner had a running system at the last reservation, or has got one since.

@@ -9,7 +9,7 @@ use crate::pages::dashboard::setup::SYSTEM_KEY;
 use crate::pages::dashboard::state::{LiveStatus, Phase, Shop, ShopConnection, storage};
 use crate::pages::dashboard::{PAGE, banners, sale, session, testids};
 use crate::parts::widgets::Button;
-use crate::platform::reactive::{flag, piece_when, text};
+use crate::platform::reactive::{effect, flag, piece_when, text};
 use crate::words::dashboard::{NO_SCRIPT, NO_TEACHER, sale as words};
 
 /// Renders the customer's view.
@@ -49,6 +49,12 @@ pub fn form(connection: ShopConnection, status: LiveStatus) -> AnyView {
     let (is_busy, last) = (RwSignal::new(false), RwSignal::new(None::<Receipt>));
     let ticket = move || status.sale.with(|sale| sale.as_ref().map(|sale| sale.product.clone()));
     let receipt = move || last.get().filter(|receipt| receipt.ticket == ticket());
+    // After a reset, the next sale's ticket has the same name again.
+    let offered = Memo::new(move |_| ticket());
+    effect(move || {
+        offered.track();
+        last.set(None);
+    });
     // One ticket each, so that the number of orders is the number of people.
     let has_ticket = move || receipt().is_some_and(|receipt| receipt.is_placed && receipt.ticket.is_some());
     let buy = move || {
