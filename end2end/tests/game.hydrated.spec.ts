@@ -153,7 +153,7 @@ test('a given run is stepped, and only a sound strategy wins it', async ({ lab, 
 test('taught strategies come first, and a flawed winner names its fault', async ({ lab }) => {
   await open(lab, 'two-buyers-safe');
   const taught = await lab.at('game-strategy').locator('optgroup:first-of-type option').evaluateAll((all) => all.map((option) => option.getAttribute('value')));
-  expect(taught).toEqual(['unprotected', 'atomic-update', 'transaction-only', 'row-lock']);
+  expect(taught).toEqual(['atomic-update', 'row-lock', 'transaction-only', 'unprotected']);
   await play(lab, choose('distributed-lock-no-owner-check'));
   await ends(lab, 'solved');
   await expect(lab.at('challenge-outcome')).toContainText('past its lease');
@@ -235,3 +235,16 @@ for (const [name, solution] of Object.entries(SOLUTIONS)) {
     if (!solution.includes('game-try')) await expect(lab.at('step-rows').locator('[data-wrong]').first()).toBeInViewport();
   });
 }
+
+test('no position in all menus solves the capstone', async ({ lab, page }) => {
+  test.slow();
+  for (const position of [0, 1, -1]) {
+    await open(lab, 'the-whole-way');
+    await expect(page.locator('.game-stage select')).toHaveCount(5);
+    for (const menu of await page.locator('.game-stage select').all()) {
+      await menu.selectOption(await menu.locator('option').nth(position).getAttribute('value'));
+    }
+    await lab.at('game-try').click();
+    await ends(lab, 'not-yet');
+  }
+});

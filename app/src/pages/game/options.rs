@@ -1,4 +1,6 @@
 //! Offers the protections in a challenge that asks to prevent a bug: a strategy, or an option for each stage.
+//!
+//! The menus are alphabetical, because the catalog lists each fix after the mistakes.
 
 use lab::catalog::{Catalog, Setting, StrategyCard};
 use lab::challenge::{Challenge, Means};
@@ -44,7 +46,9 @@ fn StrategyField(game: Game, chosen: RwSignal<Spec>) -> impl IntoView {
         game.challenge.with_value(|challenge| game.shelf.with_value(|catalog| taught(challenge, catalog)));
     let (mut known, mut others, mut specs) = (Vec::new(), Vec::new(), Vec::new());
     game.shelf.with_value(|catalog| {
-        for card in catalog.strategies_of(&given.scenario) {
+        let mut cards: Vec<&StrategyCard> = catalog.strategies_of(&given.scenario).collect();
+        cards.sort_by(|one, other| one.title.cmp(&other.title));
+        for card in cards {
             let Some(spec) = with_strategy(&given, card, catalog) else { continue };
             let group = if taught.contains(&card.name) { &mut known } else { &mut others };
             group.push(option(card.name.clone(), card.title.clone(), card.name == given.strategy));
@@ -74,8 +78,10 @@ fn StrategyField(game: Game, chosen: RwSignal<Spec>) -> impl IntoView {
 #[component]
 fn StageField(stage: Setting, chosen: RwSignal<Spec>) -> impl IntoView {
     let given = stage.written(chosen.with_untracked(|spec| spec.knob(&stage.name)));
+    let mut choices = Vec::from_iter(&stage.words);
+    choices.sort_by(|one, other| one.title.cmp(&other.title));
     let options =
-        stage.words.iter().map(|word| option(word.name.clone(), word.title.clone(), word.name == given));
+        choices.into_iter().map(|word| option(word.name.clone(), word.title.clone(), word.name == given));
     let (options, label) = (options.each(), stage.label.clone());
     let (id, name) = (format!("game-{}", stage.name), stage.name.clone());
     let (label_id, testid) = (id.clone(), id.clone());
