@@ -13,6 +13,7 @@ use tokio_util::sync::CancellationToken;
 
 use super::activity::{Activity, Kind};
 use super::roster::SavedRoom;
+use super::talk::{SavedStop, involve_guests};
 use super::{clock, vote};
 use crate::http::share::{Keys, Share};
 use crate::state::AppState;
@@ -89,13 +90,10 @@ impl ClassFile {
         state.room.restore(room);
         let is_same_talk =
             talk.as_ref().map(|(title, _)| title) == state.talk.as_ref().map(|talk| &talk.title);
-        let stop = match (talk, &state.talk) {
-            (Some((_, number)), Some(current)) if is_same_talk => {
-                current.saved_stop(number, stop_title.as_deref())
-            }
-            _ => 0,
-        };
-        state.talk_stop.store(stop, Ordering::Relaxed);
+        if let Some((_, number)) = talk.filter(|_| is_same_talk) {
+            let activity = state.room.activity().title;
+            restore_stop(state, SavedStop { number, title: stop_title.as_deref(), activity: &activity });
+        }
         let activity = state.room.activity();
         let question = clock::current_stop(state).filter(|stop| stop.ask);
         let goes_on = match activity.kind {
@@ -132,6 +130,21 @@ impl ClassFile {
             };
             served.run_until_cancelled(next_change).await;
         }
+    }
+}
+
+/// Returns to the saved stop. If the talk no longer has it, the next one begins.
+fn restore_stop(state: &AppState, saved: SavedStop<'_>) {
+    let Some(talk) = state.talk.as_deref() else { return };
+    let number = saved.number_in(talk);
+    state.talk_stop.store(number, Ordering::Relaxed);
+    let Some(stop) = clock::current_stop(state) else { return };
+    if saved.title_in(talk).is_some_and(|title| title != stop.title) {
+        state.room.begin_stop(number);
+        involve_guests(state, stop, true);
+    }
+    if number != saved.number {
+        state.room.mark_renumbered();
     }
 }
 

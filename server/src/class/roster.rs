@@ -190,6 +190,8 @@ struct Room {
     /// The attempt on the projector.
     shown: Option<Arc<Attempt>>,
     timing: Option<Timing>,
+    /// Whether the stop has got another number in a restart, so that the teacher's cookie is outdated.
+    is_renumbered: bool,
     /// The page to which the teacher's desk has last sent the projector, and how often it has done that.
     projector_page: Option<String>,
     projector_moves: u64,
@@ -356,10 +358,19 @@ impl Roster {
     pub(crate) fn begin_stop(&self, number: usize) {
         self.change(|room| {
             let now = SystemTime::now();
+            room.is_renumbered = false;
             let earlier = room.timing.filter(|_| number > 1);
             room.timing =
                 Some(Timing { talk_began: earlier.map_or(now, |it| it.talk_began), stop_began: now });
         });
+    }
+
+    pub(crate) fn mark_renumbered(&self) {
+        self.lock().is_renumbered = true;
+    }
+
+    pub(crate) fn is_renumbered(&self) -> bool {
+        self.lock().is_renumbered
     }
 
     pub(crate) fn timing(&self) -> Option<Timing> {

@@ -144,8 +144,12 @@ fn tasks(state: &AppState) -> Vec<Activity> {
 }
 
 fn score(state: &AppState, guest: Uuid) -> AnyView {
-    let (tasks, score) = (tasks(state), state.room.score(guest));
+    let (mut tasks, score) = (tasks(state), state.room.score(guest));
     let is_solved = |task: &Activity| score.solved.contains(&task.page);
+    // A solved task counts even if the talk does not have it, or no longer.
+    let mut others = Activity::tasks(state);
+    others.retain(|task| is_solved(task) && !tasks.contains(task));
+    tasks.append(&mut others);
     let solved = tasks.iter().filter(|task| is_solved(task)).count();
     let mut sentence = format!("You solved {solved} of {} tasks.", tasks.len());
     if score.votes > 0 {

@@ -3,6 +3,7 @@
 //! The current stop is stored in a cookie, so two teachers can be at different stops.
 
 mod file;
+mod saved;
 
 use std::sync::atomic::Ordering;
 
@@ -18,6 +19,7 @@ use lab::wire::ViewState;
 use leptos::prelude::*;
 use serde::Deserialize;
 
+pub(super) use self::saved::SavedStop;
 use super::activity::{Activity, CHALLENGES, EXERCISES};
 use super::buy::countdown_button;
 use super::follow::leads;
@@ -71,8 +73,6 @@ const PAGES: [&str; 20] = [
     "class",
     "talk",
 ];
-/// The titles of the workshop's stops that did not exist when classes were saved without their stop's title.
-const LATER_STOPS: [&str; 2] = ["The room steps the race", "The same crash in a running shop"];
 const KEYS: &str = include_str!("keys.js");
 
 /// A talk: a list of pages to present, with notes.
@@ -124,19 +124,6 @@ impl Talk {
             let name = path_of(&stop.link).strip_prefix(EXERCISES).filter(|name| !name.is_empty())?;
             exercises.get(name).is_none().then(|| format!("there is no exercise {name:?}."))
         })
-    }
-
-    /// The number that the stop of a saved class has now.
-    pub(super) fn saved_stop(&self, number: usize, title: Option<&str>) -> usize {
-        let Some(index) = number.checked_sub(1) else { return 0 };
-        let stops = self.stops.iter().zip(1_usize..);
-        let found = match title {
-            Some(title) => {
-                stops.filter(|(stop, _)| stop.title == title).min_by_key(|(_, now)| now.abs_diff(number))
-            }
-            None => stops.filter(|(stop, _)| !LATER_STOPS.contains(&stop.title.as_str())).nth(index),
-        };
-        found.map_or(number, |(_, now)| now)
     }
 
     fn report(&self, problem: impl Fn(&Stop) -> Option<String>) -> Vec<String> {
@@ -262,7 +249,9 @@ async fn go(
     // With an empty response, the browser stays on its page.
     let Some(talk) = presenters_talk(&state, &headers) else { return StatusCode::NO_CONTENT.into_response() };
     let last = talk.stops.len();
-    let current = if is_from_desk { state.talk_stop.load(Ordering::Relaxed) } else { current_stop(&headers) };
+    let ignores_cookie = is_from_desk || state.room.is_renumbered();
+    let current =
+        if ignores_cookie { state.talk_stop.load(Ordering::Relaxed) } else { current_stop(&headers) };
     // The cookie may come from a longer talk.
     let current = current.min(last);
     let number = match to.as_str() {
@@ -339,7 +328,7 @@ pub(super) fn desk_controls(state: &AppState) -> AnyView {
 }
 
 /// Sets the guests' activity for a stop. Returns the page that the teacher shows meanwhile, unless that is the stop's link.
-fn involve_guests(state: &AppState, stop: &Stop, votes_anew: bool) -> Option<&'static str> {
+pub(super) fn involve_guests(state: &AppState, stop: &Stop, votes_anew: bool) -> Option<&'static str> {
     if stop.ask && put_to_the_room(state, &stop.link, votes_anew).is_ok() {
         return Some(VOTE);
     }
@@ -439,19 +428,6 @@ mod tests {
             matches!(&problems[..], [only] if only.starts_with("stop 2") && only.contains("inbx")),
             "{problems:?}"
         );
-    }
-
-    #[test]
-    fn saved_class_continues_at_the_same_stop() {
-        let talk = Talk::read("workshop".as_ref()).unwrap();
-        let link = |number, title| talk.stops[talk.saved_stop(number, title) - 1].link.as_str();
-        assert_eq!(
-            [5, 10, 22].map(|number| link(number, None)),
-            ["/room/syntax", "/room/break", "/room/ending"]
-        );
-        assert_eq!(link(3, Some("Break")), "/room/break");
-        assert_eq!(link(5, Some("A deleted stop")), "/room/syntax");
-        assert_eq!(talk.saved_stop(0, None), 0);
     }
 
     #[test]

@@ -5,6 +5,7 @@ use std::os::unix::fs::PermissionsExt;
 use std::time::{Duration, SystemTime};
 
 use serde_json::{Value, json};
+use server::class::talk::Talk;
 
 use crate::client::{Folder, PATIENCE};
 use crate::sections;
@@ -78,6 +79,77 @@ async fn class_of_each_release_keeps_its_code() {
         let stored: Value = serde_json::from_str(text).unwrap();
         let workshop = Workshop::without_postgres(&data, &[]).await;
         assert_eq!(workshop.code, stored["keys"]["code"].as_str().unwrap());
+    }
+}
+
+/// The stops of each release's workshop, and whether that release saved the title of a class's stop.
+const RELEASED_WORKSHOPS: [(&str, bool); 4] = [
+    (include_str!("../released/b706aa87/workshop.tsv"), false),
+    (include_str!("../released/b9bbb5d8/workshop.tsv"), false),
+    (include_str!("../released/ca81a025/workshop.tsv"), false),
+    (include_str!("../released/bfc03a96/workshop.tsv"), true),
+];
+
+/// The kind of activity at a workshop's stop, and the page to which `/class` then redirects.
+fn activity_at(link: &str) -> (&str, Option<&str>) {
+    match link.split('/').nth(1).unwrap() {
+        "lessons" => ("vote", None),
+        "exercises" => ("exercise", Some(link)),
+        "challenges" => ("challenge", Some(link)),
+        _ if link.contains("sale=1") => ("buy", Some("/dashboard?buy")),
+        _ => ("watch", None),
+    }
+}
+
+/// Opens a class that a release saved at this stop. Expects the first stop from there on that today's workshop has.
+async fn continue_released_class((stops, saves_title): (&str, bool), number: usize) {
+    let onward = Vec::from_iter(stops.lines().skip(number - 1).map(|line| line.split_once('\t').unwrap()));
+    let (title, link) = onward[0];
+    let (kind, page) = activity_at(link);
+    let mut class: Value = serde_json::from_str(include_str!("class-1.json")).unwrap();
+    class["talk"][1] = json!(number);
+    class["stop_title"] = json!(saves_title.then_some(title));
+    let watched = if kind == "watch" { title } else { "" };
+    class["room"]["activity"] = json!({
+        "kind": kind, "title": watched, "page": page.unwrap_or("/class"), "prompt": "", "awaits_sale": kind == "buy",
+    });
+    let data = Folder::new();
+    data.file(FILE, class.to_string().as_str());
+    let workshop = Workshop::without_postgres(&data, &[]).await;
+
+    let today = Talk::read("workshop".as_ref()).unwrap().stops;
+    let remaining =
+        |old: &(&str, &str)| today.iter().position(|stop| stop.title == old.0 || stop.link == old.1);
+    let index = onward.iter().find_map(remaining).unwrap();
+    let is_at = async |index: usize| {
+        let heading = format!("{} of {}: {}", index + 1, today.len(), today[index].title);
+        workshop.send(&workshop.teacher, "GET /talk/notes", "").await.body.contains(&heading)
+    };
+    assert!(is_at(index).await, "{number}: {title}");
+    assert_eq!(guests(&workshop).await[0]["solved"], json!(["lost-update"]));
+    let phone = workshop.send(&workshop.guest(1), "GET /class", "").await;
+    assert_eq!(phone.header("location"), activity_at(&today[index].link).1.unwrap_or_default(), "{title}");
+    assert_eq!(phone.body.contains("name=\"guess\""), today[index].ask, "{title}");
+    workshop.send(&format!("{}; interleave-talk={number}", workshop.teacher), "GET /talk/next", "").await;
+    assert!(is_at((index + 1).min(today.len() - 1)).await, "the projector goes on from {title}");
+    workshop.stop().await;
+}
+
+#[tokio::test]
+async fn released_class_continues_at_its_stop_or_the_next() {
+    // Stop 19 was the ending at first, and later a scene. Stop 16 was an exercise.
+    for (release, number) in [(0, 19), (2, 19), (3, 16)] {
+        continue_released_class(RELEASED_WORKSHOPS[release], number).await;
+    }
+}
+
+#[tokio::test]
+#[ignore = "slow: ./dev test full rust"]
+async fn released_class_continues_from_every_stop() {
+    for release in RELEASED_WORKSHOPS {
+        for number in 1..=release.0.lines().count() {
+            continue_released_class(release, number).await;
+        }
     }
 }
 

@@ -40,6 +40,11 @@ impl Talk {
         selects(file, WORKSHOP)
     }
 
+    /// Whether this is the embedded workshop, and not a teacher's edited copy.
+    pub(super) fn is_built_in_workshop(&self) -> bool {
+        BUILT_IN.iter().any(|(name, text)| *name == WORKSHOP && Self::parse(text).as_ref() == Ok(self))
+    }
+
     pub(super) fn parse(text: &str) -> Result<Self, String> {
         let text = text_file::plain_json(text);
         // A file that needs no leniency is parsed directly, which also rejects repeated fields.
