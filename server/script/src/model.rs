@@ -4,6 +4,7 @@
 //! with a doubt ends as "broken" or "undecided".
 
 pub mod chance;
+pub mod external_tables;
 pub mod late_locks;
 
 mod code;
@@ -67,6 +68,7 @@ impl Model {
         catalog: &Catalog,
         connection: &mut Connection,
     ) -> Result<Self, Failure> {
+        external_tables::check_names(script, catalog)?;
         let tables = catalog.relations.iter().map(|relation| relation.word.clone()).collect();
         let (routines, mut model) =
             (Routines::read(connection, script.database, tables).await?, Self::default());

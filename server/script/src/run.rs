@@ -13,7 +13,7 @@ use super::conflicts::Footprint;
 use super::database::{Hints, Keep, SqlError, Waits};
 use super::failure::Place;
 use super::harness::Harness;
-use super::model::late_locks;
+use super::model::{external_tables, late_locks};
 
 use super::scheduler::{Job, PAUSE_MAX};
 use super::session::{Next, Session, Unit};
@@ -278,6 +278,11 @@ impl<'h, 'a> Run<'h, 'a> {
         if let Next::Statement(statement) = session.next {
             if self.harness.delays_locks && self.harness.model.has_late_lock(statement) {
                 job.sql = late_locks::waiting(&job.sql);
+            }
+            if let Some(doubt) =
+                external_tables::doubt(script, &self.harness.catalog, statement, !autocommits)
+            {
+                self.harness.model.doubt(doubt);
             }
             self.harness.count_start(statement);
         }

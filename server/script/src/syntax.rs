@@ -88,6 +88,7 @@ pub struct Parts {
     pub fails_on_error: bool,
     /// Those of `-- @assume`.
     pub assumptions: BTreeSet<Assumption>,
+    pub external_tables: Vec<ExternalTable>,
     /// The first GRANT, REVOKE or OWNER TO that the setup skips.
     pub skipped_privilege: Option<Place>,
     /// The included files, which are part of `text`.
@@ -98,6 +99,14 @@ impl Default for Parts {
     fn default() -> Self {
         Self::new(Format::Sql, Database::default())
     }
+}
+
+/// A table that stands for another system, such as a broker.
+#[derive(Debug)]
+pub struct ExternalTable {
+    pub name: String,
+    /// The place of its `-- @external-table`.
+    pub place: Place,
 }
 
 /// One connection.
@@ -214,6 +223,7 @@ impl Parts {
             invariants: Vec::new(),
             fails_on_error: false,
             assumptions: BTreeSet::new(),
+            external_tables: Vec::new(),
             skipped_privilege: None,
             files: Vec::new(),
         }

@@ -4,6 +4,8 @@ use super::assumptions;
 use super::dump::pattern;
 
 const KNOWN: [&str; 5] = ["database", "setup", "session", "invariant", "fail-on-error"];
+/// Unlike the known directives, this one is not guessed from its start: `-- @external` is an ordinary comment.
+pub const EXTERNAL_TABLE: &str = "external-table";
 /// Words that people write in place of a directive.
 const SYNONYMS: [&str; 19] = [
     "assert",
@@ -51,6 +53,7 @@ pub fn of(comment: &str) -> Option<&str> {
         || is_short
             && strsim::damerau_levenshtein(&name, "assume") <= 1
             && assumptions::is_list(split(directive).1)
+        || is_short && strsim::damerau_levenshtein(&name, EXTERNAL_TABLE) <= DISTANCE_MAX
         || COPIES.is_match(directive))
     .then_some(directive)
 }

@@ -11,7 +11,7 @@ use super::includes;
 use super::program::{self, Assignment, Program};
 use super::statement::{self, Kind, Statement};
 use super::tokens::{Class, Token, check_pasted, tokenize_script, with_plain_spaces};
-use super::{Format, Invariant, Parts, Session, Source};
+use super::{ExternalTable, Format, Invariant, Parts, Session, Source};
 use crate::failure::{Place, clip};
 use crate::limits::{BRANCHES_MAX, RETRIES_MAX, SESSIONS_MAX};
 use crate::value::Value;
@@ -34,6 +34,7 @@ pub(super) fn parse(text: String, chosen: Option<Database>, source: Source) -> R
         .and_then(|tokens| includes::splice(&prepared, tokens, &files, source.included_bytes_max()));
     tokens
         .and_then(|tokens| parser.take_assumptions(tokens))
+        .map(|tokens| parser.take_external_tables(tokens))
         .and_then(|tokens| parser.sections(&tokens))
         .map_err(|error| includes::locate(&files, error))?;
     Ok(Parts { text, files, ..parser.parts })
@@ -60,6 +61,19 @@ impl Parser<'_> {
             self.parts.assumptions.extend(assumptions::parse(directive.place, split(&directive.text).1)?);
         }
         Ok(tokens)
+    }
+
+    /// The tokens without `@external-table`, which may stand anywhere and starts no section.
+    fn take_external_tables(&mut self, mut tokens: Vec<Token>) -> Vec<Token> {
+        let is_declaration = |token: &mut Token| {
+            token.class == Class::Directive
+                && split(&token.text).0.eq_ignore_ascii_case(directives::EXTERNAL_TABLE)
+        };
+        for directive in tokens.extract_if(.., is_declaration) {
+            let name = split(&directive.text).1.to_lowercase();
+            self.parts.external_tables.push(ExternalTable { name, place: directive.place });
+        }
+        tokens
     }
 
     fn sections(&mut self, tokens: &[Token]) -> Result<(), ScriptError> {
@@ -95,7 +109,7 @@ impl Parser<'_> {
                     self.parts.invariants.push(invariant);
                 }
                 _ => {
-                    let known = "@database, @setup, @session, @invariant, @assume and @fail-on-error";
+                    let known = "@database, @setup, @session, @invariant, @assume, @external-table and @fail-on-error";
                     return Err(head
                         .place
                         .error(format!("unknown directive @{}; there are {known}", clip(name))));

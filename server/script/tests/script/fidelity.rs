@@ -248,3 +248,15 @@ fn near_directives_and_pasted_mistakes_are_named() {
         assert!(error.message.contains(cause), "{rest}: {error}");
     }
 }
+
+#[tokio::test]
+async fn an_external_table_joins_no_transaction() {
+    let setup = "-- @external-table broker\ncreate table broker (id int);";
+    let publish = "insert into broker select id from t;";
+    for (session, expected, cause) in [
+        (format!("begin;\n{ADD}\nselect * from broker;\ncommit;\n{publish}"), Holds, ""),
+        (format!("begin;\n{ADD}\n{publish}\ncommit;"), Undecided, "broker stands for another system"),
+    ] {
+        assert_verdict(Sqlite, &counting(setup, &session), expected, cause).await;
+    }
+}
