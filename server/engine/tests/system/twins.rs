@@ -100,6 +100,7 @@ const LATE_EVENT: &[Guard] = &[
         removal: &[("commit;", ""), (":client_id;", ":client_id;\ncommit;")],
     },
 ];
+const GAP_ACK: &str = "insert into acks values (:seen_handled, :seen_version);";
 const GAP: &[Guard] = &[
     INBOX,
     Guard {
@@ -116,6 +117,17 @@ const GAP: &[Guard] = &[
     Guard {
         shown: &["while", "begin", "delete from buffer", "apply", "commit"],
         removal: &[("  begin;", ""), ("  commit;", "")],
+    },
+    Guard {
+        shown: &["while", "after the loop: acknowledge"],
+        removal: &[
+            (GAP_ACK, ""),
+            (
+                "commit;",
+                "commit;\nselect version from order_view \\gset\ninsert into acks values (true, :version);",
+            ),
+            ("\\retry", ""),
+        ],
     },
 ];
 const RETRIED_REQUEST: &[Guard] = &[
@@ -216,7 +228,10 @@ pub fn check_listing(scene: &SceneSpec, side: usize, listing: &Listing) {
     }
 }
 
-fn edited(script: &str, replacements: &[(&str, &str)]) -> String {
+/// Pairs of a text and its replacement.
+type Edits<'a> = &'a [(&'a str, &'a str)];
+
+fn edited(script: &str, replacements: Edits<'_>) -> String {
     replacements.iter().fold(script.to_owned(), |script, (old, new)| {
         assert!(script.contains(old), "{old} is not in {script}");
         script.replacen(old, new, 1)
@@ -283,4 +298,36 @@ async fn publishing_inside_the_transaction_does_not_fix_a_dual_write() {
     let bug = examples::find("scene-dual-write").expect("a twin").text;
     let commit_last = [("commit;", ""), ("('order-1.3');", "('order-1.3');\ncommit;")];
     expect_verdict(&edited(bug, &commit_last), Database::Postgres, Verdict::Broken).await;
+}
+
+#[tokio::test]
+#[ignore = "slow: ./dev test full rust"]
+async fn no_twin_holds_if_it_tells_the_broker_too_early() {
+    const ACK: &str = "update broker set acked = true";
+    let cases: [(&str, Edits<'_>, Verdict); 5] = [
+        (
+            "scene-dual-write",
+            &[
+                ("commit;", "savepoint s;"),
+                ("('order-1.3');", "('order-1.3');\nrelease savepoint s;\ncommit;"),
+            ],
+            Verdict::Undecided,
+        ),
+        ("scene-second-delivery-fixed", &[("commit;", &format!("{ACK};\ncommit;"))], Verdict::Undecided),
+        (
+            "scene-late-event-fixed",
+            &[("begin;", &format!("{ACK} where consumer = :client_id;\nbegin;"))],
+            Verdict::Broken,
+        ),
+        (
+            "scene-compensation-fixed",
+            &[("commit;", "savepoint s;"), ("acks \\gset", "acks \\gset\ncommit;")],
+            Verdict::Undecided,
+        ),
+        ("scene-gap-fixed", &[("begin;", "insert into acks values (false, 1);\nbegin;")], Verdict::Broken),
+    ];
+    for (name, edits, expected) in cases {
+        let text = examples::find(name).expect("a twin").text;
+        expect_verdict(&edited(text, edits), Database::Postgres, expected).await;
+    }
 }

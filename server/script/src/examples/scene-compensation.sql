@@ -12,7 +12,7 @@ create table crash (missing int not null);
 insert into stock values ('console', 9, 0, 1);
 insert into orders values (1, 'cancelled');
 -- A table stands for the broker, which loses the first acknowledgement.
--- Unlike a broker, it can join a transaction. The last invariant forbids that.
+-- @external-table broker
 create table broker (id text not null, acks int not null);
 
 -- @session consumer retry 1
@@ -40,7 +40,8 @@ select amount, version from stock where product = 'console' \gset
 
 -- @session crash
 -- A crash of all other sessions would leave what this one sees.
-select count(*) as missing from inbox, stock where returned = 0 \gset
+select count(*) as missing
+  from (select id from inbox union select id from broker) as handled, stock where returned = 0 \gset
 \if :missing <> 0
   insert into crash values (:missing);
 \endif
@@ -48,7 +49,7 @@ select count(*) as missing from inbox, stock where returned = 0 \gset
 -- @invariant each order takes one unit, and each handled cancellation returns one
 select amount = 10 - (select count(*) from orders) + (select count(*) from inbox) from stock;
 
--- @invariant a crash leaves no event in the inbox without its undo
+-- @invariant a crash leaves no handled or acknowledged event without its undo
 select count(*) = 0 from crash;
 
 -- @invariant the cancellation is handled

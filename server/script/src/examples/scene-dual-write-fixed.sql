@@ -8,7 +8,7 @@ create table orders (id int primary key, status text not null, version int not n
 create table outbox (id text not null, state text not null);
 create table crash (missing int not null);
 -- A table stands for the broker.
--- Unlike a broker, it can join a transaction. The last invariant forbids that.
+-- @external-table broker
 create table broker (id text not null);
 insert into orders values (1, 'paid', 2);
 insert into outbox values ('order-2.1', 'waits');

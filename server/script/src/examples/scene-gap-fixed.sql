@@ -8,7 +8,10 @@ create table order_view (order_id int primary key, total int, version int);
 create table inbox (id text primary key);
 create table buffer (id text primary key, order_id int, version int, change int);
 create table crash (missing int not null);
--- A table stands for the broker. These events carry changes, such as "add 5".
+-- Two tables stand for the broker. Its events carry changes, such as "add 5".
+-- @external-table broker
+-- @external-table acks
+create table acks (is_handled bool not null, view_version int not null);
 create table broker (consumer int primary key, id text, version int, change int);
 insert into broker values (0, 'order-1.2', 2, 5), (1, 'order-1.3', 3, 20);
 insert into order_view values (1, 100, 1);
@@ -46,9 +49,15 @@ select b.id, b.version, b.change from buffer b join order_view v using (order_id
   -- A script has no loop. It looks again through a redelivery, which the inbox drops.
   \retry
 \endif
+-- Acknowledge last. The row notes what a crash right afterwards would leave.
+select exists (select 1 from inbox where id = :id) as handled, version from order_view \gset seen_
+insert into acks values (:seen_handled, :seen_version);
 
 -- @invariant the view has every change once, and the last version
 select total = 125 and version = 3 from order_view;
 
 -- @invariant after a crash, each event in the inbox is applied or buffered
 select count(*) = 0 from crash;
+
+-- @invariant each event is acknowledged after its work, and the last one leaves no gap
+select count(*) = 2 and bool_and(is_handled) and max(view_version) = 3 from acks;

@@ -5,7 +5,10 @@
 
 -- @setup
 create table order_view (order_id int primary key, total int, version int);
--- A table stands for the broker. These events carry changes, such as "add 5".
+-- Two tables stand for the broker. Its events carry changes, such as "add 5".
+-- @external-table broker
+-- @external-table acks
+create table acks (is_handled bool not null, view_version int not null);
 create table broker (consumer int primary key, id text, version int, change int);
 insert into broker values (0, 'order-1.2', 2, 5), (1, 'order-1.3', 3, 20);
 insert into order_view values (1, 100, 1);
@@ -18,6 +21,12 @@ insert into order_view (order_id, total, version) values (1, :change, :version)
   set total = order_view.total + excluded.total, version = excluded.version
   where order_view.version < excluded.version;
 commit;
+-- Acknowledge last. The row notes what a crash right afterwards would leave.
+select version >= :version as handled, version from order_view \gset seen_
+insert into acks values (:seen_handled, :seen_version);
 
 -- @invariant the view has every change once, and the last version
 select total = 125 and version = 3 from order_view;
+
+-- @invariant each event is acknowledged after its work, and the last one leaves no gap
+select count(*) = 2 and bool_and(is_handled) and max(view_version) = 3 from acks;

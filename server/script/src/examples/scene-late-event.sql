@@ -5,8 +5,9 @@
 
 -- @setup
 create table order_view (order_id int primary key, status text, version int);
+create table crash (missing int not null);
 -- A table stands for the broker.
--- Unlike a broker, it can join a transaction. The last invariant forbids that.
+-- @external-table broker
 create table broker (consumer int primary key, status text, version int, acked bool default false);
 insert into broker values (0, 'paid', 2), (1, 'shipped', 3);
 insert into order_view values (1, 'placed', 1);
@@ -21,11 +22,22 @@ commit;
 -- Acknowledge only after the commit, or a crash loses the event.
 update broker set acked = true where consumer = :client_id;
 
+-- @session crash
+-- A crash of all other sessions would leave what this one sees.
+select count(*) as missing from broker
+  where acked and version > (select version from order_view) \gset
+\if :missing <> 0
+  insert into crash values (:missing);
+\endif
+
 -- @invariant once all events are acknowledged, the view has the latest status
 select status = 'shipped' or exists (select 1 from broker where not acked) from order_view;
 
 -- @invariant all events are acknowledged
 select count(*) = 2 from broker where acked;
+
+-- @invariant a crash loses no acknowledged event
+select count(*) = 0 from crash;
 
 -- @invariant nothing is acknowledged before the commit, because a broker cannot roll back
 select count(*) = 0 from broker join order_view using (version)

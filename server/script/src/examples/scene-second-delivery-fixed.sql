@@ -8,7 +8,7 @@ create table shipments (order_id int not null, event text not null);
 create table inbox (id text primary key);
 create table crash (missing int not null);
 -- A table stands for the broker, which delivers an event until it is acknowledged.
--- Unlike a broker, it can join a transaction. The last invariant forbids that.
+-- @external-table broker
 create table broker (id text primary key, order_id int not null, acked bool not null);
 insert into broker values ('order-1.3', 1, false);
 
