@@ -4,6 +4,7 @@ pub mod challenge;
 pub mod connection;
 pub mod controls;
 pub(crate) mod cost_bars;
+pub(crate) mod damage;
 pub mod entries;
 pub mod example_link;
 pub mod hand_panel;

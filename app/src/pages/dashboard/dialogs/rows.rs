@@ -1,6 +1,5 @@
 //! Shows the newest rows of one of the shop's tables, filtered, and with the wrong ones marked.
 
-use lab::event::Value;
 use lab::names::{ORDERS, SHIPMENTS, STOCK, VIEW};
 use lab::shop::{
     Action, Anomalies, COMPENSATIONS, DEAD_LETTERS, MarkedRows, RowFilter, TABLES, TableRow, order_of_row,
@@ -13,6 +12,7 @@ use crate::client::systems;
 use crate::client::transport::Failure;
 use crate::pages::dashboard::state::{Commands, Dialogs, LiveStatus, Measurements, Shop};
 use crate::pages::dashboard::testids;
+use crate::parts::damage::cell;
 use crate::parts::widgets::{self, Button};
 use crate::platform::reactive::{Each, effect, flag, piece, press, text};
 use crate::words::dashboard as words;
@@ -150,14 +150,6 @@ fn redrive(status: LiveStatus, measurements: Measurements, commands: Commands) -
         false => words::ABOUT_DEAD_LETTERS,
     };
     view! { <div class="dash-fix"><p>{text(about)}</p>{button}</div> }.into_any()
-}
-
-/// The text of a cell.
-pub fn cell(value: Option<&Value>) -> String {
-    match value {
-        Some(Value::Text(text)) => text.to_string(),
-        other => other.unwrap_or(&Value::Null).to_string(),
-    }
 }
 
 /// Renders rows. If any is wrong, a last column names its anomaly.

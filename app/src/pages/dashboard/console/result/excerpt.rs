@@ -9,6 +9,7 @@ use leptos::prelude::*;
 
 use crate::pages::dashboard::dialogs::rows;
 use crate::pages::dashboard::state::Dialogs;
+use crate::parts::damage;
 use crate::platform::reactive::{Each, press};
 use crate::words::dashboard::{milliseconds, result as words};
 
@@ -102,7 +103,7 @@ fn line(dialogs: Dialogs, result: &ActionResult, table: &'static str) -> AnyView
 
 fn cells(row: &TableRow, columns: &[&'static str]) -> Vec<AnyView> {
     let cell =
-        |column: &&'static str| view! { <span>{*column}" "<b>{rows::cell(row.get(*column))}</b></span>" " };
+        |column: &&'static str| view! { <span>{*column}" "<b>{damage::cell(row.get(*column))}</b></span>" " };
     columns.iter().map(cell).each()
 }
 
