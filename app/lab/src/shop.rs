@@ -4,6 +4,7 @@ mod action;
 mod afterwards;
 mod broker;
 pub mod comparison;
+pub mod incidents;
 pub mod load;
 mod manual;
 mod play;

@@ -16,6 +16,7 @@ mod evidence;
 mod feed;
 mod health;
 mod held;
+mod incidents;
 mod instance;
 mod intake;
 mod journal;
@@ -74,6 +75,7 @@ use crate::StartError;
 use crate::runs::{Lab, Priority};
 pub use comparison::{COMPARISON_ROW_TIME, RunningComparison};
 pub use feed::Watcher;
+pub use incidents::{record_attempt, record_case};
 pub use instance::System;
 pub use tour::{record_side, record_tour, record_triggers};
 

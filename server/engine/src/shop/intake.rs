@@ -82,6 +82,14 @@ impl Intake {
         }))
     }
 
+    /// Places an ordinary order under one of the shop's own keys, and waits for its response.
+    pub async fn place_own(&self, product: Option<&str>) -> Result<OrderPlaced, SystemError> {
+        let _queued = self.enqueue()?;
+        let (orders, request) = (self.orders.clone(), self.orders.own_request(product).await?);
+        let placed = self.tasks.spawn(async move { orders.order(&request).await }).await;
+        placed.ok().flatten().ok_or(SystemError::Stopped)?
+    }
+
     /// Places an ordinary order as part of a trigger's result, under the next id that is usable.
     pub async fn add_order(
         &self,

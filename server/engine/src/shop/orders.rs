@@ -3,7 +3,7 @@
 pub(super) mod placement;
 
 use std::sync::Arc;
-use std::sync::atomic::{AtomicU64, Ordering};
+use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::time::Duration;
 
 use lab::dice::NamedRng;
@@ -71,6 +71,7 @@ pub(super) struct OrderService {
     dice: NamedRng,
     /// Keeps the shop's own idempotency keys apart from those of callers.
     key_prefix: u64,
+    has_repeatable_keys: AtomicBool,
     last_number: AtomicU64,
     scope: Scope,
     pool: Pool,
@@ -114,6 +115,7 @@ impl OrderService {
         Self {
             dice: NamedRng::new(0),
             key_prefix: Uuid::now_v7().as_u64_pair().1 & 0xffff,
+            has_repeatable_keys: AtomicBool::new(false),
             last_number: AtomicU64::new(0),
             scope,
             pool,
@@ -141,7 +143,16 @@ impl OrderService {
         self.last_number.fetch_add(1, Ordering::Relaxed) + 1
     }
 
+    /// Makes the shop's own keys short, and the same in every run. This suits only a small shop without callers.
+    pub fn use_repeatable_keys(&self) {
+        self.has_repeatable_keys.store(true, Ordering::Relaxed);
+    }
+
     fn new_key(&self) -> String {
+        if self.has_repeatable_keys.load(Ordering::Relaxed) {
+            // An odd factor scatters the first 65,536 numbers without a collision.
+            return format!("key-{:04x}", self.next_number().wrapping_mul(0x9e37) & 0xffff);
+        }
         format!("key-{:04x}-{}", self.key_prefix, self.next_number())
     }
 

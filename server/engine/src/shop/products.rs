@@ -26,7 +26,7 @@ const REGULAR_UNITS: u64 = 1_000;
 /// A regular product with fewer units is restocked when the shop picks it next.
 pub(super) const LOW_UNITS: u64 = 500;
 /// The first product of bursts.
-const SCARCE: &str = "console";
+pub(super) const SCARCE: &str = "console";
 /// The scarce product's units: fewer than the orders of a default burst, so that an unprotected one oversells.
 pub(super) const SCARCE_UNITS: u64 = 10;
 /// The most products. Each flash sale or race by hand adds one, and so does a burst after one that lost updates.

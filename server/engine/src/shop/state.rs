@@ -214,6 +214,10 @@ impl Shop {
         &self.intake
     }
 
+    pub fn orders(&self) -> &OrderService {
+        &self.orders
+    }
+
     pub fn messaging(&self) -> &Messaging {
         &self.messaging
     }

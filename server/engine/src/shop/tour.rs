@@ -70,7 +70,7 @@ fn player(system: &System) -> SideRunner<impl FnMut(&[ActionResult], &[Trace])> 
 }
 
 /// Starts a system for one recording, and stops it however the recording ends.
-async fn on_new_system<T, F: Future<Output = Result<T, SystemError>>>(
+pub(super) async fn on_new_system<T, F: Future<Output = Result<T, SystemError>>>(
     lab: Lab,
     settings: Settings,
     record: impl FnOnce(System) -> F,

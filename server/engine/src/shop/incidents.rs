@@ -1,0 +1,197 @@
+//! Runs the case of an incident on a shop of its own: healthy orders around one fault, and then a fix and the same fault.
+//!
+//! Every run of a case places the same orders, so each fix is tried on the history that the learner has studied.
+
+use std::ops::RangeInclusive;
+use std::time::Duration;
+
+use lab::shop::incidents::{Attempt, Case, CaseFile, Choice, Incident, Solution, TABLES, Tables};
+use lab::shop::{Action, ActionResult, AnomalyKind, DEAD_LETTERS, Settings, TABLE_ROWS_MAX};
+use tokio::time::{sleep, timeout};
+
+use super::products::SCARCE;
+use super::tour::on_new_system;
+use super::{System, SystemError};
+use crate::runs::Lab;
+
+/// The orders in a shop at the time of the ticket.
+const ORDERS: u64 = 20;
+/// The last order that the fault strikes. It is the same in all cases, so the ticket gives none of them away.
+const TICKET_ORDER: u64 = 14;
+/// The healthy orders for the scarce product, at which the faults of the stock aim.
+const SCARCE_ORDERS: [u64; 2] = [4, 9];
+/// The time limit of one run, which takes a few seconds.
+const RUN_MAX: Duration = Duration::from_mins(1);
+const LOOK_EVERY: Duration = Duration::from_millis(20);
+
+/// Runs a case up to its ticket.
+///
+/// # Errors
+/// When the shop fails or is too slow, or the fault does no damage.
+pub async fn record_case(
+    lab: Lab,
+    incident: &'static Incident,
+    case: &'static Case,
+) -> Result<CaseFile, SystemError> {
+    on_new_system(lab, settings(incident), move |system| in_time(CaseRun { system, incident, case }.open()))
+        .await
+}
+
+/// Runs a case, deploys a fix, and lets the fault strike again.
+///
+/// # Errors
+/// As [`record_case`]. A run that fails has no verdict.
+pub async fn record_attempt(
+    lab: Lab,
+    incident: &'static Incident,
+    case: &'static Case,
+    choice: &'static Choice,
+) -> Result<Attempt, SystemError> {
+    on_new_system(lab, settings(incident), move |system| {
+        in_time(CaseRun { system, incident, case }.attempt(choice))
+    })
+    .await
+}
+
+fn settings(incident: &Incident) -> Settings {
+    let mut settings = Settings::default();
+    settings.protections = incident.protections(None).into();
+    (settings.traffic.orders_per_s, settings.traffic.payment_check_ms) = (Some(0), Some(0));
+    settings
+}
+
+async fn in_time<T>(run: impl Future<Output = Result<T, SystemError>>) -> Result<T, SystemError> {
+    timeout(RUN_MAX, run).await.map_err(|_| {
+        let seconds = RUN_MAX.as_secs();
+        SystemError::Unavailable(format!(
+            "The shop did not finish within {seconds} s; the machine may be too busy."
+        ))
+    })?
+}
+
+fn missed() -> SystemError {
+    SystemError::Unavailable("The fault did not strike as planned; the machine may be too busy.".into())
+}
+
+/// One case on its shop.
+struct CaseRun {
+    system: System,
+    incident: &'static Incident,
+    case: &'static Case,
+}
+
+impl CaseRun {
+    async fn open(self) -> Result<CaseFile, SystemError> {
+        let (tables, _) = self.make_history().await?;
+        let mut file = CaseFile::default();
+        file.ticket = tables.ticket(TICKET_ORDER);
+        (file.tables, file.store) = (tables, self.system.report().versions.store);
+        Ok(file)
+    }
+
+    async fn attempt(self, choice: &'static Choice) -> Result<Attempt, SystemError> {
+        let (at_ticket, damaged) = self.make_history().await?;
+        self.system.change(self.incident.protections(Some(choice)).into()).await?;
+        let struck = self.press(self.case.fault.clone()).await?.orders;
+        let queue = self.system.table(DEAD_LETTERS, None, TABLE_ROWS_MAX).await?.rows;
+        if choice.protection.is_none() {
+            self.press(Action::Redrive {}).await?;
+        }
+        let (tables, mut attempt) = (self.idle_tables().await?, Attempt::default());
+        (attempt.outcome, attempt.rows) = (tables.outcome(&struck, &at_ticket), tables.of_orders(&struck));
+        let has_helped = (self.incident.is_healthy)(&attempt.outcome);
+        // A fault that misses its moment makes any fix look right, and every learner would be shown that run.
+        if has_helped != (choice == self.case.fix) {
+            return Err(missed());
+        }
+        if has_helped {
+            let mut solution = Solution::default();
+            (solution.damaged, solution.queue) = (at_ticket.of_orders(&damaged), queue);
+            if let Some(anomaly) = self.case.anomaly {
+                solution.check = Some(self.system.check(anomaly).await?);
+                solution.repair = self.repair(anomaly).await?;
+            }
+            solution.repaired = self.idle_tables().await?.of_orders(&damaged);
+            attempt.solution = Some(solution);
+        }
+        Ok(attempt)
+    }
+
+    /// Places all orders up to the ticket. Returns the tables, and the orders that the fault has damaged.
+    async fn make_history(&self) -> Result<(Tables, Vec<u64>), SystemError> {
+        self.system.shop().orders().use_repeatable_keys();
+        self.place_healthy(1..=TICKET_ORDER - self.case.orders).await?;
+        let before = self.idle_tables().await?;
+        let number = self.system.trigger(self.case.fault.clone()).await?.action;
+        // Only a burst is accepted before its orders are placed.
+        if matches!(self.case.fault, Action::Burst { .. }) {
+            self.until_idle().await;
+        }
+        self.place_healthy(TICKET_ORDER + 1..=ORDERS).await?;
+        let damaged = self.settled(number).await?.orders;
+        let tables = self.idle_tables().await?;
+        if !damaged.contains(&TICKET_ORDER) || (self.incident.is_healthy)(&tables.outcome(&damaged, &before))
+        {
+            return Err(missed());
+        }
+        Ok((tables, damaged))
+    }
+
+    /// Places orders one after the other, so that they are safe without a protection.
+    async fn place_healthy(&self, ids: RangeInclusive<u64>) -> Result<(), SystemError> {
+        let shop = self.system.shop();
+        for id in ids {
+            shop.intake().place_own(SCARCE_ORDERS.contains(&id).then_some(SCARCE)).await?;
+        }
+        Ok(())
+    }
+
+    async fn repair(&self, anomaly: AnomalyKind) -> Result<Option<ActionResult>, SystemError> {
+        if anomaly.remedy().is_err() {
+            return Ok(None);
+        }
+        let mut result = self.press(Action::Repair { anomaly }).await?;
+        if let Some(repair) = &mut result.repair {
+            // The shop still lacks the other fixes on offer, but this case's cause is gone.
+            repair.will_return = false;
+        }
+        Ok(Some(result))
+    }
+
+    async fn press(&self, action: Action) -> Result<ActionResult, SystemError> {
+        let number = self.system.trigger(action).await?.action;
+        self.settled(number).await
+    }
+
+    /// Waits for a trigger's result, and fails unless the shop took all its orders.
+    async fn settled(&self, number: u64) -> Result<ActionResult, SystemError> {
+        loop {
+            self.until_idle().await;
+            let result = self.system.action_result(number).ok_or(SystemError::Stopped)?;
+            if let Some(error) = &result.error {
+                return Err(SystemError::Unavailable(error.clone()));
+            }
+            if result.settled {
+                return if result.counters.refused == 0 { Ok(result) } else { Err(missed()) };
+            }
+            sleep(LOOK_EVERY).await;
+        }
+    }
+
+    async fn until_idle(&self) {
+        while !self.system.report().idle {
+            sleep(LOOK_EVERY).await;
+        }
+    }
+
+    /// Reads all rows, once no event is on its way.
+    async fn idle_tables(&self) -> Result<Tables, SystemError> {
+        self.until_idle().await;
+        let mut tables = Tables::default();
+        for (name, _) in TABLES {
+            let page = self.system.table(name, None, TABLE_ROWS_MAX).await?;
+            tables.insert(name, page.rows);
+        }
+        Ok(tables)
+    }
+}
