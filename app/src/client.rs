@@ -3,6 +3,7 @@
 //! The server compiles these functions too, because it shares the pages' code, but it never calls them.
 
 pub(crate) mod exercises;
+pub(crate) mod incidents;
 #[cfg(feature = "hydrate")]
 mod postgres_wait;
 pub(crate) mod runs;

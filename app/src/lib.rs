@@ -111,6 +111,8 @@ fn page(Visit { route, name, query, parcel }: Visit) -> AnyView {
         Route::Challenge => lazy(LazyPart::Challenge(parcel, name), WHOLE),
         Route::Exercises => lazy(LazyPart::Exercises, WHOLE),
         Route::Exercise => lazy(LazyPart::Exercise(name), WHOLE),
+        Route::Incidents => lazy(LazyPart::Incidents, WHOLE),
+        Route::Incident => lazy(LazyPart::Incident(name), WHOLE),
         Route::Services => reactive::fixed(WHOLE, services::show),
         Route::Dashboard => lazy(LazyPart::Dashboard(parcel), WHOLE),
         Route::Playground => lazy(LazyPart::Playground, WHOLE),

@@ -23,6 +23,7 @@ pub mod glance;
 pub mod glossary;
 pub mod hand;
 pub mod home;
+pub(crate) mod incidents;
 pub mod inspector;
 pub mod keys;
 pub mod lesson;

@@ -2,6 +2,7 @@
 
 mod excerpt;
 pub mod gallery;
+mod incidents;
 mod lesson_comparison;
 mod lesson_scenes;
 mod pack;
@@ -34,7 +35,7 @@ use crate::http::problem::ApiError;
 use crate::state::AppState;
 
 /// The path of each page.
-const PATHS: [(&str, Route); 21] = [
+const PATHS: [(&str, Route); 23] = [
     ("/", Route::Home),
     ("/dashboard", Route::Dashboard),
     ("/sql", Route::Playground),
@@ -55,6 +56,8 @@ const PATHS: [(&str, Route); 21] = [
     ("/challenges/{challenge}", Route::Challenge),
     ("/exercises", Route::Exercises),
     ("/exercises/{exercise}", Route::Exercise),
+    ("/incidents", Route::Incidents),
+    ("/incidents/{incident}", Route::Incident),
     ("/services", Route::Services),
 ];
 
@@ -69,7 +72,7 @@ pub fn router(state: &AppState) -> Router {
     let lessons = Router::new()
         .route(&format!("{RECORDINGS}/{{lesson}}"), get(lesson_scenes::recording))
         .route(COMPARISON, get(lesson_comparison::read).post(lesson_comparison::repeat));
-    let pages = pages.merge(lessons.with_state(state.clone()));
+    let pages = pages.merge(lessons.merge(incidents::routes()).with_state(state.clone()));
     let pages = pages
         .route("/question-runs/{lesson}/{number}", get(recordings::question_run).with_state(state.clone()));
     let files = site::files(&state.site, Router::new().fallback_service(page_route(Route::Missing, state)));
@@ -103,6 +106,9 @@ async fn show(state: AppState, page: Route, mut request: Request) -> Response {
     // An unreadable name matches nothing, and the page reports that.
     let name = request.extract_parts().await.map_or_else(|_| String::new(), |Path(name)| name);
     let query: Pairs = Query::try_from_uri(request.uri()).map(|Query(pairs)| pairs).unwrap_or_default();
+    if page == Route::Incident {
+        incidents::prepare(&state, &name, &query);
+    }
     let (scene, recordings) = tokio::join!(
         state.samples.lesson_scenes.of_page(&state.lab, page, &name),
         state.samples.recorder.of_page(&state.lab, page, &name)
@@ -111,7 +117,13 @@ async fn show(state: AppState, page: Route, mut request: Request) -> Response {
     let parcel = pack(&state, page, &name, &query).await;
     let is_on_path = matches!(
         page,
-        Route::Home | Route::Lessons | Route::Lesson | Route::Challenge | Route::Exercise | Route::Dashboard
+        Route::Home
+            | Route::Lessons
+            | Route::Lesson
+            | Route::Challenge
+            | Route::Exercise
+            | Route::Dashboard
+            | Route::Incident
     );
     let path = is_on_path.then(|| LearningPath::new(&state.lab.catalog(), &outline(&state)));
     let path = if static_site.is_some() { path.map(LearningPath::lessons_only) } else { path };

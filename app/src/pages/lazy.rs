@@ -11,7 +11,8 @@ use leptos::prelude::*;
 use crate::pages::page_data::PageData;
 use crate::pages::workbench::{RunDisplay, Workbench};
 use crate::pages::{
-    challenges, compare, dashboard, exercises, game, home, lesson, lessons, playground, run, workbench,
+    challenges, compare, dashboard, exercises, game, home, incidents, lesson, lessons, playground, run,
+    workbench,
 };
 
 /// A part of a page whose code is loaded lazily.
@@ -36,6 +37,10 @@ pub enum LazyPart {
     Exercises,
     /// One exercise, by its name.
     Exercise(String),
+    /// The list of incidents.
+    Incidents,
+    /// One incident, by its name.
+    Incident(String),
     /// The tour on the home page.
     Tour,
     /// The home page's link to the step at which the learner stopped.
@@ -61,6 +66,8 @@ fn show(part: LazyPart) -> AnyView {
         LazyPart::Challenge(parcel, name) => game::show(parcel, &name),
         LazyPart::Exercises => exercises::list(),
         LazyPart::Exercise(name) => exercises::show(&name),
+        LazyPart::Incidents => incidents::list(None),
+        LazyPart::Incident(name) => incidents::show(&name),
         LazyPart::Tour => home::tour::show(),
         LazyPart::Resume => super::path::links::resume(),
         LazyPart::Dashboard(parcel) => dashboard::show(parcel),

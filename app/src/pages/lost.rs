@@ -46,7 +46,7 @@ pub fn no_such_page() -> AnyView {
 }
 
 /// Sets the response's HTTP status. Does nothing in the browser.
-fn set_status(status: u16) {
+pub(super) fn set_status(status: u16) {
     #[cfg(feature = "ssr")]
     if let Some(options) = use_context::<leptos_axum::ResponseOptions>()
         && let Ok(status) = status.try_into()

@@ -60,6 +60,10 @@ pub enum Route {
     Missing,
     /// The last page of the learning path.
     Summary,
+    /// All incidents.
+    Incidents,
+    /// One incident.
+    Incident,
 }
 
 /// The request and its data, from which the server and the browser render the same page.
@@ -69,7 +73,7 @@ pub struct Visit {
     /// The page to render.
     #[serde(rename = "page")]
     pub route: Route,
-    /// The lab, run, lesson, challenge, exercise or recipe that the path names; otherwise empty.
+    /// The lab, run, lesson, challenge, exercise, incident or recipe that the path names; otherwise empty.
     pub name: String,
     /// The URL's query.
     pub query: Pairs,

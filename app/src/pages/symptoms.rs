@@ -195,6 +195,7 @@ fn card(symptom: &Symptom, catalog: &Catalog) -> AnyView {
                 <div>
                     <p><b>{words::CAUSE}</b>{with_code(symptom.cause)}</p>
                     <p><b>{words::FIX}</b>{with_code(symptom.fix)}</p>
+                    {super::incidents::look_alikes(symptom.name)}
                     {missing}
                 </div>
                 {links}

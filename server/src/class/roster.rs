@@ -313,6 +313,13 @@ impl Roster {
         self.change(|room| room.guest(id).map(|guest| guest.record(page, mark)));
     }
 
+    /// Records a graded fix for the incident at `page`, if the request is a listed guest's.
+    pub(crate) fn record_fix(&self, headers: &HeaderMap, page: &str, is_solved: bool) {
+        if let Some(id) = guest_id(headers) {
+            self.record_run(id, page, is_solved);
+        }
+    }
+
     /// Records an attempt at an exercise, if the request is a listed guest's.
     pub(crate) fn record_attempt(&self, headers: &HeaderMap, exercise: &str, sql: &str, graded: Graded) {
         let Some(id) = guest_id(headers) else { return };

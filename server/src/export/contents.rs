@@ -7,6 +7,7 @@ use app::pages::{dashboard, glossary, lessons, recipes, symptoms};
 use app::platform::static_site::{INSTALL_PAGE, StaticSite};
 use app::words;
 use lab::catalog::Catalog;
+use lab::shop::incidents::{self, INCIDENTS};
 use lab::shop::scenes::SceneSpec;
 use regex::{NoExpand, Regex};
 
@@ -21,6 +22,8 @@ const SCENES: &str =
 const LESSONS: &str =
     "A course on data integrity, from the lost update to the outbox, in which you predict real runs.";
 const SUMMARY: &str = "One page to print: each failure of data integrity with its fix, cost and recipe.";
+const TICKETS: &str =
+    "Diagnose three incidents from a ticket and a shop's real rows, and deploy their fixes.";
 const INSTALL: &str =
     "Start Interleave on your machine, to inject faults into a live shop and to test your own code.";
 const MISSING: &str = "This site has no page at this address.";
@@ -48,8 +51,10 @@ pub(super) fn pages(catalog: &Catalog) -> Vec<Page> {
         Page::new(recipes::PAGE, words::recipes::ABOUT),
         Page::new(symptoms::PAGE, words::symptoms::ABOUT),
         Page::new(glossary::PAGE, words::glossary::ABOUT),
+        Page::new(incidents::PAGE, TICKETS),
         Page::new(INSTALL_PAGE, INSTALL),
     ];
+    pages.extend(INCIDENTS.iter().map(|incident| Page::new(&incident.address(), incident.about)));
     pages.extend(
         SceneSpec::all().map(|scene| Page::of_scene(&StaticSite::scene_page(scene.name), scene, scene.about)),
     );

@@ -1,4 +1,4 @@
-//! Records what the pages of a static site play: the tour, the scenes, the lessons' runs, and the comparison.
+//! Records what the pages of a static site play: the tour, the scenes, the lessons' runs, the incidents, and the comparison.
 
 use std::time::Duration;
 
@@ -6,9 +6,11 @@ use app::pages::lesson::plan::{COMPARISON, RECORDINGS};
 use app::platform::static_site::StaticSite;
 use axum::Router;
 use axum::http::StatusCode;
+use futures::future::try_join_all;
 use indicatif::ProgressBar;
 use lab::shop::EngineNames;
 use lab::shop::comparison::Comparison;
+use lab::shop::incidents::INCIDENTS;
 
 use super::{Files, get, scenes};
 use crate::state::AppState;
@@ -21,7 +23,7 @@ const POLLS_MAX: usize = 1_200;
 
 /// Returns the files that pages read, and the engines of the scenes.
 ///
-/// A scene mostly waits, so the lessons are recorded meanwhile. The comparison measures speed, and runs alone.
+/// A scene mostly waits, so the lessons and the incidents are recorded meanwhile. The comparison measures speed, and runs alone.
 pub(super) async fn record_all(
     state: &AppState,
     router: &Router,
@@ -31,10 +33,14 @@ pub(super) async fn record_all(
     if state.samples.tour(&state.lab).await.stops.is_empty() {
         return Err("The tour was not recorded; the machine may be too busy.".to_owned());
     }
-    progress.set_message("Recording the scenes and lessons");
-    let ((mut files, engines), lessons) =
-        tokio::try_join!(scenes::record_all(state, progress), record_lessons(state, router, progress))?;
+    progress.set_message("Recording the scenes, lessons and incidents");
+    let ((mut files, engines), lessons, incidents) = tokio::try_join!(
+        scenes::record_all(state, progress),
+        record_lessons(state, router, progress),
+        record_incidents(router, progress)
+    )?;
     files.extend(lessons);
+    files.extend(incidents);
     progress.set_message("Comparing the locks");
     files.insert(StaticSite::data_file(COMPARISON), compare(router).await?.into_bytes());
     Ok((files, engines))
@@ -48,6 +54,24 @@ async fn record_lessons(state: &AppState, router: &Router, progress: &ProgressBa
             (1..=lesson.parts.len()).map(|number| format!("/question-runs/{}/{number}", lesson.name)),
         );
     }
+    record_paths(router, paths, progress).await
+}
+
+/// Records every case, and every fix for it. The incidents run side by side.
+async fn record_incidents(router: &Router, progress: &ProgressBar) -> Result<Files, String> {
+    let mut recordings = Vec::new();
+    for incident in &INCIDENTS {
+        let mut paths = Vec::new();
+        for index in 0..incident.cases.len() {
+            paths.push(incident.case_path(index));
+            paths.extend(incident.choices.iter().map(|choice| incident.attempt_path(index, choice)));
+        }
+        recordings.push(record_paths(router, paths, progress));
+    }
+    Ok(try_join_all(recordings).await?.into_iter().flatten().collect())
+}
+
+async fn record_paths(router: &Router, paths: Vec<String>, progress: &ProgressBar) -> Result<Files, String> {
     progress.inc_length(paths.len() as u64);
     let mut files = Files::new();
     for path in paths {

@@ -13,6 +13,7 @@ use lab::shop::TourRecording;
 use lab::spec::{Pace, Spec};
 use tokio::sync::OnceCell;
 
+use super::incidents::IncidentRuns;
 use super::lesson_comparison::LessonComparison;
 use super::lesson_scenes::LessonScenes;
 
@@ -29,6 +30,7 @@ pub struct Samples {
     /// By scenario.
     journals: Mutex<HashMap<String, Vec<Entry>>>,
     tour: OnceCell<TourRecording>,
+    pub(super) incidents: IncidentRuns,
     pub(super) lesson_scenes: LessonScenes,
     pub(super) lesson_comparison: LessonComparison,
     /// By challenge. The lock is held during a run, so that a class which opens one challenge causes one run.

@@ -37,6 +37,8 @@ impl Section {
             | Route::Challenge
             | Route::Exercises
             | Route::Exercise
+            | Route::Incidents
+            | Route::Incident
             | Route::Runs
             | Route::Run
             | Route::Summary

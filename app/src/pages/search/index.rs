@@ -2,6 +2,7 @@
 
 use lab::catalog::{Catalog, ScenarioCard};
 use lab::query::encode;
+use lab::shop::incidents;
 use lab::shop::scenes::SceneSpec;
 
 use crate::pages::dashboard::scene_link::scene_address;
@@ -11,6 +12,7 @@ use crate::pages::{lessons, outline, recipes, symptoms};
 use crate::parts::challenge::game_address;
 use crate::parts::example_link::EXAMPLE;
 use crate::words::glossary::{self, Term};
+use crate::words::incidents as incident_words;
 use crate::words::path as path_words;
 use crate::words::recipes::Recipe;
 use crate::words::search as words;
@@ -99,6 +101,7 @@ pub fn documents(catalog: &Catalog) -> Vec<Document> {
     );
     all.push(services());
     all.extend(scenes());
+    all.push(document(words::PAGE, incident_words::TITLE, incident_words::ABOUT, incidents::PAGE.into()));
     all.push(Document {
         names: path_words::summary::ALSO.map(str::to_owned).to_vec(),
         ..document(words::PAGE, path_words::summary::TITLE, path_words::summary::ABOUT, summary::PAGE.into())

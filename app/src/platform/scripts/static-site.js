@@ -1,9 +1,9 @@
-// Redirects the links that the browser renders in a static site, by the rule of `StaticSite::target`, and gives a scene its query.
+// Redirects the links that the browser renders in a static site, by the rule of `StaticSite::target`, and gives a scene or an incident its query.
 (() => {
     const { base, pages } = JSON.parse(document.getElementById("static-site").textContent);
     const DASHBOARD = "/dashboard";
     // The dashboard's other keys need a live shop.
-    const SCENE_KEYS = ["scene", "side", "present", "path"];
+    const PASSED_KEYS = ["scene", "side", "present", "path", "case"];
 
     const pageTarget = (path, search) => (pages.includes(path) ? base + path.replace(/\/?$/, "/") + search : undefined);
     const sceneTarget = (search) => {
@@ -30,11 +30,11 @@
     };
 
     // A server puts the query into the document, where the wasm reads it.
-    const passQueryToScene = () => {
+    const passQuery = () => {
         const element = document.getElementById("visit");
         const visit = JSON.parse(element.textContent);
-        const asked = [...new URLSearchParams(location.search)].filter(([key]) => SCENE_KEYS.includes(key));
-        if (visit.page === "Dashboard") element.textContent = JSON.stringify({ ...visit, query: [...visit.query, ...asked] });
+        const asked = [...new URLSearchParams(location.search)].filter(([key]) => PASSED_KEYS.includes(key));
+        if (["Dashboard", "Incident"].includes(visit.page)) element.textContent = JSON.stringify({ ...visit, query: [...visit.query, ...asked] });
     };
 
     const showWantedPage = () => {
@@ -44,5 +44,5 @@
         wanted.hidden = false;
     };
 
-    for (const step of [redirectLinks, passQueryToScene, showWantedPage]) addEventListener("DOMContentLoaded", step);
+    for (const step of [redirectLinks, passQuery, showWantedPage]) addEventListener("DOMContentLoaded", step);
 })();

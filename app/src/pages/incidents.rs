@@ -1,0 +1,157 @@
+//! Renders the list of incidents, and an incident's page: a ticket, the shop's rows, and the fixes on offer.
+//!
+//! The style is in `style/pages/incidents.css`.
+
+mod answer;
+mod rows;
+mod solution;
+mod state;
+
+use lab::shop::incidents::{CASE_KEY, CaseFile, INCIDENTS, Incident, PAGE};
+use leptos::prelude::*;
+
+use self::state::Investigation;
+use super::frame::set_title;
+use super::lost::set_status;
+use super::path::summary;
+use crate::parts::step_view::with_code;
+use crate::parts::widgets::Button;
+use crate::platform::browser::{self, StoredList};
+use crate::platform::reactive::{Each, effect, piece, piece_when, press, text};
+use crate::state::address;
+use crate::words::{incidents as words, path as path_words};
+
+/// The key under which this browser stores that a case of an incident was solved.
+pub(crate) fn solved_key(name: &str) -> String {
+    format!("incident/{name}")
+}
+
+/// Renders all incidents, with this browser's progress, below an optional error.
+pub(crate) fn list(error: Option<&'static str>) -> AnyView {
+    set_title(|| crate::words::titled(words::TITLE));
+    let stored = RwSignal::new(Vec::<String>::new());
+    effect(move || stored.set(browser::load_list(StoredList::Solved)));
+    let card = |incident: &'static Incident| {
+        let cases = (1..=incident.cases.len()).map(|number| {
+            let href = format!("{}?{CASE_KEY}={number}", incident.address());
+            view! { <a href=href>{words::case(number)}</a> }
+        });
+        let cases = cases.each();
+        let is_solved = move || stored.with(|keys| keys.contains(&solved_key(incident.name)));
+        let mark = piece_when(is_solved, || view! { <b>{words::SOLVED}</b> });
+        view! {
+            <li class="panel">
+                <h2><a href=incident.address()>{incident.title}</a></h2>
+                <p>{incident.about}</p>
+                <p class="incident-links">{cases}{mark}</p>
+            </li>
+        }
+    };
+    let cards = INCIDENTS.iter().map(card).each();
+    let error = error.map(|error| view! { <p class="fault" role="alert">{error}</p> });
+    view! {
+        <div class="incident" data-testid="incidents">
+            <h1>{words::TITLE}</h1>
+            {error}
+            <p>{words::ABOUT}</p>
+            <ol class="incident-columns">{cards}</ol>
+        </div>
+    }
+    .into_any()
+}
+
+/// Renders the incident with this name. An unknown incident or case gets the list.
+pub(crate) fn show(name: &str) -> AnyView {
+    let found = Incident::named(name).and_then(|incident| match address::initial_value(CASE_KEY) {
+        Some(number) => Some((incident, Some(incident.case_index(&number)?))),
+        None => Some((incident, None)),
+    });
+    let Some((incident, index)) = found else {
+        set_status(404);
+        return list(Some(words::UNKNOWN));
+    };
+    set_title(|| crate::words::titled(incident.title));
+    let page = Investigation::start(incident, index);
+    let has_hint = RwSignal::new(false);
+    let hint = piece_when(
+        move || has_hint.get(),
+        move || view! { <p class="incident-hint" data-testid="incident-hint">{with_code(incident.hint)}</p> },
+    );
+    let body = piece(move || match page.file.get() {
+        Some(Ok(file)) => untrack(|| case(page, file)),
+        Some(Err(failure)) => {
+            let retry = Button::new("incident-reload", words::TRY_AGAIN).on_press(move || page.load());
+            let sentence = words::not_opened(&failure.detail);
+            view! { <p class="panel incident-links" role="alert" data-testid="incident-failure">{sentence}{retry}</p> }.into_any()
+        }
+        None => view! { <p class="panel incident-loading" role="status">{words::LOADING}</p> }.into_any(),
+    });
+    let (expanded, toggle) =
+        (text(move || has_hint.get().to_string()), press(move || has_hint.set(!has_hint.get_untracked())));
+    let another = text(move || page.another_case());
+    view! {
+        <div class="incident" data-testid="incident">
+            <header class="incident-head">
+                <h1>{incident.title}</h1>
+                {trail(incident)}
+                <p class="incident-links">
+                    <button type="button" class="link-button" aria-expanded=expanded on:click=toggle>{words::HINT}</button>
+                    <a href=another data-testid="incident-another">{words::ANOTHER_CASE}</a>
+                </p>
+            </header>
+            <p class="sql-no-script">{words::NO_SCRIPT}</p>
+            {hint}
+            {body}
+        </div>
+    }
+    .into_any()
+}
+
+fn case(page: Investigation, file: CaseFile) -> AnyView {
+    let (source, ticket) = (page.incident.source, (page.incident.ticket)(&file.ticket));
+    let (origin, tables) = (words::origin(&file.store), rows::tabs(file.tables));
+    view! {
+        <div class="incident-desk">
+            <p class="incident-ticket" data-testid="incident-ticket"><span>{source}</span><q>{ticket}</q></p>
+            {tables}
+            {answer::choices(page)}
+        </div>
+        {answer::verdict(page, next)}
+        {solution::show(page)}
+        <p class="quiet">{origin}</p>
+    }
+    .into_any()
+}
+
+/// An incident's number from 1, and the address and the text of the link that leads on from it.
+fn onward(incident: &Incident) -> (usize, String, String) {
+    let number = INCIDENTS.iter().take_while(|earlier| earlier.name != incident.name).count() + 1;
+    match INCIDENTS.get(number) {
+        Some(next) => (number, next.address(), words::named(next.title)),
+        None => (number, summary::PAGE.to_owned(), path_words::AT_THE_END.to_owned()),
+    }
+}
+
+fn trail(incident: &Incident) -> AnyView {
+    let (number, href, _) = onward(incident);
+    view! {
+        <nav class="path-trail" aria-label=path_words::TRAIL>
+            <a href=PAGE>{words::place(number, INCIDENTS.len())}</a>
+            <a class="path-skip" href=href data-testid="path-skip">{path_words::SKIP}</a>
+        </nav>
+    }
+    .into_any()
+}
+
+fn next(incident: &Incident) -> AnyView {
+    let (_, href, label) = onward(incident);
+    view! { <a class="button primary path-next" href=href data-testid="path-next">{label}</a> }.into_any()
+}
+
+/// Renders the note on a symptom's look-alikes, with the link to their incident.
+pub(super) fn look_alikes(symptom: &str) -> Option<AnyView> {
+    let (name, note) = words::look_alikes(symptom)?;
+    let incident = Incident::named(name)?;
+    let link = view! { <a href=incident.address() data-testid="symptom-incident">{words::named(incident.title)}</a> };
+    Some(view! { <p><b>{words::LOOK_ALIKES}</b>{note}" "{link}</p> }.into_any())
+}

@@ -1,0 +1,64 @@
+//! Renders an incident's tables. No row is marked or counted, because finding the damage is the task.
+
+use lab::names::ORDERS;
+use lab::shop::TableRow;
+use lab::shop::incidents::{TABLES, Tables};
+use leptos::prelude::*;
+
+use crate::parts::damage::cell;
+use crate::platform::reactive::{Each, piece, press, text};
+use crate::words::incidents as words;
+
+/// Renders a tab for each table, and one filter for them all.
+pub fn tabs(tables: Tables) -> AnyView {
+    let (chosen, search) = (RwSignal::new(ORDERS), RwSignal::new(String::new()));
+    let tabs = TABLES.map(|(name, _)| {
+        let (pressed, choose) =
+            (text(move || (chosen.get() == name).to_string()), press(move || chosen.set(name)));
+        view! { <button type="button" aria-pressed=pressed on:click=choose>{name}</button> }
+    });
+    let rows = piece(move || {
+        let name = chosen.get();
+        let if_empty = if tables.rows(name).is_empty() { words::NO_ROWS } else { words::NO_MATCH };
+        table(name, tables.matching(&search.get()).rows(name), if_empty)
+    });
+    let (tabs, label) = (tabs.each(), text(move || chosen.get()));
+    view! {
+        <div class="panel incident-tables">
+            <div class="incident-tabs" role="group" aria-label=words::TABLES>{tabs}</div>
+            <input
+                type="search"
+                autocapitalize="none"
+                placeholder=words::FILTER
+                aria-label=words::FILTER
+                data-testid="incident-filter"
+                on:input=move |event| search.set(event_target_value(&event))
+            />
+            <p class="quiet">{text(move || words::about_table(chosen.get()))}</p>
+            <div class="incident-scroll" tabindex="0" role="group" aria-label=label data-testid="incident-rows">{rows}</div>
+        </div>
+    }
+    .into_any()
+}
+
+/// Renders some tables of a few rows together.
+pub fn excerpt(tables: &Tables, names: &[&'static str]) -> AnyView {
+    let shown = names.iter().copied().map(|name| table(name, tables.rows(name), words::NO_ROWS)).each();
+    view! { <div class="incident-excerpt">{shown}</div> }.into_any()
+}
+
+/// Renders the rows of one table, or else the sentence `if_empty`.
+pub fn table(name: &'static str, rows: &[TableRow], if_empty: &'static str) -> AnyView {
+    let columns =
+        TABLES.into_iter().find(|(known, _)| *known == name).map(|(_, columns)| columns).unwrap_or_default();
+    let heads = columns.iter().copied().map(|column| view! { <th scope="col">{column}</th> }).each();
+    let row = |row: &TableRow| {
+        let values = columns.iter().map(|column| cell(row.get(*column)));
+        let cells = values.map(|value| view! { <td>{value}</td> }).each();
+        view! { <tr>{cells}</tr> }
+    };
+    let (body, width) = (rows.iter().map(row).each(), columns.len().to_string());
+    let none = rows.is_empty().then(|| view! { <tfoot><tr><td colspan=width>{if_empty}</td></tr></tfoot> });
+    view! { <table class="incident-table"><caption>{name}</caption><thead><tr>{heads}</tr></thead><tbody>{body}</tbody>{none}</table> }
+        .into_any()
+}

@@ -1,0 +1,76 @@
+//! Renders what follows a solved case: the deciding rows, the query that finds them, the repair, and the scene.
+
+use lab::names::{SHIPMENTS, VIEW};
+use lab::shop::incidents::Solution;
+use lab::shop::scenes::SceneSpec;
+use lab::shop::{AnomalyKind, DEAD_LETTERS};
+use leptos::prelude::*;
+
+use super::rows;
+use super::state::Investigation;
+use crate::pages::dashboard::scene_link::scene_address;
+use crate::parts::damage;
+use crate::parts::step_view::with_code;
+use crate::platform::reactive::piece;
+use crate::words::dashboard::afterwards::{FIND, REPAIR};
+use crate::words::incidents as words;
+
+/// Renders the solution, once the learner has found it.
+pub fn show(page: Investigation) -> AnyView {
+    piece(move || page.solution.get().map(|solution| untrack(|| panels(page, solution)))).into_any()
+}
+
+fn panels(page: Investigation, solution: Solution) -> AnyView {
+    let (case, another) = (page.case(), page.another_case());
+    let deciding = rows::excerpt(&solution.damaged, page.incident.tables);
+    let (find, repair) = match case.anomaly {
+        Some(kind) => of_anomaly(kind, solution),
+        None => of_dead_letter(&solution),
+    };
+    let scene = SceneSpec::named(case.scene).map(|scene| {
+        let href = scene_address(scene, Vec::new());
+        view! { <a href=href data-testid="incident-scene">{words::scene(scene.title)}</a> }
+    });
+    view! {
+        <div class="incident-columns" data-testid="incident-solution">
+            <section class="panel">
+                <h2>{words::DECIDING_ROWS}</h2>
+                <p>{with_code(case.reason)}</p>
+                {deciding}
+                <p class="incident-links">{scene}<a href=another>{words::SAME_TICKET}</a></p>
+            </section>
+            <section class="panel"><h2>{FIND}</h2>{find}</section>
+            <section class="panel"><h2>{REPAIR}</h2>{repair}</section>
+        </div>
+    }
+    .into_any()
+}
+
+/// The check and the repair of an anomaly, with the rows that they gave.
+fn of_anomaly(kind: AnomalyKind, solution: Solution) -> (AnyView, AnyView) {
+    let found = solution.check.as_ref().map(damage::check_rows);
+    let find = damage::check_panel(kind, view! { <div data-testid="check-rows">{found}</div> }.into_any());
+    if let Err(reason) = kind.remedy() {
+        return (find, damage::no_repair(reason));
+    }
+    let ran = solution.repair.as_ref().and_then(|result| result.repair.as_ref());
+    let sql = damage::transaction(&ran.map(|repair| repair.statements.join(";\n")).unwrap_or_default());
+    let statements = Memo::new(move |_| sql.clone());
+    let (copy, changes) = (damage::copy_button(statements), solution.repair.and_then(damage::outcome));
+    let run = view! { <div class="after-run">{copy}<div class="after-answer" data-testid="repair-rows">{changes}</div></div> };
+    (find, damage::repair_panel(kind, statements, run.into_any()))
+}
+
+/// The queue in place of a check, and the redrive's effect in place of a repair.
+fn of_dead_letter(solution: &Solution) -> (AnyView, AnyView) {
+    let queue = rows::table(DEAD_LETTERS, &solution.queue, words::NO_ROWS);
+    let repaired = rows::excerpt(&solution.repaired, &[VIEW, SHIPMENTS]);
+    let find = view! {
+        <p><b>{words::QUEUE}</b></p>
+        <div class="incident-excerpt" data-testid="incident-queue">{queue}</div>
+        <p class="quiet">{words::QUEUE_NOTE}" "<b>{words::QUEUE_ALERT}</b></p>
+    };
+    let repair =
+        view! { <p><b>{words::REDRIVEN}</b></p>{repaired}<p class="quiet">{words::REDRIVEN_NOTE}</p> };
+    (find.into_any(), repair.into_any())
+}

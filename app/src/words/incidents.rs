@@ -1,0 +1,123 @@
+//! Holds the texts of the incidents' pages, and the notes on symptoms that look alike.
+
+use lab::names::{ORDERS, SHIPMENTS, STOCK, VIEW};
+
+pub const TITLE: &str = "Incidents";
+pub const ABOUT: &str =
+    "You get a ticket and a shop's tables. Find the cause in the rows, and deploy its fix.";
+pub const UNKNOWN: &str = "There is no incident or case at this address. Choose one of these.";
+pub const NO_SCRIPT: &str = "An incident needs JavaScript.";
+pub const HINT: &str = "Hint";
+pub const ANOTHER_CASE: &str = "Another case";
+pub const SAME_TICKET: &str = "The same ticket, with another cause";
+pub const LOADING: &str = "The shop is taking its orders\u{2026}";
+pub const TRY_AGAIN: &str = "Try again";
+pub const TABLES: &str = "Tables";
+pub const FILTER: &str = "Filter by order id or text";
+pub const NO_ROWS: &str = "No rows";
+pub const NO_MATCH: &str = "No row matches the filter";
+pub const QUESTION: &str = "What happened?";
+pub const RULES: &str = "The same fault then strikes again, and the tables decide whether your fix helped.";
+pub const DEPLOYING: &str = "Deploying the fix. The same fault strikes again\u{2026}";
+pub const HELPED: &str = "helped";
+pub const DID_NOT_HELP: &str = "did not help";
+pub const SOLVED: &str = "Solved";
+pub const NOT_SOLVED: &str = "Not solved";
+pub const SECOND_STRIKE: &str = "The rows of the second strike";
+pub const DECIDING_ROWS: &str = "The deciding rows";
+pub const QUEUE: &str = "Which events wait in the dead-letter queue?";
+pub const QUEUE_NOTE: &str = "Before the redrive, the queue had the events of both strikes. It belongs to the broker, so no SQL reads it.";
+pub const QUEUE_ALERT: &str = "Alert on any dead letter.";
+pub const REDRIVEN: &str = "The redrive was also the repair";
+pub const REDRIVEN_NOTE: &str = "A redriven event can arrive after newer events of its order. This one was the last; otherwise you need a version check.";
+pub const LOOK_ALIKES: &str = "Look-alikes: ";
+
+/// Says what a table holds, and which part of the shop writes it.
+pub fn about_table(table: &str) -> &'static str {
+    match table {
+        ORDERS => {
+            "The order service commits each status (placed, paid, shipped), and publishes it as an event. An order is for one unit, and a checkout has one key."
+        }
+        SHIPMENTS => {
+            "A row is a parcel. The consumer sends one when it handles the event \u{201c}shipped\u{201d}."
+        }
+        VIEW => "The status that the customer sees. The consumer writes it for each event that it handles.",
+        STOCK => {
+            "The units that were supplied, and the amount that the shop thinks is left. Each new order takes one."
+        }
+        _ => "The events that the broker has set aside, because the consumer failed on every delivery.",
+    }
+}
+
+pub fn place(number: usize, all: usize) -> String {
+    format!("Incident {number} of {all}")
+}
+
+pub fn case(number: usize) -> String {
+    format!("Case {number}")
+}
+
+pub fn origin(store: &str) -> String {
+    format!(
+        "Recorded from a real shop on {store}, with an injected fault. Each fix runs alone, on a new shop with the same orders."
+    )
+}
+
+pub fn not_opened(reason: &str) -> String {
+    format!("The incident did not open. {reason}")
+}
+
+pub fn not_graded(reason: &str) -> String {
+    format!("Your fix was not graded. {reason} Deploy it again.")
+}
+
+pub fn verdict(is_solved: bool, deployed: &str, report: &str) -> String {
+    format!("{}. {deployed}, {report}.", if is_solved { SOLVED } else { NOT_SOLVED })
+}
+
+pub fn scene(title: &str) -> String {
+    format!("Watch the scene: {title}")
+}
+
+pub fn named(title: &str) -> String {
+    format!("Incident: {title}")
+}
+
+/// The incident that has a symptom's look-alikes, and the way to tell their causes apart.
+pub fn look_alikes(symptom: &str) -> Option<(&'static str, &'static str)> {
+    Some(match symptom {
+        "two-orders" => (
+            "two-parcels",
+            "A redelivered event also sends two parcels, but for one order. A retried request leaves two orders with one key.",
+        ),
+        "shipped-twice" => (
+            "two-parcels",
+            "A retried request also ships twice, but leaves two orders with one key. A second delivery leaves one order with two shipments.",
+        ),
+        "job-ran-twice" | "slow-job-twice" => (
+            "two-parcels",
+            "A retried request can queue the job twice, under two message IDs. In a redelivery, both runs have the same ID.",
+        ),
+        "status-went-back" => (
+            "still-paid",
+            "A lost event and a dead letter also leave an old status. Only after a late event does the newer event's effect exist, such as its parcel.",
+        ),
+        "event-never-sent" => (
+            "still-paid",
+            "Look in the dead-letter queue first. And if only the status is old, while the event's other effects exist, a late event overwrote it.",
+        ),
+        "poison-message" => (
+            "still-paid",
+            "Once such a message is set aside, its order looks like one with a lost event. A lost event is not in the dead-letter queue.",
+        ),
+        "oversold" | "overwritten" => (
+            "wrong-count",
+            "A lost update between two sales leaves the stock too high. If it is too low, look for a cancelled order that kept its unit.",
+        ),
+        "paid-not-shipped" => (
+            "wrong-count",
+            "A missing compensation can also leave the stock too low, beside a cancelled order. If it is too high, look for a lost update.",
+        ),
+        _ => return None,
+    })
+}

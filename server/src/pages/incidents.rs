@@ -1,0 +1,147 @@
+//! Runs each case of an incident, and each fix for it, once for all learners.
+
+use std::collections::HashMap;
+use std::sync::{Mutex, PoisonError};
+
+use app::state::address::value;
+use axum::extract::{Path, State};
+use axum::http::HeaderMap;
+use axum::routing::get;
+use axum::{Json, Router};
+use engine::shop::{SystemError, record_attempt, record_case};
+use futures::FutureExt;
+use futures::future::{BoxFuture, Shared};
+use lab::shop::incidents::{Attempt, CASE_KEY, CaseFile, Incident, PAGE, RUNS};
+use tokio::sync::Semaphore;
+
+use crate::http::problem::ApiError;
+use crate::state::AppState;
+use crate::support::text::clip;
+
+/// The most shops that run cases at once. Each has a dozen connections, and mostly waits.
+const SHOPS_MAX: usize = 8;
+static SHOPS: Semaphore = Semaphore::const_new(SHOPS_MAX);
+
+/// A run that any number of requests can wait for. It fails with a sentence.
+type Run<T> = Shared<BoxFuture<'static, Result<T, String>>>;
+
+/// The latest run at each path. Only the paths of known cases and fixes become keys.
+#[derive(Debug, Default)]
+struct Runs<T>(Mutex<HashMap<String, Run<T>>>);
+
+impl<T: Clone + Send + Sync + 'static> Runs<T> {
+    /// Starts a run unless one is in progress or has succeeded. Its task outlives a learner who leaves, and stops its shop.
+    fn join_or_start(&self, path: String, record: BoxFuture<'static, Result<T, SystemError>>) -> Run<T> {
+        let mut runs = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        if let Some(known) = runs.get(&path).filter(|run| !matches!(run.peek(), Some(Err(_)))) {
+            return known.clone();
+        }
+        let task = tokio::spawn(async move {
+            let _shop = SHOPS.acquire().await;
+            let recorded = record.await.map_err(|error| error.to_string());
+            recorded.inspect_err(|error| tracing::warn!(%error, "a run of an incident failed"))
+        });
+        let run = async move { task.await.unwrap_or_else(|error| Err(error.to_string())) }.boxed().shared();
+        runs.insert(path, run.clone());
+        run
+    }
+}
+
+/// The runs of all incidents.
+#[derive(Debug, Default)]
+pub(super) struct IncidentRuns {
+    cases: Runs<CaseFile>,
+    attempts: Runs<Attempt>,
+}
+
+pub(super) fn routes() -> Router<AppState> {
+    Router::new()
+        .route(&format!("{RUNS}/{{incident}}/{{case}}"), get(case_file))
+        .route(&format!("{RUNS}/{{incident}}/{{case}}/{{fix}}"), get(attempt).post(deploy))
+}
+
+/// Starts the cases that an incident's page may ask for, so that they run while the page loads.
+pub(super) fn prepare(state: &AppState, name: &str, query: &[(String, String)]) {
+    let Some(incident) = Incident::named(name) else { return };
+    let number = value(query, CASE_KEY);
+    for index in 0..incident.cases.len() {
+        if number.as_ref().is_none_or(|number| incident.case_index(number) == Some(index)) {
+            drop(run_case(state, incident, index));
+        }
+    }
+}
+
+fn run_case(state: &AppState, incident: &'static Incident, index: usize) -> Run<CaseFile> {
+    let record = record_case(state.lab.clone(), incident, &incident.cases[index]).boxed();
+    state.samples.incidents.cases.join_or_start(incident.case_path(index), record)
+}
+
+/// Returns the incident and the index of the case that a path names.
+fn find(name: &str, number: &str) -> Result<(&'static Incident, usize), ApiError> {
+    let found = Incident::named(name).and_then(|incident| Some((incident, incident.case_index(number)?)));
+    found.ok_or_else(|| {
+        let (name, number) = (clip(name), clip(number));
+        ApiError::NoSuchPath(format!("{RUNS}/{name}/{number}: {PAGE} lists the incidents and their cases"))
+    })
+}
+
+async fn case_file(
+    State(state): State<AppState>,
+    Path((name, number)): Path<(String, String)>,
+) -> Result<Json<CaseFile>, ApiError> {
+    let (incident, index) = find(&name, &number)?;
+    Ok(Json(run_case(&state, incident, index).await.map_err(SystemError::Unavailable)?))
+}
+
+fn run_attempt(
+    state: &AppState,
+    (name, number, fix): &(String, String, String),
+) -> Result<Run<Attempt>, ApiError> {
+    let (incident, index) = find(name, number)?;
+    let choice =
+        incident.choices.iter().copied().find(|choice| choice.name == fix.as_str()).ok_or_else(|| {
+            let fixes: Vec<&str> = incident.choices.iter().map(|choice| choice.name).collect();
+            ApiError::NoSuchPath(format!(
+                "{}/{}: the fixes are {}",
+                incident.case_path(index),
+                clip(fix),
+                fixes.join(", ")
+            ))
+        })?;
+    let record = record_attempt(state.lab.clone(), incident, &incident.cases[index], choice).boxed();
+    Ok(state.samples.incidents.attempts.join_or_start(incident.attempt_path(index, choice), record))
+}
+
+async fn attempt(
+    State(state): State<AppState>,
+    Path(path): Path<(String, String, String)>,
+) -> Result<Json<Attempt>, ApiError> {
+    let run = run_attempt(&state, &path)?;
+    Ok(Json(run.await.map_err(SystemError::Unavailable)?))
+}
+
+/// Answers like [`attempt`], and counts the attempt for a guest of the class. A run that fails counts for nothing.
+async fn deploy(
+    State(state): State<AppState>,
+    Path(path): Path<(String, String, String)>,
+    headers: HeaderMap,
+) -> Result<Json<Attempt>, ApiError> {
+    let page = format!("{PAGE}/{}", path.0);
+    let graded = attempt(State(state.clone()), Path(path)).await?;
+    state.room.record_fix(&headers, &page, graded.solution.is_some());
+    Ok(graded)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[tokio::test]
+    async fn failed_run_is_repeated_and_a_successful_one_is_shared() {
+        let runs = Runs::<u8>::default();
+        let run = |result| runs.join_or_start("/case".to_owned(), std::future::ready(result).boxed());
+        assert!(run(Err(SystemError::Stopped)).await.is_err());
+        assert_eq!(tokio::join!(run(Ok(1)), run(Ok(2))), (Ok(1), Ok(1)));
+        assert_eq!(run(Ok(3)).await, Ok(1));
+    }
+}
