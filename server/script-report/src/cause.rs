@@ -187,9 +187,7 @@ impl CauseKind {
                 "write the event to an outbox in the same transaction, and relay it from there."
             }
             Self::CursorSkipped => "mark or delete each row that is done; ids do not commit in order.",
-            Self::StaleCache => {
-                "invalidate after the commit, and store an entry only if its version is newer."
-            }
+            Self::StaleCache => "put a generation into the cache key, and replace it after the commit.",
         }
     }
 
@@ -202,7 +200,8 @@ impl CauseKind {
             | Self::WriteSkew
             | Self::StaleSnapshot
             | Self::Deadlock => Some("row-locks"),
-            Self::StaleOverwrite | Self::StaleCache => Some("version-check"),
+            Self::StaleOverwrite => Some("version-check"),
+            Self::StaleCache => Some("cache-invalidation"),
             Self::RepeatedWork => Some("idempotency-keys"),
             Self::CrashBetweenCommits => Some("saga"),
             Self::HandledTwice => Some("inbox"),
