@@ -68,7 +68,7 @@ const FAST: Record<string, string[]> = {
   'questions.hydrated': ['a failed recording', 'share one scale'],
   'race.hydrated': ['a lucky order', 'the fixture orders'],
   'raft.hydrated': ['a holder whose node is cut off'],
-  'recipes.hydrated': ['one click on a symptom'],
+  'recipes.hydrated': ['one click on a symptom', 'Your code leads to the recipes'],
   'replay.hydrated': ['the scrubber and the steps'],
   'scenes.hydrated': ['one button leads', 'a clicker leads', 'fast presses', 'an unknown scene', 'a query finds', 'Edit and run'],
   'search.hydrated': ['the slash key'],

@@ -122,7 +122,7 @@ test('the summary prints on one sheet, has no dead link, and passes axe', async 
     expect(pdf.toString('latin1').match(/\/Type \/Page\b/g), format).toHaveLength(1);
   }
   const links = await lab.at('path-summary').locator('a').evaluateAll((all: HTMLAnchorElement[]) => all.map((link) => link.href));
-  expect(new Set(links.filter((link) => link.includes('/recipes/'))).size).toBe(8);
+  expect(new Set(links.filter((link) => link.includes('/recipes/'))).size).toBe(9);
   await expect(page.locator('td:last-child:not(:has(a))')).toHaveCount(0);
   for (const link of new Set(links)) await expect(await page.request.get(link)).toBeOK();
   expect((await new AxeBuilder({ page }).analyze()).violations).toEqual([]);

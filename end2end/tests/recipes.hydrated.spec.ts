@@ -45,13 +45,41 @@ test('the keyboard copies each file of a recipe as it is in the repository', asy
   await context.grantPermissions(['clipboard-read', 'clipboard-write']);
   await lab.open('/lessons/two-systems');
   await lab.at('lesson-recipe').click();
-  await expect(lab.at('recipe-file')).toHaveCount(6);
+  await expect(lab.at('recipe-file')).toHaveCount(9);
   await lab.isAwake();
   for (const file of await lab.at('recipe-file').all()) {
     await file.getByRole('button').press('Enter');
     await expect(file.getByRole('status')).toHaveText('Copied');
     expect(await page.evaluate(() => navigator.clipboard.readText())).toBe(source(await file.getAttribute('data-path')));
   }
+  await isAccessible(page);
+});
+
+test('Your code leads to the recipes, which open in the language last chosen', async ({ lab, page }) => {
+  const panel = page.getByRole('tabpanel');
+  await lab.open('/services');
+  await page.getByRole('navigation', { name: 'Your code' }).getByRole('link', { name: 'Recipes' }).click();
+  await page.getByRole('link', { name: 'Early events' }).click();
+  await expect(panel).toHaveAccessibleName(/SQL/);
+  await expect(lab.at('recipe-spring')).toBeHidden();
+  await lab.at('recipe-tab-java').click();
+  await page.goto('/recipes/inbox#go');
+  await expect(panel).toHaveAccessibleName(/Go/);
+  await page.goto('/recipes/cache-invalidation');
+  await expect(panel).toHaveAccessibleName(/Java/);
+  await expect(lab.at('recipe-spring')).toBeVisible();
+});
+
+test('the tabs work with an unknown stored language, and without storage', async ({ lab, page }) => {
+  const panel = page.getByRole('tabpanel');
+  await page.goto('/recipes');
+  await page.evaluate(() => localStorage.setItem('recipe-language', '"]'));
+  await page.goto('/recipes/saga');
+  await expect(panel).toHaveAccessibleName(/SQL/);
+  await page.addInitScript(() => Object.defineProperty(window, 'localStorage', { value: null }));
+  await page.goto('/recipes/inbox');
+  await lab.at('recipe-tab-java').click();
+  await expect(panel).toHaveAccessibleName(/Java/);
   await isAccessible(page);
 });
 
@@ -67,7 +95,7 @@ test('without a clipboard, Copy selects the file', async ({ lab, page }) => {
 test('the navigation leads to a recipe, and on to its example in the playground', async ({ lab, page }) => {
   await lab.open('/glossary');
   await lab.at('to-recipes').click();
-  await expect(lab.at('recipe-link')).toHaveCount(8);
+  await expect(lab.at('recipe-link')).toHaveCount(10);
   await isAccessible(page);
   await page.getByRole('link', { name: 'Fenced lease' }).click();
   await lab.at('recipe-example').click();

@@ -6,11 +6,11 @@ import { expect, test } from './lab.js';
 test('every recipe shows its files as they are in the repository', async ({ lab, page }) => {
   await page.goto('/recipes');
   const links = await lab.at('recipe-link').all();
-  expect(links).toHaveLength(8);
+  expect(links).toHaveLength(10);
   for (const address of await Promise.all(links.map((link) => link.getAttribute('href')))) {
     await page.goto(address!);
     const files = await lab.at('recipe-file').all();
-    expect(files.length).toBeGreaterThanOrEqual(4);
+    expect(files.length).toBeGreaterThanOrEqual(8);
     for (const file of files) {
       const path = new URL(`../../app/recipes/${await file.getAttribute('data-path')}`, import.meta.url);
       expect(await file.locator('pre').textContent()).toBe(readFileSync(path, 'utf8'));

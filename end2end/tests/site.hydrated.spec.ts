@@ -13,10 +13,10 @@ const SCREENS = [
 const SECTIONS = {
   Dashboard: ['/dashboard'],
   Learn: ['/lessons', '/lessons/versions', '/labs', '/labs/outbox', '/challenges', '/challenges/overtaken', '/exercises', '/compare', '/runs', '/glossary'],
-  'Your code': ['/sql', '/services'],
+  'Your code': ['/sql', '/services', '/recipes', '/recipes/inbox'],
 };
 /** The footer leads to these, so the header marks no section. */
-const INCIDENTS = ['/symptoms', '/recipes', '/recipes/inbox'];
+const INCIDENTS = ['/symptoms'];
 const ON_EVERY_PAGE = ['to-dashboard', 'lessons', 'to-sql', 'to-incidents', 'to-labs', 'challenges', 'to-recipes', 'search-field'];
 
 const titleSize = (page: Page): Promise<string> => page.locator('h1').evaluate((title) => getComputedStyle(title).fontSize);

@@ -148,8 +148,8 @@ test('a symptom leads to its scene, whose damaged recording can be tried again',
   await expect(page.getByTestId('stage-verdict')).toContainText('1 lost update');
 });
 
-test('each recipe leads to a scene', () => {
-  const recipes = site.pages.filter((path) => /\/recipes\/./.test(path));
+test('each recipe leads to a scene, except that for a cache, which the shop lacks', () => {
+  const recipes = site.pages.filter((path) => /\/recipes\/(?!cache-invalidation)./.test(path));
   expect(recipes.length).toBeGreaterThan(0);
   for (const path of recipes) expect(site.scenes.some((scene) => site.files.get(path)!.includes(`href="${scene}"`)), path).toBe(true);
 });

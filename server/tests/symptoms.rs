@@ -81,8 +81,9 @@ fn symptom_and_recipe_links_resolve() {
         assert!(error.recipe.is_empty() || find(error.recipe).is_some(), "{}", error.name);
     }
     for recipe in RECIPES {
-        let symptom = symptoms::all().find(|symptom| symptom.name == recipe.symptom);
-        assert_eq!(symptom.map(|symptom| symptom.recipe), Some(recipe.name));
+        let in_labs = symptoms::all().map(|it| (it.name, it.recipe));
+        let mut pairs = in_labs.chain(symptoms::all_in_sql().map(|it| (it.name, it.recipe)));
+        assert!(pairs.any(|pair| pair == (recipe.symptom, recipe.name)), "{}", recipe.name);
         assert_eq!(examples::find(recipe.example).map(|it| it.role), Some(Role::Fix), "{}", recipe.name);
     }
     for (path, recipe) in links::STRATEGIES {

@@ -15,7 +15,7 @@ use super::search::whole_catalog;
 use super::{lessons, symptoms};
 use crate::parts::example_link::EXAMPLE;
 use crate::platform::reactive::Each;
-use crate::words::recipes::{self as words, Recipe};
+use crate::words::recipes::{self as words, Ports, Recipe};
 use crate::words::symptoms as symptom_words;
 
 /// The address of the list.
@@ -24,6 +24,16 @@ pub const PAGE: &str = "/recipes";
 const TRANSACTION: &str = include_str!("../../recipes/transaction.ts");
 /// The file that creates the pool for every TypeScript handler.
 const POOL: &str = include_str!("../../recipes/pool.ts");
+/// The file that every Java handler imports.
+const DATABASE: &str = include_str!("../../recipes/Database.java");
+/// The anchor and the title of each language's section.
+const SECTIONS: [(&str, &str); 5] = [
+    ("sql", words::SQL),
+    ("typescript", words::TYPESCRIPT),
+    ("python", words::PYTHON),
+    ("java", words::JAVA),
+    ("go", words::GO),
+];
 
 /// The address of one recipe.
 pub fn address(name: &str) -> String {
@@ -37,6 +47,11 @@ pub(super) fn with_code(text: &str) -> Vec<AnyView> {
         _ => view! { <code>{piece.to_owned()}</code> }.into_any(),
     };
     text.split('`').enumerate().map(piece).collect()
+}
+
+/// Texts as the items of a list.
+fn items(texts: &[&str]) -> Vec<AnyView> {
+    texts.iter().map(|text| view! { <li>{with_code(text)}</li> }).each()
 }
 
 /// All recipes.
@@ -75,15 +90,13 @@ pub fn show(name: &str) -> AnyView {
         return view! { <Lost title=words::NO_RECIPE sentence=words::NO_RECIPE_WHY status=404 /> }.into_any();
     };
     set_title(|| crate::words::titled(&words::named(recipe.title)));
-    let items = |texts: &[&str]| texts.iter().map(|text| view! { <li>{with_code(text)}</li> }).each();
     let related = symptom_words::of_recipe(recipe.name).into_iter();
     let related = related.map(|(name, title)| view! { <li><a href=symptoms::anchor(name)>{title}</a></li> });
     let try_links = whole_catalog().map(|catalog| ways_to_try(recipe, &catalog));
-    let sections = [("sql", words::SQL), ("typescript", words::TYPESCRIPT), ("python", words::PYTHON)];
-    let jumps = sections.map(
+    let jumps = SECTIONS.map(
         |(id, title)| view! { <a href=format!("#{id}") data-testid=format!("recipe-tab-{id}")>{title}</a> },
     );
-    let code = sections.into_iter().zip(files(recipe)).map(|((id, title), files)| {
+    let code = SECTIONS.into_iter().zip(files(recipe)).map(|((id, title), files)| {
         view! { <section aria-labelledby=id data-language=id><h2 id=id>{title}</h2>{files}</section> }
     });
     view! {
@@ -117,9 +130,7 @@ pub fn show(name: &str) -> AnyView {
 /// A recipe as a part of a page that has no server behind it, folded. None if there is no recipe with this name.
 pub fn folded(name: &str) -> Option<AnyView> {
     let recipe = words::find(name)?;
-    let items = |texts: &[&str]| texts.iter().map(|text| view! { <li>{with_code(text)}</li> }).each();
-    let titles = [words::SQL, words::TYPESCRIPT, words::PYTHON];
-    let code = titles.into_iter().zip(files(recipe)).map(|(title, files)| {
+    let code = SECTIONS.into_iter().zip(files(recipe)).map(|((_, title), files)| {
         let is_open = title == words::SQL;
         view! { <details open=is_open><summary>{title}</summary>{files}</details> }
     });
@@ -163,23 +174,43 @@ fn ways_to_try(recipe: &Recipe, catalog: &Catalog) -> Vec<AnyView> {
     views
 }
 
-/// The contents of the sections for SQL, TypeScript and Python.
-fn files(&Recipe { name, files, .. }: &Recipe) -> [Vec<AnyView>; 3] {
+/// The contents of the sections, in the order of [`SECTIONS`].
+fn files(&Recipe { name, files, .. }: &Recipe) -> Vec<Vec<AnyView>> {
     let own = |file_name: &str, text, language| file(format!("{name}/{file_name}"), text, language);
-    let autocommit = view! { <p class="quiet">{with_code(words::AUTOCOMMIT)}</p> };
+    let note = |text: &'static str| view! { <p class="quiet">{with_code(text)}</p> }.into_any();
     let mut typescript = vec![own("handler.ts", files.typescript, Language::TypeScript)];
     if files.typescript.contains("../transaction.js") {
         typescript.push(file("transaction.ts".to_owned(), TRANSACTION, Language::TypeScript));
     }
     typescript.push(file("pool.ts".to_owned(), POOL, Language::TypeScript));
-    [
+    let mut sections = vec![
         vec![
             own("schema.sql", files.schema, Language::Sql),
             own("queries.sql", files.queries, Language::Sql),
         ],
         typescript,
-        vec![autocommit.into_any(), own("handler.py", files.python, Language::Python)],
-    ]
+        vec![note(words::AUTOCOMMIT), own("handler.py", files.python, Language::Python)],
+    ];
+    if let Some(ports) = Ports::of(name) {
+        sections.push(vec![
+            note(words::JAVA_NOTE),
+            own("Handler.java", ports.java, Language::Java),
+            spring_traps(ports.spring_traps),
+            file("Database.java".to_owned(), DATABASE, Language::Java),
+        ]);
+        sections.push(vec![note(words::GO_NOTE), own("handler.go", ports.go, Language::Go)]);
+    }
+    sections
+}
+
+fn spring_traps(traps: &'static [&'static str]) -> AnyView {
+    view! {
+        <div class="recipe-notes" data-testid="recipe-spring">
+            <h3>{with_code(words::SPRING_TRAPS)}</h3>
+            <ul>{items(traps)}</ul>
+        </div>
+    }
+    .into_any()
 }
 
 /// One file with its button, which `copy.js` operates.

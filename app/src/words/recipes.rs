@@ -1,14 +1,16 @@
 //! Texts for the recipes: code for a reader's own service.
 
 mod list;
+mod ports;
 
 pub use list::RECIPES;
+pub(crate) use ports::Ports;
 
 /// The title of the list, and the links to it.
 pub const TITLE: &str = "Recipes";
 /// The introduction below the title.
 pub const ABOUT: &str = "The fixes from the labs, as code for your own service: a PostgreSQL schema, the SQL, and a short \
-    handler in TypeScript and in Python.";
+    handler in TypeScript, Python, Java and Go.";
 /// Says how the code is tested.
 pub const TESTED: &str = "Our tests run these handlers on PostgreSQL at READ COMMITTED, with concurrent requests, \
     duplicates and a killed process. Each test fails when its protection is removed.";
@@ -17,9 +19,11 @@ pub const UNSURE: &str = "Not sure which one you need? ";
 /// The link from a recipe to the list.
 pub const ALL: &str = "All recipes";
 /// The link from the home page.
-pub const FROM_HOME: &str = "Recipes: the fixes in SQL, TypeScript and Python";
+pub const FROM_HOME: &str = "Recipes: the fixes in SQL, TypeScript, Python, Java and Go";
 /// The link from a strategy or a lesson.
-pub const TAKE_HOME: &str = "Recipe: SQL, TypeScript and Python";
+pub const TAKE_HOME: &str = "Recipe in four languages";
+/// The words by which search finds every recipe.
+pub(crate) const LANGUAGES: &str = "Recipe: SQL, TypeScript, Python, Java and Golang";
 /// The label of that link on a strategy's card.
 pub const IN_YOUR_SERVICE: &str = "In your own service";
 /// The kind of a search hit.
@@ -53,6 +57,19 @@ pub const PYTHON: &str = "Python (psycopg 3)";
 pub const AUTOCOMMIT: &str = "Connect with `autocommit=True`. Otherwise an earlier statement opens a transaction, and \
     `conn.transaction()` then only sets a savepoint and commits nothing. Do not catch a statement's error inside \
     that block: its commit would roll back without an error.";
+/// The heading of the handler for JDBC.
+pub(crate) const JAVA: &str = "Java (JDBC)";
+/// The note below the Java heading.
+pub(crate) const JAVA_NOTE: &str = "For Java 17 or newer. Create `new Handler(new Database(connection))` for each \
+    request. In Spring, call it outside `@Transactional`: a connection from `dataSource.getConnection()` does not \
+    join that transaction.";
+/// The heading of the traps of Spring.
+pub(crate) const SPRING_TRAPS: &str = "If you use Spring's `@Transactional` instead";
+/// The heading of the handler for `pgx`.
+pub(crate) const GO: &str = "Go (pgx 5)";
+/// The note below the Go heading.
+pub(crate) const GO_NOTE: &str = "Inside `pgx.BeginFunc`, use `tx`: a statement on `pool` takes another connection, \
+    and commits on its own. An error of `Query` is returned again when its rows are read.";
 /// The button beside a file.
 pub const COPY: &str = "Copy";
 /// The button's text after it has copied.
@@ -114,7 +131,7 @@ pub struct Recipe {
 pub struct Files {
     /// `schema.sql`.
     pub schema: &'static str,
-    /// `queries.sql`: the statements of both handlers.
+    /// `queries.sql`: the statements of the handlers.
     pub queries: &'static str,
     /// `handler.ts`.
     pub typescript: &'static str,

@@ -71,7 +71,7 @@ pub struct SceneSpec {
     pub about: &'static str,
     /// The lesson that explains the scene.
     pub lesson: &'static str,
-    /// The recipe that has the fix in TypeScript and Python.
+    /// The recipe that has the fix as code for a service.
     pub recipe: Option<&'static str>,
     /// The label of the button that plays the scene.
     pub button: &'static str,

@@ -43,8 +43,8 @@ impl Section {
             | Route::Run
             | Route::Summary
             | Route::Glossary => Some(Self::Learn),
-            Route::Playground | Route::Services => Some(Self::Check),
-            Route::Symptoms | Route::Recipes | Route::Recipe => Some(Self::Symptoms),
+            Route::Playground | Route::Services | Route::Recipes | Route::Recipe => Some(Self::Check),
+            Route::Symptoms => Some(Self::Symptoms),
             Route::Home | Route::Search | Route::Install | Route::Missing => None,
         }
     }
@@ -86,6 +86,7 @@ impl Section {
             Self::Check => &[
                 (Route::Playground, playground::PAGE, words::playground::TITLE),
                 (Route::Services, SERVICES, words::services::TAB),
+                (Route::Recipes, recipes::PAGE, words::recipes::TITLE),
             ],
             Self::Dashboard | Self::Learn => &[],
         }

@@ -10,6 +10,8 @@ pub(super) enum Language {
     Sql,
     TypeScript,
     Python,
+    Java,
+    Go,
 }
 
 /// The opening delimiter of a comment or a string, its closing delimiter, and its class.
@@ -28,6 +30,13 @@ impl Language {
                 &[("//", "\n", COMMENT), ("/*", "*/", COMMENT), ("'", "'", STRING), ("`", "`", STRING)]
             }
             Self::Python => &[("#", "\n", COMMENT), ("\"\"\"", "\"\"\"", STRING), ("\"", "\"", STRING)],
+            Self::Java => &[
+                ("//", "\n", COMMENT),
+                ("/*", "*/", COMMENT),
+                ("\"\"\"", "\"\"\"", STRING),
+                ("\"", "\"", STRING),
+            ],
+            Self::Go => &[("//", "\n", COMMENT), ("\"", "\"", STRING), ("`", "`", STRING)],
         }
     }
 
@@ -43,6 +52,13 @@ impl Language {
             }
             Self::Python => {
                 "and,class,def,else,finally,for,from,if,import,in,is,not,or,raise,return,try,while,with"
+            }
+            Self::Java => {
+                "catch,class,else,enum,final,finally,for,if,implements,import,interface,new,package,private,public,\
+                record,return,static,throw,throws,try,var,void,while"
+            }
+            Self::Go => {
+                "case,const,defer,else,for,func,if,import,map,package,range,return,select,struct,switch,type,var"
             }
         }
     }

@@ -12,6 +12,7 @@ pub const STRATEGIES: &[(&str, &str)] = &[
     ("payments/inbox", "inbox"),
     ("order-status/version-ignore-stale", "version-check"),
     ("order-status/partitioned-versioned", "version-check"),
+    ("order-status/version-buffer", "early-events"),
     ("order-placed/outbox-polling", "outbox"),
     ("order-placed/outbox-competing", "outbox"),
     ("order-placed/outbox-competing-by-key", "outbox"),

@@ -174,7 +174,7 @@ fn symptoms_and_recipes() -> impl Iterator<Item = Document> {
     let recipes = recipe_words::RECIPES.iter().map(move |recipe| Document {
         names: [
             owned(recipe.also),
-            owned(&[recipe_words::TAKE_HOME, &format!("{} {}", recipe.title, recipe_words::KIND)]),
+            owned(&[recipe_words::LANGUAGES, &format!("{} {}", recipe.title, recipe_words::KIND)]),
         ]
         .concat(),
         body: recipe_passages(recipe).join("\n"),

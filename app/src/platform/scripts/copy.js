@@ -2,6 +2,23 @@
 (function () {
     const tabs = () => [...document.querySelectorAll(".recipe-tabs a")];
 
+    // The reader's last choice of a tab opens on every recipe, unless the address names another.
+    const STORAGE_KEY = "recipe-language";
+    const remember = (language) => {
+        try {
+            localStorage.setItem(STORAGE_KEY, language);
+        } catch (_) {
+            // Storage may be forbidden; then only the address has the choice.
+        }
+    };
+    const remembered = () => {
+        try {
+            return localStorage.getItem(STORAGE_KEY);
+        } catch (_) {
+            return null;
+        }
+    };
+
     // Shows one language's code. The files of the others stay below it, each as one line with its button.
     const open = (language) => {
         const panel = document.querySelector(`[data-language="${language}"]`);
@@ -21,11 +38,13 @@
     };
     const choose = (tab) => {
         open(tab.hash.slice(1));
+        remember(tab.hash.slice(1));
         history.replaceState(null, "", tab.hash);
         tab.focus();
     };
     const follow = () => {
-        const tab = tabs().find(({ hash }) => hash === location.hash) ?? tabs()[0];
+        const tabAt = (anchor) => tabs().find(({ hash }) => hash === anchor);
+        const tab = tabAt(location.hash) ?? tabAt(`#${remembered()}`) ?? tabs()[0];
         if (tab) open(tab.hash.slice(1));
     };
     addEventListener("DOMContentLoaded", follow);

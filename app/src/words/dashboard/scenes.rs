@@ -19,7 +19,7 @@ texts! {
     WHOLE_STATEMENT = "Show the whole statement";
     MISSED = "This play did not end as the scene intends, perhaps because the machine is busy. Play it again.";
     LESSON = "Lesson";
-    RECIPE = "TypeScript and Python";
+    RECIPE = "Recipe in 4 languages";
     UNKNOWN = "No such scene";
     NEAREST = "The nearest name is";
     TOUR_ENDED = "That was the tour: four faults, and a fix for each.";

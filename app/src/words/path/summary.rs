@@ -83,7 +83,7 @@ pub const FAILURES: &[Failure] = &[
         cause: "A version check drops a late change.",
         fix: "Apply only the next version, and buffer early events in a table. Look in the buffer after every commit.",
         cost: "A missing event holds up its key.",
-        recipe: "gap",
+        recipe: "early-events",
     },
     Failure {
         name: "Racing consumers",

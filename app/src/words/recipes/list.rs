@@ -188,7 +188,7 @@ pub const RECIPES: &[Recipe] = &[
         ],
         pitfalls: &[
             "Skipping is safe only for events that carry the whole state. A delta such as \"add 5\" needs an \
-                inbox, or a buffer that applies versions in sequence.",
+                inbox, or the recipe for early events if the order matters.",
             "Compare in the statement that writes. After a separate SELECT, two consumers can both pass the \
                 check.",
             "A timestamp is not a version. Clocks differ between machines, and two changes can have the same \
@@ -199,6 +199,38 @@ pub const RECIPES: &[Recipe] = &[
         symptom: "status-went-back",
         example: "stale-event-version-check",
         files: files!("version-check"),
+    },
+    Recipe {
+        name: "early-events",
+        title: "Early events",
+        summary: "Park an event until its parent and all earlier versions have arrived.",
+        also: &["resequencer", "reorder buffer", "gap in the versions", "missing parent", "placeholder row"],
+        when: "Use it when every event counts and their order matters, or when an event needs a row from another \
+            stream. If each event carries the whole state, a version check is enough for a gap.",
+        steps: &[
+            "Lock the parent's row. If the parent has not arrived, insert a placeholder and lock that.",
+            "Park the event in a table, unless its version was already applied.",
+            "Apply the parked events that are due, up to the next gap. The parent's handler does this too.",
+            "Commit, then acknowledge, also if the event is still parked.",
+        ],
+        pitfalls: &[
+            "Both handlers must take the same lock. Otherwise one parks an event just after the other has \
+                looked, and it stays parked.",
+            "A buffer in memory loses its acknowledged events in a crash or a rebalance.",
+            "An event that never arrives holds up its account. Alert on the oldest `parked_at`, and have the \
+                producer send the missing event again.",
+            "Versions must count each account's changes without gaps, and this consumer must get them all. A \
+                database sequence, a partition's offset or a filtered topic has gaps that never close.",
+            "A known version counts as a duplicate, so the producer must never use one for two changes.",
+            "If the children have no order, park them by message ID, and apply them all once the parent \
+                exists. Duplicates then need an inbox.",
+            "Other queries must leave out the placeholders: `where owner is not null`.",
+            "A delayed redelivery is a valid fix too, if its attempts last long enough. Retrying in place blocks \
+                the partition, where the missing event may be next.",
+        ],
+        symptom: "skipped-delta",
+        example: "scene-gap-fixed",
+        files: files!("early-events"),
     },
     Recipe {
         name: "outbox",
@@ -228,6 +260,9 @@ pub const RECIPES: &[Recipe] = &[
                 order and commit in the other.",
             "Pick the batch in a `materialized` CTE. PostgreSQL may run the subquery of `where id in (select \
                 ... limit ...)` several times, and take more rows than the limit.",
+            "The relay deletes the rows that it has sent, so a replay reaches back only as far as the broker keeps \
+                events. To replay more, copy the rows to an archive in the relay's transaction. Keep their `id` \
+                for the order, and their `event_id` for the inboxes.",
             "Do not poll for IDs above the last one sent. A transaction with a lower ID can commit later.",
             "The transaction is open while the relay publishes, so give `publish` a timeout. An event that the \
                 broker always rejects fails every batch: alert on that, and move the events of its key aside.",
@@ -269,5 +304,37 @@ pub const RECIPES: &[Recipe] = &[
         symptom: "stuck-orders",
         example: "saga-step-log-first",
         files: files!("saga"),
+    },
+    Recipe {
+        name: "cache-invalidation",
+        title: "Cache invalidation",
+        summary: "Keep a slow reader from putting an old value back into the cache.",
+        also: &["cache-aside", "stale cache", "generation in the cache key", "evict after commit"],
+        when: "Use it when readers fill a shared cache, such as Redis, and an old value must not stay until it \
+            expires.",
+        steps: &[
+            "A reader gets the row's generation from the cache, or stores a new random one.",
+            "It looks for the value under a key with that generation. After a miss, it reads the database and \
+                fills that key.",
+            "A writer commits, and then deletes the generation. A late fill goes to a key that no new reader uses.",
+            "The writer's transaction also records the invalidation, so that a timer finishes it after a crash.",
+        ],
+        pitfalls: &[
+            "Deleting the value after the commit is not enough. A reader that has already read the old row \
+                stores it afterwards.",
+            "Storing only a newer version fails too, if the invalidation deletes the version with the value.",
+            "Never use a generation twice. A counter starts again after an eviction, and finds its old values.",
+            "Fill the cache from the primary, outside any transaction. A replica or an earlier snapshot can put \
+                an old row under a new generation.",
+            "Readers get the old value between the commit and the invalidation, and after a crash until the timer \
+                runs. Where that is too late, read the database.",
+            "If the cache is down, the writer fails although its change has committed. Alert when \
+                `invalidations` grows.",
+            "Give every key an expiry. It removes unused values, and limits the damage if a failover or a \
+                client's resent SET brings a deleted generation back.",
+        ],
+        symptom: "stale-cache",
+        example: "stale-cache-lease",
+        files: files!("cache-invalidation"),
     },
 ];

@@ -10,6 +10,7 @@ pub(super) const SCENES: &[(&str, &[&str])] = &[
     ("fencing", &["two-lock-holders", "zombie-consumer"]),
     ("compensation", &["paid-not-shipped"]),
     ("late-event", &["status-went-back", "redrive-overwrote"]),
+    ("gap", &["skipped-delta"]),
     ("dead-letter", &["poison-message"]),
     ("retried-request", &["charged-twice", "two-orders"]),
     ("second-delivery", &["job-ran-twice", "dedup-cache"]),

@@ -25,18 +25,49 @@ const NUMBERS: &[SqlSymptom] = &[SqlSymptom {
     recipe: "row-locks",
 }];
 
-const ORDER: &[SqlSymptom] = &[SqlSymptom {
-    name: "missing-tombstone",
-    title: "A deleted record came back",
-    source: "",
-    also: &["deleted document reappears in the index or the read model", "update arrives after the delete"],
-    cause: "The delete removed the row together with its version. A late update found nothing newer, and \
+const ORDER: &[SqlSymptom] = &[
+    SqlSymptom {
+        name: "missing-tombstone",
+        title: "A deleted record came back",
+        source: "",
+        also: &[
+            "deleted document reappears in the index or the read model",
+            "update arrives after the delete",
+        ],
+        cause: "The delete removed the row together with its version. A late update found nothing newer, and \
         inserted the row again.",
-    fix: "Keep a tombstone: the ID, a mark and the version of the delete. Remove it only after the last possible \
+        fix: "Keep a tombstone: the ID, a mark and the version of the delete. Remove it only after the last possible \
         redelivery.",
-    examples: &[("deleted-row-returns", REPRODUCE), ("deleted-row-returns-tombstone", FIX)],
-    recipe: "version-check",
-}];
+        examples: &[("deleted-row-returns", REPRODUCE), ("deleted-row-returns-tombstone", FIX)],
+        recipe: "version-check",
+    },
+    SqlSymptom {
+        name: "skipped-delta",
+        title: "A total misses the change that arrived late",
+        source: "",
+        also: &["version check drops a delta", "version 3 arrives before version 2"],
+        cause: "The events carry changes, such as \"add 5\". The consumer applied a higher version first, and then \
+            skipped the late one as old.",
+        fix: "Apply only the next version, and park early events in a table until they are due.",
+        examples: &[("scene-gap", REPRODUCE), ("scene-gap-fixed", FIX)],
+        recipe: "early-events",
+    },
+    SqlSymptom {
+        name: "stale-cache",
+        title: "The cache has the old value, although we cleared it",
+        source: "",
+        also: &[
+            "stale cache after invalidation",
+            "slow reader refills the cache",
+            "@CacheEvict before the commit",
+        ],
+        cause: "A reader read the old row before the writer committed, and filled the cache after the writer had \
+            cleared it.",
+        fix: "Invalidate after the commit, and make a late fill harmless, with a lease or a generation in the key.",
+        examples: &[("stale-cache", REPRODUCE), ("stale-cache-lease", FIX)],
+        recipe: "cache-invalidation",
+    },
+];
 
 const STUCK: &[SqlSymptom] = &[
     SqlSymptom {

@@ -36,7 +36,7 @@ pub static GAP: SceneSpec = SceneSpec {
     title: "A gap in the versions",
     about: "Version 3 arrives before version 2. The consumer can skip the gap, or wait.",
     lesson: "out-of-order",
-    recipe: Some("version-check"),
+    recipe: Some("early-events"),
     has_twin: true,
     button: "Swap two events",
     path: &[0, 1],
