@@ -5,9 +5,8 @@ use super::units::count;
 /// The heading.
 pub const TITLE: &str = "Crash points";
 /// The introduction.
-pub const ABOUT: &str = "A process can crash before any step and restart from stored state. This runs the \
-    current settings once for each step and each design, with a crash at that step instead of your injected \
-    faults. Select a cell to watch its run.";
+pub const ABOUT: &str = "Each dot is a real run with a crash at that place, instead of your injected faults. The \
+    process restarts from stored state. Press a dot to watch its run.";
 /// Starts the runs.
 pub const TRY: &str = "Try every crash point";
 
@@ -19,7 +18,7 @@ pub fn trying(design: &str) -> String {
 /// The engines, the non-default settings and the seed of the runs.
 pub fn tried_with(settings: &[String]) -> String {
     format!(
-        "Tested with {}. The cells also show failures that these settings cause without a crash.",
+        "Tested with {}. The dots also show failures that these settings cause without a crash.",
         settings.join(", ")
     )
 }
@@ -45,4 +44,40 @@ pub fn came_of(design: &str, harm: &[(String, usize)], all: usize) -> String {
     }
     let each = harm.iter().map(|(word, times)| format!("{times} \u{d7} {word}"));
     format!("{design}, {points}: {}", each.collect::<Vec<_>>().join("; "))
+}
+
+/// A dot's tooltip: its step, the step's usual name as a point of failure, and the findings of its run.
+pub(crate) fn crash_before(at: &str, point: Option<&str>, found: &[&str]) -> String {
+    let point = point.map(|name| format!(" ({name})")).unwrap_or_default();
+    format!("{BEFORE} {at}{point}\n{}", found.join("; ")).trim_end().to_owned()
+}
+
+/// The label of a step's chip. Most steps are named by a regular verb.
+pub(crate) fn step(name: &str) -> String {
+    let label = match name {
+        "acquire" => "asks for lease",
+        "answer" => "gets answer",
+        "apply" => "applies",
+        "claim" => "polls",
+        "conclude" => "ends order",
+        "fence" => "sets token",
+        "fetch" => "fetches",
+        "key" => "saves key",
+        "look" => "looks up",
+        "mark" => "marks sent",
+        "memorise" => "caches ID",
+        "notify" => "notifies",
+        "order" => "saves order",
+        "outbox" => "saves event",
+        "pay" => "charges",
+        "publish" => "publishes",
+        "recall" => "checks cache",
+        "remember" => "saves ID",
+        "retry" => "retries",
+        "rollback" => "rolls back",
+        "slot" => "creates slot",
+        "version" => "checks version",
+        verb => return format!("{verb}s"),
+    };
+    label.to_owned()
 }

@@ -1,4 +1,4 @@
-//! Runs the form's spec with every crash point and every design, and shows the results as a matrix.
+//! Runs the form's spec with every crash point and every design, and draws each result as a dot before its step.
 
 use std::collections::BTreeMap;
 
@@ -12,12 +12,12 @@ use super::search_panel::{Column, Search, SearchPanel, outcome, settings, word};
 use super::sections::Section;
 use super::state::Workbench;
 use crate::client::runs;
-use crate::platform::reactive::piece;
+use crate::platform::reactive::{Each, piece};
 use crate::testids;
 use crate::words::matrix as words;
 use crate::words::sentence::failure_point;
 
-/// The matrix's panel. A scenario without designs has it only on request, with one column for the form's strategy.
+/// The matrix's panel. A scenario without designs has it only on request, with one row for the form's strategy.
 #[component]
 pub fn CrashMatrix(workbench: Workbench) -> impl IntoView {
     let form = workbench.form;
@@ -44,8 +44,9 @@ pub fn CrashMatrix(workbench: Workbench) -> impl IntoView {
             return ().into_any();
         }
         let on_try = Callback::new(move |()| try_all(search, workbench, tried_with));
-        let found = piece(move || search.columns.with(|columns| table(columns, workbench, tried_with.get())))
-            .into_any();
+        let found =
+            piece(move || search.columns.with(|columns| picture(columns, workbench, tried_with.get())))
+                .into_any();
         let words = [words::TITLE, words::ABOUT, words::TRY];
         view! { <SearchPanel words testid=testids::TRY_CRASHES search on_try found section=Section::CrashPoints open=workbench.section /> }.into_any()
     })
@@ -104,42 +105,16 @@ fn designs(spec: &Spec, catalog: &Catalog) -> Vec<Design> {
         .collect()
 }
 
-/// A list of views. All parts of the table use this one type.
-type Pieces = Vec<AnyView>;
-
-fn table(columns: &[Column], workbench: Workbench, tried_with: String) -> AnyView {
-    if columns.is_empty() {
+fn picture(designs: &[Column], workbench: Workbench, tried_with: String) -> AnyView {
+    if designs.is_empty() {
         return ().into_any();
     }
-    let titles = columns.iter().map(|column| column.title.clone());
-    let heads: Pieces = titles.map(|title| view! { <th scope="col">{title}</th> }.into_any()).collect();
-    let sums: Pieces =
-        columns.iter().map(|column| view! { <li>{sum(column, workbench)}</li> }.into_any()).collect();
-    let places = columns.iter().map(|column| column.points.iter().map(|point| point.at.as_str()).collect());
-    let groups = steps_by_actor(places).into_iter().map(|(actor, steps)| {
-        let rows = steps.into_iter().map(|step| row(columns, actor, step, workbench));
-        let head = view! {
-            <tr class="matrix-actor">
-                <th scope="rowgroup" colspan=(columns.len() + 1).to_string()>{actor}</th>
-            </tr>
-        };
-        let rows: Pieces = std::iter::once(head.into_any()).chain(rows).collect();
-        view! { <tbody>{rows}</tbody> }.into_any()
-    });
-    let groups: Pieces = groups.collect();
+    let rows = designs.iter().map(|design| row(design, workbench)).each();
+    let sums = designs.iter().map(|design| view! { <li>{sum(design, workbench)}</li> }).each();
     view! {
+        <div role="group" aria-label=words::CAPTION data-testid=testids::MATRIX>{rows}</div>
         <ul class="matrix-sums" data-testid=testids::MATRIX_SUMS>{sums}</ul>
         <p class="quiet">{tried_with}</p>
-        <table data-testid=testids::MATRIX>
-            <caption class="visually-hidden">{words::CAPTION}</caption>
-            <thead>
-                <tr>
-                    <th scope="col">{words::BEFORE}</th>
-                    {heads}
-                </tr>
-            </thead>
-            {groups}
-        </table>
     }
     .into_any()
 }
@@ -157,33 +132,26 @@ fn sum(column: &Column, workbench: Workbench) -> String {
     words::came_of(&column.title, &failures, column.points.len())
 }
 
-fn row(columns: &[Column], actor: &str, step: &str, workbench: Workbench) -> AnyView {
-    let at = format!("{actor}/{step}");
-    let point =
-        step.split('#').next().and_then(|step| failure_point(actor, step)).map_or("", |point| point.name);
-    let cells: Pieces = columns.iter().map(|column| cell(column, &at, workbench)).collect();
-    let step = step.to_owned();
-    view! {
-        <tr>
-            <th scope="row">
-                {step}
-                <span class="glance-engine">{point}</span>
-            </th>
-            {cells}
-        </tr>
-    }
-    .into_any()
+/// A design's actors, each with its steps in their order.
+fn row(design: &Column, workbench: Workbench) -> AnyView {
+    let places: Vec<&str> = design.points.iter().map(|point| point.at.as_str()).collect();
+    let lane = |(actor, steps): (&str, Vec<&str>)| {
+        let points = steps.into_iter().filter_map(|step| crash_point(design, actor, step, workbench)).each();
+        view! { <div class="crash-lane"><b>{actor.to_owned()}</b><ol>{points}</ol></div> }.into_any()
+    };
+    let lanes = steps_by_actor([places]).into_iter().map(lane).each();
+    let title = design.title.clone();
+    view! { <div class="crash-design" role="group" aria-label=title.clone()><b>{title.clone()}</b><div>{lanes}</div></div> }
+        .into_any()
 }
 
-fn cell(column: &Column, at: &str, workbench: Workbench) -> AnyView {
-    let label = column.title.clone();
-    let Some(point) = column.points.iter().find(|point| point.at == at) else {
-        return view! { <td class="matrix-absent quiet">{words::NO_STEP}</td> }.into_any();
-    };
+/// The dot of the run with a crash before a step, and the step's chip.
+fn crash_point(design: &Column, actor: &str, step: &str, workbench: Workbench) -> Option<AnyView> {
+    let at = format!("{actor}/{step}");
+    let point = design.points.iter().find(|point| point.at == at)?;
+    let name = step.split('#').next()?;
     let found: Vec<&str> = point.broken.iter().map(|(_, found)| found.as_str()).collect();
-    let testid = format!("matrix-{}-{at}", column.title);
-    view! {
-        <td data-label=label title=found.join("; ")>{outcome(workbench, point, testid)}</td>
-    }
-    .into_any()
+    let title = words::crash_before(&at, failure_point(actor, name).map(|point| point.name), &found);
+    let dot = outcome(workbench, point, format!("matrix-{}-{at}", design.title));
+    Some(view! { <li title=title>{dot}<span class="crash-step">{words::step(name)}</span></li> }.into_any())
 }

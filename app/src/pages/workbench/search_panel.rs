@@ -143,7 +143,7 @@ pub fn outcome(workbench: Workbench, point: &CrashResult, testid: String) -> Any
     view! {
         <a class=class href=href data-testid=testid on:click=play>
             <Sign icon=icon />
-            {word}
+            <span>{word}</span>
         </a>
     }
     .into_any()
