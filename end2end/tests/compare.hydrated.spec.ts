@@ -192,6 +192,8 @@ test('a strategy that is known to break does not look like the cure beside it', 
   await lab.at('run').click();
   await expect(lab.at('contender-dedup-then-effect')).toContainText(WORDING.knownToBreak);
   await expect(lab.at('outcome-dedup-then-effect-no-missing-charge')).toHaveText(WORDING.heldWithoutFault);
+  await expect(lab.at('compared-dedup-then-effect')).toHaveClass(/has-caveat/);
+  await expect(lab.at('compared-inbox')).not.toHaveClass(/has-caveat/);
   await expect(lab.at('contender-inbox')).not.toContainText(WORDING.knownToBreak);
 });
 
@@ -293,4 +295,17 @@ test('going back shows the comparison before, with the seed that it had', async 
   await expect(seed).toHaveValue('42');
   await expect(lab.at('outcomes')).toBeVisible();
   expect(asked('runs')).toBe(first);
+});
+
+test('a comparison leads with its verdicts on labelled timelines', async ({ lab, page }) => {
+  await page.setViewportSize({ width: 1366, height: 650 });
+  await lab.open('/compare?lab=duplicates');
+  await expect(lab.at('run')).toBeInViewport();
+  await lab.at('run').click();
+  await expect(lab.at('compared-none').getByTestId('timeline-value').last()).toHaveText('2000');
+  await expect(lab.at('compared-inbox').getByTestId('timeline-value').last()).toHaveText('1000');
+  await expect(lab.at('compared-none').locator('.is-bad')).toBeVisible();
+  await expect(lab.at('compared-inbox').locator('.is-good')).toBeVisible();
+  for (const row of ['compared-none', 'compared-inbox']) await expect(lab.at(row)).toBeInViewport({ ratio: 0.99 });
+  await expect(lab.at('choose-none')).not.toBeInViewport();
 });

@@ -42,6 +42,19 @@ test('strategies that are ticked before the comparison lives stay ticked', async
   await expect(lab.page).toHaveURL(/seed=5.*strategies=unprotected(,|%2C)row-lock/);
 });
 
+test('Run before the comparison lives keeps its lab, its workload and its strategies', async ({ lab }) => {
+  const letGo = await holdBack(lab, '**/*.wasm');
+  await lab.page.goto('/compare?lab=duplicates&payments=2&strategies=none,inbox');
+  await lab.at('choose-dedup-then-effect').check();
+  await lab.at('run').click();
+  await lab.page.waitForURL(/start=1/);
+  letGo();
+  await expect(lab.at('outcomes')).toBeVisible();
+  const ids = new URL(lab.page.url()).searchParams.get('runs')!.split(',');
+  const specs = await Promise.all(ids.map(async (id) => (await lab.api.run(id)).spec));
+  expect(specs).toMatchObject(['none', 'dedup-then-effect', 'inbox'].map((strategy) => ({ lab: 'duplicates', strategy, workload: { payments: 2 } })));
+});
+
 test('what was typed for a scenario that is gone by then does not stand in the way', async ({ lab }) => {
   const letGo = await holdBack(lab, '**/*.wasm');
   await lab.page.goto(QUICK);

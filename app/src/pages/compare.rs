@@ -5,6 +5,7 @@ mod divergence;
 mod outcomes;
 mod state;
 mod sweep;
+mod verdicts;
 
 use std::rc::Rc;
 
@@ -37,20 +38,25 @@ use crate::words::{DATABASE, PACE, SEED, STRATEGY, compare as words, summary};
 
 /// The fields of this form. Other errors in the address are shown above them.
 const FIELDS: [&str; 2] = ["seed", "engine.store"];
+const STRATEGIES_KEY: &str = "strategies";
 
 /// Renders the comparison that the URL describes, or an error page.
 pub fn show(parcel: PageData) -> AnyView {
     let mut pairs = address::query();
+    let lab = value(&pairs, "lab").unwrap_or_else(|| first_lab(&parcel));
+    if is_bare(&pairs) {
+        pairs.extend(Draft::opening(&lab, &parcel.catalog));
+    }
     if value(&pairs, "schedule").is_none() {
         // A live run's interleaving cannot be repeated, so the runs would not be comparable.
         pairs.push(("schedule".to_owned(), "seeded".to_owned()));
     }
-    let lab = value(&pairs, "lab").unwrap_or_else(|| first_lab(&parcel));
     if !parcel.catalog.scenarios.iter().any(|card| card.lab == lab) {
         let sentence = parcel.problem.unwrap_or_else(|| words::no_lab(&lab));
         return view! { <Lost title=crate::words::NO_SUCH_LAB sentence status=404 /> }.into_any();
     }
-    let strategies = listed(&pairs, "strategies");
+    // A form that is submitted before hydration repeats the key for each checkbox.
+    let strategies: Vec<String> = pairs.chunks(1).flat_map(|pair| listed(pair, STRATEGIES_KEY)).collect();
     // Some faults exist only for strategies that use a lock service, so the spec is read with such a strategy.
     let has_leases =
         |name: &&String| parcel.catalog.strategies.iter().any(|card| card.leases && card.name == **name);
@@ -69,6 +75,24 @@ pub fn show(parcel: PageData) -> AnyView {
     let form = Form::new(shelf, draft, errors);
     let board = Comparison::new(form, &strategies, parcel.shown);
     view! { <CompareBody board shelf /> }.into_any()
+}
+
+/// Whether an address names at most a lab. It then gets the faults that the lab is about.
+fn is_bare(pairs: &[(String, String)]) -> bool {
+    pairs.iter().all(|(key, _)| ["lab", START_KEY].contains(&key.as_str()))
+}
+
+/// Renders the settings that have no field, which a Run before hydration would otherwise lose.
+fn hidden_settings(board: Comparison) -> AnyView {
+    let mut pairs = untrack(|| board.query_pairs());
+    pairs.retain(|(key, _)| !FIELDS.contains(&key.as_str()) && key != STRATEGIES_KEY && key != "runs");
+    pairs.push((START_KEY.to_owned(), "1".to_owned()));
+    pairs.extend(board.presenting.get_untracked().then(|| (PRESENT_KEY.to_owned(), "1".to_owned())));
+    pairs
+        .into_iter()
+        .map(|(key, value)| view! { <input type="hidden" name=key value=value /> })
+        .each()
+        .into_any()
 }
 
 fn first_lab(parcel: &PageData) -> String {
@@ -94,7 +118,7 @@ fn CompareBody(board: Comparison, shelf: CatalogHandle) -> impl IntoView {
             window().scroll_to_with_x_and_y(0.0, 0.0);
         }
     });
-    if value(&query, START_KEY).is_some() {
+    if value(&query, START_KEY).is_some() || is_bare(&query) {
         effect(move || {
             // A link from another site must not start runs, and errors in the URL must be read first.
             if browser::came_from_here() && board.form.told.with_untracked(Vec::is_empty) {
@@ -120,6 +144,8 @@ fn CompareBody(board: Comparison, shelf: CatalogHandle) -> impl IntoView {
                 <h1>{title}{words::SIDE_BY_SIDE}</h1>
                 <p><strong data-testid=testids::COMPARED_IN>{text(move || scenario(board, shelf))}</strong>{words::ABOUT}</p>
             </div>
+            <ClockBar board />
+            {verdicts::rows(board)}
             <form
                 class="panel compare-form"
                 aria-label=words::FORM
@@ -130,15 +156,15 @@ fn CompareBody(board: Comparison, shelf: CatalogHandle) -> impl IntoView {
                 }
             >
                 <OtherFaults form=board.form fields=&FIELDS />
-                <SharedSettings board shelf />
-                <Strategies board shelf />
                 <div class="compare-how">
                     <StoreField form=board.form />
                     <SeedField form=board.form />
                     <CompareRun board />
                 </div>
+                <Strategies board shelf />
+                <SharedSettings board shelf />
+                {hidden_settings(board)}
             </form>
-            <ClockBar board />
             <RunCards board shelf />
             <Outcomes board shelf />
             <SweepPanel board shelf />
@@ -243,6 +269,8 @@ fn StrategyBox(board: Comparison, name: String, title: String, is_missing: bool)
         <label class="choice">
             <input
                 type="checkbox"
+                name=STRATEGIES_KEY
+                value=name.clone()
                 id=format!("choose-{name}")
                 data-testid=format!("choose-{name}")
                 checked=untrack(first)

@@ -26,6 +26,7 @@ use self::code::Code;
 use self::flow::Flows;
 pub use self::legend::{Legend, LegendItems};
 use self::overview::Overview;
+pub(crate) use self::overview::small_picture;
 pub use self::screen_reader::Spoken;
 use self::screen_reader::SpokenLog;
 use self::transcript::Transcript;

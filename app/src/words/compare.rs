@@ -31,8 +31,16 @@ pub fn scenario(title: &str) -> String {
 }
 
 /// The introduction.
-pub const ABOUT: &str = "Every run has the same data, seed and injected faults; only the strategy \
-    differs. Each run uses its own real database, and one clock drives all diagrams.";
+pub const ABOUT: &str = "Real runs with the same data, seed and faults. Only the strategy differs.";
+pub(crate) const NOT_CRASHED: &str = "Never reached the crash.";
+pub(crate) const ONLY_THIS_RUN: &str = "In this run only: other runs break it.";
+pub(crate) const TO_LANES: &str = "Too many steps for labels: see the lanes below";
+
+/// The finding of an invariant, as a sentence.
+pub(crate) fn found(finding: &str) -> String {
+    format!("Found: {finding}.")
+}
+
 /// Shown below a run in which the injected crash did not happen.
 pub const SPARED: &str = "No crash here: no actor reached the step with the crash.";
 /// The accessible name of the form.

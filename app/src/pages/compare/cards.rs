@@ -19,6 +19,7 @@ use crate::parts::verdict::VerdictLine;
 use crate::platform::reactive::{Each, attribute, flag, piece, piece_when, press, text};
 use crate::stage::axis::Axis;
 use crate::state::CatalogHandle;
+use crate::state::replay::Replay;
 use crate::testids;
 use crate::words::compare as words;
 use crate::words::stage::{LEAVE, PRESENT};
@@ -172,17 +173,8 @@ fn Card(board: Comparison, contender: ComparedRun, shelf: CatalogHandle, painter
         words::extent(store, elapsed_us, replay.axis_now() == Axis::Entries)
     });
     // Otherwise its verdict would suggest that the strategy survived the crash.
-    let no_crash_note = piece(move || {
-        let is_asked =
-            |run: &RunSummary| run.spec.hardships.iter().any(|hardship| hardship.kind == FaultKind::Crash);
-        let is_asked = replay.run.with(|run| run.as_ref().is_some_and(is_asked));
-        replay.count.track();
-        let is_spared = |entries: &[Entry]| {
-            entries.last().is_some_and(|last| matches!(last.event, Event::Verdict(_)))
-                && !entries.iter().any(|entry| matches!(entry.event, Event::Crashed))
-        };
-        (is_asked && replay.with_entries(is_spared)).then(|| view! { <strong>{words::SPARED}</strong>" " })
-    });
+    let no_crash_note =
+        piece(move || was_spared(replay).then(|| view! { <strong>{words::SPARED}</strong>" " }));
     let name = strategy.clone();
     let is_beside = flag(move || board.beside.with(|beside| *beside == name));
     view! {
@@ -204,4 +196,15 @@ fn Card(board: Comparison, contender: ComparedRun, shelf: CatalogHandle, painter
             <Legend replay painter />
         </section>
     }
+}
+
+/// Whether a run has ended without the crash that its spec asks for (tracked).
+pub(super) fn was_spared(replay: Replay) -> bool {
+    let is_asked = |run: &RunSummary| run.spec.hardships.iter().any(|fault| fault.kind == FaultKind::Crash);
+    let is_spared = |entries: &[Entry]| {
+        entries.last().is_some_and(|last| matches!(last.event, Event::Verdict(_)))
+            && !entries.iter().any(|entry| matches!(entry.event, Event::Crashed))
+    };
+    replay.count.track();
+    replay.run.with(|run| run.as_ref().is_some_and(is_asked)) && replay.with_entries(is_spared)
 }

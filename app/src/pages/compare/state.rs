@@ -207,7 +207,7 @@ impl Comparison {
             board.beside.set(String::new());
             board.contenders.set(started.into_iter().map(shown).collect());
             board.is_starting.set(false);
-            browser::scroll_soon(CLOCK, true);
+            window().scroll_to_with_x_and_y(0.0, 0.0);
         });
     }
 
@@ -249,7 +249,7 @@ impl Comparison {
     }
 
     /// Returns the query that describes the runs: their workload, strategies and ids (tracked).
-    fn query_pairs(&self) -> Pairs {
+    pub(super) fn query_pairs(&self) -> Pairs {
         let mut pairs = vec![("lab".to_owned(), self.form.lab())];
         pairs
             .extend(self.form.draft.with(|draft| self.form.shelf.with_value(|catalog| draft.query(catalog))));

@@ -17,19 +17,24 @@ const ACTORS_MAX: usize = 6;
 /// The timeline, up to the replay's position. It makes way for the lanes while they show evidence.
 #[component]
 pub(super) fn Overview(replay: Replay, shelf: CatalogHandle) -> impl IntoView {
-    let picture = Memo::new(move |_| {
+    let picture = small_picture(replay, shelf);
+    piece(move || {
+        let is_wanted = || replay.view.get() == View::Lanes && replay.lit.with(Vec::is_empty);
+        let picture = picture.get().filter(|_| is_wanted())?;
+        let timeline = picture.view(picture.steps_within(replay.shown()));
+        Some(view! { <div class="stage-overview">{timeline}<h3>{words::EVERY_STEP}</h3></div> })
+    })
+}
+
+/// The picture of a run, if the run is small enough for labels.
+pub(crate) fn small_picture(replay: Replay, shelf: CatalogHandle) -> Memo<Option<RunPicture>> {
+    Memo::new(move |_| {
         replay.count.track();
         let is_over = replay.is_over();
         replay.with_entries(|entries| {
             let draw = || shelf.with_value(|catalog| RunPicture::of(entries, &Focus::WHOLE, Some(catalog)));
             is_small(entries, is_over).then(draw)
         })
-    });
-    piece(move || {
-        let is_wanted = || replay.view.get() == View::Lanes && replay.lit.with(Vec::is_empty);
-        let picture = picture.get().filter(|_| is_wanted())?;
-        let timeline = picture.view(picture.steps_within(replay.shown()));
-        Some(view! { <div class="stage-overview">{timeline}<h3>{words::EVERY_STEP}</h3></div> })
     })
 }
 

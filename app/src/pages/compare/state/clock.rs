@@ -23,7 +23,7 @@ const VIOLATION_TICKS: u64 = 4;
 const IDLE_TICKS: u64 = 20;
 
 impl Comparison {
-    /// Keeps all diagrams on one clock and one scale, and plays them once when all runs have ended.
+    /// Keeps all diagrams on one clock and one scale. A presentation plays them once when all runs have ended.
     pub fn sync_clock(&self) {
         let board = *self;
         effect(move || {
@@ -56,7 +56,8 @@ impl Comparison {
             // A feed may report that its run has ended before any entry has arrived.
             let is_empty = || was_busy == Some(true) && board.end_us() == 0;
             let is_busy = board.is_busy() || is_empty();
-            if was_busy == Some(true) && !is_busy && !browser::prefers_less_motion() {
+            let is_played = board.presenting.get_untracked() && !browser::prefers_less_motion();
+            if was_busy == Some(true) && !is_busy && is_played {
                 board.toggle_clock();
             }
             is_busy

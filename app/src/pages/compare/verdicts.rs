@@ -1,0 +1,78 @@
+//! Leads a comparison with a row for each strategy: its verdict beside its run as a labelled timeline.
+
+use lab::verdict::Ruling;
+use leptos::prelude::*;
+
+use super::cards::{PICTURES, was_spared};
+use super::state::{ComparedRun, Comparison};
+use crate::parts::stage_view::small_picture;
+use crate::parts::story;
+use crate::parts::verdict::VerdictLine;
+use crate::platform::reactive::{Each, flag, piece, text};
+use crate::state::replay::Replay;
+use crate::words::compare as words;
+
+/// Renders the rows. Before the first run, they name the chosen strategies.
+pub fn rows(board: Comparison) -> AnyView {
+    let rows = piece(move || {
+        let runs = board.contenders.get();
+        if runs.is_empty() {
+            return board.chosen.get().iter().map(|strategy| unplayed(board, strategy)).each();
+        }
+        runs.into_iter().map(|run| untrack(|| row(board, run))).each()
+    });
+    view! { <div class="compared-runs">{rows}</div> }.into_any()
+}
+
+/// A strategy's title and its idea.
+fn describe(board: Comparison, scenario: &str, strategy: &str) -> (String, String) {
+    board.form.shelf.with_value(|catalog| match catalog.strategy(scenario, strategy) {
+        Some(card) => (card.title.clone(), card.idea.clone()),
+        None => (strategy.to_owned(), String::new()),
+    })
+}
+
+fn unplayed(board: Comparison, strategy: &str) -> AnyView {
+    let (title, idea) = describe(board, &board.form.value("scenario"), strategy);
+    view! { <div class="compared-run is-unplayed panel"><b>{title}</b><p class="quiet">{idea}</p></div> }
+        .into_any()
+}
+
+fn row(board: Comparison, ComparedRun { strategy, replay }: ComparedRun) -> AnyView {
+    let shelf = board.form.shelf;
+    let scenario = replay.run.get().map(|run| run.spec.scenario).unwrap_or_default();
+    let (title, _) = describe(board, &scenario, &strategy);
+    let picture = small_picture(replay, shelf);
+    let timeline = piece(move || match picture.get() {
+        Some(picture) => picture.view(picture.steps_within(replay.shown())),
+        None => findings(replay),
+    });
+    // Without its caveat, a lucky run would look like a fix.
+    let caveat = move || match replay.position.get() {
+        None if was_spared(replay) => words::NOT_CRASHED,
+        None if !story::luck(replay).is_empty() && replay.verdict.get().is_some_and(|it| it.holds()) => {
+            words::ONLY_THIS_RUN
+        }
+        _ => "",
+    };
+    view! {
+        <div
+            class="compared-run panel"
+            class:has-caveat=flag(move || !caveat().is_empty())
+            data-testid=format!("compared-{strategy}")
+        >
+            <div><b>{title}</b><VerdictLine replay shelf /><p class="compared-caveat">{text(caveat)}</p></div>
+            <div>{timeline}</div>
+        </div>
+    }
+    .into_any()
+}
+
+/// Stands in for the timeline of a long run: the finding of a broken invariant, or else of the first one.
+fn findings(replay: Replay) -> AnyView {
+    let Some(verdict) = replay.verdict.get() else { return ().into_any() };
+    let broken = verdict.judgements.iter().find(|judgement| judgement.ruling == Ruling::Broken);
+    let judgement = broken.or(verdict.judgements.first()).filter(|_| replay.position.get().is_none());
+    let found = judgement.map(|judgement| words::found(&judgement.found));
+    view! { <p>{found}</p><a href=format!("#{PICTURES}")>{words::TO_LANES}</a> }.into_any()
+}
