@@ -45,6 +45,7 @@ const FAST: Record<string, string[]> = {
   'dashboard-controls.hydrated': ['the sentences of a trigger', 'a mutex holds', 'Pause holder offers', 'a declined payment', 'a hot key', 'an added partition', 'Compare locks'],
   'dashboard-results.hydrated': ['three keys ship'],
   'dashboard.hydrated': ['one click from home', 'breaks the data, Why? explains it', 'a dropped feed', 'five guests'],
+  'delivery.hydrated': ['a duplicate ships twice'],
   'engine.hydrated': ['PostgreSQL breaks like SQLite'],
   'exercises.hydrated': ['a learner breaks'],
   'explore.hydrated': ['four of six orders'],

@@ -80,16 +80,7 @@ pub async fn cancel(id: &str) -> Result<(), Problem> {
 
 /// Asks the server to stop a run, with a request that outlives the page.
 pub(crate) fn cancel_on_leaving(id: &str) {
-    use wasm_bindgen::{JsCast, JsValue};
-
-    const OPTIONS: &str =
-        r#"{"method":"POST","keepalive":true,"headers":{"content-type":"application/json"},"body":"{}"}"#;
-    let (window, path) = (js_sys::global(), JsValue::from(format!("/api/v1/runs/{id}/cancel")));
-    let fetch =
-        js_sys::Reflect::get(&window, &"fetch".into()).and_then(JsValue::dyn_into::<js_sys::Function>);
-    if let (Ok(fetch), Ok(options)) = (fetch, js_sys::JSON::parse(OPTIONS)) {
-        let _ = fetch.call2(&window, &path, &options);
-    }
+    super::transport::post_on_leaving(&format!("/api/v1/runs/{id}/cancel"), "{}");
 }
 
 /// Sets the page and view, given as a query string, that follower screens show.

@@ -6,7 +6,7 @@ use lab::shop::{
     ScenePlay, SceneRequest, Settings, Status, Trace,
 };
 
-use super::transport::{Failure, Method, call, json};
+use super::transport::{Failure, Method, call, json, post_on_leaving};
 
 const SYSTEMS: &str = "/api/v1/systems";
 /// In place of an id: the teacher's newest system on a shared server.
@@ -45,8 +45,17 @@ pub(crate) async fn check(id: &str, kind: AnomalyKind) -> Result<Check, Failure>
 
 /// Starts a repair, and returns the number of its result.
 pub(crate) async fn repair(id: &str, anomaly: AnomalyKind) -> Result<u64, Failure> {
-    let response = call(Method::Post, &path(id, "/actions"), json(&Action::Repair { anomaly })).await?;
-    Ok(response.parse::<Accepted>()?.action)
+    trigger(id, &Action::Repair { anomaly }).await
+}
+
+/// Sends a trigger, and returns the number of its result.
+pub(crate) async fn trigger(id: &str, action: &Action) -> Result<u64, Failure> {
+    Ok(call(Method::Post, &path(id, "/actions"), json(action)).await?.parse::<Accepted>()?.action)
+}
+
+/// Sends a trigger with a request that outlives the page.
+pub(crate) fn act_on_leaving(id: &str, action: &Action) {
+    post_on_leaving(&path(id, "/actions"), &json(action).unwrap_or_default());
 }
 
 /// Opens or plays one side of a scene.

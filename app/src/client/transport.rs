@@ -75,6 +75,21 @@ pub async fn call(method: Method, path: &str, body: Option<String>) -> Result<Re
     successful(send(method, path, body).await)
 }
 
+/// Posts JSON with a request that outlives the page.
+pub(crate) fn post_on_leaving(path: &str, body: &str) {
+    use wasm_bindgen::{JsCast, JsValue};
+
+    const OPTIONS: &str =
+        r#"{"method":"POST","keepalive":true,"headers":{"content-type":"application/json"}}"#;
+    let window = js_sys::global();
+    let fetch =
+        js_sys::Reflect::get(&window, &"fetch".into()).and_then(JsValue::dyn_into::<js_sys::Function>);
+    if let (Ok(fetch), Ok(options)) = (fetch, js_sys::JSON::parse(OPTIONS)) {
+        let _ = js_sys::Reflect::set(&options, &"body".into(), &body.into());
+        let _ = fetch.call2(&window, &JsValue::from(path), &options);
+    }
+}
+
 fn successful(response: Option<Response>) -> Result<Response, Failure> {
     let response = response.ok_or_else(|| Failure::new(words::UNREACHABLE.to_owned()))?;
     if response.is_success() {

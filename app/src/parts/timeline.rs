@@ -19,6 +19,8 @@ use super::step_view::Line;
 
 /// From this many actors on, columns of SQL are too narrow to read.
 pub const ACTORS_MIN: usize = 3;
+/// The class of a fragment of SQL that a step's details highlight.
+pub(crate) const MARKED: &str = "marked";
 
 /// A run, or its first steps.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]

@@ -4,6 +4,7 @@ pub(crate) mod afterwards;
 pub(crate) mod brokers;
 pub(crate) mod cards;
 pub(crate) mod costs;
+pub(crate) mod delivery;
 pub mod flow;
 pub mod integrity;
 pub mod metrics;

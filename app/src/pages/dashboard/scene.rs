@@ -4,6 +4,7 @@ mod by_hand;
 mod code;
 mod controls;
 mod delay;
+mod delivery;
 pub(super) mod list;
 mod playback;
 mod premise;
@@ -68,6 +69,12 @@ pub fn show(name: &str, mut request: PageRequest, engines: &[EngineCard]) -> Any
     effect(move || document().set_title(&titled(stop.get().scene.title)));
     let by_hand = ByHand::new(playback, first);
     let is_racing = Memo::new(move |_| by_hand.control.is_shown());
+    let is_delivering = Memo::new(move |_| by_hand.delivery.is_shown());
+    let about = move || match stop.get().scene.about {
+        _ if is_racing.get() => dashboard::race::ABOUT,
+        _ if is_delivering.get() => dashboard::delivery::ABOUT,
+        about => about,
+    };
     keep_address(playback, by_hand);
     sync_followers(playback);
     controls::listen_to_keys(playback, by_hand);
@@ -90,7 +97,7 @@ pub fn show(name: &str, mut request: PageRequest, engines: &[EngineCard]) -> Any
             <div class="scene-title">
                 <h1>{text(move || stop.get().scene.title)}</h1>
                 <span class="scene-position">{text(position)}</span>
-                <p>{text(move || if is_racing.get() { dashboard::race::ABOUT } else { stop.get().scene.about })}</p>
+                <p>{text(about)}</p>
                 <div class="scene-tools">
                     {recorded::badge(shop.connection, shop.status, shop.measurements)}
                     <span class="quiet">{text(move || shop.status.versions.with(dashboard::engines))}</span>
@@ -100,7 +107,8 @@ pub fn show(name: &str, mut request: PageRequest, engines: &[EngineCard]) -> Any
             </div>
             <div class="scene-banners">{banners::all(shop)}{failure(playback)}{delay::banner(playback)}</div>
             {piece_when(move || is_racing.get(), move || by_hand.stage())}
-            {piece_when(move || !is_racing.get(), move || stage(playback, by_hand))}
+            {piece_when(move || is_delivering.get() && !is_racing.get(), move || delivery::stage(by_hand.delivery))}
+            {piece_when(move || !is_racing.get() && !is_delivering.get(), move || stage(playback, by_hand))}
             {list::menu(playback)}
             {steps::dialog(shop.connection, shop.dialogs)}
         </div>
@@ -176,6 +184,7 @@ fn keep_address(Playback { shop, stop, .. }: Playback, by_hand: ByHand) {
             (SCENE_KEY, Some(scene.name.to_owned())),
             (SIDE_KEY, (index != scene.first_side()).then(|| index.to_string())),
             (RACE_KEY, by_hand.is_on().then(|| "1".to_owned())),
+            (delivery::DELIVER_KEY, by_hand.delivery.is_shown().then(|| "1".to_owned())),
             (PATH_KEY, is_on_path.then(|| "1".to_owned())),
             (SYSTEM_KEY, shop.connection.named_system.get()),
             (PRESENT_KEY, shop.layout.is_presenting.get().then(|| "1".to_owned())),
@@ -200,7 +209,9 @@ fn sync_followers(playback: Playback) {
     let Playback { shop, player, .. } = playback;
     following::publish_changes(move || {
         // A tab that is only prepared must not take the followers away from another.
-        let has_played = playback.state() != PlayState::Ready || shop.results.race.with(Option::is_some);
+        let has_played = playback.state() != PlayState::Ready
+            || shop.results.race.with(Option::is_some)
+            || shop.results.recent.with(|results| results.iter().any(|result| result.ongoing));
         let id = shop.connection.id.get().filter(|_| shop.connection.is_owner.get() && has_played)?;
         let sentence = || player.sentence.get() as u64 + u64::from(player.has_ended.get());
         let (shown, picked) = (

@@ -7,7 +7,7 @@ use leptos::prelude::*;
 use super::chips::{Look, step_numbers};
 use super::layout::{Layout, Placed};
 use super::levels::{self, Band, Plateau};
-use super::{Level, Moment, Timeline};
+use super::{Level, MARKED, Moment, Timeline};
 use crate::platform::reactive::Each;
 use crate::words::timeline as words;
 
@@ -144,9 +144,7 @@ fn details(timeline: &Timeline, Placed { chip, .. }: &Placed) -> AnyView {
             .get(*lane)
             .filter(|_| is_mixed && line.sentence.is_none())
             .map(|name| view! { <b>{name.clone()}</b> });
-        let code = line.code.iter().map(|fragments| {
-            view! { <code>{fragments.iter().map(|(_, text)| text.as_str()).collect::<String>()}</code> }
-        });
+        let code = line.code.iter().map(|fragments| statement(fragments));
         let results = line.results.iter().chain(&line.changes).chain(&line.tag);
         let results = results.map(|text| view! { <small>{text.clone()}</small> }).each();
         let sentence = line.sentence.clone().map(|sentence| view! { <span>{sentence}</span> });
@@ -165,6 +163,16 @@ fn details(timeline: &Timeline, Placed { chip, .. }: &Placed) -> AnyView {
         </div>
     }
     .into_any()
+}
+
+fn statement(fragments: &[(&'static str, String)]) -> AnyView {
+    let join = |part: &[(&str, String)]| part.iter().map(|(_, text)| text.as_str()).collect::<String>();
+    let Some(at) = fragments.iter().position(|(class, _)| *class == MARKED) else {
+        return view! { <code>{join(fragments)}</code> }.into_any();
+    };
+    let (before, marked, after) =
+        (join(&fragments[..at]), fragments[at].1.clone(), join(&fragments[at + 1..]));
+    view! { <code>{before}<mark>{marked}</mark>{after}</code> }.into_any()
 }
 
 /// An arrow that begins or ends in a fold is left out.

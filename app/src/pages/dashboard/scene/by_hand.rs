@@ -1,10 +1,11 @@
-//! Lets the scenes about one stock row be raced by hand, in place of their film.
+//! Lets the user race a scene's writes or deliver its events by hand, in place of its film.
 
 use lab::shop::scenes::SceneSpec;
 use lab::shop::{Action, Race, Stock};
 use leptos::prelude::*;
 
 use super::code;
+use super::delivery::{self, DeliveryControl};
 use super::playback::{Playback, UNCONFIRMED};
 use super::race::{self, Host, RaceControl};
 use super::route::Stop;
@@ -18,11 +19,12 @@ use crate::words::dashboard::race as words;
 /// Opens a scene as a race by hand.
 pub const RACE_KEY: &str = "race";
 
-/// A scene's race. Copies share it.
+/// A scene's race and its delivery. Copies share them.
 #[derive(Clone, Copy)]
 pub struct ByHand {
     playback: Playback,
     pub control: RaceControl,
+    pub delivery: DeliveryControl,
     /// The side whose race starts once the shop has opened its scene.
     wanted: RwSignal<Option<Stop>>,
 }
@@ -54,7 +56,7 @@ impl ByHand {
                 }
             });
         });
-        Self { playback, control, wanted }
+        Self { playback, control, delivery: DeliveryControl::new(playback, first), wanted }
     }
 
     /// Whether a race is shown, or about to be (tracked).
@@ -62,7 +64,7 @@ impl ByHand {
         self.control.is_shown() || self.wanted.with(Option::is_some)
     }
 
-    /// Renders the button that starts the race, in the scenes that have one.
+    /// Renders the button that starts the race or the delivery, in the scenes that have one.
     pub fn offer(self) -> AnyView {
         let playback = self.playback;
         let start = move || {
@@ -72,7 +74,8 @@ impl ByHand {
         };
         let button =
             move || Button::new(testids::HOLD_WRITES, words::OFFER).class("button live-only").on_press(start);
-        piece_when(move || can_be_raced(playback.stop.get().scene), button).into_any()
+        let race = piece_when(move || can_be_raced(playback.stop.get().scene), button);
+        view! { {race}{delivery::offer(self.delivery)} }.into_any()
     }
 
     pub fn stage(self) -> AnyView {

@@ -8,6 +8,7 @@ use leptos::prelude::*;
 
 use super::NEXT_STEP_KEY;
 use super::by_hand::ByHand;
+use super::delivery;
 use super::playback::{Pace, Playback};
 use super::route::Stop;
 use crate::pages::dashboard::testids;
@@ -133,6 +134,7 @@ pub fn listen_to_keys(playback: Playback, by_hand: ByHand) {
     let is_on_path = links::is_scene_on_path();
     keys::listen(Rc::new(move |event| {
         let is_racing = untrack(|| by_hand.control.is_shown());
+        let is_delivering = untrack(|| by_hand.delivery.is_shown());
         match event.key().as_str() {
             _ if event.repeat() => return false,
             "p" => is_presenting.update(|is_on| *is_on = !*is_on),
@@ -140,12 +142,18 @@ pub fn listen_to_keys(playback: Playback, by_hand: ByHand) {
             " " => player.pause(!player.is_paused.get_untracked()),
             "1" if is_racing => by_hand.control.step(1),
             "2" if is_racing => by_hand.control.step(2),
+            "1" if is_delivering => by_hand.delivery.deliver(1),
+            "2" if is_delivering => by_hand.delivery.deliver(2),
+            "3" if is_delivering => by_hand.delivery.deliver(3),
+            NEXT_STEP_KEY if is_delivering => delivery::forward(by_hand.delivery),
             NEXT_STEP_KEY if is_racing => by_hand.forward(),
             NEXT_STEP_KEY => take_step(playback, is_on_path),
             // Outside the projector's view these keys scroll.
             "PageDown" | "PageUp" | "ArrowDown" | "ArrowUp" if !is_presenting.get_untracked() => {
                 return false;
             }
+            "ArrowRight" | "ArrowDown" | "PageDown" if is_delivering => delivery::forward(by_hand.delivery),
+            "ArrowLeft" | "ArrowUp" | "PageUp" if is_delivering => by_hand.delivery.start(),
             "ArrowRight" | "ArrowDown" | "PageDown" if is_racing => by_hand.forward(),
             "ArrowLeft" | "ArrowUp" | "PageUp" if is_racing => by_hand.control.start(),
             "ArrowRight" | "ArrowDown" | "PageDown" => playback.forward(),

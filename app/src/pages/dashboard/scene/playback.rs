@@ -95,6 +95,16 @@ impl Playback {
         self.request(Stop::opening(scene), PlayState::Ready, Pace::Reading);
     }
 
+    /// Shows a side unplayed.
+    pub fn open_side(self, stop: Stop) {
+        self.request(stop, PlayState::Ready, Pace::Reading);
+    }
+
+    /// The number of plays that this page has asked for.
+    pub fn request_count(self) -> u64 {
+        self.requests.count()
+    }
+
     pub fn start(self, stop: Stop, pace: Pace) {
         self.request(stop, PlayState::Playing, pace);
     }

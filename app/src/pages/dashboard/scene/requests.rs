@@ -21,6 +21,7 @@ struct State {
     /// The latest press, until it is sent. A newer one replaces it.
     waiting: Option<SceneRequest>,
     is_sending: bool,
+    submitted: u64,
     /// The shop's generation, and the answer to the last request that was sent to it.
     answer: Option<(u64, ScenePlay)>,
 }
@@ -40,7 +41,15 @@ impl Requests {
 
     /// Sends a request as soon as the shop runs and the request before it has its answer.
     pub fn submit(self, request: SceneRequest) {
-        self.state.update(|state| state.waiting = Some(request));
+        self.state.update(|state| {
+            state.waiting = Some(request);
+            state.submitted += 1;
+        });
+    }
+
+    /// The number of requests that have been submitted.
+    pub fn count(self) -> u64 {
+        self.state.with_untracked(|state| state.submitted)
     }
 
     /// The newest report of the latest play (tracked); `None` while a press has no answer.
