@@ -3,6 +3,7 @@
 //! Each has a hidden re-export at its old path. No other code of ours uses them.
 
 pub mod later;
+pub mod lessons;
 pub mod names;
 #[doc(hidden)]
 pub mod reading;

@@ -53,6 +53,7 @@ pub fn html_document(options: LeptosOptions, visit: Visit, is_shared: bool) -> i
     let embedded = [
         embedded::script::<pages::outline::Outline>(),
         embedded::script::<pages::path::LearningPath>(),
+        embedded::script::<pages::lesson::plan::LessonPage>(),
         embedded::script::<pages::lesson::plan::Recording>(),
         embedded::script::<lab::shop::TourRecording>(),
     ];

@@ -17,6 +17,7 @@ pub(crate) mod invocation;
 mod isolation;
 mod journal;
 mod judge;
+mod lessons;
 mod listen;
 mod matrix;
 mod progress;

@@ -18,12 +18,10 @@ use script_report::exercise::About;
 use self::file::{Block, StartingState};
 pub(crate) use self::grade::BOUNDED_RUNS_MAX;
 pub use self::guard::{Handler, SQL_BYTES_MAX};
-use crate::support::text_file;
+use crate::support::{content_folder, text_file};
 
 /// The size of an exercise's file.
 const FILE_BYTES_MAX: usize = 64 * 1024;
-/// The exercises in one folder.
-const FILES_MAX: usize = 200;
 
 macro_rules! built_in {
     ($($name:literal,)+) => { &[$(($name, include_str!(concat!("exercises/built-in/", $name, ".sql")))),+] };
@@ -103,16 +101,8 @@ impl Library {
     /// A sentence that names the file and its line.
     pub fn with_folder(folder: &Path) -> Result<Self, String> {
         let mut library = Self::default();
-        for path in files(folder)? {
-            let name = path.file_stem().unwrap_or_default().to_string_lossy().to_lowercase();
-            let shown = path.display();
-            if name.len() > 64
-                || !name.bytes().all(|byte| byte.is_ascii_alphanumeric() || b"-_".contains(&byte))
-            {
-                return Err(format!(
-                    "{shown}: the name goes into an address; use up to 64 of a-z, 0-9, - and _."
-                ));
-            }
+        for path in content_folder::files(folder, "sql", "exercise")? {
+            let (name, shown) = (content_folder::name_of(&path)?, path.display());
             let text = text_file::read(&path, FILE_BYTES_MAX).map_err(|error| format!("{shown} {error}."))?;
             let parsed = file::parse(&name, &text)
                 .and_then(file::check_scripts)
@@ -164,27 +154,4 @@ impl Library {
 
 fn located(path: &Path, line: usize, message: &str) -> String {
     format!("{}, line {line}: {}.", path.display(), message.trim_end_matches('.'))
-}
-
-/// The `.sql` files of a folder, by name. Hidden files, such as those of editors, are skipped.
-fn files(folder: &Path) -> Result<Vec<PathBuf>, String> {
-    let shown = folder.display();
-    let unreadable =
-        |error: std::io::Error| format!("The folder of exercises {shown} cannot be read: {error}.");
-    let mut paths = Vec::new();
-    for entry in std::fs::read_dir(folder).map_err(unreadable)? {
-        let entry = entry.map_err(unreadable)?;
-        let (path, is_hidden) = (entry.path(), entry.file_name().to_string_lossy().starts_with('.'));
-        if !is_hidden && path.extension().is_some_and(|extension| extension.eq_ignore_ascii_case("sql")) {
-            paths.push(path);
-        }
-        if paths.len() > FILES_MAX {
-            return Err(format!("The folder {shown} has more than the limit of {FILES_MAX} exercises."));
-        }
-    }
-    if paths.is_empty() {
-        return Err(format!("The folder {shown} has no exercise; each is a file that ends in .sql."));
-    }
-    paths.sort();
-    Ok(paths)
 }

@@ -12,7 +12,7 @@ pub mod site;
 
 use any_spawner::Executor;
 use app::pages::dashboard::TeachersSystem;
-use app::pages::lesson::plan::{COMPARISON, RECORDINGS};
+use app::pages::lesson::plan::{COMPARISON, LessonPage, RECORDINGS};
 use app::pages::outline::{ExerciseLink, Outline};
 use app::pages::path::LearningPath;
 use app::pages::route::{Route, Visit};
@@ -74,7 +74,7 @@ pub fn router(state: &AppState) -> Router {
         .route(COMPARISON, get(lesson_comparison::read).post(lesson_comparison::repeat));
     let pages = pages.merge(lessons.merge(incidents::routes()).with_state(state.clone()));
     let pages = pages
-        .route("/question-runs/{lesson}/{number}", get(recordings::question_run).with_state(state.clone()));
+        .route("/question-runs/{lesson}/{question}", get(recordings::question_run).with_state(state.clone()));
     let files = site::files(&state.site, Router::new().fallback_service(page_route(Route::Missing, state)));
     // A page contains the catalog, which compresses well. Files that the builder has compressed pass unchanged.
     pages.fallback_service(files).layer(CompressionLayer::new().zstd(false))
@@ -125,7 +125,10 @@ async fn show(state: AppState, page: Route, mut request: Request) -> Response {
             | Route::Dashboard
             | Route::Incident
     );
-    let path = is_on_path.then(|| LearningPath::new(&state.lab.catalog(), &outline(&state)));
+    let lessons = state.lab.lessons();
+    let lesson = lessons.get(&name).filter(|_| page == Route::Lesson).map(LessonPage::of);
+    let path =
+        is_on_path.then(|| LearningPath::with_lessons(&state.lab.catalog(), &outline(&state), &lessons));
     let path = if static_site.is_some() { path.map(LearningPath::lessons_only) } else { path };
     let lists_exercises = matches!(page, Route::Exercises | Route::Exercise | Route::Lessons | Route::Search);
     let outline = lists_exercises.then(|| outline(&state));
@@ -142,6 +145,8 @@ async fn show(state: AppState, page: Route, mut request: Request) -> Response {
         provide_if_some(tour.clone());
         provide_if_some(outline.clone());
         provide_if_some(scene.clone());
+        provide_if_some(lesson.clone());
+        provide_context(lessons.clone());
         provide_if_some(path.clone());
         if is_postgres_pending {
             provide_context(PendingPostgres::default());

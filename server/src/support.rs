@@ -1,5 +1,6 @@
 //! Helpers of the server and the command line that know nothing of routes or commands.
 
+pub(crate) mod content_folder;
 pub mod engines;
 pub(crate) mod limited_read;
 pub mod limits;

@@ -1,4 +1,4 @@
-//! Renders one lesson: its scene, up to three questions, the way on, and the other questions.
+//! Renders one lesson: its scene, its main questions, the way on, the other questions and the notes.
 
 mod comparison;
 mod opening;
@@ -11,9 +11,11 @@ use std::rc::Rc;
 
 use lab::catalog::Catalog;
 use lab::lesson::Lesson;
+use lab::shop::scenes::SceneSpec;
+use lab::teaching::lesson_file::Lessons;
 use leptos::prelude::*;
 
-use self::plan::Plan;
+use self::plan::LessonPage;
 pub use self::quiz::answer_order;
 use self::scene::Scene;
 use super::frame::set_title;
@@ -23,6 +25,7 @@ use super::path::{Kind, links};
 use super::recipes;
 use crate::pages::page_data::PageData;
 use crate::parts::{challenge, keys};
+use crate::platform::embedded;
 use crate::platform::reactive::{Each, flag};
 use crate::state::CatalogHandle;
 use crate::state::address;
@@ -33,7 +36,8 @@ use crate::words::{lesson as words, path as path_words};
 /// Renders the lesson with this name, or an error page.
 pub fn show(PageData { catalog, problem, .. }: PageData, name: &str) -> AnyView {
     let index = catalog.lessons.iter().position(|lesson| lesson.name == name);
-    match (index.zip(Plan::of(name)), problem) {
+    let plan = embedded::read::<LessonPage>().or_else(|| Lessons::built_in().get(name).map(LessonPage::of));
+    match (index.zip(plan), problem) {
         (Some((index, plan)), None) => {
             view! { <Body index plan shelf=StoredValue::new(catalog) /> }.into_any()
         }
@@ -45,9 +49,10 @@ pub fn show(PageData { catalog, problem, .. }: PageData, name: &str) -> AnyView 
 }
 
 #[component]
-fn Body(index: usize, plan: &'static Plan, shelf: CatalogHandle) -> impl IntoView {
+fn Body(index: usize, plan: LessonPage, shelf: CatalogHandle) -> impl IntoView {
     let lesson = shelf.with_value(|catalog| catalog.lessons[index].clone());
-    let other_links = other_links(index, &lesson, shelf);
+    let other_links = other_links(index, &lesson, plan.recipe.as_deref(), shelf);
+    let name = StoredValue::new(lesson.name.clone());
     let presenting = RwSignal::new(address::value(&address::query(), PRESENT_KEY).is_some());
     keys::listen(Rc::new(move |event| {
         match event.key().as_str() {
@@ -59,32 +64,45 @@ fn Body(index: usize, plan: &'static Plan, shelf: CatalogHandle) -> impl IntoVie
     }));
     let question = |number: usize| {
         let part = lesson.parts.get(number - 1)?.clone();
-        Some(view! { <Scene lesson=plan.lesson part number presenting shelf /> })
+        Some(view! { <Scene lesson=name is_own=plan.is_own part number presenting shelf /> })
     };
-    let main = plan.questions.iter().copied().filter_map(question).each();
-    let others = (1..=lesson.parts.len()).filter(|number| !plan.questions.contains(number));
-    let deeper = deeper(others.filter_map(question).each());
+    let main = plan.main.iter().copied().filter_map(question).each();
+    let deeper = deeper(plan.deeper.iter().copied().filter_map(question).each());
+    let notes = plan.notes.iter().map(|(id, title, text)| note(id, title, text)).each();
+    let scene = plan.scene.as_deref().and_then(SceneSpec::opening);
+    let opening = scene.map(|scene| opening::show(name, scene, plan.endings.clone(), shelf));
     set_title(|| crate::words::titled(&lesson.title));
     view! {
         <article class="lesson" class:presenting=flag(move || presenting.get())>
             <div class="lesson-start">
                 <header class="lesson-head">
-                    {links::trail(Kind::Lesson, plan.lesson)}
+                    {links::trail(Kind::Lesson, &lesson.name)}
                     <h1>{lesson.title}</h1>
-                    <div class="lesson-aim">{prose::paragraphs(&[plan.idea.to_owned()])}</div>
+                    <div class="lesson-aim">{prose::paragraphs(&plan.idea)}</div>
                 </header>
-                {opening::show(plan, shelf)}
+                {opening}
             </div>
             {main}
-            {(plan.lesson == comparison::LESSON).then(comparison::show)}
+            {(lesson.name == comparison::LESSON).then(comparison::show)}
             <nav class="lesson-onward" aria-label=words::ONWARD>
-                {links::next(Kind::Lesson, plan.lesson)}
+                {links::next(Kind::Lesson, &lesson.name)}
                 <ul class="small-links">{other_links}</ul>
             </nav>
             {deeper}
+            {notes}
             <p class="path-aside">{words::HOW}</p>
         </article>
     }
+}
+
+fn note(id: &str, title: &str, text: &[String]) -> AnyView {
+    view! {
+        <section class="lesson-deeper" id=format!("note-{id}")>
+            <h2>{title.to_owned()}</h2>
+            <div class="lesson-text">{prose::paragraphs(text)}</div>
+        </section>
+    }
+    .into_any()
 }
 
 fn deeper(questions: Vec<AnyView>) -> Option<AnyView> {
@@ -95,7 +113,7 @@ fn deeper(questions: Vec<AnyView>) -> Option<AnyView> {
 }
 
 /// The quiet links below Next: the recipe, the lab, the topic's last challenge and the next lesson.
-fn other_links(index: usize, lesson: &Lesson, shelf: CatalogHandle) -> Vec<AnyView> {
+fn other_links(index: usize, lesson: &Lesson, recipe: Option<&str>, shelf: CatalogHandle) -> Vec<AnyView> {
     let link = |testid: &'static str, href: String, words: String| {
         view! { <li><a href=href data-testid=testid>{words}</a></li> }.into_any()
     };
@@ -113,7 +131,7 @@ fn other_links(index: usize, lesson: &Lesson, shelf: CatalogHandle) -> Vec<AnyVi
     });
     let lab = shelf.with_value(|catalog| lab_title(catalog, &lesson.lab));
     let lab = link(testids::LESSON_LAB, format!("/labs/{}", lesson.lab), words::lab(&lab));
-    let recipe = recipes::links::of_lesson(&lesson.name).map(|name| {
+    let recipe = recipe.map(|name| {
         link("lesson-recipe", recipes::address(name), crate::words::recipes::TAKE_HOME.to_owned())
     });
     recipe.into_iter().chain([lab]).chain(challenge).chain(next).collect()

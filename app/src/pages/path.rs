@@ -5,10 +5,10 @@
 pub(crate) mod links;
 pub(crate) mod progress;
 pub mod summary;
-mod topics;
 
 use lab::catalog::Catalog;
 use lab::shop::scenes::SceneSpec;
+use lab::teaching::lesson_file::{Lessons, Next, NextKind};
 use serde::{Deserialize, Serialize};
 
 use super::outline::{ExerciseLink, Outline};
@@ -40,11 +40,21 @@ pub(crate) struct Step {
     pub title: String,
     /// Whether Next and the progress leave this step out.
     pub is_extra: bool,
+    /// For a lesson, the sets of questions whose answers finish it, by number.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub finished_by: Vec<Vec<usize>>,
 }
 
 impl Step {
     fn new(topic: usize, kind: Kind, name: &str, title: &str) -> Self {
-        Self { topic, kind, name: name.to_owned(), title: title.to_owned(), is_extra: false }
+        Self {
+            topic,
+            kind,
+            name: name.to_owned(),
+            title: title.to_owned(),
+            is_extra: false,
+            finished_by: Vec::new(),
+        }
     }
 
     /// An exercise is extra if the server lacks its database, so that the path can still be finished.
@@ -77,23 +87,34 @@ impl Embedded for LearningPath {
 }
 
 impl LearningPath {
-    /// Assigns every challenge and exercise to a topic.
+    /// The path of the built-in lessons.
     pub fn new(catalog: &Catalog, outline: &Outline) -> Self {
+        Self::with_lessons(catalog, outline, Lessons::built_in())
+    }
+
+    /// Assigns every challenge and exercise to a topic. A step that follows two lessons stays with the first.
+    pub fn with_lessons(catalog: &Catalog, outline: &Outline, lessons: &Lessons) -> Self {
         let mut path = Self { steps: Vec::new(), topics: catalog.lessons.len() };
         for (topic, lesson) in catalog.lessons.iter().enumerate() {
-            path.steps.push(Step::new(topic, Kind::Lesson, &lesson.name, &lesson.title));
-            for &(kind, name, is_extra) in topics::after_lesson(&lesson.name) {
-                let titled = |title: &str| Step::new(topic, kind, name, title);
+            let file = lessons.get(&lesson.name);
+            let finished_by = file.map(|file| file.finished_by()).unwrap_or_default();
+            path.steps
+                .push(Step { finished_by, ..Step::new(topic, Kind::Lesson, &lesson.name, &lesson.title) });
+            for Next { kind, name, is_extra, .. } in file.into_iter().flat_map(|file| &file.then) {
+                let titled = |kind, title: &str| Step::new(topic, kind, name, title);
                 let step = match kind {
-                    Kind::Lesson => None,
-                    Kind::Scene => SceneSpec::named(name).map(|scene| titled(scene.title)),
-                    Kind::Challenge => catalog.challenge(name).map(|challenge| titled(&challenge.title)),
-                    Kind::Exercise => {
-                        let exercise = outline.0.iter().find(|exercise| exercise.name == name);
+                    NextKind::Scene => SceneSpec::named(name).map(|scene| titled(Kind::Scene, scene.title)),
+                    NextKind::Challenge => {
+                        catalog.challenge(name).map(|it| titled(Kind::Challenge, &it.title))
+                    }
+                    NextKind::Exercise => {
+                        let exercise = outline.0.iter().find(|exercise| exercise.name == *name);
                         exercise.map(|exercise| Step::of_exercise(topic, exercise, catalog))
                     }
+                    _ => None,
                 };
-                path.steps.extend(step.map(|step| Step { is_extra: is_extra || step.is_extra, ..step }));
+                let step = step.filter(|step| path.find(step.kind, name).is_none());
+                path.steps.extend(step.map(|step| Step { is_extra: *is_extra || step.is_extra, ..step }));
             }
         }
         for exercise in &outline.0 {

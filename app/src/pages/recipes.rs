@@ -167,7 +167,10 @@ fn ways_to_try(recipe: &Recipe, catalog: &Catalog) -> Vec<AnyView> {
         views.push(link("recipe-fix", fixed, words::LAB_FIX.to_owned()));
     }
     views.push(link("recipe-example", format!("{EXAMPLE}{}", recipe.example), words::PLAYGROUND.to_owned()));
-    let taught = catalog.lessons.iter().filter(|lesson| links::of_lesson(&lesson.name) == Some(recipe.name));
+    let taught = catalog
+        .lessons
+        .iter()
+        .filter(|lesson| links::in_lesson(&lesson.name).as_deref() == Some(recipe.name));
     views.extend(taught.map(|lesson| {
         link("recipe-lesson", format!("{}/{}", lessons::PAGE, lesson.name), words::lesson(&lesson.title))
     }));

@@ -1,12 +1,11 @@
 //! Defines the runs that the server records for lessons and labs, and embeds them in their documents.
 
-mod questions;
-
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use lab::catalog::Catalog;
 use lab::event::Entry;
+use lab::teaching::lesson_file::Question;
 use leptos::prelude::*;
 use serde::{Deserialize, Serialize};
 
@@ -28,11 +27,11 @@ pub struct Recording {
 }
 
 impl Recording {
-    /// Draws the run of a lesson's question, whose number starts at 1. Returns `None` if the run has no verdict.
-    pub fn of_question(lesson: &str, number: usize, entries: &[Entry], catalog: &Catalog) -> Option<Self> {
-        let parts = &catalog.lessons.iter().find(|it| it.name == lesson)?.parts;
-        let right = parts.get(number.checked_sub(1)?)?.settled(entries, verdict_of(entries)?);
-        let picture = RunPicture::of(entries, &questions::focus(lesson, number), Some(catalog));
+    /// Draws the run of a lesson's question. Returns `None` if the run has no verdict.
+    pub fn of_asked(question: &Question, entries: &[Entry], catalog: &Catalog) -> Option<Self> {
+        let verdict = verdict_of(entries)?;
+        let right = question.answers.iter().position(|answer| answer.fact.is_shown(entries, verdict));
+        let picture = RunPicture::of(entries, &Focus::of(&question.picture), Some(catalog));
         Some(Self { right, picture: Some(picture) })
     }
 
@@ -63,7 +62,7 @@ impl Recording {
         (first..last).step_by(stride).chain([last]).map(|shown| picture.view(shown)).collect()
     }
 
-    /// Stands for a question whose database the server lacks. `right` is the answer that the lessons' tests confirm.
+    /// Stands for a question whose database the server lacks. `right` is the answer that its file marks.
     pub fn without_run(right: usize) -> Self {
         Self { right: Some(right), picture: None }
     }

@@ -61,6 +61,13 @@ pub fn lacks(store: &str) -> String {
     )
 }
 
+/// The note on a teacher's question whose engine is missing.
+pub(crate) fn untested(engine: &str) -> String {
+    format!(
+        "This run needs {engine}, which is missing here. You can still answer, but the marked answer is untested."
+    )
+}
+
 /// The number of finished steps of the path.
 pub(crate) fn finished_of(done: usize, all: usize) -> String {
     format!("{done} of {all} done")

@@ -20,6 +20,7 @@ use std::time::{Duration, SystemTime, UNIX_EPOCH};
 use lab::catalog::Catalog;
 use lab::event::Entry;
 use lab::spec::Spec;
+use lab::teaching::lesson_file::Lessons;
 use lab::verdict::Verdict;
 use lab::wire::{RunState, RunSummary};
 use tokio::sync::{OwnedSemaphorePermit, mpsc};
@@ -28,7 +29,7 @@ use tokio_util::task::TaskTracker;
 use uuid::Uuid;
 
 use crate::backends::broker::shop_brokers::ShopBrokers;
-use crate::content::catalog;
+use crate::content::{catalog, lessons};
 use crate::journal::recorder::{self, Recorder};
 use crate::journal::{self, Durability, Feed, Journal};
 use crate::runs::runner::Run;
@@ -55,12 +56,18 @@ const GATHER: Duration = Duration::from_millis(1);
 #[derive(Clone)]
 pub struct Lab {
     inner: Arc<Inner>,
+    content: Arc<Content>,
 }
 
-struct Inner {
+/// The lessons, and the catalog that lists them.
+struct Content {
+    lessons: Arc<Lessons>,
     catalog: Arc<Catalog>,
     /// Replaces `catalog` once PostgreSQL has failed to start.
     catalog_without_postgres: OnceLock<Arc<Catalog>>,
+}
+
+struct Inner {
     provisioner: Provisioner,
     shop_brokers: ShopBrokers,
     journal: Journal,
@@ -142,9 +149,12 @@ impl Lab {
         if let Some(starter) = starter {
             tasks.spawn(provisioner.postgres.clone().provide(starter, closing.clone()));
         }
-        let inner = Inner {
-            catalog: catalog_of(&provisioner, &shop_brokers),
+        let content = Content {
+            lessons: Lessons::built_in().clone(),
+            catalog: Arc::new(catalog_of(&provisioner, &shop_brokers)),
             catalog_without_postgres: OnceLock::new(),
+        };
+        let inner = Inner {
             provisioner,
             shop_brokers,
             journal,
@@ -157,7 +167,20 @@ impl Lab {
             closing: closing.drop_guard(),
             _folder_lock: folder_lock,
         };
-        Ok(Self { inner: Arc::new(inner) })
+        Ok(Self { inner: Arc::new(inner), content: Arc::new(content) })
+    }
+
+    /// Offers these lessons in place of the built-in ones. Earlier clones of the lab keep theirs.
+    #[must_use]
+    pub fn with_lessons(self, lessons: Arc<Lessons>) -> Self {
+        let catalog = listing(&lessons, Catalog::clone(&self.content.catalog));
+        let content = Content { lessons, catalog, catalog_without_postgres: OnceLock::new() };
+        Self { inner: self.inner, content: Arc::new(content) }
+    }
+
+    /// Returns the files of the catalog's lessons.
+    pub fn lessons(&self) -> Arc<Lessons> {
+        self.content.lessons.clone()
     }
 
     /// Checks that a data folder is writable, is not in use, and has no damaged journal.
@@ -170,9 +193,10 @@ impl Lab {
 
     /// Returns the catalog of scenarios, strategies and backends.
     pub fn catalog(&self) -> Arc<Catalog> {
-        let Inner { catalog, catalog_without_postgres, provisioner, shop_brokers, .. } = &*self.inner;
+        let Content { lessons, catalog, catalog_without_postgres } = &*self.content;
         if self.postgres_state() == PostgresState::Failed {
-            return catalog_without_postgres.get_or_init(|| catalog_of(provisioner, shop_brokers)).clone();
+            let build = || listing(lessons, catalog_of(&self.inner.provisioner, &self.inner.shop_brokers));
+            return catalog_without_postgres.get_or_init(build).clone();
         }
         catalog.clone()
     }
@@ -338,7 +362,7 @@ impl Lab {
 
     /// Checks that the spec can run, and that its backends are available.
     async fn check(&self, spec: &Spec) -> Result<(), StartError> {
-        validation::check_strategy_supported(spec, &self.inner.catalog)?;
+        validation::check_strategy_supported(spec, &self.content.catalog)?;
         validation::check_fault_actors(spec)?;
         self.inner.provisioner.check(spec).await
     }
@@ -424,10 +448,15 @@ impl Lab {
     }
 }
 
-fn catalog_of(provisioner: &Provisioner, shop_brokers: &ShopBrokers) -> Arc<Catalog> {
+fn catalog_of(provisioner: &Provisioner, shop_brokers: &ShopBrokers) -> Catalog {
     let mut catalog = catalog::catalog(provisioner.missing());
     catalog.engines.extend(shop_brokers.cards());
-    Arc::new(catalog)
+    catalog
+}
+
+/// Makes a catalog list these lessons.
+fn listing(files: &Lessons, catalog: Catalog) -> Arc<Catalog> {
+    Arc::new(Catalog { lessons: lessons::cards(files, &catalog), ..catalog })
 }
 
 fn now_ms() -> u64 {

@@ -1,5 +1,6 @@
 //! Finds the spec that a link to one of our pages would run, and checks that this server can run it.
 
+use app::pages::recording::question_key;
 use app::state::draft::Draft;
 use axum::extract::Query;
 use axum::http::Uri;
@@ -9,12 +10,13 @@ use lab::query::workbench_address;
 use lab::shop::scenes::SceneSpec;
 use lab::shop::{ORDERS_PER_S, Protection, Protections, ProtectionsPatch, REPLICAS, SHOP_BROKER_PORT};
 use lab::spec::Spec;
+use lab::teaching::lesson_file::{Lessons, check_name};
 
 use crate::support::text::clip;
 
 /// The path prefix of the labs' pages.
 pub(super) const LABS: &str = "/labs/";
-/// The path prefix of the lessons' pages, and the query key that selects a part, from 1.
+/// The path prefix of the lessons' pages, and the query key that selects a question by its id or number.
 pub(super) const LESSONS: &str = "/lessons/";
 pub(super) const PART: &str = "part";
 /// The dashboard; its query holds its settings.
@@ -40,9 +42,10 @@ pub(super) fn query_value(link: &str, key: &str) -> Option<String> {
 pub(super) struct LessonQuestion {
     /// The address that selects it.
     pub link: String,
-    /// The lesson's name, and the question's number in it, from 1.
-    pub lesson: String,
-    pub number: usize,
+    /// The question's key for [`Lessons::question`].
+    pub key: String,
+    /// The scene with which the lesson opens, if the dashboard has it.
+    pub scene: Option<&'static SceneSpec>,
     pub part: LessonPart,
 }
 
@@ -50,14 +53,25 @@ pub(super) struct LessonQuestion {
 ///
 /// # Errors
 /// A message, if there is no such run or this server cannot play it.
-pub(super) fn vote_at(link: &str, catalog: &Catalog) -> Result<(Spec, Option<LessonQuestion>), String> {
+pub(super) fn vote_at(
+    link: &str,
+    catalog: &Catalog,
+    lessons: &Lessons,
+) -> Result<(Spec, Option<LessonQuestion>), String> {
     let uri: Option<Uri> = link.trim().parse().ok();
     let Some(name) = uri.as_ref().and_then(|uri| uri.path().strip_prefix(LESSONS)) else {
         return spec_of(link, catalog).map(|spec| (spec, None));
     };
     let lesson = catalog.lessons.iter().find(|lesson| lesson.name == name);
     let lesson = lesson.ok_or_else(|| format!("there is no lesson {:?}.", clip(name)))?;
-    let number = query_value(link, PART).unwrap_or_else(|| "1".to_owned());
+    let mut number = query_value(link, PART).unwrap_or_else(|| "1".to_owned());
+    let file = lessons.get(name);
+    if let Some(file) = file.filter(|_| number.starts_with(char::is_alphabetic)) {
+        check_name("question", &number, file.numbered().map(|question| &question.id)).map_err(|unknown| {
+            format!("{PART} must be an id, or a whole number from 1 to {}: {unknown}", lesson.parts.len())
+        })?;
+        number = file.number(&number).unwrap_or_default().to_string();
+    }
     let index = number.parse::<usize>().ok().and_then(|number| number.checked_sub(1));
     let (index, part) = index.and_then(|index| Some((index, lesson.parts.get(index)?))).ok_or_else(|| {
         format!("{PART} is {:?}; it must be a whole number from 1 to {}.", clip(&number), lesson.parts.len())
@@ -65,7 +79,8 @@ pub(super) fn vote_at(link: &str, catalog: &Catalog) -> Result<(Spec, Option<Les
     // The teacher starts the run from a lab's page, and only a run with the same spec answers the question.
     let spec = spec_of(&workbench_address(&part.spec, catalog), catalog)?;
     let link = format!("{LESSONS}{name}?{PART}={number}");
-    Ok((spec, Some(LessonQuestion { link, lesson: name.to_owned(), number: index + 1, part: part.clone() })))
+    let scene = file.and_then(|file| SceneSpec::named(file.scene.as_deref()?));
+    Ok((spec, Some(LessonQuestion { link, key: question_key(name, index + 1), scene, part: part.clone() })))
 }
 
 /// Returns the spec that the lab page at this address would run.
@@ -97,12 +112,8 @@ fn spec_in(lab: &str, pairs: Vec<(String, String)>, catalog: &Catalog) -> Result
 /// # Errors
 /// How to add the missing engine.
 pub(super) fn check_engines(spec: &Spec, catalog: &Catalog) -> Result<(), String> {
-    let engines = &spec.engine;
-    for (port, name) in [("store", &engines.store), ("broker", &engines.broker), ("locks", &engines.locks)] {
-        let card = catalog.engines_of(port).find(|card| card.name == *name);
-        if let Some(card) = card.filter(|card| !card.available) {
-            return Err(card.remedy.clone());
-        }
+    if let Some(card) = catalog.missing_engine(spec) {
+        return Err(card.remedy.clone());
     }
     let strategy = catalog.strategy(&spec.scenario, &spec.strategy);
     let supports_strategy =

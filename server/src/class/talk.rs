@@ -15,6 +15,7 @@ use axum::http::{HeaderMap, StatusCode};
 use axum::response::{Html, IntoResponse, Redirect, Response};
 use axum::routing::get;
 use lab::catalog::Catalog;
+use lab::teaching::lesson_file::Lessons;
 use lab::wire::ViewState;
 use leptos::prelude::*;
 use serde::Deserialize;
@@ -104,17 +105,22 @@ pub struct Stop {
 
 impl Stop {
     /// The reason why this server cannot run the stop, if there is one.
-    fn problem(&self, catalog: &Catalog) -> Option<String> {
-        if self.ask { vote_at(&self.link, catalog).err() } else { link_problem(&self.link, catalog) }
+    fn problem(&self, catalog: &Catalog, lessons: &Lessons) -> Option<String> {
+        if self.ask { vote_at(&self.link, catalog, lessons).err() } else { link_problem(&self.link, catalog) }
     }
 }
 
 impl Talk {
     /// A message for each stop that this server cannot show.
     pub fn problems(&self, catalog: &Catalog) -> Vec<String> {
+        self.problems_with(catalog, Lessons::built_in())
+    }
+
+    /// As [`Self::problems`], for a server with these lessons.
+    pub(crate) fn problems_with(&self, catalog: &Catalog, lessons: &Lessons) -> Vec<String> {
         self.report(|stop| {
             let no_page = || format!("there is no page {:?}.", stop.link);
-            stop.problem(catalog).or_else(|| (!is_page(&stop.link, catalog)).then(no_page))
+            stop.problem(catalog, lessons).or_else(|| (!is_page(&stop.link, catalog)).then(no_page))
         })
     }
 
@@ -266,7 +272,7 @@ async fn go(
     state.room.begin_stop(number);
     cookies::set(&mut response_headers, STOP_COOKIE, &number.to_string(), TALK);
     let catalog = state.lab.catalog();
-    if let Some(why) = stop.problem(&catalog) {
+    if let Some(why) = stop.problem(&catalog, &state.lab.lessons()) {
         state.room.set_activity(Activity::watch(&stop.title));
         if is_from_desk {
             return open(response_headers, &format!("{TALK}/{number}"));
@@ -280,7 +286,7 @@ async fn go(
     }
     shop::open_stop(&state, &stop.link);
     // Without a room to ask, a lesson's question opens its run.
-    let link = match stop.ask.then(|| vote_at(&stop.link, &catalog)) {
+    let link = match stop.ask.then(|| vote_at(&stop.link, &catalog, &state.lab.lessons())) {
         Some(Ok((spec, Some(_)))) => lab_address(&spec, picture_of(&stop.link), &catalog),
         _ => stop.link.clone(),
     };

@@ -202,7 +202,7 @@ fn is_withheld(state: &AppState, question: &Question) -> bool {
 /// # Errors
 /// A message, if this server cannot play its run.
 pub(super) fn put_to_the_room(state: &AppState, link: &str, anew: bool) -> Result<(), String> {
-    let (spec, lesson) = vote_at(link, &state.lab.catalog())?;
+    let (spec, lesson) = vote_at(link, &state.lab.catalog(), &state.lab.lessons())?;
     state.ballot.ask_with(spec, lesson, picture_of(link), anew);
     lead_to_vote(state);
     Ok(())

@@ -1,4 +1,4 @@
-//! `interleave doctor`: checks the port, the data folder, the site, the engines, the exercises and the talk.
+//! `interleave doctor`: checks the port, the data folder, the site, the engines, the exercises, the lessons and the talk.
 
 use std::path::Path;
 use std::process::Command;
@@ -10,12 +10,13 @@ use lab::catalog::{Catalog, EngineCard};
 use lab::event::Event;
 use lab::schedule::Schedule;
 use lab::spec::{Pace, Spec};
+use lab::teaching::lesson_file::Lessons;
 
 use super::arguments::ServeArguments;
 use super::exit::{Exit, Failure};
 use super::folders::{self, Scratch};
 use super::invocation::WorkshopArguments;
-use super::{listen, say, shop_brokers};
+use super::{lessons, listen, say, shop_brokers};
 use crate::class::talk::Talk;
 use crate::exercises::Library;
 use crate::pages::site::Site;
@@ -58,9 +59,21 @@ pub(super) async fn doctor(arguments: ServeArguments, workshop: WorkshopArgument
             Err(failure) => findings.push(Err(failure)),
         }
     }
+    let mut offered = Lessons::clone(Lessons::built_in());
+    if let Some(folder) = &workshop.lessons {
+        let built_in = workshop.exercises.is_none().then(Library::default);
+        match lessons::check(folder, &engines, library.as_ref().or(built_in.as_ref())).await {
+            Ok(checked) => {
+                findings.extend(checked.confirmed.into_iter().chain(checked.untested).map(Ok));
+                findings.extend(checked.mistakes.into_iter().map(|mistake| Err(Failure::usage(mistake))));
+                offered = checked.lessons;
+            }
+            Err(failure) => findings.push(Err(failure)),
+        }
+    }
     if let Some(file) = &arguments.playlist {
         let brokers = shop_brokers::cards(&arguments.engines.engine);
-        findings.extend(talk(file, &engines, &workshop, brokers, library.as_ref()).await);
+        findings.extend(talk(file, &engines, &workshop, brokers, library.as_ref(), &offered).await);
     }
     let mut worst = Exit::Fine;
     for finding in findings {
@@ -126,7 +139,8 @@ async fn catalog(engines: &Engines) -> Result<Catalog, Failure> {
     Ok(Catalog::clone(&catalog))
 }
 
-async fn open(engines: &Engines) -> Result<(Lab, Scratch), Failure> {
+/// Opens a lab in a temporary folder.
+pub(super) async fn open(engines: &Engines) -> Result<(Lab, Scratch), Failure> {
     let scratch = Scratch::new()?;
     let lab = Lab::open(Config {
         data: scratch.folder().to_owned(),
@@ -179,6 +193,7 @@ async fn talk(
     workshop: &WorkshopArguments,
     brokers: Vec<EngineCard>,
     library: Option<&Library>,
+    lessons: &Lessons,
 ) -> Vec<Finding> {
     let talk = match Talk::read(file) {
         Ok(talk) => talk,
@@ -192,7 +207,8 @@ async fn talk(
                     catalog.engines.iter_mut().filter(|card| card.name == "postgres" || card.port == "log");
                 of_postgres.for_each(|card| card.available = true);
             }
-            talk.problems(&catalog)
+            catalog.lessons = engine::lessons::cards(lessons, &catalog);
+            talk.problems_with(&catalog, lessons)
         }
         // The engine checks have reported this.
         Err(_) => return Vec::new(),

@@ -10,12 +10,13 @@ use lab::catalog::Catalog;
 use super::arguments::EngineArguments;
 use super::exit::{Exit, Failure};
 use super::headless::Headless;
-use super::{engines, progress, say, serve, shown_path, temporary, warn};
+use super::{engines, lessons, progress, say, serve, shown_path, temporary, warn};
 use crate::class::Class;
 use crate::export::folder::{Folder, FolderError};
 use crate::export::{self, Files, links};
 use crate::pages::site::Site;
 use crate::state::AppState;
+use crate::support::engines::Engines;
 
 /// The flags of `export`.
 #[derive(Debug, Args)]
@@ -36,6 +37,9 @@ pub(crate) struct ExportArguments {
     /// The scheme and host of the published site, such as `https://example.org`. A shared link then has a picture.
     #[arg(long, value_name = "URL")]
     origin: Option<String>,
+    /// A folder of your own lessons. A file with a built-in lesson's name replaces that lesson.
+    #[arg(long, value_name = "DIR", env = "INTERLEAVE_LESSONS")]
+    lessons: Option<PathBuf>,
     #[command(flatten)]
     engines: EngineArguments,
     /// Do not start an installed PostgreSQL. Without --engine postgres=URL, its questions then have no picture.
@@ -77,7 +81,12 @@ pub(super) async fn export(mut arguments: ExportArguments) -> Result<Exit, Failu
 }
 
 async fn build(arguments: &ExportArguments, assets: Site) -> Result<(StaticSite, Files), Failure> {
-    let headless = Headless::open(&arguments.engines).await?;
+    let engines = Engines::read(&arguments.engines.engine)?;
+    let own_lessons = lessons::load(arguments.lessons.as_deref(), &engines, None).await?;
+    let mut headless = Headless::open(&arguments.engines).await?;
+    if let Some(lessons) = own_lessons {
+        headless.lab = headless.lab.with_lessons(lessons);
+    }
     let catalog = headless.lab.catalog();
     warn_about_engines(&catalog, &arguments.engines);
     let site = export::describe(&catalog, arguments.base_path.clone(), arguments.repository.clone());
@@ -100,14 +109,19 @@ async fn build(arguments: &ExportArguments, assets: Site) -> Result<(StaticSite,
 
 fn warn_about_engines(catalog: &Catalog, given: &EngineArguments) {
     let questions = catalog.lessons.iter().flat_map(|lesson| &lesson.parts);
-    let missing = questions.filter(|question| catalog.missing_store(&question.spec).is_some()).count();
+    let missing =
+        questions.clone().filter(|question| catalog.missing_store(&question.spec).is_some()).count();
     if missing > 0 {
         warn(&format!(
             "{missing} questions get no picture without PostgreSQL. For those, add --engine postgres=URL."
         ));
     }
+    let is_used = |name: &str| {
+        let mut engines = questions.clone().map(|question| &question.spec.engine);
+        engines.any(|engine| engine.store == name || engine.broker == name || engine.locks == name)
+    };
     for flag in given.engine.iter().flat_map(|flag| engines::split(flag)) {
-        if let Some((name, _)) = flag.split_once('=').filter(|(name, _)| *name != "postgres") {
+        if let Some((name, _)) = flag.split_once('=').filter(|(name, _)| !is_used(name)) {
             warn(&format!("No lesson runs on --engine {name}, so the site has no recording of it."));
         }
     }

@@ -78,7 +78,7 @@ pub(crate) enum Command {
     Prove(ProveArguments),
     /// Write the lessons, with recordings of their runs, as a site for any static host.
     Export(ExportArguments),
-    /// Check the port, the data folder, the engines, the exercises and the talk.
+    /// Check the port, the data folder, the engines, the exercises, the lessons and the talk.
     Doctor(ServeFlags),
     /// Print a completion script for a shell.
     #[command(
@@ -106,6 +106,9 @@ pub(crate) struct WorkshopArguments {
     /// A folder of your own exercises, which are offered beside the built-in ones.
     #[arg(long, value_name = "DIR", env = "INTERLEAVE_EXERCISES")]
     pub exercises: Option<PathBuf>,
+    /// A folder of your own lessons. A file with a built-in lesson's name replaces that lesson.
+    #[arg(long, value_name = "DIR", env = "INTERLEAVE_LESSONS")]
+    pub lessons: Option<PathBuf>,
     /// With --share: start with a new join code and no guests. Otherwise a class of the last 24 hours continues.
     #[arg(long)]
     pub new_class: bool,

@@ -14,7 +14,7 @@ use super::exit::{Exit, Failure};
 use super::headless::mask_passwords;
 use super::invocation::WorkshopArguments;
 use super::shop_brokers::Brokers;
-use super::{cargo_run, folders, listen, say, signals, temporary, warn};
+use super::{cargo_run, folders, lessons, listen, say, signals, temporary, warn};
 use crate::class::Class;
 use crate::class::file::ClassFile;
 use crate::class::login::HOME_QUERY;
@@ -35,6 +35,7 @@ pub(super) async fn serve(arguments: ServeArguments, workshop: WorkshopArguments
     let exercises = workshop.exercises.as_deref().map(Library::with_folder).transpose();
     let mut exercises = exercises.map_err(Failure::usage)?.unwrap_or_default();
     exercises.verify(&engines.script_options()).await.map_err(Failure::usage)?;
+    let own_lessons = lessons::load(workshop.lessons.as_deref(), &engines, Some(&exercises)).await?;
     let site = site(arguments.site.as_deref())?;
     let data = folders::data(arguments.data.clone())?;
     folders::check_writable(&data)?;
@@ -57,7 +58,10 @@ pub(super) async fn serve(arguments: ServeArguments, workshop: WorkshopArguments
     let (starter, started) = may_start.then(temporary::on_demand).unzip();
     let starter = if has_failed { Some(ready(None).boxed()) } else { starter };
     let lab = Lab::open_with_postgres_on_demand(config, brokers.connected.clone(), starter).await;
-    let lab = lab.map_err(|error| mask_passwords(error.into(), &engines))?;
+    let mut lab = lab.map_err(|error| mask_passwords(error.into(), &engines))?;
+    if let Some(lessons) = own_lessons {
+        lab = lab.with_lessons(lessons);
+    }
     let open_class = || if workshop.new_class { Ok(ClassFile::new(&data)) } else { ClassFile::open(&data) };
     let class_file = arguments.share.then(open_class).transpose().map_err(Failure::usage)?;
     if has_failed {
@@ -84,7 +88,9 @@ pub(super) async fn serve(arguments: ServeArguments, workshop: WorkshopArguments
         let origin =
             share.as_ref().map_or_else(|| format!("http://{bound}"), |share| share.others_come_to(bound));
         say(&format!("  The talk: {origin}/talk\n"));
-        for problem in [talk.problems(&lab.catalog()), talk.missing_exercises(&exercises)].concat() {
+        for problem in
+            [talk.problems_with(&lab.catalog(), &lab.lessons()), talk.missing_exercises(&exercises)].concat()
+        {
             say(&format!("  Warning: {problem}\n"));
         }
     }
@@ -120,11 +126,11 @@ pub(super) fn may_start_postgres(engines: &Engines, workshop: &WorkshopArguments
 }
 
 /// Whether a temporary PostgreSQL cannot wait for its first use: a teacher should learn of a failure before the
-/// workshop, and a folder of exercises is tested on it before the server listens.
+/// workshop, and a folder of exercises or lessons is tested on it before the server listens.
 pub(super) fn needs_postgres_at_once(arguments: &ServeArguments, workshop: &WorkshopArguments) -> bool {
     let is_workshop = arguments.playlist.as_deref().is_some_and(Talk::is_workshop);
-    !workshop.no_temporary_postgres
-        && (is_workshop || workshop.exercises.is_some() && temporary::is_installed())
+    let has_folder = workshop.exercises.is_some() || workshop.lessons.is_some();
+    !workshop.no_temporary_postgres && (is_workshop || has_folder && temporary::is_installed())
 }
 
 /// Moves the exercises to PostgreSQL if there is one. Returns a sentence that says which database grades.

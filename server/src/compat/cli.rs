@@ -55,7 +55,7 @@ pub enum Command {
     Explore(ExploreArguments),
     /// Test the documented guarantees with many seeds, and reproduce their counterexamples.
     Prove(ProveArguments),
-    /// Check the port, the data folder, the engines, the exercises and the talk.
+    /// Check the port, the data folder, the engines, the exercises, the lessons and the talk.
     Doctor(ServeArguments),
     /// Print a completion script for a shell.
     #[command(

@@ -48,11 +48,11 @@ pub(super) async fn record_all(
 
 async fn record_lessons(state: &AppState, router: &Router, progress: &ProgressBar) -> Result<Files, String> {
     let mut paths = Vec::new();
-    for lesson in &state.lab.catalog().lessons {
-        paths.push(format!("{RECORDINGS}/{}", lesson.name));
-        paths.extend(
-            (1..=lesson.parts.len()).map(|number| format!("/question-runs/{}/{number}", lesson.name)),
-        );
+    for lesson in state.lab.lessons().iter() {
+        paths.extend(lesson.scene.as_ref().map(|_| format!("{RECORDINGS}/{}", lesson.name)));
+        let numbers = (1..=lesson.numbered().count()).map(|number| number.to_string());
+        let ids = lesson.questions.iter().map(|question| question.id.clone());
+        paths.extend(numbers.chain(ids).map(|key| format!("/question-runs/{}/{key}", lesson.name)));
     }
     record_paths(router, paths, progress).await
 }

@@ -4,7 +4,7 @@ use std::collections::HashMap;
 use std::sync::{Mutex, PoisonError};
 use std::time::Duration;
 
-use app::pages::lesson::plan::{Plan, RECORDINGS, Recording, Side};
+use app::pages::lesson::plan::{RECORDINGS, Recording};
 use app::pages::route::Route;
 use axum::Json;
 use axum::extract::{Path, State};
@@ -12,7 +12,9 @@ use engine::Lab;
 use engine::shop::{SystemError, record_side};
 use futures::future::join_all;
 use lab::event::{Entry, Event};
-use lab::shop::scenes::SceneSpec;
+use lab::shop::scenes::{SceneSpec, SideSpec};
+use lab::spec::{Pace, Spec};
+use lab::teaching::lesson_file::LessonFile;
 use tokio::sync::watch;
 use tokio::time::timeout;
 
@@ -29,17 +31,18 @@ type Outcome = Result<Recording, String>;
 
 /// By lesson, the outcome of its latest recording; `None` while that runs.
 #[derive(Debug, Default)]
-pub(super) struct LessonScenes(Mutex<HashMap<&'static str, watch::Receiver<Option<Outcome>>>>);
+pub(super) struct LessonScenes(Mutex<HashMap<String, watch::Receiver<Option<Outcome>>>>);
 
 impl LessonScenes {
     /// Returns the recording for a lesson's document, if it is ready in time.
     pub async fn of_page(&self, lab: &Lab, page: Route, name: &str) -> Option<Recording> {
-        let plan = Plan::of(name).filter(|_| page == Route::Lesson)?;
-        self.wait(lab, plan, PAGE_WAIT_MAX).await.ok()
+        let lessons = lab.lessons();
+        let lesson = lessons.get(name).filter(|lesson| page == Route::Lesson && lesson.scene.is_some())?;
+        self.wait(lab, lesson, PAGE_WAIT_MAX).await.ok()
     }
 
-    async fn wait(&self, lab: &Lab, plan: &'static Plan, limit: Duration) -> Outcome {
-        let mut recording = self.join_or_start(lab, plan);
+    async fn wait(&self, lab: &Lab, lesson: &LessonFile, limit: Duration) -> Outcome {
+        let mut recording = self.join_or_start(lab, lesson);
         // Without an outcome after the wait, the recording is late or its task has died.
         drop(timeout(limit, recording.wait_for(Option::is_some)).await);
         let outcome = recording.borrow().clone();
@@ -47,23 +50,23 @@ impl LessonScenes {
     }
 
     /// Starts a recording unless one runs or has succeeded. Its task outlives a learner who leaves, and stops its shops.
-    fn join_or_start(&self, lab: &Lab, plan: &'static Plan) -> watch::Receiver<Option<Outcome>> {
+    fn join_or_start(&self, lab: &Lab, lesson: &LessonFile) -> watch::Receiver<Option<Outcome>> {
         let mut recordings = self.0.lock().unwrap_or_else(PoisonError::into_inner);
-        if let Some(known) = recordings.get(plan.lesson) {
+        if let Some(known) = recordings.get(&lesson.name) {
             let is_running = known.has_changed().is_ok();
             if known.borrow().as_ref().map_or(is_running, Result::is_ok) {
                 return known.clone();
             }
         }
-        let (lab, (sender, receiver)) = (lab.clone(), watch::channel(None));
+        let (lab, file, (sender, receiver)) = (lab.clone(), lesson.clone(), watch::channel(None));
         tokio::spawn(async move {
-            let outcome = record(&lab, plan).await.map_err(|error| error.to_string());
+            let outcome = record(&lab, &file).await.map_err(|error| error.to_string());
             if let Err(error) = &outcome {
-                tracing::warn!(lesson = plan.lesson, error, "a lesson has no scene");
+                tracing::warn!(lesson = file.name, error, "a lesson has no scene");
             }
             sender.send_replace(Some(outcome));
         });
-        recordings.insert(plan.lesson, receiver.clone());
+        recordings.insert(lesson.name.clone(), receiver.clone());
         receiver
     }
 }
@@ -71,33 +74,34 @@ impl LessonScenes {
 /// Answers with a lesson's recording.
 pub(super) async fn recording(
     State(state): State<AppState>,
-    Path(lesson): Path<String>,
+    Path(name): Path<String>,
 ) -> Result<Json<Recording>, ApiError> {
-    let plan = Plan::of(&lesson).ok_or_else(|| ApiError::NoSuchPath(format!("{RECORDINGS}/{lesson}")))?;
-    let outcome = state.samples.lesson_scenes.wait(&state.lab, plan, FETCH_WAIT_MAX).await;
+    let lessons = state.lab.lessons();
+    let lesson = lessons.get(&name).filter(|lesson| lesson.scene.is_some());
+    let lesson = lesson.ok_or_else(|| ApiError::NoSuchPath(format!("{RECORDINGS}/{name}")))?;
+    let outcome = state.samples.lesson_scenes.wait(&state.lab, lesson, FETCH_WAIT_MAX).await;
     Ok(Json(outcome.map_err(SystemError::Unavailable)?))
 }
 
-async fn record(lab: &Lab, plan: &'static Plan) -> Result<Recording, SystemError> {
-    let specs = engine::lessons::opening_runs(plan.lesson);
-    if specs.is_empty() {
-        return record_shops(lab, plan).await;
+async fn record(lab: &Lab, lesson: &LessonFile) -> Result<Recording, SystemError> {
+    let sides = lesson.scene.as_deref().and_then(SceneSpec::opening).map_or(&[][..], SceneSpec::lesson_sides);
+    if lesson.sides.is_empty() {
+        return record_shops(lab, sides).await;
     }
     let mut journals = Vec::new();
-    for (side, spec) in plan.sides.iter().zip(specs) {
-        let entries = lab.run_headless(spec, |_| ()).await?;
+    for (side, written) in sides.iter().zip(&lesson.sides) {
+        let spec = engine::lessons::spec(&written.run, &lab.catalog()).map_err(SystemError::Unavailable)?;
+        let entries = lab.run_headless(Spec { pace: Pace::Instant, ..spec }, |_| ()).await?;
         check_ending(side, is_broken(&entries))?;
         journals.push(entries);
     }
     Ok(Recording::Runs(journals))
 }
 
-async fn record_shops(lab: &Lab, plan: &'static Plan) -> Result<Recording, SystemError> {
-    let specs = SceneSpec::of_lesson(plan.lesson).map_or(&[][..], |scene| scene.sides);
-    let shops: Vec<_> =
-        specs.iter().take(plan.sides.len()).map(|side| record_side(lab.clone(), side)).collect();
+async fn record_shops(lab: &Lab, specs: &'static [SideSpec]) -> Result<Recording, SystemError> {
+    let shops: Vec<_> = specs.iter().map(|side| record_side(lab.clone(), side)).collect();
     let mut sides = Vec::new();
-    for (triggers, side) in join_all(shops).await.into_iter().zip(&plan.sides) {
+    for (triggers, side) in join_all(shops).await.into_iter().zip(specs) {
         let triggers = triggers?;
         let result = triggers.last().map(|(result, _)| result).filter(|result| result.error.is_none());
         check_ending(side, result.map(|result| result.anomalies.total() > 0))?;
@@ -113,7 +117,7 @@ fn is_broken(entries: &[Entry]) -> Option<bool> {
 }
 
 /// Refuses a recording in which the fault missed, because every learner would be shown it.
-fn check_ending(side: &Side, is_broken: Option<bool>) -> Result<(), SystemError> {
+fn check_ending(side: &SideSpec, is_broken: Option<bool>) -> Result<(), SystemError> {
     if is_broken == Some(side.breaks()) {
         return Ok(());
     }

@@ -14,6 +14,7 @@ use engine::Lab;
 use futures::future::{BoxFuture, FutureExt, Shared};
 use lab::event::Entry;
 use lab::spec::{Pace, Spec};
+use lab::teaching::lesson_file::Question;
 
 use crate::http::problem::ApiError;
 use crate::state::AppState;
@@ -54,14 +55,18 @@ impl Recorder {
 
     /// A page waits only for runs on the embedded engines. The browser asks for the others, until they are made.
     fn questions(&self, lab: &Lab, name: &str) -> Vec<(String, Pending)> {
-        let catalog = lab.catalog();
+        let (catalog, lessons) = (lab.catalog(), lab.lessons());
         let parts =
             catalog.lessons.iter().filter(|lesson| lesson.name == name).flat_map(|lesson| &lesson.parts);
         let mut all = Vec::new();
         for (part, number) in parts.zip(1..) {
             let key = question_key(name, number);
-            if is_quick(&part.spec) || catalog.missing_store(&part.spec).is_some() || self.has(&key) {
-                all.extend(self.question(lab, name, number).map(|pending| (key, pending)));
+            let Some(question) = lessons.question(&key) else { continue };
+            if is_quick(&part.spec)
+                || catalog.missing_engine(&part.spec).is_some()
+                || self.has(&full_id(name, question))
+            {
+                all.push((key, self.question(lab, name, question)));
             }
         }
         all
@@ -72,24 +77,22 @@ impl Recorder {
         all.get(key).and_then(Shared::peek).is_some_and(Result::is_ok)
     }
 
-    /// Returns `None` if there is no such question.
-    fn question(&self, lab: &Lab, lesson: &str, number: usize) -> Option<Pending> {
-        let (catalog, index) = (lab.catalog(), number.checked_sub(1)?);
-        let part = catalog.lessons.iter().find(|it| it.name == lesson)?.parts.get(index)?.clone();
-        let right = engine::lessons::claims(lesson).get(index)?.right;
-        let (lab, lesson) = (lab.clone(), lesson.to_owned());
-        Some(self.once(question_key(&lesson, number), async move {
-            if catalog.missing_store(&part.spec).is_some() {
+    fn question(&self, lab: &Lab, lesson: &str, question: &Question) -> Pending {
+        let (key, lab, question) = (full_id(lesson, question), lab.clone(), question.clone());
+        self.once(key, async move {
+            let (catalog, right) = (lab.catalog(), question.right());
+            let spec = engine::lessons::spec(&question.run, &catalog)?;
+            if catalog.missing_engine(&spec).is_some() {
                 return Ok(Arc::new(Recording::without_run(right)));
             }
-            let entries = run(&lab, &part.spec).await?;
+            let entries = run(&lab, &spec).await?;
             // The text after the question explains only the expected result.
-            let recording = Recording::of_question(&lesson, number, &entries, &catalog);
+            let recording = Recording::of_asked(&question, &entries, &catalog);
             let expected = recording.filter(|recording| recording.right == Some(right));
             expected
                 .map(Arc::new)
                 .ok_or_else(|| "The run was disturbed, and did not go as planned.".to_owned())
-        }))
+        })
     }
 
     fn classics(&self, lab: &Lab, name: &str) -> Vec<(String, Pending)> {
@@ -124,6 +127,10 @@ impl Recorder {
     }
 }
 
+fn full_id(lesson: &str, question: &Question) -> String {
+    format!("{lesson}/{}", question.id)
+}
+
 /// Whether a run needs neither a server, which it might have to start, nor real time.
 fn is_quick(spec: &Spec) -> bool {
     spec.engine.store == "sqlite" && spec.engine.locks == "lease-table"
@@ -145,11 +152,12 @@ async fn run(lab: &Lab, spec: &Spec) -> Result<Vec<Entry>, String> {
 /// Answers with the recording of a question, as soon as it is made.
 pub(super) async fn question_run(
     State(state): State<AppState>,
-    Path((lesson, number)): Path<(String, String)>,
+    Path((lesson, id_or_number)): Path<(String, String)>,
 ) -> Result<Json<Recording>, ApiError> {
-    let pending =
-        number.parse().ok().and_then(|number| state.samples.recorder.question(&state.lab, &lesson, number));
-    let pending = pending.ok_or_else(|| ApiError::NoSuchPath(format!("/question-runs/{lesson}/{number}")))?;
+    let (lessons, key) = (state.lab.lessons(), format!("{lesson}/{id_or_number}"));
+    let question =
+        lessons.question(&key).ok_or_else(|| ApiError::NoSuchPath(format!("/question-runs/{key}")))?;
+    let pending = state.samples.recorder.question(&state.lab, &lesson, question);
     let recording = pending.await.map_err(ApiError::EngineUnreachable)?;
     Ok(Json(Recording::clone(&recording)))
 }

@@ -10,6 +10,7 @@ mod outbox;
 mod writes;
 
 use super::{Action, Protections, Settings};
+use crate::teaching::lesson_file::Lessons;
 
 const ON: Protections = Protections::ON;
 
@@ -110,9 +111,29 @@ impl SceneSpec {
         self.has_twin.then(|| format!("scene-{}{suffix}", self.name))
     }
 
-    /// The scene with which a lesson opens: the first that names the lesson.
+    /// The scenes with which a lesson can open.
+    pub fn openings() -> impl Iterator<Item = &'static Self> {
+        Self::all().chain(&in_lessons::ALL)
+    }
+
+    /// The scene that a lesson's file names.
+    pub fn opening(name: &str) -> Option<&'static Self> {
+        Self::openings().find(|scene| scene.name == name)
+    }
+
+    /// The scene with which a built-in lesson opens.
     pub fn of_lesson(lesson: &str) -> Option<&'static Self> {
-        Self::all().chain(&in_lessons::ALL).find(|scene| scene.lesson == lesson)
+        Self::opening(Lessons::built_in().get(lesson)?.scene.as_deref()?)
+    }
+
+    /// The two sides that a lesson shows.
+    pub fn lesson_sides(&self) -> &'static [SideSpec] {
+        &self.sides[..2]
+    }
+
+    /// The place in the scene's lesson that explains it, as the end of an address; empty for the whole lesson.
+    pub fn lesson_anchor(&self) -> &'static str {
+        self.sides[0].presses.last().map_or("", |press| press.trigger().description().lesson_anchor)
     }
 }
 

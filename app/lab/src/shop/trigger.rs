@@ -126,6 +126,8 @@ pub struct Description {
     pub metric: fn(Protections) -> Option<Metric>,
     /// The lesson that explains the effect.
     pub lesson: fn(Protections) -> Option<&'static str>,
+    /// The note in that lesson about the effect, as the end of an address; empty for the whole lesson.
+    pub lesson_anchor: &'static str,
     /// Whether the trigger's result is `ongoing` until the user ends it, as that of an outage is.
     pub is_ongoing: bool,
     /// Whether the user moves the trigger's orders step by step.
@@ -177,8 +179,18 @@ impl Trigger {
             Self::Poison => POISON,
             Self::Redrive => Description { metric: |_| Some(Metric::Lag), ..POISON },
             Self::Repair => Description { tables: &[ORDERS, VIEW], has_card: false, ..HARMLESS },
-            Self::ReadBack => Description { tables: &[ORDERS, VIEW], ..HARMLESS },
-            Self::Replay => Description { protections: &[], tables: &[VIEW, SHIPMENTS], ..DUPLICATE },
+            Self::ReadBack => Description {
+                lesson: |_| Some("relay"),
+                lesson_anchor: "#note-read-your-write",
+                tables: &[ORDERS, VIEW],
+                ..HARMLESS
+            },
+            Self::Replay => Description {
+                lesson_anchor: "#note-replay",
+                protections: &[],
+                tables: &[VIEW, SHIPMENTS],
+                ..DUPLICATE
+            },
             Self::Restock => HARMLESS,
             Self::EndSale => Description { has_card: false, ..HARMLESS },
             Self::Reset => Description { has_card: false, has_film: false, ..HARMLESS },
@@ -186,6 +198,15 @@ impl Trigger {
             Self::Deliver => HOLD,
             Self::Release => Description { has_card: false, ..HOLD },
         }
+    }
+}
+
+impl Protection {
+    /// The lesson on this protection: that of the first trigger that needs no setting, and lists this protection first.
+    pub fn lesson(self, all: Protections) -> Option<&'static str> {
+        let triggers = Trigger::ALL.iter().map(|trigger| trigger.description());
+        let mut plain = triggers.filter(|trigger| trigger.requirement.is_none());
+        (plain.find(|trigger| trigger.protections.first() == Some(&self))?.lesson)(all)
     }
 }
 
@@ -201,6 +222,7 @@ const HARMLESS: Description = Description {
     tables: &[STOCK],
     metric: |_| None,
     lesson: |_| None,
+    lesson_anchor: "",
     is_ongoing: false,
     is_manual: false,
     strikes_traffic: false,

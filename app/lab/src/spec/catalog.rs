@@ -402,6 +402,15 @@ impl Catalog {
         self.engines_of("store").find(|engine| engine.name == spec.engine.store && !engine.available)
     }
 
+    /// The first of a spec's database, broker and lock service that is unavailable.
+    pub fn missing_engine(&self, spec: &Spec) -> Option<&EngineCard> {
+        let needed =
+            [("store", &spec.engine.store), ("broker", &spec.engine.broker), ("locks", &spec.engine.locks)];
+        let is_needed =
+            |card: &EngineCard| needed.iter().any(|(port, name)| card.port == *port && card.name == **name);
+        self.engines.iter().find(|card| !card.available && is_needed(card))
+    }
+
     /// The challenge of this name.
     pub fn challenge(&self, name: &str) -> Option<&Challenge> {
         self.challenges.iter().find(|challenge| challenge.name == name)

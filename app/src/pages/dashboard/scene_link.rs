@@ -25,14 +25,15 @@ pub fn address(side: &SideSpec) -> Option<String> {
     Some([PAGE, &encode(&pairs)].concat())
 }
 
-/// Renders the link to a lesson.
-pub(super) fn lesson_link(name: &str) -> AnyView {
-    view! { <a class="dash-lesson" href=format!("{}/{name}", lessons::PAGE) data-testid="result-lesson">{integrity::lesson(name)}</a> }.into_any()
+/// Renders the link to a place in a lesson.
+pub(super) fn lesson_link((name, anchor): (&str, &str)) -> AnyView {
+    view! { <a class="dash-lesson" href=format!("{}/{name}{anchor}", lessons::PAGE) data-testid="result-lesson">{integrity::lesson(name)}</a> }.into_any()
 }
 
-/// The lesson that explains a result.
-pub(super) fn lesson_of(result: &ActionResult) -> Option<&'static str> {
-    (result.trigger.description().lesson)(result.protections)
+/// The lesson that explains a result, and the anchor in it.
+pub(super) fn lesson_of(result: &ActionResult) -> Option<(&'static str, &'static str)> {
+    let trigger = result.trigger.description();
+    Some(((trigger.lesson)(result.protections)?, trigger.lesson_anchor))
 }
 
 /// The address of the console with random faults.

@@ -5,10 +5,11 @@ mod shop;
 
 use std::sync::Arc;
 
+use lab::shop::scenes::{SceneSpec, SideSpec};
 use leptos::prelude::*;
 use leptos::task::spawn_local;
 
-use super::plan::{Plan, RECORDINGS, Recording};
+use super::plan::{RECORDINGS, Recording};
 use crate::client::transport::{Failure, Method, call};
 use crate::parts::switch;
 use crate::parts::widgets::Button;
@@ -18,16 +19,21 @@ use crate::state::CatalogHandle;
 use crate::words::opening as words;
 
 /// Renders the scene. If the document came without its recording, the page fetches that.
-pub fn show(plan: &'static Plan, shelf: CatalogHandle) -> AnyView {
+pub fn show(
+    lesson: StoredValue<String>,
+    scene: &'static SceneSpec,
+    endings: Vec<String>,
+    shelf: CatalogHandle,
+) -> AnyView {
     let recording = RwSignal::new(embedded::read::<Recording>().map(Ok::<_, Failure>));
     effect(move || {
         if recording.with(Option::is_none) {
-            spawn_local(async move { recording.set(Some(fetch(plan.lesson).await)) });
+            spawn_local(async move { recording.set(Some(fetch(&lesson.get_value()).await)) });
         }
     });
     let content = piece(move || match recording.get() {
-        Some(Ok(Recording::Shop(sides))) => untrack(|| shop::show(plan, sides)),
-        Some(Ok(Recording::Runs(sides))) => untrack(|| runs::show(plan, sides, shelf)),
+        Some(Ok(Recording::Shop(sides))) => untrack(|| shop::show(scene, sides)),
+        Some(Ok(Recording::Runs(sides))) => untrack(|| runs::show(scene, sides, endings.clone(), shelf)),
         Some(Err(failure)) => view! {
             <div class="opening-note" role="alert">
                 <p class="fault">{words::NOT_RECORDED}" "{failure.detail}</p>
@@ -44,16 +50,21 @@ async fn fetch(lesson: &str) -> Result<Recording, Failure> {
     call(Method::Get, &format!("{RECORDINGS}/{lesson}"), None).await?.parse()
 }
 
+/// The index of the side that the page opens with: the one that goes wrong.
+fn first_side(scene: &SceneSpec) -> usize {
+    scene.lesson_sides().iter().position(SideSpec::breaks).unwrap_or(scene.first_side())
+}
+
 /// Renders the trigger and the switch. Both call `play`, the switch after it has set `side`.
-fn controls(plan: &'static Plan, side: RwSignal<usize>, play: Callback<()>) -> AnyView {
-    let labels = plan.sides.each_ref().map(|side| side.spec.label);
+fn controls(scene: &'static SceneSpec, side: RwSignal<usize>, play: Callback<()>) -> AnyView {
+    let labels = Vec::from_iter(scene.lesson_sides().iter().map(|side| side.label));
     let turn = Callback::new(move |index| {
         side.set(index);
         play.run(());
     });
     view! {
         <div class="opening-controls">
-            {Button::new("scene-trigger", plan.scene.button).primary().on_press(move || play.run(()))}
+            {Button::new("scene-trigger", scene.button).primary().on_press(move || play.run(()))}
             {switch::of_labels("scene-switch", words::SWITCH, &labels, Arc::new(move || side.get()), turn)}
         </div>
     }

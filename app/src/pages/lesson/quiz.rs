@@ -31,7 +31,7 @@ pub fn answer_order(part: &LessonPart) -> Vec<usize> {
 /// Copies refer to the same state.
 #[derive(Clone, Copy)]
 pub(super) struct Quiz {
-    lesson: &'static str,
+    lesson: StoredValue<String>,
     number: usize,
     /// Whether the answer is from an earlier visit.
     pub is_restored: StoredValue<bool>,
@@ -47,9 +47,9 @@ pub(super) struct Quiz {
 }
 
 impl Quiz {
-    pub fn new(lesson: &'static str, number: usize) -> Self {
+    pub fn new(lesson: StoredValue<String>, number: usize) -> Self {
         let quiz = Self {
-            recording: RwSignal::new(Recording::embedded(&question_key(lesson, number))),
+            recording: RwSignal::new(Recording::embedded(&question_key(&lesson.get_value(), number))),
             lesson,
             number,
             is_restored: StoredValue::new(false),
@@ -68,7 +68,7 @@ impl Quiz {
     pub fn load(self) {
         self.problem.set(None);
         spawn_local(async move {
-            match Recording::fetch(&question_key(self.lesson, self.number)).await {
+            match Recording::fetch(&question_key(&self.lesson.get_value(), self.number)).await {
                 Ok(recording) => {
                     self.recording.set(Some(Arc::new(recording)));
                     self.play().await;
@@ -81,7 +81,7 @@ impl Quiz {
     /// Takes the reader's first answer, and plays the rest of the run.
     pub fn submit(self, answer: usize) {
         if self.said.get_untracked().is_none() {
-            progress::set_choice(self.lesson, self.number, Some(answer));
+            progress::set_choice(&self.lesson.get_value(), self.number, Some(answer));
             self.said.set(Some(answer));
             spawn_local(self.play());
         }
@@ -89,7 +89,8 @@ impl Quiz {
 
     /// Shows the stored answer with the end of its run, unless its index is above `index_max`.
     pub fn restore(self, index_max: usize) {
-        let stored = progress::choice(self.lesson, self.number).filter(|index| *index <= index_max);
+        let stored =
+            progress::choice(&self.lesson.get_value(), self.number).filter(|index| *index <= index_max);
         if stored.is_some() && self.said.get_untracked().is_none() {
             self.is_restored.set_value(true);
             self.said.set(stored);
@@ -106,7 +107,7 @@ impl Quiz {
 
     /// Removes the answer, also from storage.
     pub fn forget(self) {
-        progress::set_choice(self.lesson, self.number, None);
+        progress::set_choice(&self.lesson.get_value(), self.number, None);
         self.reopen();
     }
 

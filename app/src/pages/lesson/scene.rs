@@ -21,7 +21,9 @@ use crate::words::{lesson as words, path, question, static_site};
 #[component]
 pub(super) fn Scene(
     /// The lesson's name.
-    lesson: &'static str,
+    lesson: StoredValue<String>,
+    /// Whether the lesson is a teacher's.
+    is_own: bool,
     /// The lesson's part.
     part: LessonPart,
     /// The part's number in the lesson, from 1.
@@ -46,6 +48,8 @@ pub(super) fn Scene(
     });
     let (strategy, store) = shelf.with_value(|catalog| titles(&part.spec, catalog));
     let (title, about) = (format!("question-{number}"), words::played(&strategy, &store));
+    let missing =
+        shelf.with_value(|catalog| catalog.missing_engine(&part.spec).map(|card| card.title.clone()));
     let workbench = workbench_of(&part.spec, shelf);
     let instant = Spec { pace: Pace::Instant, ..part.spec.clone() };
     let has_run = move || quiz.recording.get().is_some_and(|recording| recording.picture.is_some());
@@ -62,7 +66,7 @@ pub(super) fn Scene(
         <div class="lesson-text">{paragraphs(&part.text)}</div>
         <section class="scene panel" aria-labelledby=title.clone() data-testid=format!("scene-{number}")>
             <h2 id=title.clone()>{line(&part.question)}</h2>
-            <Picture quiz store number />
+            <Picture quiz store=missing.unwrap_or(store) number is_own />
             <Answers quiz answers=answers.clone() order />
             <Feedback quiz answers number />
             <details class="scene-after" open=attribute(move || is_over().then_some("open"))>
@@ -94,8 +98,12 @@ fn titles(spec: &Spec, catalog: &Catalog) -> (String, String) {
 
 /// The run's timeline, or the reason why there is none.
 #[component]
-fn Picture(quiz: Quiz, store: String, number: usize) -> impl IntoView {
-    let lacks = if StaticSite::current().is_some() { static_site::lacks } else { words::lacks };
+fn Picture(quiz: Quiz, store: String, number: usize, is_own: bool) -> impl IntoView {
+    let lacks: fn(&str) -> String = match StaticSite::current() {
+        _ if is_own => words::untested,
+        Some(_) => static_site::lacks,
+        None => words::lacks,
+    };
     let id = move || format!("picture-{number}");
     // The button disappears, so the keyboard focus must move elsewhere.
     let retry = move || {

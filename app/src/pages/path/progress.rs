@@ -3,9 +3,9 @@
 use leptos::prelude::*;
 
 use super::{Kind, LearningPath, Step};
-use crate::pages::lesson::plan::Plan;
 use crate::pages::outline::solved_key;
 use crate::platform::browser::{self, StoredList};
+use crate::platform::embedded;
 use crate::platform::reactive::effect;
 
 /// The storage key of the address of the step that was visited last.
@@ -58,7 +58,9 @@ fn choice_prefix(lesson: &str, number: usize) -> String {
 /// Stores that a question was answered, and that its lesson is done if this was the last main question.
 fn finish_question(lesson: &str, number: usize) {
     browser::remember(StoredList::Lessons, &answer_key(lesson, number));
-    if has_main_answers(&browser::load_list(StoredList::Lessons), lesson) {
+    let (path, keys) =
+        (embedded::read::<LearningPath>().unwrap_or_default(), browser::load_list(StoredList::Lessons));
+    if path.find(Kind::Lesson, lesson).is_some_and(|step| has_main_answers(&keys, step)) {
         browser::remember(StoredList::Lessons, lesson);
     }
 }
@@ -67,8 +69,9 @@ fn answer_key(lesson: &str, number: usize) -> String {
     format!("{lesson}/{number}")
 }
 
-fn has_main_answers(keys: &[String], lesson: &str) -> bool {
-    Plan::of(lesson).is_some_and(|plan| plan.is_done(|number| keys.contains(&answer_key(lesson, number))))
+fn has_main_answers(keys: &[String], lesson: &Step) -> bool {
+    let is_answered = |number: &usize| keys.contains(&answer_key(&lesson.name, *number));
+    lesson.finished_by.iter().any(|numbers| numbers.iter().all(is_answered))
 }
 
 impl Progress {
@@ -83,7 +86,7 @@ impl Progress {
         match step.kind {
             // Earlier releases stored a lesson's own key only after all of its questions.
             Kind::Lesson => {
-                self.lessons.with(|keys| keys.contains(&step.name) || has_main_answers(keys, &step.name))
+                self.lessons.with(|keys| keys.contains(&step.name) || has_main_answers(keys, step))
             }
             Kind::Scene => self.tasks.with(|keys| keys.contains(&scene_key(&step.name))),
             Kind::Challenge => self.tasks.with(|keys| keys.contains(&step.name)),

@@ -1,6 +1,11 @@
 //! Maps strategies and lessons to their recipes.
 //!
-//! The browser's program uses these tables. They hold only names, so that the recipes' texts stay out of it.
+//! The browser's program uses this table. It holds only names, so that the recipes' texts stay out of it.
+
+use std::sync::Arc;
+
+use lab::teaching::lesson_file::Lessons;
+use leptos::prelude::use_context;
 
 /// Strategies as `scenario/strategy`, each with its recipe.
 pub const STRATEGIES: &[(&str, &str)] = &[
@@ -19,26 +24,17 @@ pub const STRATEGIES: &[(&str, &str)] = &[
     ("checkout/saga-log", "saga"),
 ];
 
-/// Lessons, each with its recipe.
-pub const LESSONS: &[(&str, &str)] = &[
-    ("versions", "optimistic-locking"),
-    ("wait-your-turn", "row-locks"),
-    ("leases", "fenced-lease"),
-    ("another-service", "idempotency-keys"),
-    ("once-more", "inbox"),
-    ("out-of-order", "version-check"),
-    ("two-systems", "outbox"),
-    ("relay", "outbox"),
-    ("undo", "saga"),
-];
-
 /// The name of a strategy's recipe.
 pub fn of_strategy(scenario: &str, strategy: &str) -> Option<&'static str> {
     let found = STRATEGIES.iter().find(|(path, _)| path.split_once('/') == Some((scenario, strategy)));
     found.map(|(_, recipe)| *recipe)
 }
 
-/// The name of a lesson's recipe.
-pub fn of_lesson(lesson: &str) -> Option<&'static str> {
-    LESSONS.iter().find(|(name, _)| *name == lesson).map(|(_, recipe)| *recipe)
+/// The name of the recipe in a lesson's file. Only the server knows it, and provides its lessons as a context.
+pub(crate) fn in_lesson(lesson: &str) -> Option<String> {
+    let lessons = use_context::<Arc<Lessons>>().unwrap_or_else(|| Lessons::built_in().clone());
+    lessons.get(lesson)?.recipe.clone()
 }
+
+#[doc(hidden)]
+pub use crate::compat::lessons::{LESSONS, of_lesson};

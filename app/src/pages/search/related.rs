@@ -54,6 +54,6 @@ fn recipe_of(address: &str) -> Option<&str> {
     let of_example = || recipe_words::RECIPES.iter().find(|recipe| Some(recipe.example) == value("example"));
     under(recipes::PAGE)
         .or_else(|| of_example().map(|recipe| recipe.name))
-        .or_else(|| recipes::links::of_lesson(under(lessons::PAGE)?))
+        .or_else(|| Some(recipe_words::find(&recipes::links::in_lesson(under(lessons::PAGE)?)?)?.name))
         .or_else(|| recipes::links::of_strategy(value("scenario")?, value("strategy")?))
 }

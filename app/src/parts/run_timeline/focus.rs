@@ -1,46 +1,29 @@
 //! Says where a question stops its run, and what its picture shows or leaves out.
 
 use lab::event::{Entry, Event};
+pub(crate) use lab::teaching::lesson_file::Emphasis;
+use lab::teaching::lesson_file::Picture;
 
 use crate::words::run_timeline::step_name;
 
 /// The subject of a picture.
-#[derive(Debug, Clone, Copy)]
+#[derive(Debug, Clone)]
 pub(crate) struct Focus {
     cut: Option<Cut>,
     /// Steps and events that are left out, although a picture usually has them.
-    without: &'static [&'static str],
+    without: Vec<String>,
     /// Steps that are drawn, although a picture usually leaves them out.
-    with: &'static [&'static str],
+    with: Vec<String>,
     pub(super) emphasis: Option<Emphasis>,
 }
 
 /// A step as a schedule names it, such as `buyer-2/write#1`.
-#[derive(Debug, Clone, Copy)]
+#[derive(Debug, Clone)]
 enum Cut {
     /// The question is about this step.
-    Before(&'static str),
+    Before(String),
     /// The question is about what follows this step. Naming the next step would give the answer away.
-    After(&'static str),
-}
-
-/// A subject that needs other lanes or values than its scenario usually has.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) enum Emphasis {
-    /// The backlog of each partition. Messages in a row share a chip.
-    Backlogs,
-    /// Messages in a row share a chip.
-    Batches,
-    /// The count of conflicts. All actors share one lane, and their conflicts another.
-    Contention,
-    /// Each step of an actor, however minor, because a player has pressed a button for it.
-    EveryStep,
-    /// The latest holder of the lease.
-    Holder,
-    /// The unsent rows of the outbox.
-    Outbox,
-    /// The results of reads. No value is drawn, because that would be the answer.
-    Reads,
+    After(String),
 }
 
 /// The place of a cut in a journal.
@@ -55,22 +38,25 @@ pub(super) struct Stop<'a> {
 
 impl Focus {
     /// A run without a question.
-    pub const WHOLE: Self = Self { cut: None, without: &[], with: &[], emphasis: None };
+    pub const WHOLE: Self = Self { cut: None, without: Vec::new(), with: Vec::new(), emphasis: None };
 
-    pub fn before(step: &'static str) -> Self {
-        Self { cut: Some(Cut::Before(step)), ..Self::WHOLE }
+    /// The focus of a lesson's question.
+    pub fn of(picture: &Picture) -> Self {
+        let Picture { before, after, with, without, about, .. } = picture.clone();
+        Self { cut: before.map(Cut::Before).or(after.map(Cut::After)), without, with, emphasis: about }
     }
 
-    pub fn after(step: &'static str) -> Self {
-        Self { cut: Some(Cut::After(step)), ..Self::WHOLE }
+    #[cfg(test)]
+    pub fn before(step: &str) -> Self {
+        Self { cut: Some(Cut::Before(step.to_owned())), ..Self::WHOLE }
     }
 
-    pub fn without(self, without: &'static [&'static str]) -> Self {
-        Self { without, ..self }
+    pub fn without(self, names: &[&str]) -> Self {
+        Self { without: names.iter().map(|name| (*name).to_owned()).collect(), ..self }
     }
 
-    pub fn with(self, with: &'static [&'static str]) -> Self {
-        Self { with, ..self }
+    pub fn with(self, names: &[&str]) -> Self {
+        Self { with: names.iter().map(|name| (*name).to_owned()).collect(), ..self }
     }
 
     pub fn about(self, emphasis: Emphasis) -> Self {
@@ -87,15 +73,15 @@ impl Focus {
     }
 
     pub(super) fn omits(&self, entry: &Entry) -> bool {
-        names(self.without, entry)
+        names(&self.without, entry)
     }
 
     pub(super) fn adds(&self, entry: &Entry) -> bool {
-        names(self.with, entry)
+        names(&self.with, entry)
     }
 
     pub(super) fn stop<'a>(&self, entries: &'a [Entry]) -> Option<Stop<'a>> {
-        let cut = self.cut?;
+        let cut = self.cut.as_ref()?;
         let (Cut::Before(name) | Cut::After(name)) = cut;
         let index = entries.iter().position(|entry| is_step(entry, name))?;
         let step = &entries[index];
@@ -115,6 +101,7 @@ fn is_step(entry: &Entry, name: &str) -> bool {
 }
 
 /// Whether the list has the entry's event, its kind of step, or the step itself.
-fn names(list: &[&str], entry: &Entry) -> bool {
-    list.iter().any(|name| [entry.event.name(), step_name(entry)].contains(name) || is_step(entry, name))
+fn names(list: &[String], entry: &Entry) -> bool {
+    list.iter()
+        .any(|name| [entry.event.name(), step_name(entry)].contains(&name.as_str()) || is_step(entry, name))
 }

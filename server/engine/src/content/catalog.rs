@@ -7,6 +7,7 @@ use lab::checks;
 use lab::retry::Retry;
 use lab::schedule::Schedule;
 use lab::spec::{self, Engines, Pace, RAFT, SEED_DEFAULT, Spec, ZOOKEEPER};
+use lab::teaching::lesson_file::Lessons;
 
 use crate::content::scenarios::{self, Scenario};
 use crate::content::{challenges, designs, lessons, proofs};
@@ -128,16 +129,17 @@ pub fn catalog(missing: Missing) -> Catalog {
     let mut strategies: Vec<_> = scenarios::ALL.iter().flat_map(cards).collect();
     let scenarios: Vec<_> = scenarios::ALL.iter().map(|scenario| scenario_card(scenario)).collect();
     proofs::attach(&mut strategies, &scenarios);
-    Catalog {
+    let catalog = Catalog {
         version: VERSION.into(),
         labs: labs(),
         challenges: challenges::of(&strategies),
-        lessons: lessons::all(),
+        lessons: Vec::new(),
         strategies,
         scenarios,
         invariants: checks::cards(),
         engines: engines(&missing),
-    }
+    };
+    Catalog { lessons: lessons::cards(Lessons::built_in(), &catalog), ..catalog }
 }
 
 /// Marks a CDC strategy's guarantees as unavailable, on a server without logical decoding.

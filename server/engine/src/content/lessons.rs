@@ -1,94 +1,33 @@
-//! Lists the lessons in teaching order, each in a file named after its address.
-//!
-//! Each part has a run and several answers, of which the run confirms one. Runs use the embedded engines
-//! unless the part is about another engine. A test checks the facts behind each explanation against the
-//! journal.
-//!
-//! Stored progress, votes and talks name a part by its position, so a new part goes last. The page's order is in
-//! `app/src/pages/lesson/plan/list.rs`.
+//! Turns the lessons' files into the catalog's lessons, and their runs into specs.
 
-mod ack_timeout;
-mod another_service;
-mod dead_letters;
-mod in_line;
-mod kafka;
-mod leases;
-mod levels;
-mod lost_update;
-mod once_more;
-mod out_of_order;
-mod relay;
-mod two_rows;
-mod two_systems;
-mod undo;
-mod versions;
-mod wait_your_turn;
-mod whole_way;
-
+use lab::catalog::Catalog;
 use lab::lesson::{Fact, Lesson, LessonAnswer, LessonPart};
-use lab::spec::{Pace, Spec};
+use lab::query;
+use lab::schedule::{Choice, Schedule};
+use lab::spec::{InjectedFault, Pace, Spec};
+use lab::teaching::lesson_file::{Answer, LessonFile, Lessons, Question, Run, check_name};
+use percent_encoding::percent_decode_str;
 
-use crate::content::{catalog, scenarios};
+use crate::content::catalog::{self, Missing};
+use crate::content::scenarios;
 use crate::strategies;
 
-/// The registry, in teaching order.
-const ALL: [&LessonDef; 17] = [
-    &lost_update::LESSON,
-    &wait_your_turn::LESSON,
-    &versions::LESSON,
-    &two_rows::LESSON,
-    &levels::LESSON,
-    &leases::LESSON,
-    &undo::LESSON,
-    &out_of_order::LESSON,
-    &in_line::LESSON,
-    &dead_letters::LESSON,
-    &kafka::LESSON,
-    &once_more::LESSON,
-    &another_service::LESSON,
-    &ack_timeout::LESSON,
-    &two_systems::LESSON,
-    &relay::LESSON,
-    &whole_way::LESSON,
+/// The keys of a lab's address that belong to its page, and not to its run.
+const PAGE_KEYS: [&str; 13] = [
+    "run",
+    "start",
+    "present",
+    "shown",
+    "picked",
+    "picture",
+    "lab",
+    "strategies",
+    "runs",
+    "challenge",
+    "section",
+    "detail",
+    "symptom",
 ];
-
-/// A lesson's definition.
-struct LessonDef {
-    name: &'static str,
-    title: &'static str,
-    aim: &'static str,
-    parts: &'static [PartDef],
-    /// The challenge that follows the lesson.
-    challenge: &'static str,
-}
-
-/// One part of a lesson.
-struct PartDef {
-    text: &'static [&'static str],
-    scenario: &'static str,
-    strategy: &'static str,
-    /// Changes to the scenario's smallest spec, in the format of a counterexample. `store=postgres` selects
-    /// PostgreSQL.
-    given: &'static [&'static str],
-    question: &'static str,
-    answers: &'static [(&'static str, FactDef)],
-    /// The index of the correct answer, which the explanation assumes.
-    right: usize,
-    after: &'static [&'static str],
-    /// The facts that the explanation relies on.
-    shows: &'static [FactDef],
-}
-
-/// A fact that can be checked against a journal.
-#[derive(Clone, Copy)]
-enum FactDef {
-    AllHold,
-    Breaks(&'static str),
-    /// An event, its actor (any if empty) and its count.
-    Times(&'static str, &'static str, u64),
-    /// A reader, a table and the state that was read (empty for no row).
-    Found(&'static str, &'static str, &'static str),
-}
 
 /// A lesson's claims about one run, for tests.
 pub struct Claims {
@@ -98,80 +37,119 @@ pub struct Claims {
     pub shows: Vec<Fact>,
 }
 
-/// Builds all lessons.
+/// Builds the built-in lessons.
 pub fn all() -> Vec<Lesson> {
-    ALL.iter().map(|plan| plan.lesson()).collect()
+    catalog::catalog(Missing::default()).lessons
 }
 
-/// Returns the claims for each part of a lesson, in order.
+/// Returns the claims for each part of a built-in lesson, in order.
 pub fn claims(name: &str) -> Vec<Claims> {
-    let plan = ALL.iter().find(|plan| plan.name == name);
-    let claims = |scene: &PartDef| Claims {
-        right: scene.right,
-        shows: scene.shows.iter().map(|fact| fact.fact()).collect(),
-    };
-    plan.map(|plan| plan.parts.iter().map(claims).collect()).unwrap_or_default()
+    let questions = Lessons::built_in().get(name).into_iter().flat_map(LessonFile::numbered);
+    questions.map(|question| Claims { right: question.right(), shows: question.shows.clone() }).collect()
 }
 
-/// Returns the runs with which a lesson opens, one for each side of its switch; none if it opens with the shop.
+/// Returns the runs with which a built-in lesson opens, one for each side of its switch; none if it opens with the shop.
 pub fn opening_runs(name: &str) -> Vec<Spec> {
-    let runs = match name {
-        "two-rows" => two_rows::opening_runs(),
-        "levels" => levels::opening_runs(),
-        _ => return Vec::new(),
-    };
-    runs.into_iter().flatten().map(|spec| Spec { pace: Pace::Instant, ..spec }).collect()
+    let sides = Lessons::built_in().get(name).into_iter().flat_map(|lesson| &lesson.sides);
+    let specs = sides.filter_map(|side| spec(&side.run, &catalog::catalog(Missing::default())).ok());
+    specs.map(|spec| Spec { pace: Pace::Instant, ..spec }).collect()
 }
 
-/// A scenario's smallest spec, with a strategy and the changes of [`PartDef::given`].
-fn spec(scenario: &str, strategy: &str, given: &[&str]) -> Option<Spec> {
-    let scenario = scenarios::ALL.iter().find(|known| known.name == scenario)?;
-    let spec = Spec { strategy: strategy.into(), pace: Pace::Brisk, ..catalog::smallest_spec(scenario) };
-    Some(strategies::with(&spec, given))
-}
-
-impl LessonDef {
-    fn lesson(&self) -> Lesson {
-        let parts: Vec<LessonPart> = self.parts.iter().filter_map(PartDef::part).collect();
+/// Builds the lessons as the catalog lists them. Their runs must have been checked: an invalid one is left out.
+pub fn cards(lessons: &Lessons, catalog: &Catalog) -> Vec<Lesson> {
+    let card = |file: &LessonFile| {
+        let parts = Vec::from_iter(file.numbered().filter_map(|question| part(question, catalog).ok()));
         Lesson {
-            name: self.name.into(),
-            title: self.title.into(),
-            aim: self.aim.into(),
+            name: file.name.clone(),
+            title: file.title.clone(),
+            aim: file.aim.clone(),
             lab: parts.first().map(|part| part.spec.lab.clone()).unwrap_or_default(),
             parts,
-            challenge: self.challenge.into(),
+            challenge: file.challenge.clone().unwrap_or_default(),
         }
-    }
+    };
+    lessons.iter().map(card).collect()
 }
 
-impl PartDef {
-    fn part(&self) -> Option<LessonPart> {
-        let answer = |&(text, fact): &(&str, FactDef)| LessonAnswer { text: text.into(), fact: fact.fact() };
-        Some(LessonPart {
-            text: paragraphs(self.text),
-            question: self.question.into(),
-            answers: self.answers.iter().map(answer).collect(),
-            spec: spec(self.scenario, self.strategy, self.given)?,
-            after: paragraphs(self.after),
-        })
-    }
+/// Builds a question as the catalog lists it.
+///
+/// # Errors
+/// As [`spec`].
+pub fn part(question: &Question, catalog: &Catalog) -> Result<LessonPart, String> {
+    let answer = |answer: &Answer| LessonAnswer { text: answer.text.clone(), fact: answer.fact.clone() };
+    Ok(LessonPart {
+        text: question.text.clone(),
+        question: question.ask.clone(),
+        answers: question.answers.iter().map(answer).collect(),
+        spec: spec(&question.run, catalog)?,
+        after: question.explanation.clone(),
+    })
 }
 
-impl FactDef {
-    fn fact(self) -> Fact {
-        match self {
-            Self::AllHold => Fact::AllHold,
-            Self::Breaks(invariant) => Fact::Breaks(invariant.into()),
-            Self::Times(event, actor, times) => {
-                Fact::Times { event: event.into(), actor: actor.into(), times }
-            }
-            Self::Found(actor, table, state) => {
-                Fact::Found { actor: actor.into(), table: table.into(), state: state.into() }
-            }
+/// Builds the spec of a lesson's run. Unless the run is a link, [`Spec::read`] may still refuse its values.
+///
+/// # Errors
+/// A message, if the run is malformed.
+pub fn spec(run: &Run, catalog: &Catalog) -> Result<Spec, String> {
+    let spec = match &run.link {
+        None => of_fields(run)?,
+        Some(link) if run.scenario.is_empty() && run.strategy.is_empty() && run.given.is_empty() => {
+            of_link(link.trim(), catalog)?
         }
-    }
+        Some(_) => return Err("run.link is the whole run, so remove the other keys of run.".to_owned()),
+    };
+    Ok(Spec { pace: Pace::Brisk, ..spec })
 }
 
-fn paragraphs(texts: &[&str]) -> Vec<String> {
-    texts.iter().map(|&text| text.to_owned()).collect()
+fn of_fields(run: &Run) -> Result<Spec, String> {
+    let scenario = scenarios::ALL.iter().find(|known| known.name == run.scenario);
+    let scenario = scenario.ok_or("a run needs run.link, or run.scenario and run.strategy.")?;
+    let given = Vec::from_iter(run.given.iter().map(String::as_str));
+    given.iter().copied().try_for_each(check_given)?;
+    Ok(strategies::with(&Spec { strategy: run.strategy.clone(), ..catalog::smallest_spec(scenario) }, &given))
+}
+
+/// Refuses an item that [`strategies::with`] would skip or misread.
+fn check_given(item: &str) -> Result<(), String> {
+    let is_valid = match (item.split_once(' '), item.split_once('=')) {
+        (Some((kind, step)), None) => {
+            check_name("fault", kind, InjectedFault::KINDS)?;
+            step.parse::<Choice>().is_ok()
+        }
+        (None, Some(("store" | "locks", _))) => true,
+        (None, Some((_, value))) => value.parse::<u64>().is_ok(),
+        (None, None) => item.parse::<Choice>().is_ok(),
+        (Some(_), Some(_)) => false,
+    };
+    if is_valid {
+        return Ok(());
+    }
+    Err(format!(
+        "\"{item:.60}\" must be a setting such as \"buyers=3\", a step such as \"buyer-1/read#1\", or a fault such as \
+         \"crash buyer-1/write#1\"."
+    ))
+}
+
+fn of_link(link: &str, catalog: &Catalog) -> Result<Spec, String> {
+    let (path, pairs) = link.split_once('?').unwrap_or((link, ""));
+    let (_, lab) =
+        path.rsplit_once("/labs/").ok_or("run.link must be the address of a lab, with /labs/ in it.")?;
+    let decode = |text: &str| percent_decode_str(&text.replace('+', " ")).decode_utf8_lossy().into_owned();
+    let pairs = pairs.split('&').filter(|pair| !pair.is_empty()).map(|pair| {
+        let (key, value) = pair.split_once('=').unwrap_or((pair, ""));
+        (decode(key), decode(value))
+    });
+    let spec =
+        query::read(lab, &Vec::from_iter(pairs), &PAGE_KEYS, catalog).map_err(|errors| errors.to_string())?;
+    match &spec.schedule {
+        Schedule::Live => {
+            Err("this link is a live run, whose result can differ each time. Copy the lab's address after \
+                               Break it, or add &schedule=seeded to the link."
+                .to_owned())
+        }
+        Schedule::ByHand { choices } => {
+            Ok(Spec { schedule: Schedule::Recorded { choices: choices.clone() }, ..spec })
+        }
+        _ => Ok(spec),
+    }
 }

@@ -45,7 +45,7 @@ const EPOCH: &str = "the source resets its versions with a new epoch: the preced
 const NO_PREDECESSOR: &[&str] = &["numbering=2", "consumers=1", "publisher/publish#1", "publisher/publish#2"];
 
 /// The first consumer fetches before the order is paid, and writes after the second one.
-pub(crate) const OLDER_FETCH_WRITTEN_LAST: &[&str] = &[
+const OLDER_FETCH_WRITTEN_LAST: &[&str] = &[
     "publisher/publish#1",
     "consumer-1/receive#1",
     "consumer-1/fetch#1",

@@ -41,7 +41,7 @@ const WRITES_PAST_THE_LEASE: &[&str] =
 /// The first holder sells in time, and pauses before its release. The second polls until that lease has
 /// expired, and is between its read and its write when the release arrives. The third then asks for the
 /// lease.
-pub(crate) const RELEASES_LATE: &[&str] = &[
+const RELEASES_LATE: &[&str] = &[
     "buyers=3",
     "quantity=2",
     "think_ms=0",

@@ -42,7 +42,7 @@ pub(super) async fn frames<'a>(
     };
     let draw = || async move {
         let entries = judged_entries(lab, &run.id).await?.map(|(entries, _)| entries).unwrap_or_default();
-        let recording = Recording::of_question(&asked.lesson, asked.number, &entries, &lab.catalog());
+        let recording = recording_of(lab, &asked.key, &entries);
         let html =
             || recording.iter().flat_map(Recording::frames_of_answer).map(RenderHtml::to_html).collect();
         Ok::<Vec<String>, Error>(Owner::new().with(html))
@@ -60,8 +60,7 @@ async fn draw(lab: &Lab, question: &Question) -> Option<String> {
     match timeout(RUN_MAX, lab.run_headless(instant, |_| ())).await {
         Ok(Ok(entries)) => match &question.lesson {
             Some(asked) => {
-                let recording =
-                    Recording::of_question(&asked.lesson, asked.number, &entries, &lab.catalog())?;
+                let recording = recording_of(lab, &asked.key, &entries)?;
                 Some(Owner::new().with(|| figure(&recording).to_html()))
             }
             None => render(&entries, &lab.catalog()),
@@ -75,6 +74,10 @@ async fn draw(lab: &Lab, question: &Question) -> Option<String> {
             None
         }
     }
+}
+
+fn recording_of(lab: &Lab, question: &str, entries: &[Entry]) -> Option<Recording> {
+    Recording::of_asked(lab.lessons().question(question)?, entries, &lab.catalog())
 }
 
 fn render(entries: &[Entry], catalog: &Catalog) -> Option<String> {

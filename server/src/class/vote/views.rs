@@ -6,7 +6,6 @@ use app::words::{ORDER, summary};
 use lab::catalog::Catalog;
 use lab::query::workbench_address;
 use lab::schedule::Choice;
-use lab::shop::scenes::SceneSpec;
 use lab::spec::{FaultKind, InjectedFault, Spec};
 use lab::verdict::Verdict;
 use lab::wire::{RunSummary, View};
@@ -238,7 +237,7 @@ pub(super) fn teachers_part(
         run.is_none_or(|Answering { run, .. }| run.verdict.is_some() && outcome(run).is_none());
     let again = (is_unanswered && question.takes_runs()).then(|| run_button("Run it again"));
     let scene = question.lesson.as_ref().map(|lesson| {
-        let href = match SceneSpec::of_lesson(&lesson.lesson) {
+        let href = match lesson.scene {
             Some(scene) => format!("{DASHBOARD}{PRESENTED}&scene={}", scene.name),
             None => format!("{}{PRESENTED}", path_of(&lesson.link)),
         };

@@ -8,7 +8,7 @@ use crate::shop::{Action, Compensation, Process, Protections};
 const UNPROTECTED: Protections = Protections { compensation: Compensation::Saga, ..Protections::OFF };
 const STALL: &[Action] = &[Action::Rebalance {}];
 const CRASH: &[Action] = &[Action::Crash { target: Process::Consumer }];
-/// In place of presses: a lab's run, which the lesson's file in `engine` defines.
+/// In place of presses: a lab's run, which the lesson's file defines.
 const LAB_RUN: &[Action] = &[];
 
 /// A scene without an address or texts of its own.

@@ -10,7 +10,7 @@ const SUGGESTIONS_MAX: usize = 3;
 const PART_CHARS_MIN: usize = 4;
 
 /// "Did you mean a or b?", if some known names are close to the given one.
-pub(in crate::spec) fn did_you_mean(given: &str, known: &[&str]) -> Option<String> {
+pub(crate) fn did_you_mean(given: &str, known: &[&str]) -> Option<String> {
     let given = given.chars().take(ECHO_MAX).collect::<String>().to_ascii_lowercase();
     // One edit is allowed for every three characters. Names that contain the word rank behind those.
     let edits_max = given.len() / 3;

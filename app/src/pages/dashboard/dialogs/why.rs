@@ -4,7 +4,9 @@ pub mod afterwards;
 mod evidence;
 
 use lab::names::{ORDERS, SHIPMENTS, STOCK, VIEW};
-use lab::shop::{AnomalyKind, COMPENSATIONS, Evidence, MarkedRows, Protection, RowFilter, WrongRow};
+use lab::shop::{
+    AnomalyKind, COMPENSATIONS, Evidence, MarkedRows, Protection, Protections, RowFilter, WrongRow,
+};
 use leptos::prelude::*;
 use leptos::task::spawn_local;
 
@@ -146,17 +148,10 @@ fn find_and_repair(
 
 fn fix(status: LiveStatus, commands: Commands, protection: Protection) -> AnyView {
     let fixed = status.protections().all_on(status.replicas());
-    let lessons: &[&str] = match protection {
-        Protection::Stock if fixed.stock.takes_lease() => &["leases"],
-        Protection::Stock => &["lost-update", "versions"],
-        Protection::Requests => &["whole-way"],
-        Protection::Publishing => &["two-systems"],
-        Protection::Routing => &["in-line"],
-        Protection::Dedup => &["once-more"],
-        Protection::Ordering => &["out-of-order"],
-        Protection::Compensation => &["undo"],
-        _ => &[],
-    };
+    // The stock has a lesson on the failure, and one on each fix.
+    let mut lessons =
+        Vec::from_iter([Protections::OFF, fixed].into_iter().filter_map(|all| protection.lesson(all)));
+    lessons.dedup();
     let link = |name: &&str| view! { <a href=format!("{LESSONS}/{name}")>{words::lesson(name)}</a> };
     let label = text(move || {
         if status.is_safe(protection) {

@@ -144,7 +144,7 @@ pub fn links(playback: Playback) -> AnyView {
     view! {
         <p class="scene-further">
             {piece(move || twin_link(playback))}
-            <a href=text(move || format!("{}/{}", lessons::PAGE, scene().lesson)) data-testid="result-lesson">{words::LESSON}</a>
+            <a href=text(move || format!("{}/{}{}", lessons::PAGE, scene().lesson, scene().lesson_anchor())) data-testid="result-lesson">{words::LESSON}</a>
             {piece(move || scene().recipe.map(recipe))}
             {piece(move || at_scale(scene(), playback.shop.status.setup.get().engine_pairs()))}
             {piece(move || order.get().map(all_steps))}

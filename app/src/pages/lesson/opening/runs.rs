@@ -3,11 +3,11 @@
 use std::time::Duration;
 
 use lab::event::{Entry, Event};
+use lab::shop::scenes::SceneSpec;
 use lab::spec::{Pace, Spec};
 use leptos::prelude::*;
 
-use super::controls;
-use crate::pages::lesson::plan::Plan;
+use super::{controls, first_side};
 use crate::parts::play::workbench_of;
 use crate::parts::run_timeline::{RunTimeline, stops};
 use crate::platform::reactive::{attribute, effect, piece, text};
@@ -20,9 +20,14 @@ const WHOLE: usize = usize::MAX;
 const UNPLAYED: usize = 0;
 
 /// Renders the first side unplayed, and the controls.
-pub fn show(plan: &'static Plan, journals: Vec<Vec<Entry>>, shelf: CatalogHandle) -> AnyView {
+pub fn show(
+    scene: &'static SceneSpec,
+    journals: Vec<Vec<Entry>>,
+    endings: Vec<String>,
+    shelf: CatalogHandle,
+) -> AnyView {
     let (journals, side, shown) =
-        (StoredValue::new(journals), RwSignal::new(plan.first_side), RwSignal::new(UNPLAYED));
+        (StoredValue::new(journals), RwSignal::new(first_side(scene)), RwSignal::new(UNPLAYED));
     let journal =
         move || journals.with_value(|journals| journals.get(side.get()).cloned().unwrap_or_default());
     let step_from = move |count: usize| {
@@ -43,12 +48,12 @@ pub fn show(plan: &'static Plan, journals: Vec<Vec<Entry>>, shelf: CatalogHandle
     let tone = attribute(move || Some(if verdict()?.is_broken() { "bad" } else { "good" }));
     let sentence = text(move || {
         if shown.get() == UNPLAYED {
-            return words::unplayed(plan.scene.button);
+            return words::unplayed(scene.button);
         }
         let Some(verdict) = verdict() else { return words::PLAYING.to_owned() };
         let describe = if verdict.is_broken() { summary::breaches } else { summary::verdict };
         let headline = shelf.with_value(|catalog| describe(&verdict, catalog));
-        format!("{headline}. {}", words::ending(plan.lesson, verdict.is_broken()))
+        format!("{headline}. {}", endings.get(side.get()).map_or("", String::as_str))
     });
     let address = attribute(move || match &journal().first()?.event {
         Event::Header(header) => {
@@ -61,7 +66,7 @@ pub fn show(plan: &'static Plan, journals: Vec<Vec<Entry>>, shelf: CatalogHandle
         view! { <RunTimeline entries shown shelf /> }
     });
     view! {
-        {controls(plan, side, Callback::new(move |()| step_from(UNPLAYED)))}
+        {controls(scene, side, Callback::new(move |()| step_from(UNPLAYED)))}
         <p class="opening-verdict" role="status" data-tone=tone>{sentence}</p>
         <div>{timeline}</div>
         <p class="opening-source quiet">{words::RECORDED_RUN}</p>

@@ -1,11 +1,12 @@
 //! Plays a lesson's scene on the stage, from the traces that the server has recorded.
 
 use lab::shop::Protections;
+use lab::shop::scenes::SceneSpec;
 use leptos::prelude::*;
 
-use super::controls;
+use super::{controls, first_side};
 use crate::pages::dashboard::scene_link;
-use crate::pages::lesson::plan::{Plan, RecordedTrigger};
+use crate::pages::lesson::plan::RecordedTrigger;
 use crate::parts::shop_stage::{self, Extras, Player, Scene, Surroundings, Verdict};
 use crate::platform::reactive::attribute;
 use crate::words::dashboard::result::Outcome;
@@ -19,7 +20,7 @@ struct RecordedSide {
 
 impl RecordedSide {
     /// The last trigger has the verdict, and the traces of the whole side.
-    fn new(plan: &Plan, index: usize, triggers: Vec<RecordedTrigger>) -> Self {
+    fn new(spec: &'static SceneSpec, index: usize, triggers: Vec<RecordedTrigger>) -> Self {
         let (results, mut traces): (Vec<_>, Vec<_>) = triggers.into_iter().unzip();
         let headline = results.last().map(shop_stage::triggers::headline);
         let verdict =
@@ -27,23 +28,20 @@ impl RecordedSide {
                 sentence: format!("{sentence}."),
                 is_broken: outcome == Outcome::Broken,
             });
-        Self {
-            scene: Scene::of_side(plan.scene, index, &results, &traces.pop().unwrap_or_default()),
-            verdict,
-        }
+        Self { scene: Scene::of_side(spec, index, &results, &traces.pop().unwrap_or_default()), verdict }
     }
 }
 
 /// Renders the first side unplayed, and the controls.
-pub fn show(plan: &'static Plan, sides: Vec<Vec<RecordedTrigger>>) -> AnyView {
+pub fn show(spec: &'static SceneSpec, sides: Vec<Vec<RecordedTrigger>>) -> AnyView {
     let sides =
-        sides.into_iter().enumerate().map(|(index, triggers)| RecordedSide::new(plan, index, triggers));
-    let (sides, side) = (StoredValue::new(sides.collect::<Vec<_>>()), RwSignal::new(plan.first_side));
+        sides.into_iter().enumerate().map(|(index, triggers)| RecordedSide::new(spec, index, triggers));
+    let (sides, side) = (StoredValue::new(sides.collect::<Vec<_>>()), RwSignal::new(first_side(spec)));
     let scene = move || {
         let recorded = sides.with_value(|sides| Some(sides.get(side.get_untracked())?.scene.clone()));
         recorded.unwrap_or_else(|| Scene::idle(Protections::ON))
     };
-    let player = Player::new(Scene::of_side(plan.scene, plan.first_side, &[], &[]));
+    let player = Player::new(Scene::of_side(spec, first_side(spec), &[], &[]));
     let is_played = RwSignal::new(false);
     let play = Callback::new(move |()| {
         player.play(scene());
@@ -56,9 +54,9 @@ pub fn show(plan: &'static Plan, sides: Vec<Vec<RecordedTrigger>>) -> AnyView {
     });
     let around = Memo::new(move |_| player.shown.with(Surroundings::recorded));
     let extras = Extras { verdict, button: ().into_any(), tools: ().into_any() };
-    let address = attribute(move || scene_link::address(plan.sides.get(side.get())?.spec));
+    let address = attribute(move || scene_link::address(spec.sides.get(side.get())?));
     view! {
-        {controls(plan, side, play)}
+        {controls(spec, side, play)}
         {shop_stage::stage(player, around, Some(extras))}
         <p class="opening-source quiet">{words::RECORDED_SHOP}</p>
         <a class="opening-link live-only" href=address data-testid="scene-dashboard">{words::IN_DASHBOARD}</a>

@@ -1,0 +1,122 @@
+//! Runs a lesson's questions, and compares what the file claims with the journals.
+
+use std::collections::BTreeSet;
+use std::time::Duration;
+
+use engine::Lab;
+use lab::event::{Entry, Event};
+use lab::lesson::Fact;
+use lab::shop::scenes::SceneSpec;
+use lab::spec::{Pace, Spec};
+use lab::teaching::lesson_file::{LessonFile, Question, check_name};
+use lab::verdict::Verdict;
+
+use super::names::valid_spec;
+use super::{Mistake, at};
+
+/// The time limit of one run.
+const RUN_MAX: Duration = Duration::from_secs(60);
+/// The longest journal of a question. Its picture goes into the lesson's page.
+const ENTRIES_MAX: usize = 1_000;
+
+/// The result of a question without a mistake.
+pub(super) enum Outcome {
+    Confirmed,
+    /// The question needs a missing engine, as this sentence says.
+    Untested(String),
+}
+
+/// Checks that the run supports the marked answer and no other, and has the facts and the step that the file names.
+pub(super) async fn check(question: &Question, key: &str, lab: &Lab) -> Result<Outcome, Mistake> {
+    let catalog = lab.catalog();
+    let spec = valid_spec(&question.run, key, &catalog)?;
+    if let Some(engine) = catalog.missing_engine(&spec) {
+        return Ok(Outcome::Untested(format!("it needs {}. {}", engine.title, engine.remedy)));
+    }
+    let (entries, verdict) = run(spec, lab).await.map_err(at(format!("{key}.run")))?;
+    let is_shown = |fact: &Fact| fact.is_shown(&entries, &verdict);
+    if question.answers.iter().any(|answer| answer.right != is_shown(&answer.fact)) {
+        let message = wrong_key(question, &entries, &verdict);
+        return Err(at(format!("{key}.answers[{}]", question.right()))(message));
+    }
+    if let Some((index, fact)) = question.shows.iter().enumerate().find(|(_, fact)| !is_shown(fact)) {
+        let message = format!("the run does not show \"{fact}\", but {}.", found(fact, &entries, &verdict));
+        return Err(at(format!("{key}.shows[{index}]"))(message));
+    }
+    for (field, stop) in [("before", &question.picture.before), ("after", &question.picture.after)] {
+        let Some(stop) = stop else { continue };
+        let steps = BTreeSet::from_iter(entries.iter().filter_map(step_of));
+        check_name("step", stop, steps).map_err(at(format!("{key}.picture.{field}")))?;
+    }
+    Ok(Outcome::Confirmed)
+}
+
+/// Checks that each run of the lesson's scene ends as its side should.
+pub(super) async fn check_sides(lesson: &LessonFile, lab: &Lab) -> Result<(), Mistake> {
+    let Some(scene) = lesson.scene.as_deref().and_then(SceneSpec::opening) else { return Ok(()) };
+    for (index, (side, expected)) in lesson.sides.iter().zip(scene.sides).enumerate() {
+        let key = format!("side[{index}]");
+        let spec = valid_spec(&side.run, &key, &lab.catalog())?;
+        let (_, verdict) = run(spec, lab).await.map_err(at(key.as_str()))?;
+        if verdict.is_broken() != expected.breaks() {
+            let ending = if expected.breaks() { "break an invariant" } else { "hold" };
+            return Err(at(key)(format!("the run of the side {:?} must {ending}.", expected.label)));
+        }
+    }
+    Ok(())
+}
+
+async fn run(spec: Spec, lab: &Lab) -> Result<(Vec<Entry>, Verdict), String> {
+    let running = lab.run_headless(Spec { pace: Pace::Instant, ..spec }, |_| ());
+    let ended = tokio::time::timeout(RUN_MAX, running).await;
+    let ended = ended.map_err(|_| format!("the run took more than the limit of {} s.", RUN_MAX.as_secs()))?;
+    let entries = ended.map_err(|error| format!("the run did not start: {error}"))?;
+    if entries.len() > ENTRIES_MAX {
+        return Err(format!(
+            "the run's journal has more than the limit of {ENTRIES_MAX} entries. Use a smaller run."
+        ));
+    }
+    let ending = entries.iter().find_map(|entry| match &entry.event {
+        Event::Interrupted { reason } => Some(Err(format!("the run was interrupted: {reason}"))),
+        Event::Verdict(verdict) => Some(Ok(Verdict::clone(verdict))),
+        _ => None,
+    });
+    let verdict = ending.unwrap_or_else(|| Err("the run has no verdict.".to_owned()))?;
+    Ok((entries, verdict))
+}
+
+fn step_of(entry: &Entry) -> Option<String> {
+    Some(format!("{}/{}", entry.actor.as_deref()?, entry.step.as_deref()?))
+}
+
+fn wrong_key(question: &Question, entries: &[Entry], verdict: &Verdict) -> String {
+    let marked = &question.answers[question.right()];
+    let supported = question.answers.iter().filter(|answer| answer.fact.is_shown(entries, verdict));
+    let supported = Vec::from_iter(supported.map(|answer| format!("{:?} ({})", answer.text, answer.fact)));
+    let supported = if supported.is_empty() {
+        format!("no answer. It shows {}", found(&marked.fact, entries, verdict))
+    } else {
+        supported.join(" and ")
+    };
+    format!(
+        "{} marks {:?} ({}) as its one right answer, but the run supports {supported}.",
+        question.id, marked.text, marked.fact
+    )
+}
+
+/// Says what a run shows in place of a fact.
+fn found(fact: &Fact, entries: &[Entry], verdict: &Verdict) -> String {
+    let candidates: Vec<Fact> = match fact {
+        Fact::Times { event, actor, .. } => (0..=entries.len() as u64)
+            .map(|times| Fact::Times { event: event.clone(), actor: actor.clone(), times })
+            .collect(),
+        Fact::Found { .. } => return "no such read".to_owned(),
+        Fact::AllHold | Fact::Breaks(_) => {
+            let breaks = verdict.judgements.iter().map(|judgement| Fact::Breaks(judgement.invariant.clone()));
+            breaks.chain([Fact::AllHold]).collect()
+        }
+    };
+    let shown = candidates.iter().filter(|fact| fact.is_shown(entries, verdict));
+    let shown = Vec::from_iter(shown.map(|fact| format!("\"{fact}\"")));
+    if shown.is_empty() { "an undecided verdict".to_owned() } else { shown.join(" and ") }
+}
