@@ -89,6 +89,10 @@ impl Findings {
         self.judge.fails_on_deadlock = fails;
     }
 
+    pub fn allow_unmatched_updates(&mut self, allows: bool) {
+        self.activity.allows_unmatched_updates = allows;
+    }
+
     pub fn wanted(&self) -> Wanted {
         self.judge.wanted()
     }

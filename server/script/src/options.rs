@@ -68,6 +68,8 @@ pub struct SearchOptions {
     pub fail_on_deadlock: bool,
     /// On PostgreSQL each session of a deadlock is tried as its victim, which takes timed runs. It is on by default.
     pub try_each_victim: bool,
+    /// An UPDATE that matches no row in any run is no reason for doubt. This suits invariants that demand the work.
+    pub allow_unmatched_updates: bool,
 }
 
 impl SearchOptions {
@@ -87,6 +89,7 @@ impl Default for SearchOptions {
             slow_time: None,
             fail_on_deadlock: false,
             try_each_victim: true,
+            allow_unmatched_updates: false,
         }
     }
 }

@@ -50,6 +50,7 @@ pub async fn search(
 ) -> Result<Checked, Failure> {
     let mut findings = Findings::new(harness, search_options.fail_on_error).await?;
     findings.fail_on_deadlock(search_options.fail_on_deadlock);
+    findings.allow_unmatched_updates(search_options.allow_unmatched_updates);
     let mut search = Search { script, options: search_options, findings, progress, fewest_open: None };
     match search.run(harness).await {
         Ok(()) => search.findings.check_invariants(harness)?,

@@ -113,6 +113,8 @@ impl Exercise {
         // A grade must not depend on chance or on timing. The requests run one handler, so each of them closes a deadlock
         // in some interleaving, and is its victim there.
         (options.stress_hidden_steps, options.try_each_victim) = (false, self.preemptions.is_none());
+        // A right guard, such as `status = 'pending'`, matches no row in a state whose order is already cancelled.
+        options.allow_unmatched_updates = true;
         options
     }
 

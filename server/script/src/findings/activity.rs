@@ -22,6 +22,8 @@ pub struct Activity {
     /// By the line and column of each statement that ran without an error: whether it has returned or written a row.
     has_had_rows: HashMap<(usize, usize), bool>,
     has_committed_change: bool,
+    /// Whether an update may match no row in any run, as long as another write changes one.
+    pub allows_unmatched_updates: bool,
 }
 
 impl Activity {
@@ -96,6 +98,9 @@ impl Activity {
             return Some(
                 first.place.error(format!("no write {what} in any run, so nothing was tested; {ADVICE}")),
             );
+        }
+        if self.allows_unmatched_updates {
+            return None;
         }
         // A guard that is never true may be what the script tests, but a key that never matches is a mistake.
         let is_lookup = |write: &&Statement| {
