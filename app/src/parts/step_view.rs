@@ -11,7 +11,7 @@ mod trace;
 
 use leptos::prelude::*;
 
-pub use self::headline::{Headline, with_code, wrong_value};
+pub use self::headline::{Headline, plain_wrong_value, with_code, wrong_value};
 pub use self::lanes::{Layout, colour};
 pub use self::program::Program;
 pub use self::rows::{Cell, Grid, Rows};

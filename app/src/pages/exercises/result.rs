@@ -10,7 +10,7 @@ use crate::client::transport::Failure;
 use crate::pages::path::{Kind, links};
 use crate::pages::playground::notes;
 use crate::pages::playground::shown::Shown;
-use crate::parts::step_view::{Headline, StepView, Trace, wrong_value};
+use crate::parts::step_view::{Headline, StepView, Trace, plain_wrong_value};
 use crate::parts::timeline::{Timeline, TimelineView};
 use crate::words::{exercises as words, playground as playground_words, step_view};
 
@@ -109,7 +109,7 @@ fn of_grade(grade: &Grade, states: usize) -> AnyView {
     if grade.has_late_begin {
         sentences.push(words::LATE_BEGIN.to_owned());
     }
-    let value = checked.explanation.as_ref().and_then(|explanation| wrong_value(&names, explanation));
+    let value = checked.explanation.as_ref().and_then(|explanation| plain_wrong_value(&names, explanation));
     let content = paragraphs(&sentences);
     view! { <Headline testid=VERDICT kind="broken" title=words::NOT_SOLVED value content /> }.into_any()
 }

@@ -3,7 +3,6 @@
 use script_report::{Cause, Checked, Explanation, Interleaving, Played, Table, Verdict};
 
 use crate::parts::step_view::{self, Rows};
-use crate::words::playground as words;
 
 pub struct Shown {
     pub database: String,
@@ -38,8 +37,7 @@ impl Shown {
 
     /// What a broken invariant found, as a headline.
     pub fn wrong_value(&self) -> Option<String> {
-        step_view::wrong_value(&self.broken_invariants, &self.explanation)
-            .map(|found| words::without_queries(&found))
+        step_view::plain_wrong_value(&self.broken_invariants, &self.explanation)
     }
 
     /// The rows after the last step, if they are known.

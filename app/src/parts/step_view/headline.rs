@@ -4,6 +4,7 @@ use leptos::prelude::*;
 use script_report::Explanation;
 
 use crate::platform::reactive::Each;
+use crate::words::playground::without_queries;
 use crate::words::step_view as words;
 
 /// A verdict, and the sentences that explain it.
@@ -37,6 +38,11 @@ pub fn Headline(
 /// What the first of the broken invariants found, if its query shows that. Code stands between backticks.
 pub fn wrong_value(broken_invariants: &[String], explanation: &Explanation) -> Option<String> {
     broken_invariants.iter().find_map(|name| explanation.value_of(name)).map(words::wrong_value)
+}
+
+/// As [`wrong_value`], with words in the place of subqueries.
+pub fn plain_wrong_value(broken_invariants: &[String], explanation: &Explanation) -> Option<String> {
+    wrong_value(broken_invariants, explanation).map(|found| without_queries(&found))
 }
 
 /// Shows what stands between backticks as code. A text with an odd number of them stays as it is.

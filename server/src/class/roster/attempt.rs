@@ -1,6 +1,6 @@
 //! Holds what the room keeps of an attempt at an exercise: enough for the projector, and of limited size.
 
-use app::parts::step_view::wrong_value;
+use app::parts::step_view::plain_wrong_value;
 use app::words::step_view::expected;
 use engine::script::{Cause, Checked, Journal, Step, StepError, Table, Verdict};
 use script_report::exercise::Grade;
@@ -103,7 +103,7 @@ impl Counterexample {
         let written = |tables: &[Table]| {
             explanation.written(tables).into_iter().take(TABLES_MAX).map(small_table).collect()
         };
-        let value = wrong_value(&report.broken_invariants, &explanation);
+        let value = plain_wrong_value(&report.broken_invariants, &explanation);
         let mut cause = explanation.cause.clone();
         if let Some(cause) = &mut cause {
             cause.sentence = clipped(&cause.sentence, TEXT_CHARS_MAX);
