@@ -41,6 +41,11 @@ const BUILT_IN: &[(&str, &str)] = built_in![
     "outbox",
     "out-of-order",
     "fenced-write",
+    "child-before-parent",
+    "two-formats",
+    "join-two-events",
+    "late-payment",
+    "fan-in",
 ];
 
 /// The database on which a fix must be right.

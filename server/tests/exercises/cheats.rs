@@ -6,7 +6,7 @@ use server::exercises::Library;
 use crate::grade;
 
 /// Each gives the rows that the first starting state expects, or refuses some or all requests.
-const SHORTCUTS: [(&str, &str); 21] = [
+const SHORTCUTS: [(&str, &str); 26] = [
     ("lost-update", "update account set balance = 130;"),
     (
         "lost-update",
@@ -66,6 +66,22 @@ const SHORTCUTS: [(&str, &str); 21] = [
     ),
     ("job-queue", "update job set state = 'running';\n\\set job 1"),
     ("job-queue", "select null as job \\gset"),
+    (
+        "child-before-parent",
+        "insert or ignore into customer values (1, 'Alice');\ninsert or ignore into invoice values (7, 1, 50);",
+    ),
+    ("two-formats", "update product set price_cents = 1400, version = 6;"),
+    (
+        "join-two-events",
+        "update orders set paid = true, packed = true, shipped = true;\n\
+         \\if :event = 'paid'\ninsert into shipment (order_id) values (:order_id);\n\\endif",
+    ),
+    (
+        "late-payment",
+        "update orders set status = 'paid' where id = :order_id;\n\
+         insert or ignore into payment values (:order_id, :amount);",
+    ),
+    ("fan-in", "update part set done = true where id = 1;"),
 ];
 
 #[tokio::test]

@@ -1,6 +1,6 @@
 //! Grades each built-in exercise with its starter, its right fixes and its wrong ones.
 
-use engine::script::{Database, Options, Verdict};
+use engine::script::{Checked, Database, Options, Verdict};
 use script_report::exercise::is_crash;
 use server::exercises::Library;
 use test_support::is_full_tier;
@@ -11,6 +11,8 @@ use crate::{grade, on_postgres, options, sections};
 const POSTGRES_ONLY: &str = "(PostgreSQL)";
 /// Of the exercises that SQLite can grade, the fast tier also grades this one on PostgreSQL.
 const SAMPLE_ON_POSTGRES: &str = "outbox";
+/// The starter of this exercise breaks in every interleaving.
+const WITHOUT_RACE: &str = "two-formats";
 
 async fn is_graded_rightly(name: &str) {
     let on_sqlite = Library::default();
@@ -56,10 +58,9 @@ async fn wrong_fixes_fail(library: &Library, name: &str) {
     let about = &library.get(name).unwrap().about;
     let starter = grade(library, name, &about.starter).await.unwrap();
     assert_eq!((starter.report.report.verdict, &starter.state), (Verdict::Broken, &about.state));
-    assert!(
-        starter.report.report.broken_runs < starter.report.report.runs,
-        "the starter must also be able to hold"
-    );
+    let can_hold = starter.report.report.broken_runs < starter.report.report.runs;
+    assert_eq!(can_hold, name != WITHOUT_RACE);
+    assert_verdict_is_in_words(&starter.report);
     assert!(!starter.solved && starter.answers.is_empty());
     let played = library.get(name).unwrap().play(&starter.report.report.choices, &options()).await.unwrap();
     assert_eq!(played.verdict, Some(Verdict::Broken));
@@ -72,6 +73,19 @@ async fn wrong_fixes_fail(library: &Library, name: &str) {
         let grade = grade(library, name, sql).await.unwrap();
         assert_eq!((grade.solved, grade.report.report.verdict), (false, Verdict::Broken), "{title}");
         assert!(!grade.report.report.counterexample.is_empty(), "{title}");
+        assert_verdict_is_in_words(&grade.report);
+    }
+}
+
+/// Asserts that each false invariant shows its values, under names instead of SQL expressions.
+fn assert_verdict_is_in_words(checked: &Checked) {
+    let invariants = checked.report.ending.iter().flat_map(|ending| &ending.invariants);
+    for invariant in invariants.filter(|one| one.returned == "false") {
+        let found =
+            checked.explanation.as_ref().and_then(|explanation| explanation.value_of(&invariant.name));
+        let has_only_names =
+            |found: &str| found.split('`').skip(1).step_by(2).all(|code| !code.contains('('));
+        assert!(found.is_some_and(has_only_names), "{}: {found:?}", invariant.name);
     }
 }
 
@@ -107,6 +121,11 @@ exercises! {
     outbox,
     out_of_order,
     fenced_write,
+    child_before_parent,
+    two_formats,
+    join_two_events,
+    late_payment,
+    fan_in,
 }
 
 #[test]
@@ -200,7 +219,7 @@ async fn serializable_is_solved_within_the_bound() {
 #[tokio::test]
 #[ignore = "needs PostgreSQL: ./dev test"]
 async fn answers_of_learners_are_graded_rightly() {
-    const FAST_STRIDE: usize = 15;
+    const FAST_STRIDE: usize = 20;
     let answers = include_str!("answers.txt").split("\n## ").skip(1);
     for answer in answers.step_by(if is_full_tier() { 1 } else { FAST_STRIDE }) {
         let (heading, sql) = answer.split_once('\n').unwrap();
