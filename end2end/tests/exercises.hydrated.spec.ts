@@ -76,8 +76,24 @@ test('a learner breaks the handler, fixes it, and keeps the progress', async ({ 
   await expect(lab.at('exercise-sql')).toHaveValue(FIX);
   await expect(lab.at('exercise-hints').locator('li')).toHaveCount(1);
   await lab.open('/exercises');
-  await expect(lab.at('exercises-progress')).toHaveText('1 of 12 solved');
+  await expect(lab.at('exercises-progress')).toHaveText('1 of 17 solved');
   await expect(lab.at('exercise-lost-update')).toContainText('Solved');
+});
+
+test('each symptom with an exercise leads to one that exists', async ({ lab }) => {
+  await lab.open('/symptoms');
+  const addresses = await lab.at('symptom-exercise').evaluateAll((links) => links.map((link) => link.getAttribute('href') ?? ''));
+  expect(addresses).toContain('/exercises/late-payment');
+  for (const address of new Set(addresses)) {
+    await open(lab, address);
+    await expect(lab.at('exercise-starter')).toBeVisible();
+  }
+});
+
+test('a bug that needs no race breaks when the sessions take turns', async ({ lab }) => {
+  await open(lab, '/exercises/two-formats');
+  await step(lab, 'new-format', 'new-format', 'old-format', 'old-format');
+  await expect(lab.at('sql-verdict').getByRole('heading')).toContainText('price_cents = 14, expected = 1400');
 });
 
 test('bad or undecided SQL is explained, stays text, and is kept', async ({ lab }) => {

@@ -185,6 +185,14 @@ fn everyday_reports_find_their_problem_first() {
         ("eventual consistency", "/glossary#eventual-consistency"),
         ("new order is not in the list right after create", "/symptoms#read-your-write"),
         ("replay sends old emails again", "/symptoms#replay-repeats-effects"),
+        (
+            "foreign key violation because the child event arrives before its parent",
+            "/symptoms#child-before-parent",
+        ),
+        ("customer paid but order stays pending", "/symptoms#webhook-before-order"),
+        ("queued tasks fail after a deploy changed their arguments", "/symptoms#two-formats"),
+        ("batch completes before all child jobs are done", "/symptoms#fan-in"),
+        ("RabbitMQ confirmed the message but no queue got it", "/symptoms#unroutable-message"),
         ("cron on both pods", "/symptoms#two-lock-holders"),
         ("old value after a refresh", "/sql?example=stale-cache"),
     ] {

@@ -7,6 +7,7 @@ use leptos::prelude::*;
 use super::dashboard::scene_link::scene_address;
 use super::frame::set_title;
 use super::recipes::{self, with_code};
+use super::route::EXERCISES;
 use super::search::whole_catalog;
 use crate::parts::example_link::EXAMPLE;
 use crate::platform::reactive::Each;
@@ -151,7 +152,10 @@ fn sql_card(symptom: &SqlSymptom) -> AnyView {
         let class = if index < BUTTONS_MAX { "button" } else { "" };
         link(symptom.name, class, "symptom-example", format!("{EXAMPLE}{example}"), text)
     });
-    let links = links(symptom.name, examples.each(), symptom.recipe);
+    let exercise = words::exercise_of(symptom.name).map(|exercise| {
+        link(symptom.name, "button", "symptom-exercise", format!("{EXERCISES}/{exercise}"), words::EXERCISE)
+    });
+    let links = links(symptom.name, examples.chain(exercise).collect(), symptom.recipe);
     let SqlSymptom { name, title, source, cause, fix, .. } = *symptom;
     let is_error = !source.is_empty();
     let testid = if is_error { "symptom-error" } else { "symptom-in-sql" };

@@ -4,6 +4,7 @@ mod errors;
 mod in_scenes;
 mod in_sql;
 mod list;
+mod without_run;
 
 use lab::shop::scenes::SceneSpec;
 
@@ -17,8 +18,8 @@ pub const SHORT: &str = "Symptoms";
 /// Before the link on the home page.
 pub const INVITATION: &str = "Debugging an incident? ";
 /// The introduction.
-pub const ABOUT: &str = "Find what you saw in production. Each symptom has a likely cause, a run that reproduces it on a \
-    real database, the same run with the fix, and code to take home.";
+pub const ABOUT: &str = "Find what you saw in production. Each symptom has a likely cause and a fix. Most have a run \
+    that reproduces it on a real database, and code to take home.";
 /// Names the links to the groups.
 pub const GROUP_LINKS: &str = "Groups of symptoms";
 /// Precedes the cause.
@@ -31,6 +32,8 @@ pub const REPRODUCE: &str = "Reproduce it";
 pub const RUN_FIX: &str = "Run the fix";
 /// Opens the scene that shows the failure and its fix.
 pub(crate) const WATCH: &str = "Watch the scene";
+/// Opens the exercise that reproduces the failure.
+pub(crate) const EXERCISE: &str = "Break it and fix it";
 /// Opens a similar race in the playground.
 pub(crate) const IN_SQL: &str = "A similar race in SQL";
 /// The heading of the database errors.
@@ -67,19 +70,30 @@ pub struct Symptom {
     pub recipe: &'static str,
 }
 
-/// A symptom that the playground or a scene shows. Unless it is an error message, its `source` is empty.
+/// A symptom that no lab reproduces. Unless it is an error message, its `source` is empty.
 pub(crate) type SqlSymptom = DatabaseError;
 
 /// The symptoms under a heading of [`GROUPS`] that no lab reproduces.
 pub(crate) fn without_lab_under(heading: &str) -> impl Iterator<Item = &'static SqlSymptom> {
     let in_sql = in_sql::GROUPS.iter().filter(move |(own, _)| *own == heading);
-    let in_scenes = in_scenes::SYMPTOMS.iter().filter(move |(own, _)| *own == heading);
-    in_sql.flat_map(|(_, symptoms)| symptoms.iter()).chain(in_scenes.map(|(_, symptom)| symptom))
+    let others = without_example().filter(move |(own, _)| *own == heading);
+    in_sql.flat_map(|(_, symptoms)| symptoms.iter()).chain(others.map(|(_, symptom)| symptom))
 }
 
 /// Every symptom that no lab reproduces, and the database errors.
 pub(crate) fn all_without_lab() -> impl Iterator<Item = &'static SqlSymptom> {
-    all_in_sql().chain(in_scenes::SYMPTOMS.iter().map(|(_, symptom)| symptom))
+    all_in_sql().chain(without_example().map(|(_, symptom)| symptom))
+}
+
+/// The symptoms that neither a lab nor the playground reproduces, each with its heading.
+fn without_example() -> impl Iterator<Item = &'static (&'static str, SqlSymptom)> {
+    in_scenes::SYMPTOMS.iter().chain(without_run::SYMPTOMS)
+}
+
+/// The name of the exercise that reproduces the symptom with this name.
+pub(crate) fn exercise_of(symptom: &str) -> Option<&'static str> {
+    let (exercise, _) = without_run::EXERCISES.iter().find(|(_, symptoms)| symptoms.contains(&symptom))?;
+    Some(*exercise)
 }
 
 /// The scene that shows the symptom with this name.

@@ -13,7 +13,7 @@ pub(super) const SCENES: &[(&str, &[&str])] = &[
     ("gap", &["skipped-delta"]),
     ("dead-letter", &["poison-message"]),
     ("retried-request", &["charged-twice", "two-orders"]),
-    ("second-delivery", &["job-ran-twice", "dedup-cache"]),
+    ("second-delivery", &["job-ran-twice", "dedup-cache", "batch-retried"]),
     ("dual-write", &["event-never-sent"]),
     ("broker-outage", &["outbox-marked-sent"]),
     ("relay-crash", &["shipped-twice"]),
@@ -21,7 +21,7 @@ pub(super) const SCENES: &[(&str, &[&str])] = &[
     ("replay", &["replay-repeats-effects"]),
 ];
 
-const BLANK: SqlSymptom =
+pub(super) const BLANK: SqlSymptom =
     SqlSymptom { name: "", title: "", source: "", also: &[], cause: "", fix: "", examples: &[], recipe: "" };
 
 /// The symptoms, each with its heading.
@@ -79,6 +79,27 @@ pub(super) const SYMPTOMS: &[(&str, SqlSymptom)] = &[
             cause: "One handler both writes the view and ships. Its inbox drops the whole replay, and without the \
                 inbox every effect repeats.",
             fix: "Leave the inbox on, and replay into a handler that writes only the view.",
+            ..BLANK
+        },
+    ),
+    (
+        TWICE,
+        SqlSymptom {
+            name: "batch-retried",
+            title: "One item failed, and the retry repeated the whole batch",
+            also: &[
+                "partial batch failure",
+                "successful records of an SQS, Kinesis or Kafka batch are processed again",
+                "bulk job fails halfway, restarts from the beginning and resends to earlier recipients",
+                "entire batch is redelivered and reprocessed, with duplicates of the finished items",
+                "BatchListenerFailedException",
+            ],
+            cause: "The batch is acknowledged as a whole, but each item commits by itself. The retry starts at the \
+                first item again.",
+            fix: "Give each item its own ID in the inbox, so that a retry skips the finished ones. Reporting only \
+                the failed items, as with Lambda's `ReportBatchItemFailures`, saves work, but a crash still repeats \
+                them all.",
+            recipe: "inbox",
             ..BLANK
         },
     ),

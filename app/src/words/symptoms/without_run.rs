@@ -1,0 +1,168 @@
+//! Lists the symptoms that no lab, scene or SQL example reproduces. Most of them have an exercise.
+
+use super::SqlSymptom;
+use super::in_scenes::BLANK;
+use super::list::{MISSING_DATA, STUCK_WORK, WRONG_NUMBERS};
+
+/// Exercises, each with the symptoms that it reproduces.
+pub(super) const EXERCISES: &[(&str, &[&str])] = &[
+    ("child-before-parent", &["child-before-parent", "webhook-before-order"]),
+    ("late-payment", &["late-payment"]),
+    ("join-two-events", &["join-two-events"]),
+    ("fan-in", &["fan-in"]),
+    ("two-formats", &["two-formats"]),
+];
+
+/// The symptoms, each with its heading.
+pub(super) const SYMPTOMS: &[(&str, SqlSymptom)] = &[
+    (
+        MISSING_DATA,
+        SqlSymptom {
+            name: "child-before-parent",
+            title: "An event came before the row that it refers to, and was dropped",
+            also: &[
+                "child event arrives before its parent",
+                "insert or update violates foreign key constraint in a consumer",
+                "Cannot add or update a child row",
+                "ForeignKeyViolation, SQLSTATE 23503",
+                "invoice or subscription event for an unknown customer",
+                "updated event is handled before the created event",
+                "related events on different topics, queues or streams",
+                "orphan record whose dependency is not synced yet",
+                "saga instance not found, because the reply came before the start",
+            ],
+            cause: "Two topics or queues have no common order. The consumer found no parent row for the child, and \
+                acknowledged the event anyway.",
+            fix: "Insert a placeholder that the parent's event fills in. Or park the child, under a lock that the \
+                parent's handler takes too. If a redelivery comes late enough, failing the event also works.",
+            recipe: "early-events",
+            ..BLANK
+        },
+    ),
+    (
+        STUCK_WORK,
+        SqlSymptom {
+            name: "webhook-before-order",
+            title: "The customer has paid, and the order stays pending",
+            also: &[
+                "webhook arrives too early, before the order is saved or committed",
+                "payment succeeded, but the order is still unpaid or awaiting payment",
+                "webhook handler finds no order for the payment ID",
+                "status callback is faster than the API response",
+                "Stripe or PayPal notification is ignored: order not found",
+            ],
+            cause: "The provider's webhook came before the order, or its payment's ID, was committed. The handler \
+                found nothing and answered 200, so the provider did not retry.",
+            fix: "Commit the order before you call the provider, and pass its ID along. Store a webhook that \
+                matches nothing and apply it later, or answer with an error if the provider retries.",
+            recipe: "early-events",
+            ..BLANK
+        },
+    ),
+    (
+        MISSING_DATA,
+        SqlSymptom {
+            name: "late-payment",
+            title: "A timeout cancelled the order, and then its payment arrived",
+            also: &[
+                "payment succeeds after the order, booking or reservation has expired",
+                "cron job that cancels unpaid orders races with the payment webhook",
+                "paid order was cancelled automatically",
+                "cancelled order flips to paid",
+                "late reply after the saga's deadline",
+            ],
+            cause: "A timeout does not stop a payment that is under way. Both handlers saw a pending order, or the \
+                payment found a cancelled one and did nothing.",
+            fix: "Let both update only `where status = 'pending'`. A payment that loses records a refund, in the \
+                transaction that stores the payment's ID, so that a second delivery changes nothing.",
+            recipe: "saga",
+            ..BLANK
+        },
+    ),
+    (
+        STUCK_WORK,
+        SqlSymptom {
+            name: "join-two-events",
+            title: "Both events arrived, and the next step ran never or twice",
+            also: &[
+                "order is paid and packed, but does not ship",
+                "saga or process manager waits for two events that come at the same time",
+                "composite event of a state machine is not raised",
+                "join after parallel branches of a workflow never fires",
+                "both flags or approvals are set, but the state does not advance",
+            ],
+            cause: "Each handler looked for the other event before that one was committed, so neither went on. If \
+                both commit first and look afterwards, both go on.",
+            fix: "Record both events on one row. In the same transaction, claim the next step with an UPDATE \
+                `where paid and packed and not shipped`, and go on only if it changed the row.",
+            recipe: "row-locks",
+            ..BLANK
+        },
+    ),
+    (
+        STUCK_WORK,
+        SqlSymptom {
+            name: "fan-in",
+            title: "A batch completes before its last part, or never",
+            also: &[
+                "fan-out and fan-in",
+                "scatter-gather or aggregator",
+                "parent job is marked finished while child jobs are still running",
+                "parent is stuck waiting although all children or subtasks are done",
+                "Sidekiq batch or Celery chord callback fires too early, twice or never",
+                "counter of pending jobs goes negative, or never reaches zero",
+                "import is reported complete before all chunks are enqueued",
+            ],
+            cause: "The count reached zero while parts were still being added, or a redelivered part counted twice. \
+                Or the last two parts each missed the other's uncommitted write.",
+            fix: "Seal the batch when its last part is added. Mark each part as done once, lock the batch's row, and \
+                only then count. Complete only a sealed batch, and only once.",
+            recipe: "row-locks",
+            ..BLANK
+        },
+    ),
+    (
+        WRONG_NUMBERS,
+        SqlSymptom {
+            name: "two-formats",
+            title: "After a deploy, queued events fail or are misread",
+            also: &[
+                "schema evolution, event versioning and upcasting",
+                "old and new message formats are mixed during a rolling upgrade",
+                "jobs enqueued by the previous release have the old arguments or signature",
+                "unexpected keyword argument, or wrong number of arguments, in a worker",
+                "payload cannot be deserialized after a field or class was renamed, added or removed",
+                "producer changed the Avro, Protobuf or JSON schema, and broke old consumers",
+                "breaking change of a contract is not backward compatible",
+                "amounts are 100 times off: cents and euros or dollars, seconds and milliseconds",
+            ],
+            cause: "The queue still holds events of the old format, and old and new instances run side by side. A \
+                field has changed its name or its unit.",
+            fix: "Deploy consumers that read both formats first, and the producers afterwards. Put the format's \
+                version into each event, and park an unknown one. It is not the entity's version, and says nothing \
+                about which event is newer.",
+            ..BLANK
+        },
+    ),
+    (
+        MISSING_DATA,
+        SqlSymptom {
+            name: "unroutable-message",
+            title: "The broker confirmed a message, and no queue received it",
+            also: &[
+                "unroutable message is silently dropped or discarded",
+                "RabbitMQ 312 NO_ROUTE, basic.return, mandatory flag",
+                "publish to an exchange succeeds, but the queue is empty",
+                "wrong routing key or missing binding",
+                "published before the subscriber declared and bound its queue",
+                "SNS or Pub/Sub topic has no matching subscription",
+            ],
+            cause: "No binding matched the routing key, or the queue did not exist yet. RabbitMQ then drops the \
+                message, and still confirms it.",
+            fix: "Publish with `mandatory`, and treat a returned message as a failure. Or give the exchange an \
+                alternate exchange with a queue. Declare queues and bindings before you deploy the producer.",
+            recipe: "outbox",
+            ..BLANK
+        },
+    ),
+];
