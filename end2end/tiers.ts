@@ -91,6 +91,7 @@ const FAST: Record<string, string[]> = {
     'keeps what was chosen',
     'names the field',
   ],
+  'what-if.hydrated': ['in the place of the scene', 'a late response', 'an unknown idea'],
   'workshop.hydrated': ['wanders off', 'runs a vote'],
 };
 

@@ -51,6 +51,7 @@ pub fn html_document(options: LeptosOptions, visit: Visit, is_shared: bool) -> i
     provide_meta_context();
     provide_context(pages::frame::Location::At(visit.route));
     let embedded = [
+        embedded::script::<pages::ideas::IdeaMenu>(),
         embedded::script::<pages::outline::Outline>(),
         embedded::script::<pages::path::LearningPath>(),
         embedded::script::<pages::lesson::plan::LessonPage>(),

@@ -9,6 +9,7 @@ pub mod frame;
 mod game;
 pub mod glossary;
 pub mod home;
+pub mod ideas;
 mod incidents;
 pub(crate) mod install;
 pub mod labs;

@@ -148,6 +148,18 @@ test('a symptom leads to its scene, whose damaged recording can be tried again',
   await expect(page.getByTestId('stage-verdict')).toContainText('1 lost update');
 });
 
+test('the ideas of a scene play from files, and have addresses', async ({ page }) => {
+  await page.emulateMedia({ reducedMotion: 'reduce' });
+  await open(page, `${BASE}/dashboard/lost-update/`);
+  await page.getByTestId('scene-tab-3').click();
+  await page.getByTestId('what-if').first().click();
+  await expect(page.getByTestId('what-if').first()).toContainText('still broken');
+  await page.reload();
+  await expect(page.getByTestId('what-if-picture')).toContainText('recorded on PostgreSQL');
+  const { questions } = JSON.parse((await page.locator('#idea-menu').textContent())!);
+  expect(Object.keys(questions).filter((id) => !site.files.has(`${BASE}/idea-runs/${id}.json`))).toEqual([]);
+});
+
 test('each recipe leads to a scene, except that for a cache, which the shop lacks', () => {
   const recipes = site.pages.filter((path) => /\/recipes\/(?!cache-invalidation)./.test(path));
   expect(recipes.length).toBeGreaterThan(0);

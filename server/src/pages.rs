@@ -2,6 +2,7 @@
 
 mod excerpt;
 pub mod gallery;
+pub(crate) mod ideas;
 mod incidents;
 mod lesson_comparison;
 mod lesson_scenes;
@@ -12,6 +13,7 @@ pub mod site;
 
 use any_spawner::Executor;
 use app::pages::dashboard::TeachersSystem;
+use app::pages::ideas::IDEA_RUNS;
 use app::pages::lesson::plan::{COMPARISON, LessonPage, RECORDINGS};
 use app::pages::outline::{ExerciseLink, Outline};
 use app::pages::path::LearningPath;
@@ -71,6 +73,7 @@ pub fn router(state: &AppState) -> Router {
     let pages = pages.route("/rehearsals/{challenge}", get(rehearsal).with_state(state.clone()));
     let lessons = Router::new()
         .route(&format!("{RECORDINGS}/{{lesson}}"), get(lesson_scenes::recording))
+        .route(&format!("{IDEA_RUNS}/{{lesson}}/{{question}}"), get(ideas::idea_run))
         .route(COMPARISON, get(lesson_comparison::read).post(lesson_comparison::repeat));
     let pages = pages.merge(lessons.merge(incidents::routes()).with_state(state.clone()));
     let pages = pages
@@ -142,6 +145,7 @@ async fn show(state: AppState, page: Route, mut request: Request) -> Response {
     let context = move || {
         take_nonce();
         provide_if_some(static_site.clone());
+        provide_if_some((page == Route::Dashboard).then(ideas::menu));
         provide_if_some(tour.clone());
         provide_if_some(outline.clone());
         provide_if_some(scene.clone());

@@ -77,6 +77,17 @@ impl RunPicture {
         picture
     }
 
+    /// Removes the lanes without a step, and the question, which may be about one of them.
+    pub fn without_idle_lanes(mut self) -> Self {
+        for lane in (0..self.lanes.len()).rev() {
+            if self.steps.iter().all(|step| step.lane != lane) {
+                self.lanes.remove(lane);
+                self.steps.iter_mut().filter(|step| step.lane > lane).for_each(|step| step.lane -= 1);
+            }
+        }
+        Self { question: None, ..self }
+    }
+
     /// Adds a chip after the last step, which stands for an actor's next one.
     pub fn announce(&mut self, actor: &str, label: String) {
         let lane = self.lanes.iter().position(|lane| lane == actor);

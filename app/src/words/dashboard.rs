@@ -15,6 +15,7 @@ pub(crate) mod scenes;
 pub(crate) mod stage;
 pub(crate) mod stepping;
 pub mod triggers;
+pub(crate) mod what_if;
 
 use std::ops::RangeInclusive;
 

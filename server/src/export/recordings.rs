@@ -13,6 +13,7 @@ use lab::shop::comparison::Comparison;
 use lab::shop::incidents::INCIDENTS;
 
 use super::{Files, get, scenes};
+use crate::pages::ideas;
 use crate::state::AppState;
 
 /// The attempts at one recording. On a busy machine a fault can miss its moment, and the server then refuses the run.
@@ -47,7 +48,7 @@ pub(super) async fn record_all(
 }
 
 async fn record_lessons(state: &AppState, router: &Router, progress: &ProgressBar) -> Result<Files, String> {
-    let mut paths = Vec::new();
+    let mut paths = ideas::paths();
     for lesson in state.lab.lessons().iter() {
         paths.extend(lesson.scene.as_ref().map(|_| format!("{RECORDINGS}/{}", lesson.name)));
         let numbers = (1..=lesson.numbered().count()).map(|number| number.to_string());

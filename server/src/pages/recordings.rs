@@ -25,15 +25,23 @@ const RECORDING_MAX: Duration = Duration::from_secs(60);
 const LESSON_WAIT_MAX: Duration = Duration::from_millis(700);
 /// How long a lab waits for its pictures. It is then served without them.
 const LAB_WAIT_MAX: Duration = Duration::from_secs(3);
+/// The reason for refusing a run that does not show what its texts say.
+pub(super) const DISTURBED: &str = "The run was disturbed, and did not go as planned.";
 
 /// A recording, or the sentence that says why it failed.
-type Outcome = Result<Arc<Recording>, String>;
+type Outcome<T = Recording> = Result<Arc<T>, String>;
 /// A recording that any number of requests can wait for.
-type Pending = Shared<BoxFuture<'static, Outcome>>;
+type Pending<T = Recording> = Shared<BoxFuture<'static, Outcome<T>>>;
 
 /// The recordings by key. The catalog limits their number.
-#[derive(Debug, Default)]
-pub(crate) struct Recorder(Mutex<HashMap<String, Pending>>);
+#[derive(Debug)]
+pub(crate) struct Recorder<T = Recording>(Mutex<HashMap<String, Pending<T>>>);
+
+impl<T> Default for Recorder<T> {
+    fn default() -> Self {
+        Self(Mutex::default())
+    }
+}
 
 impl Recorder {
     /// Returns the recordings of a page that are ready in time.
@@ -89,9 +97,7 @@ impl Recorder {
             // The text after the question explains only the expected result.
             let recording = Recording::of_asked(&question, &entries, &catalog);
             let expected = recording.filter(|recording| recording.right == Some(right));
-            expected
-                .map(Arc::new)
-                .ok_or_else(|| "The run was disturbed, and did not go as planned.".to_owned())
+            expected.map(Arc::new).ok_or_else(|| DISTURBED.to_owned())
         })
     }
 
@@ -112,9 +118,15 @@ impl Recorder {
         }
         all
     }
+}
 
+impl<T: Send + Sync + 'static> Recorder<T> {
     /// Starts `record`, unless this key has a recording or is getting one.
-    fn once(&self, key: String, record: impl Future<Output = Outcome> + Send + 'static) -> Pending {
+    pub(super) fn once(
+        &self,
+        key: String,
+        record: impl Future<Output = Outcome<T>> + Send + 'static,
+    ) -> Pending<T> {
         let mut all = self.0.lock().unwrap_or_else(PoisonError::into_inner);
         if let Some(pending) = all.get(&key).filter(|pending| pending.peek().is_none_or(Result::is_ok)) {
             return pending.clone();
@@ -136,7 +148,7 @@ fn is_quick(spec: &Spec) -> bool {
     spec.engine.store == "sqlite" && spec.engine.locks == "lease-table"
 }
 
-async fn run(lab: &Lab, spec: &Spec) -> Result<Vec<Entry>, String> {
+pub(super) async fn run(lab: &Lab, spec: &Spec) -> Result<Vec<Entry>, String> {
     let run = lab.run_headless(Spec { pace: Pace::Instant, ..spec.clone() }, |_| ());
     let ended = tokio::time::timeout(RECORDING_MAX, run).await;
     let ended = ended.map_err(|_| format!("The run took more than {} s.", RECORDING_MAX.as_secs()))?;
@@ -175,7 +187,7 @@ mod tests {
 
     #[tokio::test]
     async fn sixty_visitors_share_the_first_recording() {
-        let recorder = Recorder::default();
+        let recorder = Recorder::<Recording>::default();
         let all = join_all((0..60).map(|visitor| recorder.once("a".into(), succeeds(visitor)))).await;
         assert!(all.into_iter().all(|outcome| outcome.unwrap().right == Some(0)));
         assert_eq!(recorder.once("a".into(), succeeds(1)).await.unwrap().right, Some(0));
@@ -183,7 +195,7 @@ mod tests {
 
     #[tokio::test]
     async fn failed_recording_is_made_again() {
-        let recorder = Recorder::default();
+        let recorder = Recorder::<Recording>::default();
         assert!(recorder.once("a".into(), async { Err(String::new()) }).await.is_err());
         assert_eq!(recorder.once("a".into(), succeeds(1)).await.unwrap().right, Some(1));
     }

@@ -14,6 +14,7 @@ mod repairs;
 mod requests;
 mod route;
 mod tabs;
+mod what_if;
 
 use std::sync::Arc;
 
@@ -26,6 +27,8 @@ use leptos::prelude::*;
 use self::by_hand::{ByHand, RACE_KEY};
 use self::playback::{Pace, Playback, UNCONFIRMED};
 use self::route::Stop;
+use self::tabs::{TAB_KEY, Tab};
+use self::what_if::{IDEA_KEY, WhatIf};
 use super::dialogs::steps;
 use super::scene_link::scene_address;
 use super::setup::{PageRequest, SCENE_KEY, SYSTEM_KEY};
@@ -75,9 +78,10 @@ pub fn show(name: &str, mut request: PageRequest, engines: &[EngineCard]) -> Any
         _ if is_delivering.get() => dashboard::delivery::ABOUT,
         about => about,
     };
-    keep_address(playback, by_hand);
-    sync_followers(playback);
-    controls::listen_to_keys(playback, by_hand);
+    let what_if = WhatIf::new(playback);
+    keep_address(playback, by_hand, what_if);
+    sync_followers(playback, what_if);
+    controls::listen_to_keys(playback, by_hand, what_if);
     let position = move || {
         let number = SceneSpec::all().take_while(|scene| scene.name != stop.get().scene.name).count() + 1;
         words::position(number, SceneSpec::all().count())
@@ -108,7 +112,7 @@ pub fn show(name: &str, mut request: PageRequest, engines: &[EngineCard]) -> Any
             <div class="scene-banners">{banners::all(shop)}{failure(playback)}{delay::banner(playback)}</div>
             {piece_when(move || is_racing.get(), move || by_hand.stage())}
             {piece_when(move || is_delivering.get() && !is_racing.get(), move || delivery::stage(by_hand.delivery))}
-            {piece_when(move || !is_racing.get() && !is_delivering.get(), move || stage(playback, by_hand))}
+            {piece_when(move || !is_racing.get() && !is_delivering.get(), move || stage(playback, by_hand, what_if))}
             {list::menu(playback)}
             {steps::dialog(shop.connection, shop.dialogs)}
         </div>
@@ -143,7 +147,7 @@ fn first_stop(scene: &'static SceneSpec, faults: &mut Vec<String>) -> Stop {
     })
 }
 
-fn stage(playback: Playback, by_hand: ByHand) -> AnyView {
+fn stage(playback: Playback, by_hand: ByHand, what_if: WhatIf) -> AnyView {
     let player = playback.player;
     let extras = Extras {
         verdict: repairs::follow(playback),
@@ -152,12 +156,19 @@ fn stage(playback: Playback, by_hand: ByHand) -> AnyView {
     };
     let is_playing = move || playback.state() == PlayState::Playing || !player.has_ended.get();
     view! {
-        <div class="scene-stage panel" data-testid="stage" data-playing=text(move || is_playing().to_string())>
+        <div
+            class="scene-stage panel"
+            class:lists-ideas=flag(move || what_if.is_listed())
+            class:has-idea=flag(move || what_if.is_open())
+            data-testid="stage"
+            data-playing=text(move || is_playing().to_string())
+        >
             {shop_stage::head(player, Some(extras))}
             <div class="scene-picture">{shop_stage::picture_alone(player)}</div>
+            {piece_when(move || what_if.is_open(), move || what_if::stage::show(what_if))}
             {premise::show(playback)}
-            {controls::row(playback, by_hand)}
-            {code::panel(playback)}
+            {controls::row(playback, by_hand, what_if)}
+            {code::panel(playback, what_if)}
         </div>
     }
     .into_any()
@@ -173,7 +184,7 @@ fn failure(playback: Playback) -> AnyView {
 }
 
 /// Keeps the scene and its side in the address. A follower's address must stay the one that it was sent to.
-fn keep_address(Playback { shop, stop, .. }: Playback, by_hand: ByHand) {
+fn keep_address(Playback { shop, stop, .. }: Playback, by_hand: ByHand, what_if: WhatIf) {
     if shop.connection.is_follower {
         return;
     }
@@ -186,6 +197,8 @@ fn keep_address(Playback { shop, stop, .. }: Playback, by_hand: ByHand) {
             (RACE_KEY, by_hand.is_on().then(|| "1".to_owned())),
             (delivery::DELIVER_KEY, by_hand.delivery.is_shown().then(|| "1".to_owned())),
             (PATH_KEY, is_on_path.then(|| "1".to_owned())),
+            (TAB_KEY, what_if.is_listed().then(|| Tab::WhatIf.name().to_owned())),
+            (IDEA_KEY, what_if.chosen.get()),
             (SYSTEM_KEY, shop.connection.named_system.get()),
             (PRESENT_KEY, shop.layout.is_presenting.get().then(|| "1".to_owned())),
         ];
@@ -204,12 +217,13 @@ fn keep_address(Playback { shop, stop, .. }: Playback, by_hand: ByHand) {
 }
 
 /// Followers get the shop, whose feed names the scene, and as `shown` the sentence at which the film waits. Their
-/// address stays the same for all scenes, so that they load the page once.
-fn sync_followers(playback: Playback) {
+/// address stays the same for all scenes, so that they load the page once. `lit` has the open idea.
+fn sync_followers(playback: Playback, what_if: WhatIf) {
     let Playback { shop, player, .. } = playback;
     following::publish_changes(move || {
         // A tab that is only prepared must not take the followers away from another.
         let has_played = playback.state() != PlayState::Ready
+            || what_if.has_played.get()
             || shop.results.race.with(Option::is_some)
             || shop.results.recent.with(|results| results.iter().any(|result| result.ongoing));
         let id = shop.connection.id.get().filter(|_| shop.connection.is_owner.get() && has_played)?;
@@ -219,9 +233,13 @@ fn sync_followers(playback: Playback) {
             playback.play.with(|play| Some(play.number).filter(|number| *number != UNCONFIRMED)),
         );
         let address = scene_address(SceneSpec::first(), vec![(SYSTEM_KEY.to_owned(), id)]);
-        Some((address, ViewState { shown, picked, ..ViewState::default() }))
+        Some((
+            address,
+            ViewState { shown, picked, lit: Vec::from_iter(what_if.position()), ..ViewState::default() },
+        ))
     });
     following::follow_presenter(move |look| {
+        what_if.follow(look.lit.first().copied());
         playback.set_pace(
             look.shown.map_or(Pace::Reading, |sentence| Pace::At(sentence.try_into().unwrap_or(usize::MAX))),
         );

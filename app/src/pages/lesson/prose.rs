@@ -20,7 +20,7 @@ fn paragraph(text: &str) -> AnyView {
 }
 
 /// One line without links, for headings and buttons.
-pub(super) fn line(text: &str) -> Vec<AnyView> {
+pub(crate) fn line(text: &str) -> Vec<AnyView> {
     marked(text).map(piece).each()
 }
 

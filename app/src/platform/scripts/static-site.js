@@ -3,7 +3,7 @@
     const { base, pages } = JSON.parse(document.getElementById("static-site").textContent);
     const DASHBOARD = "/dashboard";
     // The dashboard's other keys need a live shop.
-    const PASSED_KEYS = ["scene", "side", "present", "path", "case"];
+    const PASSED_KEYS = ["scene", "side", "present", "path", "case", "idea"];
 
     const pageTarget = (path, search) => (pages.includes(path) ? base + path.replace(/\/?$/, "/") + search : undefined);
     const sceneTarget = (search) => {
@@ -33,7 +33,7 @@
     const passQuery = () => {
         const element = document.getElementById("visit");
         const visit = JSON.parse(element.textContent);
-        const asked = [...new URLSearchParams(location.search)].filter(([key]) => PASSED_KEYS.includes(key));
+        const asked = [...new URLSearchParams(location.search)].filter(([key, value]) => PASSED_KEYS.includes(key) || (key === "tab" && value === "what-if"));
         if (["Dashboard", "Incident"].includes(visit.page)) element.textContent = JSON.stringify({ ...visit, query: [...visit.query, ...asked] });
     };
 

@@ -7,7 +7,7 @@ use super::{many, texts};
 texts! {
     FIND = "Find it";
     REPAIR = "Repair";
-    TABS = "Code, check or repair";
+    TABS = "Code, ideas, check or repair";
     KINDS = "Kind of damage";
     FIND_AND_REPAIR = "Find it with SQL, and repair it";
     RUN = "Run on this shop";

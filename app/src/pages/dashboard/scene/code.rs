@@ -5,24 +5,29 @@ use leptos::prelude::*;
 
 use super::playback::Playback;
 use super::tabs;
+use super::what_if::{self, WhatIf};
 use crate::pages::dashboard::dialogs::steps;
 use crate::pages::dashboard::scene_link::at_scale;
 use crate::pages::dashboard::testids;
 use crate::pages::{lessons, recipes};
 use crate::parts::example_link::EXAMPLE;
 use crate::parts::widgets::Button;
-use crate::platform::reactive::{Each, attribute, flag, piece, press, text};
+use crate::platform::reactive::{Each, attribute, flag, piece, piece_when, press, text};
 use crate::words::dashboard::scenes as words;
 
 /// Stands for the parts of a statement that a listing leaves out.
 const HIDDEN: &str = "\u{2026}";
 
 /// Renders the panel.
-pub fn panel(playback: Playback) -> AnyView {
+pub fn panel(playback: Playback, what_if: WhatIf) -> AnyView {
+    let idea_links = move || {
+        view! { <p class="scene-further">{piece(move || twin_link(playback))}{what_if::list::links(what_if)}</p> }
+    };
     view! {
         <section class="scene-code" aria-label=words::CODE data-testid=testids::SCENE_CODE>
-            {tabs::show(playback, statements)}
-            {links(playback)}
+            {tabs::show(playback, what_if, statements)}
+            {piece_when(move || what_if.is_open(), idea_links)}
+            {piece_when(move || !what_if.is_open(), move || links(playback))}
         </section>
     }
     .into_any()

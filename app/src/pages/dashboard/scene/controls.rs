@@ -11,6 +11,7 @@ use super::by_hand::ByHand;
 use super::delivery;
 use super::playback::{Pace, Playback};
 use super::route::Stop;
+use super::what_if::{self, WhatIf};
 use crate::pages::dashboard::testids;
 use crate::pages::path::links;
 use crate::pages::route::SERVICES;
@@ -97,7 +98,7 @@ pub fn primary_button(playback: Playback) -> AnyView {
 }
 
 /// Renders the row below the picture.
-pub fn row(playback: Playback, by_hand: ByHand) -> AnyView {
+pub fn row(playback: Playback, by_hand: ByHand, what_if: WhatIf) -> AnyView {
     let (stop, player) = (playback.stop, playback.player);
     let scene = Memo::new(move |_| stop.get().scene);
     let sides = piece(move || {
@@ -117,6 +118,7 @@ pub fn row(playback: Playback, by_hand: ByHand) -> AnyView {
                     .on_press(move || playback.start(stop.get_untracked(), Pace::Reading))}
                 {sides}
                 {by_hand.offer()}
+                {what_if::list::projector_button(what_if)}
             </fieldset>
             <p class="quiet">{words::SIMULATED}</p>
             <div class="scene-clicker">
@@ -129,7 +131,7 @@ pub fn row(playback: Playback, by_hand: ByHand) -> AnyView {
     .into_any()
 }
 
-pub fn listen_to_keys(playback: Playback, by_hand: ByHand) {
+pub fn listen_to_keys(playback: Playback, by_hand: ByHand, what_if: WhatIf) {
     let (is_presenting, player) = (playback.shop.layout.is_presenting, playback.player);
     let is_on_path = links::is_scene_on_path();
     keys::listen(Rc::new(move |event| {
@@ -137,6 +139,7 @@ pub fn listen_to_keys(playback: Playback, by_hand: ByHand) {
         let is_delivering = untrack(|| by_hand.delivery.is_shown());
         match event.key().as_str() {
             _ if event.repeat() => return false,
+            key if !is_racing && !is_delivering && untrack(|| what_if.take_key(key)) => {}
             "p" => is_presenting.update(|is_on| *is_on = !*is_on),
             "Escape" => is_presenting.set(false),
             " " => player.pause(!player.is_paused.get_untracked()),

@@ -1,56 +1,91 @@
-//! Offers the tabs Find it and Repair beside a scene's code, for the kinds of damage that its triggers can do.
-
-use std::sync::Arc;
+//! Offers the tabs beside a scene's code: What if for its ideas, and Find it and Repair for the damage that it can do.
 
 use lab::shop::scenes::SceneSpec;
 use lab::shop::{AnomalyKind, PlayState};
 use leptos::prelude::*;
 
 use super::playback::Playback;
+use super::what_if::{self, WhatIf};
 use crate::pages::dashboard::dialogs::why::afterwards;
-use crate::parts::switch;
-use crate::platform::reactive::{Each, effect, piece, piece_when, press, text};
+use crate::platform::reactive::{Each, piece, press, text};
 use crate::state::address;
+use crate::words::dashboard::what_if::TAB as WHAT_IF;
 use crate::words::dashboard::{afterwards as words, scenes};
 
 /// Names the tab on which the page opens.
-const TAB_KEY: &str = "tab";
-const NAMES: [&str; 3] = ["code", "find", "repair"];
-const LABELS: [&str; 3] = [scenes::CODE, words::FIND, words::REPAIR];
-const CODE: usize = 0;
-const FIND: usize = 1;
+pub const TAB_KEY: &str = "tab";
+
+/// A tab. Its number is part of its test id.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub enum Tab {
+    Code = 0,
+    WhatIf = 3,
+    Find = 1,
+    Repair = 2,
+}
+
+impl Tab {
+    const ALL: [Self; 4] = [Self::Code, Self::WhatIf, Self::Find, Self::Repair];
+
+    /// The tab that the address names, or else the code.
+    pub fn of_address() -> Self {
+        let name = address::initial_value(TAB_KEY).unwrap_or_default();
+        Self::ALL.into_iter().find(|tab| tab.name() == name).unwrap_or(Self::Code)
+    }
+
+    /// The tab's name in an address.
+    pub const fn name(self) -> &'static str {
+        match self {
+            Self::Code => "code",
+            Self::WhatIf => "what-if",
+            Self::Find => "find",
+            Self::Repair => "repair",
+        }
+    }
+
+    const fn label(self) -> &'static str {
+        match self {
+            Self::Code => scenes::CODE,
+            Self::WhatIf => WHAT_IF,
+            Self::Find => words::FIND,
+            Self::Repair => words::REPAIR,
+        }
+    }
+}
 
 /// Renders the tabs and the chosen panel. `code` draws the first.
-pub fn show(playback: Playback, code: fn(Playback) -> AnyView) -> AnyView {
-    let first =
-        address::initial_value(TAB_KEY).and_then(|name| NAMES.iter().position(|known| *known == name));
-    let chosen = RwSignal::new(first.unwrap_or(CODE));
-    // Another side or scene begins with its code, which has the fix.
-    let mut last = playback.stop.get_untracked();
-    effect(move || {
-        let stop = playback.stop.get();
-        if std::mem::replace(&mut last, stop) != stop {
-            chosen.set(CODE);
+pub fn show(playback: Playback, what_if: WhatIf, code: fn(Playback) -> AnyView) -> AnyView {
+    let is_presenting = playback.shop.layout.is_presenting;
+    let is_offered = move |tab: &Tab| match tab {
+        Tab::Code => true,
+        Tab::WhatIf => !what_if.ids().is_empty(),
+        Tab::Find | Tab::Repair => !is_presenting.get() && !kinds_of(playback.stop.get().scene).is_empty(),
+    };
+    let shown = Memo::new(move |_| Some(what_if.tab.get()).filter(is_offered).unwrap_or(Tab::Code));
+    let button = move |tab: Tab| {
+        let (testid, pressed) =
+            (format!("scene-tab-{}", tab as u8), text(move || (shown.get() == tab).to_string()));
+        view! {
+            <button type="button" class="button" data-testid=testid aria-pressed=pressed on:click=press(move || what_if.show_tab(tab))>
+                {tab.label()}
+            </button>
         }
+    };
+    let tabs = piece(move || {
+        let offered: Vec<Tab> = Tab::ALL.into_iter().filter(is_offered).collect();
+        (offered.len() > 1 && !is_presenting.get()).then(|| {
+            let buttons = offered.into_iter().map(button).each();
+            view! { <div class="switch" role="group" aria-label=words::TABS data-testid="scene-tab">{buttons}</div> }
+        })
     });
-    let has_tabs = Memo::new(move |_| {
-        !playback.shop.layout.is_presenting.get() && !kinds_of(playback.stop.get().scene).is_empty()
-    });
-    let tab = Memo::new(move |_| if has_tabs.get() { chosen.get() } else { CODE });
-    let tabs = piece_when(
-        move || has_tabs.get(),
-        move || {
-            let turn = Callback::new(move |index| chosen.set(index));
-            switch::of_labels("scene-tab", words::TABS, &LABELS, Arc::new(move || tab.get()), turn)
-        },
-    );
     let play = Memo::new(move |_| playback.play.with(|play| (play.number, play.state)));
-    let panel = piece(move || match tab.get() {
-        CODE => untrack(|| code(playback)),
-        other => {
+    let panel = piece(move || match shown.get() {
+        Tab::Code => untrack(|| code(playback)),
+        Tab::WhatIf => untrack(|| what_if::list::panel(what_if)),
+        tab @ (Tab::Find | Tab::Repair) => {
             // Each play has a new shop, so the rows of the last one must go.
             let (_, state) = play.get();
-            untrack(|| damage(playback, other == FIND, state == PlayState::Ended))
+            untrack(|| damage(playback, tab == Tab::Find, state == PlayState::Ended))
         }
     });
     view! { {tabs}{panel} }.into_any()

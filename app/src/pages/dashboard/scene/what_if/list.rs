@@ -1,0 +1,126 @@
+//! Lists a scene's ideas. Each shows its label once its run has played.
+
+use leptos::prelude::*;
+
+use super::{Frame, WhatIf, stage};
+use crate::pages::ideas::Label;
+use crate::pages::lesson::prose::line;
+use crate::pages::lessons;
+use crate::platform::browser;
+use crate::platform::reactive::{Each, attribute, effect, piece, piece_when, press, text};
+use crate::words::dashboard::{scenes, what_if as words};
+
+/// The characters of an unknown id that the page repeats.
+const UNKNOWN_ID_MAX: usize = 60;
+
+/// Renders the tab's panel.
+pub fn panel(what_if: WhatIf) -> AnyView {
+    // The server records the runs while the user reads the list.
+    effect(move || what_if.ids().iter().for_each(|id| what_if.download(id)));
+    let unknown = piece(move || {
+        let id: String = what_if.unknown.get()?.chars().take(UNKNOWN_ID_MAX).collect();
+        Some(view! { <p class="fault" role="alert" data-testid="what-if-unknown">{words::unknown(&id)}</p> })
+    });
+    let another = piece_when(
+        move || !what_if.is_open() && what_if.playback.stop.get().scene.twin(0).is_some(),
+        || view! { <p class="idea-another live-only">{words::ANOTHER}</p> },
+    );
+    view! {
+        <h2 class="idea-heading">{words::TAB}</h2>
+        {unknown}
+        <div class="idea-list">{piece(move || what_if.ids().into_iter().map(|id| button(what_if, id)).each())}</div>
+        {another}
+        {piece(move || assumptions(&what_if.frame.get()?))}
+    }
+    .into_any()
+}
+
+/// The id of an idea's button.
+pub(super) fn button_id(id: &str) -> String {
+    format!("idea-{id}")
+}
+
+fn button(what_if: WhatIf, name: String) -> AnyView {
+    let question = line(&words::item(&what_if.question(&name)));
+    let (element, id) = (button_id(&name), StoredValue::new(name.clone()));
+    let is_chosen = move || what_if.chosen.get() == id.try_get_value();
+    let label = move || what_if.labels.with(|labels| labels.get(&id.try_get_value()?).copied());
+    let badge = move || match label() {
+        Some(Label::Works) => words::WORKS,
+        Some(Label::StillBroken) => words::STILL_BROKEN,
+        Some(Label::Breaks) => words::BREAKS,
+        None if is_chosen() && what_if.frame.get().is_some_and(|frame| frame.is_playing()) => words::PLAYING,
+        None => words::TRY,
+    };
+    let open = move || {
+        what_if.open(&id.get_value());
+        // On a phone the list is below the picture.
+        browser::scroll_soon(stage::HEAD, false);
+    };
+    view! {
+        <button
+            type="button"
+            id=element
+            data-testid="what-if"
+            data-idea=name
+            aria-pressed=text(move || is_chosen().to_string())
+            on:click=press(open)
+        >
+            <span>{question}</span>
+            " "
+            <b data-tone=attribute(move || label().map(stage::tone))>{text(badge)}</b>
+        </button>
+    }
+    .into_any()
+}
+
+fn assumptions(frame: &Frame) -> Option<AnyView> {
+    let run = frame.ended().filter(|run| !run.assumptions.is_empty())?;
+    let items = run.assumptions.iter().map(|assumption| view! { <li>{assumption.clone()}</li> }).each();
+    let details = view! {
+        <details class="idea-assumptions" data-testid="what-if-assumptions">
+            <summary>{words::ASSUMPTIONS}</summary>
+            <ul>{items}</ul>
+        </details>
+    };
+    Some(details.into_any())
+}
+
+/// Renders the links of the open idea, which replace those of the scene.
+pub fn links(what_if: WhatIf) -> AnyView {
+    let lesson = text(move || {
+        let id = what_if.chosen.get().unwrap_or_default();
+        format!("{}/{}", lessons::PAGE, id.split('/').next().unwrap_or_default())
+    });
+    let lab_address = Memo::new(move |_| {
+        let frame = what_if.frame.get()?;
+        frame.run().filter(|run| run.picture.is_some()).map(|run| run.lab_address.clone())
+    });
+    let step_through = |address: String| {
+        view! { <a class="live-only" href=address data-testid="what-if-steps">{words::STEP_THROUGH}</a> }
+    };
+    view! {
+        <a href=lesson data-testid="what-if-lesson">{scenes::LESSON}</a>
+        {piece(move || lab_address.get().map(step_through))}
+    }
+    .into_any()
+}
+
+/// Renders the button that opens the list on a projector, which has no tabs.
+pub fn projector_button(what_if: WhatIf) -> AnyView {
+    let button = move || {
+        view! {
+            <button
+                type="button"
+                class="button"
+                data-testid="what-if-toggle"
+                aria-pressed=text(move || what_if.is_listed().to_string())
+                on:click=press(move || what_if.toggle_list())
+            >
+                {words::TAB}
+            </button>
+        }
+    };
+    piece_when(move || what_if.playback.shop.layout.is_presenting.get() && !what_if.ids().is_empty(), button)
+        .into_any()
+}

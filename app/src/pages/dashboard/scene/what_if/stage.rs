@@ -1,0 +1,115 @@
+//! Shows the open idea in the scene's place: its question or its verdict, above its run on the labelled timeline.
+
+use leptos::prelude::*;
+
+use super::{Download, Frame, WhatIf, list};
+use crate::pages::ideas::{IdeaRun, Label};
+use crate::pages::lesson::prose::line;
+use crate::parts::widgets::Button;
+use crate::platform::browser;
+use crate::platform::reactive::{attribute, piece, piece_when};
+use crate::platform::static_site::StaticSite;
+use crate::words::dashboard::{scenes, what_if as words};
+use crate::words::question;
+
+/// The id of the head.
+pub(super) const HEAD: &str = "what-if-head";
+/// The id of the button that returns to the scene.
+const BACK: &str = "what-if-back";
+
+/// The two lines above the picture.
+#[derive(Clone, PartialEq)]
+struct Sentences {
+    is_verdict: bool,
+    headline: String,
+    caption: String,
+}
+
+/// The name of a label's colour in the style sheet.
+pub(super) fn tone(label: Label) -> &'static str {
+    if label == Label::Works { "good" } else { "bad" }
+}
+
+/// Renders the head and the picture.
+pub fn show(what_if: WhatIf) -> AnyView {
+    let frame = what_if.frame;
+    // A screen reader must not hear the question again at each step.
+    let sentences = Memo::new(move |_| frame.get().map(|frame| sentences(what_if, &frame)));
+    let sentences = piece(move || {
+        let Sentences { is_verdict, headline, caption } = sentences.get()?;
+        Some(
+            view! { <b data-testid=is_verdict.then_some("what-if-verdict")>{line(&headline)}</b>" "<span>{line(&caption)}</span> },
+        )
+    });
+    let back = move || {
+        browser::move_keyboard_focus(&list::button_id(&what_if.chosen.get_untracked().unwrap_or_default()));
+        what_if.chosen.set(None);
+    };
+    let skip = move || {
+        Button::new("what-if-skip", scenes::SKIP).class("link-button").on_press(move || {
+            browser::move_keyboard_focus(BACK);
+            what_if.shown.set(usize::MAX);
+        })
+    };
+    let head_tone =
+        attribute(move || frame.get().and_then(|frame| frame.ended().map(|run| tone(run.idea.label))));
+    view! {
+        <div class="idea-head" id=HEAD data-testid=HEAD data-tone=head_tone>
+            <p aria-live="polite" aria-atomic="true">{sentences}</p>
+            {piece_when(move || frame.get().is_some_and(|frame| frame.is_playing()), skip)}
+            {Button::new(BACK, words::BACK).with_id().primary().on_press(back)}
+        </div>
+        <div class="idea-picture" data-testid="what-if-picture">
+            {piece(move || frame.get().map(|frame| picture(what_if, &frame)))}
+        </div>
+    }
+    .into_any()
+}
+
+fn sentences(what_if: WhatIf, frame: &Frame) -> Sentences {
+    match frame.ended() {
+        Some(run) => Sentences {
+            is_verdict: true,
+            headline: run.idea.verdict.clone(),
+            caption: run.idea.reason.clone(),
+        },
+        None => Sentences {
+            is_verdict: false,
+            headline: words::heading(&what_if.question(&frame.id)),
+            caption: frame.run().map(|run| run.idea.situation.clone()).unwrap_or_default(),
+        },
+    }
+}
+
+fn picture(what_if: WhatIf, frame: &Frame) -> AnyView {
+    match &frame.download {
+        Download::Pending => view! { <p class="idea-note" role="status">{words::RECORDING}</p> }.into_any(),
+        Download::Failed(reason) => {
+            let (id, problem) = (frame.id.clone(), question::failed(reason));
+            let retry = Button::new("what-if-retry", question::RETRY).on_press(move || {
+                browser::move_keyboard_focus(BACK);
+                what_if.open(&id);
+            });
+            view! { <div class="idea-note"><p class="fault" role="alert">{problem}</p>{retry}</div> }
+                .into_any()
+        }
+        Download::Ready(run) => (conditions(run, frame.is_playing()), timeline(run, frame.shown)).into_any(),
+    }
+}
+
+fn timeline(run: &IdeaRun, shown: usize) -> AnyView {
+    let Some(picture) = &run.picture else {
+        let lacks = if StaticSite::current().is_some() { words::site_lacks } else { words::server_lacks };
+        return view! { <p class="idea-note" data-testid="what-if-not-run">{line(&lacks(&run.database))}</p> }.into_any();
+    };
+    view! { {picture.view(shown)}<p class="idea-source">{words::source(&run.database)}</p> }.into_any()
+}
+
+/// The limits of the verdict. They keep their room while the run plays, so that the picture stays in place.
+fn conditions(run: &IdeaRun, is_playing: bool) -> AnyView {
+    let only_if = run.idea.only_if.as_deref().map(line);
+    let only_if = only_if.map(|condition| view! { <b>{words::ONLY_IF}</b>{condition}" " });
+    let elsewhere = run.idea.elsewhere.as_deref().map(line);
+    view! { <p class="idea-conditions" class:is-ahead=is_playing data-testid="what-if-conditions">{only_if}{elsewhere}</p> }
+        .into_any()
+}

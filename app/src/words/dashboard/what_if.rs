@@ -1,0 +1,47 @@
+//! Holds the texts around the ideas of a scene. Each idea's own texts are in `app/ideas.json`.
+
+use super::texts;
+
+texts! {
+    TAB = "What if";
+    TRY = "Try";
+    PLAYING = "playing";
+    WORKS = "works";
+    STILL_BROKEN = "still broken";
+    BREAKS = "breaks";
+    BACK = "Back to the scene";
+    RECORDING = "Recording the run\u{2026}";
+    ONLY_IF = "Only if ";
+    ASSUMPTIONS = "All assumptions of the tested guarantee";
+    ANOTHER = "Another idea? Change the SQL with Edit and run, which tries every order.";
+    STEP_THROUGH = "Step through this run";
+}
+
+/// An idea in the list, below the tab's name.
+pub fn item(question: &str) -> String {
+    format!("\u{2026} {question}")
+}
+
+pub fn heading(question: &str) -> String {
+    format!("What if {question}")
+}
+
+pub fn source(database: &str) -> String {
+    format!("A real run of a lab, recorded on {database}. Faults are simulated.")
+}
+
+pub fn unknown(id: &str) -> String {
+    format!("This scene has no idea called \u{201c}{id}\u{201d}. Choose one of these.")
+}
+
+pub fn server_lacks(database: &str) -> String {
+    format!(
+        "Not run here: this server has no {database}. The answer is the one that our tests get on {database}. To see the run, install {database} and restart the server, or connect one with `--engine postgres=URL`."
+    )
+}
+
+pub fn site_lacks(database: &str) -> String {
+    format!(
+        "Not run here: this site was recorded without {database}. The answer is the one that our tests get on {database}. To see the run, start Interleave with `--engine postgres=URL`."
+    )
+}
