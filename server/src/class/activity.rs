@@ -1,5 +1,6 @@
 //! What the teacher currently asks of the guests, and the page on which they do it.
 
+use lab::shop::incidents::INCIDENTS as ALL_INCIDENTS;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
@@ -13,6 +14,10 @@ use crate::state::AppState;
 pub(super) const EXERCISES: &str = "/exercises/";
 /// The path prefix of a challenge's page.
 pub(super) const CHALLENGES: &str = "/challenges/";
+/// The path prefix of an incident's page.
+pub(super) const INCIDENTS: &str = "/incidents/";
+/// The key in an incident's address that gives all guests the same case.
+pub(super) const CASE_KEY: &str = "case";
 /// The key in a dashboard's address that opens the flash sale.
 pub(super) const SALE_KEY: &str = "sale";
 
@@ -28,6 +33,7 @@ pub(crate) enum Kind {
     Buy,
     Challenge,
     Exercise,
+    Incident,
 }
 
 /// What the teacher asks of the guests.
@@ -35,7 +41,7 @@ pub(crate) enum Kind {
 #[schemars(rename = "RoomActivity")]
 pub(crate) struct Activity {
     pub kind: Kind,
-    /// The title of the stop, exercise or challenge; otherwise empty.
+    /// The title of the stop or the task; otherwise empty.
     pub title: String,
     /// The address at which a guest takes part.
     pub page: String,
@@ -79,15 +85,25 @@ impl Activity {
         if awaits_sale || path == INVITATION {
             return Self { awaits_sale, ..Self::buy() };
         }
-        Self::task(state, path).unwrap_or_else(|| Self { slide: Slide::at(path), ..Self::watch(title) })
+        match Self::task(state, path) {
+            // The link may name a case.
+            Some(task) if task.kind == Kind::Incident => Self { page: link.to_owned(), ..task },
+            Some(task) => task,
+            None => Self { slide: Slide::at(path), ..Self::watch(title) },
+        }
     }
 
-    /// The exercise or challenge at this path, if guests can do it.
+    /// The page without its query, under which the guests' work is kept.
+    pub fn path(&self) -> &str {
+        path_of(&self.page)
+    }
+
+    /// The task at this path, if guests can do it.
     pub fn task(state: &AppState, path: &str) -> Option<Self> {
         Self::tasks(state).into_iter().find(|task| task.page == path)
     }
 
-    /// All exercises and challenges that can be assigned.
+    /// All exercises, challenges and incidents that can be assigned.
     pub fn tasks(state: &AppState) -> Vec<Self> {
         let task = |kind, prefix: &str, name: &str, title: &str| {
             Self::new(kind, title, &format!("{prefix}{name}"), format!("The class is working on: {title}"))
@@ -97,11 +113,13 @@ impl Activity {
         let exercises = exercises.filter(|it| state.scripts.has(it.database));
         let exercises = exercises.map(|it| task(Kind::Exercise, EXERCISES, &it.name, &it.title));
         let challenges = catalog.challenges.iter();
-        exercises.chain(challenges.map(|it| task(Kind::Challenge, CHALLENGES, &it.name, &it.title))).collect()
+        let challenges = challenges.map(|it| task(Kind::Challenge, CHALLENGES, &it.name, &it.title));
+        let incidents = ALL_INCIDENTS.iter().map(|it| task(Kind::Incident, INCIDENTS, it.name, it.title));
+        exercises.chain(challenges).chain(incidents).collect()
     }
 
-    /// Whether this is an exercise or a challenge.
+    /// Whether this is an exercise, a challenge or an incident.
     pub fn is_task(&self) -> bool {
-        matches!(self.kind, Kind::Exercise | Kind::Challenge)
+        matches!(self.kind, Kind::Exercise | Kind::Challenge | Kind::Incident)
     }
 }

@@ -99,7 +99,9 @@ impl ClassFile {
         let goes_on = match activity.kind {
             _ if !is_same_talk => false,
             Kind::Vote => question.is_some_and(|stop| vote::put_to_the_room(state, &stop.link, true).is_ok()),
-            Kind::Exercise | Kind::Challenge => Activity::task(state, &activity.page).is_some(),
+            Kind::Exercise | Kind::Challenge | Kind::Incident => {
+                Activity::task(state, activity.path()).is_some()
+            }
             Kind::Wait | Kind::Watch | Kind::Buy => true,
         };
         if !goes_on {

@@ -7,11 +7,13 @@ use axum::http::Uri;
 use lab::catalog::{Catalog, EngineCard};
 use lab::lesson::LessonPart;
 use lab::query::workbench_address;
+use lab::shop::incidents::{self, Incident};
 use lab::shop::scenes::SceneSpec;
 use lab::shop::{ORDERS_PER_S, Protection, Protections, ProtectionsPatch, REPLICAS, SHOP_BROKER_PORT};
 use lab::spec::Spec;
 use lab::teaching::lesson_file::{Lessons, check_name};
 
+use super::activity::{CASE_KEY, INCIDENTS};
 use crate::support::text::clip;
 
 /// The path prefix of the labs' pages.
@@ -133,7 +135,22 @@ pub(super) fn link_problem(link: &str, catalog: &Catalog) -> Option<String> {
     match path_of(link) {
         COMPARE => check_compared(link, catalog).err(),
         DASHBOARD => check_dashboard(link, catalog).err(),
-        _ => None,
+        path => check_incident(path.strip_prefix(INCIDENTS)?, link).err(),
+    }
+}
+
+/// Checks the name and the case in an incident's address.
+fn check_incident(name: &str, link: &str) -> Result<(), String> {
+    let incident = Incident::named(name).ok_or_else(|| {
+        let names = Vec::from_iter(incidents::INCIDENTS.iter().map(|incident| incident.name));
+        format!("there is no incident {:?}; it must be one of {}.", clip(name), names.join(", "))
+    })?;
+    let last = incident.cases.len();
+    match query_value(link, CASE_KEY) {
+        Some(case) if !case.parse::<usize>().is_ok_and(|number| (1..=last).contains(&number)) => {
+            Err(format!("{CASE_KEY} is {:?}; it must be a whole number from 1 to {last}.", clip(&case)))
+        }
+        _ => Ok(()),
     }
 }
 

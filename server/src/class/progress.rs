@@ -1,4 +1,4 @@
-//! Assigns an exercise or a challenge, takes the guests' reports, and shows the counts or one attempt on the projector.
+//! Assigns a task, takes the guests' reports, and shows the counts or one attempt on the projector.
 
 use app::parts::step_view::{Grid, Headline, Program, Rows, StepView, Trace, with_code};
 use app::words::playground::FINAL_ROWS;
@@ -9,11 +9,12 @@ use axum::response::{Html, IntoResponse, Redirect, Response};
 use axum::routing::{get, post};
 use engine::script::Table;
 use lab::challenge::{ChallengeResult, struck};
+use lab::shop::incidents::Incident;
 use lab::wire::ViewState;
 use leptos::prelude::*;
 use serde::Deserialize;
 
-use super::activity::{Activity, CHALLENGES, EXERCISES};
+use super::activity::{Activity, CHALLENGES, EXERCISES, INCIDENTS};
 use super::follow::FOLLOWS;
 use super::judged::judged_entries;
 use super::links::path_of;
@@ -38,7 +39,7 @@ const POLL_INTERVAL_S: u32 = 3;
 /// The states, in the order in which they are counted.
 const STATES: [Progress; 4] = [Progress::Solved, Progress::Started, Progress::Stuck, Progress::NotStarted];
 
-/// Names an exercise or a challenge by its path. A guest's report may add a finished run of the challenge.
+/// Names a task by its path. A guest's report may add a finished run of the challenge.
 #[derive(Debug, Deserialize)]
 struct TaskForm {
     page: String,
@@ -187,7 +188,8 @@ fn projector_page(state: &AppState, layout: &Layout, headers: &HeaderMap) -> Htm
     let content = match state.room.shown() {
         Some(attempt) => attempt_view(&attempt),
         None if activity.is_task() => {
-            let is_stop = clock::current_stop(state).is_some_and(|stop| path_of(&stop.link) == activity.page);
+            let is_stop =
+                clock::current_stop(state).is_some_and(|stop| path_of(&stop.link) == activity.path());
             view! {
                 <div class="wall working">
                     {task_view(state, &activity)}
@@ -212,7 +214,12 @@ fn task_view(state: &AppState, activity: &Activity) -> AnyView {
     let catalog = state.lab.catalog();
     let exercise = activity.page.strip_prefix(EXERCISES).and_then(|name| state.exercises.get(name));
     let challenge = activity.page.strip_prefix(CHALLENGES).and_then(|name| catalog.challenge(name));
-    let text = exercise.map(|it| &it.about.task).or(challenge.map(|it| &it.setting));
+    let incident = activity.path().strip_prefix(INCIDENTS).and_then(Incident::named);
+    let text = exercise.map(|it| it.about.task.as_str()).or(challenge.map(|it| it.setting.as_str()));
+    let text = text.or(incident.map(|it| it.about));
+    let method = incident.map(|_| {
+        view! { <p class="question">"Read the ticket on your screen. Find its cause in the tables, and deploy one fix."</p> }
+    });
     let aim = challenge.and_then(|it| {
         let aim = app::words::challenge::aim(it, &catalog.invariant(&it.invariant)?.title);
         Some(view! { <p class="question">{aim}</p> })
@@ -220,8 +227,9 @@ fn task_view(state: &AppState, activity: &Activity) -> AnyView {
     let starter = exercise.map(|it| view! { <pre>{it.about.starter.trim_end().to_owned()}</pre> });
     view! {
         <div class="task" data-testid="room-task">
-            <p>{text.map(|text| with_code(text))}</p>
+            <p>{text.map(with_code)}</p>
             {aim}
+            {method}
             {starter}
             <p><a href=activity.page.clone()>"Open the task"</a></p>
         </div>

@@ -66,7 +66,7 @@ pub(super) fn nickname(typed: &str) -> Result<&str, String> {
     Ok(name)
 }
 
-/// How far a guest is with an exercise or a challenge.
+/// How far a guest is with a task.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, JsonSchema)]
 #[serde(rename_all = "kebab-case")]
 #[schemars(rename = "RoomProgress")]
@@ -89,9 +89,9 @@ pub(crate) struct GuestStatus {
     pub name: String,
     /// Whether one of the guest's pages is connected.
     pub online: bool,
-    /// The names of the exercises and challenges that the guest has solved.
+    /// The names of the exercises, challenges and incidents that the guest has solved.
     pub solved: Vec<String>,
-    /// The progress on the assigned exercise or challenge; null if none is assigned.
+    /// The progress on the assigned task; null if none is assigned.
     pub progress: Option<Progress>,
     /// The kept attempts at the assigned exercise, oldest first.
     #[serde(skip)]
@@ -108,7 +108,7 @@ pub(crate) struct Score {
     pub right_votes: usize,
 }
 
-/// A guest's work on one exercise or challenge.
+/// A guest's work on one task.
 #[derive(Debug)]
 struct Work {
     failures: u32,
@@ -163,7 +163,7 @@ impl Guest {
 
     fn status(&self, activity: &Activity, now: Instant) -> GuestStatus {
         let solved = self.work.iter().filter(|(_, work)| work.is_solved);
-        let progress = self.work.get(&activity.page).map_or(Progress::NotStarted, |work| work.progress(now));
+        let progress = self.work.get(activity.path()).map_or(Progress::NotStarted, |work| work.progress(now));
         GuestStatus {
             id: self.id,
             name: match self.nickname.as_str() {
@@ -300,7 +300,7 @@ impl Roster {
     /// Records that a guest has begun the assigned task. Other pages are ignored.
     pub(crate) fn start(&self, id: Uuid, page: &str) {
         self.change(|room| {
-            let is_assigned = room.activity.is_task() && room.activity.page == page;
+            let is_assigned = room.activity.is_task() && room.activity.path() == page;
             if let Some(guest) = room.guest(id).filter(|_| is_assigned) {
                 guest.work_on(page);
             }

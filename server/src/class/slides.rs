@@ -37,8 +37,7 @@ const EXAMPLE: [(&str, &str); 4] = [
     ("\\endif", "Another request may run between any two statements. Your variables do not notice that."),
 ];
 const HOMEWORK: [&str; 3] = [
-    "Run `interleave serve` on your own machine, and do the remaining exercises. Start with \u{201c}Shipped, then \
-     paid\u{201d}, about events out of order.",
+    "Run `interleave serve` on your own machine, and open Learn. Solve the remaining incidents and exercises.",
     "The repository's `examples/events` has an outbox relay, Kafka consumers and four bugs. Find them with \
      `interleave test`, and fix them.",
     "In your own service, find one handler that reads, decides and writes. `interleave test --init` starts its test.",
@@ -133,7 +132,7 @@ fn syntax() -> AnyView {
     .into_any()
 }
 
-/// The talk's exercises and challenges, in its order.
+/// The talk's tasks, in its order.
 fn tasks(state: &AppState) -> Vec<Activity> {
     let mut tasks = Vec::new();
     for stop in state.talk.iter().flat_map(|talk| &talk.stops) {

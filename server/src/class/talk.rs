@@ -52,7 +52,7 @@ const FROM_DESK: &str = "desk";
 /// The pages that have a presentation mode.
 const PRESENTABLE_PAGES: [&str; 4] = ["/labs/", "/runs/", "/compare?", "/dashboard"];
 /// The top-level pages, without the slash.
-const PAGES: [&str; 20] = [
+const PAGES: [&str; 21] = [
     "",
     "dashboard",
     "sql",
@@ -66,6 +66,7 @@ const PAGES: [&str; 20] = [
     "summary",
     "challenges",
     "exercises",
+    "incidents",
     "runs",
     "compare",
     "room",
@@ -150,7 +151,9 @@ fn is_page(link: &str, catalog: &Catalog) -> bool {
     match path.trim_start_matches('/').trim_end_matches('/').split_once('/') {
         Some(("lessons", name)) => catalog.lessons.iter().any(|lesson| lesson.name == name),
         Some(("recipes", name)) => app::words::recipes::find(name).is_some(),
-        Some((folder, _)) => ["labs", "exercises", "runs", "api", "room", "talk"].contains(&folder),
+        Some((folder, _)) => {
+            ["labs", "exercises", "incidents", "runs", "api", "room", "talk"].contains(&folder)
+        }
         None => PAGES.contains(&path.trim_matches('/')),
     }
 }

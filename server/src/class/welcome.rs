@@ -56,7 +56,7 @@ async fn show(
     let activity = state.room.activity();
     let status = |text: &'static str| view! { <p role="status">{text}</p> }.into_any();
     let (title, content) = match activity.kind {
-        Kind::Buy | Kind::Challenge | Kind::Exercise => {
+        Kind::Buy | Kind::Challenge | Kind::Exercise | Kind::Incident => {
             return Ok((cookie, Redirect::to(&activity.page)).into_response());
         }
         Kind::Vote => vote::render(&state, &layout, Some(FROM_WELCOME), &headers).await?,

@@ -451,3 +451,16 @@ async fn sale_returns_the_guests_to_the_projectors_shop_and_empties_it() {
     }
     assert!(status(&projected).await["sale"].is_null());
 }
+
+#[tokio::test]
+async fn stop_with_an_unknown_incident_or_case_is_reported() {
+    let (mut talk, catalog) =
+        (Talk::read("workshop".as_ref()).unwrap(), Workshop::open().await.catalog().await);
+    for (link, cause) in
+        [("/incidents/parcels", "two-parcels"), ("/incidents/two-parcels?case=3", "from 1 to 2")]
+    {
+        talk.stops[0].link = link.to_owned();
+        let problems = talk.problems(&catalog);
+        assert!(matches!(&problems[..], [only] if only.contains(cause)), "{problems:?}");
+    }
+}

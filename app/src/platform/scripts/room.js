@@ -153,7 +153,7 @@ addEventListener("DOMContentLoaded", () => {
     fetch("/class/progress", { method: "POST", body, keepalive: true }).catch(() => {});
   };
   const start = (event) => {
-    const isAssigned = ["exercise", "challenge"].includes(activity?.kind) && isAt(activity.page);
+    const isAssigned = ["exercise", "challenge", "incident"].includes(activity?.kind) && isAt(activity.page);
     if (hasStarted || !isAssigned || !event.target.closest("main :is(button, textarea, [contenteditable])")) return;
     hasStarted = true;
     report({});

@@ -80,7 +80,7 @@ fn row(guest: &GuestStatus, question: Option<&Question>) -> AnyView {
     .into_any()
 }
 
-/// The form that assigns an exercise or a challenge without a talk.
+/// The form that assigns a task without a talk.
 pub(super) fn assignment_form(state: &AppState) -> AnyView {
     let tasks = Activity::tasks(state);
     let options = |kind: Kind| -> Vec<AnyView> {
@@ -95,6 +95,7 @@ pub(super) fn assignment_form(state: &AppState) -> AnyView {
             <select id="task" name="page">
                 <optgroup label="Exercises">{options(Kind::Exercise)}</optgroup>
                 <optgroup label="Challenges">{options(Kind::Challenge)}</optgroup>
+                <optgroup label="Incidents">{options(Kind::Incident)}</optgroup>
             </select>
             <button class="button">"Assign"</button>
         </form>
