@@ -1,5 +1,6 @@
 // The built-in workshop from its first stop to its last, with a teacher, a projector and five phones.
 import { readFileSync } from 'node:fs';
+import { fileURLToPath } from 'node:url';
 import { AxeBuilder } from '@axe-core/playwright';
 import { type Browser, type BrowserContext, type Locator, type Page, expect, test } from '@playwright/test';
 import { Server } from './server.js';
@@ -13,9 +14,9 @@ const LAPTOP = { width: 1440, height: 900 };
 /** A busy machine slows a grade. */
 const GRADED_MS_MAX = 120_000;
 /** The right answers to the workshop's questions, in order. */
-const ANSWERS = ['Two', 'It matches no row', '2000 cents', 'It is skipped, and never charged', 'Nothing', 'Twice'];
+const ANSWERS = ['Two', 'placed', '2000 cents', 'It is skipped, and never charged', 'Nothing', 'Twice'];
 /** The elements that give an answer away. */
-const RESULTS = '.came-out, .has-verdict, .scene-lesson, .timeline-chip[data-cause], [data-testid=timeline-anomaly], [data-testid=challenge-outcome]';
+const RESULTS = '.came-out, .has-verdict, .scene-lesson, .timeline-chip[data-cause], [data-testid=timeline-anomaly], [data-testid=challenge-outcome], [data-testid=incident-verdict][data-solved]';
 
 /** A right or wrong fix in an exercise's file. Guests take them in turn. */
 function fix(link: string, kind: 'answer' | 'wrong', guest = 0): string {
@@ -81,7 +82,7 @@ class Room {
     if (link.includes('scene=')) {
       await expect(this.projector.getByTestId('dashboard')).toHaveAttribute('data-phase', 'live');
       await expect(this.projector.locator('.scene-title > p')).toBeHidden();
-      if (!link.includes('race=1')) await expect(this.projector.getByTestId('dashboard')).toHaveAttribute('data-play', 'ready');
+      if (!/race=1|deliver=1/.test(link)) await expect(this.projector.getByTestId('dashboard')).toHaveAttribute('data-play', 'ready');
     }
     for (const screen of [this.projector, ...this.guests]) {
       if (this.offline.has(screen)) continue;
@@ -112,8 +113,8 @@ class Room {
   }
 }
 
-async function withRoom(browser: Browser, use: (room: Room) => Promise<void>): Promise<void> {
-  const room = new Room(browser, await Server.start(['--share', '--playlist', 'workshop']));
+async function withRoom(browser: Browser, use: (room: Room) => Promise<void>, playlist: string = 'workshop'): Promise<void> {
+  const room = new Room(browser, await Server.start(['--share', '--playlist', playlist]));
   try {
     await room.open();
     await use(room);
@@ -173,11 +174,30 @@ async function sell(room: Room, headline: string): Promise<void> {
   }
 }
 
-async function loseAnUpdate(phone: Page): Promise<void> {
-  for (const buyer of [1, 2, 1, 2]) {
+async function loseADelta(phone: Page): Promise<void> {
+  for (const button of ['step-publisher', 'step-publisher', 'step-consumer-1', 'step-consumer-2', 'step-consumer-2', 'game-finish']) {
     await expect(phone.getByTestId('game')).toHaveAttribute('data-phase', 'choose');
-    await phone.getByTestId(`step-buyer-${buyer}`).click();
+    await phone.getByTestId(button).click();
   }
+  await expect(phone.getByTestId('challenge-outcome')).toHaveAttribute('data-outcome', 'solved');
+}
+
+async function deliverLate(projector: Page): Promise<void> {
+  for (const [delivered, version] of [1, 3, 2].entries()) {
+    await projector.getByTestId(`deliver-${version}`).click();
+    await expect(projector.getByTestId('deliver')).toHaveAttribute('data-steps', String(delivered + 1));
+  }
+  await expect(projector.getByTestId('deliver-verdict')).toHaveAttribute('data-broken', 'true');
+}
+
+/** Each guest deploys the fix of the case that they have drawn. */
+async function solveIncident(room: Room): Promise<void> {
+  await room.everyone(async (phone) => {
+    await expect(phone).toHaveURL(/case=\d/);
+    await phone.locator(`[data-fix=${phone.url().includes('case=1') ? 'idempotency-keys' : 'inbox'}]`).click();
+    await expect(phone.getByTestId('incident-verdict')).toHaveAttribute('data-solved', 'true', { timeout: GRADED_MS_MAX });
+  });
+  await expect(room.desk.locator('[data-now=Solved]')).toHaveCount(room.guests.length);
 }
 
 async function stepRace(projector: Page): Promise<void> {
@@ -303,17 +323,17 @@ test('a guest keeps up with skipped stops, and stays in the class after a restar
     // The teacher moves on twice while the phone is still loading the first exercise.
     await phone.route(`**${STOPS[5]!.link}`, async (route) => {
       const response = await route.fetch();
-      for (const number of [7, 8]) await room.projector.goto(`/talk/${number}`);
+      for (const number of [8, 10]) await room.projector.goto(`/talk/${number}`);
       await route.fulfill({ response }).catch(() => {});
     });
     await room.desk.request.get('/talk/6');
-    await expect(phone).toHaveURL(new RegExp(STOPS[7]!.link));
+    await expect(phone).toHaveURL(new RegExp(STOPS[9]!.link));
 
     // A restart would break the download of the page.
     await expect(phone.getByTestId('exercise')).toHaveAttribute('data-phase', 'ready');
     room.server = await room.server.restart();
     await room.desk.getByTestId('room-next').click();
-    await expect(phone).toHaveURL(/dashboard\?buy/);
+    await expect(phone).toHaveURL(new RegExp(STOPS[10]!.link));
     await expect(room.row('Ada')).not.toContainText('offline');
     // A page that is left while it loads reports its aborted downloads.
     room.errors = room.errors.filter((error) => !error.includes('Failed to fetch'));
@@ -341,8 +361,7 @@ test('a teacher and five guests go through the whole workshop', async ({ browser
 
     await room.next(4);
     await room.join('late');
-    await room.everyone(loseAnUpdate);
-    await expect(projector.getByTestId('room-headline')).toHaveText('5 of 5 solved');
+    await sell(room, 'Sold out: 2 people hold 2 tickets');
 
     await room.next(5);
     await room.everyone((phone) => expect(phone.getByTestId('room-syntax')).toBeVisible());
@@ -352,24 +371,28 @@ test('a teacher and five guests go through the whole workshop', async ({ browser
     await getStuck(room, first.link, '<b>Ada</b>');
     await solve(room, first.link);
 
+    await room.next(7);
+    await playScene(projector);
+
     // One guest is offline while the class moves on, and catches up without a press.
     const sleeper = room.guests[1]!.context();
     await sleeper.setOffline(true);
     room.offline.add(room.guests[1]!);
     await expect(room.row('two')).toContainText('offline');
-    await room.next(7);
+    await room.next(8);
     await expect(desk.getByTestId('room-count')).toHaveText('0 of 4 voted');
     await sleeper.setOffline(false);
     room.offline.clear();
     await vote(room, answers.shift()!);
 
-    for (let number = 8; number <= STOPS.length; number++) {
+    for (let number = 9; number <= STOPS.length; number++) {
       const { ask, link, title } = await room.next(number);
       if (ask) await vote(room, answers.shift()!);
       else if (link.startsWith('/exercises/')) await solve(room, link);
-      else if (link.includes('sale=1')) await sell(room, 'Sold out: 2 people hold 2 tickets');
+      else if (link.startsWith('/challenges/')) await room.everyone(loseADelta);
+      else if (link.startsWith('/incidents/')) await solveIncident(room);
       else await room.everyone((phone) => expect(phone.getByRole('heading', { level: 1 })).toHaveText(title));
-      if (link.includes('race=1')) await stepRace(projector);
+      if (link.includes('deliver=1')) await deliverLate(projector);
       else if (link.includes('scene=')) await playScene(projector);
       if (link.startsWith('/dashboard')) await expect(projector.getByTestId('dashboard')).toHaveAttribute('data-phase', 'live');
     }
@@ -377,8 +400,86 @@ test('a teacher and five guests go through the whole workshop', async ({ browser
     await expect(room.guests[1]!.getByTestId('room-score')).toHaveText('You solved 6 of 6 tasks. You were right in 6 of 6 votes.');
     await Promise.all([projector, room.guests[1]!].map(expectAccessible));
     const { guests } = await (await desk.request.get('/api/v1/room')).json();
-    const solved = ['two-buyers', 'idempotency-key', 'inbox', 'lost-update', 'outbox', 'oversell'];
+    const solved = ['small-steps', 'inbox', 'lost-update', 'out-of-order', 'outbox', 'two-parcels'];
     expect(guests).toMatchObject(['<b>Ada</b>', 'two', 'three', 'Guest 4', 'late'].map((name) => ({ name, online: true, solved })));
     expect(answers).toEqual([]);
   });
 });
+
+const KINDS_FILE = fileURLToPath(new URL('kinds-of-stop.json', import.meta.url));
+const KINDS: string[] = JSON.parse(readFileSync(KINDS_FILE, 'utf8')).stops.map((stop: Stop) => stop.title);
+
+/** Uses each kind of stop, and leaves it without tidying up. */
+const USES: Record<string, (room: Room, phone: Page) => Promise<void>> = {
+  async sale({ desk, projector }, phone): Promise<void> {
+    await expect(phone.getByTestId('dashboard')).toHaveAttribute('data-phase', 'live');
+    await expect(projector.getByTestId('sale-holders')).not.toContainText('Ada');
+    await desk.getByTestId('room-countdown').click();
+    await expect(phone.getByTestId('sale-headline')).toContainText('Buy now');
+    await phone.getByTestId('buy').click();
+    await expect(projector.getByTestId('sale-holders')).toContainText('Ada');
+  },
+  async race({ projector }): Promise<void> {
+    await stepRace(projector);
+    await projector.getByTestId('race-again').click();
+    await expect(projector.getByTestId('race')).toHaveAttribute('data-steps', '0');
+  },
+  async delivery({ projector }): Promise<void> {
+    await deliverLate(projector);
+    await projector.getByTestId('deliver-again').click();
+    await expect(projector.getByTestId('deliver')).toHaveAttribute('data-steps', '0');
+  },
+  scene: ({ projector }): Promise<void> => playScene(projector),
+  async faults({ projector }, phone): Promise<void> {
+    const id = await projector.getByTestId('dashboard').getAttribute('data-system');
+    const shop = await (await phone.request.get('/api/v1/systems/teacher')).json();
+    expect(shop).toMatchObject({ id, sale: null, traffic: { random_faults: true } });
+  },
+  async vote({ desk, projector }, phone): Promise<void> {
+    await phone.locator('.ballot').getByRole('button').first().click();
+    await expect(projector.locator('.turnout')).toContainText('1 vote');
+    await desk.getByTestId('room-run').click();
+    await expect(projector.getByTestId('vote-run')).toBeVisible();
+    await expect(phone.getByTestId('vote-closed')).toBeVisible();
+  },
+  exercise: (_, phone): Promise<void> => expect(phone.getByTestId('exercise')).toHaveAttribute('data-phase', 'ready'),
+  challenge: (_, phone): Promise<void> => expect(phone.getByTestId('game')).toHaveAttribute('data-phase', 'choose'),
+  incident: solveIncident,
+  slide: (_, phone): Promise<void> => expect(phone.getByTestId('room-syntax')).toBeVisible(),
+};
+
+/** Jumps from the desk to each of these kinds of stop in turn, and uses it. */
+async function jumpThrough(browser: Browser, kinds: string[]): Promise<void> {
+  const jump = async (room: Room, phone: Page, kind: string): Promise<void> => {
+    const { desk, projector } = room;
+    await room.isListening();
+    await Promise.all([projector.waitForEvent('load'), desk.goto(`/talk/${KINDS.indexOf(kind) + 1}?desk`)]);
+    if (projector.url().includes('/dashboard')) {
+      await expect(projector.getByTestId('dashboard')).toHaveAttribute('data-phase', 'live');
+      if (kind !== 'sale') await expect(phone.getByRole('heading', { level: 1 })).toHaveText(kind);
+    } else {
+      await expect(projector.locator('.answers, [data-testid=room-task], [data-testid=room-syntax]')).toBeVisible();
+    }
+    await USES[kind]!(room, phone);
+  };
+  const walk = async (room: Room): Promise<void> => {
+    const phone = await room.join('Ada');
+    for (const [index, kind] of kinds.entries()) {
+      await test.step(`${kinds[index - 1] ?? 'start'} to ${kind}`, () => jump(room, phone, kind));
+    }
+  };
+  await withRoom(browser, walk, KINDS_FILE);
+}
+
+test('back from a race, phones buy in the shop on the projector', async ({ browser }) => {
+  test.slow();
+  await jumpThrough(browser, ['sale', 'race', 'sale', 'sale']);
+});
+
+for (const [index, kind] of KINDS.slice(0, -1).entries()) {
+  const others = KINDS.slice(index + 1);
+  test(`jumps both ways between ${kind} and ${others.join(', ')}`, async ({ browser }) => {
+    test.setTimeout(600_000);
+    await jumpThrough(browser, [kind, ...others.flatMap((other) => [other, kind])]);
+  });
+}

@@ -156,6 +156,7 @@ async fn guests_page_follows_every_stop_of_the_workshop() {
             _ if stop.ask => ("vote", "/vote", ""),
             "exercises" => ("exercise", "/room/progress", stop.link.as_str()),
             "challenges" => ("challenge", "/room/progress", stop.link.as_str()),
+            "incidents" => ("incident", "/room/progress", stop.link.as_str()),
             _ if stop.link.contains("sale=1") => ("buy", stop.link.as_str(), "/dashboard?buy"),
             _ => ("watch", stop.link.as_str(), ""),
         };
@@ -210,7 +211,7 @@ async fn workshop_takes_90_minutes_and_half_is_own_work() {
     for stop in &talk.stops {
         let times = stop.notes.strip_prefix(&format!("Minutes {clock} to ")).expect(&stop.title);
         let end: u32 = times.split([',', '.']).next().unwrap().parse().unwrap();
-        if ["/exercises/", "/challenges/"].iter().any(|task| stop.link.starts_with(task)) {
+        if ["/exercises/", "/challenges/", "/incidents/"].iter().any(|task| stop.link.starts_with(task)) {
             own_work += end - clock;
         }
         clock = end;
@@ -235,7 +236,7 @@ async fn desk_moves_the_talk_and_the_projector() {
         "{projector}"
     );
     let desk = room.get(&room.teacher, "/room").await.body;
-    assert!(desk.contains("minutes 17 to 25") && desk.matches("role=\"timer\"").count() == 2, "{desk}");
+    assert!(desk.contains("minutes 12 to 20") && desk.matches("role=\"timer\"").count() == 2, "{desk}");
     room.get(&room.teacher, "/talk/back?desk").await;
     assert_eq!(room.get(&room.teacher, "/talk/shown").await.header("location"), "/room/syntax");
 }

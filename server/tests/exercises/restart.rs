@@ -40,7 +40,9 @@ async fn class_begins_in_a_released_data_folder_and_survives_restarts() {
     assert_eq!(guests(&second).await, json!([ada]));
     assert_eq!(second.send(&guest, "GET /class", "").await.header("location"), "/exercises/lost-update");
     assert!(second.send(&teacher, "GET /room/attempts/1", "").await.body.contains("update account"));
-    second.send(&teacher, "GET /talk/next?desk", "").await;
+    for _ in 0..2 {
+        second.send(&teacher, "GET /talk/next?desk", "").await;
+    }
     join(&second, "Grace").await;
     let is_saved = async {
         while !fs::read_to_string(data.0.join(FILE)).unwrap().contains("Grace") {
@@ -137,8 +139,8 @@ async fn continue_released_class((stops, saves_title): (&str, bool), number: usi
 
 #[tokio::test]
 async fn released_class_continues_at_its_stop_or_the_next() {
-    // Stop 19 was the ending at first, and later a scene. Stop 16 was an exercise.
-    for (release, number) in [(0, 19), (2, 19), (3, 16)] {
+    // Stop 19 was the ending at first, and later a scene. Stop 15 was an exercise.
+    for (release, number) in [(0, 19), (2, 19), (3, 15)] {
         continue_released_class(RELEASED_WORKSHOPS[release], number).await;
     }
 }
