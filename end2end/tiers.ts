@@ -47,6 +47,7 @@ const FAST: Record<string, string[]> = {
   'dashboard.hydrated': ['one click from home', 'breaks the data, Why? explains it', 'a dropped feed', 'five guests'],
   'delivery.hydrated': ['a duplicate ships twice'],
   'engine.hydrated': ['PostgreSQL breaks like SQLite'],
+  'essentials.hydrated': ['Learn offers', 'numbered along'],
   'exercises.hydrated': ['a learner breaks'],
   'explore.hydrated': ['four of six orders'],
   'export.hydrated': ['saved as one file'],

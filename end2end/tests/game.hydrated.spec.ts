@@ -89,7 +89,7 @@ test('a lost update is missed, undone and won, and the path counts it', async ({
   await play(lab, ['step-buyer-2', 'step-buyer-1', 'step-buyer-2']);
   await ends(lab, 'solved');
   await expect(lab.at('game-evidence').first()).toBeVisible();
-  await expect(lab.at('challenge-next')).toHaveAttribute('href', '/challenges/two-buyers-safe');
+  await expect(lab.at('challenge-next')).toHaveAttribute('href', '/lessons/wait-your-turn');
   await lab.open('/lessons');
   await expect(lab.at('path-done')).toHaveText(/^1 of/);
 });

@@ -63,13 +63,13 @@ async function walk(lab: Lab, origin: string): Promise<string[]> {
     const address = (await link.getAttribute('href'))!;
     expect(visited).not.toContain(address);
     await link.click();
-    await lab.page.waitForURL((url) => url.pathname + url.search === address);
+    await lab.page.waitForURL((url) => url.pathname + url.search.replace(/\?case=\d$/, '') === address);
     await lab.isAwake();
     if (address === '/summary') break;
     visited.push(address);
   }
   expect(count).toBe(`0 of ${visited.length} done`);
-  expect(visited.at(-1)).toBe('/challenges/the-whole-way');
+  expect(visited.slice(-4)).toEqual(['/challenges/the-whole-way', '/incidents/two-parcels', '/incidents/still-paid', '/incidents/wrong-count']);
   await expect(lab.at('summary-test')).toHaveAttribute('href', '/services');
   return visited;
 }

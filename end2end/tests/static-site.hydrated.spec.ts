@@ -9,6 +9,7 @@ import { Watch } from './watch.js';
 
 const TEST_MS_MAX = 900_000;
 const SCENES_ON_PATH = 2;
+const INCIDENTS_ON_PATH = 3;
 const POSTGRES = process.env.INTERLEAVE_TEST_POSTGRES ?? '';
 /** The origin in the pages' tags. Nothing is requested from it. */
 const PUBLISHED = 'https://lab.example';
@@ -85,7 +86,20 @@ test('the tour and a lesson play, and progress stays in the browser', async ({ p
   await page.getByTestId('path-next').click();
   await arrives(page, `${BASE}/lessons/wait-your-turn/`);
   await open(page, `${BASE}/lessons/`);
-  await expect(page.getByTestId('path-done')).toHaveText(new RegExp(`^1 of ${site.lessons.length + SCENES_ON_PATH}`));
+  await expect(page.getByTestId('path-done')).toHaveText(new RegExp(`^1 of ${site.lessons.length + SCENES_ON_PATH + INCIDENTS_ON_PATH}`));
+});
+
+test('the essentials lead through four scenes and the incidents', async ({ page }) => {
+  await open(page, `${BASE}/lessons/`);
+  await page.getByTestId('path-essentials').click();
+  await expect(page.getByTestId('path-done')).toHaveText('0 of 7 done');
+  await page.getByTestId('path-next').click();
+  for (const name of ['lost-update', 'late-event', 'second-delivery', 'dual-write', 'two-parcels', 'still-paid', 'wrong-count']) {
+    await expect(page).toHaveURL(new RegExp(`/${name}/.*path=essentials`));
+    await page.locator('body[data-hydrated]').waitFor();
+    await page.getByTestId('path-skip').click();
+  }
+  await arrives(page, `${BASE}/summary/?path=essentials`);
 });
 
 /** Presses a button that plays a side, and skips the film. */

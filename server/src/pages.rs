@@ -171,12 +171,13 @@ fn provide_if_some<T: Send + Sync + 'static>(value: Option<T>) {
     }
 }
 
-/// Lists the server's exercises for the pages that link to them.
+/// Lists the server's exercises for the pages that link to them, in the order of the path.
 fn outline(state: &AppState) -> Outline {
     let all = state.exercises.all().iter().map(|exercise| &exercise.about);
     let links =
         all.map(|about| ExerciseLink::new(&about.name, &about.title, &about.summary, about.database.title()));
-    Outline::new(links.collect())
+    let outline = Outline::new(links.collect());
+    LearningPath::with_lessons(&state.lab.catalog(), &outline, &state.lab.lessons()).sorted(outline)
 }
 
 /// Makes the page use the nonce of the policy header, instead of one that leptos generates.

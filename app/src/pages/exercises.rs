@@ -71,7 +71,7 @@ pub(crate) fn show(name: &str) -> AnyView {
     };
     let ExerciseLink { title, summary, .. } = all[index].clone();
     set_title(|| crate::words::titled(&title));
-    let page = Exercise::new(name, all.get(index + 1).cloned());
+    let page = Exercise::new(name);
     Effect::new(move || untrack(|| page.open()));
     let trail = links::trail(Kind::Exercise, name);
     let body = move || match (page.about.get(), page.load_failure.get()) {

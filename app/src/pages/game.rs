@@ -70,7 +70,7 @@ fn Body(index: usize, shelf: CatalogHandle) -> impl IntoView {
                 <Race game />
                 <CommittedRows game />
             </div>
-            <GoalBar game index />
+            <GoalBar game />
             <div class="game-more">
                 <AllSteps game />
                 <p class="sql-row">

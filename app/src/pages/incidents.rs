@@ -7,19 +7,19 @@ mod rows;
 mod solution;
 mod state;
 
-use lab::shop::incidents::{CASE_KEY, CaseFile, INCIDENTS, Incident, PAGE};
+use lab::shop::incidents::{CASE_KEY, CaseFile, INCIDENTS, Incident};
 use leptos::prelude::*;
 
 use self::state::Investigation;
 use super::frame::set_title;
 use super::lost::set_status;
-use super::path::summary;
+use super::path::{Kind, links};
 use crate::parts::step_view::with_code;
 use crate::parts::widgets::Button;
 use crate::platform::browser::{self, StoredList};
 use crate::platform::reactive::{Each, effect, piece, piece_when, press, text};
 use crate::state::address;
-use crate::words::{incidents as words, path as path_words};
+use crate::words::incidents as words;
 
 /// The key under which this browser stores that a case of an incident was solved.
 pub(crate) fn solved_key(name: &str) -> String {
@@ -93,7 +93,7 @@ pub(crate) fn show(name: &str) -> AnyView {
         <div class="incident" data-testid="incident">
             <header class="incident-head">
                 <h1>{incident.title}</h1>
-                {trail(incident)}
+                {links::trail(Kind::Incident, incident.name)}
                 <p class="incident-links">
                     <button type="button" class="link-button" aria-expanded=expanded on:click=toggle>{words::HINT}</button>
                     <a href=another data-testid="incident-another">{words::ANOTHER_CASE}</a>
@@ -123,29 +123,8 @@ fn case(page: Investigation, file: CaseFile) -> AnyView {
     .into_any()
 }
 
-/// An incident's number from 1, and the address and the text of the link that leads on from it.
-fn onward(incident: &Incident) -> (usize, String, String) {
-    let number = INCIDENTS.iter().take_while(|earlier| earlier.name != incident.name).count() + 1;
-    match INCIDENTS.get(number) {
-        Some(next) => (number, next.address(), words::named(next.title)),
-        None => (number, summary::PAGE.to_owned(), path_words::AT_THE_END.to_owned()),
-    }
-}
-
-fn trail(incident: &Incident) -> AnyView {
-    let (number, href, _) = onward(incident);
-    view! {
-        <nav class="path-trail" aria-label=path_words::TRAIL>
-            <a href=PAGE>{words::place(number, INCIDENTS.len())}</a>
-            <a class="path-skip" href=href data-testid="path-skip">{path_words::SKIP}</a>
-        </nav>
-    }
-    .into_any()
-}
-
 fn next(incident: &Incident) -> AnyView {
-    let (_, href, label) = onward(incident);
-    view! { <a class="button primary path-next" href=href data-testid="path-next">{label}</a> }.into_any()
+    links::next(Kind::Incident, incident.name)
 }
 
 /// Renders the note on a symptom's look-alikes, with the link to their incident.

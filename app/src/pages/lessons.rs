@@ -1,14 +1,17 @@
 //! Renders the learning path: the topics by lab, each with its lesson, challenges and exercises, and this browser's progress.
 
+mod essentials;
+
 use lab::catalog::LabCard;
 use lab::lesson::Lesson;
+use lab::shop::incidents::INCIDENTS;
 use leptos::prelude::*;
 
 use super::frame::set_title;
 use super::lost::unreadable;
 use super::outline::Outline;
 use super::path::progress::Progress;
-use super::path::{Kind, LearningPath, Step, summary};
+use super::path::{Kind, LearningPath, Step, Track, summary};
 use super::route::EXERCISES;
 use super::{glossary, labs, runs};
 use crate::pages::page_data::PageData;
@@ -23,12 +26,25 @@ use crate::words::{challenge as challenge_words, frame, home, lesson as words, p
 /// The path of this page. A lesson's path adds its name.
 pub const PAGE: &str = "/lessons";
 
-/// A lesson, and the steps that practise it.
+/// A lesson or a scene, and the steps that practise it.
 #[derive(Clone)]
 struct Topic {
-    lesson: Lesson,
+    title: String,
+    aim: String,
     step: Step,
     tasks: Vec<Step>,
+}
+
+impl Topic {
+    fn at(path: &LearningPath, index: usize, title: &str, aim: &str) -> Option<Self> {
+        let mut steps = path.steps.iter().filter(|step| step.topic == index).cloned();
+        Some(Self {
+            title: title.to_owned(),
+            aim: aim.to_owned(),
+            step: steps.next()?,
+            tasks: steps.collect(),
+        })
+    }
 }
 
 /// Renders the path, or the reason why it could not be read.
@@ -40,12 +56,9 @@ pub fn show(PageData { catalog, problem, .. }: PageData) -> AnyView {
     }
 }
 
-fn topics(lessons: &[Lesson], path: &LearningPath) -> Vec<Topic> {
-    let topic = |(index, lesson): (usize, &Lesson)| {
-        let mut steps = path.steps.iter().filter(|step| step.topic == index).cloned();
-        Some(Topic { lesson: lesson.clone(), step: steps.next()?, tasks: steps.collect() })
-    };
-    lessons.iter().enumerate().filter_map(topic).collect()
+fn topics_of(lab: &str, lessons: &[Lesson], path: &LearningPath) -> Vec<Topic> {
+    let own = lessons.iter().enumerate().filter(|(_, lesson)| lesson.lab == lab);
+    own.filter_map(|(index, lesson)| Topic::at(path, index, &lesson.title, &lesson.aim)).collect()
 }
 
 #[component]
@@ -54,7 +67,12 @@ fn Topics(shelf: CatalogHandle) -> impl IntoView {
     let outline = embedded::read().unwrap_or_else(|| Outline::new(Vec::new()));
     let path =
         embedded::read().unwrap_or_else(|| shelf.with_value(|catalog| LearningPath::new(catalog, &outline)));
-    let (labs, all) = shelf.with_value(|catalog| (catalog.labs.clone(), topics(&catalog.lessons, &path)));
+    let short = Track::Essentials.select(&path);
+    if Track::current() == Track::Essentials {
+        return essentials::page(short, progress);
+    }
+    let (ending, duration) = (ending(&path, progress), duration(&path));
+    let labs = shelf.with_value(|catalog| catalog.labs.clone());
     let own: Vec<Step> = path.steps.iter().filter(|step| step.topic == path.topics).cloned().collect();
     let own = (!own.is_empty()).then(|| {
         view! {
@@ -65,7 +83,7 @@ fn Topics(shelf: CatalogHandle) -> impl IntoView {
         }
     });
     let labs = labs.into_iter().map(|lab| {
-        let topics: Vec<Topic> = all.iter().filter(|topic| topic.lesson.lab == lab.name).cloned().collect();
+        let topics = shelf.with_value(|catalog| topics_of(&lab.name, &catalog.lessons, &path));
         view! { <LabTopics lab topics progress /> }.into_any()
     });
     let labs = labs.collect_view();
@@ -84,25 +102,66 @@ fn Topics(shelf: CatalogHandle) -> impl IntoView {
         <div class="challenges">
             <div class="home-head">
                 <h1>{words::TITLE}</h1>
+            </div>
+            {essentials::offer(&short, progress)}
+            <div class="home-head">
+                <h2>{path_words::FULL}{duration}</h2>
                 <p>{about}</p>
                 <Summary path progress />
             </div>
             {labs}
             {own}
-            <section class="path panel" aria-labelledby="path-end">
-                <div class="path-head">
-                    <h2 id="path-end">{path_words::summary::TITLE}</h2>
-                    <a class="button" href=summary::PAGE>{path_words::TO_SUMMARY}</a>
-                </div>
-            </section>
+            {ending}
             <p class="reference-links" data-testid="path-lists">{frame::LISTS}{lists}</p>
         </div>
     }
+    .into_any()
+}
+
+fn duration(path: &LearningPath) -> AnyView {
+    let text = path_words::duration(path.minutes());
+    view! { " "<span class="path-duration">{text}</span> }.into_any()
+}
+
+/// The incidents and the summary, with which both tracks end.
+fn ending(path: &LearningPath, progress: Progress) -> AnyView {
+    let steps = path.steps.iter().filter(|step| step.kind == Kind::Incident).cloned();
+    let incidents = steps.zip(INCIDENTS.iter()).map(|(step, incident)| {
+        let (address, testid) = (step.address(), format!("incident-{}", step.name));
+        let is_solved = Signal::derive(move || progress.is_done(&step));
+        let (title, about) = (incident.title, incident.about);
+        view! {
+            <li>
+                <h3><a href=address data-testid=testid>{title}</a><Tick when=is_solved label=challenge_words::IS_SOLVED /></h3>
+                <p>{about}</p>
+            </li>
+        }
+        .into_any()
+    });
+    let incidents: Vec<AnyView> = incidents.collect();
+    let summary = Track::current().address(summary::PAGE);
+    view! {
+        <section class="path panel" aria-labelledby="path-incidents">
+            <div class="path-head">
+                <h2 id="path-incidents">{path_words::INCIDENTS}</h2>
+                <p class="quiet">{path_words::INCIDENTS_ABOUT}</p>
+            </div>
+            <ol class="path-incidents">{incidents}</ol>
+        </section>
+        <section class="path panel" aria-labelledby="path-end">
+            <div class="path-head">
+                <h2 id="path-end">{path_words::summary::TITLE}</h2>
+                <a class="button" href=summary>{path_words::TO_SUMMARY}</a>
+            </div>
+        </section>
+    }
+    .into_any()
 }
 
 /// The link to the open step, and the counts of the finished steps and lessons.
 #[component]
 fn Summary(path: LearningPath, progress: Progress) -> impl IntoView {
+    let track = Track::current();
     let (all, total, path) = (path.topics, path.main_steps().count(), StoredValue::new(path));
     let count = move |counts: fn(&Step) -> bool| {
         path.with_value(|path| {
@@ -113,21 +172,24 @@ fn Summary(path: LearningPath, progress: Progress) -> impl IntoView {
         (move || count(|step| step.kind == Kind::Lesson), Memo::new(move |_| count(|_| true)));
     let next = move || {
         path.with_value(|path| {
-            progress.open_step(path).map_or_else(|| summary::PAGE.to_owned(), Step::address)
+            progress.open_step(path).map_or_else(|| track.address(summary::PAGE), Step::address)
         })
     };
     let label = move || {
-        if progress.is_empty() {
+        if !path.with_value(|path| progress.has_begun(path)) {
             return words::BEGIN;
         }
         path.with_value(|path| progress.open_step(path).map_or(path_words::TO_SUMMARY, |_| words::CONTINUE))
     };
+    let lessons = (track == Track::Full).then(|| {
+        view! { <span class="quiet live-only" data-testid=testids::LESSONS_DONE>{move || words::done_of(done(), all)}</span> }
+    });
     view! {
         <p class="challenges-done">
             <a class="button primary" href=next data-testid="path-next">{label}</a>
             <progress class="path-progress" aria-hidden="true" max=total value=move || finished.get()></progress>
             <strong data-testid="path-done">{move || words::finished_of(finished.get(), total)}</strong>
-            <span class="quiet live-only" data-testid=testids::LESSONS_DONE>{move || words::done_of(done(), all)}</span>
+            {lessons}
             <Show when=move || !progress.is_empty()>
                 <button type="button" class="link-button" on:click=move |_| progress.reset()>{words::FORGET}</button>
             </Show>
@@ -156,8 +218,9 @@ fn LabTopics(lab: LabCard, topics: Vec<Topic>, progress: Progress) -> impl IntoV
 
 #[component]
 fn TopicRow(topic: Topic, progress: Progress) -> impl IntoView {
-    let Topic { lesson: Lesson { name, title, aim, .. }, step, tasks } = topic;
-    let (number, href, testid) = (step.topic + 1, step.address(), format!("lesson-{name}"));
+    let Topic { title, aim, step, tasks } = topic;
+    let prefix = if step.kind == Kind::Lesson { "lesson" } else { "scene" };
+    let (number, href, testid) = (step.topic + 1, step.address(), format!("{prefix}-{}", step.name));
     let is_done = Signal::derive(move || progress.is_done(&step));
     view! {
         <article class="topic">
@@ -193,6 +256,7 @@ fn Tasks(label: &'static str, tasks: Vec<Step>, progress: Progress) -> impl Into
         let (prefix, done) = match step.kind {
             Kind::Challenge => ("challenge", challenge_words::IS_SOLVED),
             Kind::Exercise => ("exercise", challenge_words::IS_SOLVED),
+            Kind::Incident => ("incident", challenge_words::IS_SOLVED),
             Kind::Lesson | Kind::Scene => ("scene", words::IS_DONE),
         };
         let (testid, title, address) =

@@ -1,16 +1,19 @@
-//! Defines the learning path: each topic's lesson, the steps that cause and fix its bug, and at the end a summary.
+//! Defines the learning path: each topic's lesson, the steps that cause and fix its bug, then the incidents and a summary.
 //!
 //! A topic's other steps are extra. From each of them, Next leads back onto the path.
 
 pub(crate) mod links;
 pub(crate) mod progress;
 pub mod summary;
+mod track;
 
 use lab::catalog::Catalog;
+use lab::shop::incidents::{self, INCIDENTS};
 use lab::shop::scenes::SceneSpec;
 use lab::teaching::lesson_file::{Lessons, Next, NextKind};
 use serde::{Deserialize, Serialize};
 
+pub(crate) use self::track::Track;
 use super::outline::{ExerciseLink, Outline};
 use super::route::EXERCISES;
 use super::{dashboard, lessons};
@@ -18,7 +21,7 @@ use crate::parts::challenge::game_address;
 use crate::platform::embedded::Embedded;
 use crate::words::lesson::exercise_title;
 
-/// Marks the address of a scene that was opened as a step of the path.
+/// Names the track in an address. A scene is a step of the path only with this key.
 pub(crate) const PATH_KEY: &str = "path";
 
 /// The kinds of step.
@@ -28,18 +31,33 @@ pub(crate) enum Kind {
     Scene,
     Challenge,
     Exercise,
+    Incident,
+}
+
+impl Kind {
+    /// An estimate of the minutes that a newcomer needs for such a step.
+    const fn minutes(self) -> usize {
+        match self {
+            Self::Scene | Self::Challenge => 3,
+            Self::Incident => 5,
+            Self::Lesson => 6,
+            Self::Exercise => 8,
+        }
+    }
 }
 
 /// One page of a topic.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct Step {
-    /// The index of the topic's lesson. A teacher's own exercises follow the last topic.
+    /// The index of the topic's lesson. A teacher's own exercises follow the last topic, and then the incidents.
     pub topic: usize,
     pub kind: Kind,
     pub name: String,
     pub title: String,
     /// Whether Next and the progress leave this step out.
     pub is_extra: bool,
+    #[serde(skip)]
+    pub track: Track,
     /// For a lesson, the sets of questions whose answers finish it, by number.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub finished_by: Vec<Vec<usize>>,
@@ -53,6 +71,7 @@ impl Step {
             name: name.to_owned(),
             title: title.to_owned(),
             is_extra: false,
+            track: Track::Full,
             finished_by: Vec::new(),
         }
     }
@@ -65,12 +84,16 @@ impl Step {
     }
 
     pub fn address(&self) -> String {
-        match self.kind {
+        let page = match self.kind {
             Kind::Lesson => format!("{}/{}", lessons::PAGE, self.name),
-            Kind::Scene => format!("{}?scene={}&{PATH_KEY}=1", dashboard::PAGE, self.name),
+            Kind::Scene => {
+                return format!("{}?scene={}&{PATH_KEY}={}", dashboard::PAGE, self.name, self.track.name());
+            }
             Kind::Challenge => game_address(&self.name),
             Kind::Exercise => format!("{EXERCISES}/{}", self.name),
-        }
+            Kind::Incident => format!("{}/{}", incidents::PAGE, self.name),
+        };
+        self.track.address(&page)
     }
 }
 
@@ -122,13 +145,33 @@ impl LearningPath {
                 path.steps.push(Step::of_exercise(path.topics, exercise, catalog));
             }
         }
+        path.add_incidents();
         path
+    }
+
+    fn add_incidents(&mut self) {
+        let topic = self.topics + 1;
+        self.steps.extend(INCIDENTS.iter().map(|it| Step::new(topic, Kind::Incident, it.name, it.title)));
+    }
+
+    /// Puts exercises into the order of the path, so that their numbers rise along it.
+    #[must_use]
+    pub fn sorted(&self, mut outline: Outline) -> Outline {
+        outline.0.sort_by_key(|exercise| {
+            self.steps.iter().position(|step| step.kind == Kind::Exercise && step.name == exercise.name)
+        });
+        outline
+    }
+
+    /// The estimated time for the steps that Next visits.
+    pub(crate) fn minutes(&self) -> usize {
+        self.main_steps().map(|step| step.kind.minutes()).sum()
     }
 
     /// Removes the challenges and the exercises, which need a server.
     #[must_use]
     pub fn lessons_only(mut self) -> Self {
-        self.steps.retain(|step| matches!(step.kind, Kind::Lesson | Kind::Scene));
+        self.steps.retain(|step| matches!(step.kind, Kind::Lesson | Kind::Scene | Kind::Incident));
         self
     }
 
@@ -144,6 +187,12 @@ impl LearningPath {
     /// The step to which Next leads; none before the summary.
     fn after(&self, current: &Step) -> Option<&Step> {
         self.steps.iter().skip_while(|step| *step != current).skip(1).find(|step| !step.is_extra)
+    }
+
+    /// The topic's next task of the same kind, or else the start of the next topic. No lesson is passed.
+    fn skip_target(&self, current: &Step) -> Option<&Step> {
+        let mut later = self.steps.iter().skip_while(|step| *step != current).skip(1);
+        later.find(|step| step.kind == current.kind || step.topic != current.topic)
     }
 
     /// The first open step from the one that was visited last, or else from the start.
@@ -182,6 +231,13 @@ mod tests {
         let walked = std::iter::successors(path.steps.first(), |step| path.after(step));
         assert_eq!(walked.map(|step| &step.name).collect::<Vec<_>>(), ["a", "b", "c", "d", "own-1", "own-2"]);
         assert_eq!(path.after(&path.steps[2]), path.find(Exercise, "c"));
+    }
+
+    #[test]
+    fn skipping_stops_at_the_next_lesson() {
+        let path = path();
+        let targets = [1, 2, 3].map(|index| path.skip_target(&path.steps[index]).unwrap().name.as_str());
+        assert_eq!(targets, ["optional", "d", "d"]);
     }
 
     #[test]

@@ -16,7 +16,6 @@ pub const PLAY: &str = "Play";
 pub const PLAY_AGAIN: &str = "Play again";
 pub const IN_LAB: &str = "Open in the lab";
 pub const TO_GAME: &str = "Play it step by step";
-pub const TO_PATH: &str = "Back to the path";
 
 pub const STEPPER: &str = "Stepper";
 pub const STEPS: &str = "Steps";

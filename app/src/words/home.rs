@@ -24,7 +24,7 @@ pub(crate) const WATCH_LINK: &str = "Watch the shop under random faults";
 
 /// Describes the section Learn.
 pub(crate) const LEARN: &str =
-    "Lessons, labs and challenges show one failure at a time, with the SQL behind it.";
+    "Learn the essentials in an hour, or go deeper with lessons, labs and challenges.";
 pub(crate) const TEACH: &str = "Teach a team in 90 minutes with `--playlist workshop`.";
 pub(crate) const TEACH_LINK: &str = "Try the exercises";
 

@@ -49,10 +49,6 @@ pub fn about_table(table: &str) -> &'static str {
     }
 }
 
-pub fn place(number: usize, all: usize) -> String {
-    format!("Incident {number} of {all}")
-}
-
 pub fn case(number: usize) -> String {
     format!("Case {number}")
 }

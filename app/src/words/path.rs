@@ -7,6 +7,9 @@ pub const LESSON: &str = "Lesson";
 pub const CHALLENGE: &str = "Challenge";
 pub const EXERCISE: &str = "Exercise";
 pub const SCENE: &str = "Scene";
+pub const INCIDENT: &str = "Incident";
+pub const CHAPTER: &str = "Chapter";
+pub const TO_PATH: &str = "Back to the path";
 pub const EXTRA: &str = "Extra";
 pub const SKIP: &str = "Skip";
 pub const AT_THE_END: &str = "Next: the summary";
@@ -16,7 +19,110 @@ pub const DEEPER: &str = "Go deeper";
 pub const DEEPER_ABOUT: &str =
     "These questions are optional. They add more cases, and look closer at the ones above.";
 
-/// The scenes on the path, each with its introduction, which is marked up like a lesson's paragraph.
+pub const FULL: &str = "The full path";
+pub const ESSENTIALS: &str = "The essentials";
+pub const ESSENTIALS_ABOUT: &str = "Watch the four basic failures, and fix each in a few lines of SQL. Then diagnose \
+    three incidents from a shop's rows. There is nothing more to install.";
+/// A static site has no exercises.
+pub const ESSENTIALS_RECORDED: &str =
+    "Watch the four basic failures and their fixes. Then diagnose three incidents from a shop's rows.";
+pub const TO_ESSENTIALS: &str = "Take the essentials";
+pub const FAILURES: &str = "Four failures";
+pub const SHARED: &str = "What you solve here also counts on:";
+pub const INCIDENTS: &str = "Incidents";
+pub const INCIDENTS_ABOUT: &str =
+    "Nothing names the bug. Read the ticket, find the cause in the rows, and deploy a fix.";
+
+/// A chapter of the essentials, with the names of its steps.
+pub struct Chapter {
+    pub title: &'static str,
+    pub aim: &'static str,
+    pub scene: &'static str,
+    pub exercise: &'static str,
+    pub extra_scene: &'static str,
+}
+
+pub const CHAPTERS: &[Chapter] = &[
+    Chapter {
+        title: "Concurrent writes",
+        aim: "Two requests change the same row, and one change is lost.",
+        scene: "lost-update",
+        exercise: "lost-update",
+        extra_scene: "compensation",
+    },
+    Chapter {
+        title: "The order of events",
+        aim: "An old event arrives last, and overwrites newer state.",
+        scene: "late-event",
+        exercise: "out-of-order",
+        extra_scene: "dead-letter",
+    },
+    Chapter {
+        title: "Duplicates",
+        aim: "An event is delivered twice, and its order ships twice.",
+        scene: "second-delivery",
+        exercise: "inbox",
+        extra_scene: "retried-request",
+    },
+    Chapter {
+        title: "The outbox",
+        aim: "A service commits, and crashes before it publishes the event.",
+        scene: "dual-write",
+        exercise: "outbox",
+        extra_scene: "relay-crash",
+    },
+];
+
+/// The scenes of the essentials, each with its introduction, which is marked up like a lesson's paragraph.
+/// The introductions name every cause that an incident can have.
+pub const ESSENTIAL_SCENES: [(&str, &str); 8] = [
+    (
+        "lost-update",
+        "Code that reads a value and writes it back can overwrite another write: a *lost update*. Check a \
+         *version* in the write, or let one UPDATE do the arithmetic. Stock also goes wrong if a \
+         cancelled order never returns its unit: that needs a *compensation*.",
+    ),
+    (
+        "compensation",
+        "A rollback cannot undo what an earlier transaction has committed. A *compensation* undoes it \
+         with a new write. Without one, the stock stays too low.",
+    ),
+    (
+        "late-event",
+        "A *broker* delivers each event to a *consumer*, which updates the *view* that customers see. \
+         Events can overtake each other, so write only a higher *version*. An event that fails every time \
+         is set aside as a *dead letter*, until you redrive it.",
+    ),
+    (
+        "dead-letter",
+        "An event that fails every time would block its queue, so it becomes a *dead letter*. Fix the \
+         consumer, and then *redrive* the event: publish it again.",
+    ),
+    (
+        "second-delivery",
+        "A broker that gets no *ack* delivers the event again. An *inbox* stores each event's id in the \
+         transaction of its effect, and skips a known id. Clients repeat requests too: that makes a \
+         second order, unless you check an *idempotency key*.",
+    ),
+    (
+        "retried-request",
+        "A retry places a second order with its own events, so an *inbox* cannot help. The client sends \
+         the same *idempotency key* each time, and the service stores it with the order.",
+    ),
+    (
+        "dual-write",
+        "The database and the broker share no transaction, so a crash between the commit and the publish \
+         loses the event. With an *outbox*, the event is a row that commits with the order. A *relay* \
+         publishes it afterwards, at least once.",
+    ),
+    (
+        "relay-crash",
+        "A *relay* publishes a row, and then marks it as sent. After a crash in between, it publishes the \
+         row again. So the consumer of an *outbox* must handle duplicates.",
+    ),
+];
+
+/// The scenes on the full path, with their introductions.
 pub const SCENES: [(&str, &str); 2] = [
     (
         "read-your-write",
@@ -37,12 +143,30 @@ pub fn topic(number: usize, all: usize) -> String {
     if number > all { super::lesson::MORE_EXERCISES.to_owned() } else { format!("Topic {number} of {all}") }
 }
 
+pub fn position(kind: &str, number: usize, all: usize) -> String {
+    format!("{kind} {number} of {all}")
+}
+
+/// An estimated time, rounded to ten minutes or to whole hours.
+pub fn duration(minutes: usize) -> String {
+    match minutes {
+        0..55 => format!("about {} minutes", (minutes + 5) / 10 * 10),
+        55..90 => "about 1 hour".to_owned(),
+        _ => format!("about {} hours", (minutes + 30) / 60),
+    }
+}
+
+/// A quiet link to a step that Next leaves out.
+pub fn extra(title: &str) -> String {
+    format!("{EXTRA}: {title}")
+}
+
 /// The button that leads to the next step.
 pub fn next(kind: &str, title: &str) -> String {
     format!("Next {}: {title}", kind.to_lowercase())
 }
 
-/// A quiet link to the next item of the same list.
+/// A quiet link to a later step.
 pub fn skip_to(title: &str) -> String {
     format!("Skip to: {title}")
 }

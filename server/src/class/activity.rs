@@ -16,8 +16,6 @@ pub(super) const EXERCISES: &str = "/exercises/";
 pub(super) const CHALLENGES: &str = "/challenges/";
 /// The path prefix of an incident's page.
 pub(super) const INCIDENTS: &str = "/incidents/";
-/// The key in an incident's address that gives all guests the same case.
-pub(super) const CASE_KEY: &str = "case";
 /// The key in a dashboard's address that opens the flash sale.
 pub(super) const SALE_KEY: &str = "sale";
 

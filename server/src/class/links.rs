@@ -7,13 +7,13 @@ use axum::http::Uri;
 use lab::catalog::{Catalog, EngineCard};
 use lab::lesson::LessonPart;
 use lab::query::workbench_address;
-use lab::shop::incidents::{self, Incident};
+use lab::shop::incidents::{self, CASE_KEY, Incident};
 use lab::shop::scenes::SceneSpec;
 use lab::shop::{ORDERS_PER_S, Protection, Protections, ProtectionsPatch, REPLICAS, SHOP_BROKER_PORT};
 use lab::spec::Spec;
 use lab::teaching::lesson_file::{Lessons, check_name};
 
-use super::activity::{CASE_KEY, INCIDENTS};
+use super::activity::INCIDENTS;
 use crate::support::text::clip;
 
 /// The path prefix of the labs' pages.
@@ -147,7 +147,7 @@ fn check_incident(name: &str, link: &str) -> Result<(), String> {
     })?;
     let last = incident.cases.len();
     match query_value(link, CASE_KEY) {
-        Some(case) if !case.parse::<usize>().is_ok_and(|number| (1..=last).contains(&number)) => {
+        Some(case) if incident.case_index(&case).is_none() => {
             Err(format!("{CASE_KEY} is {:?}; it must be a whole number from 1 to {last}.", clip(&case)))
         }
         _ => Ok(()),

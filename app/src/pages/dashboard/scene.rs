@@ -36,7 +36,7 @@ use super::state::Shop;
 use super::{banners, session, testids};
 use crate::client::systems::TEACHER;
 use crate::pages::frame::set_title;
-use crate::pages::path::{PATH_KEY, links};
+use crate::pages::path::{PATH_KEY, Track, links};
 use crate::parts::keys;
 use crate::parts::shop_stage::{self, Extras};
 use crate::parts::widgets::Button;
@@ -188,7 +188,7 @@ fn keep_address(Playback { shop, stop, .. }: Playback, by_hand: ByHand, what_if:
     if shop.connection.is_follower {
         return;
     }
-    let is_on_path = links::is_scene_on_path();
+    let track = links::is_scene_on_path().then(Track::current);
     let pairs = move || {
         let Stop { scene, index } = stop.get();
         let optional = [
@@ -196,7 +196,7 @@ fn keep_address(Playback { shop, stop, .. }: Playback, by_hand: ByHand, what_if:
             (SIDE_KEY, (index != scene.first_side()).then(|| index.to_string())),
             (RACE_KEY, by_hand.is_on().then(|| "1".to_owned())),
             (delivery::DELIVER_KEY, by_hand.delivery.is_shown().then(|| "1".to_owned())),
-            (PATH_KEY, is_on_path.then(|| "1".to_owned())),
+            (PATH_KEY, track.map(|track| track.name().to_owned())),
             (TAB_KEY, what_if.is_listed().then(|| Tab::WhatIf.name().to_owned())),
             (IDEA_KEY, what_if.chosen.get()),
             (SYSTEM_KEY, shop.connection.named_system.get()),

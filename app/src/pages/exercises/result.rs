@@ -149,9 +149,7 @@ fn answers(page: Exercise, about: StoredValue<About>, grade: &Grade) -> AnyView 
     });
     let answer = |answer: &TitledSql| view! { <h4>{answer.title.clone()}</h4>{given::code(&answer.sql)} };
     let answers = grade.answers.iter().map(answer).collect_view();
-    let next = page.next.get_value().map(|next| {
-        view! { <a class="path-aside" href=next.address() data-testid="exercise-next">{crate::words::path::skip_to(&next.title)}</a> }
-    });
+    let next = links::skip_to(Kind::Exercise, &page.name.get_value(), "exercise-next");
     let recipe = about.with_value(|about| about.recipe.clone()).map(|recipe| {
         view! { <a class="button" href=format!("/recipes/{recipe}") data-testid="exercise-recipe">{words::RECIPE}</a> }
     });

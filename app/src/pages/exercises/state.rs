@@ -10,7 +10,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::client::exercises;
 use crate::client::transport::Failure;
-use crate::pages::outline::{ExerciseLink, solved_key};
+use crate::pages::outline::solved_key;
 use crate::pages::playground::shown::Shown;
 use crate::platform::browser::{self, StoredList};
 
@@ -43,7 +43,6 @@ pub struct Attempt {
 #[derive(Clone, Copy)]
 pub struct Exercise {
     pub name: StoredValue<String>,
-    pub next: StoredValue<Option<ExerciseLink>>,
     pub about: RwSignal<Option<About>>,
     pub load_failure: RwSignal<Option<Failure>>,
     /// Why this learner cannot use the exercise's database.
@@ -67,10 +66,9 @@ fn storage() -> Option<web_sys::Storage> {
 }
 
 impl Exercise {
-    pub fn new(name: &str, next: Option<ExerciseLink>) -> Self {
+    pub fn new(name: &str) -> Self {
         Self {
             name: StoredValue::new(name.to_owned()),
-            next: StoredValue::new(next),
             about: RwSignal::new(None),
             load_failure: RwSignal::new(None),
             unavailable: RwSignal::new(None),

@@ -5,9 +5,8 @@ use leptos::prelude::*;
 use super::board::Ending;
 use super::options::OPTIONS;
 use super::state::Game;
-use crate::pages::lessons;
 use crate::pages::path::{Kind, links};
-use crate::parts::challenge::{game_address, invariant_title};
+use crate::parts::challenge::invariant_title;
 use crate::parts::timeline::Level;
 use crate::parts::widgets::Button;
 use crate::platform::browser;
@@ -15,9 +14,9 @@ use crate::platform::reactive::{piece, text};
 use crate::testids;
 use crate::words::{challenge as challenge_words, game as words};
 
-/// The bar of the challenge at this position in the catalog.
+/// The challenge's goal, and later its result.
 #[component]
-pub fn GoalBar(game: Game, index: usize) -> impl IntoView {
+pub fn GoalBar(game: Game) -> impl IntoView {
     let aim =
         game.challenge.with_value(|it| challenge_words::aim(it, &invariant_title(&it.invariant, game.shelf)));
     let progress = text(move || {
@@ -38,7 +37,7 @@ pub fn GoalBar(game: Game, index: usize) -> impl IntoView {
         piece(move || game.problem.get().map(|problem| view! { <p class="sql-note">{problem}</p> }));
     let ending = piece(move || {
         let ending = game.board.with(|board| board.ending.clone());
-        ending.map(|ending| view! { <Outcome game index ending /> })
+        ending.map(|ending| view! { <Outcome game ending /> })
     });
     view! {
         <div class="game-goal" data-testid="game-goal">
@@ -55,15 +54,10 @@ pub fn GoalBar(game: Game, index: usize) -> impl IntoView {
 }
 
 #[component]
-fn Outcome(game: Game, index: usize, ending: Ending) -> impl IntoView {
-    let next = game.shelf.with_value(|catalog| {
-        let next = catalog.challenges.get(index + 1);
-        next.map(|next| (game_address(&next.name), crate::words::path::skip_to(&next.title)))
-    });
-    let (href, label) = next.unwrap_or_else(|| (lessons::PAGE.to_owned(), words::TO_PATH.to_owned()));
+fn Outcome(game: Game, ending: Ending) -> impl IntoView {
     let onward = ending.is_solved.then(|| {
-        let next = game.challenge.with_value(|challenge| links::next(Kind::Challenge, &challenge.name));
-        view! { {next}<a class="path-aside" href=href data-testid=testids::CHALLENGE_NEXT>{label}</a> }
+        let name = game.challenge.with_value(|challenge| challenge.name.clone());
+        (links::next(Kind::Challenge, &name), links::skip_to(Kind::Challenge, &name, testids::CHALLENGE_NEXT))
     });
     // On a phone the fields have scrolled away.
     let back = (!ending.is_solved && game.is_given()).then(|| {

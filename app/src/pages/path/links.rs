@@ -1,11 +1,11 @@
 //! Renders the links along the learning path: a page's trail, its Next button, and the home page's Continue.
 
+use lab::shop::incidents::INCIDENTS;
 use leptos::prelude::*;
 
 use super::progress::{self, Progress};
-use super::{Kind, LearningPath, PATH_KEY, summary};
+use super::{Kind, LearningPath, PATH_KEY, Step, Track, summary};
 use crate::pages::lesson::prose;
-use crate::pages::lessons;
 use crate::platform::embedded;
 use crate::platform::reactive::{Each, effect, piece};
 use crate::state::address;
@@ -17,12 +17,32 @@ const fn label(kind: Kind) -> &'static str {
         Kind::Scene => words::SCENE,
         Kind::Challenge => words::CHALLENGE,
         Kind::Exercise => words::EXERCISE,
+        Kind::Incident => words::INCIDENT,
+    }
+}
+
+/// The learner's track if it has this step, or else the full path.
+fn path_with(kind: Kind, name: &str) -> LearningPath {
+    let full: LearningPath = embedded::read().unwrap_or_default();
+    let chosen = Track::current().select(&full);
+    if chosen.find(kind, name).is_some() { chosen } else { full }
+}
+
+/// Says where on the path a step is.
+fn position(path: &LearningPath, step: &Step) -> String {
+    match (step.kind, step.track) {
+        (Kind::Incident, _) => {
+            let before = INCIDENTS.iter().take_while(|incident| incident.name != step.name).count();
+            words::position(words::INCIDENT, before + 1, INCIDENTS.len())
+        }
+        (_, Track::Essentials) => words::position(words::CHAPTER, step.topic + 1, path.topics),
+        (_, Track::Full) => words::topic(step.topic + 1, path.topics),
     }
 }
 
 /// Renders the steps of this page's topic and Skip, and stores that the learner is here.
 pub fn trail(kind: Kind, name: &str) -> Option<AnyView> {
-    let path: LearningPath = embedded::read()?;
+    let path = path_with(kind, name);
     let current = path.find(kind, name)?;
     progress::visit(current);
     let steps = path.main_steps().filter(|step| step.topic == current.topic).map(|step| {
@@ -36,7 +56,7 @@ pub fn trail(kind: Kind, name: &str) -> Option<AnyView> {
     let (onward, title) = onward(&path, kind, name);
     let trail = view! {
         <nav class="path-trail" aria-label=words::TRAIL data-testid="path-trail">
-            <a href=lessons::PAGE>{words::topic(current.topic + 1, path.topics)}</a>
+            <a href=current.track.overview()>{position(&path, current)}</a>
             <ol>{steps}{extra}</ol>
             <a class="path-skip" href=onward title=title data-testid="path-skip">{words::SKIP}</a>
         </nav>
@@ -48,14 +68,28 @@ pub fn trail(kind: Kind, name: &str) -> Option<AnyView> {
 fn onward(path: &LearningPath, kind: Kind, name: &str) -> (String, String) {
     match path.find(kind, name).and_then(|current| path.after(current)) {
         Some(step) => (step.address(), words::next(label(step.kind), &step.title)),
-        None => (summary::PAGE.to_owned(), words::AT_THE_END.to_owned()),
+        None => (Track::current().address(summary::PAGE), words::AT_THE_END.to_owned()),
     }
 }
 
 /// Renders the one button that leads on from a step.
 pub fn next(kind: Kind, name: &str) -> AnyView {
-    let (address, text) = onward(&embedded::read().unwrap_or_default(), kind, name);
+    let (address, text) = onward(&path_with(kind, name), kind, name);
     view! { <a class="button primary path-next" href=address data-testid="path-next">{text}</a> }.into_any()
+}
+
+/// Renders the quiet link beside Next. It leads to the list if there is nothing to skip.
+pub fn skip_to(kind: Kind, name: &str, testid: &'static str) -> AnyView {
+    let path = path_with(kind, name);
+    let target = path
+        .find(kind, name)
+        .and_then(|current| path.skip_target(current).filter(|target| Some(*target) != path.after(current)));
+    let (address, text) = match target {
+        Some(step) if step.is_extra => (step.address(), words::extra(&step.title)),
+        Some(step) => (step.address(), words::skip_to(&step.title)),
+        None => (Track::current().overview(), words::TO_PATH.to_owned()),
+    };
+    view! { <a class="path-aside" href=address data-testid=testid>{text}</a> }.into_any()
 }
 
 /// Whether the scene page was opened as a step of the path.
@@ -65,7 +99,7 @@ pub fn is_scene_on_path() -> bool {
 
 /// The address and the text of the link that leads on from a scene; none if the path lacks the scene.
 pub fn after_scene(name: &str) -> Option<(String, String)> {
-    let path: LearningPath = embedded::read()?;
+    let path = path_with(Kind::Scene, name);
     path.find(Kind::Scene, name).map(|_| onward(&path, Kind::Scene, name))
 }
 
@@ -78,8 +112,9 @@ pub fn scene_guide(name: Memo<&'static str>, is_finished: impl Fn() -> bool + 's
     });
     let guide = piece(move || {
         let trail = trail(Kind::Scene, name.get())?;
-        let (_, idea) = words::SCENES.iter().find(|(scene, _)| *scene == name.get())?;
-        let idea = prose::paragraphs(&[(*idea).to_owned()]);
+        let mut ideas = words::SCENES.into_iter().chain(words::ESSENTIAL_SCENES);
+        let idea = ideas.find(|(scene, _)| *scene == name.get());
+        let idea = idea.map(|(_, idea)| prose::paragraphs(&[idea.to_owned()]));
         Some(view! { <div class="path-guide" data-testid="path-guide">{trail}{idea}</div> })
     });
     guide.into_any()
@@ -89,6 +124,7 @@ pub fn scene_guide(name: Memo<&'static str>, is_finished: impl Fn() -> bool + 's
 pub fn resume() -> AnyView {
     let (path, progress) = (embedded::read::<LearningPath>().unwrap_or_default(), Progress::stored());
     let link = piece(move || {
+        let path = progress.track().select(&path);
         let step = progress.open_step(&path).filter(|_| !progress.is_empty())?;
         Some(
             view! { <a class="button path-next" href=step.address() data-testid="path-next">{words::resume(&step.title)}</a> },

@@ -2,7 +2,8 @@
 
 use leptos::prelude::*;
 
-use super::{Kind, LearningPath, Step};
+use super::{Kind, LearningPath, Step, Track};
+use crate::pages::incidents;
 use crate::pages::outline::solved_key;
 use crate::platform::browser::{self, StoredList};
 use crate::platform::embedded;
@@ -91,6 +92,7 @@ impl Progress {
             Kind::Scene => self.tasks.with(|keys| keys.contains(&scene_key(&step.name))),
             Kind::Challenge => self.tasks.with(|keys| keys.contains(&step.name)),
             Kind::Exercise => self.tasks.with(|keys| keys.contains(&solved_key(&step.name))),
+            Kind::Incident => self.tasks.with(|keys| keys.contains(&incidents::solved_key(&step.name))),
         }
     }
 
@@ -98,6 +100,17 @@ impl Progress {
         self.lessons.with(Vec::is_empty)
             && self.tasks.with(Vec::is_empty)
             && self.visited.with(Option::is_none)
+    }
+
+    /// The track on which the learner was last.
+    pub fn track(self) -> Track {
+        Track::of_address(&self.visited.get().unwrap_or_default())
+    }
+
+    /// Whether the learner has finished a step of this path, or stopped at one.
+    pub fn has_begun(self, path: &LearningPath) -> bool {
+        let visited = self.visited.get();
+        path.steps.iter().any(|step| self.is_done(step) || visited == Some(step.address()))
     }
 
     /// The step with which the learner goes on; none at the end of the path.

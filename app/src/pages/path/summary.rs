@@ -1,11 +1,11 @@
-//! Renders the path's last page on the server: each failure with its fix, its cost and its recipe, on one sheet.
+//! Renders the path's last page on the server: each failure with its symptom, its fix, its cost and its recipe, on one sheet.
 
 use lab::shop::scenes::SceneSpec;
 use leptos::prelude::*;
 
+use super::Track;
 use crate::pages::dashboard::scene_link::scene_address;
 use crate::pages::frame::set_title;
-use crate::pages::lessons;
 use crate::pages::recipes::{self, with_code};
 use crate::pages::route::SERVICES;
 use crate::pages::symptoms;
@@ -17,7 +17,7 @@ pub const PAGE: &str = "/summary";
 
 pub(crate) fn show() -> AnyView {
     set_title(|| crate::words::titled(words::TITLE));
-    let columns = [words::FAILURE, words::FIX, words::COST, words::RECIPE];
+    let columns = [words::FAILURE, words::SYMPTOM, words::FIX, words::COST, words::RECIPE];
     let columns = columns.into_iter().map(|title| view! { <th scope="col">{title}</th> }).each();
     view! {
         <div class="path-summary" data-testid="path-summary">
@@ -26,7 +26,7 @@ pub(crate) fn show() -> AnyView {
                 <p>{words::ABOUT}</p>
                 <p class="reference-links">
                     <a class="button primary" href=SERVICES data-testid="summary-test">{words::TEST}</a>
-                    <a href=lessons::PAGE>{words::PROGRESS}</a>
+                    <a href=Track::current().overview()>{words::PROGRESS}</a>
                 </p>
             </header>
             <table>
@@ -39,7 +39,7 @@ pub(crate) fn show() -> AnyView {
     .into_any()
 }
 
-fn row(&Failure { name, address, cause, fix, cost, recipe }: &Failure) -> AnyView {
+fn row(&Failure { name, symptom, address, cause, fix, cost, recipe }: &Failure) -> AnyView {
     let recipe = crate::words::recipes::find(recipe)
         .map(|recipe| (recipes::address(recipe.name), recipe.title))
         .or_else(|| Some((scene_address(SceneSpec::named(recipe)?, Vec::new()), words::IN_SCENE)))
@@ -47,6 +47,7 @@ fn row(&Failure { name, address, cause, fix, cost, recipe }: &Failure) -> AnyVie
     view! {
         <tr>
             <th scope="row"><a href=address>{name}</a><p>{cause}</p></th>
+            <td data-column=words::SYMPTOM>{symptom}</td>
             <td data-column=words::FIX>{with_code(fix)}</td>
             <td data-column=words::COST>{cost}</td>
             <td data-column=words::RECIPE>{recipe}</td>

@@ -12,6 +12,7 @@ pub const ONWARD: &str = "To search your own service for races, lost events and 
 pub const REPAIR: &str = "find and repair the old.";
 pub const IN_SCENE: &str = "Code in the scene";
 pub const FAILURE: &str = "Failure";
+pub const SYMPTOM: &str = "Symptom";
 pub const FIX: &str = "Fix";
 pub const COST: &str = "Cost";
 pub const RECIPE: &str = "Recipe";
@@ -19,6 +20,8 @@ pub const RECIPE: &str = "Recipe";
 /// One row of the summary.
 pub struct Failure {
     pub name: &'static str,
+    /// What a user or an operator notices.
+    pub symptom: &'static str,
     /// The page that teaches the failure.
     pub address: &'static str,
     pub cause: &'static str,
@@ -31,6 +34,7 @@ pub struct Failure {
 pub const FAILURES: &[Failure] = &[
     Failure {
         name: "Lost update",
+        symptom: "Stock is too high, or oversold.",
         address: "/lessons/lost-update",
         cause: "Two writers read the same value.",
         fix: "Use one conditional update, or check a version in the update and retry.",
@@ -39,6 +43,7 @@ pub const FAILURES: &[Failure] = &[
     },
     Failure {
         name: "A mutex on two servers",
+        symptom: "Counts drift after you scale out.",
         address: "/lessons/wait-your-turn",
         cause: "Each process has its own lock.",
         fix: "Lock the row in the database: `select .. for update`.",
@@ -47,6 +52,7 @@ pub const FAILURES: &[Failure] = &[
     },
     Failure {
         name: "Write skew",
+        symptom: "A rule over several rows is broken.",
         address: "/lessons/two-rows",
         cause: "Two checks pass, and the writes change different rows.",
         fix: "Lock every row that the rule reads. If rows can be added, first update their parent: only at READ COMMITTED is a lock on it enough. Or run all writers at SERIALIZABLE.",
@@ -55,6 +61,7 @@ pub const FAILURES: &[Failure] = &[
     },
     Failure {
         name: "Expired lease",
+        symptom: "A write is lost despite a lock.",
         address: "/lessons/leases",
         cause: "A holder pauses, and writes late.",
         fix: "Before the read, store a fencing token unless a higher one is there. Write only if it is still yours.",
@@ -63,6 +70,7 @@ pub const FAILURES: &[Failure] = &[
     },
     Failure {
         name: "Half-done order",
+        symptom: "Stock or money is taken for nothing.",
         address: "/lessons/undo",
         cause: "A late step fails in another service.",
         fix: "Log each step of a saga, and compensate the earlier ones.",
@@ -71,6 +79,7 @@ pub const FAILURES: &[Failure] = &[
     },
     Failure {
         name: "Late event",
+        symptom: "A status goes backwards.",
         address: "/lessons/out-of-order",
         cause: "Old state overwrites new state.",
         fix: "Write only a higher version.",
@@ -79,6 +88,7 @@ pub const FAILURES: &[Failure] = &[
     },
     Failure {
         name: "Skipped delta",
+        symptom: "A total in the view is wrong.",
         address: "/lessons/out-of-order",
         cause: "A version check drops a late change.",
         fix: "Apply only the next version, and buffer early events in a table. Look in the buffer after every commit.",
@@ -87,6 +97,7 @@ pub const FAILURES: &[Failure] = &[
     },
     Failure {
         name: "Racing consumers",
+        symptom: "A status is wrong under load.",
         address: "/lessons/in-line",
         cause: "Two handle the same order at once.",
         fix: "Partition by key. Still check versions, for redeliveries and rebalances.",
@@ -95,6 +106,7 @@ pub const FAILURES: &[Failure] = &[
     },
     Failure {
         name: "Poison message",
+        symptom: "One partition stops moving.",
         address: "/lessons/dead-letters",
         cause: "One event always fails.",
         fix: "Limit the deliveries, and move it to a dead-letter queue. From RabbitMQ 4.3, a reject counts, but a nack does not.",
@@ -103,6 +115,7 @@ pub const FAILURES: &[Failure] = &[
     },
     Failure {
         name: "Second delivery",
+        symptom: "One order has two shipments.",
         address: "/lessons/once-more",
         cause: "An ack is lost or late.",
         fix: "Commit the message's ID with its effect, and then acknowledge. An outside call needs an idempotency key.",
@@ -111,6 +124,7 @@ pub const FAILURES: &[Failure] = &[
     },
     Failure {
         name: "Retried request",
+        symptom: "One purchase makes two orders.",
         address: "/lessons/another-service",
         cause: "A response is lost.",
         fix: "Send the same idempotency key with every attempt.",
@@ -119,6 +133,7 @@ pub const FAILURES: &[Failure] = &[
     },
     Failure {
         name: "Lost or phantom event",
+        symptom: "An order or its event is missing.",
         address: "/lessons/two-systems",
         cause: "A crash comes between commit and publish.",
         fix: "Commit the event to an outbox, and let a relay publish it.",
@@ -127,6 +142,7 @@ pub const FAILURES: &[Failure] = &[
     },
     Failure {
         name: "Stale read",
+        symptom: "A new order shows up late.",
         address: "/dashboard?scene=read-your-write",
         cause: "The view lags behind the write.",
         fix: "Answer from the write, read the source, or wait for the version.",
@@ -135,6 +151,7 @@ pub const FAILURES: &[Failure] = &[
     },
     Failure {
         name: "Replay repeats effects",
+        symptom: "Parcels leave during a rebuild.",
         address: "/dashboard?scene=replay",
         cause: "Old events ship orders again.",
         fix: "Replay into the view alone.",

@@ -1,0 +1,107 @@
+//! Defines the two tracks of the path: the full one, and the essentials. Both read and store the same progress.
+
+use lab::shop::scenes::SceneSpec;
+
+use super::{Kind, LearningPath, PATH_KEY, Step};
+use crate::pages::lessons;
+use crate::platform::browser;
+use crate::state::address;
+use crate::words::path::CHAPTERS;
+
+/// Which steps of the path a learner takes.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
+pub(crate) enum Track {
+    #[default]
+    Full,
+    Essentials,
+}
+
+impl Track {
+    /// The track that the page's address names. The browser reads its own address, since a static host ignores a query.
+    pub fn current() -> Self {
+        if cfg!(feature = "hydrate") {
+            return Self::of_address(&browser::address());
+        }
+        Self::named(address::initial_value(PATH_KEY).as_deref())
+    }
+
+    pub fn of_address(address: &str) -> Self {
+        Self::named(address.split(['?', '&']).find_map(|pair| pair.strip_prefix(PATH_KEY)?.strip_prefix('=')))
+    }
+
+    fn named(name: Option<&str>) -> Self {
+        if name == Some(Self::Essentials.name()) { Self::Essentials } else { Self::Full }
+    }
+
+    /// The value of [`PATH_KEY`] in an address.
+    pub const fn name(self) -> &'static str {
+        match self {
+            Self::Full => "1",
+            Self::Essentials => "essentials",
+        }
+    }
+
+    /// The address that opens a page on this track.
+    pub fn address(self, page: &str) -> String {
+        let separator = if page.contains('?') { '&' } else { '?' };
+        match self {
+            Self::Full => page.to_owned(),
+            Self::Essentials => format!("{page}{separator}{PATH_KEY}={}", self.name()),
+        }
+    }
+
+    /// The address of the list of this track's steps.
+    pub fn overview(self) -> String {
+        self.address(lessons::PAGE)
+    }
+
+    /// This track's steps, given those of the full path.
+    pub fn select(self, full: &LearningPath) -> LearningPath {
+        match self {
+            Self::Full => full.clone(),
+            Self::Essentials => essentials(full),
+        }
+    }
+}
+
+fn essentials(full: &LearningPath) -> LearningPath {
+    let mut path = LearningPath { steps: Vec::new(), topics: CHAPTERS.len() };
+    for (topic, chapter) in CHAPTERS.iter().enumerate() {
+        let scene =
+            |name: &str| SceneSpec::named(name).map(|scene| Step::new(topic, Kind::Scene, name, scene.title));
+        path.steps.extend(scene(chapter.scene));
+        path.steps
+            .extend(full.find(Kind::Exercise, chapter.exercise).map(|step| Step { topic, ..step.clone() }));
+        path.steps.extend(scene(chapter.extra_scene).map(|step| Step { is_extra: true, ..step }));
+    }
+    path.add_incidents();
+    for step in &mut path.steps {
+        step.track = Track::Essentials;
+    }
+    path
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::words::path::ESSENTIAL_SCENES;
+
+    #[test]
+    fn every_scene_of_the_essentials_exists_and_has_an_introduction() {
+        for name in CHAPTERS.iter().flat_map(|chapter| [chapter.scene, chapter.extra_scene]) {
+            assert!(
+                SceneSpec::named(name).is_some() && ESSENTIAL_SCENES.iter().any(|(scene, _)| *scene == name),
+                "{name}"
+            );
+        }
+    }
+
+    #[test]
+    fn unknown_track_is_the_full_path() {
+        assert_eq!(Track::of_address(&Track::Essentials.address("/a?case=1")), Track::Essentials);
+        for address in ["/lessons", "/lessons?path=", "/lessons?path=essential", "/lessons?paths=essentials"]
+        {
+            assert_eq!(Track::of_address(address), Track::Full, "{address}");
+        }
+    }
+}

@@ -1,0 +1,87 @@
+// The short track of the path, and the order in which the path teaches and asks.
+import { readFileSync } from 'node:fs';
+import { AxeBuilder } from '@axe-core/playwright';
+import { expect, test, type Lab } from './lab.js';
+import { Server } from './server.js';
+
+test.use({ contextOptions: { reducedMotion: 'reduce' } });
+
+/** A busy machine slows a play or a grade. */
+const SLOW = { timeout: 100_000 };
+/** The fix for each case of each incident. */
+const FIXES = {
+  'two-parcels': ['idempotency-keys', 'inbox'],
+  'still-paid': ['outbox', 'version-check', 'redrive'],
+  'wrong-count': ['optimistic-locking', 'compensation'],
+};
+
+/** Presses a scene's primary button until it has led to the exercise. */
+async function playScene(lab: Lab): Promise<void> {
+  await expect(lab.at('path-guide')).toBeVisible();
+  // The label is read and pressed in one task, because a verdict can change it at any moment.
+  await lab.page.waitForFunction(() => {
+    const button = document.querySelector<HTMLElement>('[data-testid=result-next]')!;
+    return button.innerText.startsWith('Next exercise') || button.click();
+  }, null, { polling: 200, ...SLOW });
+  await lab.at('result-next').click();
+  await expect(lab.at('exercise')).toHaveAttribute('data-phase', 'ready', SLOW);
+}
+
+async function solveExercise(lab: Lab, name: string): Promise<void> {
+  const file = readFileSync(new URL(`../../server/src/exercises/built-in/${name}.sql`, import.meta.url), 'utf8');
+  await lab.at('exercise-tab-fix').click();
+  await lab.at('exercise-sql').fill(/^-- @answer .*\n([^]*?)(?=^-- @)/m.exec(file)![1]!);
+  await lab.at('exercise-check').click();
+  await lab.at('path-next').click(SLOW);
+}
+
+test('Learn offers the essentials first, and home continues on them', async ({ lab, page }) => {
+  await lab.open('/lessons');
+  await expect(page.locator('.path-duration')).toHaveText([/1 hour/, /\d hours/]);
+  await page.locator('main a').first().click();
+  await expect(lab.at('path-done')).toHaveText('0 of 11 done');
+  await lab.isAwake();
+  await lab.at('path-next').click();
+  await playScene(lab);
+  await lab.open('/');
+  await expect(lab.at('path-next')).toHaveAttribute('href', '/exercises/lost-update?path=essentials');
+});
+
+test('exercises are numbered along the path, and the deadlock follows its lesson', async ({ lab, page }) => {
+  await lab.open('/lessons');
+  const links = page.locator('.topic-practice > ul [data-testid^="exercise-"]');
+  const onPath = await links.evaluateAll((all) => all.map((link) => link.getAttribute('href')));
+  expect(onPath).toContain('/exercises/inbox');
+  await expect(page.locator('article', { has: lab.at('lesson-two-rows') }).getByTestId('exercise-deadlock')).toBeVisible();
+  await lab.open('/exercises');
+  const listed = await page.locator('.exercise-cards a').evaluateAll((all) => all.map((link) => link.getAttribute('href')));
+  expect(listed.filter((address) => onPath.includes(address))).toEqual(onPath);
+});
+
+test('the essentials are solved without PostgreSQL, and count on the full path', async ({ lab, page }) => {
+  test.setTimeout(600_000);
+  const own = await Server.start(['--no-temporary-postgres']);
+  lab.watch.allow(new RegExp(`foreign request: \\w+://${own.host}`));
+  try {
+    await lab.open(`${own.url}/lessons?path=essentials`);
+    expect((await new AxeBuilder({ page }).analyze()).violations).toEqual([]);
+    await lab.at('path-next').click();
+    for (const exercise of ['lost-update', 'out-of-order', 'inbox', 'outbox']) {
+      await playScene(lab);
+      await solveExercise(lab, exercise);
+    }
+    for (const [incident, fixes] of Object.entries(FIXES)) {
+      await expect(page).toHaveURL(new RegExp(`${incident}.*case=`), SLOW);
+      await page.locator(`[data-fix=${fixes[Number(new URL(page.url()).searchParams.get('case')) - 1]}]`).click(SLOW);
+      await lab.at('path-next').click(SLOW);
+    }
+    await expect(page.locator('[data-column=Symptom]').first()).toContainText('Stock');
+    await lab.isAwake();
+    await page.getByRole('link', { name: 'Your progress' }).click();
+    await expect(lab.at('path-done')).toHaveText('11 of 11 done');
+    await lab.at('path-full').click();
+    await expect(lab.at('path-done')).toHaveText(/^7 of/);
+  } finally {
+    await own.stop();
+  }
+});
