@@ -1,5 +1,5 @@
 # shellcheck shell=bash
-# Sourced by ./dev: type-checks and tests the recipes' TypeScript and Python handlers. The product needs none of this.
+# Sourced by ./dev: checks and tests the recipes' handlers, those in Java and Go only in the full tier. The product needs none of this.
 
 readonly RECIPES=app/recipes
 readonly RECIPES_PYTHON=$TOOLS/recipes-python
@@ -18,9 +18,15 @@ need_recipes_python() {
     cp "$RECIPES/requirements.txt" "$mark"
 }
 
+run_recipes_maven() { mvn --batch-mode --file "$RECIPES/pom.xml" "$@"; }
+
 need_for_recipes() {
     need_node_modules "$RECIPES"
     need_recipes_python
+    is_full_tier || return 0
+    need_go
+    need_java
+    run_recipes_maven --quiet dependency:build-classpath
 }
 
 check_recipe_types() {
@@ -32,6 +38,21 @@ check_recipe_types() {
     done
 }
 
+lint_java_recipes() {
+    javac --release 17 -Xlint:all,-classfile -Werror -cp "$(cat "$RECIPES/target/classpath")" -d "$RECIPES/target/classes" \
+        "$RECIPES"/*.java "$RECIPES"/*/*.java
+    # With --quiet, Maven would count the violations without naming them.
+    run_recipes_maven --no-transfer-progress checkstyle:check
+}
+
+lint_go_recipes() (
+    cd "$RECIPES" || exit
+    unformatted=$(gofmt -l ./*/*.go)
+    [ -z "$unformatted" ] || fail "gofmt would change these files in $RECIPES: $unformatted"
+    go vet ./...
+    go tool staticcheck ./...
+)
+
 run_recipe_tests() (
     keep_in_memory
     export PYTHONDONTWRITEBYTECODE=1
@@ -41,6 +62,9 @@ run_recipe_tests() (
 check_recipes() {
     attempt "recipe packages" need_for_recipes
     after "recipe packages" attempt "recipe types" check_recipe_types
+    is_full_tier || return 0
+    after "recipe packages" attempt "java linters" lint_java_recipes
+    after "recipe packages" attempt "go linters" lint_go_recipes
 }
 
 test_recipes() {

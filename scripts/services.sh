@@ -53,13 +53,15 @@ need_frameworks() {
 
 need_java() {
     # macOS has a command `javac` even without Java, so the command is tried.
-    if ! javac -version >/dev/null 2>&1 || ! have mvn; then install_packages "Kafka and its Java client" default-jdk-headless maven; fi
+    if ! javac -version >/dev/null 2>&1 || ! have mvn; then install_packages "Kafka and the tests in Java" default-jdk-headless maven; fi
 }
+
+need_go() { have go || fail "the full tier needs Go 1.26 or newer: please install it, then run this again"; }
 
 need_broker_clients() {
     need_node_modules "$BROKER_CLIENTS"
     need_requirements "$SERVICES_PYTHON" "$BROKER_CLIENTS/requirements.txt"
-    have go || fail "the brokers' Go clients need Go 1.26 or newer: please install it, then run this again"
+    need_go
     go build -C "$BROKER_CLIENTS/go" -buildvcs=false -o ../dist/with-go .
     need_java
     mvn --batch-mode --quiet --file "$BROKER_CLIENTS/spring/pom.xml" compile

@@ -1,6 +1,6 @@
 """Runs the recipes' handlers in real processes, one step at a time.
 
-A worker process (worker.ts or worker.py) reads a JSON line that names a handler and its arguments. Before each SQL
+A worker process (such as worker.py) reads a JSON line that names a handler and its arguments. Before each SQL
 statement and each callback it prints a `step` and waits for an answer, and at the end it prints `returned` or `raised`.
 The test therefore chooses the interleaving and the moment of a kill, and no outcome depends on timing. Callbacks stand
 for the broker and other services; they run in the test's process, so their state survives a kill.
@@ -10,20 +10,16 @@ import itertools
 import json
 import os
 import select
-import shutil
 import signal
 import subprocess
-import sys
 import time
 from collections.abc import Callable, Iterator
 from dataclasses import dataclass
 from pathlib import Path
 
 import psycopg
+from languages import RECIPES, Command, Language
 
-RECIPES = Path(__file__).resolve().parent.parent
-# Each language with the file that its worker loads.
-LANGUAGES = {"typescript": "handler.js", "python": "handler.py"}
 # Ends a test that hangs. No test waits this long on purpose.
 PATIENCE_SECONDS = 120
 # How often PostgreSQL is asked whether a silent handler waits for a lock.
@@ -55,42 +51,35 @@ class Mutation:
     breaks: str
     typescript: Edits
     python: Edits
+    java: Edits
+    go: Edits
 
 
 def without(name: str, breaks: str, *edits: tuple[str, str]) -> Mutation:
-    """A mutation that is the same in both languages."""
-    return Mutation(name, breaks, list(edits), list(edits))
+    """A mutation that is the same in all languages."""
+    return Mutation(name, breaks, list(edits), list(edits), list(edits), list(edits))
 
 
 def without_transaction(breaks: str) -> Mutation:
-    return Mutation("transaction", breaks, [("query('begin')", "query('select')")], [("with conn.transaction():", "if True:")])
+    return Mutation(
+        "transaction",
+        breaks,
+        typescript=[("query('begin')", "query('select')")],
+        python=[("with conn.transaction():", "if True:")],
+        java=[(f"connection.{call};", "") for call in ("setAutoCommit(false)", "commit()", "rollback()")],
+        go=[("pgx.BeginFunc(ctx, pool,", 'pgx.BeginTxFunc(ctx, pool, pgx.TxOptions{BeginQuery: "select"},')],
+    )
 
 
-def copy_recipe(recipe: str, mutation: Mutation | None, folder: Path) -> None:
-    """Copies a recipe's handlers. A replacement that finds nothing to replace is an error."""
-    (folder / recipe).mkdir(parents=True)
-    paths = {"typescript": [f"{recipe}/handler.ts", "transaction.ts"], "python": [f"{recipe}/handler.py"]}
-    for language, names in paths.items():
-        texts = {name: (RECIPES / name).read_text() for name in names}
-        for old, new in getattr(mutation, language, []):
-            changed = {name: text.replace(old, new) for name, text in texts.items()}
-            if changed == texts:
-                raise LookupError(f"{recipe} in {language} does not contain {old!r}")
-            texts = changed
-        for name, text in texts.items():
-            (folder / name).write_text(text)
-
-
-def compile_typescript(folder: Path) -> None:
-    """Compiles the tests' programs and every handler below the folder. The linters check the types; mutants need not pass."""
-    shutil.copytree(RECIPES / "tests", folder / "tests", ignore=shutil.ignore_patterns("*.py", "__pycache__"))
-    for name in ("pool.ts", "transaction.ts"):
-        shutil.copy(RECIPES / name, folder)
-    options = {"target": "ES2022", "module": "ES2022", "noCheck": True, "noResolve": True, "types": []}
-    (folder / "tsconfig.json").write_text(json.dumps({"compilerOptions": options}))
-    (folder / "package.json").write_text(json.dumps({"type": "module"}))
-    subprocess.run([RECIPES / "node_modules/.bin/tsc", "--project", folder], check=True)
-    (folder / "node_modules").symlink_to(RECIPES / "node_modules")
+def mutated_files(recipe: str, mutation: Mutation | None, language: Language) -> dict[str, str]:
+    """A recipe's files by their paths. A replacement that finds nothing to replace is an error."""
+    texts = {name: (RECIPES / name).read_text() for name in (f"{recipe}/{language.handler}", *language.shared)}
+    for old, new in getattr(mutation, language.name) if mutation else []:
+        changed = {name: text.replace(old, new) for name, text in texts.items()}
+        if changed == texts:
+            raise LookupError(f"{recipe} in {language.name} does not contain {old!r}")
+        texts = changed
+    return texts
 
 
 def polls(what: str) -> Iterator[None]:
@@ -103,7 +92,7 @@ def polls(what: str) -> Iterator[None]:
 class Worker:
     """A process that runs one handler at a time."""
 
-    def __init__(self, command: list) -> None:
+    def __init__(self, command: Command) -> None:
         self.process = subprocess.Popen(command, stdin=subprocess.PIPE, stdout=subprocess.PIPE, bufsize=0)
         self.unread = b""
 
@@ -132,10 +121,8 @@ class Worker:
 class Workers:
     """The idle workers of one language. They are reused, because starting one takes longer than most tests."""
 
-    def __init__(self, language: str, compiled: Path) -> None:
-        self.language = language
-        is_python = language == "python"
-        self.command = [sys.executable, RECIPES / "tests/worker.py"] if is_python else ["node", compiled / "tests/worker.js"]
+    def __init__(self, command: Command) -> None:
+        self.command = command
         self.idle: list[Worker] = []
 
     def take(self) -> Worker:
@@ -155,10 +142,9 @@ class Call:
         self.callbacks = {arg.__name__: arg for arg in args if callable(arg)}
         self.message: dict | None = None
         self.worker: Worker | None = world.workers.take()
-        separator = "&" if "?" in world.url else "?"
-        url = f"{world.url}{separator}application_name={self.name}&options=-csearch_path%3D{world.schema}"
+        url = f"{world.url}&application_name={self.name}"
         sent = [{"callback": arg.__name__} if callable(arg) else arg for arg in args]
-        self.worker.send({"file": str(world.handler), "function": function, "args": sent, "url": url})
+        self.worker.send({"folder": str(world.folder), "function": function, "args": sent, "url": url})
 
     def until(self, step: str) -> "Call":
         """Runs up to the next step that begins with this text, and stops before it."""
@@ -245,9 +231,10 @@ class World:
     numbers = itertools.count()
 
     def __init__(self, url: str, recipe: str, folder: Path, workers: Workers) -> None:
-        self.url, self.workers = url, workers
-        self.handler = folder / recipe / LANGUAGES[workers.language]
+        self.folder, self.workers = folder / recipe, workers
         self.schema = f"recipe_{os.getpid()}_{next(self.numbers)}"
+        separator = "&" if "?" in url else "?"
+        self.url = f"{url}{separator}options=-csearch_path%3D{self.schema}"
         self.calls: list[Call] = []
         self.conn = psycopg.connect(url, autocommit=True)
         self.conn.execute(f"create schema {self.schema}; set search_path = {self.schema}")

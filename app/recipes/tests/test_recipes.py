@@ -1,6 +1,6 @@
-"""Plays every scenario in both languages: with the files that the site shows, and with each mutation of them.
+"""Plays every scenario in each language: with the files that the site shows, and with each mutation of them.
 
-`./dev test recipes` runs this. Afterwards, this runs the tests of one recipe:
+`./dev test recipes` runs this, and `./dev test full recipes` adds Java and Go. Afterwards, this runs the tests of one recipe:
 
     server/engine/throwaway-postgres.sh ~/.cache/interleave/recipes-python/bin/python -B app/recipes/tests/test_recipes.py -k outbox
 """
@@ -15,50 +15,101 @@ from collections.abc import Callable
 from pathlib import Path
 
 from harness import (
-    LANGUAGES,
     PATIENCE_SECONDS,
-    RECIPES,
     SCENARIOS,
     Broken,
     Mutation,
     Scenario,
     Workers,
     World,
-    compile_typescript,
-    copy_recipe,
+    mutated_files,
+)
+from languages import (
+    GO,
+    JAVA,
+    LANGUAGES,
+    PYTHON,
+    RECIPES,
+    TYPESCRIPT,
+    Command,
+    Language,
+    java_command,
 )
 
 NAMES = sorted(schema.parent.name for schema in RECIPES.glob("*/schema.sql"))
 for name in NAMES:
     importlib.import_module(f"scenarios.{name.replace('-', '_')}")
 
-VARIANTS = [(scenario, mutation) for scenario in SCENARIOS for mutation in (None, *scenario.mutations)]
+CASES = [(scenario, mutation) for scenario in SCENARIOS for mutation in (None, *scenario.mutations)]
+# Cases with the same recipe and mutation share one compiled copy, whose number is that of the first.
+VARIANTS = [(scenario.recipe, mutation) for scenario, mutation in CASES]
+
+full_tier = unittest.skipUnless(os.environ.get("INTERLEAVE_TEST_TIER") == "full", "slow: ./dev test full recipes")
 
 
 class Handlers(unittest.TestCase):
+    """Compiles the variants of one language. Each subclass gets a test for each case."""
+
+    language: Language
+
     @classmethod
     def setUpClass(cls) -> None:
         cls.url = os.environ.get("INTERLEAVE_TEST_POSTGRES")
         if not cls.url:
             raise RuntimeError("INTERLEAVE_TEST_POSTGRES names no PostgreSQL; run ./dev test recipes, which starts one")
-        cls.folder = Path(cls.enterClassContext(tempfile.TemporaryDirectory(prefix="interleave-recipes-")))
-        for number, (scenario, mutation) in enumerate(VARIANTS):
-            copy_recipe(scenario.recipe, mutation, cls.folder / str(number))
-        compile_typescript(cls.folder)
-        cls.workers = {language: Workers(language, cls.folder) for language in LANGUAGES}
-        for workers in cls.workers.values():
-            cls.addClassCleanup(workers.close)
+        # The temporary folder may be in /dev/shm, where a container runs no programs.
+        (RECIPES / "target").mkdir(exist_ok=True)
+        cls.folder = Path(cls.enterClassContext(tempfile.TemporaryDirectory(dir=RECIPES / "target")))
+        for recipe, mutation in VARIANTS:
+            folder = cls.folder_of(recipe, mutation)
+            (folder / recipe).mkdir(parents=True, exist_ok=True)
+            for path, text in mutated_files(recipe, mutation, cls.language).items():
+                (folder / path).write_text(text)
+        cls.workers = Workers(cls.language.build(cls.folder))
+        cls.addClassCleanup(cls.workers.close)
 
-    def test_typescript_pool_and_transaction(self) -> None:
-        command = ["node", self.folder / "tests/helpers.js"]
-        ran = subprocess.run(command, capture_output=True, text=True, timeout=PATIENCE_SECONDS, check=False)
+    @classmethod
+    def folder_of(cls, recipe: str, mutation: Mutation | None) -> Path:
+        return cls.folder / f"v{VARIANTS.index((recipe, mutation))}"
+
+    def open_world(self, recipe: str, mutation: Mutation | None = None) -> World:
+        world = World(self.url, recipe, self.folder_of(recipe, mutation), self.workers)
+        self.addCleanup(world.close)
+        return world
+
+    def assert_succeeds(self, command: Command, url: str) -> None:
+        env = {**os.environ, "INTERLEAVE_TEST_POSTGRES": url}
+        ran = subprocess.run(command, env=env, capture_output=True, text=True, timeout=PATIENCE_SECONDS, check=False)
         self.assertEqual(ran.returncode, 0, ran.stdout + ran.stderr)
 
 
-def handler_test(number: int, scenario: Scenario, mutation: Mutation | None, language: str) -> Callable:
+class TypeScript(Handlers):
+    language = TYPESCRIPT
+
+    def test_typescript_pool_and_transaction(self) -> None:
+        self.assert_succeeds(["node", self.folder / "tests/helpers.js"], self.url)
+
+
+class Python(Handlers):
+    language = PYTHON
+
+
+@full_tier
+class Java(Handlers):
+    language = JAVA
+
+    def test_java_transactions_and_the_traps_of_spring(self) -> None:
+        self.assert_succeeds(java_command(self.folder, "Transactions"), self.open_world("outbox").url)
+
+
+@full_tier
+class Go(Handlers):
+    language = GO
+
+
+def handler_test(scenario: Scenario, mutation: Mutation | None) -> Callable:
     def test(self: Handlers) -> None:
-        world = World(self.url, scenario.recipe, self.folder / str(number), self.workers[language])
-        self.addCleanup(world.close)
+        world = self.open_world(scenario.recipe, mutation)
         if mutation is None:
             scenario.play(world)
             return
@@ -69,28 +120,38 @@ def handler_test(number: int, scenario: Scenario, mutation: Mutation | None, lan
     return test
 
 
-for number, (scenario, mutation) in enumerate(VARIANTS):
-    for language in LANGUAGES:
-        variant = f" fails without {mutation.name}" if mutation else ""
-        title = re.sub(r"\W", "_", f"test {scenario.recipe} {language} {scenario.play.__name__}{variant}")
-        assert not hasattr(Handlers, title), title
-        setattr(Handlers, title, handler_test(number, scenario, mutation, language))
+def add_tests() -> None:
+    for handlers in Handlers.__subclasses__():
+        for scenario, mutation in CASES:
+            variant = f" fails without {mutation.name}" if mutation else ""
+            title = re.sub(r"\W", "_", f"test {scenario.recipe} {handlers.language.name} {scenario.play.__name__}{variant}")
+            assert not hasattr(handlers, title), title
+            setattr(handlers, title, handler_test(scenario, mutation))
+
+
+add_tests()
 
 
 def statements(texts: list[str]) -> set[str]:
     """The texts that are SQL statements, with uniform spaces and placeholders."""
-    uniform = (re.sub(r"\$\d+|%s|:\w+", "?", " ".join(text.split())) for text in texts)
+    uniform = (re.sub(r"\$\d+|%s|\?::jsonb|:\w+", "?", " ".join(text.split())) for text in texts)
     return {text for text in uniform if text.startswith(("select ", "insert ", "update ", "delete ", "with "))}
 
 
 class Files(unittest.TestCase):
-    def test_queries_sql_has_the_statements_of_both_handlers(self) -> None:
+    def test_queries_sql_has_the_statements_of_every_handler(self) -> None:
         for name in NAMES:
             with self.subTest(name):
                 shown = statements(re.sub(r"--.*", "", (RECIPES / name / "queries.sql").read_text()).split(";"))
                 self.assertTrue(shown)
-                self.assertEqual(shown, statements((RECIPES / name / "handler.ts").read_text().split("`")[1::2]))
-                self.assertEqual(shown, statements((RECIPES / name / "handler.py").read_text().split('"""')[1::2]))
+                for language in LANGUAGES:
+                    strings = re.split(language.quote, (RECIPES / name / language.handler).read_text())[1::2]
+                    self.assertEqual(shown, statements(strings), language.name)
+
+    def test_every_mutation_changes_every_language(self) -> None:
+        for recipe, mutation in VARIANTS:
+            for language in LANGUAGES if mutation else ():
+                self.assertNotEqual(mutated_files(recipe, mutation, language), mutated_files(recipe, None, language))
 
 
 if __name__ == "__main__":

@@ -55,7 +55,7 @@ def argument(value: object) -> object:
 
 while True:
     command = receive()
-    handler = runpy.run_path(command["file"])[command["function"]]
+    handler = runpy.run_path(command["folder"] + "/handler.py")[command["function"]]
     conn = SteppedConnection.connect(command["url"], autocommit=True)
     try:
         ending = {"returned": handler(conn, *map(argument, command["args"]))}

@@ -4,7 +4,7 @@ import { pathToFileURL } from 'node:url';
 import type pg from 'pg';
 import { createPool } from '../pool.js';
 
-type Command = { file: string; function: string; args: unknown[]; url: string };
+type Command = { folder: string; function: string; args: unknown[]; url: string };
 
 const lines = createInterface({ input: process.stdin })[Symbol.asyncIterator]();
 
@@ -49,7 +49,7 @@ function argument(value: unknown): unknown {
 
 for (;;) {
   const command = await receive<Command>();
-  const handlers = await import(pathToFileURL(command.file).href);
+  const handlers = await import(pathToFileURL(`${command.folder}/handler.js`).href);
   const name = command.function.replace(/_(.)/g, (_, letter: string) => letter.toUpperCase());
   const pool = createPool(command.url);
   let ending: object;

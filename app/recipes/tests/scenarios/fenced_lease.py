@@ -43,14 +43,23 @@ def a_paused_holder_cannot_overwrite_its_successor(world: World) -> None:
 FENCE_ON_WRITE_ONLY = Mutation(
     "raising the fence before the read",
     NO_LOST_WRITE,
-    [
+    typescript=[
         ("set fence = $1 where", "set fence = fence where"),
         ("set body = $1 where id = $2 and fence = $3", "set body = $1, fence = $3 where id = $2 and fence <= $3"),
     ],
-    [
+    python=[
         ("set fence = %s where", "set fence = fence + 0 * %s where"),
         ("set body = %s where id = %s and fence = %s", "set body = %s, fence = %s where id = %s and fence <= %s"),
         ("(body, document_id, token)", "(body, token, document_id, token)"),
+    ],
+    java=[
+        ("set fence = ? where", "set fence = fence + 0 * ? where"),
+        ("set body = ? where id = ? and fence = ?", "set body = ?, fence = ? where id = ? and fence <= ?"),
+        ("body, id, token", "body, token, id, token"),
+    ],
+    go=[
+        ("set fence = $1 where", "set fence = fence where"),
+        ("set body = $1 where id = $2 and fence = $3", "set body = $1, fence = $3 where id = $2 and fence <= $3"),
     ],
 )
 

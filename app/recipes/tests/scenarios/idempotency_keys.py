@@ -1,6 +1,6 @@
 """Tests the recipe for idempotency keys."""
 
-from harness import Call, World, check, scenario, without, without_transaction
+from harness import Call, Mutation, World, check, scenario, without, without_transaction
 
 RECIPE = "idempotency-keys"
 ONE_CHARGE = "the card is charged once"
@@ -44,6 +44,14 @@ class Shop:
         check(ONE_PAYMENT, self.world.sql("select amount, charge_id from payments"), [(50, "charge-1")])
 
 
+NO_FINGERPRINT = Mutation(
+    "the fingerprint",
+    OTHER_REQUEST,
+    typescript=[(", amount]", "]")],
+    python=[(", amount]", "]")],
+    java=[('payments", amount', 'payments"')],
+    go=[(", amount}", "}")],
+)
 NEW_PROVIDER_KEY = without(
     "the stored provider key", ONE_CHARGE, ("returning provider_key", "returning gen_random_uuid() as provider_key")
 )
@@ -72,7 +80,7 @@ def a_later_duplicate_gets_the_stored_response(world: World) -> None:
 
 @scenario(
     RECIPE,
-    without("the fingerprint", OTHER_REQUEST, (", amount]", "]")),
+    NO_FINGERPRINT,
     without("the fingerprint in the takeover", ONE_CHARGE, ("held.fingerprint = excluded.fingerprint", "true")),
 )
 def a_key_cannot_be_used_for_another_request(world: World) -> None:

@@ -6,13 +6,20 @@ RECIPE = "inbox"
 APPLIED_ONCE = "each message is applied once"
 REUSED = "another message with the same ID is not acknowledged"
 IGNORES_INBOX = Mutation(
-    "the row count", APPLIED_ONCE, [("inserted.rowCount === 0", "false")], [("inserted.rowcount == 1", "True")]
+    "the row count",
+    APPLIED_ONCE,
+    typescript=[("inserted.rowCount === 0", "false")],
+    python=[("inserted.rowcount == 1", "True")],
+    java=[("inserted == 1", "true")],
+    go=[("inserted.RowsAffected() == 0", "inserted.RowsAffected() < 0")],
 )
 ACKS_FIRST = Mutation(
     "acknowledging last",
     APPLIED_ONCE,
-    [("  await ack();\n", ""), ("  await transaction(", "  await ack();\n  await transaction(")],
-    [("    ack()\n", ""), ("    with conn.transaction():", "    ack()\n    with conn.transaction():")],
+    typescript=[("  await ack();\n", ""), ("  await transaction(", "  await ack();\n  await transaction(")],
+    python=[("    ack()\n", ""), ("    with conn.transaction():", "    ack()\n    with conn.transaction():")],
+    java=[("ack.run();", ""), ("try (var transaction", "ack.run(); try (var transaction")],
+    go=[("return ack()", "return nil"), ("err := pgx.BeginFunc(", "ack(); err := pgx.BeginFunc(")],
 )
 
 

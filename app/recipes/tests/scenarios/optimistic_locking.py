@@ -6,6 +6,30 @@ RECIPE = "optimistic-locking"
 ADDS_UP = "stock and sales add up"
 ANSWERS = "each order gets the right answer"
 NO_VERSION_CHECK = ("and version = ", "and 0 < ")
+IGNORES_ROW_COUNT = Mutation(
+    "the row count",
+    ADDS_UP,
+    typescript=[("updated.rowCount === 0", "false")],
+    python=[("updated.rowcount == 1", "True")],
+    java=[("updated == 1", "true")],
+    go=[("RowsAffected() == 0", "RowsAffected() < 0")],
+)
+NO_RETRY = Mutation(
+    "the retry",
+    ADDS_UP,
+    typescript=[("ATTEMPTS_MAX = 8", "ATTEMPTS_MAX = 1")],
+    python=[("ATTEMPTS_MAX = 8", "ATTEMPTS_MAX = 1")],
+    java=[("ATTEMPTS_MAX = 8", "ATTEMPTS_MAX = 1")],
+    go=[("attemptsMax = 8", "attemptsMax = 1")],
+)
+NO_COMPARISON = Mutation(
+    "the comparison",
+    ANSWERS,
+    typescript=[("stock.sold_sku === sku", "true")],
+    python=[("sold_sku == sku", "True")],
+    java=[("stock.soldSku().equals(sku)", "true")],
+    go=[("*soldSKU == sku", "true")],
+)
 
 
 def stock_and_sales(world: World) -> tuple:
@@ -16,8 +40,8 @@ def stock_and_sales(world: World) -> tuple:
     RECIPE,
     without("the version check", ADDS_UP, NO_VERSION_CHECK),
     without("raising the version", ADDS_UP, ("version + 1", "version")),
-    Mutation("the row count", ADDS_UP, [("updated.rowCount === 0", "false")], [("updated.rowcount == 1", "True")]),
-    without("the retry", ADDS_UP, ("ATTEMPTS_MAX = 8", "ATTEMPTS_MAX = 1")),
+    IGNORES_ROW_COUNT,
+    NO_RETRY,
 )
 def concurrent_buyers_both_count(world: World) -> None:
     world.sql("insert into stock values ('tea', 5)")
@@ -55,7 +79,7 @@ def a_kill_between_the_writes_loses_no_unit(world: World) -> None:
     check(ADDS_UP, stock_and_sales(world), (4, 1))
 
 
-@scenario(RECIPE, Mutation("the comparison", ANSWERS, [("stock.sold_sku === sku", "true")], [("sold_sku == sku", "True")]))
+@scenario(RECIPE, NO_COMPARISON)
 def a_reused_order_id_is_refused(world: World) -> None:
     world.sql("insert into stock values ('mug', 5), ('lamp', 5)")
     concurrent = world.start("buy", "order-1", "lamp").until("update stock")

@@ -1,5 +1,6 @@
 """Tests the recipe for an outbox and its relay."""
 
+import json
 import random
 
 from harness import Call, Mutation, World, check, scenario, without, without_transaction
@@ -21,9 +22,11 @@ class Broker:
         self.ids: list[str] = []
         self.events: list[str] = []
 
-    def publish(self, event_id: str, key: str, payload: dict) -> None:
+    def publish(self, event_id: str, key: str, payload: dict | str) -> None:
         if self.is_down:
             raise TimeoutError
+        # Java and Go pass the JSON on as text.
+        payload = json.loads(payload) if isinstance(payload, str) else payload
         check("the key is the order", key, payload["orderId"])
         self.ids.append(event_id)
         self.events.append(f"{key} {payload['status']}")
@@ -45,7 +48,17 @@ def a_kill_between_the_order_and_its_event_loses_nothing(world: World) -> None:
     check(PUBLISHED, Broker(world).drain(), ["o1 placed"])
 
 
-@scenario(RECIPE, Mutation("the row count", PUBLISHED, [(".rowCount === 1", "")], [(".rowcount == 1", "")]))
+IGNORES_ROW_COUNT = Mutation(
+    "the row count",
+    PUBLISHED,
+    typescript=[(".rowCount === 1", "")],
+    python=[(".rowcount == 1", "")],
+    java=[(" == 1", " >= 0")],
+    go=[("RowsAffected() == 0", "RowsAffected() < 0")],
+)
+
+
+@scenario(RECIPE, IGNORES_ROW_COUNT)
 def duplicate_requests_add_one_event(world: World) -> None:
     for request in ("place_order", "cancel_order"):
         first, duplicate = world.start(request, "o1").until("commit"), world.start(request, "o1")

@@ -10,8 +10,18 @@ SHIPPED = ["reserve", "charge", "ship"]
 NEW_KEY = Mutation(
     "a stable key",
     EFFECTS,
-    [("':' + saga.state", "':' + crypto.randomUUID()")],
-    [('":" + state', '":" + __import__("uuid").uuid4().hex')],
+    typescript=[("':' + saga.state", "':' + crypto.randomUUID()")],
+    python=[('":" + state', '":" + __import__("uuid").uuid4().hex')],
+    java=[('":" + state', '":" + java.util.UUID.randomUUID()')],
+    go=[('":" + state', '":" + rand.Text()'), ('"context"', '"context"; "crypto/rand"')],
+)
+NO_REFUND = Mutation(
+    "the refund",
+    EFFECTS,
+    typescript=[("refused: 'refund'", "refused: 'release'")],
+    python=[('"refused": "refund"', '"refused": "release"')],
+    java=[('"completed", "refund"', '"completed", "release"')],
+    go=[('refused: "refund"', 'refused: "release"')],
 )
 
 
@@ -47,10 +57,7 @@ def after_the_charge(call: Call) -> Call:
     return call.until("call").step().until("call").step()
 
 
-@scenario(
-    RECIPE,
-    Mutation("the refund", EFFECTS, [("refused: 'refund'", "refused: 'release'")], [('"refused": "refund"', '"refused": "release"')]),
-)
+@scenario(RECIPE, NO_REFUND)
 def a_refusal_is_compensated_in_reverse_order(world: World) -> None:
     cases = [
         ((), "completed", SHIPPED),
@@ -94,13 +101,16 @@ def a_saga_is_resumed_after_a_kill(world: World) -> None:
 TIMEOUT_AS_REFUSAL = Mutation(
     "retrying a timeout",
     EFFECTS,
-    [("orderId, key);", "orderId, key).catch(() => false);")],
-    [
-        (
-            "is_done = call(state, order_id, key)",
-            "try: is_done = call(state, order_id, key)\n        except RuntimeError: is_done = False",
-        )
+    typescript=[("orderId, key);", "orderId, key).catch(() => false);")],
+    python=[
+        ("is_done = call", "try: is_done = call"),
+        ("order_id, key)", "order_id, key)\n        except RuntimeError: is_done = False"),
     ],
+    java=[
+        ("boolean isDone =", "boolean isDone; try { isDone ="),
+        ("orderId, key);", "orderId, key); } catch (IOException error) { isDone = false; }"),
+    ],
+    go=[("isDone, err :=", "isDone, _ :=")],
 )
 
 

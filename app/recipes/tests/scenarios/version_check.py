@@ -10,8 +10,10 @@ NO_CHECK = without("the version check", NEWEST, ("order_view.version < excluded.
 ACKS_FIRST = Mutation(
     "acknowledging last",
     NEWEST,
-    [("  await ack();\n", ""), ("  const written", "  await ack();\n  const written")],
-    [("    ack()\n", ""), ("    written = ", "    ack()\n    written = ")],
+    typescript=[("  await ack();\n", ""), ("  const written", "  await ack();\n  const written")],
+    python=[("    ack()\n", ""), ("    written = ", "    ack()\n    written = ")],
+    java=[("ack.run();", ""), ("int written", "ack.run(); int written")],
+    go=[(", ack()", ", nil"), ("written, err :=", "ack(); written, err :=")],
 )
 
 

@@ -1,0 +1,126 @@
+"""Tests the recipe for cache invalidation. A dictionary stands for the cache."""
+
+import itertools
+
+from harness import Call, Mutation, World, check, scenario, without, without_transaction
+
+RECIPE = "cache-invalidation"
+FRESH = "after the invalidation, a read gets the stored role"
+# A read of an empty cache: get and put the generation, get the role, select it, and put it.
+READ_STEPS = 5
+
+
+class Cache:
+    """The handlers of one member, who starts as a guest, with their cache."""
+
+    def __init__(self, world: World) -> None:
+        self.world, self.is_down = world, False
+        self.entries: dict[str, str] = {}
+        world.sql("delete from members; insert into members values ('m1', 'guest')")
+
+    def get(self, key: str) -> str | None:
+        return self.entries.get(key)
+
+    def put(self, key: str, value: str) -> None:
+        self.entries[key] = value
+
+    def drop(self, key: str) -> None:
+        if self.is_down:
+            raise TimeoutError
+        self.entries.pop(key, None)
+
+    def read(self) -> Call:
+        return self.world.start("read_role", "m1", self.get, self.put)
+
+    def write(self, role: str = "editor") -> Call:
+        return self.world.start("write_role", "m1", role, self.drop)
+
+    def sweep(self) -> Call:
+        return self.world.start("sweep", self.drop)
+
+    def check_fresh(self) -> None:
+        check(FRESH, self.read().result(), self.world.value("select role from members"))
+        check("no invalidation is left", self.world.sql("select id from invalidations"), [])
+
+
+# The usual cache-aside: one key for each member, which the writer deletes after its commit.
+DELETES_THE_VALUE = Mutation(
+    "the generation in the key",
+    FRESH,
+    typescript=[(" + ':' + generation", ""), ("drop('generation:'", "drop('role:'")],
+    python=[(' + ":" + generation', ""), ('drop("generation:"', 'drop("role:"')],
+    java=[(' + ":" + generation', ""), ('drop.accept("generation:"', 'drop.accept("role:"')],
+    go=[(' + ":" + generation', ""), ('drop(ctx, "generation:"', 'drop(ctx, "role:"')],
+)
+SAME_GENERATION = Mutation(
+    "a new generation",
+    FRESH,
+    typescript=[("randomUUID()", "'1'")],
+    python=[("uuid4()", "1")],
+    java=[("UUID.randomUUID().toString()", '"1"')],
+    go=[("rand.Text()", '"1"'), ('"crypto/rand"', "")],
+)
+INVALIDATES_FIRST = Mutation(
+    "invalidating after the commit",
+    FRESH,
+    typescript=[
+        ("await drop('generation:' + row.member_id);", ""),
+        ("return client.query", "await drop('generation:' + member); return client.query"),
+    ],
+    python=[('drop("generation:" + member)', ""), ("pending = conn", 'drop("generation:" + member); pending = conn')],
+    java=[
+        ('drop.accept("generation:" + row.member());', ""),
+        ("pending = db", 'drop.accept("generation:" + member); pending = db'),
+    ],
+    go=[('drop(ctx, "generation:"+row.Member)', "error(nil)"), ("return tx.", 'drop(ctx, "generation:"+member); return tx.')],
+)
+NO_SWEEP = without("the sweep", FRESH, ("limit 100", "limit 0"))
+
+
+@scenario(RECIPE, DELETES_THE_VALUE, SAME_GENERATION)
+def a_reader_that_pauses_at_any_step_leaves_no_old_role(world: World) -> None:
+    for steps, has_second_reader in itertools.product(reversed(range(1, READ_STEPS)), (False, True)):
+        cache = Cache(world)
+        slow = cache.read().until("get")
+        for _ in range(steps):
+            slow.step()
+        cache.write().result()
+        if has_second_reader:
+            cache.check_fresh()
+        slow.result()
+        cache.check_fresh()
+
+
+@scenario(RECIPE, INVALIDATES_FIRST)
+def a_fill_just_before_the_commit_is_invalidated(world: World) -> None:
+    cache = Cache(world)
+    writer = cache.write().until("commit")
+    check("an uncommitted role is not read", cache.read().result(), "guest")
+    writer.result()
+    cache.check_fresh()
+    world.sql("delete from members")
+    check("a second read comes from the cache", cache.read().result(), "editor")
+
+
+@scenario(RECIPE, without_transaction(FRESH), NO_SWEEP)
+def a_kill_before_or_after_the_commit_leaves_no_old_role(world: World) -> None:
+    for step in ("insert into invalidations", "drop"):
+        cache = Cache(world)
+        cache.read().result()
+        cache.write().until(step).kill()
+        cache.sweep().result()
+        cache.check_fresh()
+
+
+@scenario(RECIPE, NO_SWEEP, without("deleting by ID", FRESH, ("invalidations where id = ", "invalidations where 0 < ")))
+def an_invalidation_outlasts_an_outage_and_an_earlier_writer(world: World) -> None:
+    cache = Cache(world)
+    earlier = cache.write().until("delete from invalidations")
+    cache.read().result()
+    cache.is_down = True
+    check("the failure is raised", list(cache.write("admin").ending()), ["raised"])
+    earlier.result()
+    cache.sweep().ending()
+    cache.is_down = False
+    cache.sweep().result()
+    cache.check_fresh()
