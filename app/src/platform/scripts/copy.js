@@ -7,14 +7,14 @@
     const remember = (language) => {
         try {
             localStorage.setItem(STORAGE_KEY, language);
-        } catch (_) {
+        } catch {
             // Storage may be forbidden; then only the address has the choice.
         }
     };
     const remembered = () => {
         try {
             return localStorage.getItem(STORAGE_KEY);
-        } catch (_) {
+        } catch {
             return null;
         }
     };
