@@ -172,7 +172,12 @@ fn on_sqlite() -> Vec<Problem> {
             "stale-cache",
             "Stale cache",
             "A reader fills a cache while a writer changes the price. A table stands for the cache.",
-            files!["stale-cache", "stale-cache-evict-after-commit", "stale-cache-lease"],
+            files![
+                "stale-cache",
+                "stale-cache-evict-after-commit",
+                "stale-cache-lease",
+                "stale-cache-generation"
+            ],
         ),
         problem(
             "optimistic-locking",

@@ -334,7 +334,7 @@ pub const RECIPES: &[Recipe] = &[
                 client's resent SET brings a deleted generation back.",
         ],
         symptom: "stale-cache",
-        example: "stale-cache-lease",
+        example: "stale-cache-generation",
         files: files!("cache-invalidation"),
     },
 ];

@@ -64,7 +64,7 @@ const ORDER: &[SqlSymptom] = &[
         cause: "A reader read the old row before the writer committed, and filled the cache after the writer had \
             cleared it.",
         fix: "Invalidate after the commit, and make a late fill harmless, with a lease or a generation in the key.",
-        examples: &[("stale-cache", REPRODUCE), ("stale-cache-lease", FIX)],
+        examples: &[("stale-cache", REPRODUCE), ("stale-cache-generation", FIX)],
         recipe: "cache-invalidation",
     },
 ];
