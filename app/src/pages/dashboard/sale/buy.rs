@@ -9,7 +9,7 @@ use crate::pages::dashboard::setup::SYSTEM_KEY;
 use crate::pages::dashboard::state::{LiveStatus, Phase, Shop, ShopConnection, storage};
 use crate::pages::dashboard::{PAGE, banners, sale, session, testids};
 use crate::parts::widgets::Button;
-use crate::platform::reactive::{effect, flag, piece_when, text};
+use crate::platform::reactive::{flag, piece_when, text};
 use crate::words::dashboard::{NO_SCRIPT, NO_TEACHER, sale as words};
 
 /// Renders the customer's view.
@@ -37,8 +37,8 @@ pub fn page(shop: Shop) -> AnyView {
 /// The result of the last order.
 #[derive(Debug, Clone, PartialEq)]
 struct Receipt {
-    /// The flash sale's product, if the order was for one.
-    ticket: Option<String>,
+    /// The flash sale's product and opening time, if the order was for one. Products' names repeat after a reset.
+    ticket: Option<(String, u64)>,
     is_placed: bool,
     sentence: String,
 }
@@ -47,21 +47,17 @@ struct Receipt {
 pub fn form(connection: ShopConnection, status: LiveStatus) -> AnyView {
     let nickname = RwSignal::new(storage::get(storage::NICKNAME).unwrap_or_default());
     let (is_busy, last) = (RwSignal::new(false), RwSignal::new(None::<Receipt>));
-    let ticket = move || status.sale.with(|sale| sale.as_ref().map(|sale| sale.product.clone()));
+    let ticket =
+        move || status.sale.with(|sale| sale.as_ref().map(|sale| (sale.product.clone(), sale.opens_at_ms)));
     let receipt = move || last.get().filter(|receipt| receipt.ticket == ticket());
-    // After a reset, the next sale's ticket has the same name again.
-    let offered = Memo::new(move |_| ticket());
-    effect(move || {
-        offered.track();
-        last.set(None);
-    });
     // One ticket each, so that the number of orders is the number of people.
     let has_ticket = move || receipt().is_some_and(|receipt| receipt.is_placed && receipt.ticket.is_some());
     let buy = move || {
         let (Some(id), ticket) = (connection.id.get_untracked(), untrack(ticket)) else { return };
         let name = nickname.get_untracked().trim().to_owned();
         storage::set(storage::NICKNAME, &name);
-        let order = OrderRequest { product: ticket.clone(), customer: (!name.is_empty()).then_some(name) };
+        let product = ticket.clone().map(|(product, _)| product);
+        let order = OrderRequest { product, customer: (!name.is_empty()).then_some(name) };
         is_busy.set(true);
         spawn_local(async move {
             let (is_placed, sentence) = match systems::order(&id, &order).await {
