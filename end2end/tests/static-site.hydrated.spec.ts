@@ -241,3 +241,14 @@ test('no file holds the password, the address of the database or a local path', 
   const secrets = [password, host, `${homedir()}/`, `${tmpdir()}/`, dirname(process.env.INTERLEAVE_BIN!)].filter(Boolean);
   for (const [path, content] of site.files) expect(secrets.filter((secret) => content.includes(secret)), path).toEqual([]);
 });
+
+test('an incident keeps its case, and grades its fixes from the recordings', async ({ page }) => {
+  await open(page, `${BASE}/incidents/still-paid/?case=2`);
+  await page.getByTestId('incident-another').click();
+  await arrives(page, `${BASE}/incidents/still-paid/?case=3`);
+  for (const fix of ['outbox', 'redrive']) {
+    await page.locator(`[data-fix="${fix}"]`).click();
+    await expect(page.getByTestId('incident-verdict')).toHaveAttribute('data-solved', String(fix === 'redrive'));
+  }
+  await expect(page.getByTestId('incident-scene')).toHaveAttribute('href', `${BASE}/dashboard/dead-letter/`);
+});

@@ -3,13 +3,13 @@
 #
 #   server/benches/all.sh PROGRAM [PART...]
 #
-# The parts are dashboard, crowd, cost, faults, brokers, locks, repair, check, dumps, test, live, exercises, lessons, ideas, room, pgbench, recipe and idle; by default all. ROUNDS is the
+# The parts are dashboard, crowd, cost, faults, brokers, locks, repair, check, dumps, test, live, exercises, lessons, incidents, ideas, room, pgbench, recipe and idle; by default all. ROUNDS is the
 # number of rounds, by default 3. Run `./dev test` once before, which installs the servers and packages.
 # It goes on after a part that fails or misses a target, names those parts at the end, and then exits with 1.
 set -euo pipefail
 
 readonly ROUNDS=${ROUNDS:-3}
-readonly PARTS=(dashboard crowd cost faults brokers locks repair check dumps test live exercises lessons ideas room pgbench recipe idle)
+readonly PARTS=(dashboard crowd cost faults brokers locks repair check dumps test live exercises lessons incidents ideas room pgbench recipe idle)
 readonly START_SECONDS_MAX=60
 readonly IDLE_SECONDS=5
 readonly WITH_POSTGRES=server/engine/throwaway-postgres.sh
@@ -74,6 +74,7 @@ measure_room() { with_server 'http://[0-9.:]*/teach/[[:alnum:]]*' drive_room --s
 measure_live() { with_chromium "$WITH_POSTGRES" node server/benches/live.mjs "$INTERLEAVE_BIN" --rounds "$ROUNDS"; }
 measure_ideas() { repeat with_chromium node server/benches/ideas.mjs "$INTERLEAVE_BIN"; }
 measure_lessons() { repeat with_chromium node server/benches/lessons.mjs "$INTERLEAVE_BIN"; }
+measure_incidents() { repeat with_chromium npm --prefix end2end run incident-speed; }
 measure_pgbench() { UNRECORDED=no server/engine/benches/against-pgbench.sh "$ROUNDS"; }
 measure_idle() { repeat server/benches/idle.sh "$IDLE_SECONDS"; }
 

@@ -1,0 +1,141 @@
+// The incidents: a ticket, the rows that tell its causes apart, and the fix that the tables accept.
+import type { Locator, Page } from '@playwright/test';
+import { AxeBuilder } from '@axe-core/playwright';
+
+import { expect as expectSoon, test } from './lab.js';
+
+test.use({ detail: 'simple', contextOptions: { reducedMotion: 'reduce' } });
+test.describe.configure({ timeout: 180_000 });
+/** The first learner waits for a shop's run. */
+const expect = expectSoon.configure({ timeout: 60_000 });
+
+type Row = Record<string, string | number>;
+type CaseFile = {
+  ticket: { order_id: number; product: string; on_shelf: number };
+  tables: Record<'orders' | 'shipments' | 'order_view' | 'stock' | 'dead_letters', Row[]>;
+};
+
+/** The signs of an order that no fault has struck. `surplus` is the stock minus the units on the shelf. */
+const HEALTHY = { ordersWithKey: 1, parcels: 1, shown: 'shipped', deadLetters: 0, surplus: 0 };
+const CASES = [
+  { name: 'two-parcels', number: 1, fix: 'idempotency-keys', signs: { ordersWithKey: 2 }, repair: /Refund/ },
+  { name: 'two-parcels', number: 2, fix: 'inbox', signs: { parcels: 2, surplus: 1 }, repair: /call back/ },
+  { name: 'still-paid', number: 1, fix: 'outbox', signs: { shown: 'paid', parcels: 0, surplus: -1 }, repair: /1 event sent/ },
+  { name: 'still-paid', number: 2, fix: 'version-check', signs: { shown: 'paid' }, repair: /1 view rebuilt/ },
+  { name: 'still-paid', number: 3, fix: 'redrive', signs: { shown: 'paid', parcels: 0, surplus: -1, deadLetters: 1 }, repair: /order-14\.3/ },
+  { name: 'wrong-count', number: 1, fix: 'optimistic-locking', signs: { surplus: 1 }, repair: /1 product recounted/ },
+  { name: 'wrong-count', number: 2, fix: 'compensation', signs: { shown: 'cancelled', parcels: 0, surplus: -1 }, repair: /1 unit returned/ },
+];
+
+function signsOf({ ticket, tables }: CaseFile, id: number): typeof HEALTHY {
+  const own = (rows: Row[]): Row[] => rows.filter((row) => row.order_id === id);
+  const key = tables.orders.find((order) => order.id === id)!.request_key;
+  return {
+    ordersWithKey: tables.orders.filter((order) => order.request_key === key).length,
+    parcels: own(tables.shipments).length,
+    shown: String(own(tables.order_view)[0]?.status),
+    deadLetters: own(tables.dead_letters).length,
+    surplus: Number(tables.stock.find((row) => row.product === ticket.product)!.amount) - ticket.on_shelf,
+  };
+}
+
+const choice = (page: Page, fix: string): Locator => page.locator(`[data-fix="${fix}"]`);
+
+async function deploy(page: Page, fix: string, helps: boolean): Promise<void> {
+  await choice(page, fix).click();
+  await expect(choice(page, fix)).toHaveAttribute('data-helped', String(helps));
+  await expect(page.getByTestId('incident-verdict')).toHaveAttribute('data-solved', String(helps));
+}
+
+test('a learner finds two orders with one key, and solves the incident at the second try', async ({ lab, page }) => {
+  await lab.open('/incidents/two-parcels?case=1');
+  await expect(lab.at('incident-ticket')).toContainText('order 14');
+  const rows = lab.at('incident-rows').locator('tbody tr');
+  await expect(rows).toHaveCount(20);
+  await lab.at('incident-filter').fill('14');
+  await expect(rows).toHaveCount(1);
+  const key = await rows.locator('td').last().innerText();
+  await lab.at('incident-filter').fill(key);
+  await page.getByRole('button', { name: 'shipments' }).click();
+  await expect(rows).toHaveText([/order-1[34]\.3/, /order-1[34]\.3/]);
+
+  await deploy(page, 'inbox', false);
+  await expect(lab.at('incident-solution')).toHaveCount(0);
+  await deploy(page, 'idempotency-keys', true);
+  await expect(lab.at('check-rows')).toContainText(key);
+  await expect(lab.at('incident-scene')).toHaveAttribute('href', '/dashboard?scene=retried-request');
+  await lab.open('/incidents');
+  await expect(lab.at('incidents').getByRole('listitem').filter({ hasText: 'Solved' })).toHaveText([/Two parcels/]);
+});
+
+for (const { name, number, fix, signs, repair } of CASES) {
+  test(`of all fixes, only ${fix} solves case ${number} of ${name}`, async ({ lab, page, request }) => {
+    await lab.open(`/incidents/${name}?case=${number}`);
+    await expect(lab.at('incident-fix')).toHaveCount(3);
+    const file: CaseFile = await (await request.get(`/incident-runs/${name}/${number}`)).json();
+    const { order_id: struck } = file.ticket;
+    expect(signsOf(file, struck)).toEqual({ ...HEALTHY, ...signs });
+    const others = file.tables.orders.map(({ id }) => Number(id)).filter((id) => id < struck - 1 || id > struck);
+    expect(others.map((id) => ({ ...signsOf(file, id), surplus: 0 }))).toEqual(Array.from({ length: 18 }, () => HEALTHY));
+
+    const offered = await lab.at('incident-fix').evaluateAll((buttons) => buttons.map((button) => button.dataset.fix!));
+    for (const tried of offered) await deploy(page, tried, tried === fix);
+    await expect(lab.at('incident-solution')).toContainText(repair);
+    await expect(lab.at('check-rows').or(lab.at('incident-queue')).locator('tbody tr')).toHaveCount(fix === 'redrive' ? 2 : 1);
+    await expect(lab.at('incident-scene')).toBeVisible();
+  });
+}
+
+test('a symptom leads to its incident, whose case stays after a reload', async ({ lab, page }) => {
+  await lab.open('/symptoms');
+  await expect(lab.at('symptom-incident')).toHaveCount(10);
+  await page.locator('#two-orders').getByTestId('symptom-incident').click();
+  await expect(page).toHaveURL(/two-parcels\?case=[12]$/);
+  await expect(lab.at('incident-rows')).toBeVisible();
+  const [address, rows] = [page.url(), (await lab.at('incident-rows').textContent())!];
+  await page.reload();
+  await expect(lab.at('incident-rows')).toHaveText(rows);
+  await expect(page).toHaveURL(address);
+  await lab.at('incident-another').click();
+  await expect(page).not.toHaveURL(address);
+  await expect(lab.at('incident-rows')).not.toHaveText(rows);
+});
+
+test('an unknown incident or case gets the list', async ({ request }) => {
+  for (const path of ['none', ...['0', '3', '-1', 'x', '', '9'.repeat(30)].map((number) => `two-parcels?case=${number}`)]) {
+    const response = await request.get(`/incidents/${path}`);
+    expect(response.status(), path).toBe(404);
+    expect(await response.text(), path).toContain('href="/incidents/wrong-count?case=2"');
+  }
+  for (const path of ['none/1/inbox', 'two-parcels/3/inbox', 'two-parcels/1/outbox']) {
+    expect((await request.post(`/incident-runs/${path}`)).status(), path).toBe(404);
+  }
+});
+
+test('a run that fails is not graded, and can be repeated', async ({ lab, page }) => {
+  lab.watch.allow(/503/);
+  const detail = 'The database does not answer.';
+  for (const path of ['2', '2/inbox']) {
+    await page.route(`**/incident-runs/two-parcels/${path}`, (route) => route.fulfill({ status: 503, json: { detail } }), { times: 1 });
+  }
+  await lab.open('/incidents/two-parcels?case=2');
+  await expect(lab.at('incident-failure')).toContainText(detail);
+  await lab.at('incident-reload').click();
+  await choice(page, 'inbox').click();
+  await expect(lab.at('incident-failure')).toContainText(detail);
+  await expect(page.locator('[data-solved], [data-helped]')).toHaveCount(0);
+  await deploy(page, 'inbox', true);
+});
+
+test('an incident fits a phone, brings its verdict into view, and passes axe', async ({ lab, page }) => {
+  await page.setViewportSize({ width: 360, height: 740 });
+  await lab.open('/incidents/still-paid?case=1');
+  for (const fix of ['redrive', 'outbox']) {
+    await deploy(page, fix, fix === 'outbox');
+    await expect(lab.at('incident-verdict')).toBeInViewport();
+  }
+  for (const box of [page.locator('html'), lab.at('incident-rows')]) {
+    expect(await box.evaluate((element) => element.scrollWidth - element.clientWidth)).toBe(0);
+  }
+  expect((await new AxeBuilder({ page }).analyze()).violations).toEqual([]);
+});
