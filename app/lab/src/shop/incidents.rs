@@ -6,6 +6,7 @@ mod list;
 pub use self::evidence::{Attempt, CaseFile, Outcome, Solution, TABLES, Tables, Ticket};
 pub use self::list::INCIDENTS;
 use super::{Action, AnomalyKind, Protection, Protections};
+use crate::spec::names::STOCK;
 
 /// The path of the list of incidents. An incident's path adds its name.
 pub const PAGE: &str = "/incidents";
@@ -100,6 +101,11 @@ impl Incident {
     /// The path of an [`Attempt`] at the case at this index.
     pub fn attempt_path(&self, index: usize, choice: &Choice) -> String {
         format!("{}/{}", self.case_path(index), choice.name)
+    }
+
+    /// The rows that show what became of some orders. A stock adds up only beside all orders for its product.
+    pub fn evidence(&self, tables: &Tables, orders: &[u64]) -> Tables {
+        if self.tables.contains(&STOCK) { tables.of_products(orders) } else { tables.of_orders(orders) }
     }
 
     /// The shop's switches. It lacks every protection on offer, except that of a deployed fix.

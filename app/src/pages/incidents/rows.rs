@@ -6,12 +6,22 @@ use lab::shop::incidents::{TABLES, Tables};
 use leptos::prelude::*;
 
 use crate::parts::damage::cell;
-use crate::platform::reactive::{Each, piece, press, text};
+use crate::platform::browser;
+use crate::platform::reactive::{Each, effect, piece, press, text};
 use crate::words::incidents as words;
+
+/// The id and the test id of the box in which the rows scroll.
+const ROWS: &str = "incident-rows";
 
 /// Renders a tab for each table, and one filter for them all.
 pub fn tabs(tables: Tables) -> AnyView {
     let (chosen, search) = (RwSignal::new(ORDERS), RwSignal::new(String::new()));
+    effect(move || {
+        chosen.track();
+        if let Some(rows) = browser::element::<web_sys::HtmlElement>(ROWS) {
+            rows.set_scroll_top(0);
+        }
+    });
     let tabs = TABLES.map(|(name, _)| {
         let (pressed, choose) =
             (text(move || (chosen.get() == name).to_string()), press(move || chosen.set(name)));
@@ -35,7 +45,7 @@ pub fn tabs(tables: Tables) -> AnyView {
                 on:input=move |event| search.set(event_target_value(&event))
             />
             <p class="quiet">{text(move || words::about_table(chosen.get()))}</p>
-            <div class="incident-scroll" tabindex="0" role="group" aria-label=label data-testid="incident-rows">{rows}</div>
+            <div class="incident-scroll" tabindex="0" role="group" aria-label=label id=ROWS data-testid=ROWS>{rows}</div>
         </div>
     }
     .into_any()

@@ -98,7 +98,8 @@ impl CaseRun {
             self.press(Action::Redrive {}).await?;
         }
         let (tables, mut attempt) = (self.idle_tables().await?, Attempt::default());
-        (attempt.outcome, attempt.rows) = (tables.outcome(&struck, &at_ticket), tables.of_orders(&struck));
+        attempt.outcome = tables.outcome(&struck, &at_ticket);
+        attempt.rows = self.incident.evidence(&tables, &struck);
         let has_helped = (self.incident.is_healthy)(&attempt.outcome);
         // A fault that misses its moment makes any fix look right, and every learner would be shown that run.
         if has_helped != (choice == self.case.fix) {
@@ -106,7 +107,7 @@ impl CaseRun {
         }
         if has_helped {
             let mut solution = Solution::default();
-            (solution.damaged, solution.queue) = (at_ticket.of_orders(&damaged), queue);
+            (solution.damaged, solution.queue) = (self.incident.evidence(&at_ticket, &damaged), queue);
             if let Some(anomaly) = self.case.anomaly {
                 solution.check = Some(self.system.check(anomaly).await?);
                 solution.repair = self.repair(anomaly).await?;

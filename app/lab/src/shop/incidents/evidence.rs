@@ -1,5 +1,6 @@
 //! Defines the rows that an incident shows, and reads its ticket and the outcome of a fault from them.
 
+use std::cmp::Reverse;
 use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
@@ -63,7 +64,7 @@ pub struct CaseFile {
 pub struct Attempt {
     /// The outcome of the second strike.
     pub outcome: Outcome,
-    /// The rows of the second strike's orders.
+    /// The rows that show the second strike.
     pub rows: Tables,
     /// The diagnosis and the repair, if the fix has helped.
     pub solution: Option<Solution>,
@@ -73,9 +74,9 @@ pub struct Attempt {
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[non_exhaustive]
 pub struct Solution {
-    /// The rows of the first strike's orders, at the time of the ticket.
+    /// The rows that show the first strike, at the time of the ticket.
     pub damaged: Tables,
-    /// The same orders' rows after the repair or the redrive.
+    /// The rows of the first strike's orders after the repair or the redrive.
     pub repaired: Tables,
     /// The dead letters after the second strike.
     pub queue: Vec<TableRow>,
@@ -86,8 +87,9 @@ pub struct Solution {
 }
 
 impl Tables {
-    /// Adds a table.
-    pub fn insert(&mut self, table: &str, rows: Vec<TableRow>) {
+    /// Adds a table. Its rows are sorted by order, because parcels that overtook each other would look like a clue.
+    pub fn insert(&mut self, table: &str, mut rows: Vec<TableRow>) {
+        rows.sort_by_key(|row| Reverse(order_of_row(table, row)));
         self.0.insert(table.to_owned(), rows);
     }
 
@@ -103,6 +105,14 @@ impl Tables {
             Some(order) => orders.contains(&order),
             None => orders.iter().any(|order| self.product_of(*order) == text(row, "product")),
         })
+    }
+
+    /// The stock of these orders' products, and the rows of all orders for those products.
+    pub(super) fn of_products(&self, orders: &[u64]) -> Self {
+        let shares_product =
+            |id: &u64| orders.iter().any(|order| self.product_of(*order) == self.product_of(*id));
+        let all = self.rows(ORDERS).iter().filter_map(|row| order_of_row(ORDERS, row));
+        self.of_orders(&all.filter(shares_product).collect::<Vec<u64>>())
     }
 
     /// The rows that a search finds. A number names an order. Any other text is looked for in each row, and in the

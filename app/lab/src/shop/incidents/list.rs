@@ -107,11 +107,11 @@ pub static INCIDENTS: [Incident; 3] = [
             )
         },
         hint: "Is the product's `amount` in `stock` too high or too low? Then filter `orders` by the product.",
-        tables: &[STOCK, ORDERS, SHIPMENTS],
+        tables: &[STOCK, ORDERS],
         is_healthy: |outcome| outcome.taken == outcome.parcels,
         report: |outcome| match outcome.taken {
-            0 => format!("{} left, and the stock ended where it began", parcels(outcome.parcels)),
-            taken => format!("{} left, and the stock fell by {taken}", parcels(outcome.parcels)),
+            0 => format!("the shop sent {}, and the stock ended where it began", parcels(outcome.parcels)),
+            taken => format!("the shop sent {}, and the stock fell by {taken}", parcels(outcome.parcels)),
         },
         choices: &[&COMPENSATION, &IDEMPOTENCY_KEYS, &OPTIMISTIC_LOCKING],
         cases: &[
@@ -121,7 +121,7 @@ pub static INCIDENTS: [Incident; 3] = [
                 fix: &OPTIMISTIC_LOCKING,
                 anomaly: Some(AnomalyKind::LostUpdates),
                 reason: "The stock is too high: it fell by less than was sold. \
-                         These two orders read the same amount, and the second write replaced the first.",
+                         The two newest orders read the same amount, and the second write replaced the first.",
                 scene: "lost-update",
             },
             Case {
