@@ -51,9 +51,8 @@ async fn record_lessons(state: &AppState, router: &Router, progress: &ProgressBa
     let mut paths = ideas::paths();
     for lesson in state.lab.lessons().iter() {
         paths.extend(lesson.scene.as_ref().map(|_| format!("{RECORDINGS}/{}", lesson.name)));
-        let numbers = (1..=lesson.numbered().count()).map(|number| number.to_string());
-        let ids = lesson.questions.iter().map(|question| question.id.clone());
-        paths.extend(numbers.chain(ids).map(|key| format!("/question-runs/{}/{key}", lesson.name)));
+        let numbers = 1..=lesson.numbered().count();
+        paths.extend(numbers.map(|number| format!("/question-runs/{}/{number}", lesson.name)));
     }
     record_paths(router, paths, progress).await
 }
