@@ -8,7 +8,7 @@ use lab::event::{Entry, Event};
 use lab::lesson::Fact;
 use lab::shop::scenes::SceneSpec;
 use lab::spec::{Pace, Spec};
-use lab::teaching::lesson_file::{LessonFile, Question, check_name};
+use lab::teaching::lesson_file::{LessonFile, Picture, Question, check_name};
 use lab::verdict::Verdict;
 
 use super::names::valid_spec;
@@ -43,12 +43,26 @@ pub(super) async fn check(question: &Question, key: &str, lab: &Lab) -> Result<O
         let message = format!("the run does not show \"{fact}\", but {}.", found(fact, &entries, &verdict));
         return Err(at(format!("{key}.shows[{index}]"))(message));
     }
-    for (field, stop) in [("before", &question.picture.before), ("after", &question.picture.after)] {
-        let Some(stop) = stop else { continue };
-        let steps = BTreeSet::from_iter(entries.iter().filter_map(step_of));
-        check_name("step", stop, steps).map_err(at(format!("{key}.picture.{field}")))?;
-    }
+    check_picture(&question.picture, key, &entries)?;
     Ok(Outcome::Confirmed)
+}
+
+fn check_picture(picture: &Picture, key: &str, entries: &[Entry]) -> Result<(), Mistake> {
+    let mut known: BTreeSet<String> = entries.iter().filter_map(step_of).collect();
+    for (field, stop) in [("before", &picture.before), ("after", &picture.after)] {
+        let Some(stop) = stop else { continue };
+        check_name("step", stop, &known).map_err(at(format!("{key}.picture.{field}")))?;
+    }
+    for entry in entries {
+        let kind_of_step = entry.step.as_deref().and_then(|step| step.split('#').next());
+        known.extend(kind_of_step.into_iter().chain([entry.event.name()]).map(str::to_owned));
+    }
+    for (field, names) in [("with", &picture.with), ("without", &picture.without)] {
+        for name in names {
+            check_name("step or event", name, &known).map_err(at(format!("{key}.picture.{field}")))?;
+        }
+    }
+    Ok(())
 }
 
 /// Checks that each run of the lesson's scene ends as its side should.
