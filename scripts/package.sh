@@ -37,6 +37,7 @@ write_archive() {
     rm -rf "$folder"
     mkdir -p "$folder/licenses"
     cp "$target/release/interleave" README.md LICENSE-APACHE LICENSE-MIT "$folder"
+    cp -R app/lessons "$folder"
     cp public/fonts/*.LICENSE.txt "$folder/licenses"
     collect_crate_licenses "$folder/licenses"
     tar -czf "$archive" -C "$target/package" "$name"
@@ -115,7 +116,7 @@ test_archive() (
     trap 'rm -rf "$scratch"' EXIT
     (cd "$(dirname "$archive")" && sha256 -c "$archive.sha256")
     tar -xzf "$archive" -C "$scratch" --strip-components 1
-    for file in LICENSE-APACHE LICENSE-MIT licenses/crates.txt licenses/jetbrains-mono.LICENSE.txt; do
+    for file in LICENSE-APACHE LICENSE-MIT lessons/lost-update.toml licenses/crates.txt licenses/jetbrains-mono.LICENSE.txt; do
         [ -s "$scratch/$file" ] || fail "the archive lacks $file"
     done
     test_installed_program "$scratch/interleave"
