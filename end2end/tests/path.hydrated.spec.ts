@@ -14,7 +14,7 @@ async function stepToEnd(lab: Lab): Promise<void> {
   while ((await lab.at('stage').getAttribute('data-playing')) === 'true') await lab.at('stage-next').press('Enter');
 }
 
-test('a mutex fails on two servers and holds on one, without a request', async ({ lab, page }) => {
+test('the first lesson opens on two buyers, and plays both sides without a request', async ({ lab, page }) => {
   await lab.open('/lessons/lost-update');
   const head = lab.at('lesson-scene').locator('.shop-head');
   await expect(head).toHaveAttribute('data-tone', 'plain', SLOW);
@@ -24,10 +24,10 @@ test('a mutex fails on two servers and holds on one, without a request', async (
   await lab.at('scene-trigger').click();
   await stepToEnd(lab);
   await expect(head).toHaveAttribute('data-tone', 'bad');
-  await lab.at('scene-switch-0').press('Enter');
+  await lab.at('scene-switch-1').press('Enter');
   await stepToEnd(lab);
   await expect(head).toHaveAttribute('data-tone', 'good');
-  await expect(lab.at('stage-verdict')).toContainText('4 sold');
+  await expect(lab.at('stage-verdict')).toContainText('2 sold');
   await lab.at('scene-trigger').click();
   await expect(lab.at('stage-verdict')).toBeEmpty();
   expect(calls.filter((url) => /systems|lesson-scenes/.test(url))).toEqual([]);
@@ -199,5 +199,15 @@ test('every scene is unplayed on the first screen of a laptop and a phone, and p
     }
     await expect(lab.at('lesson-scene'), name).toContainText('Press “');
     expect.soft((await new AxeBuilder({ page }).include('.lesson-start').analyze()).violations, name).toEqual([]);
+  }
+});
+
+test('the scenes on a late or wrong view link to text about their subject', async ({ lab, page }) => {
+  for (const [scene, term] of [['read-your-write', 'eventual consistency'], ['replay', 'replay']] as const) {
+    await lab.open(`/dashboard?scene=${scene}&tab=code`);
+    await lab.at('result-lesson').click();
+    await page.waitForURL(/lessons/);
+    await lab.isAwake();
+    await expect(page.getByRole('link', { name: term, exact: true })).toBeInViewport();
   }
 });

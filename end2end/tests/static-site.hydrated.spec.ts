@@ -74,7 +74,7 @@ test('the tour and a lesson play, and progress stays in the browser', async ({ p
   await arrives(page, `${BASE}/lessons/lost-update/`);
 
   const stage = page.getByTestId('stage');
-  await page.getByTestId('scene-switch-0').click();
+  await page.getByTestId('scene-switch-1').click();
   await expect(stage).toHaveAttribute('data-playing', 'true');
   while ((await stage.getAttribute('data-playing')) === 'true') await page.getByTestId('stage-next').press('Enter');
   await expect(page.getByTestId('lesson-scene').locator('.shop-head')).toHaveAttribute('data-tone', 'good');

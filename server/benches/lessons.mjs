@@ -4,9 +4,10 @@
 //
 // The class is the lesson's first visit, so its time includes the recording. It counts until the last document has
 // arrived with its picture. The baseline is the same class on the glossary. It exits with 1 if a target is missed.
-import { spawn } from 'node:child_process';
+// It also times the server's start, and `doctor --lessons` on a folder with one long lesson.
+import { execFileSync, spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { mkdtempSync, rmSync } from 'node:fs';
+import { copyFileSync, mkdtempSync, rmSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -19,6 +20,7 @@ const { values: options, positionals: [program] } = parseArgs({
   options: { learners: { type: 'string', default: '60' }, only: { type: 'string' } },
 });
 const CLASS_MS_MAX = 2_000;
+const CHECK_MS_MAX = 5_000;
 const PRESS_MS_MAX = 200;
 /** The share of the picture that must be on the first screen, in percent. */
 const SHOWN_MIN = 80;
@@ -72,12 +74,31 @@ async function measure(url, browser, lesson) {
   return { lesson, 'class, ms': ms, 'in the HTML': hasPicture, 'press, ms': press, 'laptop, %': laptop, 'phone, %': phone, shops, met: isMet };
 }
 
+/** @returns {number} The time that `doctor` takes with one lesson. */
+function checkMs() {
+  const folder = mkdtempSync(join(tmpdir(), 'interleave-own-lesson-'));
+  try {
+    copyFileSync(new URL('../../app/lessons/out-of-order.toml', import.meta.url), join(folder, 'own.toml'));
+    const started = performance.now();
+    execFileSync(program, ['doctor', '--listen', '127.0.0.1:0', '--data', join(folder, 'data'), '--lessons', folder]);
+    return Math.round(performance.now() - started);
+  } finally {
+    rmSync(folder, { recursive: true });
+  }
+}
+
+const checked = checkMs();
+console.log(`a folder with one lesson is checked in ${checked} ms`);
+if (checked > CHECK_MS_MAX) process.exitCode = 1;
+
 const data = mkdtempSync(join(tmpdir(), 'interleave-lessons-'));
 const browser = await chromium.launch({ executablePath: process.env.INTERLEAVE_CHROMIUM });
+const spawned = performance.now();
 const server = spawn(program, ['serve', '--listen', '127.0.0.1:0', '--data', data, '--no-temporary-postgres'], { stdio: ['ignore', 'pipe', 'inherit'] });
 const exited = once(server, 'exit');
 try {
   const url = await address(server);
+  console.log(`the server listens after ${Math.round(performance.now() - spawned)} ms`);
   console.log(`baseline: ${options.learners} learners open the glossary in ${(await openTogether(`${url}/glossary`)).ms} ms`);
   const { lessons } = await (await fetch(`${url}/api/v1/catalog`)).json();
   // The comparison of `versions` goes on in the background, so that lesson comes last.

@@ -15,6 +15,7 @@ mod export;
 mod feed;
 mod file_errors;
 mod journal_file;
+mod lesson_files;
 mod lessons;
 mod manual_mode;
 mod matrix;
