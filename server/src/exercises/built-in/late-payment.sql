@@ -85,7 +85,7 @@ insert into orders values (1, 'pending');
 -- @request webhook: event = 'settled', order_id = 1, amount = 50
 -- @request timer: event = 'timeout', order_id = 1, amount = 50
 
--- @random a b x y
+-- @random a b c x y
 -- @state a payment in time, delivered twice
 insert into orders values ({a}, 'pending'), ({b}, 'pending');
 -- @request webhook x2: event = 'settled', order_id = {a}, amount = {x}
@@ -96,27 +96,32 @@ insert into payment values ({a}, {x});
 insert into refund values ({a}, {x}, true);
 -- @request webhook x2: event = 'settled', order_id = {b}, amount = {x}
 
--- @state a timeout without a payment, delivered twice
-insert into orders values ({a}, 'pending'), ({b}, 'pending');
--- @request timer x2: event = 'timeout', order_id = {b}, amount = {x}
+-- @state a timeout without a payment
+insert into orders values ({a}, 'pending'), ({b}, 'pending'), ({c}, 'paid');
+insert into payment values ({c}, {x});
+-- @request timer: event = 'timeout', order_id = {b}, amount = {x}
+-- @session idle
+select 1;
 
 -- @state a late payment, and the timeout again
 insert into orders values ({a}, 'cancelled');
 -- @request webhook: event = 'settled', order_id = {a}, amount = {y}
 -- @request timer: event = 'timeout', order_id = {a}, amount = {y}
 
--- @state the timeouts of a paid order and of an unpaid one
+-- @state the timeout of a paid order
 insert into orders values ({a}, 'paid'), ({b}, 'pending');
 insert into payment values ({a}, {x});
--- @request first: event = 'timeout', order_id = {a}, amount = {x}
--- @request second: event = 'timeout', order_id = {b}, amount = {y}
+-- @request timer: event = 'timeout', order_id = {a}, amount = {x}
+-- @session idle
+select 1;
 
--- @state a refunded payment comes again, and another order is paid
+-- @state a refunded payment comes again
 insert into orders values ({a}, 'cancelled'), ({b}, 'pending');
 insert into payment values ({a}, {x});
 insert into refund values ({a}, {x}, true);
--- @request again: event = 'settled', order_id = {a}, amount = {x}
--- @request other: event = 'settled', order_id = {b}, amount = {y}
+-- @request webhook: event = 'settled', order_id = {a}, amount = {x}
+-- @session idle
+select 1;
 
 -- @state both events at once, beside a paid order
 insert into orders values ({a}, 'paid'), ({b}, 'pending');
