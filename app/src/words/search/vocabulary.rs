@@ -129,6 +129,8 @@ pub const SYNONYMS: &[(&str, &str)] = &[
     ("relay", "poller"),
     ("database", "db"),
     ("child", "children"),
+    ("fk", "foreign key"),
+    ("field", "property, attribute"),
     ("early", "premature, too soon"),
     ("complete", "finish"),
     ("deploy", "redeploy, rollout, roll out, upgrade"),

@@ -22,11 +22,14 @@ pub(super) const SYMPTOMS: &[(&str, SqlSymptom)] = &[
             title: "An event came before the row that it refers to, and was dropped",
             also: &[
                 "child event arrives before its parent",
-                "insert or update violates foreign key constraint in a consumer",
+                "insert or update violates foreign key constraint",
                 "Cannot add or update a child row",
                 "ForeignKeyViolation, SQLSTATE 23503",
+                "foreign key error in a consumer: a line item came before its order",
+                "referenced user, account or product does not exist yet",
+                "lookup finds nothing, because the other topic lags behind",
                 "invoice or subscription event for an unknown customer",
-                "updated event is handled before the created event",
+                "message is consumed before the one that creates its row",
                 "related events on different topics, queues or streams",
                 "orphan record whose dependency is not synced yet",
                 "saga instance not found, because the reply came before the start",
@@ -68,8 +71,10 @@ pub(super) const SYMPTOMS: &[(&str, SqlSymptom)] = &[
                 "payment succeeds after the order, booking or reservation has expired",
                 "cron job that cancels unpaid orders races with the payment webhook",
                 "paid order was cancelled automatically",
-                "cancelled order flips to paid",
+                "late payment revives a cancelled order",
                 "late reply after the saga's deadline",
+                "saga's timeout and the success message come at the same time",
+                "checkout expires while the customer is paying, and the card is still charged",
             ],
             cause: "A timeout does not stop a payment that is under way. Both handlers saw a pending order, or the \
                 payment found a cancelled one and did nothing.",
@@ -90,6 +95,7 @@ pub(super) const SYMPTOMS: &[(&str, SqlSymptom)] = &[
                 "composite event of a state machine is not raised",
                 "join after parallel branches of a workflow never fires",
                 "both flags or approvals are set, but the state does not advance",
+                "saga gets two replies or messages concurrently, is stuck, and never completes",
             ],
             cause: "Each handler looked for the other event before that one was committed, so neither went on. If \
                 both commit first and look afterwards, both go on.",
@@ -112,6 +118,7 @@ pub(super) const SYMPTOMS: &[(&str, SqlSymptom)] = &[
                 "Sidekiq batch or Celery chord callback fires too early, twice or never",
                 "counter of pending jobs goes negative, or never reaches zero",
                 "import is reported complete before all chunks are enqueued",
+                "progress is stuck at 99 per cent, one short of the total",
             ],
             cause: "The count reached zero while parts were still being added, or a redelivered part counted twice. \
                 Or the last two parts each missed the other's uncommitted write.",
@@ -134,6 +141,8 @@ pub(super) const SYMPTOMS: &[(&str, SqlSymptom)] = &[
                 "payload cannot be deserialized after a field or class was renamed, added or removed",
                 "producer changed the Avro, Protobuf or JSON schema, and broke old consumers",
                 "breaking change of a contract is not backward compatible",
+                "consumer crashes on old messages that lack a new or renamed field",
+                "price is 100x or 1000x too high or too low after a migration",
                 "amounts are 100 times off: cents and euros or dollars, seconds and milliseconds",
             ],
             cause: "The queue still holds events of the old format, and old and new instances run side by side. A \
@@ -155,6 +164,7 @@ pub(super) const SYMPTOMS: &[(&str, SqlSymptom)] = &[
                 "publish to an exchange succeeds, but the queue is empty",
                 "wrong routing key or missing binding",
                 "published before the subscriber declared and bound its queue",
+                "messages are lost until the consumer has started for the first time",
                 "SNS or Pub/Sub topic has no matching subscription",
             ],
             cause: "No binding matched the routing key, or the queue did not exist yet. RabbitMQ then drops the \
