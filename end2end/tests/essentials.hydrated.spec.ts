@@ -85,3 +85,17 @@ test('the essentials are solved without PostgreSQL, and count on the full path',
     await own.stop();
   }
 });
+
+test('a delivery by hand finishes its scene, and leads on along the essentials', async ({ lab, page }) => {
+  await lab.open('/dashboard?scene=late-event&deliver=1&path=essentials');
+  for (const [delivered, version] of [1, 3, 2].entries()) {
+    await lab.at(`deliver-${version}`).click();
+    await expect(lab.at('deliver')).toHaveAttribute('data-steps', String(delivered + 1));
+  }
+  await lab.at('deliver-next').click();
+  await lab.at('deliver-next').filter({ hasText: 'Next exercise' }).click(SLOW);
+  await expect(page).toHaveURL(/out-of-order\?path=essentials/);
+  await lab.isAwake();
+  await lab.open('/lessons');
+  await expect(lab.at('essentials-done')).toHaveText(/^1 of/);
+});

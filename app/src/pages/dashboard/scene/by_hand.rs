@@ -81,8 +81,10 @@ impl ByHand {
     pub fn stage(self) -> AnyView {
         let leave = Callback::new(move |()| self.playback.open(self.playback.stop.get_untracked().scene));
         let next = untrack(|| self.fixed_side().next());
-        let next =
-            next.map(|Stop { scene, .. }| (scene.title, Callback::new(move |()| self.playback.open(scene))));
+        let next = next.map(|Stop { scene, .. }| {
+            let label = StoredValue::new(self.playback.finish_label(scene));
+            (label, Callback::new(move |()| self.playback.finish(scene)))
+        });
         race::stage(
             self.control,
             Host { fix: Signal::derive(move || self.fix()), leave, next, links: code::links(self.playback) },
@@ -104,7 +106,7 @@ impl ByHand {
         untrack(|| match self.fixed_side().next() {
             _ if self.control.read(Race::is_running) => self.control.step_in_turn(),
             _ if self.control.read(race::is_broken) => self.control.start_with(self.fix()),
-            Some(next) if !self.control.read(words::can_break) => self.playback.open(next.scene),
+            Some(next) if !self.control.read(words::can_break) => self.playback.finish(next.scene),
             _ => self.control.start(),
         });
     }

@@ -18,7 +18,7 @@ use crate::parts::timeline::TimelineView;
 use crate::parts::widgets::Button;
 use crate::platform::browser;
 use crate::platform::reactive::{Each, flag, piece, piece_when, text};
-use crate::words::dashboard::{delivery as words, race, scenes};
+use crate::words::dashboard::{delivery as words, race};
 use crate::words::opening::SWITCH;
 
 const FIRST_BUTTON: &str = "deliver-1";
@@ -99,7 +99,7 @@ fn head(control: DeliveryControl) -> AnyView {
     };
     let label = move || match follow_up(control) {
         Some(FollowUp::Repeat(fix)) => words::repeat_with(fix.side().label),
-        Some(FollowUp::Open(next)) => scenes::next(next.scene.title),
+        Some(FollowUp::Open(next)) => control.playback.finish_label(next.scene),
         _ => words::ANOTHER_ORDER.to_owned(),
     };
     let button = move || {
@@ -158,7 +158,7 @@ fn take(control: DeliveryControl, step: FollowUp) {
     match step {
         FollowUp::Repeat(fix) => control.repeat_on(fix),
         FollowUp::Again => control.start(),
-        FollowUp::Open(next) => control.playback.open(next.scene),
+        FollowUp::Open(next) => control.playback.finish(next.scene),
     }
 }
 

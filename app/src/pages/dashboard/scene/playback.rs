@@ -9,9 +9,12 @@ use leptos::prelude::*;
 use super::requests::Requests;
 use super::route::Stop;
 use crate::pages::dashboard::state::{Phase, Shop};
+use crate::pages::path::{links, progress};
 use crate::parts::shop_stage::{Player, Scene, Verdict, triggers};
+use crate::platform::browser;
 use crate::platform::reactive::effect;
 use crate::words::dashboard::result::Outcome;
+use crate::words::dashboard::scenes;
 
 /// The number of a play that the shop has not confirmed yet.
 pub const UNCONFIRMED: u64 = 0;
@@ -37,6 +40,7 @@ pub struct Playback {
     pub stop: Memo<Stop>,
     pace: StoredValue<Pace>,
     requests: Requests,
+    is_on_path: bool,
 }
 
 impl Playback {
@@ -50,6 +54,7 @@ impl Playback {
             play,
             stop: Memo::new(move |_| play.with(Stop::of).unwrap_or(first)),
             pace: StoredValue::new(Pace::Reading),
+            is_on_path: links::is_scene_on_path(),
             requests: Requests::new(shop.connection, shop.results),
         };
         effect(move || {
@@ -105,6 +110,23 @@ impl Playback {
         self.requests.count()
     }
 
+    /// The address and the label of the path's next step, if the learner came along the path.
+    fn next_on_path(self) -> Option<(String, String)> {
+        self.is_on_path.then(|| links::after_scene(self.stop.get_untracked().scene.name))?
+    }
+
+    /// The label of a button that calls [`Self::finish`].
+    pub fn finish_label(self, next: &SceneSpec) -> String {
+        self.next_on_path().map_or_else(|| scenes::next(next.title), |(_, label)| label)
+    }
+
+    /// Leaves a scene whose fix has been shown: along the learning path, or else for the next scene.
+    pub fn finish(self, next: &'static SceneSpec) {
+        let Some((address, _)) = self.next_on_path() else { return self.open(next) };
+        progress::finish_scene(self.stop.get_untracked().scene.name);
+        browser::navigate(&address);
+    }
+
     pub fn start(self, stop: Stop, pace: Pace) {
         self.request(stop, PlayState::Playing, pace);
     }
@@ -114,7 +136,7 @@ impl Playback {
         if next.scene == self.stop.get_untracked().scene {
             self.start(next, pace)
         } else {
-            self.open(next.scene)
+            self.finish(next.scene)
         }
     }
 

@@ -20,8 +20,8 @@ use crate::words::dashboard::{flow, race as words, scenes};
 
 const FIRST_BUTTON: &str = "race-step-1";
 
-/// A scene's title, and the call that opens it.
-type NextScene = (&'static str, Callback<()>);
+/// The label of the button that leads on, and its action.
+type NextScene = (StoredValue<String>, Callback<()>);
 
 /// The page around a race.
 pub struct Host {
@@ -114,8 +114,8 @@ fn next_button(control: RaceControl, race: &Race, fix: Stock, next: Option<NextS
         return view! { <a class="button primary" href=address rel="external" data-testid="race-next">{words::SEE_FENCING}</a> }.into_any();
     }
     let has_worked = race.interruption.is_none() && !words::can_break(race) && words::have_met(race);
-    if let Some((title, open)) = next.filter(|_| has_worked) {
-        let button = Button::changing("race-next", text(move || scenes::next(title))).primary();
+    if let Some((label, open)) = next.filter(|_| has_worked) {
+        let button = Button::changing("race-next", text(move || label.get_value())).primary();
         return button.enabled(control.shop.connection.control_flag()).on_press(move || open.run(()));
     }
     let is_broken = is_broken(race);
