@@ -16,7 +16,7 @@ use self::state::Exercise;
 use super::frame::set_title;
 use super::lost::Lost;
 use super::outline::{self, ExerciseLink};
-use super::path::{Kind, links};
+use super::path::{Kind, Track, links};
 use super::playground::notes;
 use super::route::EXERCISES;
 use crate::parts::widgets::Button;
@@ -73,6 +73,9 @@ pub(crate) fn show(name: &str) -> AnyView {
     set_title(|| crate::words::titled(&title));
     let page = Exercise::new(name);
     Effect::new(move || untrack(|| page.open()));
+    let place = words::place(index + 1, all.len());
+    let place =
+        (Track::current() == Track::Full).then(|| view! { <a class="path-aside" href=EXERCISES>{place}</a> });
     let trail = links::trail(Kind::Exercise, name);
     let body = move || match (page.about.get(), page.load_failure.get()) {
         (Some(about), _) => view! { <Body page about /> }.into_any(),
@@ -92,7 +95,7 @@ pub(crate) fn show(name: &str) -> AnyView {
         >
             <header class="sql-head">
                 <h1>{title}</h1>
-                <a class="path-aside" href=EXERCISES>{words::place(index + 1, all.len())}</a>
+                {place}
                 {trail}
                 <p class="exercise-summary">{summary}</p>
             </header>

@@ -40,8 +40,7 @@ impl Kind {
         match self {
             Self::Scene | Self::Challenge => 3,
             Self::Incident => 5,
-            Self::Lesson => 6,
-            Self::Exercise => 8,
+            Self::Lesson | Self::Exercise => 8,
         }
     }
 }
