@@ -68,7 +68,8 @@ async fn show(
         Kind::Wait => ("You have joined", status("Keep this page open. It changes when the teacher begins.")),
     };
     let is_asked = state.ballot.question().as_ref().is_some_and(Question::is_open);
-    let has_shop = state.owners.teachers(&state.systems).is_some();
+    // A guest's order would interrupt a scene on the projector.
+    let has_shop = state.owners.teachers(&state.systems).is_some_and(|shop| shop.scene().is_none());
     let is_unlisted = nickname.is_none() && !is_new && state.room.guests().len() >= GUESTS_MAX;
     let body = view! {
         <div class="voting">{content}</div>
