@@ -31,6 +31,8 @@ async function held(page: Page, system: string): Promise<unknown[]> {
 }
 
 test.use({ viewport: LAPTOP, contextOptions: { reducedMotion: 'reduce' } });
+// A request can be on its way while its shop is reset.
+test.beforeEach(({ lab }) => lab.watch.allow(/status of 404.*\/traces\//));
 test.afterEach(({ page }) => stopShop(page));
 
 test('a duplicate ships twice, and one button repeats it with the inbox', async ({ lab, page }) => {
@@ -62,6 +64,7 @@ for (const [query, written] of CONSUMERS) {
       const values = page.getByRole('group', { name: 'order_view' }).getByTestId('timeline-value');
       await expect(values).toHaveText([/./, ...written(sequence).map((version) => new RegExp(`v${version}`))]);
       await lab.at('deliver-again').click();
+      await expect(lab.at('deliver-1')).toBeEnabled();
     }
   });
 }
@@ -89,6 +92,7 @@ test('leaving a delivery, its scene or its page leaves no event held', async ({ 
 test('fast presses, a reload, another engine and a release from outside leave no wrong verdict', async ({ lab, page }) => {
   test.slow();
   await open(lab, 'scene=late-event&deliver=1');
+  lab.watch.allow(/status of 503.*\/actions/);
   await expect(lab.at('deliver-1')).toBeEnabled();
   await page.keyboard.type('132222222222');
   await expectRows(page, 8, 2, 1);

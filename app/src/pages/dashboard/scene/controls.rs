@@ -156,7 +156,11 @@ pub fn listen_to_keys(playback: Playback, by_hand: ByHand, what_if: WhatIf) {
                 return false;
             }
             "ArrowRight" | "ArrowDown" | "PageDown" if is_delivering => delivery::forward(by_hand.delivery),
-            "ArrowLeft" | "ArrowUp" | "PageUp" if is_delivering => by_hand.delivery.start(),
+            "ArrowLeft" | "ArrowUp" | "PageUp" if is_delivering => {
+                if is_presenting.get_untracked() {
+                    by_hand.delivery.start();
+                }
+            }
             "ArrowRight" | "ArrowDown" | "PageDown" if is_racing => by_hand.forward(),
             "ArrowLeft" | "ArrowUp" | "PageUp" if is_racing => by_hand.control.start(),
             "ArrowRight" | "ArrowDown" | "PageDown" => playback.forward(),

@@ -85,7 +85,7 @@ impl Record {
             view: steps.iter().rev().find_map(|step| step.view)?.to,
             shipments: steps.iter().filter(|step| step.shipment.is_some()).count(),
         };
-        (is_complete && hold.settled && stored == traced).then_some(stored)
+        (is_complete && hold.action == self.action && hold.settled && stored == traced).then_some(stored)
     }
 
     fn versions(&self, kind: StepKind) -> Vec<u8> {
