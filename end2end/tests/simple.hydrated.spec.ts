@@ -90,6 +90,15 @@ for (const name of LABS) {
   });
 }
 
+test('beside the open form, a small run goes to the right, and its symbols are below the fold', async ({ lab, page }) => {
+  await page.setViewportSize({ width: 1366, height: 650 });
+  await lab.open('/labs/duplicates?pace=instant');
+  await lab.run();
+  await expect(lab.at('run-timeline').locator('.timeline-across')).toBeInViewport();
+  await expect(lab.at('stage')).toBeVisible();
+  await expect(lab.at('stage')).not.toBeInViewport();
+});
+
 test('the headline counts the buyers who gave up, although every invariant holds', async ({ lab }) => {
   await lab.open(`${CLASSIC_ADDRESS.replace('unprotected', 'optimistic')}&retry.attempts_max=1`);
   await lab.run();

@@ -139,7 +139,13 @@ fn row(design: &Column, workbench: Workbench) -> AnyView {
         let points = steps.into_iter().filter_map(|step| crash_point(design, actor, step, workbench)).each();
         view! { <div class="crash-lane"><b>{actor.to_owned()}</b><ol>{points}</ol></div> }.into_any()
     };
-    let lanes = steps_by_actor([places]).into_iter().map(lane).each();
+    let mut actors = steps_by_actor([places.clone()]);
+    // A relay polls before it has any work, but belongs after the service whose events it sends.
+    actors.sort_by_key(|(actor, _)| {
+        let mut steps = places.iter().filter_map(|at| at.split_once('/'));
+        steps.position(|(who, step)| who == *actor && !step.starts_with("claim#")).unwrap_or(usize::MAX)
+    });
+    let lanes = actors.into_iter().map(lane).each();
     let title = design.title.clone();
     view! { <div class="crash-design" role="group" aria-label=title.clone()><b>{title.clone()}</b><div>{lanes}</div></div> }
         .into_any()
