@@ -32,8 +32,9 @@ pub fn scenario(title: &str) -> String {
 
 /// The introduction.
 pub const ABOUT: &str = "Real runs with the same data, seed and faults. Only the strategy differs.";
+pub(crate) const NOT_RUN: &str = "Press Run for its verdict.";
 pub(crate) const NOT_CRASHED: &str = "Never reached the crash.";
-pub(crate) const ONLY_THIS_RUN: &str = "In this run only: other runs break it.";
+pub(crate) const ONLY_THIS_RUN: &str = "Not guaranteed: another run can break it.";
 pub(crate) const TO_LANES: &str = "Too many steps for labels: see the lanes below";
 
 /// The finding of an invariant, as a sentence.

@@ -34,7 +34,7 @@ fn describe(board: Comparison, scenario: &str, strategy: &str) -> (String, Strin
 
 fn unplayed(board: Comparison, strategy: &str) -> AnyView {
     let (title, idea) = describe(board, &board.form.value("scenario"), strategy);
-    view! { <div class="compared-run is-unplayed panel"><b>{title}</b><p class="quiet">{idea}</p></div> }
+    view! { <div class="compared-run is-unplayed panel"><div><b>{title}</b><p class="quiet">{words::NOT_RUN}</p></div><p>{idea}</p></div> }
         .into_any()
 }
 
