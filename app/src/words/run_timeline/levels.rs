@@ -1,7 +1,7 @@
 //! Names the values below the lanes of a lab's run.
 
 use lab::event::{Fields, RowRef};
-use lab::names::{ACCOUNTS, PAYMENTS, RESERVATIONS, SHIPMENTS, STEPS, TAKEN};
+use lab::names::{ACCOUNTS, PAYMENTS, RESERVATIONS, SHIPMENTS, STAMP, STEPS, TAKEN};
 
 use super::{Run, number, text};
 use crate::words::units::count;
@@ -60,7 +60,7 @@ pub(crate) fn order(run: &Run<'_>, fields: Option<&Fields>) -> String {
     } else {
         text(fields, STATUS).to_owned()
     };
-    run.versioned(&value, number(fields, "version"))
+    run.versioned(&value, number(fields, "version"), number(fields, STAMP))
 }
 
 /// The state of a saga's step in its service's table.

@@ -3,12 +3,14 @@
 use std::collections::BTreeSet;
 
 use lab::event::{Effect, Entry, Event, Fields, Header, Message, RowRef, Value};
-use lab::names::{ACCOUNTS, CANCELLED, DECLINED, PREVIOUS_STATE, REPEAT_SEPARATOR, TAKEN, VIEW};
+use lab::names::{ACCOUNTS, CANCELLED, DECLINED, PREVIOUS_STATE, REPEAT_SEPARATOR, STAMP, TAKEN, VIEW};
 
 /// The conditions with which the lab's own statements check a counter's version, the view's version, and a fence.
 const VERSION_CHECK: &str = "and version = ";
 const VIEW_CHECK: &str = "where order_view.";
 const FENCE_CHECK: &str = "and fence ";
+/// The condition with which the lab's own statement compares timestamps.
+const STAMP_CHECK: &str = "stamp_us < ";
 
 /// A journal, with the facts that hold for all of it.
 pub(crate) struct Run<'a> {
@@ -20,6 +22,8 @@ pub(crate) struct Run<'a> {
     pub has_joint_accounts: bool,
     /// Whether the strategy compares versions.
     pub checks_versions: bool,
+    /// Whether timestamps take the place of versions.
+    checks_stamps: bool,
     /// Whether the run is about one order or payment.
     pub has_one_key: bool,
 }
@@ -56,6 +60,7 @@ impl<'a> Run<'a> {
             rows: if has_joint_accounts { joint } else { touched.into_iter().collect() },
             has_joint_accounts,
             checks_versions: entries.iter().any(compares),
+            checks_stamps: entries.iter().any(|entry| has_sql(entry, STAMP_CHECK)),
             has_one_key: keys.len() <= 1,
         })
     }
@@ -183,7 +188,10 @@ impl<'a> Run<'a> {
         letter(BTreeSet::from_iter(keys.take_while(|other| *other != key)).len())
     }
 
-    pub(super) fn versioned(&self, value: &str, version: impl std::fmt::Display) -> String {
+    pub(super) fn versioned(&self, value: &str, version: impl std::fmt::Display, stamp_us: i64) -> String {
+        if self.checks_stamps {
+            return format!("{value}, t={}", stamp_us / 1_000);
+        }
         if self.checks_versions { format!("{value}, v{version}") } else { value.to_owned() }
     }
 
@@ -200,7 +208,9 @@ impl<'a> Run<'a> {
             self.header.spec.scenario == "order-status" || messages.clone().any(|it| it.version > 1);
         let status = id.split_once('.').filter(|_| has_sequences).map(|(_, status)| status);
         let event = match (status, messages.find(|message| message.id == id)) {
-            (Some(status), Some(message)) => self.versioned(status, message.source_version()),
+            (Some(status), Some(message)) => {
+                self.versioned(status, message.source_version(), message.number(STAMP))
+            }
             _ => status.unwrap_or_default().to_owned(),
         };
         format!("{} {event}", self.key_number(id)).trim().to_owned()

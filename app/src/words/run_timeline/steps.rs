@@ -3,7 +3,7 @@
 use lab::event::{Basis, Effect, Entry, Event, Fields, IN_PROGRESS, OperationKind, Outcome, Refusal, RowRef};
 use lab::names::{
     BUFFER, CANCELLED, CONFIRMED, DECLINED, INBOX, LEDGER, ORDERS, OUTBOX, PARCELS, PAYMENTS, RESERVATIONS,
-    SAGAS, SHIPMENTS, SOURCE, STOCK, TAKEN, VIEW,
+    SAGAS, SHIPMENTS, SOURCE, STAMP, STOCK, TAKEN, VIEW,
 };
 
 use super::{Label, Run, levels, number, step_name, text};
@@ -109,7 +109,7 @@ fn unchanged(run: &Run<'_>, entry: &Entry, row: &RowRef) -> Label {
 fn stored(run: &Run<'_>, entry: &Entry, row: &RowRef, effect: Effect, now: &Fields) -> Label {
     let numbered = |head: &str| Label::new(format!("{head} {}", run.key_number(&row.key)).trim_end(), "");
     let of_order = |head: &str, note: &str| numbered(head).or_note(note);
-    let event = || run.versioned(text(now, "status"), number(now, "version"));
+    let event = || run.versioned(text(now, "status"), number(now, "version"), number(now, STAMP));
     let is_undo = run.undone_by(entry).is_some();
     match (row.table.as_str(), text(now, "state")) {
         (table, _) if effect == Effect::Removed => Label::new("deletes from", table),
@@ -145,6 +145,7 @@ fn looked(run: &Run<'_>, row: &RowRef, found: Option<&Fields>) -> Label {
         (SOURCE, Some(fields)) => Label::new("fetches", text(fields, "status")),
         (VIEW, _) => Label::new("reads view:", levels::order(run, found)),
         (INBOX, Some(_)) => Label::new("knows ID", ""),
+        (REQUESTS, None) => Label::new("key is new", ""),
         (INBOX, None) => Label::new("ID is new", ""),
         (table @ (RESERVATIONS | PAYMENTS | PARCELS), _) if run.header.spec.scenario == "checkout" => {
             let state = found.map_or("", |fields| text(fields, "state"));
