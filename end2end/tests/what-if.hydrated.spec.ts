@@ -83,7 +83,7 @@ for (const scene of SCENES) {
         await expect(lab.at('what-if-verdict')).toHaveText(recorded.idea.verdict);
         await expect(button).toContainText(/(works|still broken|breaks)$/);
         const works = (await button.innerText()).endsWith('works');
-        await expect(lab.at('timeline-step').last()).toBeInViewport();
+        await expect(lab.at('timeline-step').last()).toBeInViewport({ ratio: 0.9 });
         await expect(lab.at('what-if-conditions').getByText('Only if')).toHaveCount(Number(works));
         await expect(lab.at('what-if-assumptions')).toHaveCount(Number(works));
         await checkLabel(request, catalog, recorded, works);

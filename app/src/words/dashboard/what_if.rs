@@ -27,7 +27,7 @@ pub fn heading(question: &str) -> String {
 }
 
 pub fn source(database: &str) -> String {
-    format!("A real run of a lab, recorded on {database}. Faults are simulated.")
+    format!("A real run, recorded on {database}; any fault is simulated.")
 }
 
 pub fn unknown(id: &str) -> String {

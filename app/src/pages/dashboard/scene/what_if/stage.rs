@@ -102,7 +102,15 @@ fn timeline(run: &IdeaRun, shown: usize) -> AnyView {
         let lacks = if StaticSite::current().is_some() { words::site_lacks } else { words::server_lacks };
         return view! { <p class="idea-note" data-testid="what-if-not-run">{line(&lacks(&run.database))}</p> }.into_any();
     };
-    view! { {picture.view(shown)}<p class="idea-source">{words::source(&run.database)}</p> }.into_any()
+    // The situation moves here once the verdict takes its place.
+    let is_playing = shown < picture.steps.len();
+    view! {
+        {picture.view(shown)}
+        <p class="idea-source">
+            {words::source(&run.database)}" "<span class:is-ahead=is_playing>{line(&run.idea.situation)}</span>
+        </p>
+    }
+    .into_any()
 }
 
 /// The limits of the verdict. They keep their room while the run plays, so that the picture stays in place.
