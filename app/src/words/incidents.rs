@@ -36,16 +36,16 @@ pub const LOOK_ALIKES: &str = "Look-alikes: ";
 pub fn about_table(table: &str) -> &'static str {
     match table {
         ORDERS => {
-            "The order service commits each status (placed, paid, shipped), and publishes it as an event. An order is for one unit, and a checkout has one key."
+            "An order for one unit is placed, paid and shipped, or cancelled if it fails. The order service commits each status, and then publishes it as an event. Each checkout has its own key."
         }
         SHIPMENTS => {
-            "A row is a parcel. The consumer sends one when it handles the event \u{201c}shipped\u{201d}."
+            "A row is a parcel, which the consumer sends when it gets the event \u{201c}shipped\u{201d}. An event's id is its order and its version."
         }
         VIEW => "The status that the customer sees. The consumer writes it for each event that it handles.",
         STOCK => {
             "The units that were supplied, and the amount that the shop thinks is left. Each new order takes one."
         }
-        _ => "The events that the broker has set aside, because the consumer failed on every delivery.",
+        _ => "The events that the broker has set aside after their last delivery.",
     }
 }
 
