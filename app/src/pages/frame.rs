@@ -104,7 +104,11 @@ pub fn Footer(
 /// Sets the document's title on the server. The browser keeps that title.
 pub fn set_title(title: impl FnOnce() -> String) {
     #[cfg(feature = "ssr")]
-    drop(view! { <leptos_meta::Title text=title() /> });
+    {
+        // `leptos_meta` does not escape the title, which may come from a teacher's file.
+        let escaped = title().replace('&', "&amp;").replace('<', "&lt;");
+        drop(view! { <leptos_meta::Title text=escaped /> });
+    }
     #[cfg(not(feature = "ssr"))]
     drop(title);
 }
