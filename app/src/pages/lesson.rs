@@ -1,4 +1,4 @@
-//! Renders one lesson: its scene, its main questions, the way on, the other questions and the notes.
+//! Renders one lesson: its scene, its main questions, the way on, the notes and the other questions.
 
 mod comparison;
 mod opening;
@@ -88,8 +88,8 @@ fn Body(index: usize, plan: LessonPage, shelf: CatalogHandle) -> impl IntoView {
                 {links::next(Kind::Lesson, &lesson.name)}
                 <ul class="small-links">{other_links}</ul>
             </nav>
-            {deeper}
             {notes}
+            {deeper}
             <p class="path-aside">{words::HOW}</p>
         </article>
     }
