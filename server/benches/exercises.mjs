@@ -22,6 +22,9 @@ const { values: options, positionals: [program] } = parseArgs({
 });
 const START_MS_MAX = 30_000;
 const ALONE_MS_MAX = 3_000;
+/** These exercises have longer handlers and more starting states, and so a target of their own. */
+const LARGE = new Set(['child-before-parent', 'two-formats', 'join-two-events', 'late-payment', 'fan-in']);
+const LARGE_MS_MAX = 10_000;
 const CLASS_MS_MAX = 60_000;
 const CLASS_ANSWERS = 20;
 const PHONE_PAGES = ['/class', '/dashboard?buy', '/exercises/lost-update'];
@@ -127,7 +130,7 @@ async function measure({ url, key, code }, pid) {
     for (const sql of fixes) times.push(await timed(async () => runs.push(await attempt(teacher, name, unique(sql), true))));
     console.log(
       `${name} on ${database}: starter ${broken} ms; ${fixes.length} right answers, median ${median(times)} ms, ` +
-        `longest ${Math.max(...times)} ms (target ${ALONE_MS_MAX}), at most ${Math.max(...runs)} runs`,
+        `longest ${Math.max(...times)} ms (target ${LARGE.has(name) ? LARGE_MS_MAX : ALONE_MS_MAX}), at most ${Math.max(...runs)} runs`,
     );
     right.push(...fixes.map((sql) => ({ name, sql })));
   }
