@@ -68,8 +68,8 @@ pub(crate) const SPRING_TRAPS: &str = "If you use Spring's `@Transactional` inst
 /// The heading of the handler for `pgx`.
 pub(crate) const GO: &str = "Go (pgx 5)";
 /// The note below the Go heading.
-pub(crate) const GO_NOTE: &str = "Inside `pgx.BeginFunc`, use `tx`: a statement on `pool` takes another connection, \
-    and commits on its own. An error of `Query` is returned again when its rows are read.";
+pub(crate) const GO_NOTE: &str = "Needs at least Go 1.24. Inside `pgx.BeginFunc`, use `tx`: a statement on `pool` \
+    takes another connection, and commits on its own. An error of `Query` is returned again when its rows are read.";
 /// The button beside a file.
 pub const COPY: &str = "Copy";
 /// The button's text after it has copied.
