@@ -40,6 +40,7 @@ const DUPLICATES: &[Symptom] = &[
             "double charge",
             "duplicate payment",
             "billed twice",
+            "refunded twice, or a duplicate refund or payout",
             "card charged again after a timeout",
             "Stripe or PayPal payment retried",
         ],
