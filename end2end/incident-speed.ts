@@ -2,6 +2,8 @@
 //
 // One guest is a browser with an empty cache, timed until the ticket shows. In a class, the others fetch the same page,
 // files and case over HTTP, because their browsers would run on their own phones. The time includes the shop's run.
+import { once } from 'node:events';
+import { get, type IncomingMessage } from 'node:http';
 import { expect, test, type Browser } from '@playwright/test';
 
 import { Server } from './tests/server.js';
@@ -37,12 +39,14 @@ async function openInBrowser(browser: Browser, room: Room, address: string): Pro
   return { ms, files: paths.filter((path) => path.includes('.')) };
 }
 
+/** The bodies stay compressed, because unpacking them is work for the guest's phone. */
 async function fetchInTurn(room: Room, paths: string[]): Promise<number> {
   const began = performance.now();
   for (const path of paths) {
-    const response = await fetch(room.baseURL + path, { headers: room.extraHTTPHeaders });
-    expect(response.status, path).toBe(200);
-    await response.arrayBuffer();
+    const request = get(room.baseURL + path, { headers: { ...room.extraHTTPHeaders, 'accept-encoding': 'gzip' } });
+    const [response] = (await once(request, 'response')) as [IncomingMessage];
+    if (response.statusCode !== 200) throw new Error(`${path} answered ${response.statusCode}`);
+    await once(response.resume(), 'end');
   }
   return performance.now() - began;
 }
