@@ -81,7 +81,9 @@ macro_rules! files {
 /// All problems. Those on SQLite, which need nothing installed, come first.
 pub fn problems() -> &'static [Problem] {
     static PROBLEMS: std::sync::OnceLock<Vec<Problem>> = std::sync::OnceLock::new();
-    PROBLEMS.get_or_init(|| [on_sqlite(), stuck_work_on_sqlite(), on_postgres(), on_mysql()].concat())
+    PROBLEMS.get_or_init(|| {
+        [writes_on_sqlite(), events_on_sqlite(), stuck_work_on_sqlite(), on_postgres(), on_mysql()].concat()
+    })
 }
 
 /// The examples of all problems.
@@ -149,7 +151,7 @@ pub fn twins() -> &'static [Problem] {
     })
 }
 
-fn on_sqlite() -> Vec<Problem> {
+fn writes_on_sqlite() -> Vec<Problem> {
     vec![
         problem(
             "lost-update",
@@ -213,6 +215,11 @@ fn on_sqlite() -> Vec<Problem> {
             "A lease passes to a new holder while the old one is still at work.",
             files!["expired-lease", "expired-lease-fence-on-write", "expired-lease-fence-first"],
         ),
+    ]
+}
+
+fn events_on_sqlite() -> Vec<Problem> {
+    vec![
         problem(
             "stale-event",
             "Stale event",
