@@ -58,7 +58,7 @@ pub struct Idea {
     pub reason: String,
     /// For an idea that works, the words that follow "Only if".
     pub only_if: Option<String>,
-    /// The answer on other databases, if it differs.
+    /// The answer on other databases or brokers, if it differs.
     pub elsewhere: Option<String>,
 }
 
