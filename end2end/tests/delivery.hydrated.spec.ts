@@ -142,3 +142,14 @@ test('a clicker leads through a delivery, which a watcher sees and cannot change
     await server.stop();
   }
 });
+
+test('a sequence that another protection stopped is not called harmless', async ({ lab, page }) => {
+  for (const [scene, protection] of Object.entries({ 'late-event': 'has an inbox', 'second-delivery': 'checks versions' })) {
+    await open(lab, `scene=${scene}&deliver=1`);
+    await deliver(page, 1, 2, 3);
+    await expect(lab.at('deliver-caption')).toContainText('does no harm');
+    await deliver(page, 2);
+    await expectRows(page, 4, 3, 1);
+    await expect(lab.at('deliver-caption')).toContainText(protection);
+  }
+});

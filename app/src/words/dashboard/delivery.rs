@@ -51,6 +51,16 @@ pub fn harmless(hint: &str) -> String {
     format!("This sequence does no harm, even without the fix. {hint}")
 }
 
+/// Credits the protection that both sides of a scene have, against the fault that the scene is not about.
+pub fn otherwise_protected(is_about_copies: bool, hint: &str) -> String {
+    let reason = if is_about_copies {
+        "This consumer also checks versions, so an old event cannot set its view back."
+    } else {
+        "This consumer also has an inbox, which dropped each copy."
+    };
+    format!("{reason} {hint}")
+}
+
 pub fn never_applied(versions: &[u8]) -> String {
     let events = Vec::from_iter(versions.iter().copied().map(quoted)).join(" and ");
     format!(

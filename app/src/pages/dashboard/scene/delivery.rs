@@ -136,7 +136,8 @@ fn caption(control: DeliveryControl) -> String {
         }
         Some(_) if went_back => words::WENT_BACK.to_owned(),
         Some(_) if !skipped.is_empty() && !control.is_about_copies() => words::never_applied(&skipped),
-        Some(_) => words::harmless(hint),
+        Some(_) if control.read(Record::order) == VERSIONS => words::harmless(hint),
+        Some(_) => words::otherwise_protected(control.is_about_copies(), hint),
     }
 }
 
