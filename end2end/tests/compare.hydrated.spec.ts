@@ -187,6 +187,17 @@ test('a comparison of which one run is refused shows none, and says why, also in
   await expect(lab.state).toHaveAttribute('data-run-state', 'idle');
 });
 
+test('a run that holds only on SQLite, or that met no fault, says so beside its verdict', async ({ lab }) => {
+  await lab.open('/compare?lab=concurrency&scenario=stock&strategies=transaction-only,optimistic');
+  await lab.at('run').click();
+  await expect(lab.at('compared-transaction-only')).toContainText('can break on PostgreSQL');
+  await expect(lab.at('compared-optimistic')).not.toHaveClass(/has-caveat/);
+  await lab.open('/compare?lab=duplicates&scenario=payments&strategies=inbox-select-first,broker-window');
+  await lab.at('run').click();
+  await expect(lab.at('compared-inbox-select-first')).toContainText('can break on PostgreSQL');
+  await expect(lab.at('compared-broker-window')).toContainText('tested little');
+});
+
 test('a strategy that is known to break does not look like the cure beside it', async ({ lab }) => {
   await lab.open('/compare?lab=duplicates&scenario=payments&strategies=inbox,dedup-then-effect&crash=consumer-1/ack%231');
   await lab.at('run').click();

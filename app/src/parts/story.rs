@@ -81,6 +81,11 @@ pub fn saves(replay: Replay) -> Vec<(u64, String)> {
     part(replay, 4).unwrap_or_default().split('\n').filter_map(saved).collect()
 }
 
+/// Returns why a run that held does not show that its strategy is safe; `None` until the explanation arrives (tracked).
+pub(crate) fn doubt(replay: Replay) -> Option<String> {
+    part(replay, 5)
+}
+
 /// Whether an invariant held in this run but is known to break (tracked).
 pub fn was_luck(replay: Replay, invariant: &str) -> bool {
     luck(replay).contains(&[" ", invariant, " "].concat())

@@ -7,7 +7,7 @@ use super::replay::Replay;
 /// The attribute that holds the entry number of a reference in the explanation.
 pub const SEQ: &str = "data-seq";
 /// Separates the parts of the explanation: first sentence, full text, suggested runs, invariants that held by chance,
-/// protections, and each violated invariant's name and cause.
+/// protections, the doubt about a run that held, and each violated invariant's name and cause.
 pub const BREAK: &str = "<!--all-->";
 
 /// One part of the explanation (tracked).

@@ -34,7 +34,11 @@ pub fn scenario(title: &str) -> String {
 pub const ABOUT: &str = "Real runs with the same data, seed and faults. Only the strategy differs.";
 pub(crate) const NOT_RUN: &str = "Press Run for its verdict.";
 pub(crate) const NOT_CRASHED: &str = "Never reached the crash.";
+#[cfg(feature = "ssr")]
 pub(crate) const ONLY_THIS_RUN: &str = "Not guaranteed: another run can break it.";
+#[cfg(feature = "ssr")]
+pub(crate) const NO_GUARANTEE: &str = "Not guaranteed with these settings.";
+pub(crate) const ONLY_ON_SQLITE: &str = "Only on SQLite: it can break on PostgreSQL.";
 pub(crate) const TO_LANES: &str = "Too many steps for labels: see the lanes below";
 
 /// The finding of an invariant, as a sentence.

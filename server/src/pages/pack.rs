@@ -11,7 +11,7 @@ use lab::event::{Entry, Event};
 use lab::spec::Spec;
 use lab::wire::{RunState, RunSummary};
 
-use super::excerpt::{Course, add_challenge_lessons, excerpt};
+use super::excerpt::{Course, add_challenge_lessons, add_hidden_failures, excerpt};
 use crate::state::AppState;
 use crate::support::story;
 
@@ -60,6 +60,8 @@ pub(super) async fn pack(state: &AppState, page: Route, name: &str, query: &[(St
     let mut trimmed = excerpt(&catalog, in_depth, course);
     if page == Route::Challenge {
         add_challenge_lessons(&mut trimmed, &catalog, name);
+    } else if page == Route::Compare {
+        add_hidden_failures(&mut trimmed, &catalog);
     }
     PageData { catalog: trimmed, shown, problem }
 }

@@ -1,5 +1,7 @@
 //! Leads a comparison with a row for each strategy: its verdict beside its run as a labelled timeline.
 
+use lab::catalog::{Catalog, GuaranteeValue};
+use lab::spec::Spec;
 use lab::verdict::Ruling;
 use leptos::prelude::*;
 
@@ -47,25 +49,43 @@ fn row(board: Comparison, ComparedRun { strategy, replay }: ComparedRun) -> AnyV
         Some(picture) => picture.view(picture.steps_within(replay.shown())),
         None => findings(replay),
     });
-    // Without its caveat, a lucky run would look like a fix.
-    let caveat = move || match replay.position.get() {
-        None if was_spared(replay) => words::NOT_CRASHED,
-        None if !story::luck(replay).is_empty() && replay.verdict.get().is_some_and(|it| it.holds()) => {
-            words::ONLY_THIS_RUN
-        }
-        _ => "",
-    };
     view! {
         <div
             class="compared-run panel"
-            class:has-caveat=flag(move || !caveat().is_empty())
+            class:has-caveat=flag(move || story::doubt(replay).is_none() || !caveat(board, replay).is_empty())
             data-testid=format!("compared-{strategy}")
         >
-            <div><b>{title}</b><VerdictLine replay shelf /><p class="compared-caveat">{text(caveat)}</p></div>
+            <div><b>{title}</b><VerdictLine replay shelf /><p class="compared-caveat">{text(move || caveat(board, replay))}</p></div>
             <div>{timeline}</div>
         </div>
     }
     .into_any()
+}
+
+/// The limit of a verdict, without which a lucky run would look like a fix (tracked).
+fn caveat(board: Comparison, replay: Replay) -> String {
+    let Some(run) = replay.run.get().filter(|_| replay.position.get().is_none()) else {
+        return String::new();
+    };
+    let holds = replay.verdict.get().is_some_and(|verdict| verdict.holds());
+    if holds && board.form.shelf.with_value(|catalog| relies_on_sqlite(&run.spec, catalog)) {
+        words::ONLY_ON_SQLITE.to_owned()
+    } else if was_spared(replay) {
+        words::NOT_CRASHED.to_owned()
+    } else {
+        story::doubt(replay).filter(|_| holds).unwrap_or_default()
+    }
+}
+
+/// Whether SQLite hides a failure of the strategy. This page's catalog lists no other failures.
+fn relies_on_sqlite(spec: &Spec, catalog: &Catalog) -> bool {
+    let Some(card) = catalog.strategy(&spec.scenario, &spec.strategy) else { return false };
+    spec.engine.store == "sqlite"
+        && card.promises.iter().any(|guarantee| {
+            guarantee.value == GuaranteeValue::Breaks
+                && guarantee.scenario == spec.scenario
+                && guarantee.knobs.iter().all(|(name, value)| spec.knob(name) == *value)
+        })
 }
 
 /// Stands in for the timeline of a long run: the finding of a broken invariant, or else of the first one.

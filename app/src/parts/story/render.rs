@@ -17,8 +17,8 @@ const STAGES: usize = 3;
 const PUNCTUATION: [char; 5] = ['.', ',', ';', ':', ')'];
 
 /// Renders the explanation as separated parts: the sentence above the diagram, the full text, the suggested runs for
-/// [`super::next`], the invariants that held by chance, the protections, and the name and cause of each further
-/// violation.
+/// [`super::next`], the invariants that held by chance, the protections, the doubt about a run that held, and the name
+/// and cause of each further violation.
 pub fn html(story: &Story) -> String {
     // Views need a reactive owner even if nothing in them changes.
     Owner::new().with(|| {
@@ -40,12 +40,26 @@ pub fn html(story: &Story) -> String {
             [first, given_up(&story.why), all_the_same(story)].into_iter().flatten().collect();
         let next = story.next.iter().filter_map(|step| Some((&step.title, step.spec.as_ref()?)));
         let next = serde_json::to_string(&next.collect::<Vec<_>>()).unwrap_or_default();
-        let mut parts = vec![first, full_text(story).to_html(), next, luck(story), saves(story)];
+        let mut parts =
+            vec![first, full_text(story).to_html(), next, luck(story), saves(story), doubt(story).to_owned()];
         for cause in story.why.iter().skip(1).filter(|sentence| sentence.kind == SentenceKind::Cause) {
             parts.extend(cause.about.iter().flat_map(|name| [name.clone().to_html(), line(&cause.text)]));
         }
         parts.join(super::BREAK)
     })
+}
+
+/// Says why a run that held does not show that its strategy is safe; empty if nothing is in doubt.
+fn doubt(story: &Story) -> &'static str {
+    if story.promise.iter().any(GuaranteeCheck::is_known_to_break) {
+        words::compare::ONLY_THIS_RUN
+    } else if story.promise.iter().any(|check| check.outcome != GuaranteeOutcome::Held) {
+        words::compare::NO_GUARANTEE
+    } else if headline(&story.why).is_some_and(|sentence| sentence.kind == SentenceKind::Untested) {
+        words::story::UNTESTED
+    } else {
+        ""
+    }
 }
 
 /// Lists the protections that the diagram labels, one per line, for [`super::saves`].
