@@ -96,11 +96,11 @@ pub fn look_alikes(symptom: &str) -> Option<(&'static str, &'static str)> {
         ),
         "status-went-back" => (
             "still-paid",
-            "A lost event and a dead letter also leave an old status. Only after a late event does the newer event's effect exist, such as its parcel.",
+            "A lost event and a dead letter also leave an old status. Only after a late event has the same consumer made the newer event's other effects, such as its parcel.",
         ),
         "event-never-sent" => (
             "still-paid",
-            "Look in the dead-letter queue first. And if only the status is old, while the event's other effects exist, a late event overwrote it.",
+            "Look in the dead-letter queue first. And if only the status is old, while the same consumer made the event's other effects, a late event overwrote it.",
         ),
         "poison-message" => (
             "still-paid",

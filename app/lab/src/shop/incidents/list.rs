@@ -121,7 +121,7 @@ pub static INCIDENTS: [Incident; 3] = [
                 fix: &OPTIMISTIC_LOCKING,
                 anomaly: Some(AnomalyKind::LostUpdates),
                 reason: "The stock is too high: it fell by less than was sold. \
-                         The two newest orders read the same amount, and the second write replaced the first.",
+                         The product's last two orders read the same amount, and the second write replaced the first.",
                 scene: "lost-update",
             },
             Case {
