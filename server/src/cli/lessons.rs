@@ -107,8 +107,14 @@ impl Checked {
         for (index, question) in lesson.questions.iter().enumerate() {
             let (id, right) = (&question.id, &question.answers[question.right()]);
             match answer_key::check(question, &format!("question[{index}]"), lab).await {
-                Ok(Outcome::Confirmed) => {
-                    self.confirmed.push(format!("{name}/{id}: {:?} is right: {}", right.text, right.fact));
+                Ok(Outcome::Confirmed { skipped }) => {
+                    let note = if skipped.is_empty() {
+                        String::new()
+                    } else {
+                        format!(" (the run skips {})", skipped.join(", "))
+                    };
+                    self.confirmed
+                        .push(format!("{name}/{id}: {:?} is right: {}{note}", right.text, right.fact));
                 }
                 Ok(Outcome::Untested(reason)) => {
                     self.untested.push(format!("{name}/{id} is untested: {reason}"))

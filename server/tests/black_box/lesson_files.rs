@@ -82,6 +82,9 @@ fn mistakes_are_named_with_file_and_line() {
         (", right = true", "", 13, "exactly one answer"),
         ("\"holds\"", "\"count wrot = 0\"", 14, "Did you mean wrote?"),
         ("\"holds\"", "\"count wrote by byer-1 = 0\"", 14, "Did you mean buyer-1?"),
+        ("\"holds\"", "\"buyer-1 finds takn in parcels\"", 14, "Did you mean taken?"),
+        ("\"holds\"", "\"buyer-1 finds taken in parcls\"", 14, "Did you mean parcels?"),
+        ("\"holds\"", "\"breaks no-oversell\"", 14, "the same fact"),
         ("no-oversell", "no-oversel", 15, "Did you mean no-oversell?"),
         ("=unprotected", "=optimistic", 15, "supports \"The faster fan\" (holds)."),
         ("\"holds\"", "\"count wrote = 2\"", 15, "(count wrote = 2) and \"Both fans\""),
@@ -101,6 +104,18 @@ fn mistakes_are_named_with_file_and_line() {
         let place = format!("own-{index}.toml, line {line}:");
         assert!(printed.lines().any(|it| it.contains(&place) && it.contains(words)), "{place} {printed}");
     }
+}
+
+#[test]
+fn run_that_skips_a_fault_or_a_step_is_reported() {
+    let given = |item: &str| {
+        let run = format!("run = {{ scenario = 'stock', strategy = 'unprotected', given = ['{item}'] }} #");
+        example().replace("run.link", &run)
+    };
+    doctor_of_text(&given("crash buyer-1/write#7"), 2, &["never strikes"]);
+    doctor_of_text(&given("byer-2/read#1"), 2, &["Did you mean buyer-2?"]);
+    let linked = example().replace("write%231", "write%231,buyer-3/read%231&crash=buyer-1/write%237");
+    doctor_of_text(&linked, 0, &["(the run skips crash buyer-1/write#7, buyer-3/read#1)"]);
 }
 
 #[test]

@@ -66,6 +66,11 @@ impl<'a> Explainer<'a> {
         }
     }
 
+    /// The faults of the spec that the entries so far have not reached.
+    pub fn pending_faults(&self) -> &[&'a InjectedFault] {
+        &self.pending_faults
+    }
+
     /// Explains the entries seen so far.
     pub fn story(mut self) -> Story {
         self.forget_irrelevant();

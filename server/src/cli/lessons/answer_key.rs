@@ -4,10 +4,13 @@ use std::collections::BTreeSet;
 use std::time::Duration;
 
 use engine::Lab;
-use lab::event::{Entry, Event};
+use lab::catalog::Catalog;
+use lab::event::{Entry, Event, Value};
 use lab::lesson::Fact;
+use lab::names::{CANCELLED, CONFIRMED, DECLINED, NOTHING, OPEN, PARCELS, PAYMENTS, RESERVATIONS, TAKEN};
 use lab::shop::scenes::SceneSpec;
 use lab::spec::{Pace, Spec};
+use lab::story::Explainer;
 use lab::teaching::lesson_file::{LessonFile, Picture, Question, check_name};
 use lab::verdict::Verdict;
 
@@ -18,10 +21,13 @@ use super::{Mistake, at};
 const RUN_MAX: Duration = Duration::from_secs(60);
 /// The longest journal of a question. Its picture goes into the lesson's page.
 const ENTRIES_MAX: usize = 1_000;
+/// The most skipped faults and steps that are named for one question.
+const SKIPPED_MAX: usize = 6;
 
 /// The result of a question without a mistake.
 pub(super) enum Outcome {
-    Confirmed,
+    /// The run supports the key, but has skipped these faults and steps. A fix often rules out those of its failure.
+    Confirmed { skipped: Vec<String> },
     /// The question needs a missing engine, as this sentence says.
     Untested(String),
 }
@@ -33,7 +39,21 @@ pub(super) async fn check(question: &Question, key: &str, lab: &Lab) -> Result<O
     if let Some(engine) = catalog.missing_engine(&spec) {
         return Ok(Outcome::Untested(format!("it needs {}. {}", engine.title, engine.remedy)));
     }
-    let (entries, verdict) = run(spec, lab).await.map_err(at(format!("{key}.run")))?;
+    let (entries, verdict) = run(spec.clone(), lab).await.map_err(at(format!("{key}.run")))?;
+    let missed = missed_faults(&spec, &entries, &verdict, &catalog);
+    // A lab's link may list a fault for each of its strategies.
+    if let Some(fault) = missed.first().filter(|_| question.run.link.is_none()) {
+        let message = format!(
+            "the fault \"{fault}\" never strikes in this run. Move it to a step that the run takes, or remove it."
+        );
+        return Err(at(format!("{key}.run.given"))(message));
+    }
+    for (index, answer) in question.answers.iter().enumerate() {
+        check_read(&answer.fact, &entries).map_err(at(format!("{key}.answers[{index}]")))?;
+    }
+    for (index, fact) in question.shows.iter().enumerate() {
+        check_read(fact, &entries).map_err(at(format!("{key}.shows[{index}]")))?;
+    }
     let is_shown = |fact: &Fact| fact.is_shown(&entries, &verdict);
     if question.answers.iter().any(|answer| answer.right != is_shown(&answer.fact)) {
         let message = wrong_key(question, &entries, &verdict);
@@ -44,7 +64,39 @@ pub(super) async fn check(question: &Question, key: &str, lab: &Lab) -> Result<O
         return Err(at(format!("{key}.shows[{index}]"))(message));
     }
     check_picture(&question.picture, key, &entries)?;
-    Ok(Outcome::Confirmed)
+    let steps = entries.iter().filter_map(|entry| match &entry.event {
+        Event::Departed { choice, .. } => Some(choice.clone()),
+        _ => None,
+    });
+    Ok(Outcome::Confirmed { skipped: missed.into_iter().chain(steps).take(SKIPPED_MAX).collect() })
+}
+
+/// The faults of a spec that never struck, as `run.given` writes them.
+fn missed_faults(spec: &Spec, entries: &[Entry], verdict: &Verdict, catalog: &Catalog) -> Vec<String> {
+    let mut explainer = Explainer::new(spec, verdict, catalog);
+    entries.iter().for_each(|entry| explainer.see(entry));
+    explainer.pending_faults().iter().map(|fault| format!("{} {}", fault.name(), fault.place())).collect()
+}
+
+/// Refuses a misspelled table or state. Its fact would be false in every run, and could hide a second true answer.
+fn check_read(fact: &Fact, entries: &[Entry]) -> Result<(), String> {
+    let Fact::Found { table, state, .. } = fact else { return Ok(()) };
+    // A wrong answer may name a part of the saga that this run never reaches.
+    let mut tables = BTreeSet::from([RESERVATIONS, PAYMENTS, PARCELS]);
+    let mut states = BTreeSet::from([NOTHING, TAKEN, DECLINED, CANCELLED, OPEN, CONFIRMED]);
+    for entry in entries {
+        let (row, fields) = match &entry.event {
+            Event::Looked { row, found } => (row, found.as_ref()),
+            Event::Stored { row, now, .. } => (row, Some(now)),
+            _ => continue,
+        };
+        tables.insert(row.table.as_str());
+        if let Some(Value::Text(seen)) = fields.and_then(|fields| fields.get("state")) {
+            states.insert(seen.as_str());
+        }
+    }
+    check_name("table", table, tables)?;
+    if state.is_empty() { Ok(()) } else { check_name("state", state, states) }
 }
 
 fn check_picture(picture: &Picture, key: &str, entries: &[Entry]) -> Result<(), Mistake> {

@@ -3,6 +3,7 @@
 use app::words::recipes::RECIPES;
 use lab::catalog::Catalog;
 use lab::lesson::Fact;
+use lab::schedule::NETWORK;
 use lab::shop::scenes::SceneSpec;
 use lab::spec::Spec;
 use lab::teaching::lesson_file::{LessonFile, NextKind, Question, Run, check_name};
@@ -90,6 +91,8 @@ fn check_question(question: &Question, key: &str, catalog: &Catalog) -> Result<(
         let key = format!("{answers_key}[{index}]");
         let is_new = answers[..index].iter().all(|earlier| earlier.text != answer.text);
         require(is_new, &key, "two answers have the same text.")?;
+        let repeats_right = !answer.right && answer.fact == answers[question.right()].fact;
+        require(!repeats_right, &key, "this answer has the same fact as the right one.")?;
         check_fact(&answer.fact, &spec, catalog).map_err(at(key))?;
     }
     for (index, fact) in question.shows.iter().enumerate() {
@@ -124,5 +127,14 @@ pub(super) fn valid_spec(run: &Run, key: &str, catalog: &Catalog) -> Result<Spec
         Err(errors) => Err(errors.to_string()),
     };
     let field = if run.link.is_some() { "link" } else { "given" };
-    engine::lessons::spec(run, catalog).and_then(validate).map_err(at(format!("{key}.run.{field}")))
+    let key = format!("{key}.run.{field}");
+    let spec = engine::lessons::spec(run, catalog).and_then(validate).map_err(at(key.as_str()))?;
+    // A run skips the steps of an unknown actor. A link may have kept those of another strategy.
+    if run.link.is_none() {
+        let actors = engine::actors(&spec);
+        for choice in spec.schedule.choices().iter().filter(|choice| choice.actor != NETWORK) {
+            check_name("actor", &choice.actor, &actors).map_err(at(key.as_str()))?;
+        }
+    }
+    Ok(spec)
 }
