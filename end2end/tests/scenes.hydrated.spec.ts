@@ -251,9 +251,6 @@ test('a speaker prepares tabs, and a watcher follows the one that played last', 
     await playToEnd(scene);
     await expect(watcher.getByTestId('stage-verdict')).toHaveText(await scene.getByTestId('stage-verdict').innerText());
     await expect(watcher.getByTestId('scene-switch-1')).toBeDisabled();
-    await scene.getByTestId('scene-tab-3').click();
-    await scene.getByTestId('what-if').first().click();
-    await expect(watcher.getByTestId('what-if-verdict')).toContainText('timestamps');
     await second.getByTestId('trigger-duplicate').click();
     await expect(watcher.getByTestId('protection-stock')).toHaveValue('none');
   } finally {

@@ -2,7 +2,7 @@
 import type { APIRequestContext, Locator, Page } from '@playwright/test';
 import { expect, test } from './lab.js';
 import { Server } from './server.js';
-import { open, stopShop, violations } from './shop.js';
+import { isLive, open, stopShop, violations } from './shop.js';
 
 const LAPTOP = { width: 1366, height: 650 };
 const PHONE = { width: 390, height: 844 };
@@ -173,6 +173,27 @@ test('a clicker leads through the ideas on a projector', async ({ lab, page }) =
   }
   await page.keyboard.press('PageDown');
   await expect(page).toHaveURL(/scene=compensation&present=1$/);
+});
+
+test('a screen that follows the speaker shows the same idea', async ({ browser }) => {
+  const server = await Server.start(['--share']);
+  const options = { baseURL: server.url, reducedMotion: 'reduce' } as const;
+  const [speaker, follower] = [await browser.newPage(options), await browser.newPage(options)];
+  try {
+    await expect.poll(() => server.printed).toMatch(/\/teach\/\S+/);
+    await speaker.goto(/\/teach\/\S+/.exec(server.printed)![0]);
+    await follower.goto(`/join?code=${await speaker.locator('.code').innerText()}&to=%2Ffollow`);
+    await follower.getByRole('button', { name: 'Join' }).click();
+    await speaker.goto('/dashboard?scene=late-event&tab=what-if');
+    await isLive(speaker);
+    await idea(speaker, 'timestamps').click();
+    await expect(follower.getByTestId('what-if-verdict')).toContainText('timestamps');
+    await speaker.getByTestId('what-if-back').click();
+    await expect(follower.getByTestId('what-if-picture')).toHaveCount(0);
+  } finally {
+    await Promise.all([speaker.close(), follower.close()]);
+    await server.stop();
+  }
 });
 
 test('on a phone a press brings the verdict into view, and a reload keeps it', async ({ lab, page }) => {
