@@ -7,6 +7,7 @@ pub(crate) mod feed;
 pub mod following;
 pub mod form;
 pub mod journal;
+pub(crate) mod lessons;
 pub mod manual;
 pub mod replay;
 

@@ -12,7 +12,6 @@ use std::rc::Rc;
 use lab::catalog::Catalog;
 use lab::lesson::Lesson;
 use lab::shop::scenes::SceneSpec;
-use lab::teaching::lesson_file::Lessons;
 use leptos::prelude::*;
 
 use self::plan::LessonPage;
@@ -30,13 +29,14 @@ use crate::platform::reactive::{Each, flag};
 use crate::state::CatalogHandle;
 use crate::state::address;
 use crate::state::draft::PRESENT_KEY;
+use crate::state::lessons::served_lessons;
 use crate::testids;
 use crate::words::{lesson as words, path as path_words};
 
 /// Renders the lesson with this name, or an error page.
 pub fn show(PageData { catalog, problem, .. }: PageData, name: &str) -> AnyView {
     let index = catalog.lessons.iter().position(|lesson| lesson.name == name);
-    let plan = embedded::read::<LessonPage>().or_else(|| Lessons::built_in().get(name).map(LessonPage::of));
+    let plan = embedded::read::<LessonPage>().or_else(|| served_lessons().get(name).map(LessonPage::of));
     match (index.zip(plan), problem) {
         (Some((index, plan)), None) => {
             view! { <Body index plan shelf=StoredValue::new(catalog) /> }.into_any()

@@ -20,6 +20,7 @@ use crate::parts::icon::{Icon, Sign};
 use crate::platform::embedded;
 use crate::platform::static_site::StaticSite;
 use crate::state::CatalogHandle;
+use crate::state::lessons::served_lessons;
 use crate::testids;
 use crate::words::{challenge as challenge_words, frame, home, lesson as words, path as path_words};
 
@@ -65,8 +66,9 @@ fn topics_of(lab: &str, lessons: &[Lesson], path: &LearningPath) -> Vec<Topic> {
 fn Topics(shelf: CatalogHandle) -> impl IntoView {
     let progress = Progress::stored();
     let outline = embedded::read().unwrap_or_else(|| Outline::new(Vec::new()));
-    let path =
-        embedded::read().unwrap_or_else(|| shelf.with_value(|catalog| LearningPath::new(catalog, &outline)));
+    let path = embedded::read().unwrap_or_else(|| {
+        shelf.with_value(|catalog| LearningPath::with_lessons(catalog, &outline, &served_lessons()))
+    });
     let short = Track::Essentials.select(&path);
     if Track::current() == Track::Essentials {
         return essentials::page(short, progress);

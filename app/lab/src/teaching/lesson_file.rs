@@ -1,10 +1,8 @@
 //! Defines the contents of a lesson's file, and the set of lessons that a server offers.
 //!
-//! `docs/teach/lessons.md` describes the format. The browser's program has neither the files nor their parser.
+//! `docs/teach/lessons.md` describes the format.
 
-#[cfg(not(target_arch = "wasm32"))]
 mod built_in;
-#[cfg(not(target_arch = "wasm32"))]
 pub mod parse;
 mod values;
 
@@ -16,17 +14,13 @@ pub use self::values::{Next, NextKind, check_name};
 use super::lesson::Fact;
 
 /// The lessons of a server, in teaching order.
-#[derive(Debug, Clone)]
+#[derive(Debug, Clone, Default)]
 pub struct Lessons(Vec<LessonFile>);
 
 impl Lessons {
-    /// The lessons of `app/lessons`; none in the browser.
+    /// The lessons of `app/lessons`. A call from the page's code would add the files and their parser to its download.
     pub fn built_in() -> &'static Arc<Self> {
-        #[cfg(not(target_arch = "wasm32"))]
-        const READ: fn() -> Vec<LessonFile> = built_in::all;
-        #[cfg(target_arch = "wasm32")]
-        const READ: fn() -> Vec<LessonFile> = Vec::new;
-        static ALL: LazyLock<Arc<Lessons>> = LazyLock::new(|| Arc::new(Lessons(READ())));
+        static ALL: LazyLock<Arc<Lessons>> = LazyLock::new(|| Arc::new(Lessons(built_in::all())));
         &ALL
     }
 

@@ -2,10 +2,7 @@
 //!
 //! The browser's program uses this table. It holds only names, so that the recipes' texts stay out of it.
 
-use std::sync::Arc;
-
-use lab::teaching::lesson_file::Lessons;
-use leptos::prelude::use_context;
+use crate::state::lessons::served_lessons;
 
 /// Strategies as `scenario/strategy`, each with its recipe.
 pub const STRATEGIES: &[(&str, &str)] = &[
@@ -30,10 +27,9 @@ pub fn of_strategy(scenario: &str, strategy: &str) -> Option<&'static str> {
     found.map(|(_, recipe)| *recipe)
 }
 
-/// The name of the recipe in a lesson's file. Only the server knows it, and provides its lessons as a context.
+/// The name of the recipe in a lesson's file. Only the server knows it.
 pub(crate) fn in_lesson(lesson: &str) -> Option<String> {
-    let lessons = use_context::<Arc<Lessons>>().unwrap_or_else(|| Lessons::built_in().clone());
-    lessons.get(lesson)?.recipe.clone()
+    served_lessons().get(lesson)?.recipe.clone()
 }
 
 #[doc(hidden)]

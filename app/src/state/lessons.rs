@@ -1,0 +1,15 @@
+//! Gives the server's lessons to a page while the server renders it.
+
+use std::sync::Arc;
+
+use lab::teaching::lesson_file::Lessons;
+use leptos::prelude::use_context;
+
+/// The server's lessons; none in the browser, which reads what it needs of them from the page.
+pub(crate) fn served_lessons() -> Arc<Lessons> {
+    #[cfg(not(target_arch = "wasm32"))]
+    let fallback = || Lessons::built_in().clone();
+    #[cfg(target_arch = "wasm32")]
+    let fallback = Arc::default;
+    use_context::<Arc<Lessons>>().unwrap_or_else(fallback)
+}
