@@ -2,7 +2,8 @@
 -- @summary A batch is declared complete while its last part is still being added.
 -- @task The handler marks the part `:part` of `:batch` as done. When all parts are done, the batch must be marked as complete,
 -- and get exactly one report. A splitter adds the parts, and sets `sealed` together with the last. It also raises `remaining`,
--- which you may count down or ignore. A part may be delivered twice. Assume that nothing crashes.
+-- which you may count down for every part, or ignore. A part may be delivered twice. Assume that nothing crashes.
+-- Another service picks up each committed report, and sets `sent`.
 -- @recipe row-locks
 -- @preemptions 2
 
@@ -10,6 +11,8 @@
 create table batch (id integer primary key, remaining integer not null, sealed boolean not null, complete boolean not null);
 create table part (id integer primary key, batch integer not null, done boolean not null);
 create table report (batch integer not null, sent boolean not null default false);
+create table picked_up (batch integer not null);
+-- @private picked_up
 
 -- @handler retry 3
 update part set done = true
@@ -70,6 +73,27 @@ select not exists (
   select batch, report.sent, was.sent as expected from initial_report as was join report using (batch)
   where report.sent <> was.sent);
 
+-- @invariant a committed report is not taken back
+select not exists (
+  select * from (
+    select batch, count(*) as picked_up, (select count(*) from report where report.batch = picked_up.batch) as kept
+    from picked_up group by batch
+  ) as result
+  where picked_up > kept);
+
+-- @invariant if remaining is counted down, it is also right for parts that end before the seal
+with counted as (
+  select id, batch.remaining, was.sealed as was_sealed,
+    (select count(*) from part where part.batch = batch.id and not done) as unfinished,
+    was.remaining + (
+      select count(*) from part where part.batch = batch.id and part.id not in (select id from initial_part)
+    ) as if_ignored
+  from batch join initial_batch as was using (id) where not batch.complete
+)
+select not exists (
+  select id as batch, remaining, unfinished as expected from counted
+  where not was_sealed and remaining <> unfinished and exists (select 1 from counted where remaining <> if_ignored));
+
 -- @state the first part ends while the last is added
 insert into batch values (1, 1, false, false);
 insert into part values (1, 1, false);
@@ -122,6 +146,20 @@ insert into batch values ({a}, 3, true, false);
 insert into part values ({p}, {a}, false), ({q}, {a}, false), ({r}, {a}, false);
 -- @request first: batch = {a}, part = {p}
 -- @request second: batch = {a}, part = {r}
+
+-- @state one part ends before its batch is sealed, and one after
+insert into batch values ({a}, 2, false, false), ({b}, 2, true, false);
+insert into part values ({p}, {a}, false), ({q}, {a}, false), ({r}, {b}, false), ({s}, {b}, false);
+-- @request first: batch = {a}, part = {p}
+-- @request second: batch = {b}, part = {r}
+
+-- @state a part comes again while the report is picked up
+insert into batch values ({a}, 0, true, true);
+insert into part values ({p}, {a}, true);
+insert into report values ({a}, false);
+-- @request again: batch = {a}, part = {p}
+-- @session sender
+insert into picked_up select batch from report;
 
 -- @hint Until the batch is sealed, a count of 0 only means that the workers are faster than the splitter.
 -- @hint The last two parts race too. Without a transaction, both can count 0. In a transaction, each can miss the other's
@@ -180,5 +218,6 @@ update batch set remaining = remaining - 1 where id = :batch returning remaining
 \endif
 commit;
 
--- @caveat A real worker can crash, so commit all these writes in one transaction, as the answers do. A splitter that seals
--- in a later transaction must check for completion too. A part that fails for good must also end, or the batch waits forever.
+-- @caveat A real worker can crash, so commit all these writes in one transaction, and lock the batch's row before you
+-- decide, as the answers do. A splitter that seals in a later transaction must check for completion too.
+-- A part that fails for good must also end, or the batch waits forever.

@@ -2,12 +2,15 @@
 -- @summary An order waits for two events. They come at once, and each handler leaves the shipping to the other.
 -- @task The handler records `:event`, which is `'paid'` or `'packed'`, on the order `:order_id`. Once the order has both, it
 -- must be marked as shipped, and get exactly one shipment. An event may be delivered twice. Assume that nothing crashes.
+-- Another service picks up each committed shipment, and sets `sent`.
 -- @recipe row-locks
 -- @preemptions 2
 
 -- @setup
 create table orders (id integer primary key, paid boolean not null, packed boolean not null, shipped boolean not null);
 create table shipment (order_id integer not null, sent boolean not null default false);
+create table picked_up (order_id integer not null);
+-- @private picked_up
 
 -- @handler retry 3
 select paid, packed from orders
@@ -52,6 +55,14 @@ select not exists (select id as order_id, paid, packed, shipped from orders wher
 select not exists (
   select order_id, shipment.sent, was.sent as expected from initial_shipment as was join shipment using (order_id)
   where shipment.sent <> was.sent);
+
+-- @invariant a committed shipment is not taken back
+select not exists (
+  select * from (
+    select order_id, count(*) as picked_up, (select count(*) from shipment where shipment.order_id = picked_up.order_id) as kept
+    from picked_up group by order_id
+  ) as result
+  where picked_up > kept);
 
 -- @state paid and packed at once
 insert into orders values (1, false, false, false);
@@ -98,6 +109,13 @@ insert into orders values ({a}, true, true, true), ({b}, false, false, false);
 insert into shipment values ({a}, true);
 -- @request billing: event = 'paid', order_id = {b}
 -- @request warehouse: event = 'packed', order_id = {b}
+
+-- @state the packing comes again while the shipment is picked up
+insert into orders values ({a}, true, true, true);
+insert into shipment values ({a}, false);
+-- @request warehouse: event = 'packed', order_id = {a}
+-- @session sender
+insert into picked_up select order_id from shipment;
 
 -- @hint Both handlers read before either has written. If they write first and read afterwards, both can see both events.
 -- @hint Let one write pick the handler that ships. A second delivery must lose there too.

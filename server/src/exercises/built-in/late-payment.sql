@@ -3,6 +3,7 @@
 -- @task If `:event` is `'timeout'`, the handler cancels the order `:order_id` if it is still pending. If it is `'settled'`, it
 -- records the payment of `:amount`, and the order must end paid, or cancelled and refunded once. Paid and cancelled are
 -- final, because the customer is told. An event may be delivered twice. Assume that nothing crashes.
+-- Another service picks up each committed refund, and sets `sent`.
 -- @recipe saga
 -- @preemptions 2
 
@@ -11,7 +12,8 @@ create table orders (id integer primary key, status text not null check (status 
 create table payment (order_id integer primary key, amount integer not null);
 create table refund (order_id integer not null, amount integer not null, sent boolean not null default false);
 create table email (order_id integer not null, status text not null);
--- @private email
+create table picked_up (order_id integer not null);
+-- @private email picked_up
 
 -- @handler retry 3
 select status from orders
@@ -80,6 +82,14 @@ select not exists (
   select order_id, refund.sent, was.sent as expected from initial_refund as was join refund using (order_id)
   where refund.sent <> was.sent);
 
+-- @invariant a committed refund is not taken back
+select not exists (
+  select * from (
+    select order_id, count(*) as picked_up, (select count(*) from refund where refund.order_id = picked_up.order_id) as kept
+    from picked_up group by order_id
+  ) as result
+  where picked_up > kept);
+
 -- @state the timeout and the payment at once
 insert into orders values (1, 'pending');
 -- @request webhook: event = 'settled', order_id = 1, amount = 50
@@ -120,14 +130,20 @@ insert into orders values ({a}, 'cancelled'), ({b}, 'pending');
 insert into payment values ({a}, {x});
 insert into refund values ({a}, {x}, true);
 -- @request webhook: event = 'settled', order_id = {a}, amount = {x}
--- @session idle
-select 1;
+-- @session sender
+insert into picked_up select order_id from refund;
 
 -- @state both events at once, beside a paid order
 insert into orders values ({a}, 'paid'), ({b}, 'pending');
 insert into payment values ({a}, {x});
 -- @request webhook: event = 'settled', order_id = {b}, amount = {y}
 -- @request timer: event = 'timeout', order_id = {b}, amount = {y}
+
+-- @state a payment in time, while refunds are picked up
+insert into orders values ({a}, 'pending');
+-- @request webhook: event = 'settled', order_id = {a}, amount = {x}
+-- @session sender
+insert into picked_up select order_id from refund;
 
 -- @hint Only one event may end the order. Put `and status = 'pending'` into both UPDATEs.
 -- @hint A payment that loses has still taken the money. It must insert a row into `refund (order_id, amount)`.
