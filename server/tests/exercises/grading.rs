@@ -136,7 +136,22 @@ fn every_built_in_exercise_loads_and_is_tested() {
 }
 
 /// Each holds on SQLite as it is written, and races on PostgreSQL.
-const OWED_TO_THE_SINGLE_WRITER: [(&str, &str); 6] = [
+const OWED_TO_THE_SINGLE_WRITER: [(&str, &str); 8] = [
+    (
+        "join-two-events",
+        "begin; update orders set shipped = true
+         where id = :order_id and not shipped and (paid or :event = 'paid') and (packed or :event = 'packed');
+         \\if :ROW_COUNT = 1\ninsert into shipment (order_id) values (:order_id);\n\\endif
+         update orders set paid = paid or :event = 'paid', packed = packed or :event = 'packed'
+         where id = :order_id; commit;",
+    ),
+    (
+        "fan-in",
+        "begin; update part set done = true where id = :part and not done;
+         \\if :ROW_COUNT = 1\nupdate batch set complete = true where id = :batch and sealed and remaining = 1;
+         \\if :ROW_COUNT = 1\ninsert into report (batch) values (:batch);\n\\endif
+         update batch set remaining = remaining - 1 where id = :batch;\n\\endif\ncommit;",
+    ),
     (
         "lost-update",
         "begin; update account set balance = 0 where id = -1;

@@ -16,6 +16,8 @@ const UNLOCKED_READ: &str = "on PostgreSQL another transaction can change what t
 const QUERY_IN_WRITE: &str = "on PostgreSQL the query inside this write keeps no other writer out";
 const MISSING_ROW: &str =
     "on PostgreSQL a write that finds no row locks nothing, so two requests can reach this INSERT";
+const UNMATCHED_GUARD: &str = "on PostgreSQL an UPDATE whose condition is false locks nothing, so two requests can \
+    both skip it before either writes the row";
 
 /// A BEGIN that runs after the reads which follow it. The offsets are bytes of the handler.
 #[derive(Debug)]
@@ -38,10 +40,14 @@ pub struct Reliance {
 struct Transaction<'a> {
     /// The table and the condition of each UPDATE and DELETE.
     locked: Vec<(&'a str, Vec<&'a str>)>,
+    /// The tables of those statements, also if each branch has its own condition.
+    written: Vec<&'a str>,
     /// The tables of the INSERTs that wait for a conflicting row, but do not lock it.
     claimed: Vec<&'a str>,
     /// A read of such a table. It is safe unless a write depends on it.
     unlocked_read: Option<&'a Token>,
+    /// The table and the start of each UPDATE that tests, without an earlier lock, what another request writes.
+    unlocked_guards: Vec<(&'a str, &'a Token)>,
 }
 
 /// An `\if` that has not ended.
@@ -57,6 +63,7 @@ pub fn reliance(parts: &[&[Token]], is_table: &dyn Fn(&str) -> bool) -> Reliance
     let mut reliance = Reliance::default();
     let mut open = None::<Transaction>;
     let mut branchings = Vec::new();
+    let changing: Vec<&str> = parts.iter().copied().flat_map(assigned).collect();
     let mut index = 0;
     while let Some(part) = parts.get(index) {
         let first = &part[0];
@@ -74,7 +81,7 @@ pub fn reliance(parts: &[&[Token]], is_table: &dyn Fn(&str) -> bool) -> Reliance
         } else if first.is(&["commit", "end", "rollback"]) && !has(part, &["to"]) {
             open = None;
         } else if reliance.doubt.is_none() {
-            reliance.doubt = doubt(part, open.as_mut(), is_table);
+            reliance.doubt = doubt(part, open.as_mut(), is_table, &changing);
         }
     }
     reliance
@@ -104,8 +111,12 @@ fn merged<'a>(one: Option<Transaction<'a>>, other: Option<Transaction<'a>>) -> O
     match (one, other) {
         (Some(mut one), Some(other)) => {
             one.locked.retain(|lock| other.locked.contains(lock));
+            one.written.retain(|table| other.written.contains(table));
             one.claimed.retain(|table| other.claimed.contains(table));
             one.unlocked_read = one.unlocked_read.or(other.unlocked_read);
+            one.unlocked_guards.extend(other.unlocked_guards);
+            one.unlocked_guards.sort_by_key(|(_, start)| start.offset);
+            one.unlocked_guards.dedup_by_key(|(_, start)| start.offset);
             Some(one)
         }
         (one, other) => one.or(other),
@@ -125,10 +136,12 @@ fn leading_reads(begin: &[Token], after: &[&[Token]]) -> Option<usize> {
 }
 
 /// Why a statement may rely on the single writer. It notes the statement's locks in the transaction.
+/// `changing` are the columns that the handler assigns.
 fn doubt<'a>(
     statement: &'a [Token],
     transaction: Option<&mut Transaction<'a>>,
     is_table: &dyn Fn(&str) -> bool,
+    changing: &[&str],
 ) -> Option<ScriptError> {
     let first = &statement[0];
     let named = tables::named(statement).into_iter().map(|token| token.text.as_str());
@@ -153,6 +166,15 @@ fn doubt<'a>(
         return Some(read.error(UNLOCKED_READ));
     }
     if !has(statement, &["into"]) {
+        if let Some((_, guard)) = transaction.unlocked_guards.iter().find(|(tested, _)| *tested == table) {
+            return Some(guard.error(UNMATCHED_GUARD));
+        }
+        if !transaction.written.contains(&table) {
+            transaction.written.push(table);
+            if first.is(&["update"]) && tests_other_writes(statement, changing) {
+                transaction.unlocked_guards.push((table, first));
+            }
+        }
         transaction.locked.push((table, condition(statement)));
     } else if transaction.locked.iter().any(|(locked, _)| *locked == table) {
         return Some(first.error(MISSING_ROW));
@@ -160,6 +182,29 @@ fn doubt<'a>(
         transaction.claimed.push(table);
     }
     None
+}
+
+/// Whether an UPDATE's condition tests more of the changing columns than a single one that it assigns itself.
+fn tests_other_writes(update: &[Token], changing: &[&str]) -> bool {
+    let clause = update.iter().skip_while(|token| !token.is(&["where"]));
+    let tested: Vec<&str> = clause
+        .take_while(|token| !token.is(&["returning"]))
+        .filter(|token| matches!(token.kind, Kind::Word | Kind::Quoted))
+        .map(|token| token.text.as_str())
+        .filter(|name| changing.contains(name))
+        .collect();
+    let own = assigned(update);
+    tested.iter().any(|name| *name != tested[0] || !own.contains(name))
+}
+
+/// The columns in a statement's SET clause.
+fn assigned(statement: &[Token]) -> Vec<&str> {
+    let from_set = statement.windows(3).skip_while(|three| !three[0].is(&["set"]));
+    from_set
+        .take_while(|three| !three[0].is(&["where", "returning"]))
+        .filter(|three| three[0].is(&["set", ","]) && three[2].is(&["="]))
+        .map(|three| three[1].text.as_str())
+        .collect()
 }
 
 fn is_read(statement: &[Token]) -> bool {
