@@ -4,7 +4,8 @@ from uuid import uuid4
 from psycopg import Connection
 
 # The shared cache: in Redis, GET, SET with an expiry, and DEL. Each returns once
-# the cache has answered, and raises otherwise.
+# the cache has answered, and raises otherwise. redis-py returns bytes unless you
+# pass decode_responses=True.
 Get = Callable[[str], str | None]
 Put = Callable[[str, str], object]
 Drop = Callable[[str], object]
