@@ -320,3 +320,17 @@ test('a comparison leads with its verdicts on labelled timelines', async ({ lab,
   for (const row of ['compared-none', 'compared-inbox']) await expect(lab.at(row)).toBeInViewport({ ratio: 0.99 });
   await expect(lab.at('choose-none')).not.toBeInViewport();
 });
+
+test('a row says that its run is starting, and then names its database', async ({ lab, page }) => {
+  await lab.open('/compare?lab=duplicates');
+  let release!: () => void;
+  const released = new Promise<void>((resolve) => (release = resolve));
+  await page.route('**/runs', async (route) => {
+    await released;
+    await route.continue();
+  });
+  await lab.at('run').click();
+  await expect(page.locator('.compared-run')).toContainText(['Running', 'Running']);
+  release();
+  await expect(lab.at('compared-inbox').locator('small.quiet')).toContainText('SQLite');
+});

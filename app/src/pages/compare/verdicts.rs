@@ -1,6 +1,7 @@
 //! Leads a comparison with a row for each strategy: its verdict beside its run as a labelled timeline.
 
 use lab::catalog::{Catalog, GuaranteeValue};
+use lab::event::Event;
 use lab::spec::Spec;
 use lab::verdict::Ruling;
 use leptos::prelude::*;
@@ -36,7 +37,8 @@ fn describe(board: Comparison, scenario: &str, strategy: &str) -> (String, Strin
 
 fn unplayed(board: Comparison, strategy: &str) -> AnyView {
     let (title, idea) = describe(board, &board.form.value("scenario"), strategy);
-    view! { <div class="compared-run is-unplayed panel"><div><b>{title}</b><p class="quiet">{words::NOT_RUN}</p></div><p>{idea}</p></div> }
+    let status = move || if board.is_busy() { crate::words::RUNNING } else { words::NOT_RUN };
+    view! { <div class="compared-run is-unplayed panel"><div><b>{title}</b><p class="quiet">{text(status)}</p></div><p>{idea}</p></div> }
         .into_any()
 }
 
@@ -55,11 +57,23 @@ fn row(board: Comparison, ComparedRun { strategy, replay }: ComparedRun) -> AnyV
             class:has-caveat=flag(move || story::doubt(replay).is_none() || !caveat(board, replay).is_empty())
             data-testid=format!("compared-{strategy}")
         >
-            <div><b>{title}</b><VerdictLine replay shelf /><p class="compared-caveat">{text(move || caveat(board, replay))}</p></div>
+            <div>
+                <b>{title}</b>
+                <VerdictLine replay shelf />
+                <p class="compared-caveat">{text(move || caveat(board, replay))}</p>
+                <small class="quiet">{text(move || database(replay))}</small>
+            </div>
             <div>{timeline}</div>
         </div>
     }
     .into_any()
+}
+
+/// The database in the run's journal; the form may show another by now (tracked).
+fn database(replay: Replay) -> String {
+    replay.count.track();
+    let Some(Event::Header(header)) = replay.entry(1).map(|entry| entry.event) else { return String::new() };
+    header.engines.get("store").cloned().unwrap_or_default()
 }
 
 /// The limit of a verdict, without which a lucky run would look like a fix (tracked).
