@@ -1,6 +1,7 @@
 //! Loads the folder of `--lessons`. `names` checks what a file refers to, and `answer_key` runs its questions.
 
 mod answer_key;
+mod markup;
 mod names;
 
 use std::collections::BTreeMap;
@@ -63,6 +64,7 @@ pub(super) async fn check(
     engines: &Engines,
     exercises: Option<&Library>,
 ) -> Result<Checked, Failure> {
+    refuse_text_files(folder)?;
     let mut files = BTreeMap::new();
     for path in content_folder::files(folder, "toml", "lesson").map_err(Failure::usage)? {
         let name = content_folder::name_of(&path).map_err(Failure::usage)?;
@@ -87,6 +89,16 @@ pub(super) async fn check(
     Ok(checked)
 }
 
+/// Refuses a lesson to whose name an editor has added `.txt`, which would otherwise be skipped in silence.
+fn refuse_text_files(folder: &Path) -> Result<(), Failure> {
+    for path in content_folder::files(folder, "txt", "lesson").unwrap_or_default() {
+        if path.with_extension("").extension().is_some_and(|inner| inner.eq_ignore_ascii_case("toml")) {
+            return Err(Failure::usage(format!("{}: remove .txt from the file's name.", path.display())));
+        }
+    }
+    Ok(())
+}
+
 impl Checked {
     async fn add_file(
         &mut self,
@@ -103,6 +115,7 @@ impl Checked {
         let located =
             |Mistake { key, message }| format!("{shown}, line {}: {message}", parse::line_of(&text, &key));
         names::check(&lesson, &lab.catalog(), exercises).map_err(located)?;
+        markup::check(&lesson).map_err(located)?;
         answer_key::check_sides(&lesson, lab).await.map_err(located)?;
         for (index, question) in lesson.questions.iter().enumerate() {
             let (id, right) = (&question.id, &question.answers[question.right()]);
@@ -119,7 +132,10 @@ impl Checked {
                 Ok(Outcome::Untested(reason)) => {
                     self.untested.push(format!("{name}/{id} is untested: {reason}"))
                 }
-                Err(mistake) => self.mistakes.push(located(mistake)),
+                Err(mistake) => {
+                    let hint = names::actor_hint(&question.run, &lab.catalog()).unwrap_or_default();
+                    self.mistakes.push(format!("{}{hint}", located(mistake)));
+                }
             }
         }
         self.lessons.insert(lesson);

@@ -79,6 +79,12 @@ fn mistakes_are_named_with_file_and_line() {
         ("scene = \"lost-update\"", "then = [{ exercise = \"inbx\" }]", 3, "Did you mean inbox?"),
         ("scene = \"lost-update\"", "main = [\"two-fan\"]", 3, "Did you mean two-fans?"),
         ("\"two-fans\"", "\"2\"", 6, "begins with a letter"),
+        ("[[question]]", "[question]", 5, "write [[question]]"),
+        ("picture.before", "shows = \"holds\" #", 19, "shows is a list"),
+        ("Who gets", "Who \"gets\"", 12, "a quote inside a text"),
+        ("Who gets", "After SELECT *, who gets", 12, "an asterisk"),
+        ("*lost update*", "count(*) or count(*)", 17, "an asterisk"),
+        ("buyer-2/read", "byer-2/read", 15, "Did you mean buyer-2?"),
         (", right = true", "", 13, "exactly one answer"),
         ("\"holds\"", "\"count wrot = 0\"", 14, "Did you mean wrote?"),
         ("\"holds\"", "\"count wrote by byer-1 = 0\"", 14, "Did you mean buyer-1?"),
@@ -116,6 +122,14 @@ fn run_that_skips_a_fault_or_a_step_is_reported() {
     doctor_of_text(&given("byer-2/read#1"), 2, &["Did you mean buyer-2?"]);
     let linked = example().replace("write%231", "write%231,buyer-3/read%231&crash=buyer-1/write%237");
     doctor_of_text(&linked, 0, &["(the run skips crash buyer-1/write#7, buyer-3/read#1)"]);
+}
+
+#[test]
+fn lesson_saved_as_a_text_file_is_named() {
+    let folder = Folder::new();
+    folder.file("own.toml", example());
+    folder.file("second.toml.txt", example());
+    doctor(show(&folder.0), 2, &["second.toml.txt: remove .txt"]);
 }
 
 #[test]

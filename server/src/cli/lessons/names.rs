@@ -131,10 +131,21 @@ pub(super) fn valid_spec(run: &Run, key: &str, catalog: &Catalog) -> Result<Spec
     let spec = engine::lessons::spec(run, catalog).and_then(validate).map_err(at(key.as_str()))?;
     // A run skips the steps of an unknown actor. A link may have kept those of another strategy.
     if run.link.is_none() {
-        let actors = engine::actors(&spec);
-        for choice in spec.schedule.choices().iter().filter(|choice| choice.actor != NETWORK) {
-            check_name("actor", &choice.actor, &actors).map_err(at(key.as_str()))?;
-        }
+        check_actors(&spec).map_err(at(key.as_str()))?;
     }
     Ok(spec)
+}
+
+fn check_actors(spec: &Spec) -> Result<(), String> {
+    let actors = engine::actors(spec);
+    for choice in spec.schedule.choices().iter().filter(|choice| choice.actor != NETWORK) {
+        check_name("actor", &choice.actor, &actors)?;
+    }
+    Ok(())
+}
+
+/// A sentence to append to a refusal if the question's link has an unknown actor, which may be its cause.
+pub(super) fn actor_hint(run: &Run, catalog: &Catalog) -> Option<String> {
+    let spec = engine::lessons::spec(run, catalog).ok()?;
+    check_actors(&spec).err().map(|reason| format!(" The run skips a step of run.link: {reason}"))
 }

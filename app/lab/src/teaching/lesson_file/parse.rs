@@ -17,13 +17,24 @@ pub fn lesson(name: &str, text: &str) -> Result<LessonFile, String> {
         let message = error.inner().to_string();
         let kind = if message.starts_with("unknown field") { "key" } else { "value" };
         let message = reword_unknown(kind, &message).unwrap_or(message);
-        format!("line {}: {message}", line_of(text, &error.path().to_string()))
+        let key = error.path().to_string();
+        let message = missing_brackets(&key, &message).unwrap_or(message);
+        format!("line {}: {message}", line_of(text, &key))
     })?;
     name.clone_into(&mut lesson.name);
     if lesson.main.is_empty() {
         lesson.main = lesson.numbered().map(|question| question.id.clone()).collect();
     }
     Ok(lesson)
+}
+
+/// Rewords serde's message about a single value in place of a list.
+fn missing_brackets(key: &str, message: &str) -> Option<String> {
+    let name = key.rsplit('.').next()?;
+    message.ends_with("expected a sequence").then(|| match name {
+        "question" | "note" | "side" => format!("write [[{name}]], with two pairs of brackets."),
+        _ => format!("{name} is a list; put its items between [ and ]."),
+    })
 }
 
 /// The line of a key such as `question[0].run.link`, or else of the nearest table around it.
@@ -52,6 +63,8 @@ fn syntax_error(text: &str, error: &toml::de::Error) -> String {
         " A text needs straight quotes around it, and this line has a curly quote."
     } else if line.starts_with("```") {
         " Remove this Markdown fence."
+    } else if error.message().starts_with("unexpected key or value") && line.matches('"').count() > 2 {
+        " Write a quote inside a text as \\\"."
     } else {
         ""
     };
