@@ -429,7 +429,10 @@ const USES: Record<string, (room: Room, phone: Page) => Promise<void>> = {
     await projector.getByTestId('deliver-again').click();
     await expect(projector.getByTestId('deliver')).toHaveAttribute('data-steps', '0');
   },
-  scene: ({ projector }): Promise<void> => playScene(projector),
+  async scene({ projector }, phone): Promise<void> {
+    await expect(phone.getByRole('link', { name: 'Buy' })).toHaveCount(0);
+    await playScene(projector);
+  },
   async faults({ projector }, phone): Promise<void> {
     const id = await projector.getByTestId('dashboard').getAttribute('data-system');
     const shop = await (await phone.request.get('/api/v1/systems/teacher')).json();
@@ -474,6 +477,11 @@ async function jumpThrough(browser: Browser, kinds: string[]): Promise<void> {
 test('back from a race, phones buy in the shop on the projector', async ({ browser }) => {
   test.slow();
   await jumpThrough(browser, ['sale', 'race', 'sale', 'sale']);
+});
+
+test('phones offer no Buy before a scene plays', async ({ browser }) => {
+  test.slow();
+  await jumpThrough(browser, ['sale', 'scene']);
 });
 
 for (const [index, kind] of KINDS.slice(0, -1).entries()) {

@@ -5,7 +5,7 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use super::buy::{BUY, INVITATION};
-use super::links::{DASHBOARD, path_of, query_value};
+use super::links::{DASHBOARD, LESSONS, path_of, query_value};
 use super::slides::Slide;
 use super::welcome::WELCOME;
 use crate::state::AppState;
@@ -50,6 +50,9 @@ pub(crate) struct Activity {
     pub slide: Option<Slide>,
     /// Buy stays off until a flash sale opens.
     pub awaits_sale: bool,
+    /// Whether the stop shows a scene. Its shop knows that only once the scene is played.
+    #[serde(skip)]
+    pub is_scene: bool,
 }
 
 impl Default for Activity {
@@ -60,7 +63,15 @@ impl Default for Activity {
 
 impl Activity {
     fn new(kind: Kind, title: &str, page: &str, prompt: String) -> Self {
-        Self { kind, title: title.to_owned(), page: page.to_owned(), prompt, slide: None, awaits_sale: false }
+        Self {
+            kind,
+            title: title.to_owned(),
+            page: page.to_owned(),
+            prompt,
+            slide: None,
+            awaits_sale: false,
+            is_scene: false,
+        }
     }
 
     pub fn watch(title: &str) -> Self {
@@ -83,11 +94,12 @@ impl Activity {
         if awaits_sale || path == INVITATION {
             return Self { awaits_sale, ..Self::buy() };
         }
+        let is_scene = query_value(link, "scene").is_some() || path.starts_with(LESSONS);
         match Self::task(state, path) {
             // The link may name a case.
             Some(task) if task.kind == Kind::Incident => Self { page: link.to_owned(), ..task },
             Some(task) => task,
-            None => Self { slide: Slide::at(path), ..Self::watch(title) },
+            None => Self { slide: Slide::at(path), is_scene, ..Self::watch(title) },
         }
     }
 
