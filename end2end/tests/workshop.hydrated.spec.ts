@@ -484,6 +484,19 @@ test('phones offer no Buy before a scene plays', async ({ browser }) => {
   await jumpThrough(browser, ['sale', 'scene']);
 });
 
+test('the desk counts the wrong fixes of an incident', async ({ browser }) => {
+  test.slow();
+  const guess = async (room: Room): Promise<void> => {
+    await room.desk.goto(`/talk/${KINDS.indexOf('incident') + 1}?desk`);
+    const phone = await room.join('Ada');
+    await phone.locator('[data-fix=optimistic-locking]').click();
+    await expect(phone.getByTestId('incident-verdict')).toHaveAttribute('data-solved', 'false', { timeout: GRADED_MS_MAX });
+    await solveIncident(room);
+    await expect(room.row('Ada')).toContainText('1 wrong');
+  };
+  await withRoom(browser, guess, KINDS_FILE);
+});
+
 for (const [index, kind] of KINDS.slice(0, -1).entries()) {
   const others = KINDS.slice(index + 1);
   test(`jumps both ways between ${kind} and ${others.join(', ')}`, async ({ browser }) => {

@@ -96,6 +96,9 @@ pub(crate) struct GuestStatus {
     /// The kept attempts at the assigned exercise, oldest first.
     #[serde(skip)]
     pub attempts: Vec<Arc<Attempt>>,
+    /// The number of wrong attempts at the assigned task.
+    #[serde(skip)]
+    pub failures: u32,
 }
 
 /// What a guest has achieved.
@@ -174,6 +177,7 @@ impl Guest {
             solved: solved.filter_map(|(page, _)| page.rsplit('/').next()).map(str::to_owned).collect(),
             progress: activity.is_task().then_some(progress),
             attempts: self.attempts.iter().filter(|attempt| attempt.page == activity.page).cloned().collect(),
+            failures: self.work.get(activity.path()).map_or(0, |work| work.failures),
         }
     }
 }

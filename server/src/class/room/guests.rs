@@ -68,12 +68,14 @@ fn row(guest: &GuestStatus, question: Option<&Question>) -> AnyView {
         view! { <a href=format!("{ATTEMPTS}{}", attempt.number)>{result}</a> }.into_any()
     });
     let attempts: Vec<AnyView> = attempts.collect();
+    // Challenges and incidents keep no attempts that could be opened.
+    let failures = (attempts.is_empty() && guest.failures > 0).then(|| format!("{} wrong", guest.failures));
     let (name, offline) = (guest.name.clone(), (!guest.online).then(|| view! { <small>" offline"</small> }));
     view! {
         <tr>
             <th scope="row"><bdi>{name}</bdi>{offline}</th>
             <td data-now=now>{now}</td>
-            <td class="attempts">{attempts}</td>
+            <td class="attempts">{attempts}{failures}</td>
             <td>{guest.solved.len()}</td>
         </tr>
     }
