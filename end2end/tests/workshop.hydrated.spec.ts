@@ -497,6 +497,19 @@ test('the desk counts the wrong fixes of an incident', async ({ browser }) => {
   await withRoom(browser, guess, KINDS_FILE);
 });
 
+test('the projector shows a question or a task that is no stop', async ({ browser }) => {
+  await withRoom(browser, async (room) => {
+    const { desk, projector } = room;
+    await room.isListening();
+    await desk.goto('/room/ask');
+    await desk.getByRole('listitem').getByRole('button').first().click();
+    await expect(projector).toHaveURL(/\/vote$/);
+    await desk.goto('/room');
+    await desk.getByRole('button', { name: 'Assign' }).click();
+    await expect(projector.getByTestId('room-task')).toBeVisible();
+  });
+});
+
 for (const [index, kind] of KINDS.slice(0, -1).entries()) {
   const others = KINDS.slice(index + 1);
   test(`jumps both ways between ${kind} and ${others.join(', ')}`, async ({ browser }) => {

@@ -75,6 +75,7 @@ async fn assign(
     let unknown = || ApiError::NoSuchPath(format!("{} that guests can work on", clip(&page)));
     state.room.set_activity(Activity::task(&state, &page).ok_or_else(unknown)?);
     lead_to_projector(&state);
+    state.room.move_projector(PROJECTOR.to_owned());
     Ok(Redirect::to(ROOM))
 }
 

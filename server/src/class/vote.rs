@@ -403,7 +403,10 @@ async fn ask(
 ) -> Result<Response, ApiError> {
     require_teacher(&state, &headers)?;
     match put_to_the_room(&state, &link, true) {
-        Ok(()) => Ok(Redirect::to(VOTE).into_response()),
+        Ok(()) => {
+            state.room.move_projector(VOTE.to_owned());
+            Ok(Redirect::to(VOTE).into_response())
+        }
         Err(sentence) => {
             let body = views::questions(&state.lab.catalog(), Some(sentence), link);
             Ok(layout.page("Ask the room", body).into_response())

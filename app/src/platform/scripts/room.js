@@ -17,6 +17,7 @@ addEventListener("DOMContentLoaded", () => {
   let retryMs = RETRY_MS_MIN;
   let hasStarted = false;
   let isLeaving = false;
+  let isAsking = false;
 
   const stored = (key, value) => {
     try {
@@ -72,10 +73,18 @@ addEventListener("DOMContentLoaded", () => {
   };
 
   const followDesk = (moves) => {
+    if (isAsking) return;
     const hasMoved = moves > Number(stored(MOVES_KEY) ?? moves);
     stored(MOVES_KEY, String(moves));
     if (hasMoved && !DESK.test(path) && !isMirror && !document.hidden && !isTyping()) location.assign("/talk/shown");
   };
+
+  // The tab that asks a question goes to the vote itself, and must not follow the projector there a second time.
+  addEventListener("submit", ({ target }) => {
+    isAsking = target.action === `${location.origin}/room/ask`;
+    if (isAsking) stored(MOVES_KEY, String(Infinity));
+  });
+  addEventListener("pageshow", () => (isAsking = false));
 
   const receive = (frame) => {
     retryMs = RETRY_MS_MIN;
