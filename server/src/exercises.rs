@@ -75,6 +75,8 @@ pub struct Exercise {
     random: Vec<String>,
     /// The tables that a handler may not use.
     private: Vec<String>,
+    /// The tables whose rows a handler may not change or delete.
+    insert_only: Vec<String>,
     /// The tables whose first rows the invariants read.
     snapshots: Vec<String>,
     answers: Vec<Block>,

@@ -27,8 +27,18 @@ const SINGLE: [&str; 11] = [
     "forbid",
 ];
 /// The other directives.
-const REPEATED: [&str; 9] =
-    ["private", "random", "invariant", "state", "request", "session", "hint", "answer", "wrong"];
+const REPEATED: [&str; 10] = [
+    "private",
+    "insert-only",
+    "random",
+    "invariant",
+    "state",
+    "request",
+    "session",
+    "hint",
+    "answer",
+    "wrong",
+];
 
 /// A directive's argument, and the SQL below it.
 #[derive(Debug, Clone, Default)]
@@ -192,6 +202,7 @@ impl Exercise {
             "forbid" if block.argument()?.eq_ignore_ascii_case("deadlocks") => self.forbids_deadlocks = true,
             "forbid" => return Err(block.error("write -- @forbid deadlocks")),
             "private" => self.private.extend(names(&block)?),
+            "insert-only" => self.insert_only.extend(names(&block)?),
             "random" => {
                 self.random.extend(names(&block)?);
                 if self.random.len() > RANDOM_MAX {

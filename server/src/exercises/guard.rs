@@ -123,6 +123,7 @@ impl Exercise {
         let statements = Vec::from_iter(parts.iter().copied().filter(|part| part[0].kind != Kind::Command));
         statements.iter().try_for_each(|statement| check_statement(statement))?;
         tokens.iter().try_for_each(|token| self.check_name(token))?;
+        statements.iter().try_for_each(|statement| self.check_insert_only(statement))?;
         if statements.is_empty() {
             return Err(ScriptError { line: 1, column: 1, message: "write at least one statement".into() });
         }
@@ -159,6 +160,30 @@ impl Exercise {
     pub(super) fn own_handler(&self, block: &Block) -> Result<Handler, ScriptError> {
         let in_file = |error: ScriptError| ScriptError { line: block.sql_line + error.line - 1, ..error };
         Ok(Handler { file_line: Some(block.sql_line), ..self.handler(&block.sql).map_err(in_file)? })
+    }
+
+    /// Refuses a statement that changes or deletes rows of an `@insert-only` table.
+    fn check_insert_only(&self, statement: &[Token]) -> Result<(), ScriptError> {
+        /// The words that may stand between a write's verb and its table, as in `update or ignore`.
+        const BEFORE_TABLE: [&str; 10] =
+            ["from", "into", "only", "(", "or", "abort", "fail", "ignore", "replace", "rollback"];
+        let is_verb = |index: &usize| statement[*index].is(&["update", "delete", "merge", "replace"]);
+        for verb in (0..statement.len()).filter(is_verb) {
+            let skipped = statement[verb + 1..].iter().take_while(|token| token.is(&BEFORE_TABLE)).count();
+            let mut name = &statement[verb + 1 + skipped..];
+            while let [_schema, dot, rest @ ..] = name
+                && dot.is(&["."])
+            {
+                name = rest;
+            }
+            if let Some(table) = name.first().filter(|table| self.insert_only.contains(&table.text)) {
+                return Err(table.error(format!(
+                    "a row of {} cannot be changed or taken back, because others act on it; decide before you INSERT",
+                    clip(&table.text)
+                )));
+            }
+        }
+        Ok(())
     }
 
     fn check_name(&self, token: &Token) -> Result<(), ScriptError> {

@@ -380,3 +380,19 @@ async fn manual_run_has_the_committed_rows_and_the_next_lines() {
         }
     }
 }
+
+#[test]
+fn a_refund_cannot_be_taken_back() {
+    let library = Library::default();
+    let exercise = library.get("late-payment").unwrap();
+    for sql in [
+        "delete from refund;",
+        "update or ignore main.\"refund\" set amount = 0;",
+        "with gone as (delete from only refund returning 1) select * from gone;",
+    ] {
+        assert!(exercise.handler(sql).unwrap_err().message.contains("taken back"), "{sql}");
+    }
+    exercise
+        .handler("update orders set status = 'paid' where id not in (select order_id from refund);")
+        .unwrap();
+}
