@@ -5,7 +5,7 @@ use std::ops::Range;
 use super::{assert_none, files};
 
 /// Literals that look like user-facing text but are not, each with the reason.
-const EXCEPTIONS: [(&str, &str); 16] = [
+const EXCEPTIONS: [(&str, &str); 19] = [
     ("Enter", "the browser's name of a key"),
     ("Escape", "the browser's name of a key"),
     ("Home", "the browser's name of a key"),
@@ -20,6 +20,9 @@ const EXCEPTIONS: [(&str, &str); 16] = [
     ("Meta", "the browser's name of a key"),
     ("PageUp", "the browser's name of a key"),
     ("PageDown", "the browser's name of a key"),
+    ("Handler.java", "the name of a file"),
+    ("Database.java", "the name of a file"),
+    ("Vec::is_empty", "a function in an attribute of serde"),
     ("create table ", "SQL"),
     ("drop table {name};", "SQL"),
 ];
