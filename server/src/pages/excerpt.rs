@@ -56,25 +56,9 @@ pub(super) fn add_challenge_lessons(excerpt: &mut Catalog, all: &Catalog, challe
 /// Gives an excerpt the failures on PostgreSQL that SQLite hides, without their counterexamples.
 pub(super) fn add_hidden_failures(excerpt: &mut Catalog, all: &Catalog) {
     for (short, card) in excerpt.strategies.iter_mut().zip(&all.strategies) {
-        let hidden = card.promises.iter().filter(|guarantee| is_hidden_by_sqlite(guarantee, card));
+        let hidden = card.promises.iter().filter(|guarantee| card.is_hidden_by_sqlite(guarantee));
         short.promises.extend(hidden.map(|failure| Guarantee { witness: None, ..failure.clone() }));
     }
-}
-
-/// Whether this is a failure on PostgreSQL of an invariant that the strategy guarantees only on SQLite.
-fn is_hidden_by_sqlite(failure: &Guarantee, card: &StrategyCard) -> bool {
-    let is_kept_on = |engine: &str| {
-        card.promises.iter().any(|other| {
-            other.engine == engine
-                && matches!(other.value, GuaranteeValue::Holds | GuaranteeValue::Refused)
-                && (&other.scenario, &other.invariant, &other.knobs)
-                    == (&failure.scenario, &failure.invariant, &failure.knobs)
-        })
-    };
-    failure.value == GuaranteeValue::Breaks
-        && failure.engine == "postgres"
-        && is_kept_on("sqlite")
-        && !is_kept_on("postgres")
 }
 
 /// Returns a replacement for a classic failure whose database is unavailable: a counterexample on an available

@@ -307,6 +307,22 @@ impl Guarantee {
 }
 
 impl StrategyCard {
+    /// Whether this is a failure on PostgreSQL of an invariant that the strategy guarantees only on SQLite.
+    pub fn is_hidden_by_sqlite(&self, failure: &Guarantee) -> bool {
+        let is_kept_on = |engine: &str| {
+            self.promises.iter().any(|other| {
+                other.engine == engine
+                    && matches!(other.value, GuaranteeValue::Holds | GuaranteeValue::Refused)
+                    && (&other.scenario, &other.invariant, &other.knobs)
+                        == (&failure.scenario, &failure.invariant, &failure.knobs)
+            })
+        };
+        failure.value == GuaranteeValue::Breaks
+            && failure.engine == "postgres"
+            && is_kept_on("sqlite")
+            && !is_kept_on("postgres")
+    }
+
     /// Returns a `breaks` guarantee for a spec's engine and settings, with its counterexample.
     pub fn shown_breach(&self, spec: &Spec) -> Option<(&Guarantee, &Spec)> {
         let is_here = |guarantee: &&Guarantee| {

@@ -82,6 +82,16 @@ pub(super) const KNOWN_TO_BREAK: &str = "Known to break";
 /// Separates the summary of a guarantee from its assumptions.
 pub(super) const ASSUMPTIONS: &str = " Assumptions: ";
 
+/// Whether this is a guarantee on SQLite whose invariant breaks on PostgreSQL with the same settings.
+fn holds_only_on_sqlite(guarantee: &Guarantee, card: &StrategyCard) -> bool {
+    let is_its_failure = |other: &Guarantee| {
+        (&other.scenario, &other.invariant, &other.knobs)
+            == (&guarantee.scenario, &guarantee.invariant, &guarantee.knobs)
+            && card.is_hidden_by_sqlite(other)
+    };
+    guarantee.engine == "sqlite" && card.promises.iter().any(is_its_failure)
+}
+
 /// Compares the guarantee with the ruling.
 ///
 /// A counterexample from the catalog is named as this run's cause only if the evidence shows it.
@@ -133,6 +143,10 @@ fn outcome(
                 (_, Some(reason)) => {
                     (GuaranteeOutcome::HeldThisTime, format!("It held. Not guaranteed here: {reason}."))
                 }
+                _ if circumstances.card.is_some_and(|card| holds_only_on_sqlite(guarantee, card)) => (
+                    GuaranteeOutcome::Held,
+                    "Guaranteed only on SQLite: it can break on PostgreSQL. It held.".to_owned(),
+                ),
                 _ if guarantee.value == GuaranteeValue::Refused => (
                     GuaranteeOutcome::Held,
                     "Guaranteed: the database returns an error instead. It held.".to_owned(),
