@@ -120,8 +120,9 @@ fn run_that_skips_a_fault_or_a_step_is_reported() {
     };
     doctor_of_text(&given("crash buyer-1/write#7"), 2, &["never strikes"]);
     doctor_of_text(&given("byer-2/read#1"), 2, &["Did you mean buyer-2?"]);
-    let linked = example().replace("write%231", "write%231,buyer-3/read%231&crash=buyer-1/write%237");
-    doctor_of_text(&linked, 0, &["(the run skips crash buyer-1/write#7, buyer-3/read#1)"]);
+    let linked = |more: &str| example().replace("write%231", &format!("write%231{more}"));
+    doctor_of_text(&linked("&crash=buyer-1/write%237"), 2, &["never strikes"]);
+    doctor_of_text(&linked(",buyer-3/read%231"), 0, &["skips buyer-3/read#1"]);
 }
 
 #[test]

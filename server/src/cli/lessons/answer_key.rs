@@ -41,12 +41,14 @@ pub(super) async fn check(question: &Question, key: &str, lab: &Lab) -> Result<O
     }
     let (entries, verdict) = run(spec.clone(), lab).await.map_err(at(format!("{key}.run")))?;
     let missed = missed_faults(&spec, &entries, &verdict, &catalog);
-    // A lab's link may list a fault for each of its strategies.
-    if let Some(fault) = missed.first().filter(|_| question.run.link.is_none()) {
+    // A lab's link may list a fault for each of its strategies, so one that strikes is enough there.
+    let is_link = question.run.link.is_some();
+    if let Some(fault) = missed.first().filter(|_| !is_link || missed.len() == spec.hardships.len()) {
         let message = format!(
             "the fault \"{fault}\" never strikes in this run. Move it to a step that the run takes, or remove it."
         );
-        return Err(at(format!("{key}.run.given"))(message));
+        let field = if is_link { "link" } else { "given" };
+        return Err(at(format!("{key}.run.{field}"))(message));
     }
     for (index, answer) in question.answers.iter().enumerate() {
         check_read(&answer.fact, &entries).map_err(at(format!("{key}.answers[{index}]")))?;
