@@ -324,7 +324,7 @@ async fn no_twin_holds_if_it_tells_the_broker_too_early() {
             &[("commit;", "savepoint s;"), ("acks \\gset", "acks \\gset\ncommit;")],
             Verdict::Undecided,
         ),
-        ("scene-gap-fixed", &[("begin;", "insert into acks values (false, 1);\nbegin;")], Verdict::Broken),
+        ("scene-gap-fixed", &[(GAP_ACK, &format!("begin;\n{GAP_ACK}\ncommit;"))], Verdict::Undecided),
     ];
     for (name, edits, expected) in cases {
         let text = examples::find(name).expect("a twin").text;
