@@ -20,7 +20,7 @@ pub const RECIPE: &str = "Recipe";
 /// One row of the summary.
 pub struct Failure {
     pub name: &'static str,
-    /// What a user or an operator notices.
+    /// The symptom that a user or an operator notices.
     pub symptom: &'static str,
     /// The page that teaches the failure.
     pub address: &'static str,

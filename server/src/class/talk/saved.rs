@@ -32,7 +32,7 @@ const RELEASED_STOPS: [&str; 24] = [
 /// The released stops that did not exist yet when classes were saved without their stop's title.
 const LATER_STOPS: [&str; 2] = ["The room steps the race", "The same crash in a running shop"];
 
-/// What a class's file says about its stop.
+/// The stop of a class, as its file stores it.
 #[derive(Debug, Clone, Copy)]
 pub(in crate::class) struct SavedStop<'a> {
     /// Counts from 1, and is 0 before the first stop.
