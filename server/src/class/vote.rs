@@ -249,7 +249,9 @@ fn lead_to_run(state: &AppState, id: &str, picture: View) -> String {
 
 /// The question on which the room votes now.
 fn open_question(state: &AppState) -> Option<Question> {
-    state.ballot.question().filter(|question| question.is_open() && state.lead.is_at(VOTE))
+    // A late request of the projector's last page can move the following screens while the guests still vote.
+    let is_voting = state.lead.is_at(VOTE) || state.room.activity().kind == Kind::Vote;
+    state.ballot.question().filter(|question| question.is_open() && is_voting)
 }
 
 /// The desk's Run button, while the room votes.
