@@ -20,6 +20,8 @@ pub struct Summary {
     pub fix: Option<String>,
     /// The name of the recipe that demonstrates the fix.
     pub recipe: Option<String>,
+    /// The name of the scene that plays the bug. `interleave serve` shows it at `/dashboard?scene=NAME`.
+    pub scene: Option<String>,
     /// The names of the actors that appear in `lines`, one for each lane.
     pub lanes: Vec<String>,
     /// The transcript of the relevant steps. The others are collapsed into counts.

@@ -19,6 +19,8 @@ const CHANGED_TABLES: &str = "Final rows of the tables that changed";
 pub(super) const NO_CAUSE: &str = "No single cause was established.";
 /// Where `interleave serve` has the recipes unless it is given another address.
 const RECIPES: &str = "http://127.0.0.1:3000/recipes";
+/// The address of a scene on the same server, up to the scene's name.
+pub(super) const SCENE: &str = "http://127.0.0.1:3000/dashboard?scene=";
 const PREEMPTION: &str = "A preemption is a switch away from a session that could have gone on.";
 /// The names of the invariants that the reader has not written.
 const BUILT_IN: [&str; 5] =
@@ -114,7 +116,7 @@ pub(super) fn violation(tested: &Tested) -> String {
     }
 }
 
-/// The lines that follow the first if there is a violation: at most four.
+/// The lines that follow the first if there is a violation: at most five.
 fn answer(tested: &Tested) -> Vec<String> {
     let Some(summary) = &tested.details.summary else { return Vec::new() };
     let mut lines = vec![summary.cause.clone().unwrap_or_else(|| NO_CAUSE.to_owned())];
@@ -125,6 +127,8 @@ fn answer(tested: &Tested) -> Vec<String> {
             .as_ref()
             .map(|name| format!("Recipe: run `interleave serve` and open {RECIPES}/{name}")),
     );
+    let how = if summary.recipe.is_some() { "" } else { "run `interleave serve` and open " };
+    lines.extend(summary.scene.as_ref().map(|name| format!("Scene: {how}{SCENE}{name}")));
     lines.extend(own_invariants(tested));
     lines
 }

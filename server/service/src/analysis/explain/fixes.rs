@@ -2,8 +2,10 @@
 //!
 //! - A lock is advised only if the actors do not share it already, and a row lock only for a row that the read returned.
 //! - A rollback undoes no call and no publish. After one of those, neither a retry nor ON CONFLICT is advised.
-//! - `tests/full/test_fixes.py` follows each fix, and expects the test to hold.
 
+mod registry;
+
+use registry::Fix;
 use script::{Cause, CauseKind};
 
 use super::Candidate;
@@ -16,101 +18,6 @@ use super::races::Race;
 use super::relevance::is_same_row;
 use super::sql::Sql;
 use crate::step::{ActorKind, Fault, Step, StepBody};
-
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub struct Fix {
-    /// The advice, as a sentence that follows "Fix:".
-    pub text: &'static str,
-    /// The name of the recipe that demonstrates the fix.
-    pub recipe: Option<&'static str>,
-}
-
-const fn fix(text: &'static str, recipe: &'static str) -> Fix {
-    Fix { text, recipe: Some(recipe) }
-}
-
-const fn without_recipe(text: &'static str) -> Fix {
-    Fix { text, recipe: None }
-}
-
-fn usual(kind: CauseKind) -> Fix {
-    Fix { text: kind.fix(), recipe: kind.recipe() }
-}
-
-const LOCK_IN_TRANSACTION: Fix =
-    fix("read the row with FOR UPDATE, and keep that transaction open until the work is done.", "row-locks");
-const HOLD_LOCK: Fix = fix("hold the lock until the work is done and its writes are committed.", "row-locks");
-const READ_UNDER_LOCK: Fix =
-    fix("take the lock before the read, or read again once you hold it.", "row-locks");
-const COMMON_LOCK: Fix = fix(
-    "check and write in one transaction, and begin each with the same pg_advisory_xact_lock.",
-    "row-locks",
-);
-const CLAIM_ROWS: Fix =
-    fix("poll with FOR UPDATE SKIP LOCKED, and mark the row as done in that transaction.", "outbox");
-const SERIALIZABLE: Fix =
-    without_recipe("check and write in one SERIALIZABLE transaction, and retry it after error 40001.");
-const CONSTRAINT: Fix = without_recipe("add a unique or exclusion constraint, and insert with ON CONFLICT.");
-const INSERT_FIRST: Fix =
-    fix("insert that row first, under a unique key, and do the other work only if it was new.", "inbox");
-const LOCK_ORDER: Fix = fix("take the locks in the same order everywhere.", "row-locks");
-const RETRY_DEADLOCK: Fix = without_recipe("retry the whole transaction after error 40P01.");
-const KEEP_RETRYING: Fix = without_recipe("after a conflict, read again and retry until the write succeeds.");
-const RELEASE_LOCKS: Fix =
-    without_recipe("release each lock on every path, also when a later step is refused or fails.");
-const EXPIRE_LOCK: Fix = fix("give the lock a time to live, in the command that takes it.", "fenced-lease");
-const SEND_KEY: Fix = fix(
-    "send an idempotency key derived from the work, so that the receiver can drop the repeat.",
-    "idempotency-keys",
-);
-const SAME_KEY: Fix = fix(
-    "derive the idempotency key from the work, so that every attempt sends the same key.",
-    "idempotency-keys",
-);
-const CONSUME_ONCE: Fix =
-    fix("give the event a fixed id, which each consumer records under a unique key with its work.", "inbox");
-const FINISH_ON_RETRY: Fix = fix("let the retry finish the rest, and make each step safe to repeat.", "saga");
-const KEEP_ORDER: Fix = fix(
-    "handle the events of one key one at a time and in order, or retry one that comes early.",
-    "version-check",
-);
-const CHECK_ROW_COUNT: Fix =
-    without_recipe("check how many rows the statement changed, and stop or retry if none.");
-const AWAIT_PUBLISH: Fix = fix(
-    "publish, wait for the broker's confirmation (flush), and only then mark the work as done.",
-    "outbox",
-);
-const REPEAT_CALL: Fix = fix(
-    "after an error status or no answer, keep the work pending and repeat the call until it succeeds. An outage outlasts a few tries.",
-    "saga",
-);
-const REPEAT_PUBLISH: Fix = fix(
-    "check the result of the publish, and repeat it until it succeeds. Only then mark, ack or commit the work.",
-    "outbox",
-);
-const CONFIRM_PUBLISH: Fix = fix(
-    "ask for confirmations (publisher confirms, or acks=all), and keep the event pending until one has come.",
-    "outbox",
-);
-const STORE_NO_FAILURE: Fix = fix(
-    "roll back after a failure that may pass, and store only a final result, so that the retry does the work.",
-    "idempotency-keys",
-);
-const RECORD_LAST: Fix = fix(
-    "commit that row only after the work has succeeded, or store the work as pending, for the retry or an outbox relay.",
-    "outbox",
-);
-const RECONNECT: Fix = without_recipe(
-    "after a lost connection, exit and be restarted; or connect again, open a new channel and retry the failed work.",
-);
-const EXPIRE_CLAIM: Fix = fix(
-    "make the claim a lease: store its time, and let a worker take over a claim that is too old.",
-    "fenced-lease",
-);
-const COMMIT_FIRST: Fix =
-    fix("commit first and call afterwards, through an outbox if the call must not be lost.", "outbox");
-const SET_ASIDE: Fix =
-    without_recipe("count each row's failed attempts, and after a few set it aside as a dead letter.");
 
 pub fn choose(history: &History, pattern: Option<Pattern>, candidate: &Candidate) -> Option<Fix> {
     let case = Case { history, cause: &candidate.cause };
@@ -131,14 +38,18 @@ pub fn choose(history: &History, pattern: Option<Pattern>, candidate: &Candidate
             race,
         ) => case.for_stale_read(kind, race?),
         (CauseKind::Deadlock, _) => case.for_deadlock(),
-        (kind @ CauseKind::SerializationFailure, _) => case.can_retry().then(|| usual(kind)),
+        (CauseKind::SerializationFailure, _) => case.can_retry().then_some(registry::RETRY_SERIALIZATION),
         (CauseKind::CrashBetweenCommits, _) => case.for_partial_work(),
-        // A relay that marks its row too early needs the outbox's recipe, but a consumer needs the inbox's.
-        (kind @ CauseKind::AcknowledgedBeforeWork, _) if case.is_of_consumer() => {
-            Some(fix(kind.fix(), "inbox"))
-        }
-        // The usual fix of any other kind applies whenever that kind is diagnosed.
-        (kind, _) => Some(usual(kind)),
+        (CauseKind::AcknowledgedBeforeWork, _) if case.is_of_consumer() => Some(registry::ACKNOWLEDGE_LAST),
+        (CauseKind::AcknowledgedBeforeWork, _) => Some(registry::MARK_LAST),
+        (CauseKind::ReadSkew, _) => Some(registry::ONE_SNAPSHOT),
+        (CauseKind::StaleOverwrite, _) => Some(registry::VERSION_CHECK),
+        (CauseKind::QueuedBeforeCommit, _) => Some(registry::ENQUEUE_WITH_COMMIT),
+        (CauseKind::LeaseLost, _) => Some(registry::FENCING_TOKEN),
+        (CauseKind::EventLost, _) => Some(registry::OUTBOX),
+        (CauseKind::CursorSkipped, _) => Some(registry::MARK_EACH_ROW),
+        (CauseKind::StaleCache, _) => Some(registry::CACHE_GENERATION),
+        _ => None,
     }
 }
 
@@ -151,24 +62,24 @@ struct Case<'h, 'a> {
 impl<'a> Case<'_, 'a> {
     fn for_pattern(&self, pattern: Pattern) -> Option<Fix> {
         match pattern {
-            Pattern::Reordered => Some(KEEP_ORDER),
-            Pattern::IgnoredRowCount => Some(CHECK_ROW_COUNT),
-            Pattern::ChangingKey => Some(SAME_KEY),
-            Pattern::UnflushedPublish | Pattern::LatePublish => Some(AWAIT_PUBLISH),
-            Pattern::EarlyRelease => Some(HOLD_LOCK),
-            Pattern::RetriesRanOut => self.can_retry().then_some(KEEP_RETRYING),
-            Pattern::KeptLock if self.crash().is_some() => Some(EXPIRE_LOCK),
-            Pattern::KeptLock => Some(RELEASE_LOCKS),
-            Pattern::FailedCall => Some(REPEAT_CALL),
-            Pattern::FailedPublish => Some(REPEAT_PUBLISH),
-            Pattern::UnconfirmedPublish => Some(CONFIRM_PUBLISH),
-            Pattern::StoredFailure => Some(STORE_NO_FAILURE),
-            Pattern::RecordedEarly => Some(RECORD_LAST),
-            Pattern::NoReconnect => Some(RECONNECT),
-            Pattern::EndlessClaim => Some(EXPIRE_CLAIM),
-            Pattern::CallBeforeCommit => Some(COMMIT_FIRST),
-            Pattern::LockOrder => Some(LOCK_ORDER),
-            Pattern::BlockedQueue => Some(SET_ASIDE),
+            Pattern::Reordered => Some(registry::KEEP_ORDER),
+            Pattern::IgnoredRowCount => Some(registry::CHECK_ROW_COUNT),
+            Pattern::ChangingKey => Some(registry::SAME_KEY),
+            Pattern::UnflushedPublish | Pattern::LatePublish => Some(registry::AWAIT_PUBLISH),
+            Pattern::EarlyRelease => Some(registry::HOLD_LOCK),
+            Pattern::RetriesRanOut => self.can_retry().then_some(registry::KEEP_RETRYING),
+            Pattern::KeptLock if self.crash().is_some() => Some(registry::EXPIRE_LOCK),
+            Pattern::KeptLock => Some(registry::RELEASE_LOCKS),
+            Pattern::FailedCall => Some(registry::REPEAT_CALL),
+            Pattern::FailedPublish => Some(registry::REPEAT_PUBLISH),
+            Pattern::UnconfirmedPublish => Some(registry::CONFIRM_PUBLISH),
+            Pattern::StoredFailure => Some(registry::STORE_NO_FAILURE),
+            Pattern::RecordedEarly => Some(registry::RECORD_LAST),
+            Pattern::NoReconnect => Some(registry::RECONNECT),
+            Pattern::EndlessClaim => Some(registry::EXPIRE_CLAIM),
+            Pattern::CallBeforeCommit => Some(registry::COMMIT_FIRST),
+            Pattern::LockOrder => Some(registry::LOCK_ORDER),
+            Pattern::BlockedQueue => Some(registry::SET_ASIDE),
         }
     }
 
@@ -179,30 +90,29 @@ impl<'a> Case<'_, 'a> {
         if history.statement(race.read)?.has_snapshot {
             // The snapshot is taken before a wait for a lock ends, so no lock makes the read fresh.
             let is_one_transaction = history.transaction(race.read).contains(&action);
-            return (!has_sent && is_one_transaction && !self.is_serializable(race)).then_some(SERIALIZABLE);
+            return (!has_sent && is_one_transaction && !self.is_serializable(race))
+                .then_some(registry::SERIALIZABLE);
         }
         let mut locks = race.common_locks(history);
         locks.retain(|lock| lock.writer.covers(race.commit) && lock.reader.covers(action));
         if let Some(lock) = locks.first().filter(|_| kind != CauseKind::StaleSnapshot) {
-            return (race.read < lock.reader.taken).then_some(READ_UNDER_LOCK);
+            return (race.read < lock.reader.taken).then_some(registry::READ_UNDER_LOCK);
         } else if sql.verb().is_some() && !sql.has("select") && kind != CauseKind::StaleSnapshot {
             return None;
         } else if matches!(kind, CauseKind::WriteSkew | CauseKind::StaleSnapshot) || !self.can_lock_row(race)
         {
-            return self.is_one_database(race.read, action).then_some(COMMON_LOCK);
+            return self.is_one_database(race.read, action).then_some(registry::COMMON_LOCK);
         } else if sql.locks_rows_exclusively() {
-            return (!history.transaction(race.read).contains(&action)).then_some(HOLD_LOCK);
+            return (!history.transaction(race.read).contains(&action)).then_some(registry::HOLD_LOCK);
         }
         let is_poll = history.kind(race.read) == ActorKind::Worker
             && history.task(race.read).first() == Some(&race.read);
+        let only_rewrites = !has_sent && self.rewrites_in_transaction(race);
         Some(match kind {
-            CauseKind::HandledTwice if is_poll => CLAIM_ROWS,
-            CauseKind::LostUpdate | CauseKind::CheckThenAct
-                if !has_sent && self.rewrites_in_transaction(race) =>
-            {
-                usual(kind)
-            }
-            _ => LOCK_IN_TRANSACTION,
+            CauseKind::HandledTwice if is_poll => registry::CLAIM_ROWS,
+            CauseKind::LostUpdate if only_rewrites => registry::LOCK_OR_ONE_UPDATE,
+            CauseKind::CheckThenAct if only_rewrites => registry::LOCK_OR_CHECK_AGAIN,
+            _ => registry::LOCK_IN_TRANSACTION,
         })
     }
 
@@ -248,9 +158,9 @@ impl<'a> Case<'_, 'a> {
         let has_sent =
             race.action(history, self.cause).is_some_and(|action| self.sends_between(race.read, action));
         Some(match kind {
-            _ if has_sent || history.effects.iter().any(is_guarded) => INSERT_FIRST,
-            CauseKind::DuplicateInsert => CONSTRAINT,
-            _ => usual(kind),
+            _ if has_sent || history.effects.iter().any(is_guarded) => registry::INSERT_FIRST,
+            CauseKind::DuplicateInsert => registry::CONSTRAINT,
+            _ => registry::ON_CONFLICT,
         })
     }
 
@@ -261,9 +171,9 @@ impl<'a> Case<'_, 'a> {
         let waiters = Vec::from_iter(statements.filter(|own| own.waits_for.is_some() || own.error.is_some()));
         let has_two_orders = waiters.windows(2).any(|pair| pair[0].sql != pair[1].sql);
         match (has_two_orders, self.can_retry()) {
-            (true, true) => Some(usual(CauseKind::Deadlock)),
-            (true, false) => Some(LOCK_ORDER),
-            (false, true) => Some(RETRY_DEADLOCK),
+            (true, true) => Some(registry::LOCK_ORDER_OR_RETRY),
+            (true, false) => Some(registry::LOCK_ORDER),
+            (false, true) => Some(registry::RETRY_DEADLOCK),
             (false, false) => None,
         }
     }
@@ -294,18 +204,19 @@ impl<'a> Case<'_, 'a> {
         let again = self.effects().next_back()?;
         let is_cut_short = |step: &usize| matches!(&self.history.steps[*step].body, StepBody::Fault(fault) if !matches!(fault, Fault::LostResponse(_) | Fault::LostAnswer(_) | Fault::CdcCrash));
         let has_outage = self.cause.steps.iter().any(|step| self.history.steps[*step].outage().is_some());
+        let deduplicate = if kind == CauseKind::HandledTwice { registry::INBOX } else { registry::STORE_KEY };
         match again.body {
             // An idempotency key would make the retry skip everything, including the operation that failed.
-            EffectBody::Write { .. } if has_outage => Some(FINISH_ON_RETRY),
-            EffectBody::Write { .. } => Some(usual(kind)),
-            _ if !self.cause.steps.iter().any(is_cut_short) => Some(usual(kind)),
-            EffectBody::Call(call) => call.idempotency_key.is_none().then_some(SEND_KEY),
+            EffectBody::Write { .. } if has_outage => Some(registry::FINISH_ON_RETRY),
+            EffectBody::Write { .. } => Some(deduplicate),
+            _ if !self.cause.steps.iter().any(is_cut_short) => Some(deduplicate),
+            EffectBody::Call(call) => call.idempotency_key.is_none().then_some(registry::SEND_KEY),
             EffectBody::Publish(publish) => {
                 let mut deliveries =
                     self.history.steps.iter().filter_map(Step::broker).filter(|step| step.is_delivery());
                 deliveries
                     .any(|step| step.messages.iter().any(|own| publish.messages.contains(own)))
-                    .then_some(CONSUME_ONCE)
+                    .then_some(registry::CONSUME_ONCE)
             }
         }
     }
@@ -317,8 +228,8 @@ impl<'a> Case<'_, 'a> {
         let done = history.statement(self.effects().next()?.step);
         let both = done.zip(history.evidence.serial_steps[missing.step].statement());
         match both.is_some_and(|(done, missing)| done.database == missing.database) {
-            true => Some(usual(CauseKind::CrashBetweenCommits)),
-            false => Some(FINISH_ON_RETRY),
+            true => Some(registry::ONE_TRANSACTION),
+            false => Some(registry::FINISH_ON_RETRY),
         }
     }
 

@@ -67,6 +67,7 @@ pub fn summarize(evidence: &Evidence, cause: Option<&Cause>, mask: &dyn Fn(&mut 
         cause: cause.map(|cause| sentence(&cause.sentence)),
         fix: fix.map(|fix| fix.text.to_owned()),
         recipe: fix.and_then(|fix| fix.recipe).map(str::to_owned),
+        scene: fix.and_then(|fix| fix.scene).map(str::to_owned),
         lanes: lines.actors.iter().map(|actor| name(actor).unwrap_or_default()).collect(),
         lines: lines.lines(),
         rows,

@@ -5,20 +5,30 @@ use leptos::prelude::*;
 use service::{ChangedRow, Summary, SummaryLine};
 
 use super::lanes;
-use crate::cli::test::text::NO_CAUSE;
+use crate::cli::test::text::{NO_CAUSE, SCENE};
 
 pub(super) fn answer(summary: &Summary) -> AnyView {
     let cause = match &summary.cause {
         Some(sentence) => view! { <p class="sql-cause">{with_code(sentence)}</p> }.into_any(),
         None => view! { <p>{NO_CAUSE}</p> }.into_any(),
     };
-    view! { {cause}{fix(summary.fix.as_deref(), summary.recipe.as_deref())} }.into_any()
+    let advice = fix(summary.fix.as_deref(), summary.recipe.as_deref(), summary.scene.as_deref());
+    view! { {cause}{advice} }.into_any()
 }
 
-/// The fix, and its recipe for those who open it.
-pub(in crate::cli::test) fn fix(fix: Option<&str>, recipe: Option<&str>) -> Option<AnyView> {
+/// The fix, a link to its scene, and its recipe for those who open it.
+pub(in crate::cli::test) fn fix(
+    fix: Option<&str>,
+    recipe: Option<&str>,
+    scene: Option<&str>,
+) -> Option<AnyView> {
     let (fix, recipe) = (format!("Fix: {}", fix?), recipe.and_then(app::pages::recipes::folded));
-    Some(view! { <div class="test-fix"><p>{fix}</p>{recipe}</div> }.into_any())
+    let scene = scene.map(|name| {
+        let (address, label) = (format!("{SCENE}{name}"), format!("the scene {name}"));
+        let link = view! { <a href=address target="_blank">{label}</a> };
+        view! { <p class="test-scene">"Run "<code>"interleave serve"</code>" to watch "{link}"."</p> }
+    });
+    Some(view! { <div class="test-fix"><p>{fix}</p>{scene}{recipe}</div> }.into_any())
 }
 
 /// `changed` has the rows that each step of the counterexample changed.

@@ -29,6 +29,7 @@ pub(super) struct Side {
     pub sentences: Vec<String>,
     pub fix: Option<String>,
     pub recipe: Option<String>,
+    pub scene: Option<String>,
     pub rows: Vec<String>,
     /// Its crash lost a message, although no invariant broke.
     pub has_loss: bool,
@@ -79,7 +80,16 @@ impl Side {
     }
 
     fn new(outcome: Outcome, verdict: String, sentences: Vec<String>) -> Self {
-        Self { outcome, verdict, sentences, fix: None, recipe: None, rows: Vec::new(), has_loss: false }
+        Self {
+            outcome,
+            verdict,
+            sentences,
+            fix: None,
+            recipe: None,
+            scene: None,
+            rows: Vec::new(),
+            has_loss: false,
+        }
     }
 
     pub fn waiting(text: &str) -> Self {
@@ -93,7 +103,8 @@ impl Side {
     fn broken(run: &Watched) -> Self {
         let played = &run.stepped.played;
         let expected = step_view::expected(&played.broken_invariants);
-        let Some(Summary { headline, anomaly, cause, fix, recipe, rows, .. }) = &run.stepped.details.summary
+        let Some(Summary { headline, anomaly, cause, fix, recipe, scene, rows, .. }) =
+            &run.stepped.details.summary
         else {
             let value = played.explanation.as_ref().and_then(|it| wrong_value(&played.broken_invariants, it));
             return Self::new(Outcome::Broken, value.unwrap_or_else(|| "Broken".into()), vec![expected]);
@@ -106,6 +117,7 @@ impl Side {
             rows,
             fix: fix.clone(),
             recipe: recipe.clone(),
+            scene: scene.clone(),
             ..Self::new(Outcome::Broken, verdict, sentences)
         }
     }

@@ -43,7 +43,8 @@ pub(super) fn view(screen: &Screen) -> AnyView {
 fn side(testid: &'static str, title: &str, side: &Side, is_latest: bool) -> AnyView {
     let sentences =
         side.sentences.iter().map(|sentence| view! { <p>{with_code(sentence)}</p> }).collect_view();
-    let fix = summary::fix(side.fix.as_deref(), side.recipe.as_deref()).filter(|_| is_latest);
+    let fix = summary::fix(side.fix.as_deref(), side.recipe.as_deref(), side.scene.as_deref())
+        .filter(|_| is_latest);
     let rows = side.rows.iter().map(|row| view! { <li>{row.clone()}</li> }).collect_view();
     let rows = (!side.rows.is_empty()).then(|| view! { <ul class="live-rows">{rows}</ul> });
     let (verdict, evidence) =
