@@ -1,17 +1,19 @@
 #!/usr/bin/env bash
-# Measures the figures of BENCHMARKS.md that name a part, and further ones, with one program.
+# Measures the figures of BENCHMARKS.md, and further ones, with one program.
 #
 #   server/benches/all.sh PROGRAM [PART...]
 #
-# The parts are dashboard, crowd, cost, faults, brokers, locks, repair, check, dumps, test, live, exercises, lessons, incidents, ideas, room, pgbench, recipe and idle; by default all. ROUNDS is the
-# number of rounds, by default 3. Run `./dev test` once before, which installs the servers and packages.
+# PARTS below lists the parts; by default, all run. ROUNDS is the number of rounds, by default 3.
+# Run `./dev test more` once before, which installs the servers and packages.
 # It goes on after a part that fails or misses a target, names those parts at the end, and then exits with 1.
 set -euo pipefail
 
 readonly ROUNDS=${ROUNDS:-3}
-readonly PARTS=(dashboard crowd cost faults brokers locks repair check dumps test live exercises lessons incidents ideas room pgbench recipe idle)
+readonly PARTS=(dashboard crowd cost faults brokers locks repair frames site check scenes dumps test live
+    exercises lessons incidents ideas room pgbench recipe idle)
 readonly START_SECONDS_MAX=60
 readonly IDLE_SECONDS=5
+readonly FRAMES_SECONDS=15
 readonly WITH_POSTGRES=server/engine/throwaway-postgres.sh
 readonly WITH_MARIADB=server/engine/throwaway-mariadb.sh
 
@@ -75,6 +77,8 @@ measure_live() { with_chromium "$WITH_POSTGRES" node server/benches/live.mjs "$I
 measure_ideas() { repeat with_chromium node server/benches/ideas.mjs "$INTERLEAVE_BIN"; }
 measure_lessons() { repeat with_chromium node server/benches/lessons.mjs "$INTERLEAVE_BIN"; }
 measure_incidents() { repeat with_chromium npm --prefix end2end run incident-speed; }
+measure_frames() { DASHBOARD_SECONDS=$FRAMES_SECONDS repeat with_chromium npm --prefix end2end run dashboard-frames; }
+measure_site() { repeat with_chromium npm --prefix end2end run site-speed; }
 measure_pgbench() { UNRECORDED=no server/engine/benches/against-pgbench.sh "$ROUNDS"; }
 measure_idle() { repeat server/benches/idle.sh "$IDLE_SECONDS"; }
 
@@ -89,6 +93,23 @@ measure_brokers() {
         with_server 'http://[0-9.:]*' drive_broker --engine "$broker=temporary" --engine "nats=$INTERLEAVE_TEST_NATS" || status=1
     done
     return "$status"
+}
+
+check_scene_scripts() {
+    local script status=0 TIMEFORMAT
+    for script in server/script/src/examples/scene-*-fixed.sql; do
+        TIMEFORMAT="${script##*/}: %R s"
+        time "$INTERLEAVE_BIN" check --engine "postgres=$INTERLEAVE_TEST_POSTGRES" --store postgres "$script" || status=1
+    done
+    return "$status"
+}
+
+measure_scenes() {
+    if [ -z "${INTERLEAVE_TEST_POSTGRES:-}" ]; then
+        "$WITH_POSTGRES" server/benches/all.sh "$INTERLEAVE_BIN" scenes
+    else
+        repeat check_scene_scripts
+    fi
 }
 
 measure_test() {
