@@ -132,9 +132,9 @@ def call(tries: int = 1, key: str = "") -> Table:
     return {"do": "call", "tries": tries, "key": key}
 
 
-def checked_call(path: str = "/events", tries: int = 1) -> Table:
+def checked_call(path: str = "/events", tries: int = 1, key: str = "") -> Table:
     """Sends the values to {{outside}}, and ends the work with 502 unless a try is answered below 400."""
-    return {"do": "checked_call", "path": path, "tries": tries}
+    return {"do": "checked_call", "path": path, "tries": tries, "key": key}
 
 
 def take_lock(key: str, tries: int = 10**9, milliseconds: int = 0) -> Table:

@@ -216,11 +216,12 @@ class Work:
                 return
         raise Stopped(502)
 
-    def checked_call(self, path: str, tries: int) -> None:
+    def checked_call(self, path: str, tries: int, key: str) -> None:
+        headers = {"idempotency-key": key % self.values} if key else {}
         for _ in range(tries):
             outside = HTTPConnection(urlsplit(os.environ["OUTSIDE"]).netloc)
             with contextlib.closing(outside), contextlib.suppress(ConnectionError):
-                outside.request("POST", path % self.values, json.dumps(self.values, default=str).encode())
+                outside.request("POST", path % self.values, json.dumps(self.values, default=str).encode(), headers)
                 status = outside.getresponse().status
                 if status < 400:
                     return

@@ -273,6 +273,7 @@ mod tests {
         let html = document(&[text::tests::outcome(text::tests::lost_update())]);
         let (open, folded) = html.split_once("<details><summary>All").unwrap();
         assert!(open.contains("data-recipe=\"row-locks\"") && open.contains("row-locks/queries.sql"));
+        assert!(open.contains("/dashboard?scene=lost-update\""), "{open}");
         for text in ["lost update", "read before", "test-lanes", "<del>0</del> → <ins>1</ins>", "stock.ts:41"]
         {
             assert!(open.contains(text), "{text}: {open}");

@@ -63,6 +63,9 @@ impl<'a> Case<'_, 'a> {
     fn for_pattern(&self, pattern: Pattern) -> Option<Fix> {
         match pattern {
             Pattern::Reordered => Some(registry::KEEP_ORDER),
+            Pattern::IgnoredRowCount if self.cause.kind == Some(CauseKind::LostUpdate) => {
+                self.can_retry().then_some(registry::RETRY_IF_NO_ROW)
+            }
             Pattern::IgnoredRowCount => Some(registry::CHECK_ROW_COUNT),
             Pattern::ChangingKey => Some(registry::SAME_KEY),
             Pattern::UnflushedPublish | Pattern::LatePublish => Some(registry::AWAIT_PUBLISH),
@@ -210,6 +213,7 @@ impl<'a> Case<'_, 'a> {
             EffectBody::Write { .. } if has_outage => Some(registry::FINISH_ON_RETRY),
             EffectBody::Write { .. } => Some(deduplicate),
             _ if !self.cause.steps.iter().any(is_cut_short) => Some(deduplicate),
+            EffectBody::Call(_) if has_outage => Some(registry::RECORD_PROGRESS),
             EffectBody::Call(call) => call.idempotency_key.is_none().then_some(registry::SEND_KEY),
             EffectBody::Publish(publish) => {
                 let mut deliveries =

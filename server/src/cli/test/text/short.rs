@@ -9,7 +9,7 @@ use crate::cli::check::summary::counted;
 /// Lines of the whole report.
 pub(super) const LINES_MAX: usize = 60;
 /// Of those, the answer at the top and the command at the end.
-const OUTER_LINES: usize = 6;
+const OUTER_LINES: usize = 7;
 const REMARKS_MAX: usize = 5;
 const REMARK_CHARACTERS_MAX: usize = 300;
 /// The last lines of a failed process's output.

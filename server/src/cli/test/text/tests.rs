@@ -74,7 +74,8 @@ pub fn lost_update() -> Tested {
     let kind = CauseKind::LostUpdate;
     tested.details.summary = from_json(json!({
         "headline": "`allocated` is 1, expected 2", "anomaly": kind.name(), "cause": CAUSE, "fix": kind.fix(),
-        "recipe": kind.recipe(), "lanes": ["ann", "bob"], "lines": lines, "rows": [row("allocated", Some("2"))], "notes": [],
+        "recipe": kind.recipe(), "scene": "lost-update",
+        "lanes": ["ann", "bob"], "lines": lines, "rows": [row("allocated", Some("2"))], "notes": [],
     }));
     let report = &mut tested.checked.report;
     report.verdict = Verdict::Broken;
@@ -103,12 +104,13 @@ pub fn largest(text: &str) -> Tested {
 }
 
 #[test]
-fn violation_is_answered_in_five_lines_and_ends_with_its_replay() {
+fn violation_is_answered_in_six_lines_and_ends_with_its_replay() {
     let text = report(&lost_update(), &STYLE);
     let lines: Vec<&str> = text.lines().collect();
     assert_eq!(lines[..2], ["broken: `allocated` is 1, expected 2 (lost update)", CAUSE], "{text}");
     assert!(lines[2].starts_with("Fix: ") && lines[3].ends_with("/recipes/row-locks"), "{text}");
-    assert!(lines[4].ends_with("every sold lamp is allocated"), "{text}");
+    assert!(lines[4].ends_with("/dashboard?scene=lost-update"), "{text}");
+    assert!(lines[5].ends_with("every sold lamp is allocated"), "{text}");
     assert!(lines.iter().any(|line| line.matches("… 41 statements").count() == 2), "{text}");
     assert_eq!(lines.iter().filter(|line| line.starts_with(" ▶")).count(), 4, "{text}");
     assert_eq!(["→ allocated = 0", "(shop/stock.ts:41)"].map(|part| text.matches(part).count()), [2, 2]);
