@@ -360,7 +360,6 @@ impl Channel {
         wire: &mut Wire<'_>,
     ) -> Result<Option<Next>, Refusal> {
         use basic::AMQPMethod as Method;
-        let fate = |requeues: bool| if requeues { Fate::Requeue } else { Fate::Reject };
         match method {
             Method::Qos(qos) => {
                 self.prefetch = qos.prefetch_count;
@@ -390,10 +389,12 @@ impl Channel {
             }
             Method::Ack(ack) => return Ok(self.settle(ack.delivery_tag, ack.multiple, Fate::Ack)),
             Method::Nack(nack) => {
-                return Ok(self.settle(nack.delivery_tag, nack.multiple, fate(nack.requeue)));
+                let fate = if nack.requeue { Fate::Nack } else { Fate::Reject };
+                return Ok(self.settle(nack.delivery_tag, nack.multiple, fate));
             }
             Method::Reject(reject) => {
-                return Ok(self.settle(reject.delivery_tag, false, fate(reject.requeue)));
+                let fate = if reject.requeue { Fate::Requeue } else { Fate::Reject };
+                return Ok(self.settle(reject.delivery_tag, false, fate));
             }
             other => return Err(unknown(&AMQPClass::Basic(other))),
         }

@@ -503,6 +503,11 @@ impl Broker {
         self.model.refusal.as_ref().map(|(process, cause)| (*process, cause.as_str()))
     }
 
+    /// Whether this run's result depends on whether `basic.nack` counts as a failed delivery, as before RabbitMQ 4.3.
+    pub fn depends_on_nack_count(&self) -> bool {
+        self.model.queues.depends_on_nack_count
+    }
+
     /// Whether a run has called `SendMessageBatch` of SQS, whose entries never fail here.
     pub fn has_sent_a_batch(&self) -> bool {
         self.model.has_sent_a_batch

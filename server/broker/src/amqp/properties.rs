@@ -61,7 +61,10 @@ pub fn for_delivery(taken: &Taken) -> AMQPProperties {
         return properties;
     }
     let mut headers = properties.headers().clone().unwrap_or_default();
-    headers.insert(short("x-delivery-count"), AMQPValue::LongLongInt((taken.deliveries - 1).into()));
+    // As from RabbitMQ 4.3, the header leaves nacks out. A consumer that relies on them to raise it then runs
+    // into the delivery limit, where the difference between the versions is reported.
+    let count = (taken.deliveries - 1).saturating_sub(taken.nacks);
+    headers.insert(short("x-delivery-count"), AMQPValue::LongLongInt(count.into()));
     properties.with_headers(headers)
 }
 

@@ -21,6 +21,9 @@ use crate::{Act, ConnectionId, Process, Protocol, Step};
 /// Identifies one delivery of a message.
 pub type Receipt = u64;
 
+/// After this many nacks of one message, its consumer may be waiting for `x-delivery-count` to rise.
+const NACKS_MAX: u32 = 20;
+
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
 pub struct QueueId {
     pub protocol: Protocol,
@@ -85,6 +88,8 @@ pub struct Consumer {
 pub enum Fate {
     Ack,
     Requeue,
+    /// A requeue with `basic.nack`, which RabbitMQ counts as a failed delivery only before version 4.3.
+    Nack,
     Reject,
 }
 
@@ -97,6 +102,8 @@ struct Entry {
     is_held: bool,
     /// How often a consumer has given it back.
     failures: u32,
+    /// How often a consumer has requeued the message with `basic.nack`.
+    nacks: u32,
     is_deferred: bool,
     /// Later than now during a delay. A message that arrives earlier may overtake it.
     arrives: Duration,
@@ -151,6 +158,8 @@ pub struct Taken {
     pub message: Rc<Message>,
     /// With this one.
     pub deliveries: u32,
+    /// How many of the earlier deliveries ended with `basic.nack`.
+    pub nacks: u32,
     pub order: Order,
 }
 
@@ -175,6 +184,8 @@ pub struct Queues {
     /// The logical time, and what it was when the state was saved.
     now: Duration,
     saved_now: Duration,
+    /// Whether the fate of a message in this run depends on whether RabbitMQ counts its nacks.
+    pub depends_on_nack_count: bool,
 }
 
 impl QueueId {
@@ -319,6 +330,7 @@ impl Queues {
             receipt: 0,
             is_held: false,
             failures: 0,
+            nacks: 0,
             is_deferred: false,
             arrives,
             hidden_until: None,
@@ -403,6 +415,7 @@ impl Queues {
             receipt: self.receipts,
             message: Rc::clone(&message),
             deliveries: entry.deliveries,
+            nacks: entry.nacks,
             order: queue.settings.order,
         };
         if has_auto_ack {
@@ -420,7 +433,7 @@ impl Queues {
         let (act, word) = match fate {
             Fate::Ack if is_sqs => (Act::Ack, "deletes"),
             Fate::Ack => (Act::Ack, "acks"),
-            Fate::Requeue => (Act::Requeue, "requeues"),
+            Fate::Requeue | Fate::Nack => (Act::Requeue, "requeues"),
             Fate::Reject => (Act::Reject, "rejects"),
         };
         let labels = Vec::from_iter(leases.iter().map(|lease| lease.message.label())).join(", ");
@@ -446,6 +459,13 @@ impl Queues {
             _ if !is_valid => {}
             Fate::Requeue => {
                 self.reveal(receipt);
+                self.give_back(&lease.queue, receipt, true);
+            }
+            Fate::Nack => {
+                let entries = self.queues.get_mut(&lease.queue).map(|queue| &mut queue.contents.entries);
+                if let Some(entry) = entries.into_iter().flatten().find(|entry| entry.receipt == receipt) {
+                    entry.nacks += 1;
+                }
                 self.give_back(&lease.queue, receipt, true);
             }
             Fate::Ack => _ = self.remove(&lease.queue, receipt),
@@ -482,9 +502,10 @@ impl Queues {
         entry.is_held = false;
         entry.failures += u32::from(has_failed);
         entry.is_deferred = has_failed && entry.failures > 1;
-        if queue.settings.deliveries_max.is_some_and(|most| entry.deliveries >= most)
-            && let Some(message) = self.remove(id, receipt)
-        {
+        let is_at_limit = queue.settings.deliveries_max.is_some_and(|most| entry.deliveries >= most);
+        self.depends_on_nack_count |= is_at_limit && entry.nacks > 0
+            || queue.settings.order == Order::Quorum && entry.nacks > NACKS_MAX;
+        if is_at_limit && let Some(message) = self.remove(id, receipt) {
             self.bury(id, message, "delivery_limit");
         }
     }
@@ -564,6 +585,7 @@ impl Queues {
 
     pub fn restore(&mut self) {
         self.now = self.saved_now;
+        self.depends_on_nack_count = false;
         self.leases.clear();
         self.dead_letters.clear();
         for queue in self.queues.values_mut() {

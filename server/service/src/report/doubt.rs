@@ -108,6 +108,7 @@ pub enum Reason {
         topic: String,
     },
     BatchEntriesNeverFail,
+    NackCountDiffers,
     OutageWithoutInvariant,
     OutageCutShort {
         tries: u32,
@@ -361,6 +362,7 @@ impl Reason {
         matches!(
             self,
             Self::MadeUpReply
+                | Self::NackCountDiffers
                 | Self::RecoversSlowly { .. }
                 | Self::RetryAfterTooLong { .. }
                 | Self::DisturbedByGuard(_)

@@ -147,6 +147,10 @@ pub fn check_brokers(state: &mut RunState) {
     let ignored = state.rig.brokers.ask(Broker::has_ignored_a_commit).then(|| Reason::CommitIgnored.at(line));
     state.record.add_excuses(silent.clone().or(ignored));
     state.record.add_doubts(silent);
+    if state.rig.brokers.ask(Broker::depends_on_nack_count) {
+        state.doubt_run(Reason::NackCountDiffers);
+        state.excuse_run(Reason::NackCountDiffers);
+    }
     let mut doubts = state.rig.brokers.doubts();
     if state.rig.background().rounds.iter().any(|round| round.is_tick) {
         doubts.retain(|doubt| doubt.reason != Reason::PublishOnTimer);

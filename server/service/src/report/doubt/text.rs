@@ -35,6 +35,11 @@ impl fmt::Display for Reason {
                 "{worker} takes {row} again and again, and did not finish it. To see whether that row blocks others for \
                  ever, queue a healthy one behind it, and lower any limit on attempts."
             ),
+            Self::NackCountDiffers => write!(
+                out,
+                "a failing message is requeued with basic.nack. From RabbitMQ 4.3, that raises no x-delivery-count and \
+                 never reaches the delivery limit. Requeue it with basic.reject, which every version counts"
+            ),
             Self::OutageWithoutInvariant => write!(
                 out,
                 "a run with an outage cannot be compared with a serial order; add an [[invariant]], for example on \
