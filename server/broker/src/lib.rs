@@ -79,7 +79,7 @@ impl Broker {
         };
         self.opened += 1;
         self.served.insert(process);
-        if self.outage == Some((process, protocol)) {
+        if self.is_down(process, protocol) {
             // A connection that is not kept counts as closed.
             return self.opened;
         }
@@ -169,6 +169,11 @@ impl Broker {
             self.outage = Some((connection.process, protocol));
         }
         Some(error)
+    }
+
+    /// Whether an outage keeps a process from reaching this broker, so that its connections should be refused.
+    pub fn is_down(&self, process: Process, protocol: Protocol) -> bool {
+        self.outage == Some((process, protocol))
     }
 
     /// Accepts connections again.

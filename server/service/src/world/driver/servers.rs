@@ -1,21 +1,28 @@
 //! Hands a connection of one process to the PostgreSQL proxy, to our Redis or to a stand-in broker.
 
-use std::net::SocketAddr;
+use std::cell::RefCell;
+use std::collections::HashMap;
+use std::net::{IpAddr, SocketAddr};
 use std::rc::Rc;
 
 use broker::Protocol;
 use tokio::net::TcpStream;
 
 use super::slot::Shared;
+use crate::limits::CACHED_MAX;
 use crate::process::environment::ServerKind;
 use crate::transport::redis::{self, Role};
-use crate::transport::{Event, Reporter, brokers, postgres};
+use crate::transport::{Event, Reporter, brokers, postgres, server_at};
+
+/// The broker that a process has reached at each host and port.
+type BrokerAddresses = HashMap<(Option<IpAddr>, u16), Protocol>;
 
 #[derive(Clone)]
 pub struct Servers {
     pub shared: Shared,
     pub process: usize,
     pub role: Role,
+    pub broker_addresses: Rc<RefCell<BrokerAddresses>>,
 }
 
 impl Servers {
@@ -42,7 +49,18 @@ impl Servers {
             ServerKind::Kafka => Protocol::Kafka,
             ServerKind::Sqs => Protocol::Sqs,
         };
+        if let Some(address) = asked.or_else(|| stream.local_addr().ok())
+            && self.broker_addresses.borrow().len() < CACHED_MAX
+        {
+            self.broker_addresses.borrow_mut().insert(server_at(address), protocol);
+        }
         brokers::serve(stream, reporter, Rc::clone(brokers), protocol).await;
+    }
+
+    /// Whether `address` leads to a broker that an outage has stopped for this process.
+    pub fn is_down(&self, address: SocketAddr) -> bool {
+        let protocol = self.broker_addresses.borrow().get(&server_at(address)).copied();
+        protocol.is_some_and(|protocol| self.shared.brokers.read().is_down(self.process, protocol))
     }
 
     async fn serve_redis(&self, stream: TcpStream, reporter: Reporter, asked: Option<SocketAddr>) {

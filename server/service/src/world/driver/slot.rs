@@ -96,7 +96,7 @@ impl Slot {
             true => Role::Service,
             false => Role::Worker,
         };
-        let servers = Servers { shared: shared.clone(), process, role };
+        let servers = Servers { shared: shared.clone(), process, role, broker_addresses: Rc::default() };
         let mut server_ports = BTreeMap::new();
         for kind in ServerKind::ALL.into_iter().filter(|kind| shared.needs_port(*kind)) {
             let servers = servers.clone();

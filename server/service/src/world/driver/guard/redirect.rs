@@ -2,6 +2,7 @@
 //!
 //! | a connection to | gets |
 //! |---|---|
+//! | a broker during its outage | refused; our port stays open, so that no other program can take it |
 //! | our ports, those of DNS and the web, and a server that the test file names | through |
 //! | the Unix socket of PostgreSQL or Redis | refused |
 //! | anything else | a port of ours, where its first bytes decide |
@@ -284,6 +285,7 @@ impl Policy for Redirector {
 
     fn decide(&self, peer: &Peer) -> Decision {
         match peer {
+            Peer::Tcp(address) if self.servers.is_down(*address) => Decision::Refuse,
             Peer::Tcp(address) if self.passes(*address, peer) => Decision::Allow,
             Peer::Tcp(_) => Decision::Redirect(self.port()),
             Peer::Unix(_) if self.guard().seen.borrow().passing.contains(peer) => Decision::Allow,
