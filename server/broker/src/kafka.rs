@@ -63,8 +63,8 @@ pub struct Kafka {
     patience: Duration,
     /// After version 0 of the handshake of SASL, the login comes as a frame without a header.
     awaits_login: bool,
-    /// The answer that fails one produce.
-    outage_error: ResponseError,
+    /// The name of the client library, or empty if the client has sent none.
+    software: String,
 }
 
 /// What is needed to read a request and to answer it.
@@ -177,11 +177,9 @@ fn api_versions(request: &Request) -> Result<Bytes, Refusal> {
 
 /// An error that a client neither retries nor takes for the end of its producer. For the idempotent producer of
 /// kafka-python, the only such errors are those after which it asks for a new epoch.
-fn outage_error(hello: &Request) -> ResponseError {
-    match hello.decode::<ApiVersionsRequest>() {
-        Ok(client) if client.client_software_name.as_str() == "kafka-python" => {
-            ResponseError::UnknownProducerId
-        }
+fn outage_error(software: &str) -> ResponseError {
+    match software {
+        "kafka-python" => ResponseError::UnknownProducerId,
         _ => ResponseError::UnknownServerError,
     }
 }
@@ -346,7 +344,7 @@ impl Kafka {
             heartbeat: None,
             patience: Duration::ZERO,
             awaits_login: false,
-            outage_error: ResponseError::UnknownServerError,
+            software: String::new(),
         }
     }
 
@@ -402,14 +400,19 @@ impl Codec for Kafka {
         let request = Request::parse(frame)?;
         debug!(connection = wire.id, process = wire.process, api = ?request.api, request.version, "Kafka");
         let response = match request.api {
-            ApiKey::Produce => return produce(request, self.outage_error, wire),
+            ApiKey::Produce => {
+                wire.model.producers.insert(wire.process, self.software.clone());
+                return produce(request, outage_error(&self.software), wire);
+            }
             ApiKey::OffsetCommit => return coordinator::commit(request, wire),
             ApiKey::Fetch => {
                 self.parked = Some(Fetch::park(request, wire)?);
                 return Ok(Progress::Served);
             }
             ApiKey::ApiVersions => {
-                self.outage_error = outage_error(&request);
+                if let Ok(hello) = request.decode::<ApiVersionsRequest>() {
+                    hello.client_software_name.as_str().clone_into(&mut self.software);
+                }
                 api_versions(&request)
             }
             ApiKey::Metadata => cluster::metadata(&request, self.address, wire),

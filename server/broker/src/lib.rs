@@ -176,6 +176,11 @@ impl Broker {
         self.outage == Some((process, protocol))
     }
 
+    /// Advice on the settings with which the client of a process gives up on a publish within seconds.
+    pub fn way_to_give_up(&self, process: Process, protocol: Protocol) -> &'static str {
+        outage::way_to_give_up(protocol, self.model.producers.get(&process).map_or("", String::as_str))
+    }
+
     /// Accepts connections again.
     pub fn end_outage(&mut self) {
         self.outage = None;

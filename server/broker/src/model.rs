@@ -6,7 +6,7 @@ mod logs;
 mod lookups;
 mod queues;
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::rc::Rc;
 use std::time::Duration;
 
@@ -101,6 +101,8 @@ pub struct Model {
     pub lookups: Lookups,
     /// The first virtual host that a client of AMQP has opened.
     pub virtual_host: Option<String>,
+    /// The name of the client library with which each process last published to Kafka.
+    pub producers: BTreeMap<Process, String>,
     pub published: Vec<Published>,
     pub refusal: Option<(Process, String)>,
     pub doubts: BTreeSet<String>,

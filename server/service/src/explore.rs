@@ -23,6 +23,7 @@ mod long_leases;
 mod metrics;
 mod notes;
 mod observations;
+mod refusals;
 mod report;
 mod sampling;
 pub mod saved;
@@ -99,6 +100,7 @@ struct Attempt {
     lease_trials: long_leases::Trials,
     listener_trials: listeners::Trials,
     metric_trials: metrics::Trials,
+    refusal_trials: refusals::Trials,
     /// A summary of the step at which a run last diverged from its planned schedule.
     divergence: Option<String>,
     replayed: Option<Replayed>,
@@ -440,6 +442,7 @@ impl<'w> Explorer<'w> {
         attempt.activity.add(evaluator.world(), record);
         attempt.lease_trials.add(record);
         attempt.listener_trials.add(record);
+        attempt.refusal_trials.add(record);
         attempt.doubts.extend(evidence::untested_retry(evaluator, record));
         attempt.observations.add(evaluator.runner.world, record, &mut attempt.doubts);
         attempt.metric_trials.add(&mut evaluator.runner, record).await
@@ -502,6 +505,11 @@ impl<'w> Explorer<'w> {
             attempt.doubts.extend(attempt.lease_trials.run(evaluator).await?);
             attempt.listener_trials.run(evaluator).await?;
             attempt.metric_trials.run(evaluator, &mut attempt.doubts).await?;
+            if let Some((judged, violation)) =
+                attempt.refusal_trials.run(evaluator, &mut attempt.doubts).await?
+            {
+                attempt.keep(Finding::new(judged, violation, self.budget.runs()));
+            }
             let has_backlog = attempt.activity.unattended_queue(evaluator.world()).is_some();
             let settle = if has_backlog { waits::SETTLE_WITH_BACKLOG } else { waits::SETTLE };
             evaluator.runner.await_timers(evaluator.world().file.settle.unwrap_or(settle)).await?;

@@ -143,6 +143,8 @@ pub struct Variation {
     pub expires_beyond_horizon: bool,
     /// An outage fails only one operation, as in the runs that earlier releases saved.
     pub has_brief_outage: bool,
+    /// The broker refuses one publish in place of an outage that retries would hide. A violation is then undecided.
+    pub refuses_publish: bool,
 }
 
 pub struct Run<'r> {

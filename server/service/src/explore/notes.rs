@@ -104,10 +104,11 @@ pub(super) fn of_search(evaluator: &RunEvaluator<'_>, attempt: &Attempt, verdict
 
 /// The caveats printed after a `holds` verdict, such as that retries outlasted the longest outage.
 pub(super) fn caveats(timing: &Timing) -> Vec<String> {
-    let hidden = timing.outages.hidden_by().map(|setting| {
+    let hidden = timing.outages.hidden_by().map(|remedy| {
         let length = span(waits::OUTAGE);
         format!(
-            "The longest outage was {length}, and retries outlasted it; to test giving up, lower {setting}."
+            "The longest outage was {length}, and retries outlasted it; to test giving up, limit any retry loop of \
+             your own, and {remedy}."
         )
     });
     let pause = (!timing.pause_after_fault.is_zero()).then(|| {

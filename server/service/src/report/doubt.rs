@@ -110,6 +110,9 @@ pub enum Reason {
     BatchEntriesNeverFail,
     NackCountDiffers,
     OutageWithoutInvariant,
+    OutageHidden {
+        remedy: &'static str,
+    },
     OutageCutShort {
         tries: u32,
     },
@@ -363,6 +366,7 @@ impl Reason {
             self,
             Self::MadeUpReply
                 | Self::NackCountDiffers
+                | Self::OutageHidden { .. }
                 | Self::RecoversSlowly { .. }
                 | Self::RetryAfterTooLong { .. }
                 | Self::DisturbedByGuard(_)

@@ -52,15 +52,11 @@ impl Server {
         }
     }
 
-    /// Names the client setting that limits retries to this server, for advice in the report.
-    fn setting(self) -> &'static str {
+    /// Advice on how to make the client in `process` give up before an outage of this server ends.
+    fn remedy(self, rig: &Rig, process: usize) -> &'static str {
         match self {
-            Self::Broker(Protocol::Kafka) => {
-                "the producer's delivery.timeout.ms (or its delivery_timeout_ms or retries)"
-            }
-            Self::Broker(Protocol::Sqs) => "the SDK's max_attempts",
-            Self::Broker(_) => "the timeout or the retries of the publish",
-            Self::Outside(_) | Self::Service(_) => "the retries of the call",
+            Self::Broker(protocol) => rig.brokers.ask(|broker| broker.way_to_give_up(process, protocol)),
+            Self::Outside(_) | Self::Service(_) => "lower the retries of the HTTP client",
         }
     }
 }
@@ -84,7 +80,7 @@ pub struct KnownOutages {
 }
 
 impl KnownOutages {
-    /// The retry settings, such as `max_attempts`, of the clients that kept retrying through an outage.
+    /// The advice on retry settings, such as `max_attempts`, for the clients that kept retrying through an outage.
     pub fn hidden_by(&self) -> impl Iterator<Item = &'static str> {
         self.hidden_by.iter().copied()
     }
@@ -149,6 +145,7 @@ impl Downtime {
         };
         let (retries, last_retry) = self.fail_retries(state, length, ending).await?;
         state.rig.brokers.change(Broker::end_outage);
+        let has_lost_queues = !consumes_again(state.rig, self.process);
         let reaction = if !length.is_zero() && ending.has_come(state.rig) {
             Reaction::GoesOn
         } else {
@@ -161,7 +158,6 @@ impl Downtime {
                 Some(Reaction::Outlasts) => OUTAGE,
                 _ => next_retry,
             };
-            let has_lost_queues = !consumes_again(state.rig, self.process);
             let is_back =
                 |rig: &Rig| ending.has_come(rig) || has_lost_queues && consumes_again(rig, self.process);
             match state.rig.wait_patiently(limit, is_back).await? {
@@ -171,7 +167,15 @@ impl Downtime {
             }
         };
         let outages = &mut state.timing.outages;
-        outages.hidden_by.extend(matches!(reaction, Reaction::Outlasts).then(|| self.server.setting()));
+        if matches!(reaction, Reaction::Outlasts) {
+            outages.hidden_by.insert(self.server.remedy(state.rig, self.process));
+            match self.server {
+                // The consumer's message was requeued with the connection, whatever its handler does next.
+                Server::Broker(Protocol::Amqp) if has_lost_queues => {}
+                Server::Broker(_) => state.record.note_hidden_outage(),
+                Server::Outside(_) | Server::Service(_) => {}
+            }
+        }
         if outages.by_place.len() < CACHED_MAX {
             outages.by_place.entry(place).or_insert(reaction);
         }
@@ -281,6 +285,10 @@ impl Run<'_> {
             state.doubt_run(Reason::OutageWithoutInvariant);
             state.excuse_run(Reason::OutageWithoutInvariant);
         }
+        if state.record.variation().refuses_publish {
+            let reason = Reason::OutageHidden { remedy: server.remedy(state.rig, process) };
+            state.record.add_excuses([reason.at(state.line_of(actor))]);
+        }
         self.workers.note_interruption(actor);
         // If the actor gives up, its lease runs out as after a crash.
         self.leases.abandon(actor, state.is_in_flight(actor));
@@ -305,7 +313,7 @@ impl Run<'_> {
             round: self.workers.round_of(actor).filter(ends_job),
         };
         let paused = HeldWork::of_others(state, |other| other != actor);
-        let is_brief = state.record.variation().has_brief_outage;
+        let is_brief = state.record.variation().has_brief_outage || state.record.variation().refuses_publish;
         let Some(mut outage) = state.rig.gate().fail(id, *error, is_brief) else { return Ok(None) };
         match &mut outage {
             _ if is_brief => downtime.strikes_left = 0,

@@ -80,6 +80,7 @@ pub struct Record {
     has_done_too_much: bool,
     has_unfinished_row: bool,
     has_fault: bool,
+    has_hidden_outage: bool,
     has_effect: bool,
     has_claim: bool,
     is_concurrent: bool,
@@ -564,6 +565,15 @@ impl Record {
 
     pub fn breaks_an_invariant(&self) -> bool {
         self.invariants.iter().any(|invariant| !invariant.holds())
+    }
+
+    pub(super) fn note_hidden_outage(&mut self) {
+        self.has_hidden_outage = true;
+    }
+
+    /// Whether the retries of a publish outlasted the outage, so that the code for its failure never ran.
+    pub fn has_hidden_outage(&self) -> bool {
+        self.has_hidden_outage
     }
 
     pub fn has_outage(&self) -> bool {

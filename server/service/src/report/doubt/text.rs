@@ -40,6 +40,10 @@ impl fmt::Display for Reason {
                 "a failing message is requeued with basic.nack. From RabbitMQ 4.3, that raises no x-delivery-count and \
                  never reaches the delivery limit. Requeue it with basic.reject, which every version counts"
             ),
+            Self::OutageHidden { remedy } => write!(
+                out,
+                "retries hid the outage, so one publish was refused instead. To confirm the result with an outage, {remedy}"
+            ),
             Self::OutageWithoutInvariant => write!(
                 out,
                 "a run with an outage cannot be compared with a serial order; add an [[invariant]], for example on \
