@@ -7,6 +7,7 @@
 
 mod aged_values;
 mod announcer;
+mod arrivals;
 mod blocked;
 mod breakers;
 mod budget;

@@ -5,8 +5,10 @@
 //!   result is visibly stale, and candidates are ranked by the tables and cells that are wrong.
 //! - A user's text is masked before it is shortened. A cause's sentence has whole values or none, so it can be masked later.
 
+mod arrivals;
 mod brokers;
 mod cells;
+mod clues;
 mod effects;
 mod faults;
 mod fixes;
@@ -43,6 +45,7 @@ pub use stuck::Blocker;
 pub use summary::summarize;
 pub use transcript::{crashed_service, transcript};
 
+use crate::report::Output;
 use crate::step::rows::TableDifference;
 use crate::step::{Actor, Step};
 
@@ -71,6 +74,11 @@ pub struct Evidence<'a> {
     /// Pairs of a read and another actor's write that may match it, but whose commit the read did not see.
     pub missed: &'a [(usize, usize)],
     pub blocker: Option<&'a Blocker>,
+    /// Whether the run had no fault, and its requests and jobs ran one after another.
+    pub is_serial: bool,
+    pub output: &'a [Output],
+    /// The output of the serial run. Empty if there is none, or it breaks the test too.
+    pub passing_output: &'a [Output],
 }
 
 /// A possible cause, which is confirmed if the violation disappears in the rerun that `test` describes.
@@ -112,6 +120,11 @@ pub fn causes(evidence: &Evidence) -> Vec<Candidate> {
     diagnoses(&History::new(evidence)).into_iter().map(|(_, candidate)| candidate).collect()
 }
 
+/// The cause of a run without a race in which a message came before the row that it needs.
+pub fn early_message(evidence: &Evidence) -> Option<Cause> {
+    arrivals::early_message(&History::new(evidence)).map(|(_, candidate)| candidate.cause)
+}
+
 /// The possible causes, likeliest first, each with the known mistake that it matches, if any.
 fn diagnoses(history: &History) -> Vec<(Option<Pattern>, Candidate)> {
     let mut races = reads::stale_reads(history);
@@ -134,6 +147,7 @@ fn diagnoses(history: &History) -> Vec<(Option<Pattern>, Candidate)> {
         .chain(stuck::deadlock(history).map(named))
         .chain(outages::causes(history).into_iter().map(named))
         .chain(retries::ran_out(history).map(named))
+        .chain(locks::upgrade(history).or_else(|| locks::refused_lock(history)).map(named))
         .chain(locks::aborts(history).into_iter().map(refined))
         .chain(kept_lock.take_if(|(_, found)| found.test == CauseTest::WithoutFault))
         .chain(key.take_if(|(_, found)| found.test == CauseTest::WithoutFault))
@@ -141,9 +155,11 @@ fn diagnoses(history: &History) -> Vec<(Option<Pattern>, Candidate)> {
         .chain(after_fault.map(|(_, candidate)| refined(candidate)))
         .chain(faults::cause(history).map(refined))
         .chain(keys::stale_cache(history).map(refined))
+        .chain(arrivals::early_message(history).map(named))
         .chain(order::came_early(history).map(reordered))
         .chain(races.into_iter().map(|(_, candidate)| refined(candidate)))
         .chain(patterns::dropped_update(history).map(named))
+        .chain(locks::fatal_conflict(history).map(named))
         .chain(order::overtaken(history).map(reordered));
     let mut found: Vec<(Option<Pattern>, Candidate)> = Vec::new();
     for (pattern, candidate) in all {

@@ -1,9 +1,10 @@
 //! Shrinks a counterexample, and confirms its cause with control runs that change one thing.
 
+use super::arrivals::try_other_orders;
 use super::evaluator::RunEvaluator;
 use super::findings::Finding;
 use super::schedule::Schedule;
-use crate::analysis::explain::{CauseTest, causes};
+use crate::analysis::explain::{CauseTest, causes, early_message};
 use crate::file::FaultKind;
 use crate::run::{Halt, Reading};
 
@@ -70,14 +71,20 @@ impl<'f> CauseSearch<'f> {
     }
 
     /// Tests each possible cause of the violation with modified reruns, and stores the first confirmed.
+    /// If a run without a race has none, looks for an order of arrival that passes.
     pub async fn establish(self, evaluator: &mut RunEvaluator<'_>) -> Result<(), Halt> {
         self.finding.find_conflicts(evaluator.runner.world);
         let candidates = causes(&self.finding.evidence(evaluator.serial_run()));
         for candidate in candidates {
             if self.passes(evaluator, candidate.test).await? {
                 self.finding.cause = Some(candidate.cause);
-                break;
+                return Ok(());
             }
+        }
+        let evidence = self.finding.evidence(evaluator.serial_run());
+        if evidence.is_serial && evidence.serial_differences.is_none() {
+            self.finding.other_orders = try_other_orders(evaluator, &self.finding.judged.record).await?;
+            self.finding.cause = early_message(&self.finding.evidence(None));
         }
         Ok(())
     }

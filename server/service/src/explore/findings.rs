@@ -3,9 +3,10 @@
 use script::{Cause, SERIAL_INVARIANT};
 use tokio::time::Instant;
 
+use super::arrivals::OtherOrders;
 use super::causes::CauseSearch;
 use super::conflicts::missed_writes;
-use crate::analysis::explain::Evidence;
+use crate::analysis::explain::{Evidence, has_overlap};
 use crate::file::Parts;
 use crate::judge::Judged;
 use crate::judge::verdict::Violation;
@@ -24,6 +25,7 @@ pub struct Finding {
     pub run: u64,
     found: Instant,
     pub cause: Option<Cause>,
+    pub other_orders: OtherOrders,
     /// The index pairs of conflicting steps. `missed` pairs stale reads with the writes they missed.
     conflicts: Vec<(usize, usize)>,
     missed: Vec<(usize, usize)>,
@@ -32,7 +34,16 @@ pub struct Finding {
 impl Finding {
     pub fn new(judged: Judged, violation: Violation, run: u64) -> Self {
         let found = Instant::now();
-        Self { judged, violation, run, found, cause: None, conflicts: Vec::new(), missed: Vec::new() }
+        Self {
+            judged,
+            violation,
+            run,
+            found,
+            cause: None,
+            other_orders: OtherOrders::Unknown,
+            conflicts: Vec::new(),
+            missed: Vec::new(),
+        }
     }
 
     /// Computes the run's conflicting steps and stale reads, which are needed to explain it.
@@ -42,6 +53,10 @@ impl Finding {
     }
 
     pub fn evidence<'a>(&'a self, serial: Option<&'a Record>) -> Evidence<'a> {
+        let serial = match &self.other_orders {
+            OtherOrders::OnePasses(passing) => Some(&**passing),
+            _ => serial,
+        };
         Evidence { conflicts: &self.conflicts, missed: &self.missed, ..self.judged.evidence(serial) }
     }
 }
@@ -52,6 +67,7 @@ impl Judged {
         let record = &self.record;
         // The serial run is comparable only if it skipped the same requests.
         let serial = serial.filter(|serial| serial.variation().skipped == record.variation().skipped);
+        let passing = serial.filter(|serial| !serial.breaks_an_invariant());
         Evidence {
             actors: record.actors(),
             steps: record.steps(),
@@ -59,11 +75,14 @@ impl Judged {
             ending: &self.ending,
             values: record.values(),
             differences: differences(record),
-            serial_differences: serial.filter(|serial| !serial.breaks_an_invariant()).map(differences),
+            serial_differences: passing.map(differences),
             cells: &self.cells,
             conflicts: &[],
             missed: &[],
             blocker: record.blocker(),
+            is_serial: record.is_serial() && !record.has_swapped_own_steps() && !has_overlap(record.steps()),
+            output: record.output(),
+            passing_output: passing.map_or(&[], Record::output),
         }
     }
 }

@@ -5,8 +5,9 @@ use std::ops::Range;
 use script::limits::ROWS_MAX;
 use script::{Ending, Explanation, Step};
 
+use super::arrivals::OtherOrders;
 use super::findings::Finding;
-use crate::analysis::explain::{changed_cells, crashed_service, has_overlap, summarize, transcript};
+use crate::analysis::explain::{changed_cells, crashed_service, summarize, transcript};
 use crate::analysis::flow::role_of;
 use crate::report::secrets::Secrets;
 use crate::report::{Details, StepRole};
@@ -26,7 +27,6 @@ const EXPIRE: usize = 96;
 const LOSE_CALL: usize = 97;
 const CRASH: usize = 98;
 const LOSE_RESPONSE: usize = 99;
-const NO_RACE: &str = "No race is needed: this happens when the requests run one after another.";
 
 pub struct Shown {
     pub sessions: Vec<String>,
@@ -68,6 +68,9 @@ impl Shown {
         let (record, mut ending) = (&finding.judged.record, finding.judged.ending.clone());
         let mut secrets = secrets_of(record);
         secrets.learn(serial.map_or(&[], Record::steps));
+        if let OtherOrders::OnePasses(passing) = &finding.other_orders {
+            secrets.learn(passing.steps());
+        }
         let expected = ending.serial.iter_mut().flat_map(|serial| &mut serial.expected);
         for table in ending.tables.iter_mut().chain(expected) {
             table.truncated |= table.rows.len() > ROWS_MAX;
@@ -79,12 +82,12 @@ impl Shown {
         let is_broken = !ending.broken().is_empty();
         shown.details.summary =
             is_broken.then(|| summarize(&finding.evidence(serial), finding.cause.as_ref(), &mask));
-        if let Some(summary) =
-            shown.details.summary.as_mut().filter(|_| {
-                record.is_serial() && !record.has_swapped_own_steps() && !has_overlap(record.steps())
-            })
-        {
-            summary.cause.get_or_insert_with(|| NO_RACE.to_owned());
+        if let (Some(summary), OtherOrders::AllBreak) = (&mut shown.details.summary, &finding.other_orders) {
+            let has_requests =
+                record.steps().iter().any(|step| record.actors()[step.actor].kind != ActorKind::Worker);
+            let work = if has_requests { "requests" } else { "jobs" };
+            summary.cause =
+                Some(format!("No race is needed: this happens when the {work} run one after another."));
         }
         shown.explanation.cause = finding.cause.clone();
         shown.explanation.cause.iter_mut().for_each(|cause| mask(&mut cause.sentence));

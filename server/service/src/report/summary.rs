@@ -14,7 +14,7 @@ pub struct Summary {
     pub headline: String,
     /// The anomaly's name, such as `lost update`.
     pub anomaly: Option<String>,
-    /// A sentence that gives the cause, or says that the violation needs no race.
+    /// A sentence that gives the cause, or the order of arrival that works, or says that no race is needed.
     pub cause: Option<String>,
     /// The fix, if the run shows the conditions under which it works.
     pub fix: Option<String>,
@@ -28,7 +28,7 @@ pub struct Summary {
     pub lines: Vec<SummaryLine>,
     /// The rows most relevant to the violation, with their values before and after the run.
     pub rows: Vec<ChangedRow>,
-    /// Further differences from a serial order, and what was left out.
+    /// Further differences from a serial order, the evidence if there is no fix, and what was left out.
     pub notes: Vec<String>,
 }
 
@@ -42,7 +42,7 @@ pub struct SummaryLine {
     pub step: Option<usize>,
     /// The kind of the step; none for a line of collapsed steps.
     pub kind: Option<StepKind>,
-    /// The step is part of the cause, and is highlighted.
+    /// The step is part of the cause, or else of the evidence, and is highlighted.
     pub is_marked: bool,
     /// The step's text with long lists elided, or a count such as `… 41 statements`.
     pub text: String,

@@ -6,6 +6,7 @@
 mod registry;
 
 use registry::Fix;
+use script::external::Role;
 use script::{Cause, CauseKind};
 
 use super::Candidate;
@@ -66,6 +67,11 @@ impl<'a> Case<'_, 'a> {
             Pattern::IgnoredRowCount if self.cause.kind == Some(CauseKind::LostUpdate) => {
                 self.can_retry().then_some(registry::RETRY_IF_NO_ROW)
             }
+            Pattern::EarlyWebhook => self.can_start_again().then_some(registry::REFUSE_EARLY),
+            Pattern::EarlyMessage => self.can_start_again().then_some(registry::RETRY_EARLY),
+            Pattern::FatalConflict => self.can_start_again().then_some(registry::RESTART_ON_CONFLICT),
+            Pattern::LockUpgrade => self.for_weak_lock(*self.cause.steps.first()?),
+            Pattern::RefusedLock => self.for_weak_lock(*self.cause.steps.get(1)?),
             Pattern::IgnoredRowCount => Some(registry::CHECK_ROW_COUNT),
             Pattern::ChangingKey => Some(registry::SAME_KEY),
             Pattern::UnflushedPublish | Pattern::LatePublish => Some(registry::AWAIT_PUBLISH),
@@ -179,6 +185,31 @@ impl<'a> Case<'_, 'a> {
             (false, true) => Some(registry::RETRY_DEADLOCK),
             (false, false) => None,
         }
+    }
+
+    /// Chooses the fix for a read whose lock is shared, or does not wait. With a snapshot, a wait would end in 40001.
+    fn for_weak_lock(&self, read: usize) -> Option<Fix> {
+        let (history, sql) = (self.history, self.history.sql(read));
+        let is_weak = sql.locks_rows() && (sql.has("nowait") || !sql.locks_rows_exclusively());
+        history.statement(read).filter(|own| is_weak && !own.has_snapshot)?;
+        let is_poll = history.kind(read) == ActorKind::Worker && history.task(read).first() == Some(&read);
+        Some(if is_poll { registry::CLAIM_ROWS } else { registry::PLAIN_FOR_UPDATE })
+    }
+
+    /// Whether a rollback undoes all that a handler did before it missed its row, so that it can start again.
+    fn can_start_again(&self) -> bool {
+        let history = self.history;
+        let is_miss = |step: &&usize| {
+            history.statement(**step).is_some_and(|own| own.role == Role::Data && own.changes.is_empty())
+        };
+        self.cause.steps.iter().filter(is_miss).all(|miss| {
+            // The same statement for other rows is an earlier round of a loop.
+            let mut lasting = history
+                .effects
+                .iter()
+                .filter(|effect| effect.commit < *miss && history.task(*miss).contains(&effect.step));
+            lasting.all(|effect| history.sql(effect.step).shape() == history.sql(*miss).shape())
+        })
     }
 
     /// Whether a retry is safe: the transactions that lost the conflict made no call and no publish.

@@ -13,7 +13,7 @@ use super::races::{is_refused_lock, wanted_key};
 use super::reads::{find_cell, is_alias};
 use super::relevance::{cell, changed_columns};
 use super::sql::Sql;
-use super::{Mask, transcript};
+use super::{Mask, clues, transcript};
 use crate::report::SummaryLine;
 use crate::step::commands::commands;
 use crate::step::{ActorId, ActorKind, Fault, Reply, Statement, StepBody};
@@ -37,7 +37,9 @@ const CELLS_MAX: usize = 3;
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 enum Reason {
     Cause,
+    /// A fault, a failed request or an exit. The headline may name it, so repeated SQL errors must not crowd it out.
     Failure,
+    SqlError,
     /// A read on which the cause or a wrong write may be based, or an operation that was refused.
     Decision,
     /// A request, response or broker step, shown as context because its request or job contains the failure.
@@ -64,23 +66,26 @@ enum Entry {
 pub struct Lines<'h, 'a> {
     history: &'h History<'a>,
     marked: &'h [usize],
+    /// Whether the marked steps are those of a cause, and not merely evidence.
+    has_cause: bool,
     mask: Mask<'h>,
     pub actors: Vec<ActorId>,
     /// The number of actors that made steps but are left out of the transcript.
     pub other_actors: usize,
-    shown: BTreeSet<usize>,
+    pub shown: BTreeSet<usize>,
     /// The highest relevance of any write to the violation. Writes with at most half of it count as noise.
     best_weight: u32,
 }
 
 impl<'h, 'a> Lines<'h, 'a> {
-    pub fn choose(history: &'h History<'a>, marked: &'h [usize], mask: Mask<'h>) -> Self {
+    pub fn choose(history: &'h History<'a>, marked: &'h [usize], has_cause: bool, mask: Mask<'h>) -> Self {
         let weights =
             (0..history.steps.len()).map(|step| history.relevance.of_changes(history.changes(step)));
         let best_weight = weights.max().unwrap_or(0);
         let mut lines = Self {
             history,
             marked,
+            has_cause,
             mask,
             actors: Vec::new(),
             other_actors: 0,
@@ -94,7 +99,7 @@ impl<'h, 'a> Lines<'h, 'a> {
         wanted.retain(|(_, step)| !decisions.contains(step));
         wanted.extend(decisions.into_iter().map(|step| (Reason::Decision, step)));
         wanted.sort_unstable();
-        let key_steps = wanted.iter().take_while(|(reason, _)| *reason <= Reason::Failure).take(LINES_MAX);
+        let key_steps = wanted.iter().take_while(|(reason, _)| *reason <= Reason::SqlError).take(LINES_MAX);
         let key_tasks: Vec<&[usize]> = key_steps.map(|(_, step)| history.task(*step)).collect();
         for (reason, step) in &mut wanted {
             if *reason == Reason::Exchange && key_tasks.iter().any(|task| task.binary_search(step).is_ok()) {
@@ -114,8 +119,13 @@ impl<'h, 'a> Lines<'h, 'a> {
         for (_, step) in wanted.into_iter().take(2 * LINES_MAX) {
             let before = lines.shown.clone();
             lines.shown.insert(step);
-            // Show a write's commit too, since that is when other transactions see it.
-            lines.shown.extend(history.commit(step).filter(|_| history.is_effect(step)));
+            // Show a write's commit or rollback too, since that decides whether and when others see it.
+            let end = history
+                .transaction(step)
+                .iter()
+                .copied()
+                .rfind(|end| history.statement(*end).is_some_and(|own| own.end.is_some()));
+            lines.shown.extend(end.filter(|_| !history.changes(step).is_empty()));
             if lines.entries().len() > LINES_MAX {
                 lines.shown = before;
             }
@@ -134,13 +144,13 @@ impl<'h, 'a> Lines<'h, 'a> {
             | StepBody::ServiceCall(_)
             | StepBody::ServiceAnswer(_, Reply::Answered { status: ..500, .. }) => Some(Reason::Exchange),
             StepBody::Response(_) | StepBody::ServiceAnswer(..) => Some(Reason::Failure),
-            StepBody::Statement(statement) if statement.error.is_some() => Some(Reason::Failure),
+            StepBody::Statement(statement) if statement.error.is_some() => Some(Reason::SqlError),
             body if body.is_outgoing() => Some(Reason::WrongData(Reverse(history.relevance.of_calls()))),
             StepBody::Broker(_) => Some(Reason::Exchange),
             _ if 2 * weight > self.best_weight => Some(Reason::WrongData(Reverse(weight))),
             StepBody::Command(command) if !command.changes.is_empty() => Some(Reason::Context),
             _ if history.steps.len() <= SHORT_RUN => Some(Reason::Context),
-            _ if self.marked.is_empty() && history.is_effect(step) => Some(Reason::Context),
+            _ if !self.has_cause && history.is_effect(step) => Some(Reason::Context),
             _ => None,
         }
     }
@@ -288,6 +298,9 @@ impl<'h, 'a> Lines<'h, 'a> {
             line.text = short(&text, TEXT_CHARACTERS_MAX, self.mask);
             let reply = self.history.steps[step].command().and_then(|command| command.reply.as_ref());
             line.outcome = reply.map(|reply| short(reply, TEXT_CHARACTERS_MAX, self.mask));
+            if self.history.steps[step].broker().is_some_and(clues::is_unrouted) {
+                line.outcome = Some("reaches no queue".into());
+            }
             return line;
         };
         let mut text = whole_text(statement);

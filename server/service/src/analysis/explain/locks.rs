@@ -1,24 +1,102 @@
-//! Explains a transaction that PostgreSQL aborted and the service did not retry: a deadlock, or a serialization failure.
+//! Explains a conflict that the service did not handle: a deadlock, a serialization failure, a refused lock, or a
+//! conditional write that changed no row.
 
 use script::{Cause, CauseKind};
 
 use super::history::History;
-use super::relevance::is_same_row;
+use super::patterns::Pattern;
+use super::relevance::{changed_columns, is_same_row};
 use super::{Candidate, CauseTest};
+use crate::step::{Reply, StepBody};
 
-const DEADLOCK: &str = "40P01";
+const LOCK_NOT_AVAILABLE: &str = "55P03";
+pub const DEADLOCK: &str = "40P01";
 const SERIALIZATION_FAILURE: &str = "40001";
 
 pub fn aborts(history: &History) -> Vec<Candidate> {
-    let last = |code: &str| {
-        (0..history.steps.len())
-            .rfind(|step| history.error_code(*step) == Some(code) && !is_retried(history, *step))
-    };
+    let last = |code: &str| last_abort(history, code);
     let deadlock = last(DEADLOCK).map(|victim| deadlock(history, victim));
     deadlock
         .into_iter()
         .chain(last(SERIALIZATION_FAILURE).and_then(|victim| serialization(history, victim)))
         .collect()
+}
+
+/// The last statement that failed with this SQLSTATE, and whose transaction was not retried.
+fn last_abort(history: &History, code: &str) -> Option<usize> {
+    (0..history.steps.len())
+        .rfind(|step| history.error_code(*step) == Some(code) && !is_retried(history, *step))
+}
+
+/// Finds a deadlock of transactions that had taken the same shared lock, and then needed it exclusively.
+pub fn upgrade(history: &History) -> Option<(Pattern, Candidate)> {
+    let victim = last_abort(history, DEADLOCK)?;
+    let [one, other] = cycle(history, victim)[..] else { return None };
+    let (first, second) = (held_lock(history, one, other)?, held_lock(history, other, one)?);
+    let is_shared =
+        |step: usize| history.sql(step).locks_rows() && !history.sql(step).locks_rows_exclusively();
+    let (read, other_read) = history.statement(first).zip(history.statement(second))?;
+    let is_upgrade = is_shared(first)
+        && is_shared(second)
+        && read.rows == other_read.rows
+        && history.sql(first).table() == history.sql(second).table();
+    is_upgrade.then(|| (Pattern::LockUpgrade, deadlock(history, victim)))
+}
+
+/// The 5xx or the exit that broke the test, if it is the actor's next response after `step`, and a clause for it.
+fn failure_after(history: &History, step: usize) -> Option<(usize, &'static str)> {
+    let is_response = |later: &usize| {
+        history.actor(*later) == history.actor(step)
+            && matches!(history.steps[*later].body, StepBody::Response(_))
+    };
+    let end =
+        (step..history.steps.len()).find(is_response).filter(|_| history.relevance.is_about_a_failure)?;
+    match history.steps[end].body {
+        StepBody::Response(Reply::Answered { status: ..500, .. }) => None,
+        StepBody::Response(Reply::Exited(_)) => Some((end, "its process ended")),
+        _ => Some((end, "its request failed")),
+    }
+}
+
+/// Finds a failure after NOWAIT or `lock_timeout`. The cause's steps are the held lock, the refusal and the failure.
+pub fn refused_lock(history: &History) -> Option<(Pattern, Candidate)> {
+    let victim = last_abort(history, LOCK_NOT_AVAILABLE)?;
+    let ((end, failure), table) = (failure_after(history, victim)?, history.sql(victim).table()?);
+    let has_ended =
+        |step: &usize| *step < victim && history.statement(*step).is_some_and(|own| own.end.is_some());
+    let holder = (0..victim).rfind(|&step| {
+        history.actor(step) != history.actor(victim)
+            && history.sql(step).names(table)
+            && (history.sql(step).locks_rows() || !history.changes(step).is_empty())
+            && !history.transaction(step).iter().any(has_ended)
+    })?;
+    let (name, other) = (history.name(victim), history.name(holder));
+    let sentence = format!(
+        "{name} could not get a lock on `{table}` that {other} held ({LOCK_NOT_AVAILABLE}), and then {failure}."
+    );
+    let step = *history.transaction(victim).first()?;
+    let test = history.commit(holder).map_or(CauseTest::None, |until| CauseTest::Delay { step, until });
+    Some((Pattern::RefusedLock, Candidate { cause: Cause::new(sentence, vec![holder, victim, end]), test }))
+}
+
+/// Finds a failure after a write whose condition another actor had made false, as in a version check.
+pub fn fatal_conflict(history: &History) -> Option<(Pattern, Candidate)> {
+    history.evidence.missed.iter().find_map(|&(read, winner)| {
+        let write = *history.after(read).iter().rfind(|step| history.sql(**step).verb().is_some())?;
+        let own = history.statement(write).filter(|own| own.row_count == Some(0) && own.error.is_none())?;
+        let until = history.commit(winner).filter(|commit| *commit <= own.resumed_after.unwrap_or(write))?;
+        let ((end, failure), sql) = (failure_after(history, write)?, history.sql(write));
+        let change = history.changes(winner).iter().find(|change| sql.names(&change.table.name))?;
+        let mut columns =
+            changed_columns(change).into_iter().map(|column| &change.table.columns[column].name);
+        let column = columns.find(|column| sql.filters_by(column))?;
+        let (name, other, verb) = (history.name(write), history.name(winner), sql.verb()?);
+        let sentence = format!(
+            "{name}'s {verb} changed no row, because {other} had changed `{column}`, and then {failure}."
+        );
+        let cause = Cause::new(sentence, vec![read, winner, until, write, end]);
+        Some((Pattern::FatalConflict, Candidate { cause, test: CauseTest::Delay { step: read, until } }))
+    })
 }
 
 /// Whether the actor began the same transaction again, and committed it.
@@ -33,7 +111,7 @@ fn is_retried(history: &History, victim: usize) -> bool {
     })
 }
 
-fn deadlock(history: &History, victim: usize) -> Candidate {
+pub fn deadlock(history: &History, victim: usize) -> Candidate {
     let cycle = cycle(history, victim);
     let mut steps = vec![victim];
     for (position, &waiter) in cycle.iter().enumerate() {
@@ -44,9 +122,11 @@ fn deadlock(history: &History, victim: usize) -> Candidate {
     let first = history.transaction(victim).first().copied().unwrap_or(victim);
     let ends =
         cycle.iter().filter(|step| **step != victim).filter_map(|step| history.transaction(*step).last());
+    // The victim's exit may stop the run in the winner's transaction, and then no rerun can wait for its end.
+    let until = ends.max().filter(|last| history.statement(**last).is_some_and(|own| own.end.is_some()));
     Candidate {
         cause: Cause::deadlock(&names, "PostgreSQL", history.name(victim), DEADLOCK, steps),
-        test: ends.max().map_or(CauseTest::None, |&until| CauseTest::Delay { step: first, until }),
+        test: until.map_or(CauseTest::None, |&until| CauseTest::Delay { step: first, until }),
     }
 }
 

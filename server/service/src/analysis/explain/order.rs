@@ -10,7 +10,7 @@ use super::{Candidate, CauseTest};
 use crate::step::{ActorKind, Statement, Step, StepBody};
 
 /// The most steps that are examined in a search for messages handled out of order.
-const STEPS_MAX: usize = 200;
+pub const STEPS_MAX: usize = 200;
 /// The length from which a word with a digit is ignored, as a probable timestamp or random id.
 const VOLATILE_CHARACTERS: usize = 8;
 
@@ -36,7 +36,7 @@ fn age_of(history: &History, step: usize) -> Option<(ActorKind, usize)> {
 }
 
 /// Chooses the rerun that confirms that step `early` running before `late` caused the violation, if any can.
-fn test_of(history: &History, early: usize, late: &Effect) -> Option<CauseTest> {
+pub fn test_of(history: &History, early: usize, late: &Effect) -> Option<CauseTest> {
     history.evidence.serial_differences?;
     if history.has_fault() {
         Some(CauseTest::WithoutFault)
@@ -119,11 +119,16 @@ fn content(effect: &Effect) -> Option<Vec<String>> {
         }
         EffectBody::Write { .. } => return None,
     };
+    Some([steady_words(&text), vec![effect.shape.clone()]].concat())
+}
+
+/// The words of a text, without probable ids and times.
+pub fn steady_words(text: &str) -> Vec<String> {
     let words = text.split(|letter: char| letter.is_whitespace() || "\"',(){}[]/".contains(letter));
     let is_steady = |word: &&str| {
         word.len() < VOLATILE_CHARACTERS || !word.contains(|letter: char| letter.is_ascii_digit())
     };
-    Some(words.filter(is_steady).map(str::to_owned).chain([effect.shape.clone()]).collect())
+    words.filter(is_steady).map(str::to_owned).collect()
 }
 
 /// Finds two jobs that made the same publishes, calls or inserts as in the serial run, but in reverse order.

@@ -21,6 +21,11 @@ const KEY_CHARACTERS_MAX: usize = 40;
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Pattern {
     Reordered,
+    EarlyWebhook,
+    EarlyMessage,
+    LockUpgrade,
+    RefusedLock,
+    FatalConflict,
     IgnoredRowCount,
     ChangingKey,
     UnflushedPublish,
@@ -46,6 +51,10 @@ impl Pattern {
     pub fn name(self) -> &'static str {
         match self {
             Self::Reordered => "reordering",
+            Self::EarlyWebhook | Self::EarlyMessage => Self::Reordered.name(),
+            Self::LockUpgrade => CauseKind::Deadlock.name(),
+            Self::RefusedLock => "lock not available",
+            Self::FatalConflict => "conflict not handled",
             Self::IgnoredRowCount => "ignored row count",
             Self::ChangingKey => "changing idempotency key",
             Self::UnflushedPublish => "publish not flushed",

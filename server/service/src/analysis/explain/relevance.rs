@@ -43,6 +43,8 @@ pub struct Growth {
 pub struct Relevance {
     pub rows: Vec<FinalRow>,
     pub growths: Vec<Growth>,
+    /// Whether the violation is a failed request or a process exit.
+    pub is_about_a_failure: bool,
     named: HashSet<String>,
     hinted: HashSet<String>,
     /// The score of each column that differs from the serial run, by table oid and column index.
@@ -82,7 +84,8 @@ impl Relevance {
             }
         }
         let is_failure = |name: &String| [STATUS_INVARIANT, EXIT_INVARIANT].contains(&name.as_str());
-        relevance.has_subject = evidence.ending.broken().iter().any(is_failure)
+        relevance.is_about_a_failure = evidence.ending.broken().iter().any(is_failure);
+        relevance.has_subject = relevance.is_about_a_failure
             || relevance.of_name("calls").max(relevance.of_name("published")) >= NAMED
             || relevance.rows.iter().any(|row| relevance.is_named(&row.change));
         relevance

@@ -9,7 +9,7 @@ use super::cells::{final_row, short};
 use super::history::History;
 use super::lines::{Lines, counted};
 use super::relevance::{FinalRow, Growth};
-use super::{Evidence, Mask, Pattern, diagnoses, fixes};
+use super::{Evidence, Mask, Pattern, arrivals, clues, diagnoses, fixes};
 use crate::report::{
     ChangedRow, EXIT_INVARIANT, STATUS_INVARIANT, STATUSES_INVARIANT, STUCK_INVARIANT, Summary,
 };
@@ -27,16 +27,20 @@ const DIFFERENCES_MAX: usize = 2;
 pub fn summarize(evidence: &Evidence, cause: Option<&Cause>, mask: &dyn Fn(&mut String)) -> Summary {
     let history = History::new(evidence);
     let sentence = |text: &str| short(text, SENTENCE_CHARACTERS_MAX, mask);
-    let marked: Vec<usize> = cause
-        .iter()
-        .flat_map(|cause| &cause.steps)
-        .copied()
-        .filter(|step| *step < evidence.steps.len())
-        .collect();
     let diagnosis = diagnoses(&history).into_iter().find(|(_, candidate)| Some(&candidate.cause) == cause);
     let pattern = diagnosis.as_ref().and_then(|(pattern, _)| *pattern);
     let fix = diagnosis.and_then(|(_, candidate)| fixes::choose(&history, pattern, &candidate));
-    let lines = Lines::choose(&history, &marked, mask);
+    let order = arrivals::order_that_works(&history);
+    let mut clues = if fix.is_none() { clues::of(&history, mask) } else { Vec::new() };
+    let mut marked = match cause {
+        Some(cause) => cause.steps.clone(),
+        None => order.iter().chain(&clues).flat_map(|clue| clue.steps.clone()).collect(),
+    };
+    marked.retain(|step| *step < evidence.steps.len());
+    let lines = Lines::choose(&history, &marked, cause.is_some(), mask);
+    let is_explained = |step: &usize| cause.is_some_and(|cause| cause.steps.contains(step));
+    clues.retain(|clue| clue.steps.iter().all(|step| lines.shown.contains(step) && !is_explained(step)));
+    let hidden = marked.iter().filter(|step| !lines.shown.contains(*step)).count();
     let (rows, other_rows) = rows(&history, mask);
     let headline = sentence(&headline(&history, &rows, mask));
 
@@ -48,11 +52,13 @@ pub fn summarize(evidence: &Evidence, cause: Option<&Cause>, mask: &dyn Fn(&mut 
     notes.truncate(DIFFERENCES_MAX);
     let error = evidence.blocker.and_then(|blocker| blocker.error.as_ref());
     notes.extend(error.map(|error| sentence(&format!("The worker printed: {error}"))));
-    let left_out: Vec<String> = [(other_rows, "other changed row"), (lines.other_actors, "other actor")]
-        .into_iter()
-        .filter(|(count, _)| *count > 0)
-        .map(|(count, noun)| counted(count as u64, noun))
-        .collect();
+    notes.extend(clues.iter().map(|clue| sentence(&clue.sentence)));
+    let left_out: Vec<String> =
+        [(hidden, "marked step"), (other_rows, "other changed row"), (lines.other_actors, "other actor")]
+            .into_iter()
+            .filter(|(count, _)| *count > 0)
+            .map(|(count, noun)| counted(count as u64, noun))
+            .collect();
     if !left_out.is_empty() {
         notes.push(format!("Not shown: {}.", left_out.join(" and ")));
     }
@@ -64,7 +70,7 @@ pub fn summarize(evidence: &Evidence, cause: Option<&Cause>, mask: &dyn Fn(&mut 
     Summary {
         headline,
         anomaly: pattern.map(Pattern::name).or(kind.map(CauseKind::name)).map(str::to_owned),
-        cause: cause.map(|cause| sentence(&cause.sentence)),
+        cause: cause.or(order.as_ref()).map(|cause| sentence(&cause.sentence)),
         fix: fix.map(|fix| fix.text.to_owned()),
         recipe: fix.and_then(|fix| fix.recipe).map(str::to_owned),
         scene: fix.and_then(|fix| fix.scene).map(str::to_owned),

@@ -220,6 +220,9 @@ impl Run {
             conflicts: &[],
             missed: &self.missed,
             blocker: None,
+            is_serial: false,
+            output: &[],
+            passing_output: &[],
         }
     }
 

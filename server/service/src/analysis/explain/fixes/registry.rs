@@ -82,6 +82,10 @@ pub const INSERT_FIRST: Fix =
 
 // Deadlocks and conflicts
 
+pub const PLAIN_FOR_UPDATE: Fix =
+    fix("lock the row with FOR UPDATE, and use neither FOR SHARE nor NOWAIT.").recipe("row-locks");
+pub const RESTART_ON_CONFLICT: Fix =
+    fix("if that write changes no row, do not fail: roll back, and start again from the read.");
 pub const LOCK_ORDER: Fix = fix("take the locks in the same order everywhere.").recipe("row-locks");
 pub const LOCK_ORDER_OR_RETRY: Fix =
     fix("take the locks in the same order everywhere, or retry the whole transaction after error 40P01.")
@@ -157,6 +161,11 @@ pub const KEEP_ORDER: Fix = fix(
 )
 .recipe("early-events")
 .scene("gap");
+pub const REFUSE_EARLY: Fix =
+    fix("if a message comes early, roll back and answer 409, so that its sender delivers it again.")
+        .recipe("early-events")
+        .scene("gap");
+pub const RETRY_EARLY: Fix = fix("if a message comes early, roll back and let it come again: requeue it (RabbitMQ), seek back to it without a commit (Kafka), or do not delete it (SQS).").recipe("early-events").scene("gap");
 pub const MARK_EACH_ROW: Fix = fix(
     "drop the cursor, because ids do not commit in order. Poll for all rows that are not done, and mark or \
      delete each after its work.",
