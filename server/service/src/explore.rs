@@ -22,6 +22,7 @@ mod listeners;
 pub mod live;
 mod long_leases;
 mod metrics;
+mod moved_faults;
 mod notes;
 mod observations;
 mod refusals;

@@ -6,9 +6,11 @@
 //! - A user's text is masked before it is shortened. A cause's sentence has whole values or none, so it can be masked later.
 
 mod arrivals;
+mod attempts;
 mod brokers;
 mod cells;
 mod clues;
+mod damage;
 mod effects;
 mod faults;
 mod fixes;
@@ -34,6 +36,7 @@ mod transcript;
 
 use std::cmp::Reverse;
 
+pub use attempts::{end_of_attempt, repeats_as_much};
 pub use cells::changed_cells;
 use history::History;
 pub use lateness::may_be_late;
@@ -63,6 +66,8 @@ pub struct Evidence<'a> {
     /// A serial run without faults; empty if there is none.
     pub serial_steps: &'a [Step],
     pub ending: &'a Ending,
+    /// The queries of the broken invariants.
+    pub invariants: &'a [String],
     pub values: &'a [InvariantValue],
     pub differences: &'a [TableDifference],
     /// The final table differences of the serial run. None if there is none, or it breaks the test too.
@@ -97,6 +102,18 @@ pub enum CauseTest {
         until: usize,
     },
     WithoutFault,
+    /// Verifies that half-done work is the cause: a rerun must pass if the crash comes before `step`.
+    CrashBefore {
+        step: usize,
+    },
+    /// Verifies that a retry is harmless: a rerun must pass if the fault follows all work of the attempt with `step`.
+    FaultAfter {
+        step: usize,
+        /// The rerun counts only if its retry repeats the same operations.
+        must_repeat: bool,
+        /// The rerun must break no other invariant either.
+        checks_all: bool,
+    },
     /// Verifies a cause by reruns: one without the outage, which must pass, and if crashes are allowed, one
     /// with a crash instead, whose result must match `ends_well`. A crash skips error handling and clears
     /// memory, but keeps earlier commits.
@@ -113,6 +130,13 @@ pub enum CauseTest {
     },
     /// No rerun is needed: the recorded steps prove the cause.
     None,
+}
+
+impl CauseTest {
+    /// Whether the test moves the fault. The steps alone do not show a cause that needs such a test.
+    pub fn moves_the_fault(self) -> bool {
+        matches!(self, Self::CrashBefore { .. } | Self::FaultAfter { .. })
+    }
 }
 
 /// The possible causes, the likeliest first.
@@ -143,8 +167,13 @@ fn diagnoses(history: &History) -> Vec<(Option<Pattern>, Candidate)> {
     let reordered = |candidate| (Some(Pattern::Reordered), candidate);
     let mut key = patterns::changing_key(history).map(named);
     let mut kept_lock = keys::kept_lock(history).map(named);
+    // An attempt that did damage by itself ranks above its retry.
+    let first_damage = damage::of_fault(history).filter(|_| key.is_none()).unwrap_or_default();
+    let mut rollback = damage::of_rollback(history);
     let all = (stuck::blocked_queue(history).map(named).into_iter())
         .chain(stuck::deadlock(history).map(named))
+        .chain(first_damage.into_iter().map(named))
+        .chain(rollback.take_if(|(_, follows_races)| !*follows_races).map(|(found, _)| named(found)))
         .chain(outages::causes(history).into_iter().map(named))
         .chain(retries::ran_out(history).map(named))
         .chain(locks::upgrade(history).or_else(|| locks::refused_lock(history)).map(named))
@@ -153,7 +182,8 @@ fn diagnoses(history: &History) -> Vec<(Option<Pattern>, Candidate)> {
         .chain(key.take_if(|(_, found)| found.test == CauseTest::WithoutFault))
         .chain(keys::lost_lock(history).map(refined))
         .chain(after_fault.map(|(_, candidate)| refined(candidate)))
-        .chain(faults::cause(history).map(refined))
+        .chain(faults::cause(history).or_else(|| damage::repeated_enqueue(history)).map(refined))
+        .chain(damage::early_enqueue(history).map(named))
         .chain(keys::stale_cache(history).map(refined))
         .chain(arrivals::early_message(history).map(named))
         .chain(order::came_early(history).map(reordered))
@@ -172,6 +202,7 @@ fn diagnoses(history: &History) -> Vec<(Option<Pattern>, Candidate)> {
         .or(kept_lock)
         .or_else(|| patterns::call_before_commit(history).map(named))
         .or_else(|| messages::duplicate(history).map(refined))
+        .or(rollback.map(|(found, _)| named(found)))
         .or_else(|| order::delivered_out_of_order(history).map(reordered));
     let is_fault_explained = found.iter().any(|(_, candidate)| candidate.test == CauseTest::WithoutFault);
     let last = last.or_else(|| faults::fault_alone(history).filter(|_| !is_fault_explained).map(refined));

@@ -3,8 +3,9 @@
 use super::arrivals::try_other_orders;
 use super::evaluator::RunEvaluator;
 use super::findings::Finding;
+use super::moved_faults::play_with_fault_after;
 use super::schedule::Schedule;
-use crate::analysis::explain::{CauseTest, causes, early_message};
+use crate::analysis::explain::{CauseTest, causes, early_message, repeats_as_much};
 use crate::file::FaultKind;
 use crate::run::{Halt, Reading};
 
@@ -56,6 +57,11 @@ impl<'f> CauseSearch<'f> {
         if is_smaller {
             let judged = evaluator.play_and_read(&schedule, Reading::Tables).await?;
             if judged.breaks_any(&self.broken) {
+                if judged.record.has_fault() && !schedule.variation.skipped.is_empty() {
+                    let serial = Schedule { variation: schedule.variation.clone(), entries: Vec::new() };
+                    let serial = evaluator.play_and_read(&serial, Reading::Changes).await?;
+                    self.finding.shrunk_serial = Some(Box::new(serial.record));
+                }
                 self.finding.judged = judged;
             }
         }
@@ -111,6 +117,23 @@ impl<'f> CauseSearch<'f> {
             }
             CauseTest::WithoutFault | CauseTest::CrashInstead { .. } => {
                 vec![(Schedule::without_faults(record), true)]
+            }
+            CauseTest::CrashBefore { step } => {
+                let (position, actor) = (record.move_of_step()[step], record.steps()[step].actor);
+                let earlier = Schedule::of(record).ending_in_fault(position, actor, FaultKind::Crash);
+                vec![(Schedule::without_faults(record), true), (earlier, true)]
+            }
+            CauseTest::FaultAfter { step, must_repeat, checks_all } => {
+                let faultless = evaluator.play(&Schedule::without_faults(record)).await?;
+                let Some(control) = play_with_fault_after(evaluator, &faultless, step).await? else {
+                    return Ok(false);
+                };
+                let evidence = self.finding.evidence(evaluator.serial_run());
+                return Ok([&faultless, &control]
+                    .iter()
+                    .all(|run| !run.record.is_aborted() && !run.breaks_any(&self.broken))
+                    && (!checks_all || control.ending.broken() == faultless.ending.broken())
+                    && (!must_repeat || repeats_as_much(&evidence, control.record.steps())));
             }
             CauseTest::None => Vec::new(),
         };

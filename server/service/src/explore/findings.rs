@@ -25,6 +25,10 @@ pub struct Finding {
     pub run: u64,
     found: Instant,
     pub cause: Option<Cause>,
+    /// A serial run of the sessions that are left after shrinking, which replaces the baseline's run.
+    pub shrunk_serial: Option<Box<Record>>,
+    /// The queries of the broken invariants.
+    invariants: Vec<String>,
     pub other_orders: OtherOrders,
     /// The index pairs of conflicting steps. `missed` pairs stale reads with the writes they missed.
     conflicts: Vec<(usize, usize)>,
@@ -40,6 +44,8 @@ impl Finding {
             run,
             found,
             cause: None,
+            shrunk_serial: None,
+            invariants: Vec::new(),
             other_orders: OtherOrders::Unknown,
             conflicts: Vec::new(),
             missed: Vec::new(),
@@ -48,6 +54,7 @@ impl Finding {
 
     /// Computes the run's conflicting steps and stale reads, which are needed to explain it.
     pub fn find_conflicts(&mut self, world: &mut World) {
+        self.invariants = self.judged.record.broken_of(&world.file).map(|one| one.sql.text.clone()).collect();
         self.conflicts = world.rig.analysis.conflicts(self.judged.record.steps());
         self.missed = missed_writes(world, &self.judged.record, &self.conflicts);
     }
@@ -57,7 +64,13 @@ impl Finding {
             OtherOrders::OnePasses(passing) => Some(&**passing),
             _ => serial,
         };
-        Evidence { conflicts: &self.conflicts, missed: &self.missed, ..self.judged.evidence(serial) }
+        let serial = self.shrunk_serial.as_deref().or(serial);
+        Evidence {
+            invariants: &self.invariants,
+            conflicts: &self.conflicts,
+            missed: &self.missed,
+            ..self.judged.evidence(serial)
+        }
     }
 }
 
@@ -77,6 +90,7 @@ impl Judged {
             differences: differences(record),
             serial_differences: passing.map(differences),
             cells: &self.cells,
+            invariants: &[],
             conflicts: &[],
             missed: &[],
             blocker: record.blocker(),

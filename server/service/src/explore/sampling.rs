@@ -393,7 +393,10 @@ impl Explorer<'_> {
             // Prefer a database cause: without control runs, a queue's Redis keys look like a cache.
             let is_command = |step: &usize| finding.judged.record.steps()[*step].command().is_some();
             let serial = self.sampled.as_ref().and_then(Sampled::serial_run);
-            let found = causes(&finding.evidence(serial)).into_iter().map(|found| found.cause);
+            let found = causes(&finding.evidence(serial))
+                .into_iter()
+                .filter(|found| !found.test.moves_the_fault())
+                .map(|found| found.cause);
             finding.cause = found.min_by_key(|cause| cause.steps.iter().any(is_command));
             self.attempt.doubts = Doubts::default();
         }

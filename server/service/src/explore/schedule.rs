@@ -55,6 +55,14 @@ impl Schedule {
         schedule
     }
 
+    /// Keeps the moves before the index `position`, and then injects a fault into `actor`.
+    pub fn ending_in_fault(mut self, position: usize, actor: ActorId, fault: FaultKind) -> Self {
+        self.variation.offers_other_faults = true;
+        self.entries.truncate(position);
+        self.entries.push(Entry { actor, shape: hash(fault.name()), rank: 0 });
+        self
+    }
+
     /// Removes a session from the schedule. `requests` is the number of requests in that session.
     pub fn without_session(mut self, session: ActorId, requests: usize) -> Self {
         self.variation.skipped.extend((0..requests).map(|request| (session, request)));

@@ -30,14 +30,11 @@ pub fn cause(history: &History) -> Option<Candidate> {
     Some(Candidate { cause, test: CauseTest::WithoutFault })
 }
 
-/// The fallback explanation of a violation: names the injected fault and the last write or call before it.
-pub fn fault_alone(history: &History) -> Option<Candidate> {
-    let (step, fault) = history.steps.iter().enumerate().find_map(|(index, step)| match &step.body {
-        StepBody::Fault(fault) if fault.is_injected() => Some((index, fault)),
-        _ => None,
-    })?;
+/// Says what the fault in `step` did, as a clause that can begin a sentence.
+pub fn describe(history: &History, step: usize) -> String {
+    let StepBody::Fault(fault) = &history.steps[step].body else { return String::new() };
     let name = history.crashed_service(step).unwrap_or_else(|| history.name(step));
-    let event = match fault {
+    match fault {
         Fault::Crash { .. } => format!("{name} crashed"),
         Fault::CdcCrash => "Change data capture restarted".to_owned(),
         Fault::LostResponse(_) => format!("{name}'s response was lost"),
@@ -45,7 +42,16 @@ pub fn fault_alone(history: &History) -> Option<Candidate> {
         Fault::Expire(_) => format!("{name}'s lease expired"),
         Fault::Outage(outage) => format!("{name}'s {} failed", outages::noun(history, outage)),
         _ => format!("A fault struck {name}"),
-    };
+    }
+}
+
+/// The fallback explanation of a violation: names the injected fault and the last write or call before it.
+pub fn fault_alone(history: &History) -> Option<Candidate> {
+    let step = history
+        .steps
+        .iter()
+        .position(|step| matches!(&step.body, StepBody::Fault(fault) if fault.is_injected()))?;
+    let event = describe(history, step);
     let before = struck_effects(history, step).into_iter().rfind(|effect| effect.commit < step);
     let after = history.effects.iter().find(|effect| effect.step > step);
     let moment =

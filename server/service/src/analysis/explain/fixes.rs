@@ -3,6 +3,7 @@
 //! - A lock is advised only if the actors do not share it already, and a row lock only for a row that the read returned.
 //! - A rollback undoes no call and no publish. After one of those, neither a retry nor ON CONFLICT is advised.
 
+mod atomicity;
 mod registry;
 
 use registry::Fix;
@@ -22,8 +23,11 @@ use crate::step::{ActorKind, Fault, Step, StepBody};
 
 pub fn choose(history: &History, pattern: Option<Pattern>, candidate: &Candidate) -> Option<Fix> {
     let case = Case { history, cause: &candidate.cause };
+    if let Some(fix) = atomicity::for_dual_write(history, pattern, candidate) {
+        return Some(fix);
+    }
     if let Some(pattern) = pattern {
-        return case.for_pattern(pattern);
+        return case.for_pattern(pattern, candidate);
     }
     match (candidate.cause.kind?, Race::of(history, candidate)) {
         (kind @ CauseKind::HandledTwice, None) | (kind @ CauseKind::RepeatedWork, _) => case.for_repeat(kind),
@@ -61,7 +65,7 @@ struct Case<'h, 'a> {
 }
 
 impl<'a> Case<'_, 'a> {
-    fn for_pattern(&self, pattern: Pattern) -> Option<Fix> {
+    fn for_pattern(&self, pattern: Pattern, candidate: &Candidate) -> Option<Fix> {
         match pattern {
             Pattern::Reordered => Some(registry::KEEP_ORDER),
             Pattern::IgnoredRowCount if self.cause.kind == Some(CauseKind::LostUpdate) => {
@@ -73,6 +77,7 @@ impl<'a> Case<'_, 'a> {
             Pattern::LockUpgrade => self.for_weak_lock(*self.cause.steps.first()?),
             Pattern::RefusedLock => self.for_weak_lock(*self.cause.steps.get(1)?),
             Pattern::IgnoredRowCount => Some(registry::CHECK_ROW_COUNT),
+            Pattern::Damage(damage) => Some(atomicity::for_damage(self.history, damage, candidate)),
             Pattern::ChangingKey => Some(registry::SAME_KEY),
             Pattern::UnflushedPublish | Pattern::LatePublish => Some(registry::AWAIT_PUBLISH),
             Pattern::EarlyRelease => Some(registry::HOLD_LOCK),

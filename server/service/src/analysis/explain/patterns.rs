@@ -4,6 +4,7 @@
 use script::{Cause, CauseKind};
 
 use super::brokers::is_of_poller;
+use super::damage::Damage;
 use super::effects::{self, Effect, EffectBody};
 use super::history::History;
 use super::races::early_release;
@@ -28,6 +29,7 @@ pub enum Pattern {
     FatalConflict,
     IgnoredRowCount,
     ChangingKey,
+    Damage(Damage),
     UnflushedPublish,
     /// Work was marked as done before its publish, which may have been buffered or not yet attempted.
     LatePublish,
@@ -56,6 +58,7 @@ impl Pattern {
             Self::RefusedLock => "lock not available",
             Self::FatalConflict => "conflict not handled",
             Self::IgnoredRowCount => "ignored row count",
+            Self::Damage(damage) => damage.name(),
             Self::ChangingKey => "changing idempotency key",
             Self::UnflushedPublish => "publish not flushed",
             Self::LatePublish => CauseKind::AcknowledgedBeforeWork.name(),

@@ -57,7 +57,10 @@ impl Race {
                 until == race.commit && history.transaction(step).contains(&race.read)
             }
             CauseTest::WithoutFault => false,
-            CauseTest::CrashInstead { .. } | CauseTest::Reorder { .. } => false,
+            CauseTest::CrashInstead { .. }
+            | CauseTest::CrashBefore { .. }
+            | CauseTest::FaultAfter { .. }
+            | CauseTest::Reorder { .. } => false,
             CauseTest::None => history.actor(race.read) == history.actor(race.write),
         };
         races.filter(is_tested).min_by_key(|race| (race.commit, race.read))

@@ -216,6 +216,7 @@ impl Run {
             differences: &self.differences,
             serial_differences: (!self.serial_steps.is_empty() || !self.serial_differences.is_empty())
                 .then_some(&self.serial_differences),
+            invariants: &[],
             cells: &[],
             conflicts: &[],
             missed: &self.missed,

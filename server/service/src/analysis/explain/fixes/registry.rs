@@ -187,6 +187,37 @@ pub const OUTBOX: Fix =
      which receivers drop repeats.")
     .recipe("outbox")
     .scene("dual-write");
+pub const OUTBOX_ROW_WITH_WORK: Fix =
+    fix("insert the outbox row in the same transaction as the work, on the same connection.")
+        .recipe("outbox")
+        .scene("dual-write");
+pub const OUTBOX_FOR_OUTAGE: Fix =
+    fix("write the event to an outbox in the same transaction. Let a relay publish it until the broker \
+     confirms it, with a fixed id by which receivers drop repeats.")
+    .recipe("outbox")
+    .scene("broker-outage");
+pub const CALL_FROM_OUTBOX: Fix =
+    fix("commit the work and an outbox row in one transaction. Let a relay repeat the call until it \
+     succeeds, with that row's id as its idempotency key.")
+    .recipe("outbox")
+    .scene("dual-write");
+pub const KEY_AND_OUTBOX: Fix =
+    fix("commit the work, an outbox row and the request's unique idempotency key in one transaction, and \
+     skip a known key. Relay the event with a fixed id, by which receivers drop repeats.")
+    .recipe("idempotency-keys")
+    .scene("retried-request");
+pub const INBOX_AND_OUTBOX: Fix = fix(
+    "commit the work, an outbox row and the message's unique id (an inbox) in one transaction, and skip \
+     a known id. Relay the event with a fixed id, by which receivers drop repeats.",
+)
+.recipe("inbox")
+.scene("second-delivery");
+pub const OUTBOX_IF_CHANGED: Fix = fix(
+    "write first, and only if a row changed, add the event to an outbox in the same transaction. Relay it \
+     with a fixed id, by which receivers drop repeats.",
+)
+.recipe("outbox")
+.scene("dual-write");
 pub const COMMIT_FIRST: Fix =
     fix("commit first and call afterwards, through an outbox if the call must not be lost.")
         .recipe("outbox")

@@ -1,0 +1,299 @@
+//! Compares the attempt that a fault interrupted with a complete one: what it did, what it left out, and what the
+//! retry did.
+
+use std::collections::HashSet;
+
+use super::Evidence;
+use super::brokers::{delivery_of, is_of_poller};
+use super::effects::{self, EffectBody};
+use super::history::History;
+use super::relevance::{cell, is_time};
+use super::sql::Sql;
+use crate::step::commands::{Command, Lifetime, commands};
+use crate::step::queues::is_library_table;
+use crate::step::rows::{RowChange, TableInfo};
+use crate::step::{ActorKind, Fault, Step, StepBody};
+
+/// The most operations of one run that are examined.
+const OPERATIONS_MAX: usize = 500;
+/// The Redis commands that pass a message on, whether or not the test has its consumer.
+const REDIS_PUBLISHES: [&str; 4] = ["LPUSH", "RPUSH", "XADD", "PUBLISH"];
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Kind {
+    Write,
+    Publish,
+    Call,
+}
+
+/// An operation that no rollback undoes. Unlike an `Effect`, it may be an enqueue in Redis or a service call.
+#[derive(Clone)]
+pub struct Operation<'a> {
+    pub kind: Kind,
+    pub step: usize,
+    /// The step that made the operation visible.
+    pub commit: usize,
+    pub noun: String,
+    pub changes: &'a [RowChange],
+    /// The operation without its values.
+    pub shape: String,
+    /// The values that the operation sent or stored, as text.
+    content: String,
+}
+
+/// Lists the operations of `steps`, which are those of the run or of its serial run.
+pub fn operations<'a>(history: &History<'a>, steps: &'a [Step]) -> Vec<Operation<'a>> {
+    let commits = effects::commits(steps);
+    let operation = |(step, own): (usize, &'a Step)| {
+        let noun = |body: EffectBody| body.noun(&history.relevance);
+        let send = |kind, noun, shape, content| {
+            Some(Operation { kind, step, commit: step, noun, changes: &[], shape, content })
+        };
+        match &own.body {
+            StepBody::Statement(write) if !write.changes.is_empty() => Some(Operation {
+                kind: Kind::Write,
+                step,
+                commit: *commits.get(&write.transaction)?,
+                noun: noun(EffectBody::Write { sql: &write.sql, changes: &write.changes }),
+                changes: &write.changes,
+                shape: effects::shape_of(write),
+                content: stored_values(&write.changes[0]),
+            }),
+            StepBody::Broker(publish) if own.body.is_outgoing() => {
+                let body = String::from_utf8_lossy(publish.body.as_deref().unwrap_or_default()).into_owned();
+                send(
+                    Kind::Publish,
+                    noun(EffectBody::Publish(publish)),
+                    effects::shape_of_publish(publish),
+                    body,
+                )
+            }
+            StepBody::Command(command) if enqueues(steps, own.line, command) => {
+                let name = &command.name;
+                send(Kind::Publish, format!("`{name}` to Redis"), name.clone(), command.text.clone())
+            }
+            StepBody::Call(call) | StepBody::ServiceCall(call) | StepBody::Fault(Fault::LostCall(call))
+                if call.method != "GET" =>
+            {
+                let content = format!("{} {}", call.target, call.body);
+                send(Kind::Call, noun(EffectBody::Call(call)), effects::shape_of_call(call), content)
+            }
+            _ => None,
+        }
+    };
+    steps.iter().enumerate().filter_map(operation).take(OPERATIONS_MAX).collect()
+}
+
+/// The new values of a row, apart from times.
+fn stored_values(change: &RowChange) -> String {
+    let value = |column: usize| {
+        cell(change.new.as_ref()?, column).filter(|value| !is_time(&change.table, column, Some(*value)))
+    };
+    Vec::from_iter(change.changed_columns().filter_map(value)).join(" ")
+}
+
+/// Whether a Redis command queues a message. A script or a MULTI does if another worker changes its key too.
+fn enqueues(steps: &[Step], line: usize, command: &Command) -> bool {
+    let is_compound = ["EVAL", "EVALSHA", "FCALL", "MULTI", "EXEC"].contains(&command.name.as_str());
+    let is_worker = |line: usize| {
+        !steps.iter().any(|step| step.line == line && matches!(step.body, StepBody::Request(_)))
+    };
+    let mut lasting = command.changes.iter().filter(|change| change.lifetime == Lifetime::Unlimited);
+    REDIS_PUBLISHES.contains(&command.name.as_str())
+        || is_compound
+            && lasting.any(|change| {
+                commands(steps).any(|(index, other)| {
+                    other.has_changed(&change.key)
+                        && steps[index].line != line
+                        && is_worker(steps[index].line)
+                })
+            })
+}
+
+/// The request attempt or job of a step, and the called service in which the step ran.
+fn scope(steps: &[Step], step: usize) -> ((usize, usize, u32), Option<&str>) {
+    let task = |step: &Step| (step.actor, step.line, step.attempt);
+    let mut callees = Vec::new();
+    for earlier in steps[..step].iter().filter(|earlier| task(earlier) == task(&steps[step])) {
+        match &earlier.body {
+            StepBody::ServiceCall(call) => callees.push(call.service.as_deref()),
+            StepBody::ServiceAnswer(..) | StepBody::Fault(Fault::LostAnswer(_) | Fault::Crash { .. }) => {
+                callees.pop();
+            }
+            _ => {}
+        }
+    }
+    (task(&steps[step]), callees.pop().flatten())
+}
+
+/// Whether the changes add a row of the application. A relay only claims and marks rows that exist.
+pub fn adds_a_row(changes: &[RowChange]) -> bool {
+    changes.iter().any(|change| change.old.is_none() && !is_library_table(&change.table))
+}
+
+/// The operations of the attempt that `step` belongs to, without a poller's claims and marks.
+fn work_of<'a>(history: &History<'a>, steps: &'a [Step], step: usize, is_poller: bool) -> Vec<Operation<'a>> {
+    let (mut work, own) = (operations(history, steps), scope(steps, step));
+    work.retain(|one| !is_poller || one.kind != Kind::Write || adds_a_row(one.changes));
+    work.retain(|one| scope(steps, one.step) == own);
+    work
+}
+
+/// An attempt of a request or job that had an effect before a fault struck it.
+pub struct Attempt<'a> {
+    pub fault: usize,
+    /// The operations that took effect before the fault.
+    pub done: Vec<Operation<'a>>,
+    /// The operations of a complete attempt, with the steps of the serial run.
+    pub whole: Vec<Operation<'a>>,
+    /// The part of `whole` that the attempt left out.
+    pub omitted: Vec<Operation<'a>>,
+    /// The operations of the retry, if that repeated any of `done`.
+    pub retry: Vec<Operation<'a>>,
+}
+
+impl<'a> Attempt<'a> {
+    pub fn interrupted(history: &History<'a>) -> Option<Self> {
+        let (steps, serial) = (history.steps, history.evidence.serial_steps);
+        let fault = steps.iter().position(|step| {
+            use Fault::{Crash, LostCall, LostResponse, Outage};
+            matches!(step.body, StepBody::Fault(Crash { .. } | Outage(_) | LostCall(_) | LostResponse(_)))
+        })?;
+        let (struck, is_poller) = (&steps[fault], is_of_poller(history, fault));
+        let (done, mut afterwards): (Vec<_>, Vec<_>) =
+            work_of(history, steps, fault, is_poller).into_iter().partition(|one| one.commit <= fault);
+        let is_alike = |steps: &[Step], one: &Operation| {
+            steps[one.step].line == struck.line && done.iter().any(|own| own.shape == one.shape)
+        };
+        let usual = operations(history, serial).into_iter().find(|one| is_alike(serial, one))?;
+        let whole = work_of(history, serial, usual.step, is_poller);
+
+        let message = |step: usize| delivery_of(history, step).map(|(_, message)| message);
+        let is_same_work = |step: usize| match history.kind(fault) {
+            ActorKind::Worker => is_poller || message(step) == message(fault),
+            _ => history.actor(step) == struck.actor,
+        };
+        let again = (operations(history, steps).into_iter())
+            .find(|one| one.step > fault && is_alike(steps, one) && is_same_work(one.step));
+        let mut retry = again.map(|one| work_of(history, steps, one.step, is_poller)).unwrap_or_default();
+        retry.retain(|one| one.step > fault);
+        afterwards.retain(|one| retry.iter().all(|again| again.step != one.step));
+
+        let mut omitted = whole.clone();
+        for own in done.iter().chain(&afterwards) {
+            if let Some(index) = omitted.iter().position(|one| one.shape == own.shape) {
+                omitted.remove(index);
+            }
+        }
+        Some(Self { fault, done, whole, omitted, retry })
+    }
+
+    pub fn repeat_of(&self, first: &Operation) -> Option<&Operation<'a>> {
+        let alike = self.retry.iter().filter(|again| again.shape == first.shape);
+        alike.min_by_key(|again| again.content != first.content)
+    }
+
+    /// Whether the retry did the omitted work under another id than the one in `first`, so that `first` stays
+    /// without its other half.
+    pub fn is_orphan(&self, first: &Operation) -> bool {
+        let Some(again) = self.repeat_of(first) else { return false };
+        let rest = self.retry.iter().filter(|one| one.commit > again.commit && one.shape != again.shape);
+        let used: HashSet<&str> = rest.flat_map(|one| tokens(&one.content)).collect();
+        tokens(&first.content).zip(tokens(&again.content)).any(|(old, new)| old != new && used.contains(new))
+    }
+
+    pub fn has(&self, kind: Kind) -> bool {
+        self.whole.iter().any(|one| one.kind == kind)
+    }
+
+    /// The serial run's steps in which a complete attempt commits first and last.
+    fn commits(&self) -> Option<(usize, usize)> {
+        let commits = || self.whole.iter().filter(|one| one.kind == Kind::Write).map(|one| one.commit);
+        commits().min().zip(commits().max())
+    }
+
+    pub fn has_one_commit(&self) -> bool {
+        self.commits().is_some_and(|(first, last)| first == last)
+    }
+
+    /// Whether all writes could share a transaction: they use one database, and no call separates them.
+    pub fn fits_one_transaction(&self) -> bool {
+        let Some((first, last)) = self.commits() else { return false };
+        let databases: HashSet<usize> =
+            self.whole.iter().flat_map(|one| one.changes).map(|change| change.table.database).collect();
+        databases.len() == 1
+            && !self.whole.iter().any(|one| one.kind == Kind::Call && (first..last).contains(&one.step))
+    }
+}
+
+/// Splits a text into values. A UUID and a timestamp each stay whole.
+fn tokens(text: &str) -> impl Iterator<Item = &str> {
+    let words = text.split(|letter: char| !letter.is_alphanumeric() && !"-:.".contains(letter));
+    words.map(|word| word.trim_matches(':')).filter(|word| !word.is_empty())
+}
+
+/// The steps that other workers than the one of `step` take, in the run and in its serial run.
+fn downstream<'a>(history: &History<'a>, step: usize) -> impl Iterator<Item = &'a Step> + use<'a> {
+    let (actors, line) = (history.evidence.actors, history.steps[step].line);
+    history.steps.iter().chain(history.evidence.serial_steps).filter(move |other| {
+        other.line != line && actors.get(other.actor).is_some_and(|actor| actor.kind == ActorKind::Worker)
+    })
+}
+
+impl Operation<'_> {
+    /// Whether this inserts into an outbox: a table of that name, or one that a sending worker queries.
+    /// `owner` is a step of the request or job that the operation belongs to.
+    pub fn fills_outbox(&self, history: &History, owner: usize) -> bool {
+        let senders = downstream(history, owner).filter(|step| step.body.is_outgoing());
+        let relays: HashSet<usize> = senders.map(|step| step.line).collect();
+        let is_outbox = |table: &TableInfo| {
+            let of_relays = downstream(history, owner).filter(|step| relays.contains(&step.line));
+            table.name.split(['.', '_']).any(|word| word.eq_ignore_ascii_case("outbox"))
+                || of_relays.filter_map(Step::statement).any(|poll| Sql::new(&poll.source).names(&table.name))
+        };
+        self.changes.first().is_some_and(|change| change.old.is_none() && is_outbox(&change.table))
+    }
+
+    /// Whether a broken invariant reads this operation, or what the receivers of its event do.
+    pub fn is_checked(&self, history: &History, owner: usize) -> bool {
+        let invariants = Vec::from_iter(history.evidence.invariants.iter().map(|sql| Sql::new(sql)));
+        let reads = |table: &str| invariants.iter().any(|sql| sql.names(table));
+        let reads_rows = |changes: &[RowChange]| match invariants.is_empty() {
+            true => history.relevance.of_changes(changes) > 0,
+            false => changes.iter().any(|change| reads(&change.table.name)),
+        };
+        let reads_step = |step: &Step| match &step.body {
+            StepBody::Statement(statement) => reads_rows(&statement.changes),
+            StepBody::Call(_) => reads("calls"),
+            _ => false,
+        };
+        let reads_event = || reads("published") || downstream(history, owner).any(reads_step);
+        let is_of_callee = |step: &&usize| scope(history.steps, **step) != scope(history.steps, owner);
+        let of_callees = history.task(owner).iter().filter(is_of_callee);
+        match self.kind {
+            Kind::Write => reads_rows(self.changes) || self.fills_outbox(history, owner) && reads_event(),
+            Kind::Publish => reads_event(),
+            Kind::Call => reads("calls") || of_callees.map(|step| &history.steps[*step]).any(reads_step),
+        }
+    }
+}
+
+/// The step that completes the work of the attempt with `step`, and the response that follows it, if any.
+pub fn end_of_attempt(evidence: &Evidence, step: usize) -> Option<(usize, Option<usize>)> {
+    evidence.steps.get(step)?;
+    let history = History::new(evidence);
+    let work = work_of(&history, history.steps, step, is_of_poller(&history, step));
+    let end = work.iter().map(|one| one.commit).max()?;
+    let is_response = |step: &usize| matches!(history.steps[*step].body, StepBody::Response(_));
+    Some((end, history.after(end).iter().copied().find(is_response)))
+}
+
+/// Whether the run `control` repeats every operation that the retry repeated in the run of `evidence`.
+pub fn repeats_as_much<'a>(evidence: &Evidence<'a>, control: &'a [Step]) -> bool {
+    let history = History::new(evidence);
+    let (own, control) = (operations(&history, history.steps), operations(&history, control));
+    let count =
+        |all: &[Operation], first: &Operation| all.iter().filter(|one| one.shape == first.shape).count();
+    Attempt::interrupted(&history)
+        .is_some_and(|attempt| attempt.done.iter().all(|first| count(&control, first) >= count(&own, first)))
+}
