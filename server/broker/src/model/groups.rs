@@ -450,17 +450,22 @@ impl Logs {
 
     /// Tells whether the group has accepted it.
     pub fn commit(&mut self, id: &str, offsets: &Offsets) -> bool {
-        let Some(member) = self.members.get_mut(id).filter(|member| member.lost.is_none()) else {
+        let Some(member) = self.members.get(id).filter(|member| member.lost.is_none()) else {
             self.evict(id);
             return false;
         };
-        member.job.uncommitted.retain(|partition| offsets.iter().all(|(other, _)| other != partition));
         let (group, last_join) = (member.group.clone(), self.joined);
         for (partition, offset) in offsets {
             let index = self.partition(partition).map(|partition| partition.index_of(*offset));
             let cursor = self.cursor_mut(&group, partition);
             cursor.committed = index;
             cursor.committed_after = Some(last_join);
+            // A batch that arrived while the member handled an earlier one still awaits its own commit.
+            if let Some(Member { job, .. }) = self.members.get_mut(id)
+                && index > job.batches.get(partition).copied()
+            {
+                job.uncommitted.remove(partition);
+            }
         }
         true
     }

@@ -130,9 +130,11 @@ impl StandIns {
         self.left_waiting.entry(self.overlap(process, busy_with, next)).or_default().push(next.name.clone());
     }
 
-    /// Whether every consumer has finished its message: none still has to ack or to rejoin its group.
+    /// Whether every consumer has finished its message: none still has to ack, commit or rejoin its group.
     pub(super) fn are_consumers_done(&self) -> bool {
-        self.cast.processes().all(|process| !matches!(self.debt(process), Some(Debt::Ack | Debt::Rejoin)))
+        self.cast
+            .processes()
+            .all(|process| !matches!(self.debt(process), Some(Debt::Ack | Debt::Commit | Debt::Rejoin)))
     }
 
     /// Whether Kafka consumers need a restart: one has yet to rejoin its group, or has outdated partitions.
