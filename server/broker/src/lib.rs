@@ -337,9 +337,37 @@ impl Broker {
         self.model.logs.activate_listeners(process)
     }
 
-    /// Whether the next run needs new consumers, because these must not keep their partitions.
+    /// Whether the next run needs new consumers, because these must not keep their partitions or have paused one.
     pub fn needs_new_consumers(&self) -> bool {
-        self.model.logs.has_old_assignment()
+        self.model.logs.has_old_assignment() || self.model.logs.has_pause()
+    }
+}
+
+/// Consumers of Kafka that pause and seek.
+impl Broker {
+    /// Whether a process has a record that it has not committed, or a paused partition.
+    pub fn may_seek(&self, process: Process) -> bool {
+        self.model.logs.may_seek(process)
+    }
+
+    /// Whether a process has yet to fetch a partition of its job, or a paused one, since [`Self::expect_fetch`].
+    pub fn owes_fetch(&self, process: Process) -> bool {
+        self.model.logs.owes_fetch(process)
+    }
+
+    /// Whether a process owes such a fetch, and keeps fetching other partitions.
+    pub fn omits_a_partition(&self, process: Process) -> bool {
+        self.model.logs.omits_a_partition(process)
+    }
+
+    /// Takes the partitions that a process omits to be paused, until it fetches them again.
+    pub fn note_pause(&mut self, process: Process) {
+        self.model.logs.note_pause(process);
+    }
+
+    /// The consumer and the name of each paused partition that has uncommitted records.
+    pub fn paused_backlogs(&self) -> Vec<(Process, String)> {
+        self.model.logs.paused_backlogs()
     }
 }
 

@@ -42,6 +42,7 @@ mod leases;
 mod metrics;
 mod moves;
 mod outages;
+mod pauses;
 mod probes;
 mod reapers;
 pub mod record;
@@ -339,9 +340,17 @@ impl<'r> Run<'r> {
                 return Ok(choices);
             }
             let Some(stuck) = self.state.actors().find(|actor| self.state.is_under_way(*actor)) else {
+                let paused = self.state.rig.brokers.ask(Broker::paused_backlogs);
                 self.offered_deadline = self.deadlines().next().await?;
-                let Some((next, _)) = &self.offered_deadline else { return Ok(self.moves().last()) };
-                return Ok(vec![Choice::step(next.actor, Action::PassTime, hash("time passes"))]);
+                if let Some((next, _)) = &self.offered_deadline {
+                    return Ok(vec![Choice::step(next.actor, Action::PassTime, hash("time passes"))]);
+                }
+                let last = self.moves().last();
+                let is_over = last.iter().all(|choice| choice.actor() == self.state.rig.cast.after());
+                if is_over && pauses::await_resume(&mut self.state, &paused).await? {
+                    continue;
+                }
+                return Ok(last);
             };
             // A timeout of the server or the process may still free the actor.
             if !self.state.rig.pump(deadline).await? {

@@ -8,6 +8,7 @@
 //!   the timer has fired.
 
 mod members;
+mod pauses;
 mod rebalances;
 mod returns;
 
@@ -125,6 +126,8 @@ pub struct Member {
     rebalance: Rebalance,
     /// The offsets that it fetches next.
     positions: BTreeMap<PartitionId, i64>,
+    /// The partitions that the member leaves out of its fetches.
+    paused: BTreeSet<PartitionId>,
     job: Job,
     /// The partitions that it has lost.
     lost: Option<BTreeSet<PartitionId>>,
@@ -138,6 +141,11 @@ struct Job {
     batches: BTreeMap<PartitionId, usize>,
     uncommitted: BTreeSet<PartitionId>,
     unfetched: BTreeSet<PartitionId>,
+    /// How often each partition was fetched since the handler seemed to have returned.
+    fetches: BTreeMap<PartitionId, usize>,
+    /// The partitions that the member has rewound or resumed. Their records wait for the end of the job, because the
+    /// fetch that shows this comes at no fixed point of it.
+    postponed: BTreeSet<PartitionId>,
     /// A timer has tried to commit them.
     is_auto_committed: bool,
     /// Its handler seems to have returned.
@@ -171,6 +179,11 @@ impl Logs {
         member.positions.insert(partition_id.clone(), offset);
         member.job.unfetched.remove(partition_id);
         let asks_again = member.job.records.get(partition_id).is_some_and(|record| index <= *record);
+        *member.job.fetches.entry(partition_id.clone()).or_default() += 1;
+        let has_resumed = member.paused.remove(partition_id);
+        if asks_again || has_resumed && !member.job.batches.is_empty() {
+            member.job.postponed.insert(partition_id.clone());
+        }
         if asks_again {
             member.job.records.remove(partition_id);
             member.job.uncommitted.remove(partition_id);
@@ -224,6 +237,7 @@ impl Logs {
         }
         let partitions = member.topics.iter().flat_map(|topic| self.partitions_of(topic));
         partitions
+            .filter(|(partition, _)| member.reads(partition))
             .filter(|(partition, _)| self.cursor(&member.group, partition).is_open_to(member.process))
             .filter_map(|(partition, _)| self.delivery(id, &partition, self.next_index(id, &partition)?))
             .collect()
@@ -293,7 +307,8 @@ impl Logs {
     pub fn expect_fetch(&mut self, process: Process) -> bool {
         let mut has_records = false;
         for member in self.members_of_mut(process) {
-            member.job.unfetched = member.job.records.keys().cloned().collect();
+            member.job.unfetched = member.job.records.keys().chain(&member.paused).cloned().collect();
+            member.job.fetches.clear();
             member.job.has_returned = true;
             has_records |= !member.job.records.is_empty();
         }
@@ -491,7 +506,8 @@ impl Logs {
             let offset = |(partition_id, cursor): (&PartitionId, &Cursor)| {
                 let is_working = member.job.records.contains_key(partition_id);
                 let is_whole = extent == Extent::All || group.commits_early && is_working;
-                let next = self.next_index(id, partition_id)?;
+                let next =
+                    self.next_index(id, partition_id).filter(|_| !member.paused.contains(partition_id))?;
                 let index = match member.job.batches.get(partition_id) {
                     _ if is_whole => next,
                     Some(first) if is_working => *first,

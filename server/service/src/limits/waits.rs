@@ -100,6 +100,8 @@ pub const LATE_COMMIT: Duration = ms(250);
 pub const POLL_ALLOWANCE: Duration = ms(10_000);
 /// How long an SQS handler has to continue or delete its message before it counts as failed.
 pub const DELETE: Duration = ms(3_000);
+/// How long a Kafka consumer must leave a partition out of its fetches before that counts as a pause.
+pub const PARTITION_PAUSE: Duration = ms(3_500);
 /// The upper bound on the doubling delay before a silent consumer's pending fetches are answered.
 pub const FETCH_PAUSE_MAX: Duration = ms(400);
 

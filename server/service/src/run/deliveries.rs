@@ -14,7 +14,7 @@ use tokio::time::Instant;
 
 use super::inbox::Inbox;
 use super::waiting::Watch;
-use super::{Choice, Halt, RunState};
+use super::{Choice, Halt, RunState, pauses};
 use crate::limits::waits::{
     AUTO_COMMIT, DELETE, DISMISS_PAUSE, FETCH_PAUSE_MAX, LATE_COMMIT, POLL_ALLOWANCE, TIMER,
 };
@@ -102,15 +102,19 @@ impl Deliveries {
             let is_paid = rig.brokers.debt(process).is_none_or(|debt| debt == Debt::Delete && !is_new);
             has_polled && is_paid && !rig.router().has_open_transaction(actor)
         };
-        if self.open.get(&actor) > Some(&1) {
-            // One handler may have acknowledged another's message, so also wait for the process to idle.
+        if self.open.get(&actor) > Some(&1) || state.rig.brokers.ask(|broker| broker.may_seek(process)) {
+            // Also wait for the process to idle: one handler may have acknowledged another's message, and a
+            // client's own thread may fetch before the handler has paused or sought.
             state.rig.await_idle(process).await?;
         }
         state.rig.brokers.change(|broker| broker.expect_fetch(process));
         let (since, mut pause) = (Instant::now(), DISMISS_PAUSE);
         while !watch.wait_or(state.rig, pause, has_ended).await? {
+            let has_fetched = !state.rig.brokers.ask(|broker| broker.owes_fetch(process));
             let limit = match state.rig.brokers.debt(process) {
-                Some(Debt::Commit) if since.elapsed() > AUTO_COMMIT => return learn_timer(state, process),
+                Some(Debt::Commit) if has_fetched && since.elapsed() > AUTO_COMMIT => {
+                    return learn_timer(state, process);
+                }
                 Some(Debt::Delete) if since.elapsed() > DELETE => return Ok(()),
                 Some(Debt::Ack) => state.timeout(),
                 _ => state.timeout() + POLL_ALLOWANCE,
@@ -124,6 +128,11 @@ impl Deliveries {
                 state.stall(actor, stall);
                 return Ok(());
             }
+            if has_fetched && state.rig.brokers.debt(process) == Some(Debt::Commit) {
+                // The handler may still pause its partition, which only a later fetch shows.
+                state.rig.brokers.change(|broker| broker.expect_fetch(process));
+            }
+            pauses::detect(state, watch, since.elapsed()).await?;
             state.rig.gate().dismiss_polls(process);
             state.rig.brokers.change(|broker| broker.dismiss_fetches(process));
             pause = FETCH_PAUSE_MAX.min(2 * pause);

@@ -107,7 +107,9 @@ impl Runner<'_> {
         } else {
             let look = waits::longest_timer(rig.file.settle).min(rig.grace.length);
             rig.gate().free_polls();
-            rig.wait_in_grace(look, |rig| rig.router().surprise.is_some()).await?;
+            // A consumer that resumes or seeks late needs the rest of the grace period to get its record.
+            rig.wait_in_grace(look, |rig| rig.router().surprise.is_some() || rig.brokers.has_delivery())
+                .await?;
             self.await_surprise(Instant::now()).await?;
             if let Some(unseen_metric) = self.await_metrics().await? {
                 return Ok(Some(unseen_metric));

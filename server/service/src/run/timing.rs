@@ -5,6 +5,7 @@ use std::time::Duration;
 
 use super::leases::PassingStates;
 use super::outages::KnownOutages;
+use super::pauses::KnownPauses;
 use super::rest::Rests;
 use super::retries::KnownLoops;
 use crate::limits::CACHED_MAX;
@@ -46,6 +47,7 @@ pub struct Timing {
     /// Hashes of the operations seen in jobs, used to recognize catch-up work at worker startup.
     pub(super) job_shapes: HashSet<u64>,
     pub(super) loops: KnownLoops,
+    pub(super) pauses: KnownPauses,
     pub outages: KnownOutages,
     /// How long new work waits after a fault, so that a circuit breaker can close.
     pub pause_after_fault: Duration,

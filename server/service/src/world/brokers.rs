@@ -102,6 +102,12 @@ impl StandIns {
         self.subscriptions[process] > 0 || self.ask(|broker| broker.subscriptions(process) > 0)
     }
 
+    /// Whether any consumer could get a message that has not kept failing.
+    pub fn has_delivery(&self) -> bool {
+        let mut all = self.cast.processes().flat_map(|process| self.ask(|broker| broker.deliveries(process)));
+        all.any(|next| next.step.is_delivery() && !next.is_deferred)
+    }
+
     /// Whether a restarted process has subscribed to as many queues and topics as before.
     pub fn is_subscribed(&self, process: usize) -> bool {
         self.ask(|broker| broker.subscriptions(process)) >= self.subscriptions[process]

@@ -93,6 +93,7 @@ impl Logs {
             assigned: None,
             rebalance: if called.is_some() { Rebalance::Joined } else { Rebalance::None },
             positions: BTreeMap::new(),
+            paused: BTreeSet::new(),
             job: Job { is_rebalance, revokes_first, ..Job::default() },
             lost: None,
         };

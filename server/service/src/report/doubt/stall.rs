@@ -24,6 +24,7 @@ pub enum Stall {
     NoFetch(Duration),
     NoAck(Duration),
     NoRejoin(Duration),
+    NoResume { partition: String, waited: Duration },
     SilentConsumer(Duration),
     SilentAfterOutage(Duration),
 }
@@ -97,6 +98,11 @@ impl fmt::Display for Stall {
             Self::NoRejoin(waited) => write!(
                 out,
                 "did not consume again within {waited:.1?} after its group or its channel had turned it away"
+            ),
+            Self::NoResume { partition, waited } => write!(
+                out,
+                "paused the partition {partition}, and did not resume it within {waited:.0?}; if it resumes later, \
+                 shorten that pause for the test"
             ),
             Self::SilentConsumer(waited) => {
                 write!(out, "was silent for {waited:.1?} in the middle of a message. {}", Silence::Alone)

@@ -1,0 +1,60 @@
+//! Schedules a Kafka consumer that pauses a partition, for example until a record's parent has arrived.
+//!
+//! A pause ends the consumer's job, so that it can get the records of its other partitions. A run does not
+//! end before the consumer has had time to resume.
+
+use std::collections::HashSet;
+use std::time::Duration;
+
+use broker::Broker;
+use script::Failure;
+use tokio::time::Instant;
+
+use super::RunState;
+use super::waiting::Watch;
+use crate::limits::CACHED_MAX;
+use crate::limits::waits::{DISMISS_PAUSE, PARTITION_PAUSE, POLL_ALLOWANCE};
+use crate::report::doubt::{Reason, Stall};
+
+/// The pauses observed so far, cached across runs.
+#[derive(Default)]
+pub struct KnownPauses {
+    /// Hashes of the jobs after which a partition stayed paused.
+    jobs: HashSet<u64>,
+    /// Whether a consumer once failed to resume. That rules out `holds`, so later runs do not wait again.
+    has_waited_in_vain: bool,
+}
+
+/// Marks as paused the partitions that a consumer still leaves out of its fetches after this `silence`.
+pub async fn detect(state: &mut RunState<'_>, watch: &Watch, silence: Duration) -> Result<(), Failure> {
+    let (process, job) = (state.process_of(watch.actor()), state.lane(watch.actor()).history);
+    let (rig, known) = (&mut *state.rig, &mut state.timing.pauses.jobs);
+    let omits = |broker: &Broker| broker.omits_a_partition(process);
+    if rig.brokers.ask(omits) && (silence > PARTITION_PAUSE || known.contains(&job)) {
+        // On a busy machine, the handler may only be slow.
+        rig.await_idle(process).await?;
+        if rig.brokers.ask(omits) && !watch.has_progress(rig) {
+            rig.brokers.change(|broker| broker.note_pause(process));
+            known.extend((known.len() < CACHED_MAX).then_some(job));
+        }
+    }
+    Ok(())
+}
+
+/// Waits until a consumer resumes one of the `paused` partitions or sends something. Returns whether one did.
+pub async fn await_resume(state: &mut RunState<'_>, paused: &[(usize, String)]) -> Result<bool, Failure> {
+    let Some((process, partition)) = paused.first().cloned() else { return Ok(false) };
+    let (since, limit) = (Instant::now(), state.timeout() + POLL_ALLOWANCE);
+    let actor = state.rig.cast.worker_in(process);
+    while !state.timing.pauses.has_waited_in_vain {
+        state.rig.brokers.change(|broker| broker.dismiss_fetches(process));
+        let is_surprised = state.rig.wait_until(DISMISS_PAUSE, |rig| rig.router().surprise.is_some()).await?;
+        if is_surprised || state.rig.brokers.ask(Broker::paused_backlogs) != paused || state.notice_exit() {
+            return Ok(true);
+        }
+        state.timing.pauses.has_waited_in_vain = since.elapsed() > limit;
+    }
+    let stall = Stall::NoResume { partition, waited: limit };
+    state.doubt(actor, Reason::Stall { actor: state.rig.cast.title(process), stall });
+    Ok(false)
+}
