@@ -1,7 +1,7 @@
 //! Handles deadlocks that involve a Redis lock, which no server detects.
 //!
-//! Each actor's retry loop runs as one move, until it gives up or exceeds our timeout. If none gives up, the
-//! lock with the shortest TTL expires, provided that is within the timeout. Otherwise the run fails.
+//! Each actor's retry loop runs as one move, until it gives up or outlasts the grace period. If none gives up,
+//! the lock with the shortest TTL expires, provided that is within that time. Otherwise the run fails.
 
 use std::collections::BTreeSet;
 use std::time::Duration;
@@ -24,14 +24,19 @@ const TRY_PAUSE: Duration = Duration::from_millis(20);
 /// How often the other deadlocked actors may retry, so that their Redis clients do not time out.
 const OTHERS_PAUSE: Duration = Duration::from_secs(2);
 
-/// The lock waits in this run that exceeded our timeout, each identified by its first step.
 #[derive(Default)]
-pub struct Deadlocks(BTreeSet<usize>);
+pub struct Deadlocks {
+    /// The lock waits in this run that exceeded our timeout, each identified by its first step.
+    exhausted: BTreeSet<usize>,
+    /// The [`handler_of`] each actor that this run has really waited for, without skipping a known wait.
+    awaited: BTreeSet<u64>,
+}
 
 impl Deadlocks {
     /// Whether the actor waits in a deadlock, and is known not to give up.
     pub fn is_exhausted(&self, state: &RunState, actor: ActorId) -> bool {
-        !self.0.is_empty() && cycle_of(state, actor).is_some_and(|waits| self.0.contains(&waits[0].step))
+        !self.exhausted.is_empty()
+            && cycle_of(state, actor).is_some_and(|waits| self.exhausted.contains(&waits[0].step))
     }
 }
 
@@ -58,40 +63,71 @@ fn first_to_expire(state: &RunState, waits: &[Wait]) -> Option<(Duration, Key)> 
     lives.min().map(|(time, _, key)| (time, key.clone()))
 }
 
+/// How long a deadlocked actor gets to give up: the grace period, but no less than any other retry loop.
+fn patience(state: &RunState) -> Duration {
+    state.rig.grace.length.max(waits::LOOP)
+}
+
+/// A hash of the code that an actor runs: its program, and the route of its request.
+fn handler_of(state: &RunState, actor: ActorId) -> u64 {
+    let mut own = state.record.steps().iter().filter(|step| step.actor == actor);
+    let request = own.rfind(|step| matches!(step.body, StepBody::Request(_)));
+    hash((state.rig.cast.first_twin(state.place_of(actor)), request.map(|step| step.body.outline())))
+}
+
 impl Run<'_> {
     /// Runs a deadlocked actor's retry loop until it gives up or times out. `cycle[0]` is its own wait.
     pub(super) async fn wait_in_deadlock(&mut self, actor: ActorId, cycle: &[Wait]) -> Result<(), Halt> {
         let expiry = first_to_expire(&self.state, cycle);
-        let limit = expiry.as_ref().map_or(waits::LOOP, |(time, _)| waits::LOOP.min(*time));
+        let mut limit = patience(&self.state).min(expiry.as_ref().map_or(Duration::MAX, |(time, _)| *time));
         let name = hash((self.state.line_of(actor), &self.state.lane(actor).path, limit));
-        let is_known = self.state.timing.loops.deadlocked.contains(&name);
+        if self.state.timing.loops.deadlocked.contains(&name) {
+            limit = Duration::ZERO;
+        } else if !self.deadlocks.awaited.insert(handler_of(&self.state, actor)) {
+            // The actor's timeout ran during the wait for its peer, whose code showed no limit on tries.
+            limit = limit.min(waits::LOOP);
+        }
+        // Only a wait that ends is repeated in later runs, so only that counts against the time limit.
+        let spent = self.state.rig.grace.spent.get();
+        self.state.rig.grace.spent.set(spent + limit);
+        if !self.retry_for(limit, cycle).await? {
+            self.state.rig.grace.spent.set(spent);
+            self.deadlocks.awaited.clear();
+            return Ok(());
+        }
+        self.state.timing.loops.deadlocked.insert(name);
+        self.deadlocks.exhausted.insert(cycle[0].step);
+        if cycle.iter().all(|wait| wait.key.is_none() || self.deadlocks.exhausted.contains(&wait.step)) {
+            self.deadlocks = Deadlocks::default();
+            end_deadlock(&mut self.state, cycle, expiry);
+        }
+        Ok(())
+    }
+
+    /// Lets the first actor of the cycle retry its lock for `limit`. Returns whether the deadlock persists.
+    async fn retry_for(&mut self, limit: Duration, cycle: &[Wait]) -> Result<bool, Halt> {
         let (began, mut others_tried) = (Instant::now(), Instant::now());
         let bystanders =
             HeldWork::of_others(&self.state, |other| cycle.iter().all(|wait| wait.actor != other));
         for tries in 0.. {
-            let is_last = is_known || began.elapsed() > limit;
+            let is_last = began.elapsed() >= limit;
             let mut waiters = &cycle[..1];
             if others_tried.elapsed() > OTHERS_PAUSE {
                 others_tried = Instant::now();
                 waiters = cycle;
+                self.state.rig.fallback.note_progress();
             }
             let goes_on = self.try_again(waiters).await?;
             bystanders.excuse_timeouts(&mut self.state);
             if !goes_on {
-                return Ok(());
+                return Ok(false);
             } else if is_last {
                 break;
             } else if tries > QUICK_TRIES {
                 self.state.rig.wait_until(TRY_PAUSE, |_| false).await?;
             }
         }
-        self.state.timing.loops.deadlocked.insert(name);
-        self.deadlocks.0.insert(cycle[0].step);
-        if cycle.iter().all(|wait| wait.key.is_none() || self.deadlocks.0.contains(&wait.step)) {
-            self.deadlocks.0.clear();
-            end_deadlock(&mut self.state, cycle, expiry);
-        }
-        Ok(())
+        Ok(true)
     }
 
     /// Lets each waiting actor retry its Redis lock once. Returns whether the deadlock persists.
@@ -112,7 +148,7 @@ impl Run<'_> {
 
 /// Breaks a deadlock by expiring a lock with a short TTL, or aborts the run if there is none.
 fn end_deadlock(state: &mut RunState, cycle: &[Wait], expiry: Option<(Duration, Key)>) {
-    if let Some((time, key)) = expiry.filter(|(time, _)| *time <= waits::LOOP) {
+    if let Some((time, key)) = expiry.filter(|(time, _)| *time <= patience(state)) {
         let changes = state.rig.fleet.redis().map(|server| server.expire(std::slice::from_ref(&key)));
         let expired = Command::expiry(vec![key], changes.unwrap_or_default());
         state.add_step(cycle[0].actor, Fault::TimePasses(Vec::new(), time));
@@ -124,6 +160,6 @@ fn end_deadlock(state: &mut RunState, cycle: &[Wait], expiry: Option<(Duration, 
     state.record.note_abort(Abort::Deadlock(format!(
         "{} wait for each other, and none gave up within {}",
         names.join(" and "),
-        span(waits::LOOP)
+        span(patience(state))
     )));
 }
