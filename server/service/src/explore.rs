@@ -78,6 +78,8 @@ pub struct Explorer<'w> {
     options: &'w Options,
     budget: Budget,
     has_begun: bool,
+    /// Whether the user has been told which wait of their code slows the search.
+    has_named_wait: bool,
     attempt: Attempt,
     announcer: Announcer,
     /// Serves the runs that a user requests from the dashboard or steps through. `None` in a plain test.
@@ -241,6 +243,7 @@ impl<'w> Explorer<'w> {
             evaluator: RunEvaluator::new(world),
             options,
             has_begun: false,
+            has_named_wait: false,
             announcer: Announcer::new(options),
             attempt: Attempt::default(),
             desk: None,
@@ -254,6 +257,17 @@ impl<'w> Explorer<'w> {
         let mut text = text.to_owned();
         self.evaluator.runner.world.secrets.mask(&mut text);
         notify(&text);
+    }
+
+    /// Tells the user once, while the search goes on, if it spends its time in a wait of their code.
+    fn name_slowest_wait(&mut self) {
+        if !self.has_named_wait
+            && self.attempt.findings.shown().is_none()
+            && let Some(advice) = self.evaluator.runner.timing.delays.advice(self.budget.elapsed())
+        {
+            self.has_named_wait = true;
+            self.notify(&advice);
+        }
     }
 
     /// Records why the verdict is inconclusive, without blaming a particular process.
@@ -361,6 +375,7 @@ impl<'w> Explorer<'w> {
             let Some(search) = &mut self.attempt.search else { break };
             search.record(plan, outcome);
             progress(self.budget.progress(search.pending()));
+            self.name_slowest_wait();
             self.serve_requests().await?;
         }
         // Skip stress runs after an unconfirmed serial violation, which they would only reproduce.

@@ -29,6 +29,7 @@ mod clients;
 pub mod clock;
 mod deadlines;
 mod deadlocks;
+mod delays;
 mod deliveries;
 mod doubts;
 mod ending;
@@ -69,6 +70,7 @@ use clients::Clients;
 use clock::{Clock, Deadline, Horizon, SHORT_DELAY};
 use deadlines::Deadlines;
 use deadlocks::Deadlocks;
+use delays::Delay;
 use deliveries::Deliveries;
 pub use ending::Reading;
 use inbox::Inbox;
@@ -284,10 +286,14 @@ impl<'r> Run<'r> {
             Action::Send => self.send(actor).await?,
             Action::Respond => self.respond(actor).await?,
             Action::Release(channel) => self.start(actor, channel).await,
-            Action::Repeat(channel) => match deadlocks::cycle_of(&self.state, actor) {
-                Some(cycle) => self.wait_in_deadlock(actor, &cycle).await?,
-                None => self.repeat(actor, channel).await?,
-            },
+            Action::Repeat(channel) => {
+                let since = Instant::now();
+                match deadlocks::cycle_of(&self.state, actor) {
+                    Some(cycle) => self.wait_in_deadlock(actor, &cycle).await?,
+                    None => self.repeat(actor, channel).await?,
+                }
+                Delay::Retries.note(&mut self.state, actor, since);
+            }
             Action::Poll(round) => self.poll(actor, round).await?,
             Action::Deliver(_) | Action::DeliverBatch(..) | Action::DeliverWithNext(_) => {
                 self.deliver(actor, action).await?

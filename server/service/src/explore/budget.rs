@@ -50,6 +50,11 @@ impl Budget {
             .saturating_sub(self.grace.get())
     }
 
+    /// The time since the setup began.
+    pub fn elapsed(&self) -> Duration {
+        self.started.elapsed()
+    }
+
     /// Completes when the search must end even in the middle of a run.
     pub fn cutoff(&self) -> impl Future<Output = ()> + use<> {
         let (mut first_run, max_time) = (self.first_run.subscribe(), self.max_time);

@@ -112,6 +112,8 @@ impl<'a> Report<'a> {
             sampled.notes(world, &attempt.findings, verdict)
         } else {
             let mut notes = notes::of_search(evaluator, attempt, verdict);
+            let slowest_wait = evaluator.runner.timing.delays.advice(self.budget.elapsed());
+            notes.extend(slowest_wait.filter(|_| verdict != Verdict::Broken));
             notes.iter_mut().for_each(|note| secrets.mask(note));
             notes
         };

@@ -12,6 +12,7 @@ use std::collections::BTreeMap;
 use broker::{Broker, Debt, Delivery, Step};
 use tokio::time::Instant;
 
+use super::delays::Delay;
 use super::inbox::Inbox;
 use super::waiting::Watch;
 use super::{Choice, Halt, RunState, pauses};
@@ -137,6 +138,9 @@ impl Deliveries {
             state.rig.brokers.change(|broker| broker.dismiss_fetches(process));
             pause = FETCH_PAUSE_MAX.min(2 * pause);
         }
+        if !watch.has_progress(state.rig) && state.rig.brokers.ask(Broker::paused_backlogs).is_empty() {
+            Delay::Silence.note(state, actor, since);
+        }
         let has_commit = state.held_work(actor).iter().any(|(_, operation)| operation.key == commit_key());
         if has_commit && since.elapsed() > LATE_COMMIT { learn_timer(state, process) } else { Ok(()) }
     }
@@ -176,6 +180,7 @@ pub async fn await_receiver(
         state.rig.gate().dismiss_polls(process);
         state.rig.wait_until(DISMISS_PAUSE, can_deliver).await?;
     }
+    Delay::Poll.note(state, actor, since);
     Ok(())
 }
 
@@ -204,6 +209,7 @@ pub async fn await_rejoin(state: &mut RunState<'_>, watch: &Watch) -> Result<boo
         state.rig.brokers.change(|broker| broker.dismiss_fetches(process));
         state.rig.gate().dismiss_polls(process);
         if watch.wait_or(state.rig, DISMISS_PAUSE, is_back).await? {
+            Delay::Rebalance.note(state, watch.actor(), watch.since());
             return Ok(true);
         }
     }

@@ -16,6 +16,7 @@ use broker::{Act, Broker, Debt, Protocol, PublishError};
 use script::Failure;
 use tokio::time::Instant;
 
+use super::delays::Delay;
 use super::retries::HeldWork;
 use super::waiting::Watch;
 use super::{Action, Choice, Halt, Run, RunState};
@@ -143,10 +144,12 @@ impl Downtime {
             Some(Reaction::Outlasts) => Duration::ZERO,
             Some(Reaction::FallsSilent(after)) => after,
         };
+        let began = Instant::now();
         let (retries, last_retry) = self.fail_retries(state, length, ending).await?;
         state.rig.brokers.change(Broker::end_outage);
         let has_lost_queues = !consumes_again(state.rig, self.process);
         let reaction = if !length.is_zero() && ending.has_come(state.rig) {
+            Delay::Outage.note(state, self.actor, began);
             Reaction::GoesOn
         } else {
             self.strikes_left = 0;

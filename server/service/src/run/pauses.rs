@@ -11,6 +11,7 @@ use script::Failure;
 use tokio::time::Instant;
 
 use super::RunState;
+use super::delays::Delay;
 use super::waiting::Watch;
 use crate::limits::CACHED_MAX;
 use crate::limits::waits::{DISMISS_PAUSE, PARTITION_PAUSE, POLL_ALLOWANCE};
@@ -50,6 +51,7 @@ pub async fn await_resume(state: &mut RunState<'_>, paused: &[(usize, String)]) 
         state.rig.brokers.change(|broker| broker.dismiss_fetches(process));
         let is_surprised = state.rig.wait_until(DISMISS_PAUSE, |rig| rig.router().surprise.is_some()).await?;
         if is_surprised || state.rig.brokers.ask(Broker::paused_backlogs) != paused || state.notice_exit() {
+            Delay::Pause.note(state, actor, since);
             return Ok(true);
         }
         state.timing.pauses.has_waited_in_vain = since.elapsed() > limit;

@@ -8,6 +8,7 @@ use broker::{Broker, Delivery};
 use script::Failure;
 use tokio::time::Instant;
 
+use super::delays::Delay;
 use super::inbox::Inbox;
 use super::leases::{Aging, Holder, Written};
 use super::statements::{Completed, ambiguous_parses, prepare_ahead};
@@ -55,7 +56,9 @@ impl Run<'_> {
     }
 
     pub(super) async fn poll(&mut self, actor: ActorId, round: RoundId) -> Result<(), Failure> {
+        let since = Instant::now();
         if let Some((channel, answer)) = self.workers.await_poll(&mut self.state, actor, round).await? {
+            Delay::Poll.note(&mut self.state, actor, since);
             self.begin_job(actor, Some(round), answer);
             self.state.rig.gate().unpark(channel, actor);
             self.start(actor, channel).await;

@@ -3,6 +3,7 @@
 use std::collections::{HashMap, HashSet};
 use std::time::Duration;
 
+use super::delays::Delays;
 use super::leases::PassingStates;
 use super::outages::KnownOutages;
 use super::pauses::KnownPauses;
@@ -48,6 +49,7 @@ pub struct Timing {
     pub(super) job_shapes: HashSet<u64>,
     pub(super) loops: KnownLoops,
     pub(super) pauses: KnownPauses,
+    pub delays: Delays,
     pub outages: KnownOutages,
     /// How long new work waits after a fault, so that a circuit breaker can close.
     pub pause_after_fault: Duration,
@@ -121,8 +123,9 @@ impl Timing {
 
     /// Discards the learned timing, which may have attributed a poller's statements to other actors.
     pub fn forget(&mut self) {
-        let Self { surprises, doubts, outages, pause_after_fault, rests, .. } = std::mem::take(self);
+        let Self { delays, surprises, doubts, outages, pause_after_fault, rests, .. } = std::mem::take(self);
         *self = Self {
+            delays,
             surprises,
             doubts,
             outages,

@@ -12,6 +12,7 @@ use script::Failure;
 use tokio::time::Instant;
 
 use super::clients::response_choice;
+use super::delays::Delay;
 use super::deliveries::Deliveries;
 use super::timing::Continuation;
 use super::{Halt, RunState, Workers};
@@ -144,6 +145,7 @@ impl Waiter {
             if !watch.has_progress(state.rig) {
                 break;
             }
+            Delay::Silence.note(state, actor, watch.since);
         }
         Ok(None)
     }
@@ -227,6 +229,7 @@ async fn await_owed(state: &mut RunState<'_>, watch: &Watch, state_hash: u64) ->
         }
         if watch.has_progress(state.rig) || state.rig.fleet.exit_of(process).is_some() {
             state.timing.longest_silence = state.timing.longest_silence.max(since.elapsed());
+            Delay::Silence.note(state, actor, since);
             note_made_up_reply(state, actor, state_hash, got_made_up_reply(state.rig));
             return Ok(true);
         }

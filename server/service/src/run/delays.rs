@@ -1,0 +1,76 @@
+//! Adds up the time that runs spend in the tested code's own waits, so that a slow search can name them.
+
+use std::collections::HashMap;
+use std::time::Duration;
+
+use tokio::time::Instant;
+
+use super::RunState;
+use crate::limits::CACHED_MAX;
+use crate::report::doubt::span;
+use crate::step::{ActorId, StepBody};
+
+/// A shorter delay is probably computation.
+const DELAY_MIN: Duration = Duration::from_millis(150);
+/// A wait is named once it has taken this long in all, and [`SHARE_MIN`] of the test's time.
+const TOTAL_MIN: Duration = Duration::from_secs(10);
+const SHARE_MIN: f64 = 0.25;
+
+/// The kinds of wait in the tested code.
+#[derive(Clone, Copy)]
+pub enum Delay {
+    Silence,
+    Poll,
+    Retries,
+    Outage,
+    Pause,
+    Rebalance,
+}
+
+/// The total time and the number of waits, by process, occasion and the setting to shorten.
+#[derive(Default)]
+pub struct Delays(HashMap<(String, String, &'static str), (Duration, u32)>);
+
+impl Delays {
+    /// Names the wait that took the most time, if that is much of the `elapsed` time.
+    pub fn advice(&self, elapsed: Duration) -> Option<String> {
+        let ((process, occasion, setting), (total, count)) = self.0.iter().max_by_key(|(_, sum)| **sum)?;
+        let each = (*total / *count).as_secs_f64();
+        (*total >= TOTAL_MIN.max(elapsed.mul_f64(SHARE_MIN))).then(|| {
+            format!(
+                "Waiting for {process} took {}: about {each:.1} s each time {occasion}. To make the test faster, \
+                 shorten {setting}.",
+                span(*total)
+            )
+        })
+    }
+}
+
+impl Delay {
+    /// Records that the run has waited for the actor from `since` until now.
+    pub fn note(self, state: &mut RunState, actor: ActorId, since: Instant) {
+        let time = since.elapsed();
+        if time < DELAY_MIN || state.timing.delays.0.len() >= CACHED_MAX {
+            return;
+        }
+        let last = match state.record.steps().iter().rfind(|step| step.actor == actor).map(|step| &step.body)
+        {
+            Some(StepBody::Broker(step)) if step.is_delivery() => "a message arrives".to_owned(),
+            Some(StepBody::Broker(_)) => "a publish or an acknowledgement".to_owned(),
+            Some(StepBody::Fault(_)) | None => "a fault".to_owned(),
+            Some(body) => format!("`{}`", body.outline()),
+        };
+        let (occasion, setting) = match self {
+            Self::Silence => (format!("after {last}"), "the sleep, timer or slow work at that point"),
+            Self::Poll => ("before its next poll".into(), "its polling interval"),
+            Self::Retries => (format!("it repeats {last}"), "the timeout of that lock or retry loop"),
+            Self::Outage => ("a call or a publish fails".into(), "its retries and their backoff"),
+            Self::Pause => ("it pauses a partition".into(), "that pause"),
+            Self::Rebalance => ("its group rebalances".into(), "its heartbeat.interval.ms"),
+        };
+        let process = state.rig.cast.title(state.rig.cast.first_twin(state.place_of(actor)));
+        let (total, count) = state.timing.delays.0.entry((process, occasion, setting)).or_default();
+        *total += time;
+        *count += 1;
+    }
+}
