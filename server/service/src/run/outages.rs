@@ -304,7 +304,9 @@ impl Run<'_> {
         let (actor, process, began) = (*actor, *process, Instant::now());
         // Cache reactions per job, since retry limits may differ. A Kafka producer has only one limit.
         let work = (downtime.server != Server::Broker(Protocol::Kafka)).then_some(downtime.work);
-        let place = hash((place_in_code(state, actor, id), work, error));
+        let mut place = hash((place_in_code(state, actor, id), work, error));
+        let shape = state.router().operation(id).map(|operation| operation.shape);
+        let blocks_polling = state.is_worker(actor) && state.rig.brokers.debt(process) == Some(Debt::Poll);
         let ends_job = |round: &RoundId| {
             !state.round(*round).races_with_itself() && state.router().parked(process, *round).is_none()
         };
@@ -318,6 +320,13 @@ impl Run<'_> {
         let paused = HeldWork::of_others(state, |other| other != actor);
         let is_brief = state.record.variation().has_brief_outage || state.record.variation().refuses_publish;
         let Some(mut outage) = state.rig.gate().fail(id, *error, is_brief) else { return Ok(None) };
+        if blocks_polling {
+            state.rig.await_idle(process).await?;
+            if state.rig.brokers.debt(process) == Some(Debt::Delete) && !ending.has_come(state.rig) {
+                // The handler has left its message to SQS. One full wait shows whether it retries all the same.
+                place = hash(("polls again", state.line_of(actor), shape, error));
+            }
+        }
         match &mut outage {
             _ if is_brief => downtime.strikes_left = 0,
             // A fire-and-forget publisher never sees the error, so it does not retry.
