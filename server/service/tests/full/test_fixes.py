@@ -318,14 +318,14 @@ class Workers(FixCase):
         self.assertEqual(self.assert_fixes("HOLD_LOCK", *ways)["anomaly"], "lock released before the work was done")
 
     def test_relays_that_overtake_each_other(self) -> None:
-        def relays(*poll: Step) -> Table:
+        def relays(poll: Step) -> Table:
             in_order = "select string_agg(body->>'id', '' order by number) = '12' from interleave.calls"
-            relay = worker(transaction(*poll, call(), MARK_SENT), copies=2)
+            relay = worker(transaction(poll, call(), MARK_SENT), copies=2)
             return scripted(sql=f"{OUTBOX} insert into outbox values (1), (2)", invariant=in_order, worker=[relay])
 
         next_free, in_turn = need(f"{NEXT_EVENT} for update skip locked"), need(f"{NEXT_EVENT} for update")
-        is_due = need("select where not exists (select from outbox where id < %(id)s and not is_sent)")
-        self.assert_fixes("KEEP_ORDER", relays(next_free), relays(in_turn), relays(next_free, is_due))
+        if_due = need(f"select id from outbox where not is_sent and id = ({NEXT_EVENT}) for update skip locked")
+        self.assert_fixes("KEEP_ORDER", relays(next_free), relays(in_turn), relays(if_due))
 
     def test_cursor(self) -> None:
         each_once = rule("select count(*) = 2 and count(distinct body) = 2 from interleave.calls")
