@@ -100,6 +100,10 @@ pub struct Step {
     pub subject: String,
     /// The queues and partitions whose order it changes or depends on. Steps that share none commute.
     pub places: Vec<String>,
+    /// The topic of a received Kafka record.
+    pub topic: Option<String>,
+    /// The key of a received Kafka record.
+    pub key: Option<Bytes>,
 }
 
 impl Step {
@@ -112,6 +116,8 @@ impl Step {
             messages: Vec::new(),
             subject: String::new(),
             places: Vec::new(),
+            topic: None,
+            key: None,
         }
     }
 

@@ -251,6 +251,8 @@ impl Logs {
         let mut step = Step::receive(Act::Receive, record, index < cursor.delivered, &source);
         step.subject = partition_id.to_string();
         step.places = vec![partition_id.to_string()];
+        step.topic = Some(partition_id.topic.clone());
+        step.key.clone_from(&record.draft.key);
         if let Some(assignment) = self.assignment_step(member, partition_id) {
             step = Step { messages: step.messages, ..assignment };
         }

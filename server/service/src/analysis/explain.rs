@@ -27,6 +27,7 @@ mod races;
 mod reads;
 mod relevance;
 mod retries;
+mod sagas;
 mod sql;
 mod stuck;
 mod summary;
@@ -190,7 +191,9 @@ fn diagnoses(history: &History) -> Vec<(Option<Pattern>, Candidate)> {
         .chain(races.into_iter().map(|(_, candidate)| refined(candidate)))
         .chain(patterns::dropped_update(history).map(named))
         .chain(locks::fatal_conflict(history).map(named))
-        .chain(order::overtaken(history).map(reordered));
+        .chain(order::overtaken(history).map(reordered))
+        .chain(messages::out_of_sequence(history).map(named))
+        .chain(reads::lagging_view(history).map(named));
     let mut found: Vec<(Option<Pattern>, Candidate)> = Vec::new();
     for (pattern, candidate) in all {
         if found.len() < CANDIDATES_MAX && found.iter().all(|(_, other)| other.test != candidate.test) {
@@ -203,6 +206,7 @@ fn diagnoses(history: &History) -> Vec<(Option<Pattern>, Candidate)> {
         .or_else(|| patterns::call_before_commit(history).map(named))
         .or_else(|| messages::duplicate(history).map(refined))
         .or(rollback.map(|(found, _)| named(found)))
+        .or_else(|| sagas::missing_compensation(history).map(named))
         .or_else(|| order::delivered_out_of_order(history).map(reordered));
     let is_fault_explained = found.iter().any(|(_, candidate)| candidate.test == CauseTest::WithoutFault);
     let last = last.or_else(|| faults::fault_alone(history).filter(|_| !is_fault_explained).map(refined));

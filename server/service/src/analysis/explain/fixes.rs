@@ -4,6 +4,7 @@
 //! - A rollback undoes no call and no publish. After one of those, neither a retry nor ON CONFLICT is advised.
 
 mod atomicity;
+mod ordering;
 mod registry;
 
 use registry::Fix;
@@ -48,7 +49,7 @@ pub fn choose(history: &History, pattern: Option<Pattern>, candidate: &Candidate
         (CauseKind::AcknowledgedBeforeWork, _) if case.is_of_consumer() => Some(registry::ACKNOWLEDGE_LAST),
         (CauseKind::AcknowledgedBeforeWork, _) => Some(registry::MARK_LAST),
         (CauseKind::ReadSkew, _) => Some(registry::ONE_SNAPSHOT),
-        (CauseKind::StaleOverwrite, _) => Some(registry::VERSION_CHECK),
+        (CauseKind::StaleOverwrite, _) => ordering::for_overwrite(history, case.cause),
         (CauseKind::QueuedBeforeCommit, _) => Some(registry::ENQUEUE_WITH_COMMIT),
         (CauseKind::LeaseLost, _) => Some(registry::FENCING_TOKEN),
         (CauseKind::EventLost, _) => Some(registry::OUTBOX),
@@ -67,7 +68,14 @@ struct Case<'h, 'a> {
 impl<'a> Case<'_, 'a> {
     fn for_pattern(&self, pattern: Pattern, candidate: &Candidate) -> Option<Fix> {
         match pattern {
-            Pattern::Reordered => Some(registry::KEEP_ORDER),
+            Pattern::Reordered => {
+                ordering::common_key(self.history, self.cause).or(Some(registry::KEEP_ORDER))
+            }
+            Pattern::OutOfSequence => {
+                ordering::common_key(self.history, self.cause).or(Some(registry::APPLY_IN_SEQUENCE))
+            }
+            Pattern::NoCompensation => Some(registry::COMPENSATE),
+            Pattern::LaggingView => Some(registry::READ_THE_SOURCE),
             Pattern::IgnoredRowCount if self.cause.kind == Some(CauseKind::LostUpdate) => {
                 self.can_retry().then_some(registry::RETRY_IF_NO_ROW)
             }
@@ -121,10 +129,14 @@ impl<'a> Case<'_, 'a> {
         }
         let is_poll = history.kind(race.read) == ActorKind::Worker
             && history.task(race.read).first() == Some(&race.read);
+        let is_committed = |step: &usize| history.is_effect(*step) && history.commit(*step) < Some(action);
+        let has_committed =
+            history.after(race.read).iter().take_while(|step| **step < action).any(is_committed);
         let only_rewrites = !has_sent && self.rewrites_in_transaction(race);
         Some(match kind {
             CauseKind::HandledTwice if is_poll => registry::CLAIM_ROWS,
             CauseKind::LostUpdate if only_rewrites => registry::LOCK_OR_ONE_UPDATE,
+            CauseKind::LostUpdate if !has_sent && !has_committed => registry::VERSION_OR_LOCK,
             CauseKind::CheckThenAct if only_rewrites => registry::LOCK_OR_CHECK_AGAIN,
             _ => registry::LOCK_IN_TRANSACTION,
         })

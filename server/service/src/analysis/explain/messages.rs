@@ -1,23 +1,32 @@
-//! Explains what deliveries do without a race: a duplicate takes effect again, or an older message overwrites a newer.
+//! Explains what deliveries do without a race: a duplicate takes effect again, or an older message follows a newer.
 
 use script::{Cause, CauseKind};
 
 use super::brokers::{delivery_of, was_delayed};
 use super::effects::Effect;
 use super::history::History;
-use super::relevance::{changed_columns, is_same_row};
+use super::patterns::Pattern;
+use super::reads::find_cell;
+use super::relevance::{changed_columns, is_same_row, number};
 use super::{Candidate, CauseTest, order};
-use crate::step::ActorKind;
+use crate::step::rows::{Row, RowChange};
+use crate::step::{ActorKind, StepBody};
 
 /// The most writes, calls and publishes of message handlers that are compared pairwise.
 const EFFECTS_MAX: usize = 200;
 
+fn is_delivered(history: &History, step: usize) -> bool {
+    history.kind(step) == ActorKind::Delivery || delivery_of(history, step).is_some()
+}
+
 /// All pairs of writes, calls or publishes made for two different message deliveries, in commit order.
 fn pairs<'h, 'a>(history: &'h History<'a>) -> Vec<(&'h Effect<'a>, &'h Effect<'a>)> {
-    let is_delivered = |effect: &&Effect| {
-        history.kind(effect.step) == ActorKind::Delivery || delivery_of(history, effect.step).is_some()
-    };
-    let effects: Vec<&Effect> = history.effects.iter().filter(is_delivered).take(EFFECTS_MAX).collect();
+    let effects: Vec<&Effect> = history
+        .effects
+        .iter()
+        .filter(|effect| is_delivered(history, effect.step))
+        .take(EFFECTS_MAX)
+        .collect();
     let all = effects.iter().flat_map(|first| effects.iter().map(move |second| (*first, *second)));
     all.filter(|(first, second)| {
         first.commit < second.commit && history.task(first.step) != history.task(second.step)
@@ -25,16 +34,18 @@ fn pairs<'h, 'a>(history: &'h History<'a>) -> Vec<(&'h Effect<'a>, &'h Effect<'a
     .collect()
 }
 
-/// A sort key for when the message that caused `effect` was published: its number, or its test file line.
-fn rank(history: &History, effect: &Effect) -> usize {
-    delivery_of(history, effect.step).map_or(history.steps[effect.step].line, |(_, message)| message)
+/// A sort key for when the message that caused `step` was published: its number, or its test file line.
+fn rank(history: &History, step: usize) -> usize {
+    delivery_of(history, step).map_or(history.steps[step].line, |(_, message)| message)
 }
 
 /// Finds a message that took effect twice. No rerun tests this, so the effect must relate to the violation.
 pub fn duplicate(history: &History) -> Option<Candidate> {
     let (first, again) = pairs(history)
         .into_iter()
-        .filter(|(first, again)| rank(history, first) == rank(history, again) && first.shape == again.shape)
+        .filter(|(first, again)| {
+            rank(history, first.step) == rank(history, again.step) && first.shape == again.shape
+        })
         .filter(|(_, again)| again.makes_a_difference() && again.weight(&history.relevance) > 0)
         .max_by_key(|(_, again)| again.weight(&history.relevance))?;
     let (one, other) = (history.name(first.step), history.name(again.step));
@@ -50,7 +61,7 @@ pub fn duplicate(history: &History) -> Option<Candidate> {
 pub fn stale_overwrite(history: &History) -> Option<(u32, Candidate)> {
     let mut overwrites = Vec::new();
     for (newer, older) in pairs(history) {
-        if rank(history, older) >= rank(history, newer) {
+        if rank(history, older.step) >= rank(history, newer.step) {
             continue;
         }
         for change in history.changes(older.step) {
@@ -99,4 +110,94 @@ pub fn stale_overwrite(history: &History) -> Option<(u32, Candidate)> {
         history.relevance.of_change(change),
         Candidate { cause: cause.with_kind(CauseKind::StaleOverwrite), test },
     ))
+}
+
+/// Whether the write `older` builds on the row's old value, or sets a column that the write `newer` leaves alone.
+pub fn carries_change(history: &History, older: usize, newer: usize) -> bool {
+    let (sql, newer_sql) = (history.sql(older), history.sql(newer));
+    let is_change = |change: &RowChange, column: usize| {
+        let name = &change.table.columns[column].name;
+        let (old, new) = (number(change.old.as_ref(), column), number(change.new.as_ref(), column));
+        let is_read =
+            |step: &usize| *step < older && has_read(history, *step, change, change.old.as_ref(), column);
+        let is_computed = new.is_some_and(|new| !is_in_message(history, older, new))
+            && history.task(older).iter().any(is_read);
+        // An ORM counts a row's updates in such a column.
+        let is_lock_version = old.map(|old| old + 1.0) == new && name.to_lowercase().ends_with("version");
+        sql.names(name) && !is_lock_version && (is_computed || !sql.replaces(name) || !newer_sql.names(name))
+    };
+    let mut changes = history.changes(older).iter();
+    changes.any(|change| changed_columns(change).into_iter().any(|column| is_change(change, column)))
+}
+
+/// Whether the statement at `step` returned this cell of `row`.
+fn has_read(history: &History, step: usize, change: &RowChange, row: Option<&Row>, column: usize) -> bool {
+    let Some((statement, row)) = history.statement(step).zip(row) else { return false };
+    let is_renamed = |result: &Row| row.get(column).is_some_and(|value| result.contains(value));
+    find_cell(statement, change, row, column).is_some()
+        || history.sql(step).names(&change.table.columns[column].name)
+            && statement.rows.iter().any(is_renamed)
+}
+
+/// Whether the message that led to `step` contains this number.
+fn is_in_message(history: &History, step: usize, value: f64) -> bool {
+    let body = match history.task(step).first().map(|first| &history.steps[*first].body) {
+        Some(StepBody::Request(request)) => request.body.as_bytes(),
+        Some(StepBody::Broker(delivery)) => delivery.body.as_deref().unwrap_or_default(),
+        _ => return false,
+    };
+    let is_separator = |letter: char| !letter.is_ascii_digit() && !"-.".contains(letter);
+    String::from_utf8_lossy(body).split(is_separator).any(|word| word.parse::<f64>() == Ok(value))
+}
+
+/// Finds an older message that came to a row after a newer one, and whose change was then skipped or applied late.
+pub fn out_of_sequence(history: &History) -> Option<(Pattern, Candidate)> {
+    let delivered = || (0..history.steps.len()).filter(|step| is_delivered(history, *step)).take(EFFECTS_MAX);
+    let candidate =
+        delivered().filter(|newer| !history.has_fault() && history.is_effect(*newer)).find_map(|newer| {
+            let change = history.changes(newer).first().filter(|own| history.relevance.of_change(own) > 0)?;
+            let mut older = delivered().filter(|step| rank(history, *step) < rank(history, newer));
+            older.find_map(|older| late_change(history, older, newer, change))
+        })?;
+    Some((Pattern::OutOfSequence, candidate))
+}
+
+/// Explains the statement `older`, if its message first came to the row after the write `newer` had committed.
+fn late_change(history: &History, older: usize, newer: usize, change: &RowChange) -> Option<Candidate> {
+    let (table, task, commit) = (&change.table, history.task(older), history.commit(newer)?);
+    let is_look =
+        |step: &usize| rank(history, *step) == rank(history, older) && history.sql(*step).names(&table.name);
+    if older < commit || !is_look(&older) || (0..commit).any(|step| is_look(&step)) {
+        return None;
+    }
+    let writes_row = |step: usize| history.changes(step).iter().any(|own| is_same_row(own, change));
+    let checks = |column: usize| match history.statement(older).and_then(|own| own.row_count) {
+        Some(0) => history.sql(older).filters_by(&table.columns[column].name),
+        _ => has_read(history, older, change, change.new.as_ref(), column),
+    };
+    // A message that only reads the row, or runs other code, is no event of the same entity.
+    let is_same_handler =
+        history.task(newer).iter().any(|step| history.sql(*step).shape() == history.sql(older).shape());
+    let written =
+        if change.old.is_some() { changed_columns(change) } else { (0..table.columns.len()).collect() };
+    let outcome = if writes_row(older) && carries_change(history, older, newer) {
+        "applied its change out of order"
+    } else if (is_same_handler || history.sql(older).verb().is_some())
+        && !task.iter().any(|step| writes_row(*step))
+        && written.into_iter().any(checks)
+    {
+        "skipped its change"
+    } else {
+        return None;
+    };
+    let (start, late) = (*history.task(newer).first()?, history.name(older));
+    let test = match history.actor(older) == history.actor(newer) {
+        true => history.evidence.serial_differences.map(|_| CauseTest::None)?,
+        false => CauseTest::Delay { step: start, until: *task.last()? },
+    };
+    let sentence = format!(
+        "{late} handled an older message after a newer one had changed `{}`, and {outcome}.",
+        table.name
+    );
+    Some(Candidate { cause: Cause::new(sentence, vec![start, newer, commit, *task.first()?, older]), test })
 }

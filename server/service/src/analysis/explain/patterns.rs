@@ -47,12 +47,15 @@ pub enum Pattern {
     CallBeforeCommit,
     LockOrder,
     BlockedQueue,
+    OutOfSequence,
+    NoCompensation,
+    LaggingView,
 }
 
 impl Pattern {
     pub fn name(self) -> &'static str {
         match self {
-            Self::Reordered => "reordering",
+            Self::Reordered | Self::OutOfSequence => "reordering",
             Self::EarlyWebhook | Self::EarlyMessage => Self::Reordered.name(),
             Self::LockUpgrade => CauseKind::Deadlock.name(),
             Self::RefusedLock => "lock not available",
@@ -74,6 +77,8 @@ impl Pattern {
             Self::EndlessClaim => "claim never released",
             Self::CallBeforeCommit => "call before the commit",
             Self::LockOrder => CauseKind::Deadlock.name(),
+            Self::NoCompensation => "missing compensation",
+            Self::LaggingView => "read before the view was updated",
             Self::BlockedQueue => "poison message",
         }
     }

@@ -7,6 +7,7 @@ use script::{Cause, CauseKind};
 use super::brokers::{delivery_of, publish_of};
 use super::effects::verb;
 use super::history::History;
+use super::patterns::Pattern;
 use super::relevance::{cell, changed_columns, is_number, is_same_row, is_time};
 use super::{Candidate, CauseTest};
 use crate::step::rows::{Row, RowChange};
@@ -51,6 +52,34 @@ pub fn stale_reads(history: &History) -> Vec<(u32, Candidate)> {
     let best = found.first().map_or(0, |(weight, _)| *weight);
     found.retain(|(weight, _)| *weight > 0 && 2 * weight > best);
     found
+}
+
+/// Finds a client that read a view after its own write, but before a worker had copied that write to the view.
+pub fn lagging_view(history: &History) -> Option<(Pattern, Candidate)> {
+    history.evidence.missed.iter().take(PAIRS_MAX).find_map(|&(read, copy)| {
+        let only_reads = history.sql(read).verb().is_none()
+            && !history.task(read).iter().any(|step| history.is_effect(*step));
+        if history.kind(read) != ActorKind::Client || history.kind(copy) != ActorKind::Worker || !only_reads {
+            return None;
+        }
+        let (view, commit) = (&history.changes(copy).first()?.table, history.commit(copy)?);
+        let is_own = |step: &usize| history.actor(*step) == history.actor(read) && history.is_effect(*step);
+        let writes = || (0..read.min(copy)).filter(is_own).filter(|step| !history.changes(*step).is_empty());
+        // A table that the client writes itself is a source, and no view.
+        if writes().flat_map(|step| history.changes(step)).any(|own| own.table.oid == view.oid) {
+            return None;
+        }
+        let (client, worker) = (history.name(read), history.name(copy));
+        let sentence = format!(
+            "{client} read `{}` after its own write, but before {worker} had updated that table.",
+            view.name
+        );
+        let cause = Cause::new(sentence, vec![writes().next()?, read, copy, commit]);
+        Some((
+            Pattern::LaggingView,
+            Candidate { cause, test: CauseTest::Delay { step: read, until: commit } },
+        ))
+    })
 }
 
 /// Whether a result column names a table column, perhaps with an ORM's prefix, as in `Stock_id`.

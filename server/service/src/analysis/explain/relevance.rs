@@ -224,6 +224,10 @@ pub fn cell(row: &Row, column: usize) -> Option<&str> {
     row.get(column)?.as_deref()
 }
 
+pub fn number(row: Option<&Row>, column: usize) -> Option<f64> {
+    cell(row?, column)?.parse().ok()
+}
+
 pub fn is_number(table: &TableInfo, column: usize) -> bool {
     NUMBER_TYPES.contains(&table.columns[column].type_oid)
 }

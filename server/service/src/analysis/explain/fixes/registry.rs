@@ -32,7 +32,18 @@ impl Fix {
 pub const LOCK_OR_ONE_UPDATE: Fix =
     fix("lock the row when you read it (FOR UPDATE), or compute the new value in the UPDATE itself.")
         .recipe("row-locks")
-        .scene("lost-update");
+        .scene("row-lock");
+pub const VERSION_OR_LOCK: Fix = fix(
+    "check and raise a version in the UPDATE; if no row changes, roll back and read again. Or read the row \
+     with FOR UPDATE, in the transaction of the write.",
+)
+.recipe("optimistic-locking")
+.scene("lost-update");
+pub const READ_THE_SOURCE: Fix = fix(
+    "read the client's own write from the table that it wrote. Or wait until the view has the version that \
+     it wrote, and answer 503 if that takes too long.",
+)
+.scene("read-your-write");
 pub const LOCK_OR_CHECK_AGAIN: Fix = fix(
     "lock the row before you check it, or repeat the check in the write's WHERE and roll back if no row \
      changes.",
@@ -155,6 +166,23 @@ pub const VERSION_CHECK: Fix =
     fix("store each message's version, and write only if it is newer. Compare the two in the write's WHERE.")
         .recipe("version-check")
         .scene("late-event");
+pub const VERSION_ACROSS_PARTITIONS: Fix = fix(
+    "this key is in two partitions, which have no common order. Store each message's version, and write \
+     only if it is newer. Compare the two in the write's WHERE.",
+)
+.recipe("version-check")
+.scene("new-partition");
+pub const PARTITION_BY_KEY: Fix =
+    fix("publish the events of one entity in order and with one key, such as its id, so that they share a \
+     partition. A rebalance can repeat an event, so write only WHERE its version is newer.")
+    .recipe("version-check")
+    .scene("partitioning");
+pub const APPLY_IN_SEQUENCE: Fix = fix(
+    "each event carries a change, so skip none. Number an entity's events, lock its row, and apply only \
+     the next number. Keep an early event in a table until its turn, and drop a repeat.",
+)
+.recipe("early-events")
+.scene("gap");
 pub const KEEP_ORDER: Fix = fix(
     "handle the events of one key one at a time and in order, or keep one that comes early in a table, and \
      retry it from there once the older one is done.",
@@ -180,6 +208,12 @@ pub const SET_ASIDE: Fix = fix(
 // Work that is lost or half done
 
 pub const ONE_TRANSACTION: Fix = fix("commit both in one transaction.");
+pub const COMPENSATE: Fix = fix(
+    "when a later step is refused, undo the committed step in a new transaction. Record the undo in that \
+     transaction, and skip it if it is already recorded.",
+)
+.recipe("saga")
+.scene("compensation");
 pub const FINISH_ON_RETRY: Fix =
     fix("let the retry finish the rest, and make each step safe to repeat.").recipe("saga");
 pub const OUTBOX: Fix =

@@ -1,0 +1,34 @@
+//! Chooses the fix for messages that were handled out of order, by their partitions and by what they carry.
+
+use script::Cause;
+
+use super::registry::{self, Fix};
+use crate::analysis::explain::history::History;
+use crate::analysis::explain::messages::carries_change;
+
+/// The two records of a cause, if they came from different partitions of one topic.
+fn split_records<'a>(history: &History<'a>, cause: &Cause) -> Option<(&'a broker::Step, &'a broker::Step)> {
+    let steps = history.steps;
+    let mut records =
+        cause.steps.iter().filter_map(|step| steps[*step].broker()).filter(|own| own.topic.is_some());
+    let (one, other) = (records.next()?, records.next()?);
+    (one.topic == other.topic && one.subject != other.subject).then_some((one, other))
+}
+
+/// Advises a common key if the lack of one has put the records into different partitions.
+pub fn common_key(history: &History, cause: &Cause) -> Option<Fix> {
+    let (one, other) = split_records(history, cause)?;
+    (one.key.is_none() || one.key != other.key).then_some(registry::PARTITION_BY_KEY)
+}
+
+/// A version check drops the older message, so it is advised only if the newer one replaces all that it writes.
+pub fn for_overwrite(history: &History, cause: &Cause) -> Option<Fix> {
+    let mut writes = history.effects.iter().filter(|effect| cause.steps.contains(&effect.step));
+    let (one, other) = (writes.next()?, writes.next_back()?);
+    let (newer, older) = if one.commit < other.commit { (one, other) } else { (other, one) };
+    common_key(history, cause).or(Some(match split_records(history, cause) {
+        _ if carries_change(history, older.step, newer.step) => registry::APPLY_IN_SEQUENCE,
+        Some(_) => registry::VERSION_ACROSS_PARTITIONS,
+        None => registry::VERSION_CHECK,
+    }))
+}
