@@ -282,6 +282,14 @@ impl<'w> Explorer<'w> {
         };
         self.replace_attempt(Attempt::default());
         self.attempt.doubts.add(obstacle);
+        if let Some(record) = self.evaluator.runner.unacknowledged_run.take() {
+            self.budget.count_run();
+            self.attempt.keep(Finding::new(
+                Judged::by_invariants(record),
+                Violation::default(),
+                self.budget.runs(),
+            ));
+        }
         Ok(())
     }
 

@@ -59,6 +59,13 @@ impl Judge {
 }
 
 impl Judged {
+    /// Judges a run without comparing it to the serial orders.
+    pub fn by_invariants(mut record: Record) -> Self {
+        let ending =
+            Ending { invariants: record.invariants().to_vec(), tables: record.take_tables(), serial: None };
+        Self { record, ending, cells: Vec::new() }
+    }
+
     pub fn breaks_any(&self, names: &[String]) -> bool {
         self.ending.broken().iter().any(|name| names.contains(name))
     }

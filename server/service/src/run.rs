@@ -20,6 +20,7 @@
 //! | surprise | an operation that the scheduler did not expect, usually from a timer |
 //! | doubt, excuse | a reason not to trust a passing run (doubt) or a failing run (excuse) |
 
+mod acks;
 mod after;
 mod backoff;
 mod burst;
@@ -127,6 +128,8 @@ pub struct Runner<'w> {
     pub horizon: Horizon,
     /// Timestamp columns that simulated time must not shift, because they are data and not deadlines.
     pub fixed_columns: BTreeSet<ColumnId>,
+    /// The first serial run, if it ended the test because a consumer did not acknowledge its message.
+    pub unacknowledged_run: Option<Record>,
 }
 
 /// Per-run overrides of the behaviour that the test file specifies.
@@ -179,7 +182,13 @@ pub struct Run<'r> {
 impl<'w> Runner<'w> {
     pub fn new(world: &'w mut World) -> Self {
         let horizon = Horizon::of(&world.file);
-        Self { world, horizon, timing: Timing::default(), fixed_columns: BTreeSet::new() }
+        Self {
+            world,
+            horizon,
+            timing: Timing::default(),
+            fixed_columns: BTreeSet::new(),
+            unacknowledged_run: None,
+        }
     }
 
     /// Stops logging in again (resending the setup's requests) before each run, and restarts the search.

@@ -53,6 +53,10 @@ impl Baseline {
     pub async fn take(runner: &mut Runner<'_>, activity: &mut Activity) -> Result<Self, Halt> {
         runner.horizon = Horizon::of(&runner.world.file);
         let mut cold = run(runner).await?;
+        if let Some(doubt) = cold.stall().filter(|doubt| doubt.reason.is_missing_ack()).cloned() {
+            runner.unacknowledged_run = Some(cold);
+            return Err(runner.world.rig.give_up(doubt).into());
+        }
         let horizon_note = horizon::fit(runner, &cold).await?;
         if runner.horizon != Horizon::of(&runner.world.file) {
             runner.world.prefer_restart();

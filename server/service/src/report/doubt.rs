@@ -324,6 +324,10 @@ impl Status {
 }
 
 impl Reason {
+    pub fn is_missing_ack(&self) -> bool {
+        matches!(self, Self::Stall { stall: Stall::NoAck(_) | Stall::NoDelete, .. })
+    }
+
     pub fn at(self, line: usize) -> Doubt {
         Doubt { line, reason: self, output: String::new() }
     }
@@ -365,6 +369,7 @@ impl Reason {
         matches!(
             self,
             Self::MadeUpReply
+                | Self::Stall { .. }
                 | Self::NackCountDiffers
                 | Self::OutageHidden { .. }
                 | Self::RecoversSlowly { .. }

@@ -7,7 +7,7 @@ use script::Failure;
 use serde_json::{Value as Json, json};
 
 use super::record::{Abort, Record};
-use super::{Clock, Connector, Leases, RunState, doubts};
+use super::{Clock, Connector, Leases, RunState, acks, doubts};
 use crate::report::doubt::Reason;
 use crate::report::{EXIT_INVARIANT, STATUS_INVARIANT, STUCK_INVARIANT};
 use crate::step::BACKGROUND;
@@ -139,6 +139,9 @@ fn add_failures(state: &mut RunState) {
         }
         Some(Abort::Exit(exit)) => (EXIT_INVARIANT, Some(exit)),
         Some(Abort::Deadlock(waits)) => (STUCK_INVARIANT, Some(waits)),
+        Some(Abort::Stall { .. }) if !state.record.has_server_error() => {
+            (STUCK_INVARIANT, acks::excuse_missing_ack(state))
+        }
         _ => (STATUS_INVARIANT, state.record.take_server_error()),
     };
     if let Some(returned) = failure {

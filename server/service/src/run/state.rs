@@ -10,6 +10,7 @@ use std::process::ExitStatus;
 use std::time::Duration;
 
 use super::Timing;
+use super::acks::is_never_deleted;
 use super::record::{Abort, Record};
 use crate::file::Request;
 use crate::limits::waits;
@@ -308,6 +309,10 @@ impl<'r> RunState<'r> {
         let stall = match stall {
             Stall::SilentJob(waited) | Stall::SilentConsumer(waited) if self.has_met_outage(actor) => {
                 Stall::SilentAfterOutage(waited)
+            }
+            // After an outage, an open circuit breaker may be what refuses the message.
+            Stall::TooManyJobs if !self.record.has_outage() && is_never_deleted(self, actor) => {
+                Stall::NoDelete
             }
             other => other,
         };

@@ -223,6 +223,11 @@ impl StandIns {
             format!("{} was a stand-in. {proof}.", protocol.name())
         };
         let mut notes = self.shared.read().notes();
+        notes.extend(self.shared.read().group_without_commits().map(|group| {
+            format!(
+                "The group {group} did not acknowledge its records: it committed no offset during the test."
+            )
+        }));
         notes.extend(self.shared.protocols.borrow().iter().map(stand_in));
         let unread = Vec::from_iter(self.unread.iter().map(String::as_str)).join(", ");
         if !unread.is_empty() {

@@ -23,6 +23,7 @@ pub enum Stall {
     EndlessBurst,
     NoFetch(Duration),
     NoAck(Duration),
+    NoDelete,
     NoRejoin(Duration),
     NoResume { partition: String, waited: Duration },
     SilentConsumer(Duration),
@@ -92,8 +93,14 @@ impl fmt::Display for Stall {
             Self::NoFetch(waited) => write!(out, "did not ask for its next message within {waited:.1?}"),
             Self::NoAck(waited) => write!(
                 out,
-                "neither acknowledged nor rejected its message within {waited:.1?}. It must not wait for a batch, or for \
-                 a countdown as Celery's retry does; if it is only slow, raise timeout_ms"
+                "did not acknowledge or reject its message within {waited:.1?}. Acknowledge after the work on every \
+                 path, also for a duplicate. If the handler is only slow, or waits for a batch's timer or a countdown, \
+                 raise timeout_ms"
+            ),
+            Self::NoDelete => write!(
+                out,
+                "did not acknowledge its message, so SQS delivered it again and again. Delete the message after the \
+                 work on every path, also for a duplicate. If the handler fails on it, give the queue a redrive policy"
             ),
             Self::NoRejoin(waited) => write!(
                 out,

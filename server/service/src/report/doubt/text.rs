@@ -170,8 +170,8 @@ impl fmt::Display for Reason {
 
             Self::GroupWithoutCommits { group } => write!(
                 out,
-                "the group {group} committed no offset within {:.0?} of a record, so we cannot tell what comes again \
-                 after a fault; commit each record, or shorten auto.commit.interval.ms",
+                "the group {group} did not acknowledge its records: it committed no offset within {:.0?}, so we cannot \
+                 tell what comes again after a fault; commit each record, or shorten auto.commit.interval.ms",
                 waits::AUTO_COMMIT
             ),
             Self::BatchEntriesNeverFail => write!(
