@@ -109,10 +109,11 @@ impl Members {
         self.ids().contains(&process)
     }
 
-    pub fn listen_on(&self, port: u16) -> bool {
+    /// The TCP ports on which the processes listen.
+    pub fn ports(&self) -> BTreeSet<u16> {
         let mut sockets = Sockets::default();
         sockets.refresh(&self.ids());
-        sockets.listens_on(port)
+        sockets.listeners().map(|address| address.port()).collect()
     }
 }
 

@@ -80,7 +80,7 @@ impl Sockets {
         self.listeners().any(|listener| listener.port() == port)
     }
 
-    fn listeners(&self) -> impl Iterator<Item = SocketAddr> {
+    pub fn listeners(&self) -> impl Iterator<Item = SocketAddr> {
         self.tcp.iter().filter(|socket| socket.state == LISTEN).map(|socket| socket.local)
     }
 

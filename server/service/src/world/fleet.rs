@@ -231,7 +231,42 @@ impl Fleet {
     fn circumstances(&self, process: usize) -> String {
         let refusal = self.refusal.as_ref().map(|refusal| format!(" {refusal}")).unwrap_or_default();
         let output = self.processes.log(process).last_output();
-        format!("{refusal}{} {output}", self.guard.failure_hint(&output))
+        let hint = self.port_hint(process).unwrap_or_else(|| self.guard.failure_hint(&output));
+        format!("{refusal}{hint} {output}")
+    }
+
+    /// Advice for a process that has ended while its copy, or a worker, holds a port that it may need. The
+    /// sockets show that, whatever error the process has printed.
+    pub(super) fn port_hint(&self, process: usize) -> Option<String> {
+        self.exit_of(process).filter(|_| process != self.cast.setup_process())?;
+        let output = self.processes.log(process).last_output();
+        let is_printed = |port: &u16| {
+            output.split(|letter: char| !letter.is_ascii_digit()).any(|number| number.parse() == Ok(*port))
+        };
+        let is_movable = |owner: &usize| {
+            self.guard.decides
+                && self.cast.is_declared(*owner)
+                && self.cast.launch(&self.file, *owner).fixed_port.is_none()
+        };
+        self.cast.processes().filter(|other| *other != process).find_map(|other| {
+            let (ports, is_copy) = (self.guard.other_ports(other), self.cast.are_twins(process, other));
+            let port = ports.iter().copied().find(is_printed).or(ports.first().copied().filter(|_| is_copy))?;
+            let remedy = match [process, other].into_iter().find(is_movable).filter(|_| ports.len() == 1) {
+                Some(worker) => format!("give {} the key port = {port}", self.cast.title(worker)),
+                None if !is_copy => return None,
+                None if self.cast.is_declared(process) => "set copies = 1".to_owned(),
+                None => "set processes = 1 in the service".to_owned(),
+            };
+            Some(format!(
+                " It may need the port {port}, which another process of the test has. Set that port to 0 in env, or if \
+                 it is fixed in the code, {remedy}."
+            ))
+        })
+    }
+
+    /// A port on which a process listens, other than the one that the test gave it.
+    pub(super) fn other_port(&self, process: usize) -> Option<u16> {
+        self.guard.other_ports(process).first().copied()
     }
 
     /// If a statement's SQL is invalid, as with a missing column, records the error and returns it.

@@ -136,6 +136,10 @@ impl Readiness {
             None if self.listening_since.is_some() => {
                 format!("{title} did not answer GET {path} within {seconds} s.")
             }
+            None if let Some(port) = rig.fleet.other_port(process) => format!(
+                "{title} did not listen on PORT within {seconds} s, but on {port}. If it serves HTTP there, give it the \
+                 key port = {port}. If it only starts slowly, raise start_seconds."
+            ),
             None => format!(
                 "{title} did not listen on its port within {seconds} s. If it only starts slowly, raise start_seconds. \
                  It must use the variable PORT (it was {}), or put {{{{port}}}} into the command. A process without \

@@ -165,6 +165,13 @@ impl Guard {
         self.seen.borrow_mut().starts.insert(process, (ports, members));
     }
 
+    /// The ports on which a process listens, other than the one that the test gave it.
+    pub fn other_ports(&self, process: usize) -> Vec<u16> {
+        let seen = self.seen.borrow();
+        let Some((given, members)) = seen.starts.get(&process) else { return Vec::new() };
+        members.ports().into_iter().filter(|port| !given.contains(port)).collect()
+    }
+
     /// Aborts the test because of `process`. The error message is the process's name followed by `cause`.
     pub fn stop(&self, process: usize, cause: String) {
         self.seen.borrow_mut().stop.get_or_insert((process, cause));

@@ -21,7 +21,9 @@ pub fn of_output(output: &str, is_guarded: bool) -> Option<&'static str> {
         Some("A guarded command cannot gain privileges; do that work before the test.")
     } else if has_any(output, &TAKEN_PORT_ERRORS) {
         Some(
-            "Its copies run side by side, so it must listen on PORT; set any second port, as for metrics, to 0 in env.",
+            "Its copies run side by side, so it must listen on PORT; set any second port, as for metrics, to 0 in env. \
+             If that port is fixed in its code, set processes = 1 in a service or copies = 1 in a worker, and stop any \
+             other program that has the port.",
         )
     } else if is_guarded && has_any(output, &UNCONNECTED_ERRORS) {
         Some(

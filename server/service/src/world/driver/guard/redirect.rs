@@ -121,7 +121,7 @@ impl Redirector {
             return false;
         }
         let is_own =
-            guard.seen.borrow().starts.values().any(|(_, members)| members.listen_on(address.port()));
+            guard.seen.borrow().starts.values().any(|(_, members)| members.ports().contains(&address.port()));
         if is_own {
             guard.let_pass(peer);
         } else if guard.seen.borrow().foreign.len() < CACHED_MAX {
