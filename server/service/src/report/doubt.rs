@@ -100,6 +100,10 @@ pub enum Reason {
     OptionalReaper,
     CeleryVisibilityTimeout,
     CeleryRedelivery,
+    RaceAtStart {
+        process: String,
+        is_worker: bool,
+    },
     GroupWithoutCommits {
         group: String,
     },

@@ -63,6 +63,8 @@ pub struct Rig {
     /// The reason why the search was abandoned, once [`Self::give_up`] has been called.
     pub(super) dead_end: Option<Doubt>,
     pub(super) is_in_setup_request: bool,
+    /// The copies that stay stopped while the polls of their program are learned from its first process.
+    pub(super) postponed_copies: Vec<usize>,
     events: Receiver<(Origin, Event)>,
 }
 
@@ -88,6 +90,7 @@ impl Rig {
             written: BTreeSet::new(),
             dead_end: None,
             is_in_setup_request: false,
+            postponed_copies: Vec::new(),
             events: links.events,
             file,
         }
@@ -349,6 +352,7 @@ impl Rig {
     /// Starts the stopped ones among `processes` in parallel, and waits until they are ready. If copies elect
     /// a leader, they start one by one, so that the first always wins.
     pub(super) async fn start(&mut self, processes: impl Iterator<Item = usize>) -> Result<(), Failure> {
+        let processes = processes.filter(|process| !self.postponed_copies.contains(process));
         let stopped =
             Vec::from_iter(processes.filter(|process| self.router.phase(*process) == Phase::Stopped));
         let together = if self.router.standbys.has_had_one() { 1 } else { stopped.len().max(1) };

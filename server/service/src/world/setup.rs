@@ -50,7 +50,57 @@ impl World {
             result = self.set_up_again().await;
         }
         self.rig.brokers.change(Broker::assume_everything);
-        result
+        match result {
+            Err(failure) => self.set_up_after_race(failure).await,
+            Ok(()) => Ok(()),
+        }
+    }
+
+    /// Recovers from a `failure` in which one of several copies ended, as when they deadlock on the setup's
+    /// rows. One copy alone shows their polls, which are then held from the start, so the search gets the race.
+    async fn set_up_after_race(&mut self, failure: Failure) -> Result<(), Failure> {
+        let cast = self.cast.clone();
+        let Some(ended) = self.ended_copy() else { return Err(failure) };
+        self.rig.postponed_copies =
+            cast.processes().filter(|other| cast.are_twins(*other, ended)).skip(1).collect();
+        let alone = self.learn_polls().await;
+        self.rig.postponed_copies.clear();
+        alone.map_err(|_| failure)?;
+        let mut result = self.set_up_again().await;
+        if result.is_ok() {
+            result = self.study_processes().await;
+        }
+        match self.ended_copy() {
+            Some(process) if result.is_err() && self.rig.fleet.port_hint(process).is_none() => {
+                let reason = Reason::RaceAtStart {
+                    process: cast.title(process),
+                    is_worker: cast.is_declared(process),
+                };
+                let doubt = self.rig.fleet.doubt_about(process, reason);
+                Err(self.rig.give_up(doubt))
+            }
+            _ => result,
+        }
+    }
+
+    /// A process that has used the database beside a copy of itself, and has ended for no known reason.
+    fn ended_copy(&self) -> Option<usize> {
+        let (process, _) = self.rig.fleet.first_exit()?;
+        let is_explained = self.rig.obstacle().is_some() || self.guard.stopped().is_some();
+        (!is_explained && self.cast.has_twin(process) && self.rig.fleet.slot(process).has_connected)
+            .then_some(process)
+    }
+
+    async fn learn_polls(&mut self) -> Result<(), Failure> {
+        self.rig.fallback.note_study(None);
+        self.rig.fallback.note_progress();
+        self.rig.fleet.clear_output();
+        self.set_up_again().await?;
+        Study::new(&mut self.rig, self.ready_since)
+            .lasting(waits::TIMER)
+            .watch(None, waits::TIMER)
+            .await
+            .map(drop)
     }
 
     async fn study_processes(&mut self) -> Result<(), Failure> {

@@ -196,7 +196,9 @@ impl<'r> Study<'r> {
                 if self.rig.has_job_library() { waits::LIBRARY_STUDY } else { waits::LISTENER_STUDY };
             let has_waited = self.ready_since.elapsed() > window;
             let is_fed = self.rig.router.listens(process) || self.rig.brokers.consumes(process);
-            if has_poll || is_fed && has_waited || self.rig.router.standbys.contains(process) {
+            let is_off_duty =
+                self.rig.router.standbys.contains(process) || self.rig.postponed_copies.contains(&process);
+            if has_poll || is_fed && has_waited || is_off_duty {
                 continue;
             }
             let launch = self.rig.cast.launch(&self.rig.file, process);

@@ -168,6 +168,12 @@ impl fmt::Display for Reason {
                 write!(out, "Celery's delivery of a task after a worker's crash is not scheduled")
             }
 
+            Self::RaceAtStart { process, is_worker } => write!(
+                out,
+                "{process} ended twice as it started beside its copy, while one copy alone kept running. The copies \
+                 conflict at their start, which the test does not schedule. To test the rest, set {} = 1.",
+                if *is_worker { "copies" } else { "processes" }
+            ),
             Self::GroupWithoutCommits { group } => write!(
                 out,
                 "the group {group} did not acknowledge its records: it committed no offset within {:.0?}, so we cannot \
