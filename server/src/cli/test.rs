@@ -17,7 +17,8 @@ use std::sync::Arc;
 use std::time::Instant;
 
 use arguments::TestArguments;
-use engine::script::{self, Progress};
+use engine::script::{self, Progress, Verdict};
+use init::hosts;
 use outcome::Outcome;
 use serde_json::Value;
 use service::{Options, Setups, TestFile, Tested};
@@ -29,6 +30,8 @@ use crate::support::engines::Engines;
 
 const NO_POSTGRES: &str = "The test needs PostgreSQL; add --engine postgres=temporary for a throw-away server, or \
     --engine postgres=postgres://user:password@host/database.";
+/// The words with which the error of a failed process introduces its output.
+const OUTPUT_OPENINGS: [&str; 2] = ["Its last output", "It printed nothing"];
 
 pub(super) async fn test(mut arguments: TestArguments) -> Result<Exit, Failure> {
     if arguments.init {
@@ -108,7 +111,28 @@ impl Target {
             true => Err(script::Failure::Cancelled),
             false => service::test(file, &options, progress).await,
         };
-        result.map_err(|failure| outcome::failure(failure, path, &self.engines))
+        let mut result = result.map_err(|failure| outcome::failure(failure, path, &self.engines));
+        advise_on_hosts(&mut result, path, options.guard && service::can_guard());
+        result
+    }
+}
+
+/// Adds a remedy to the result if a process may have failed on a host name.
+fn advise_on_hosts(result: &mut Result<Tested, Failure>, path: &Path, is_guarded: bool) {
+    match result {
+        Err(failure) if OUTPUT_OPENINGS.iter().any(|opening| failure.sentence.contains(opening)) => {
+            let advice = hosts::advice(path, &failure.sentence, is_guarded);
+            failure.sentence.extend(advice.map(|advice| format!("\n{advice}")));
+        }
+        Ok(tested) if tested.report().verdict != Verdict::Holds => {
+            let doubts = tested.checked.doubts.iter().map(|doubt| doubt.message.as_str());
+            let mut outputs = tested.details.output.iter().map(|output| output.text.as_str()).chain(doubts);
+            let advice = outputs
+                .find(|text| hosts::has_lookup_error(text))
+                .and_then(|text| hosts::advice(path, text, is_guarded));
+            tested.warnings.extend(advice);
+        }
+        _ => {}
     }
 }
 

@@ -12,6 +12,7 @@ mod debezium;
 mod dockerfile;
 mod env;
 mod files;
+pub(super) mod hosts;
 mod process;
 mod programs;
 mod render;
