@@ -1,7 +1,7 @@
 //! `interleave test --init`: writes a commented test file to start from.
 //!
-//! A project with a compose file gets a test of its whole system, and any other a template for one service. Only files
-//! are read: no container and no build is started.
+//! A project with a compose file or with only workers gets a test of its whole system, and any other a template for one
+//! service. Only files are read: no container and no build is started.
 
 mod addresses;
 mod brokers;
@@ -13,16 +13,20 @@ mod dockerfile;
 mod env;
 mod files;
 pub(super) mod hosts;
+mod package;
 mod process;
 mod programs;
 mod render;
 mod spring;
 mod system;
 mod tables;
+mod tasks;
 mod telemetry;
 mod unsupported;
 mod variables;
+mod watchers;
 mod worker;
+mod workers_only;
 mod yaml;
 
 use std::collections::BTreeMap;
@@ -34,8 +38,10 @@ use engine::script::text::one_line;
 use serde_json::Value;
 
 use self::compose::{Compose, Problem};
+use self::package::Package;
 use self::system::System;
 use self::telemetry::NO_COLLECTOR;
+use self::watchers::without_watcher;
 use self::worker::Worker;
 use super::arguments::TestArguments;
 use super::outcome::folder_of;
@@ -45,6 +51,7 @@ use crate::cli::{is_stdin, sanitize, say, shown, warn};
 
 const TEMPLATE: &str = include_str!("init/template.toml");
 const COPIES: &str = "\n# copies = 2";
+const EXAMPLE_BUILD: &str = "# build = \"make\"                       # runs once, before everything else";
 const EXAMPLE_ENV: &str = "# env.DB_URL = \"{{database_url}}\"";
 const EXAMPLE_COLLECTOR: &str = "# ignore_connections = [\"localhost:4318\"]";
 const MIGRATION_WARNING: &str = "\
@@ -67,6 +74,8 @@ pub(super) fn init(path: &Path, arguments: &TestArguments) -> Result<Exit, Failu
             named.iter().map(|file| absolute(file)).collect::<Result<_, _>>()?,
         )),
     };
+    let compose =
+        compose.or_else(|| Some(Compose { root: project.as_ref()?.folder.clone(), files: Vec::new() }));
     let is_guarded = !arguments.no_guard && service::can_guard();
     let system = compose.as_ref().map(|compose| system::plan(compose, &folder, is_guarded)).transpose();
     let system = system.map_err(|Problem(place, message)| {
@@ -78,7 +87,11 @@ pub(super) fn init(path: &Path, arguments: &TestArguments) -> Result<Exit, Failu
     let (text, summary, notes) = match system.flatten() {
         Some(system) => (render::text(&system, &name, &folder), system_summary(&system), system.notes),
         None => {
-            (text(&name, &folder, project.as_ref()), template_summary(project.as_ref()), unsupported(path))
+            let mut notes = unsupported(path);
+            notes.extend(
+                project.as_ref().and_then(|project| Package::of(&project.folder).install_note(&folder)),
+            );
+            (text(&name, &folder, project.as_ref()), template_summary(project.as_ref()), notes)
         }
     };
     if is_stdin(path) {
@@ -143,13 +156,17 @@ fn system_summary(system: &System) -> String {
         .processes
         .iter()
         .flat_map(|one| one.notes.iter().map(|note| format!("\n{}: {note}", one.name)));
-    format!(" from {}.{}", system.sources.join(" and "), String::from_iter(lists.chain(notes)))
+    format!(" from {}.{}", system.origin(), String::from_iter(lists.chain(notes)))
 }
 
 fn template_summary(project: Option<&Project>) -> String {
     let guess = match project {
         Some(project) => {
-            format!("The command `{}` is a guess from {}.", project.start_command(), project.marker)
+            format!(
+                "The command `{}` is a guess from {}.",
+                project.in_folder(&start_command(project)),
+                project.marker
+            )
         }
         None => "It needs the command that starts your service.".to_owned(),
     };
@@ -168,8 +185,15 @@ fn template_summary(project: Option<&Project>) -> String {
 }
 
 fn text(name: &str, folder: &Path, project: Option<&Project>) -> String {
-    let start =
-        project.map_or_else(|| "./start-my-service --port {{port}}".to_owned(), Project::start_command);
+    let start = project.map_or_else(
+        || "./start-my-service --port {{port}}".to_owned(),
+        |project| project.in_folder(&start_command(project)),
+    );
+    let build =
+        match project.filter(|project| Package::of(&project.folder).needs_build(&start_command(project))) {
+            Some(project) => format!("build = {}", render::string(&project.in_folder("npm run build"))),
+            None => EXAMPLE_BUILD.to_owned(),
+        };
     let migrate = match project.and_then(Project::migrate_command) {
         Some(command) => format!("{MIGRATION_WARNING}\n# command = \"{command}\""),
         None => match &sql_migrations(project)[..] {
@@ -177,7 +201,10 @@ fn text(name: &str, folder: &Path, project: Option<&Project>) -> String {
             files => format!("command = {}", render::string(&render::psql(files, folder))),
         },
     };
-    let mut text = TEMPLATE.replace("START_COMMAND", &start).replace("MIGRATE_LINE", &migrate);
+    let mut text = TEMPLATE
+        .replace("BUILD_LINE", &build)
+        .replace("START_COMMAND", &render::string(&start))
+        .replace("MIGRATE_LINE", &migrate);
     let variables = project.map(|project| variables::of(&project.folder)).unwrap_or_default();
     let mut lines = Vec::from_iter(variables.iter().map(|(name, value)| format!("env.{name} = \"{value}\"")));
     let switches = project.map(telemetry_switches).unwrap_or_default();
@@ -189,6 +216,11 @@ fn text(name: &str, folder: &Path, project: Option<&Project>) -> String {
         text.replace("ENV_LINES", &if lines.is_empty() { EXAMPLE_ENV.into() } else { lines.join("\n") });
     text.replace("FILE_NAME", &sanitize(&one_line(name)))
         .replace("WORKER_LINES", &worker_lines(project, &variables))
+}
+
+/// The command that starts the service, from the project's folder.
+fn start_command(project: &Project) -> String {
+    without_watcher(project.start, &Package::of(&project.folder))
 }
 
 fn sql_migrations(project: Option<&Project>) -> Vec<tables::Sql> {
@@ -208,8 +240,9 @@ fn worker_lines(project: Option<&Project>, variables: &BTreeMap<String, &str>) -
     else {
         return format!("# [[worker]]\n# command = \"./start-my-worker\"{COPIES}");
     };
+    let command = without_watcher(&worker.command, &Package::of(&project.folder));
     // A string of JSON is one of TOML too.
-    let command = Value::from(sanitize(&project.in_folder(&worker.command)));
+    let command = Value::from(sanitize(&project.in_folder(&command)));
     let mut lines =
         format!("# This one is a guess from {}.\n# [[worker]]\n# command = {command}", worker.evidence);
     let redis = worker.redis_variable.map(|variable| (variable, "redis_url"));

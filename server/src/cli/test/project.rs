@@ -42,12 +42,31 @@ const MIGRATIONS: [(&str, &str); 7] = [
     ("drizzle.config.ts", "npx drizzle-kit migrate"),
 ];
 
+/// The usual names of a script that applies migrations. A bare `migrate` may be the one that also writes them.
+const MIGRATION_SCRIPTS: [&str; 14] = [
+    "migrate:deploy",
+    "db:migrate:deploy",
+    "migrate:up",
+    "migrate:latest",
+    "migrate:run",
+    "db:migrate:up",
+    "migration:run",
+    "migration:up",
+    "migrations:run",
+    "migrations:up",
+    "typeorm:migration:run",
+    "typeorm:migrate",
+    "migrate",
+    "db:migrate",
+];
+
 /// The nearest folder, from a test file's own upwards, that holds a known kind of project.
 pub(super) struct Project {
     pub folder: PathBuf,
     /// The file that it was recognised by.
     pub marker: &'static str,
-    start: &'static str,
+    /// The command that starts the service, from the project's folder.
+    pub start: &'static str,
     /// How many folders it is above the test file's.
     levels: usize,
 }
@@ -76,8 +95,7 @@ impl Project {
     fn migrate_script(&self) -> Option<String> {
         let text = text_file::read(&self.folder.join("package.json"), MANIFEST_BYTES_MAX).ok()?;
         let manifest: Value = serde_json::from_str(&text).ok()?;
-        let name =
-            ["migrate", "db:migrate"].into_iter().find(|name| manifest["scripts"][name].is_string())?;
+        let name = MIGRATION_SCRIPTS.into_iter().find(|name| manifest["scripts"][name].is_string())?;
         Some(format!("npm run {name}"))
     }
 

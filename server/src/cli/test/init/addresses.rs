@@ -121,6 +121,11 @@ pub(super) fn default_database(server: &Container) -> String {
     name.cloned().unwrap_or_else(|| "postgres".into())
 }
 
+/// Whether an address is that of SQS itself, or has the default port of LocalStack or ElasticMQ.
+fn is_sqs(host: &str, port: Option<u16>) -> bool {
+    matches!(port, Some(4566 | 9324)) || pattern!(r"^sqs\.[\w-]+\.amazonaws\.com$").is_match(host)
+}
+
 struct Rewriter<'a> {
     network: &'a Network<'a>,
     own: Option<usize>,
@@ -174,7 +179,7 @@ impl Rewriter<'_> {
             _ if kind == Some(Kind::Registry) || pattern!(r"(?i)SCHEMA_?REGISTRY").is_match(name) => {
                 "{{schema_registry}}".into()
             }
-            (_, Some(Kind::Sqs)) => format!("{{{{sqs_url}}}}{path}"),
+            _ if kind == Some(Kind::Sqs) || is_sqs(host, port) => format!("{{{{sqs_url}}}}{path}"),
             (_, Some(Kind::Other)) => format!("{{{{outside}}}}{path}{query}"),
             // A page's address in a list of origins is no call.
             _ if pattern!(r"(?i)CORS|ORIGIN").is_match(name) => return None,

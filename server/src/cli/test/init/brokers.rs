@@ -1,5 +1,8 @@
 //! Recognises the client of a broker in a project's manifests.
 
+use super::files::pattern;
+use super::worker::requires;
+
 /// A broker, and how a process usually gets its address.
 #[derive(Clone, Copy)]
 pub(super) struct Broker {
@@ -15,9 +18,10 @@ const KAFKA: Broker =
 const SQS: Broker = Broker { variable: "SQS_URL", placeholder: "sqs_url", destination: "queue" };
 
 /// Each client by a word of its package's name. boto3 serves every service of AWS, so it says nothing.
-const CLIENTS: [(&str, Broker); 21] = [
+const CLIENTS: [(&str, Broker); 24] = [
     ("amqplib", AMQP),
     ("amqp-connection-manager", AMQP),
+    ("nestjs-rabbitmq", AMQP),
     ("pika", AMQP),
     ("aio-pika", AMQP),
     ("amqp091-go", AMQP),
@@ -31,6 +35,8 @@ const CLIENTS: [(&str, Broker); 21] = [
     ("spring-kafka", KAFKA),
     ("kafka-clients", KAFKA),
     ("sarama", KAFKA),
+    ("franz-go", KAFKA),
+    ("confluent-kafka-go", KAFKA),
     ("kafka-go", KAFKA),
     ("sqs-consumer", SQS),
     ("client-sqs", SQS),
@@ -40,7 +46,12 @@ const CLIENTS: [(&str, Broker); 21] = [
     ("kafka", KAFKA),
 ];
 
-/// The first client that the manifests name, and its broker.
-pub(super) fn client(is_required: impl Fn(&str) -> bool) -> Option<(&'static str, Broker)> {
-    CLIENTS.into_iter().find(|(package, _)| is_required(package))
+/// The first client that the manifests name or the code creates, and its broker.
+pub(super) fn client(manifests: &str, code: &str) -> Option<(&'static str, Broker)> {
+    let of_sdk = || {
+        pattern!(r#"(client|resource)\(\s*(service_name=)?["']sqs["']|/service/sqs"|AWS\.SQS\("#)
+            .is_match(code)
+            .then_some(("SQS", SQS))
+    };
+    CLIENTS.into_iter().find(|(package, _)| requires(manifests, package)).or_else(of_sdk)
 }

@@ -4,7 +4,9 @@ use std::path::{Path, PathBuf};
 
 use super::container::Container;
 use super::files::{self, in_folder, pattern, quoted, relative};
+use super::package::Package;
 use super::programs::{Program, Toolchain, go_build, project_in};
+use super::watchers::without_watcher;
 
 /// Where programs in Go are built to, from the test file's folder.
 pub(super) const BINARIES: &str = ".interleave";
@@ -83,10 +85,11 @@ fn go(program: &Program<'_>, from: &Path) -> Commands {
 
 fn script(program: &Program<'_>, serves_http: bool, from: &Path) -> Commands {
     let folder = &program.module.folder;
-    let project = project_in(folder);
+    let (project, package) = (project_in(folder), Package::of(folder));
     let steps = program.container.map(|container| steps(container, folder)).unwrap_or_default();
     let is_migration = |step: &&String| {
-        pattern!(r"\bmigrate\b|migration:run|alembic upgrade|db push|db upgrade|db:prepare").is_match(step)
+        pattern!(r"\bmigrate\b|migrations?:(run|up)|alembic upgrade|db push|db upgrade|db:prepare")
+            .is_match(step)
     };
     let migrations = Vec::from_iter(steps.iter().filter(is_migration).map(String::as_str));
     let migrate = match migrations.is_empty() {
@@ -97,16 +100,11 @@ fn script(program: &Program<'_>, serves_http: bool, from: &Path) -> Commands {
         (Some(last), _) if is_migration(&last) => None,
         (_, None) => None,
         (Some(last), Some(project)) if project.marker != "Cargo.toml" => {
-            Some(for_test(last, program.port(), serves_http))
+            Some(for_test(&without_watcher(last, &package), program.port(), serves_http))
         }
-        (_, Some(project)) => Some(project.start_command()),
+        (_, Some(project)) => Some(without_watcher(&project.start_command(), &package)),
     };
-    let package = files::read(&folder.join("package.json"));
-    let runs_output = pattern!(r#"\bdist/|\bbuild/"#);
-    let needs_build = pattern!(r#""build"\s*:"#).is_match(&package)
-        && start.as_ref().is_some_and(|start| {
-            runs_output.is_match(start) || start.starts_with("npm") && runs_output.is_match(&package)
-        });
+    let needs_build = start.iter().chain(&migrate).any(|command| package.needs_build(command));
     let here = |command: String| in_folder(from, folder, &command);
     Commands {
         build: needs_build.then(|| here("npm run build".into())),
@@ -117,12 +115,10 @@ fn script(program: &Program<'_>, serves_http: bool, from: &Path) -> Commands {
 
 /// The command of a container, without a reloader and on the test's port.
 fn for_test(command: &str, port: Option<u16>, serves_http: bool) -> String {
-    let command = pattern!(r" --(reload|watch)\b").replace_all(command, "");
-    let command = pattern!(r"^(npx )?nodemon\b").replace(&command, "node");
     if !serves_http {
-        return command.into_owned();
+        return command.to_owned();
     }
-    let mut command = with_port(&command, port);
+    let mut command = with_port(command, port);
     let options = [
         ("runserver", " 127.0.0.1:{{port}}"),
         ("gunicorn", " --bind 127.0.0.1:{{port}}"),

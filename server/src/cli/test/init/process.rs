@@ -5,9 +5,10 @@ use std::path::Path;
 use super::addresses::{Names, Network, Wiring};
 use super::env::Env;
 use super::files::{self, pattern};
+use super::package::Package;
 use super::programs::{self, Program, Toolchain};
 use super::system::Process;
-use super::{spring, telemetry, variables};
+use super::{brokers, spring, telemetry, variables, watchers};
 
 /// Where Spring Cloud looks for a service without a server for discovery.
 const INSTANCES: &str = "spring.cloud.discovery.client.simple.instances";
@@ -92,6 +93,18 @@ pub(super) fn plan(
         );
         "./start-my-service".into()
     });
+    let package = Package::of(&program.module.folder);
+    if watchers::is_watcher(&package.expand(command.rsplit("&& ").next().unwrap_or_default())) {
+        notes.push("Its command watches files; change it to one that only runs the program.".into());
+    }
+    notes.extend(package.install_note(from).filter(|_| program.module.toolchain == Toolchain::Other));
+    let broker = brokers::client(&program.manifests, &program.code).map(|(_, broker)| broker);
+    // Only a test that names SQS gives its processes dummy keys, and an endpoint without TLS.
+    if broker.is_some_and(|broker| broker.placeholder == "sqs_url")
+        && !env.values().any(|value| value.contains("{{sqs_url}}"))
+    {
+        env.insert("AWS_ENDPOINT_URL_SQS".into(), "{{sqs_url}}".into());
+    }
     let gets_port = env.values().chain([&command]).any(|text| text.contains("{{port}}"));
     let is_relay = !serves_http && has_database && program.polls_a_table();
     let listens = serves_http || is_relay && !gets_free_port && program.port().is_some();
@@ -105,6 +118,7 @@ pub(super) fn plan(
         database: None,
         is_enabled: true,
         is_relay,
+        broker,
         has_two_copies: false,
         is_slow_to_start: program.is_java(),
         fixed_port,

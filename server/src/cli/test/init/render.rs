@@ -22,7 +22,7 @@ pub(super) fn text(system: &System, name: &str, from: &Path) -> String {
     let head = [
         comment(&format!(
             "A test of the system in {}. Change the request and the invariant, and run:",
-            system.sources.join(" and ")
+            system.origin()
         )),
         "#".into(),
         comment(&format!("  interleave test {name} --engine postgres=temporary")),
@@ -59,7 +59,7 @@ pub(super) fn text(system: &System, name: &str, from: &Path) -> String {
              [[session.request]]\nservice = {}\npath = \"/orders\"\njson = {{ product = 1 }}",
             string(&service.name)
         ),
-        None => "# [[message]]\n# topic = \"orders\"  # or a queue\n# json = { id = 1 }".into(),
+        None => message(&workers),
     });
     let table = |store: Option<&Store>, table| {
         store.map_or(String::new(), |store| format!("{}.", store.name)) + table
@@ -73,6 +73,23 @@ pub(super) fn text(system: &System, name: &str, from: &Path) -> String {
     ));
     blocks.retain(|block| !block.is_empty());
     blocks.join("\n\n") + "\n"
+}
+
+/// An example of the work for a system without requests. A relay takes its work from rows instead.
+fn message(workers: &[&Process]) -> String {
+    let destination = |worker: &Process| {
+        let queue =
+            worker.env.values().find_map(|value| value.strip_prefix("{{sqs_url}}/")?.rsplit_once('/'));
+        let named = queue.map(|(_, name)| format!("queue = {}", string(name)));
+        named.or(worker.broker.map(|broker| format!("{} = \"orders\"", broker.destination)))
+    };
+    match workers.iter().copied().filter(|worker| worker.is_enabled && !worker.is_relay).find_map(destination)
+    {
+        Some(line) => {
+            format!("# A message is published as each run begins.\n[[message]]\n{line}\njson = {{ id = 1 }}")
+        }
+        None => "# [[message]]\n# topic = \"orders\"  # or a queue\n# json = { id = 1 }".into(),
+    }
 }
 
 fn database(store: &Store, from: &Path) -> String {

@@ -4,6 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 
 use super::addresses::{Database, Names, Network, Wiring};
+use super::brokers::Broker;
 use super::commands::{self, Commands};
 use super::compose::{Compose, Problem};
 use super::container::{Build, Container, Kind};
@@ -11,7 +12,7 @@ use super::env::{self, Env};
 use super::files::{self, pattern};
 use super::programs::{self, Program, Toolchain, stem};
 use super::tables::{self, Sql};
-use super::{debezium, process, unsupported};
+use super::{debezium, process, unsupported, workers_only};
 
 /// The limits of a test file.
 const DATABASES_MAX: usize = 8;
@@ -39,6 +40,11 @@ pub(super) struct System {
 }
 
 impl System {
+    /// The files that the plan comes from, for a sentence.
+    pub fn origin(&self) -> String {
+        if self.sources.is_empty() { "this project".into() } else { self.sources.join(" and ") }
+    }
+
     /// The faults that have something to strike.
     pub fn faults(&self) -> Vec<&'static str> {
         let enabled = || self.processes.iter().filter(|process| process.is_enabled);
@@ -47,11 +53,12 @@ impl System {
                 .flat_map(|process| process.env.values())
                 .any(|value| starts.iter().any(|start| value.contains(start)))
         };
+        let has_broker = enabled().any(|process| process.broker.is_some());
         let all = [
             ("crash", true),
             ("lost-response", enabled().any(|process| process.serves_http)),
             ("lost-call", uses(&["{{outside", "{{service"])),
-            ("outage", uses(&["{{outside", "{{service", "{{kafka", "{{amqp", "{{sqs"])),
+            ("outage", has_broker || uses(&["{{outside", "{{service", "{{kafka", "{{amqp", "{{sqs"])),
         ];
         all.into_iter().filter(|(_, applies)| *applies).map(|(fault, _)| fault).collect()
     }
@@ -87,6 +94,8 @@ pub(super) struct Process {
     /// A worker that takes rows from a table.
     pub is_relay: bool,
     pub has_two_copies: bool,
+    /// The broker whose client the program has, even if no variable holds its address.
+    pub broker: Option<Broker>,
     /// It shows no way to be given another port.
     pub fixed_port: Option<u16>,
     /// A worker or a service that is beyond the limits, or in a profile that is off, stands in comments.
@@ -105,7 +114,7 @@ pub(super) struct Capture {
     pub keys: Vec<(&'static str, String)>,
 }
 
-/// None if the compose file only has the servers of one program, for which the plain template says more.
+/// None if the compose file only has the servers of one HTTP service, for which the plain template says more.
 pub(super) fn plan(compose: &Compose, from: &Path, is_guarded: bool) -> Result<Option<System>, Problem> {
     let mut containers = compose.containers()?;
     let profile = choose_profile(&mut containers);
@@ -122,6 +131,12 @@ pub(super) fn plan(compose: &Compose, from: &Path, is_guarded: bool) -> Result<O
     system.notes.extend(profile.map(|name| {
         format!("Every program has a profile, so {name} was chosen; COMPOSE_PROFILES in .env chooses others.")
     }));
+    if matches!(&programs::find(&compose.root, &containers)[..], [] | [Program { container: None, .. }]) {
+        workers_only::add_containers(&compose.root, &mut containers);
+    }
+    if containers.is_empty() {
+        return Ok(None);
+    }
     let mut programs = programs::find(&compose.root, &containers);
     programs.retain(|program| {
         system
@@ -140,6 +155,8 @@ pub(super) fn plan(compose: &Compose, from: &Path, is_guarded: bool) -> Result<O
     planner.add_databases(&mut system);
     planner.add_programs(&mut system);
     system.double_relays();
+    // The guard leads a migration to the test's database, wherever it takes its address from.
+    system.databases.iter_mut().for_each(|store| store.is_doubtful &= !is_guarded);
     planner.add_tables(&mut system);
     planner.add_captures(&mut system, has_debezium);
     let missing = BTreeSet::from_iter(containers.iter().flat_map(|container| &container.missing_files));

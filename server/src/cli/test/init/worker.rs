@@ -6,12 +6,14 @@ use std::path::Path;
 use serde_json::Value;
 
 use super::brokers::{self, Broker};
+use super::files::{self, pattern};
+use super::tasks;
 use crate::support::text_file;
 
 const MANIFEST_BYTES_MAX: usize = 1024 * 1024;
 const PYTHON_MANIFESTS: [&str; 3] = ["requirements.txt", "pyproject.toml", "Pipfile"];
 const OTHER_MANIFESTS: [&str; 5] = ["package.json", "go.mod", "pom.xml", "build.gradle", "build.gradle.kts"];
-const SCRIPT_NAMES: [&str; 6] = ["worker", "start:worker", "worker:start", "workers", "jobs", "consumer"];
+pub(super) const UNKNOWN_CONSUMER: &str = "./start-my-consumer";
 /// A worker's file, and what runs it.
 const FILES: [(&str, &str); 11] = [
     ("worker.js", "node"),
@@ -95,26 +97,22 @@ impl Worker {
             lists.any(|list| node[list][package].is_string()) || requires(&python, package)
         });
 
-        let script = SCRIPT_NAMES.into_iter().find(|name| node["scripts"][name].is_string());
-        let script = script.map(|name| ("package.json", format!("npm run {name}")));
-        let procfile = read("Procfile");
-        let process = procfile.lines().find_map(|line| line.strip_prefix("worker:"));
-        let declared = script.or(process.map(|command| ("Procfile", command.trim().to_owned())));
+        let declared = tasks::workers(folder).into_iter().next().map(|task| (task.file, task.command));
         let file = FILES.into_iter().find(|(name, _)| folder.join(name).is_file());
-        let file = file.map(|(name, runner)| (name, format!("{runner} {name}")));
+        let file =
+            file.map(|(name, runner)| (name, format!("{runner} {name}"))).or_else(|| python_worker(folder));
 
         let manifests = format!("{python}\n{}", OTHER_MANIFESTS.map(read).join("\n"));
-        let client = brokers::client(|package| requires(&manifests, package));
+        let client = brokers::client(&manifests, &files::sources(folder));
 
         let (evidence, command) = match (library, declared) {
             (Some(library), Some((_, command))) => (library.package(), command),
             (Some(library), None) => {
                 (library.package(), library.command(folder, file.map(|(_, command)| command)))
             }
-            (None, declared) if let Some((package, _)) = client => (
-                package,
-                declared.or(file).map_or_else(|| "./start-my-consumer".into(), |(_, command)| command),
-            ),
+            (None, declared) if let Some((package, _)) = client => {
+                (package, declared.or(file).map_or_else(|| UNKNOWN_CONSUMER.into(), |(_, command)| command))
+            }
             (None, declared) => declared.or(file)?,
         };
         Some(Self {
@@ -126,8 +124,15 @@ impl Worker {
     }
 }
 
+/// The evidence and the command for a worker that is a module of a Python package.
+fn python_worker(folder: &Path) -> Option<(&'static str, String)> {
+    let mut paths = files::below(folder, 2).map(|file| files::relative(folder, &file));
+    let path = paths.find(|path| pattern!(r"^\w+/(worker|consumer|relay)\.py$").is_match(path))?;
+    Some(("a Python module", format!("python3 -m {}", path.trim_end_matches(".py").replace('/', "."))))
+}
+
 /// Whether a manifest names a package outside its comments.
-fn requires(manifest: &str, package: &str) -> bool {
+pub(super) fn requires(manifest: &str, package: &str) -> bool {
     let lines = manifest.lines().filter_map(|line| line.split('#').next());
     let mut words =
         lines.flat_map(|line| line.split(|letter: char| !letter.is_alphanumeric() && !"-_".contains(letter)));

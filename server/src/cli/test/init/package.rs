@@ -1,0 +1,72 @@
+//! Reads a `package.json`: what its scripts run, and what they need first.
+
+use std::path::{Path, PathBuf};
+
+use serde_json::Value;
+
+use super::files::{self, pattern};
+
+/// How many scripts may run one another before the last is no longer read.
+const NESTING_MAX: usize = 4;
+
+/// A package, which is empty if its folder has no valid `package.json`.
+pub(super) struct Package {
+    folder: PathBuf,
+    manifest: Value,
+}
+
+impl Package {
+    pub fn of(folder: &Path) -> Self {
+        let manifest = serde_json::from_str(&files::read(&folder.join("package.json"))).unwrap_or_default();
+        Self { folder: folder.to_owned(), manifest }
+    }
+
+    pub fn script(&self, name: &str) -> Option<&str> {
+        self.manifest["scripts"][name].as_str()
+    }
+
+    /// The names of the scripts, the shortest first, so that `worker` comes before `dev:worker`.
+    pub fn script_names(&self) -> Vec<&str> {
+        let scripts = self.manifest["scripts"].as_object().into_iter().flatten();
+        let mut names = Vec::from_iter(scripts.map(|(name, _)| name.as_str()));
+        names.sort_by_key(|name| name.len());
+        names
+    }
+
+    /// The name of the script that a command such as `yarn dev` runs.
+    pub fn script_in<'c>(&self, command: &'c str) -> Option<&'c str> {
+        let parts = pattern!(r"^(?:npm|yarn|pnpm|bun)(?: run| run-script)? ([\w:.-]+)").captures(command)?;
+        Some(parts.get(1)?.as_str()).filter(|name| self.script(name).is_some())
+    }
+
+    /// The command, with the text of the script that it runs in place of the script's name.
+    pub fn expand(&self, command: &str) -> String {
+        let mut command = command.to_owned();
+        for _ in 0..NESTING_MAX {
+            let Some(name) = self.script_in(&command) else { break };
+            let arguments = command.split_once(&format!(" {name}")).map_or("", |(_, rest)| rest);
+            command =
+                format!("{}{}", self.script(name).unwrap_or_default(), arguments.replacen(" -- ", " ", 1));
+        }
+        command
+    }
+
+    /// Whether a command runs what the script `build` writes.
+    pub fn needs_build(&self, command: &str) -> bool {
+        self.script("build").is_some()
+            && pattern!(r"\b(dist|build|lib|out)/|\bdist$|\bnext start").is_match(&self.expand(command))
+    }
+
+    /// A note for the user, if the dependencies are not installed. `from` is the test file's folder.
+    pub fn install_note(&self, from: &Path) -> Option<String> {
+        let has = |name: &str| self.folder.ancestors().any(|folder| folder.join(name).exists());
+        let mut names = self.manifest["dependencies"].as_object()?.keys();
+        if has(".pnp.cjs") || names.all(|name| has(&format!("node_modules/{name}"))) {
+            return None;
+        }
+        let tools = [("pnpm-lock.yaml", "pnpm"), ("yarn.lock", "yarn"), ("bun.lock", "bun")];
+        let tool = tools.into_iter().find(|(lock, _)| has(lock)).map_or("npm", |(_, tool)| tool);
+        let command = files::in_folder(from, &self.folder, &format!("{tool} install"));
+        Some(format!("The packages are not installed; run `{command}` first."))
+    }
+}
