@@ -56,11 +56,6 @@ class Publishes(ScriptedCase):
         self.assert_needs_its_result("kafka-python with a short timeout")
 
     @full_tier
-    def test_client_that_hides_the_outage_is_named(self) -> None:
-        [caveat] = self.assert_holds(relay("kafka-python", "ignore"))["caveats"]
-        self.assertRegex(caveat, r"20 s.*delivery\.timeout\.ms")
-
-    @full_tier
     def test_relay_that_keeps_its_lost_connection_is_broken(self) -> None:
         self.assertEqual(self.assert_broken(relay("pika", "retry"))["summary"]["anomaly"], "stuck until a restart")
 

@@ -1,9 +1,15 @@
-"""A relay that publishes with the client in CLIENT. ON_FAILURE is "ignore", "retry", "reconnect" or "exit"."""
+"""A relay that publishes with the client in CLIENT. ON_FAILURE is "ignore", "retry", "reconnect" or "exit".
 
+SETTINGS is a JSON object with settings for that client.
+"""
+
+import asyncio
 import importlib
+import json
 import os
 import time
 from collections.abc import Callable
+from functools import partial
 
 import psycopg
 
@@ -23,8 +29,34 @@ def with_kafka_python(**settings: int) -> Publish:
     return lambda body: producer.send("events", body.encode(), key=b"order").get()
 
 
-def with_boto3() -> Publish:
-    sqs = importlib.import_module("boto3").client("sqs", region_name="us-east-1")
+def with_librdkafka(**settings: int) -> Publish:
+    kafka = importlib.import_module("confluent_kafka")
+    producer = kafka.Producer({"bootstrap.servers": os.environ["BROKER"], **settings})
+
+    def publish(body: str) -> None:
+        errors = []
+        producer.produce("events", body, key="order", on_delivery=lambda error, _: errors.append(error))
+        producer.flush()
+        if errors[0]:
+            raise kafka.KafkaException(errors[0])
+
+    return publish
+
+
+def with_aiokafka(**settings: int) -> Publish:
+    async def start() -> Publish:
+        aiokafka = importlib.import_module("aiokafka")
+        producer = aiokafka.AIOKafkaProducer(bootstrap_servers=os.environ["BROKER"], **settings)
+        await producer.start()
+        return lambda body: loop.run_until_complete(producer.send_and_wait("events", body.encode(), key=b"order"))
+
+    loop = asyncio.new_event_loop()
+    return loop.run_until_complete(start())
+
+
+def with_boto3(**retries: int) -> Publish:
+    config = importlib.import_module("botocore.config").Config(retries=retries or None)
+    sqs = importlib.import_module("boto3").client("sqs", region_name="us-east-1", config=config)
     return lambda body: sqs.send_message(QueueUrl=f"{os.environ['BROKER']}/000000000000/events", MessageBody=body)
 
 
@@ -33,10 +65,12 @@ CLIENTS = {
     "pika without confirms": lambda: with_pika(confirms=False),
     "kafka-python": with_kafka_python,
     "kafka-python with a short timeout": lambda: with_kafka_python(request_timeout_ms=3000, delivery_timeout_ms=4000),
+    "librdkafka": with_librdkafka,
+    "aiokafka": with_aiokafka,
     "boto3": with_boto3,
 }
 
-connect = CLIENTS[os.environ["CLIENT"]]
+connect = partial(CLIENTS[os.environ["CLIENT"]], **json.loads(os.environ.get("SETTINGS", "{}")))
 publish: Publish | None = connect()
 database = psycopg.connect(os.environ["DATABASE_URL"], autocommit=True)
 while True:
