@@ -1,0 +1,53 @@
+"""Code that waits by itself: it pauses a partition, buffers records, sleeps, or is patient with a lock."""
+
+from consumers import KAFKA, PAYMENTS, ConsumerCase, credit
+from harness import HOLDS, Table, python
+from scripted import ADD, ScriptedCase, one, scripted, sleep
+
+
+class Pauses(ConsumerCase):
+    command = python("full/brokers/with_pauses.py")
+    broker = KAFKA
+
+    def early_credit(self, *faults: str, **env: str) -> Table:
+        file = self.credits(*faults, HANDLER="add once", **env)
+        file["message"].append({"topic": "payments", "json": credit(1)})
+        return file | {"setup": {"sql": PAYMENTS}}
+
+    def test_pause_until_the_payment_holds(self) -> None:
+        for client in ("librdkafka", "kafka-python"):
+            with self.subTest(client):
+                self.assert_holds(self.early_credit(CLIENT=client))
+
+    def test_pause_that_a_timer_ends_holds(self) -> None:
+        self.assert_holds(self.early_credit(RESUMES="10"), "--preemptions", "0")
+
+    def test_timer_commits_no_paused_record_before_a_crash(self) -> None:
+        self.assert_holds(self.early_credit("crash", ACK="store"), "--preemptions", "1")
+
+    def test_pause_without_a_seek_loses_the_record(self) -> None:
+        self.assert_broken(self.early_credit(SKIPS="yes"))
+
+    def test_pause_without_an_end_is_named(self) -> None:
+        report = self.assert_broken(self.early_credit(RESUMES="never"))
+        self.assertIn("paused the partition credits/0", str(report["doubts"]))
+
+
+class Buffers(ConsumerCase):
+    command = python("full/brokers/with_buffer.py")
+    broker = KAFKA
+
+    def test_buffered_record_is_not_missed(self) -> None:
+        self.assertNotIn("Unconfirmed", self.expect(HOLDS, self.credits(messages=2)).stderr)
+
+
+class Sleeps(ScriptedCase):
+    def test_sleep_is_named_until_it_is_shortened(self) -> None:
+        def file(seconds: float) -> Table:
+            sessions = [one(ADD, sleep(seconds), name=name) for name in ("ann", "bob")]
+            return scripted(*sessions, invariant="select n = 2 from counter")
+
+        slow = self.expect(HOLDS, file(2))
+        for output in (slow.stdout, slow.stderr):
+            self.assertRegex(output, r"Waiting for the service took .* after `update counter.*shorten the sleep")
+        self.assertNotIn("Waiting for", self.expect(HOLDS, file(0.01)).stdout)
