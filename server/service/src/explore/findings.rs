@@ -62,9 +62,8 @@ impl Finding {
     pub fn evidence<'a>(&'a self, serial: Option<&'a Record>) -> Evidence<'a> {
         let serial = match &self.other_orders {
             OtherOrders::OnePasses(passing) => Some(&**passing),
-            _ => serial,
+            _ => self.shrunk_serial.as_deref().or(serial),
         };
-        let serial = self.shrunk_serial.as_deref().or(serial);
         Evidence {
             invariants: &self.invariants,
             conflicts: &self.conflicts,

@@ -8,7 +8,6 @@ mod ordering;
 mod registry;
 
 use registry::Fix;
-use script::external::Role;
 use script::{Cause, CauseKind};
 
 use super::Candidate;
@@ -79,8 +78,8 @@ impl<'a> Case<'_, 'a> {
             Pattern::IgnoredRowCount if self.cause.kind == Some(CauseKind::LostUpdate) => {
                 self.can_retry().then_some(registry::RETRY_IF_NO_ROW)
             }
-            Pattern::EarlyWebhook => self.can_start_again().then_some(registry::REFUSE_EARLY),
-            Pattern::EarlyMessage => self.can_start_again().then_some(registry::RETRY_EARLY),
+            Pattern::EarlyWebhook => self.can_redeliver().then_some(registry::REFUSE_EARLY),
+            Pattern::EarlyMessage => self.can_redeliver().then_some(registry::RETRY_EARLY),
             Pattern::FatalConflict => self.can_start_again().then_some(registry::RESTART_ON_CONFLICT),
             Pattern::LockUpgrade => self.for_weak_lock(*self.cause.steps.first()?),
             Pattern::RefusedLock => self.for_weak_lock(*self.cause.steps.get(1)?),
@@ -213,19 +212,24 @@ impl<'a> Case<'_, 'a> {
         Some(if is_poll { registry::CLAIM_ROWS } else { registry::PLAIN_FOR_UPDATE })
     }
 
-    /// Whether a rollback undoes all that a handler did before it missed its row, so that it can start again.
+    /// Whether the handler of an early message made no call and no publish before it missed its row.
+    fn can_redeliver(&self) -> bool {
+        matches!(self.cause.steps[..], [arrival, miss, ..] if !self.sends_between(arrival, miss))
+    }
+
+    /// Whether a rollback undoes all that a handler did before its refused write, so that it can start again.
     fn can_start_again(&self) -> bool {
         let history = self.history;
-        let is_miss = |step: &&usize| {
-            history.statement(**step).is_some_and(|own| own.role == Role::Data && own.changes.is_empty())
-        };
-        self.cause.steps.iter().filter(is_miss).all(|miss| {
+        let is_refused = |step: &usize| history.statement(*step).is_some_and(|own| own.row_count == Some(0));
+        self.cause.steps.iter().copied().filter(is_refused).all(|write| {
+            let has_lasted =
+                |effect: &&Effect| effect.commit < write && history.task(write).contains(&effect.step);
             // The same statement for other rows is an earlier round of a loop.
-            let mut lasting = history
+            history
                 .effects
                 .iter()
-                .filter(|effect| effect.commit < *miss && history.task(*miss).contains(&effect.step));
-            lasting.all(|effect| history.sql(effect.step).shape() == history.sql(*miss).shape())
+                .filter(has_lasted)
+                .all(|effect| history.sql(effect.step).shape() == history.sql(write).shape())
         })
     }
 

@@ -190,10 +190,10 @@ pub const KEEP_ORDER: Fix = fix(
 .recipe("early-events")
 .scene("gap");
 pub const REFUSE_EARLY: Fix =
-    fix("if a message comes early, roll back and answer 409, so that its sender delivers it again.")
+    fix("handle each message in one transaction. If it comes early, roll back and answer 409, so that its sender delivers it again.")
         .recipe("early-events")
         .scene("gap");
-pub const RETRY_EARLY: Fix = fix("if a message comes early, roll back and let it come again: requeue it (RabbitMQ), seek back to it without a commit (Kafka), or do not delete it (SQS).").recipe("early-events").scene("gap");
+pub const RETRY_EARLY: Fix = fix("handle each message in one transaction. If it comes early, roll back and let it come again: requeue it (RabbitMQ), seek back to it without a commit (Kafka), or do not delete it (SQS).").recipe("early-events").scene("gap");
 pub const MARK_EACH_ROW: Fix = fix(
     "drop the cursor, because ids do not commit in order. Poll for all rows that are not done, and mark or \
      delete each after its work.",

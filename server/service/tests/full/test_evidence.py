@@ -1,0 +1,144 @@
+"""A report without a fix shows its evidence, and early messages and unhandled conflicts get their fixes."""
+
+from consumers import AMQP, KAFKA, SQS
+from harness import Table, python
+from proofs import QUICK, FixCase
+from queues import MARK_SENT, NEXT_EVENT, PUBLISHED_ONCE, relayed
+from scripted import (
+    ADD,
+    COUNTED_ONCE,
+    COUNTED_TWICE,
+    COUNTER,
+    READ,
+    WRITE,
+    Step,
+    attempt,
+    branch,
+    call,
+    need,
+    one,
+    request,
+    retry,
+    say,
+    scripted,
+    service,
+    transaction,
+    two,
+)
+
+TABLES = f"""{COUNTER} create table inbox (id int primary key);
+create table customer (id int primary key); create table invoice (id int references customer);"""
+ADD_CUSTOMER = "insert into customer values (1) on conflict do nothing"
+FIND_CUSTOMER = "select id from customer"
+DOUBLE = "update counter set n = 2 * n"
+
+
+def marked(summary: Table) -> str:
+    return "\n".join(f"{line['text']} {line['outcome']}" for line in summary["lines"] if line["is_marked"])
+
+
+class Evidence(FixCase):
+    def without_fix(self, file: Table) -> Table:
+        summary: Table = self.assert_broken(file | QUICK)["summary"]
+        self.assertIsNone(summary["fix"], summary)
+        return summary
+
+    def test_order_that_works_is_named_whichever_the_file_lists_first(self) -> None:
+        sessions = [one(ADD, name="ann"), one(DOUBLE, name="bob")]
+        for listed in (sessions, sessions[::-1]):
+            summary = self.without_fix(scripted(*listed))
+            self.assertIn("ann's request comes before bob's", summary["cause"])
+            self.assertEqual(marked(summary).count("POST"), 2)
+
+    def test_no_race_is_needed_if_each_order_breaks(self) -> None:
+        file = scripted(one(ADD, name="ann"), one(DOUBLE, name="bob"), invariant="select n = 3 from counter")
+        self.assertIn("No race is needed", self.without_fix(file)["cause"])
+
+    def test_swallowed_errors_are_shown_and_masked(self) -> None:
+        client = one(say("starting"), ADD, "select ('only-for-this-test ' || n)::int from counter", on_error=200)
+        summary = self.without_fix(scripted(client, service=service(API_TOKEN="only-for-this-test")))
+        self.assertRegex("\n".join(summary["notes"]), r"22P02: invalid input.*\n.*printed: the request failed")
+        self.assertIn("22P02", marked(summary))
+        self.assertNotIn("only-for-this-test", str(summary))
+
+    def test_deadlock_is_shown_although_it_was_retried(self) -> None:
+        def client(name: str, *keys: int) -> Table:
+            locks = [f"select pg_advisory_xact_lock({key})" for key in keys]
+            return one(retry(*transaction("select nextval('tries')", *locks, ADD)), name=name)
+
+        keys = {"sql": f"{COUNTER} create sequence tries", "invariant": "select last_value = 2 from tries"}
+        summary = self.without_fix(scripted(client("ann", 1, 2), client("bob", 2, 1), **keys))
+        self.assertIn("Deadlock", " ".join(summary["notes"]))
+        self.assertIn("40P01", marked(summary))
+
+    def test_message_that_reaches_no_queue_comes_back_only_if_mandatory(self) -> None:
+        def relay(**env: str) -> Table:
+            worker = {"name": "relay", "copies": 2, "command": python("python/without_binding.py"), "env": AMQP | env}
+            sql = "create table outbox (id int primary key, state text); insert into outbox values (1, 'new')"
+            return scripted(sql=sql, invariant="select state = 'parked' from outbox", worker=[worker])
+
+        summary = self.without_fix(relay())
+        self.assertRegex(" ".join(summary["notes"]), "`refunds` reached no queue.*mandatory")
+        self.assertRegex(marked(summary), "refunds.*no queue")
+        self.assert_holds(relay(MANDATORY="true") | QUICK)
+
+
+def webhook(*steps: Step, deliveries: int = 1) -> Table:
+    message = request(*steps) | {"name": "paid", "deliveries": deliveries}
+    return scripted(one(ADD_CUSTOMER), sql=TABLES, invariant=COUNTED_ONCE, message=[message])
+
+
+def sink(broker: dict[str, str], **env: str) -> Table:
+    """The file lists the invoice before its customer, so that the first serial run may be the broken one."""
+    sources = ["invoices", "customers"]
+    readers = {source: {"QUEUE": source} for source in sources} if broker == SQS else {"sink": {}}
+    command = python("python/with_two_sources.py")
+    return scripted(
+        sql=TABLES,
+        invariant="select count(*) = 1 from invoice",
+        worker=[{"name": name, "command": command, "env": broker | own | env} for name, own in readers.items()],
+        message=[{"topic" if broker == KAFKA else "queue": source, "json": {"id": 1}} for source in sources],
+    )
+
+
+class EarlyMessages(FixCase):
+    def test_webhook(self) -> None:
+        is_new = need("insert into inbox values (1) on conflict do nothing returning id", 200)
+        broken = webhook(is_new, need(FIND_CUSTOMER, 200), ADD, deliveries=2)
+        fixed = webhook(*transaction(is_new, need(FIND_CUSTOMER, 409), ADD), deliveries=2)
+        summary = self.assert_fixes("REFUSE_EARLY", broken, fixed)
+        self.assertRegex(marked(summary), r"(?s)0 rows.*200.*insert into customer")
+
+    def test_webhook_that_does_more_without_the_row_is_not_early(self) -> None:
+        file = webhook(ADD, branch(FIND_CUSTOMER, otherwise=[DOUBLE]))
+        summary = self.assert_broken(file | QUICK)["summary"]
+        self.assertIsNone(summary["fix"])
+        self.assertIn("order of arrival", summary["cause"])
+
+    def test_rabbitmq(self) -> None:
+        self.assert_fixes("RETRY_EARLY", sink(AMQP), sink(AMQP, RETRIES="true"))
+
+    def test_kafka(self) -> None:
+        self.assert_fixes("RETRY_EARLY", sink(KAFKA), sink(KAFKA, RETRIES="true"))
+
+    def test_sqs(self) -> None:
+        self.assert_fixes("RETRY_EARLY", sink(SQS), sink(SQS, RETRIES="true"))
+
+
+class Conflicts(FixCase):
+    def test_shared_lock_and_nowait(self) -> None:
+        shared, impatient, plain = (
+            scripted(two(*transaction(f"{READ} for {lock}", WRITE))) for lock in ("share", "update nowait", "update")
+        )
+        self.assert_fixes("PLAIN_FOR_UPDATE", shared, plain)
+        self.assertIn("55P03", marked(self.assert_gets("PLAIN_FOR_UPDATE", impatient)))
+
+    def test_relays_that_share_a_lock(self) -> None:
+        locks = ("share", "update skip locked")
+        jobs = [transaction(need(f"{NEXT_EVENT} for {lock}"), call(), MARK_SENT) for lock in locks]
+        self.assert_fixes("CLAIM_ROWS", *(relayed(job, PUBLISHED_ONCE, copies=2) for job in jobs))
+
+    def test_version_conflict_that_fails_its_request(self) -> None:
+        steps = [READ, need(f"{WRITE} and n = %(n)s returning id", 500)]
+        ways = [scripted(two(*way), invariant=COUNTED_TWICE) for way in (steps, [attempt(9, *steps)])]
+        self.assertRegex(marked(self.assert_fixes("RESTART_ON_CONFLICT", *ways)), r"(?s)0 rows.*500")
