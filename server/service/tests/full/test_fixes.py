@@ -102,7 +102,8 @@ class Locks(FixCase):
         self.assert_fixes("LOCK_OR_ONE_UPDATE", race(*transaction(READ, WRITE)), locked, race(ADD))
 
     def test_read_outside_a_transaction_needs_one_for_its_lock(self) -> None:
-        self.assert_fixes("LOCK_IN_TRANSACTION", race(READ, WRITE), race(*transaction(LOCKED_READ, WRITE)))
+        locked = race(*transaction(LOCKED_READ, call(), WRITE))
+        self.assert_fixes("LOCK_IN_TRANSACTION", race(READ, call(), WRITE), locked)
 
     def test_check_then_act(self) -> None:
         def sale(check: str, write: Step) -> Table:
