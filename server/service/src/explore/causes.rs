@@ -57,11 +57,6 @@ impl<'f> CauseSearch<'f> {
         if is_smaller {
             let judged = evaluator.play_and_read(&schedule, Reading::Tables).await?;
             if judged.breaks_any(&self.broken) {
-                if judged.record.has_fault() && !schedule.variation.skipped.is_empty() {
-                    let serial = Schedule { variation: schedule.variation.clone(), entries: Vec::new() };
-                    let serial = evaluator.play_and_read(&serial, Reading::Changes).await?;
-                    self.finding.shrunk_serial = Some(Box::new(serial.record));
-                }
                 self.finding.judged = judged;
             }
         }
@@ -80,6 +75,13 @@ impl<'f> CauseSearch<'f> {
     /// If a run without a race has none, looks for an order of arrival that passes.
     pub async fn establish(self, evaluator: &mut RunEvaluator<'_>) -> Result<(), Halt> {
         self.finding.find_conflicts(evaluator.runner.world);
+        let record = &self.finding.judged.record;
+        let is_shrunk = !record.variation().skipped.is_empty();
+        if record.has_fault() && (is_shrunk || evaluator.runner.timing.has_seen_late_work()) {
+            let serial = Schedule { variation: record.variation().clone(), entries: Vec::new() };
+            let serial = evaluator.play_and_read(&serial, Reading::Changes).await?.record;
+            self.finding.own_serial = (!serial.is_aborted()).then(|| Box::new(serial));
+        }
         let candidates = causes(&self.finding.evidence(evaluator.serial_run()));
         for candidate in candidates {
             if self.passes(evaluator, candidate.test).await? {

@@ -25,8 +25,8 @@ pub struct Finding {
     pub run: u64,
     found: Instant,
     pub cause: Option<Cause>,
-    /// A serial run of the sessions that are left after shrinking, which replaces the baseline's run.
-    pub shrunk_serial: Option<Box<Record>>,
+    /// A serial run in place of the baseline's, which may have more sessions or lack work after a response.
+    pub own_serial: Option<Box<Record>>,
     /// The queries of the broken invariants.
     invariants: Vec<String>,
     pub other_orders: OtherOrders,
@@ -44,7 +44,7 @@ impl Finding {
             run,
             found,
             cause: None,
-            shrunk_serial: None,
+            own_serial: None,
             invariants: Vec::new(),
             other_orders: OtherOrders::Unknown,
             conflicts: Vec::new(),
@@ -62,7 +62,7 @@ impl Finding {
     pub fn evidence<'a>(&'a self, serial: Option<&'a Record>) -> Evidence<'a> {
         let serial = match &self.other_orders {
             OtherOrders::OnePasses(passing) => Some(&**passing),
-            _ => self.shrunk_serial.as_deref().or(serial),
+            _ => self.own_serial.as_deref().or(serial),
         };
         Evidence {
             invariants: &self.invariants,

@@ -270,7 +270,7 @@ class Faults(FixCase):
 
     def test_two_commits(self) -> None:
         work = branch(IS_NEW, then=[ADD])
-        self.assert_fixes("ONE_TRANSACTION", struck("crash", work), struck("crash", *transaction(work)))
+        self.assert_fixes("STORE_KEY", struck("crash", work), struck("crash", *transaction(work)))
 
     def test_call_and_commit_share_no_transaction(self) -> None:
         broken = struck("crash", branch(IS_NEW, then=[KEYED_CALL, ADD]))
@@ -283,7 +283,7 @@ class Faults(FixCase):
     def test_lost_event(self) -> None:
         broken = struck("crash", branch(IS_NEW, then=[checked_call()]), invariant=ONE_KEY)
         fixed = struck("crash", *transaction(branch(IS_NEW, then=[ADD_EVENT])), invariant=ONE_KEY)
-        self.assert_fixes("OUTBOX", broken, with_relay(fixed))
+        self.assert_fixes("CALL_FROM_OUTBOX", broken, with_relay(fixed))
 
     def test_answer_before_the_work(self) -> None:
         ways = [struck("crash", READ, work) | {"settle_ms": 2000} for work in (later(0.2, ADD), ADD_ONCE)]

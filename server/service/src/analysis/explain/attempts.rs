@@ -112,9 +112,13 @@ fn enqueues(steps: &[Step], line: usize, command: &Command) -> bool {
 
 /// The request attempt or job of a step, and the called service in which the step ran.
 fn scope(steps: &[Step], step: usize) -> ((usize, usize, u32), Option<&str>) {
-    let task = |step: &Step| (step.actor, step.line, step.attempt);
+    let Step { actor, line, attempt, .. } = steps[step];
+    let own = || steps[..step].iter().filter(|earlier| (earlier.actor, earlier.line) == (actor, line));
+    // Work after a response belongs to the latest request, although the count of attempts has begun anew.
+    let request = own().rfind(|earlier| matches!(earlier.body, StepBody::Request(_)));
+    let attempt = request.map_or(attempt, |request| request.attempt);
     let mut callees = Vec::new();
-    for earlier in steps[..step].iter().filter(|earlier| task(earlier) == task(&steps[step])) {
+    for earlier in own().filter(|earlier| earlier.attempt == attempt) {
         match &earlier.body {
             StepBody::ServiceCall(call) => callees.push(call.service.as_deref()),
             StepBody::ServiceAnswer(..) | StepBody::Fault(Fault::LostAnswer(_) | Fault::Crash { .. }) => {
@@ -123,7 +127,7 @@ fn scope(steps: &[Step], step: usize) -> ((usize, usize, u32), Option<&str>) {
             _ => {}
         }
     }
-    (task(&steps[step]), callees.pop().flatten())
+    ((actor, line, attempt), callees.pop().flatten())
 }
 
 /// Whether the changes add a row of the application. A relay only claims and marks rows that exist.
@@ -278,14 +282,14 @@ impl Operation<'_> {
     }
 }
 
-/// The step that completes the work of the attempt with `step`, and the response that follows it, if any.
+/// The step that completes the work of the attempt with `step`, and its response, if any.
 pub fn end_of_attempt(evidence: &Evidence, step: usize) -> Option<(usize, Option<usize>)> {
     evidence.steps.get(step)?;
     let history = History::new(evidence);
     let work = work_of(&history, history.steps, step, is_of_poller(&history, step));
     let end = work.iter().map(|one| one.commit).max()?;
     let is_response = |step: &usize| matches!(history.steps[*step].body, StepBody::Response(_));
-    Some((end, history.after(end).iter().copied().find(is_response)))
+    Some((end, history.task(end).iter().copied().find(is_response)))
 }
 
 /// Whether the run `control` repeats every operation that the retry repeated in the run of `evidence`.

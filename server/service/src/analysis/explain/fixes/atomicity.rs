@@ -55,7 +55,7 @@ pub fn for_dual_write(history: &History, pattern: Option<Pattern>, candidate: &C
             let outage = history.steps.iter().position(|step| step.outage().is_some())?;
             let is_work = |step: &usize| match history.changes(*step) {
                 [] => false,
-                changes => adds_a_row(changes) || *step < outage && !is_of_poller(history, outage),
+                changes => adds_a_row(changes) || !is_of_poller(history, outage),
             };
             candidate.cause.steps.iter().any(is_work).then_some(registry::OUTBOX_FOR_OUTAGE)
         }
