@@ -179,11 +179,13 @@ impl Connection {
         }
     }
 
-    /// Fails the held publish as a broker that is down does.
-    pub fn go_down(&mut self, model: &mut Model) -> Option<PublishError> {
+    /// Fails the held publish as a broker that is down does. If `stays_reachable`, Kafka only loses its leader.
+    pub fn go_down(&mut self, stays_reachable: bool, model: &mut Model) -> Option<PublishError> {
         let State::Held(.., Some(error)) = self.state else { return None };
         if !error.is_reported() {
-            return self.fail_publish(model);
+            return self.fail_publish(false, model);
+        } else if self.protocol == Protocol::Kafka && stays_reachable {
+            return self.fail_publish(true, model).map(|_| PublishError::Down(Protocol::Kafka));
         } else if self.protocol == Protocol::Sqs {
             self.output.extend_from_slice(&sqs::unavailable());
             self.state = State::Open;
@@ -196,7 +198,7 @@ impl Connection {
         Some(PublishError::Down(self.protocol))
     }
 
-    pub fn fail_publish(&mut self, model: &mut Model) -> Option<PublishError> {
+    pub fn fail_publish(&mut self, is_retriable: bool, model: &mut Model) -> Option<PublishError> {
         let (answer, error) = match std::mem::replace(&mut self.state, State::Open) {
             State::Held(_, answer, Some(error)) => (answer, error),
             other => {
@@ -204,7 +206,7 @@ impl Connection {
                 return None;
             }
         };
-        match answer(&Outcome { has_failed: true, ..Outcome::default() }) {
+        match answer(&Outcome { has_failed: true, is_retriable, ..Outcome::default() }) {
             Ok(bytes) if error == PublishError::ConnectionClosed => self.state = State::Lost(bytes),
             Ok(bytes) => self.output.extend_from_slice(&bytes),
             Err(refusal) => self.refuse(refusal, model),

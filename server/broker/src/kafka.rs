@@ -225,6 +225,9 @@ fn produce(request: Request, outage_error: ResponseError, wire: &mut Wire<'_>) -
             let partitions = topic.partition_data.iter().map(|partition| {
                 let response = PartitionProduceResponse::default().with_index(partition.index);
                 match firsts.next().flatten() {
+                    Some(_) if outcome.is_retriable => response
+                        .with_base_offset(-1)
+                        .with_error_code(ResponseError::NotLeaderOrFollower.code()),
                     Some(_) if outcome.has_failed => {
                         response.with_base_offset(-1).with_error_code(outage_error.code())
                     }

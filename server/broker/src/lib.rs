@@ -66,6 +66,8 @@ pub struct Broker {
     served: BTreeSet<Process>,
     /// The process that cannot reach a broker, during an outage.
     outage: Option<(Process, Protocol)>,
+    /// Whether the outage fails publishes, but no new connections.
+    stays_reachable: bool,
 }
 
 /// The connections.
@@ -164,7 +166,7 @@ impl Broker {
     /// until [`Self::end_outage`]. None if no publish is held.
     pub fn begin_outage(&mut self, id: ConnectionId) -> Option<PublishError> {
         let connection = self.connections.get_mut(&id)?;
-        let error = connection.go_down(&mut self.model)?;
+        let error = connection.go_down(self.stays_reachable, &mut self.model)?;
         if let PublishError::Down(protocol) = error {
             self.outage = Some((connection.process, protocol));
         }
@@ -173,7 +175,7 @@ impl Broker {
 
     /// Whether an outage keeps a process from reaching this broker, so that its connections should be refused.
     pub fn is_down(&self, process: Process, protocol: Protocol) -> bool {
-        self.outage == Some((process, protocol))
+        self.outage == Some((process, protocol)) && !self.stays_reachable
     }
 
     /// Advice on the settings with which the client of a process gives up on a publish within seconds.
@@ -181,14 +183,20 @@ impl Broker {
         outage::way_to_give_up(protocol, self.model.producers.get(&process).map_or("", String::as_str))
     }
 
+    /// Keeps accepting connections until [`Self::end_outage`], so that the caller sees each retry and can fail it.
+    pub fn stay_reachable(&mut self) {
+        self.stays_reachable = true;
+    }
+
     /// Accepts connections again.
     pub fn end_outage(&mut self) {
         self.outage = None;
+        self.stays_reachable = false;
     }
 
     /// Answers the held publish with an error that few clients retry, and lets nothing take effect. None if no publish is held.
     pub fn fail_publish(&mut self, id: ConnectionId) -> Option<PublishError> {
-        self.with(id, Connection::fail_publish)?
+        self.with(id, |connection, model| connection.fail_publish(false, model))?
     }
 
     fn with<T>(

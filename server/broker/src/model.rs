@@ -39,6 +39,8 @@ pub struct Outcome {
     pub is_refused: bool,
     /// An outage has kept the publish from taking effect.
     pub has_failed: bool,
+    /// The failure is one that Kafka's clients retry.
+    pub is_retriable: bool,
 }
 
 #[derive(Clone, Copy)]

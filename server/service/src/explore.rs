@@ -25,7 +25,7 @@ mod metrics;
 mod moved_faults;
 mod notes;
 mod observations;
-mod refusals;
+mod outages;
 mod report;
 mod sampling;
 pub mod saved;
@@ -104,7 +104,7 @@ struct Attempt {
     lease_trials: long_leases::Trials,
     listener_trials: listeners::Trials,
     metric_trials: metrics::Trials,
-    refusal_trials: refusals::Trials,
+    outage_trials: outages::Trials,
     /// A summary of the step at which a run last diverged from its planned schedule.
     divergence: Option<String>,
     replayed: Option<Replayed>,
@@ -467,7 +467,7 @@ impl<'w> Explorer<'w> {
         attempt.activity.add(evaluator.world(), record);
         attempt.lease_trials.add(record);
         attempt.listener_trials.add(record);
-        attempt.refusal_trials.add(record);
+        attempt.outage_trials.add(record, evaluator.serial_run());
         attempt.doubts.extend(evidence::untested_retry(evaluator, record));
         attempt.observations.add(evaluator.runner.world, record, &mut attempt.doubts);
         attempt.metric_trials.add(&mut evaluator.runner, record).await
@@ -524,17 +524,15 @@ impl<'w> Explorer<'w> {
 
     /// Ends a search: checks for missed timers and state leaked between runs, and explains any violation.
     async fn conclude(&mut self) -> Result<(), Halt> {
+        if self.attempt.end() == Some(End::Exhausted) {
+            self.try_other_outages().await?;
+        }
         let (evaluator, attempt) = (&mut self.evaluator, &mut self.attempt);
         if attempt.end() == Some(End::Exhausted) && attempt.findings.confirmed().is_none() {
             evaluator.watch_for_auto_commits().await?;
             attempt.doubts.extend(attempt.lease_trials.run(evaluator).await?);
             attempt.listener_trials.run(evaluator).await?;
             attempt.metric_trials.run(evaluator, &mut attempt.doubts).await?;
-            if let Some((judged, violation)) =
-                attempt.refusal_trials.run(evaluator, &mut attempt.doubts).await?
-            {
-                attempt.keep(Finding::new(judged, violation, self.budget.runs()));
-            }
             let has_backlog = attempt.activity.unattended_queue(evaluator.world()).is_some();
             let settle = if has_backlog { waits::SETTLE_WITH_BACKLOG } else { waits::SETTLE };
             evaluator.runner.await_timers(evaluator.world().file.settle.unwrap_or(settle)).await?;

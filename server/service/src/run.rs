@@ -80,6 +80,7 @@ pub use leases::Claim;
 use leases::{Aging, Holder, Leases};
 use moves::Moves;
 use outages::Downtime;
+pub use outages::OutageTrial;
 use record::Record;
 use repeated_calls::RepeatedCalls;
 use retries::Loops;
@@ -149,8 +150,8 @@ pub struct Variation {
     pub expires_beyond_horizon: bool,
     /// An outage fails only one operation, as in the runs that earlier releases saved.
     pub has_brief_outage: bool,
-    /// The broker refuses one publish in place of an outage that retries would hide. A violation is then undecided.
-    pub refuses_publish: bool,
+    /// The kind of failure that replaces the usual outage.
+    pub outage_trial: Option<OutageTrial>,
 }
 
 pub struct Run<'r> {

@@ -18,7 +18,7 @@ use crate::limits::STEPS_MAX;
 use crate::limits::waits;
 use crate::report::Replayed;
 use crate::run::record::Record;
-use crate::run::{Halt, Reading, Variation};
+use crate::run::{Halt, OutageTrial, Reading, Variation};
 use crate::step::{Actor, ActorId};
 
 /// The format's version. A release that names steps differently must raise it, and still read the older ones.
@@ -36,8 +36,8 @@ struct File {
     /// Whether an outage also fails retries. False in older files, where it fails only one operation.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     outage_lasts: bool,
-    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
-    refuses_publish: bool,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    outage_trial: Option<OutageTrial>,
     /// The Kafka consumers whose partition assignments appear in `choices`.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     assigned: Vec<String>,
@@ -83,7 +83,7 @@ impl SavedRun {
             skipped: skipped.map(|(session, request)| (name(*session), *request)).collect(),
             floods_consumers: record.variation().floods_consumers,
             outage_lasts: record.has_outage() && !record.variation().has_brief_outage,
-            refuses_publish: record.variation().refuses_publish,
+            outage_trial: record.variation().outage_trial,
             assigned: assigned_consumers(record).into_iter().map(name).collect(),
             choices: Schedule::of(record).entries.iter().enumerate().map(choice).collect(),
         };
@@ -124,7 +124,7 @@ impl SavedRun {
                 skipped: skipped.collect::<Result<_, Failure>>()?,
                 floods_consumers: saved.floods_consumers,
                 has_brief_outage: !saved.outage_lasts,
-                refuses_publish: saved.refuses_publish,
+                outage_trial: saved.outage_trial,
                 ..Variation::default()
             },
             entries: saved.choices.iter().map(entry).collect::<Result<_, Failure>>()?,

@@ -14,6 +14,7 @@ use std::time::Duration;
 
 use broker::{Act, Broker, Debt, Protocol, PublishError};
 use script::Failure;
+use serde::{Deserialize, Serialize};
 use tokio::time::Instant;
 
 use super::delays::Delay;
@@ -32,6 +33,16 @@ use crate::world::router::Owner;
 
 /// The maximum number of failures injected into an actor that contacts other servers between retries.
 const STRIKES_MAX: u32 = 12;
+
+/// A failure that is tried in place of an outage, to reach code that the outage has left untested.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Hash, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub enum OutageTrial {
+    /// The broker answers one publish with an error that clients do not retry.
+    Refusal,
+    /// The outage ends as soon as the actor sends a different message or call.
+    OneMessage,
+}
 
 /// The receiver of a call or a publish.
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -93,6 +104,8 @@ pub struct Downtime {
     work: usize,
     process: usize,
     server: Server,
+    /// The hash of the first message or call that failed.
+    content: Option<u64>,
     error: CallError,
     /// How many more failures may be injected. Zero means that the server is back.
     strikes_left: u32,
@@ -136,7 +149,13 @@ impl Downtime {
         place: u64,
         ending: &RetryEnd,
     ) -> Result<u32, Failure> {
-        let known = state.timing.outages.by_place.get(&place).copied();
+        let is_trial = state.record.variation().outage_trial.is_some();
+        let known = if is_trial {
+            Some(Reaction::GoesOn)
+        } else {
+            state.timing.outages.by_place.get(&place).copied()
+        };
+        let is_unseen = matches!(self.server, Server::Broker(Protocol::Amqp | Protocol::Kafka));
         let length = match known {
             None => OUTAGE,
             // Allow extra time, so that jitter or a busy machine cannot change the known reaction.
@@ -154,7 +173,6 @@ impl Downtime {
         } else {
             self.strikes_left = 0;
             // Broker reconnects are invisible here, so wait in full. Otherwise assume a growing backoff.
-            let is_unseen = matches!(self.server, Server::Broker(Protocol::Amqp | Protocol::Kafka));
             let next_retry = if is_unseen { OUTAGE } else { (waits::TIMER + 3 * last_retry).min(OUTAGE) };
             let limit = match known {
                 Some(Reaction::FallsSilent(_)) => Duration::ZERO,
@@ -169,13 +187,21 @@ impl Downtime {
                 false => Reaction::FallsSilent(next_retry),
             }
         };
+        if is_trial {
+            self.strikes_left = 0;
+            return Ok(retries);
+        }
+        let has_moved_on = self.next_retry(state).is_some_and(|next| content_of(state, next) != self.content);
+        if has_moved_on || is_unseen && matches!(reaction, Reaction::GoesOn) {
+            state.record.ask_for(OutageTrial::OneMessage);
+        }
         let outages = &mut state.timing.outages;
         if matches!(reaction, Reaction::Outlasts) {
             outages.hidden_by.insert(self.server.remedy(state.rig, self.process));
             match self.server {
                 // The consumer's message was requeued with the connection, whatever its handler does next.
                 Server::Broker(Protocol::Amqp) if has_lost_queues => {}
-                Server::Broker(_) => state.record.note_hidden_outage(),
+                Server::Broker(_) => state.record.ask_for(OutageTrial::Refusal),
                 Server::Outside(_) | Server::Service(_) => {}
             }
         }
@@ -199,6 +225,12 @@ impl Downtime {
         let (began, mut retries, mut last_retry) = (Instant::now(), 0, Duration::ZERO);
         while !length.is_zero() {
             if let Some(retry) = self.next_retry(state) {
+                if content_of(state, retry) != self.content {
+                    if state.record.variation().outage_trial == Some(OutageTrial::OneMessage) {
+                        break;
+                    }
+                    state.record.ask_for(OutageTrial::OneMessage);
+                }
                 state.rig.wait_patiently(waits::FAILED_RETRY, |_| false).await?;
                 if state.rig.gate().fail(retry, self.error, false).is_none() {
                     break;
@@ -271,8 +303,9 @@ impl Run<'_> {
             let reason = Reason::OutageCutShort { tries: STRIKES_MAX };
             state.record.add_doubts([reason.at(state.line_of(actor))]);
         }
-        let work = state.lane(actor).work();
-        let downtime = Downtime { actor, work, process, server, error, strikes_left, has_recovered: false };
+        let (work, content) = (state.lane(actor).work(), content_of(state, id));
+        let downtime =
+            Downtime { actor, work, process, server, content, error, strikes_left, has_recovered: false };
         let Some(outage) = self.strike(downtime, id).await? else { return Ok(()) };
         let state = &mut self.state;
         let step = state.add_step(actor, Fault::Outage(Box::new(outage)));
@@ -288,7 +321,7 @@ impl Run<'_> {
             state.doubt_run(Reason::OutageWithoutInvariant);
             state.excuse_run(Reason::OutageWithoutInvariant);
         }
-        if state.record.variation().refuses_publish {
+        if state.record.variation().outage_trial == Some(OutageTrial::Refusal) {
             let reason = Reason::OutageHidden { remedy: server.remedy(state.rig, process) };
             state.record.add_excuses([reason.at(state.line_of(actor))]);
         }
@@ -318,7 +351,11 @@ impl Run<'_> {
             round: self.workers.round_of(actor).filter(ends_job),
         };
         let paused = HeldWork::of_others(state, |other| other != actor);
-        let is_brief = state.record.variation().has_brief_outage || state.record.variation().refuses_publish;
+        let trial = state.record.variation().outage_trial;
+        let is_brief = state.record.variation().has_brief_outage || trial == Some(OutageTrial::Refusal);
+        if trial == Some(OutageTrial::OneMessage) {
+            state.rig.brokers.change(Broker::stay_reachable);
+        }
         let Some(mut outage) = state.rig.gate().fail(id, *error, is_brief) else { return Ok(None) };
         if blocks_polling {
             state.rig.await_idle(process).await?;
@@ -351,6 +388,15 @@ fn place_in_code(state: &RunState, actor: ActorId, id: ChannelId) -> u64 {
     let before = before.filter(|choice| matches!(choice.action, Action::Release(_) | Action::Poll(_)));
     let shape = state.router().operation(id).map(|operation| operation.shape);
     hash((state.line_of(actor), before.map(|choice| choice.offered.shape), shape))
+}
+
+/// Hashes the destination and the body of a held call or publish, to tell a retry from the next message.
+fn content_of(state: &RunState, id: ChannelId) -> Option<u64> {
+    match state.router().step(id)? {
+        StepBody::Call(call) | StepBody::ServiceCall(call) => Some(hash((&call.target, &call.body))),
+        StepBody::Broker(publish) => Some(hash((&publish.subject, &publish.body))),
+        _ => None,
+    }
 }
 
 fn consumes_again(rig: &Rig, process: usize) -> bool {

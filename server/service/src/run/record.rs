@@ -10,7 +10,7 @@ use serde_json::Value as Json;
 use super::after::AfterRequest;
 use super::clock::{DeadlineKind, Passage, Postponed};
 use super::leases::Claim;
-use super::{Action, Choice, RequestId, Variation};
+use super::{Action, Choice, OutageTrial, RequestId, Variation};
 use crate::analysis::compare::Ended;
 use crate::analysis::explain::Blocker;
 use crate::file::{Invariant, Parts};
@@ -80,7 +80,7 @@ pub struct Record {
     has_done_too_much: bool,
     has_unfinished_row: bool,
     has_fault: bool,
-    has_hidden_outage: bool,
+    outage_trials: Vec<OutageTrial>,
     has_effect: bool,
     has_claim: bool,
     is_concurrent: bool,
@@ -567,13 +567,15 @@ impl Record {
         self.invariants.iter().any(|invariant| !invariant.holds())
     }
 
-    pub(super) fn note_hidden_outage(&mut self) {
-        self.has_hidden_outage = true;
+    pub(super) fn ask_for(&mut self, trial: OutageTrial) {
+        if !self.outage_trials.contains(&trial) {
+            self.outage_trials.push(trial);
+        }
     }
 
-    /// Whether the retries of a publish outlasted the outage, so that the code for its failure never ran.
-    pub fn has_hidden_outage(&self) -> bool {
-        self.has_hidden_outage
+    /// The other kinds of failure that may reach code which this run's outage did not.
+    pub fn outage_trials(&self) -> &[OutageTrial] {
+        &self.outage_trials
     }
 
     pub fn has_outage(&self) -> bool {

@@ -6,11 +6,12 @@ import re
 import socket
 
 from consumers import node_client, texts
-from harness import UNDECIDED, Table, python
+from harness import LONG_SEARCH, UNDECIDED, Table, python
 from queues import ADD_EVENT, OUTBOX
 from scripted import ScriptedCase, scripted
 
 ADDRESSES = {"amqplib": "{{amqp_url}}", "boto3": "{{sqs_url}}"}
+IN_ORDER = "select string_agg(body::text, ',' order by number) = '1,2' from interleave.published"
 # A setting in the advice, such as `request_timeout_ms=3000`.
 SETTING = r"([\w.]+)=(\w+)"
 
@@ -20,9 +21,9 @@ def relay(client: str, on_failure: str, settings: Table) -> Table:
     command = node_client("publishers") if is_node else python("python/with_publishers.py")
     address = ADDRESSES.get(client, "{{kafka_brokers}}")
     env = {"CLIENT": client, "BROKER": address, "ON_FAILURE": on_failure, "SETTINGS": json.dumps(settings)}
-    worker = {"name": "relay", "command": command, "env": env}
-    is_published = "select count(*) >= 1 from interleave.published"
-    return scripted(sql=OUTBOX + ADD_EVENT, invariant=is_published, worker=[worker], faults=["outage"], settle_ms=100)
+    worker = {"name": "relay", "command": command, "env": env | {"BATCH": "2"}}
+    sql = f"{OUTBOX} {ADD_EVENT}; {ADD_EVENT}"
+    return scripted(sql=sql, invariant=IN_ORDER, worker=[worker], faults=["outage"], settle_ms=100)
 
 
 def settings_in(advice: str, pattern: str = SETTING) -> Table:
@@ -31,16 +32,16 @@ def settings_in(advice: str, pattern: str = SETTING) -> Table:
 
 class HiddenOutages(ScriptedCase):
     def advice_for(self, client: str, settings: Table, *flags: str) -> str:
-        """A relay that ignores a failed publish must be undecided, and the report must show the run."""
-        report = self.report(UNDECIDED, "undecided", relay(client, "ignore", settings), *flags)
+        """A relay that goes on after a failed publish must be undecided, and the report must show the run."""
+        report = self.report(UNDECIDED, "undecided", relay(client, "skip", settings), *flags, *LONG_SEARCH)
         self.assertEqual(report["broken_invariants"], ["the rule"])
         self.assertIn("the publish to events fails", texts(report))
         [doubt] = report["doubts"]
         return str(doubt["message"])
 
     def assert_decides(self, client: str, settings: Table) -> None:
-        self.assert_broken(relay(client, "ignore", settings))
-        self.assertNotIn("caveats", self.assert_holds(relay(client, "retry", settings)))
+        self.assert_broken(relay(client, "skip", settings), *LONG_SEARCH)
+        self.assertNotIn("caveats", self.assert_holds(relay(client, "retry", settings), *LONG_SEARCH))
 
     def test_librdkafka(self) -> None:
         self.assert_decides("librdkafka", settings_in(self.advice_for("librdkafka", {})))
@@ -64,7 +65,7 @@ class HiddenOutages(ScriptedCase):
         self.assert_decides("amqplib", {"seconds": int(seconds)})
 
     def test_correct_relay_holds_and_the_verdict_names_the_settings(self) -> None:
-        [caveat] = self.assert_holds(relay("kafka-python", "retry", {}))["caveats"]
+        [caveat] = self.assert_holds(relay("kafka-python", "retry", {}), *LONG_SEARCH)["caveats"]
         self.assertEqual(set(settings_in(caveat)), {"delivery_timeout_ms", "request_timeout_ms"})
 
     def test_saved_run_stays_undecided(self) -> None:
@@ -77,7 +78,7 @@ class RefusedConnections(ScriptedCase):
     """The relay loses its event unless each connection during the outage fails with ECONNREFUSED."""
 
     def test_at_the_address_of_the_placeholder(self) -> None:
-        self.assert_holds(relay("amqplib", "ignore", {"resendsNacked": True}))
+        self.assert_holds(relay("amqplib", "ignore", {"resendsNacked": True}), *LONG_SEARCH)
 
     def test_at_a_redirected_address(self) -> None:
         reserved = self.enterContext(socket.socket())
@@ -85,4 +86,4 @@ class RefusedConnections(ScriptedCase):
         self.env["BROKER"] = f"amqp://127.0.0.1:{reserved.getsockname()[1]}"
         file = relay("amqplib", "ignore", {"resendsNacked": True})
         del file["worker"][0]["env"]["BROKER"]
-        self.assert_holds(file)
+        self.assert_holds(file, *LONG_SEARCH)

@@ -1,6 +1,6 @@
-"""A relay that publishes with the client in CLIENT. ON_FAILURE is "ignore", "retry", "reconnect" or "exit".
+"""A relay that publishes with the client in CLIENT. ON_FAILURE is "ignore", "retry", "skip", "reconnect" or "exit".
 
-SETTINGS is a JSON object with settings for that client.
+SETTINGS is a JSON object with settings for that client. BATCH is the number of rows that one poll takes.
 """
 
 import asyncio
@@ -73,21 +73,22 @@ CLIENTS = {
 connect = partial(CLIENTS[os.environ["CLIENT"]], **json.loads(os.environ.get("SETTINGS", "{}")))
 publish: Publish | None = connect()
 database = psycopg.connect(os.environ["DATABASE_URL"], autocommit=True)
+poll = f"select id from outbox where not is_sent order by id limit {os.environ.get('BATCH', '1')}"
 while True:
     time.sleep(0.02)
-    row = database.execute("select id from outbox where not is_sent order by id limit 1").fetchone()
-    if row is None:
-        continue
-    try:
-        publish = publish or connect()
-        publish(str(row[0]))
-        print("published", row[0], flush=True)
-    except Exception as error:
-        print("the publish failed:", repr(error), flush=True)
-        if os.environ["ON_FAILURE"] == "exit":
-            raise
-        if os.environ["ON_FAILURE"] == "reconnect":
-            publish = None
-        if os.environ["ON_FAILURE"] != "ignore":
-            continue
-    database.execute("update outbox set is_sent = true where id = %s", row)
+    for row in database.execute(poll).fetchall():
+        try:
+            publish = publish or connect()
+            publish(str(row[0]))
+            print("published", row[0], flush=True)
+        except Exception as error:
+            print("the publish failed:", repr(error), flush=True)
+            if os.environ["ON_FAILURE"] == "exit":
+                raise
+            if os.environ["ON_FAILURE"] == "reconnect":
+                publish = None
+            if os.environ["ON_FAILURE"] == "skip":
+                continue
+            if os.environ["ON_FAILURE"] != "ignore":
+                break
+        database.execute("update outbox set is_sent = true where id = %s", row)

@@ -1,6 +1,7 @@
 // A relay that publishes with the client in CLIENT, whose settings are the JSON object in SETTINGS.
 //
-// After a failed publish it marks the row as sent if ON_FAILURE is "ignore", and else takes the row again.
+// ON_FAILURE says what follows a failed publish: "ignore" marks the row as sent, "skip" goes on with the next row,
+// and "retry" polls again.
 import { setTimeout } from "node:timers/promises";
 import amqp from "amqplib";
 import kafkajs from "kafkajs";
@@ -32,12 +33,13 @@ async function openChannel(seconds) {
 async function withAmqplib({ seconds = Infinity, resendsNacked = false }) {
   let channel = await openChannel(seconds);
   return async (body) => {
+    const deadline = Date.now() + 1000 * seconds;
     for (;;) {
       try {
         channel.sendToQueue("events", Buffer.from(body));
         return await channel.waitForConfirms();
       } catch (error) {
-        if (error.message.includes("nacked") && !resendsNacked) throw error;
+        if ((error.message.includes("nacked") && !resendsNacked) || Date.now() > deadline) throw error;
         channel = await openChannel(seconds);
       }
     }
@@ -47,13 +49,15 @@ async function withAmqplib({ seconds = Infinity, resendsNacked = false }) {
 const publish = await { kafkajs: withKafkajs, amqplib: withAmqplib }[CLIENT](JSON.parse(SETTINGS));
 for (;;) {
   await setTimeout(20);
-  const { rows } = await pool.query("select id from outbox where not is_sent order by id limit 1");
-  if (rows.length === 0) continue;
-  try {
-    await publish(String(rows[0].id));
-  } catch (error) {
-    console.log("the publish failed:", error.message);
-    if (ON_FAILURE !== "ignore") continue;
+  const { rows } = await pool.query("select id from outbox where not is_sent order by id");
+  for (const { id } of rows) {
+    try {
+      await publish(String(id));
+    } catch (error) {
+      console.log("the publish failed:", error.message);
+      if (ON_FAILURE === "skip") continue;
+      if (ON_FAILURE === "retry") break;
+    }
+    await pool.query("update outbox set is_sent = true where id = $1", [id]);
   }
-  await pool.query("update outbox set is_sent = true where id = $1", [rows[0].id]);
 }
