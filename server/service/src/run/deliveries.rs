@@ -98,8 +98,12 @@ impl Deliveries {
     /// may just be sleeping. In a state not seen before (`is_new`), also waits for its next poll.
     pub async fn await_end(&self, state: &mut RunState<'_>, watch: &Watch, is_new: bool) -> Result<(), Halt> {
         let (actor, process) = (watch.actor(), state.process_of(watch.actor()));
+        // A consumer that leaves the broker without settling its message owes nothing, but is about to exit.
+        let own = state.record.steps().iter().filter(|step| step.actor == actor);
+        let last = own.rev().find_map(|step| step.broker());
+        let must_poll = is_new || last.is_some_and(Step::is_delivery);
         let has_ended = |rig: &Rig| {
-            let has_polled = !is_new || rig.brokers.is_subscribed(process);
+            let has_polled = !must_poll || rig.brokers.is_subscribed(process);
             let is_paid = rig.brokers.debt(process).is_none_or(|debt| debt == Debt::Delete && !is_new);
             has_polled && is_paid && !rig.router().has_open_transaction(actor)
         };
