@@ -57,6 +57,7 @@ use tokio::time::Instant;
 use tracing::{debug, info};
 
 use crate::Options;
+use crate::analysis::explain::poison_message;
 use crate::file::TestFile;
 use crate::judge::Judged;
 use crate::judge::activity::Activity;
@@ -284,11 +285,10 @@ impl<'w> Explorer<'w> {
         self.attempt.doubts.add(obstacle);
         if let Some(record) = self.evaluator.runner.unacknowledged_run.take() {
             self.budget.count_run();
-            self.attempt.keep(Finding::new(
-                Judged::by_invariants(record),
-                Violation::default(),
-                self.budget.runs(),
-            ));
+            let mut finding =
+                Finding::new(Judged::by_invariants(record), Violation::default(), self.budget.runs());
+            finding.cause = poison_message(&finding.evidence(None));
+            self.attempt.keep(finding);
         }
         Ok(())
     }

@@ -23,6 +23,7 @@ mod messages;
 mod order;
 mod outages;
 mod patterns;
+mod poison;
 mod races;
 mod reads;
 mod relevance;
@@ -150,6 +151,11 @@ pub fn early_message(evidence: &Evidence) -> Option<Cause> {
     arrivals::early_message(&History::new(evidence)).map(|(_, candidate)| candidate.cause)
 }
 
+/// The cause of a run that never ended because a consumer kept failing on one message.
+pub fn poison_message(evidence: &Evidence) -> Option<Cause> {
+    poison::poison_message(&History::new(evidence)).map(|(_, candidate)| candidate.cause)
+}
+
 /// The possible causes, likeliest first, each with the known mistake that it matches, if any.
 fn diagnoses(history: &History) -> Vec<(Option<Pattern>, Candidate)> {
     let mut races = reads::stale_reads(history);
@@ -172,6 +178,7 @@ fn diagnoses(history: &History) -> Vec<(Option<Pattern>, Candidate)> {
     let first_damage = damage::of_fault(history).filter(|_| key.is_none()).unwrap_or_default();
     let mut rollback = damage::of_rollback(history);
     let all = (stuck::blocked_queue(history).map(named).into_iter())
+        .chain(poison::poison_message(history).map(named))
         .chain(stuck::deadlock(history).map(named))
         .chain(first_damage.into_iter().map(named))
         .chain(rollback.take_if(|(_, follows_races)| !*follows_races).map(|(found, _)| named(found)))

@@ -329,7 +329,10 @@ impl Status {
 
 impl Reason {
     pub fn is_missing_ack(&self) -> bool {
-        matches!(self, Self::Stall { stall: Stall::NoAck(_) | Stall::NoDelete, .. })
+        matches!(
+            self,
+            Self::Stall { stall: Stall::NoAck(_) | Stall::NoDelete | Stall::EndlessRedelivery, .. }
+        )
     }
 
     pub fn at(self, line: usize) -> Doubt {

@@ -7,6 +7,7 @@ use broker::{Act, Address};
 
 use super::RunState;
 use super::record::Abort;
+use crate::limits::REDELIVERIES_MAX;
 use crate::step::{ActorId, Step};
 
 /// The deliveries of one SQS message that show a missing delete. One fault explains fewer.
@@ -25,6 +26,14 @@ pub fn is_never_deleted(state: &RunState, actor: ActorId) -> bool {
     state.rig.brokers.ask(|broker| broker.is_consumed(&sqs_queue))
         && count(&[Act::Receive]) >= DELIVERIES_MIN
         && count(&[Act::Ack, Act::Requeue, Act::Reject]) == 0
+}
+
+/// Whether a consumer got its last message again and again, as after each requeue or seek.
+pub fn keeps_returning(state: &RunState, actor: ActorId) -> bool {
+    let own = state.record.steps().iter().filter(|step| step.actor == actor).filter_map(Step::broker);
+    let mut deliveries = own.filter(|step| step.is_delivery());
+    let Some(last) = deliveries.next_back() else { return false };
+    deliveries.filter(|step| step.messages == last.messages).count() >= REDELIVERIES_MAX
 }
 
 /// If the run stalled on a missing ack, marks it as inconclusive and returns the headline of its report.

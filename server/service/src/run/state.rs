@@ -10,7 +10,7 @@ use std::process::ExitStatus;
 use std::time::Duration;
 
 use super::Timing;
-use super::acks::is_never_deleted;
+use super::acks::{is_never_deleted, keeps_returning};
 use super::record::{Abort, Record};
 use crate::file::Request;
 use crate::limits::waits;
@@ -313,6 +313,9 @@ impl<'r> RunState<'r> {
             // After an outage, an open circuit breaker may be what refuses the message.
             Stall::TooManyJobs if !self.record.has_outage() && is_never_deleted(self, actor) => {
                 Stall::NoDelete
+            }
+            Stall::TooManyJobs if !self.record.has_fault() && keeps_returning(self, actor) => {
+                Stall::EndlessRedelivery
             }
             other => other,
         };

@@ -100,6 +100,7 @@ impl<'a> Case<'_, 'a> {
             Pattern::EndlessClaim => Some(registry::EXPIRE_CLAIM),
             Pattern::CallBeforeCommit => Some(registry::COMMIT_FIRST),
             Pattern::LockOrder => Some(registry::LOCK_ORDER),
+            Pattern::PoisonMessage => Some(registry::DEAD_LETTER),
             Pattern::BlockedQueue => Some(registry::SET_ASIDE),
         }
     }

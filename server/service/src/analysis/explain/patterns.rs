@@ -47,6 +47,7 @@ pub enum Pattern {
     CallBeforeCommit,
     LockOrder,
     BlockedQueue,
+    PoisonMessage,
     OutOfSequence,
     NoCompensation,
     LaggingView,
@@ -79,7 +80,7 @@ impl Pattern {
             Self::LockOrder => CauseKind::Deadlock.name(),
             Self::NoCompensation => "missing compensation",
             Self::LaggingView => "read before the view was updated",
-            Self::BlockedQueue => "poison message",
+            Self::BlockedQueue | Self::PoisonMessage => "poison message",
         }
     }
 }

@@ -24,6 +24,7 @@ pub enum Stall {
     NoFetch(Duration),
     NoAck(Duration),
     NoDelete,
+    EndlessRedelivery,
     NoRejoin(Duration),
     NoResume { partition: String, waited: Duration },
     SilentConsumer(Duration),
@@ -96,6 +97,11 @@ impl fmt::Display for Stall {
                 "did not acknowledge or reject its message within {waited:.1?}. Acknowledge after the work on every \
                  path, also for a duplicate. If the handler is only slow, or waits for a batch's timer or a countdown, \
                  raise timeout_ms"
+            ),
+            Self::EndlessRedelivery => write!(
+                out,
+                "got one message again and again, until the limit of {JOBS_MAX} jobs in one run. If it gives up \
+                 later, lower its limit on attempts for the test"
             ),
             Self::NoDelete => write!(
                 out,

@@ -199,6 +199,10 @@ pub const MARK_EACH_ROW: Fix = fix(
      delete each after its work.",
 )
 .recipe("outbox");
+pub const DEAD_LETTER: Fix =
+    fix("if the message is invalid, catch the error, and after a few attempts move the message to a \
+     dead-letter queue or topic. Do not count an outage.")
+    .scene("dead-letter");
 pub const SET_ASIDE: Fix = fix(
     "count each row's failed attempts outside the transaction that fails, and after a few set it aside as \
      a dead letter. Do not count an outage.",

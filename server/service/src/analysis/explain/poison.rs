@@ -1,0 +1,54 @@
+//! Explains a broker's message that its consumer can never handle.
+
+use broker::Act;
+use script::Cause;
+
+use super::brokers::delivery_of;
+use super::history::History;
+use super::patterns::Pattern;
+use super::{Candidate, CauseTest};
+use crate::limits::REDELIVERIES_MAX;
+use crate::step::{Reply, StepBody};
+
+/// The SQLSTATE prefixes for an invalid value, a forbidden null and a failed check, which no retry changes.
+const DATA_ERRORS: [&str; 3] = ["22", "23502", "23514"];
+
+/// Finds a message that came again and again, or that ended its consumer, without a race or a fault.
+pub fn poison_message(history: &History) -> Option<(Pattern, Candidate)> {
+    let steps = history.steps;
+    if history.has_fault() || history.evidence.serial_differences.is_some() {
+        return None;
+    }
+    let (_, message) = (0..steps.len()).rev().find_map(|step| delivery_of(history, step))?;
+    let deliveries =
+        Vec::from_iter((0..steps.len()).filter(|step| delivery_of(history, *step) == Some((*step, message))));
+    let first = *deliveries.first()?;
+    let (task, name) = (history.task(first), history.name(first));
+    let has = |act: Act| task.iter().any(|step| steps[*step].broker().is_some_and(|own| own.act == act));
+    let statement = task.iter().copied().rfind(|step| history.sql(*step).table().is_some());
+    let error = statement.and_then(|step| history.error_code(step));
+    let is_invalid = error.is_some_and(|code| DATA_ERRORS.iter().any(|prefix| code.starts_with(*prefix)));
+    // A message that found no row may only be early, and one that met another error may be valid.
+    let found_rows =
+        statement.is_none_or(|step| history.statement(step).is_some_and(|own| own.row_count > Some(0)));
+    let is_returned = found_rows && (has(Act::Requeue) || steps[first].broker()?.topic.is_some());
+    let end = *task.last()?;
+    let has_exited = matches!(steps[end].body, StepBody::Response(Reply::Exited(_)));
+    let sentence = if deliveries.len() > REDELIVERIES_MAX && (is_invalid || is_returned) {
+        format!(
+            "{name} failed on one message, which was delivered {} times and never set aside.",
+            deliveries.len()
+        )
+    } else if has_exited
+        && (is_invalid || task.len() == 2)
+        && has(Act::Receive)
+        && !has(Act::Ack)
+        && !has(Act::Commit)
+    {
+        format!("{name} ended before it had acknowledged its message, so a restart gets that message again.")
+    } else {
+        return None;
+    };
+    let marked = [first, end].into_iter().chain(statement).chain(deliveries.get(1).copied()).collect();
+    Some((Pattern::PoisonMessage, Candidate { cause: Cause::new(sentence, marked), test: CauseTest::None }))
+}
