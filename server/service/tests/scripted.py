@@ -68,6 +68,11 @@ def repeat(times: int, *steps: Step) -> Table:
     return {"do": "repeat", "steps": steps, "times": times}
 
 
+def in_mutex(*steps: Step) -> Table:
+    """Runs the steps under a lock in the memory of the process."""
+    return {"do": "in_mutex", "steps": steps}
+
+
 def aside(*steps: Step) -> Table:
     """Runs the steps on another connection."""
     return {"do": "aside", "steps": steps}

@@ -37,6 +37,7 @@ sockets: list[socket.socket] = []
 cached: set[str] = set()
 id_blocks: dict[str, list[int]] = {}
 counter = itertools.count(1)
+mutex = threading.Lock()
 
 
 @dataclass
@@ -138,6 +139,10 @@ class Work:
     def repeat(self, steps: list[Step], times: int) -> None:
         for number in range(times):
             self.values["number"] = number
+            self.run(steps)
+
+    def in_mutex(self, steps: list[Step]) -> None:
+        with mutex:
             self.run(steps)
 
     def aside(self, steps: list[Step]) -> None:
