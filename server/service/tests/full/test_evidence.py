@@ -51,8 +51,10 @@ class Evidence(FixCase):
             self.assertEqual(marked(summary).count("POST"), 2)
 
     def test_no_race_is_needed_if_each_order_breaks(self) -> None:
-        file = scripted(one(ADD, name="ann"), one(DOUBLE, name="bob"), invariant="select n = 3 from counter")
-        self.assertIn("No race is needed", self.without_fix(file)["cause"])
+        file = scripted(one(ADD, say("added")), one(DOUBLE, name="bob"), invariant="select n = 3 from counter")
+        summary = self.without_fix(file)
+        self.assertIn("No race is needed", summary["cause"])
+        self.assertEqual(summary["notes"], [], "an ordinary line of a log is no evidence")
 
     def test_swallowed_errors_are_shown_and_masked(self) -> None:
         client = one(say("starting"), ADD, "select ('only-for-this-test ' || n)::int from counter", on_error=200)

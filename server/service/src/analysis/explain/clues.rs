@@ -10,8 +10,20 @@ use crate::step::{Statement, Step};
 
 /// The SQLSTATE of each statement that follows an error in its transaction.
 const IN_FAILED_TRANSACTION: &str = "25P02";
-const ERROR_WORDS: [&str; 8] =
-    ["error", "exception", "fail", "panic", "fatal", "warn", "cannot", "could not"];
+const ERROR_WORDS: [&str; 12] = [
+    "error",
+    "exception",
+    "fail",
+    "panic",
+    "fatal",
+    "warn",
+    "cannot",
+    "could not",
+    "invalid",
+    "unknown",
+    "skip",
+    "ignor",
+];
 
 /// The clues of a run, each as a sentence with its steps. What a passing serial run has too is no clue.
 pub fn of(history: &History, mask: Mask) -> Vec<Cause> {
@@ -82,8 +94,10 @@ fn printed_error(history: &History, mask: Mask) -> Option<Cause> {
     let usual = Vec::from_iter(
         history.evidence.passing_output.iter().flat_map(lines_of).map(|(_, line)| letters(&line)),
     );
+    let is_error = |line: &str| ERROR_WORDS.iter().any(|word| line.to_lowercase().contains(word));
+    let can_compare = history.evidence.serial_differences.is_some();
     let (process, line) = (history.evidence.output.iter().flat_map(lines_of))
-        .filter(|(_, line)| !usual.contains(&letters(line)))
-        .max_by_key(|(_, line)| ERROR_WORDS.iter().any(|word| line.to_lowercase().contains(word)))?;
+        .filter(|(_, line)| (can_compare || is_error(line)) && !usual.contains(&letters(line)))
+        .max_by_key(|(_, line)| is_error(line))?;
     Some(Cause::new(format!("The process of {process} printed: {line}"), Vec::new()))
 }
