@@ -296,6 +296,8 @@ def try_job() -> bool:
         return False
     except psycopg.Error as error:
         print("the job failed:", error, flush=True)
+        if "EXITS_ON_ERROR" in os.environ:
+            os._exit(1)
         return False
     return True
 

@@ -14,6 +14,10 @@ sqs = boto3.client(
     "sqs", endpoint_url=ENDPOINT, region_name="us-east-1", aws_access_key_id="dummy", aws_secret_access_key="dummy"
 )
 queue = sqs.get_queue_url(QueueName=os.environ.get("QUEUE", "credits"))["QueueUrl"]
+if receives := os.environ.get("RECEIVES_MAX"):
+    sqs.create_queue(QueueName="dead")
+    policy = {"deadLetterTargetArn": "arn:aws:sqs:us-east-1:000000000000:dead", "maxReceiveCount": receives}
+    sqs.set_queue_attributes(QueueUrl=queue, Attributes={"RedrivePolicy": json.dumps(policy)})
 
 
 def consume_one() -> None:

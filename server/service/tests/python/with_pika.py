@@ -2,6 +2,7 @@
 
 import json
 import os
+import time
 
 import pika
 from pika.adapters.blocking_connection import BlockingChannel
@@ -14,8 +15,13 @@ database = connect()
 def on_message(channel: BlockingChannel, method: Basic.Deliver, _: object, body: bytes) -> None:
     if ACK == "first":
         channel.basic_ack(method.delivery_tag)
-    handle(database, json.loads(body))
-    if ACK == "last":
+    credit = json.loads(body)
+    if ACK == "if new" and database.execute("select from inbox where id = %(id)s", credit).rowcount:
+        return
+    handle(database, credit)
+    if ACK == "late":
+        time.sleep(5)
+    if ACK in ("last", "if new", "late"):
         channel.basic_ack(method.delivery_tag)
 
 

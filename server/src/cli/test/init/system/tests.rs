@@ -524,3 +524,65 @@ fn a_connector_gets_the_tables_of_its_pattern_and_a_note_for_what_is_lacking() {
     );
     system.assert_has(&["route.topic.regex", "the partition from shard", r"match audit\..*"]);
 }
+
+#[test]
+fn a_watcher_gives_way_to_its_program() {
+    let cases = [
+        ("dev", r#""dev": "nest start --watch", "start:prod": "node dist/app""#, "npm run start:prod"),
+        ("dev", r#""dev": "npm start -- --watch", "start": "nest start""#, "node dist/main"),
+        ("dev:mail", r#""dev:mail": "tsx watch mail.ts", "start": "node api.js""#, "npx tsx mail.ts"),
+        ("dev:mail", r#""dev:mail": "nodemon mail.js", "start:mail": "node mail.js""#, "npm run start:mail"),
+        ("dev", r#""dev": "A=1 nodemon -w src -r dotenv/config a.js""#, "A=1 node -r dotenv/config a.js"),
+        ("dev", r#""dev": "nodemon --watch src --exec ts-node a.ts""#, "npx ts-node a.ts"),
+        ("dev", r#""dev": "nodemon --exec 'tsx a.ts'""#, "npx tsx a.ts"),
+        ("dev", r#""dev": "ts-node-dev --respawn a.ts""#, "npx ts-node --transpile-only a.ts"),
+        ("dev", r#""dev": "node --watch-path=src a.js""#, "node a.js"),
+        ("dev", r#""dev": "nodemon""#, "yarn dev"),
+    ];
+    for (script, scripts, command) in cases {
+        let compose = format!("services: {{ api: {{ build: ., command: 'yarn {script}' }} }}");
+        let system = init(&[("compose.yml", &compose), ("package.json", &format!(r#"{{"scripts": {{{scripts}}}}}"#))]);
+        assert_eq!(system.process("api").command, command);
+        assert_eq!(system.text.contains("watches files"), command == "yarn dev");
+    }
+}
+
+#[test]
+fn a_package_gets_its_build_its_migration_and_a_note_until_it_is_installed() {
+    let package = r#"{"scripts": {"build": "tsc", "start": "tsx a.ts", "migration:run": "node dist/up.js"},
+        "dependencies": {"pg": "8", "kafkajs": "2"}}"#;
+    let files = [
+        ("compose.yml", "services: { db: { image: postgres }, api: { build: . } }"),
+        ("package.json", package),
+        ("yarn.lock", ""),
+        ("node_modules/pg/index.js", ""),
+        ("node_modules/kafkajs/index.js", ""),
+    ];
+    init(&files[..3]).assert_has(&["\nbuild = \"npm run build\"", "\ncommand = \"npm run migration:run\"", "\"outage\"]", "`yarn install`"]);
+    assert!(!init(&files).text.contains("not installed"));
+}
+
+#[test]
+fn a_project_without_an_http_server_gets_only_workers() {
+    let cases = [
+        ("Makefile", "logs-worker:\r\n\ttail log\r\nrun-worker: setup\r\n\t@python mail.py\r\n", "python3 mail.py"),
+        ("Makefile", "worker:\n\t$(PYTHON) mail.py", "make worker"),
+        ("Procfile", "consumer: python mail.py", "python3 mail.py"),
+        ("mail/consumer.py", "", "python3 -m mail.consumer"),
+        ("main.py", "boto3.client('sqs')", "python3 main.py"),
+    ];
+    for (name, text, command) in cases {
+        let files = [
+            ("compose.yml", "services: { aws: { image: localstack/localstack } }"),
+            ("requirements.txt", "boto3"),
+            (".env", "QUEUE=http://localhost:4566/000000000000/letters"),
+            (name, text),
+            ("api.py", "app = FastAPI()"),
+        ];
+        let system = init(&files[..4]);
+        let processes = system.system.processes.iter().map(|one| (&*one.command, one.serves_http));
+        assert_eq!(Vec::from_iter(processes), [(command, false)]);
+        system.assert_has(&["{{sqs_url}}/000000000000/letters", "\nqueue = \"letters\"", "database = \"postgres\""]);
+        assert!(try_init(&files).unwrap().is_none());
+    }
+}
