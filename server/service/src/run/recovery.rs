@@ -86,7 +86,11 @@ impl Runner<'_> {
             self.world.rig.quiesce().await?;
             self.world.restore().await?;
             let mut study = Study::new(&mut self.world.rig, self.world.ready_since);
-            if study.watch(Some(surprise.key), waits::for_repeat(age, longest)).await? {
+            let has_new_poll = match study.watch(Some(surprise.key), waits::for_repeat(age, longest)).await {
+                Ok(has_new_poll) => has_new_poll,
+                Err(failure) => Box::pin(self.world.set_up_after_race(failure)).await.map(|()| true)?,
+            };
+            if has_new_poll {
                 self.world.keep_queued_work().await?;
                 self.timing.forget();
                 return Ok(true);

@@ -58,7 +58,7 @@ impl World {
 
     /// Recovers from a `failure` in which one of several copies ended, as when they deadlock on the setup's
     /// rows. One copy alone shows their polls, which are then held from the start, so the search gets the race.
-    async fn set_up_after_race(&mut self, failure: Failure) -> Result<(), Failure> {
+    pub async fn set_up_after_race(&mut self, failure: Failure) -> Result<(), Failure> {
         let cast = self.cast.clone();
         let Some(ended) = self.ended_copy() else { return Err(failure) };
         self.rig.postponed_copies =

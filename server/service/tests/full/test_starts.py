@@ -95,7 +95,7 @@ class Copies(ScriptedCase):
         self.assertIn("deadlock", str(self.assert_broken(file, *LONG_SEARCH, invariant=None)["errors"]))
 
     def test_deadlock_of_pollers_in_a_service_is_searched(self) -> None:
-        program = service(JOB=relay_job("for share", 1), EXITS_ON_ERROR=True)
+        program = service(JOB=relay_job("for share", 1), EXITS_ON_ERROR=True, INTERVAL_SECONDS=1)
         file = scripted(two("select 1"), service=program, sql=OUTBOX, invariant=COUNTED_ONCE)
         self.assertIn("deadlock", str(self.assert_broken(file, *LONG_SEARCH, invariant=None)["errors"]))
 
